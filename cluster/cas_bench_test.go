@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// BenchmarkConditionalWrite compares and sets registers on a node without others, each write in the log.
+// BenchmarkConditionalWrite measures compare-and-set on a single node with a commit log.
 func BenchmarkConditionalWrite(b *testing.B) {
 	n := openRing(b, 1)[0]
 	tb := testKeyspace(b, n, 1)

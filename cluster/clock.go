@@ -20,13 +20,13 @@ func (wall) AfterFunc(d time.Duration, f func()) (stop func()) {
 	return func() { t.Stop() }
 }
 
-// micros is a clock of write timestamps: microseconds since 1970 that never come twice and never go back, even when the
-// system's clock does. Source: org.apache.cassandra.service.ClientState.getTimestamp.
+// micros generates write timestamps in microseconds since 1970. They strictly increase, even if the system clock goes
+// back. Source: org.apache.cassandra.service.ClientState.getTimestamp.
 type micros struct{ last atomic.Int64 }
 
 func (m *micros) next() int64 { return m.at(time.Now().UnixMicro()) }
 
-// at is next for who knows the time already.
+// at is like next, for callers that have already read the clock.
 func (m *micros) at(now int64) int64 {
 	for {
 		last := m.last.Load()

@@ -60,7 +60,7 @@ func unlessDropped(err error) error {
 	return err
 }
 
-// compactRanges returns the tokens that a compaction is for, nil for all.
+// compactRanges returns the token ranges to compact, or nil for all.
 func (n *Node) compactRanges(c *admin.Compact, t *schema.Table) ([]token.Range, error) {
 	p := n.opts.Partitioner
 	if c.Partition != "" {
@@ -92,8 +92,7 @@ func (n *Node) compactRanges(c *admin.Compact, t *schema.Table) ([]token.Range, 
 	return []token.Range{r}, nil
 }
 
-// compactFiles compacts the tables on disk of which files are named, those of each table together. A name without a folder is
-// looked for in all tables.
+// compactFiles compacts the named SSTables, grouped by table. A name without a folder is looked up in all tables.
 func (n *Node) compactFiles(ctx context.Context, m *compaction.Manager, files []string) error {
 	chosen := map[schema.UUID][]string{}
 	for _, name := range files {
@@ -169,7 +168,7 @@ func (n *Node) Rewrite(ctx context.Context, r admin.Rewrite, tables []*schema.Ta
 	return nil
 }
 
-// rateWindow is the time over which compactionstats tells how many compactions a minute there were.
+// rateWindow is the period over which compactionstats averages compactions per minute.
 const rateWindow = 15 * time.Minute
 
 // CompactionStats implements admin.Node.
@@ -307,7 +306,7 @@ func (n *Node) CompactionThresholds(t *schema.Table) (low, high int, err error) 
 	return low, high, nil
 }
 
-// Cleanup implements admin.Node. It happens by itself after each change of the ring.
+// Cleanup implements admin.Node. A cleanup also runs automatically after each ring change.
 func (n *Node) Cleanup(ctx context.Context, jobs int, tables []*schema.Table) error {
 	if _, err := n.compactions(); err != nil {
 		return err

@@ -62,13 +62,13 @@ func (n *Node) DescribeCluster() admin.Cluster {
 	if !strings.Contains(c.Snitch, ".") {
 		c.Snitch = "org.apache.cassandra.locator." + c.Snitch
 	}
-	status, _ := n.Status("") // it fails for no keyspace only
+	status, _ := n.Status("") // fails only for an unknown keyspace
 	c.Nodes, c.Note = status.Members, status.Note
 	for _, m := range c.Nodes {
 		at := netip.AddrPortFrom(netip.MustParseAddr(m.Address), uint16(m.Port))
 		version := n.said(at, gossip.ReleaseVersion)
 		if version == "" {
-			version = cql.ReleaseVersion // of a node that has said nothing yet; there is one
+			version = cql.ReleaseVersion // the node has not gossiped its version yet; all nodes report the same one
 		}
 		c.Versions[version] = append(c.Versions[version], at.String())
 		if !m.Up {
@@ -104,7 +104,7 @@ func (n *Node) Gossip() []admin.GossipEndpoint {
 	return out
 }
 
-// endpoints returns what nodes say of themselves: of a node without others, what it would say.
+// endpoints returns the gossip state of all nodes. A single node does not gossip, so its state is built here.
 func (n *Node) endpoints() []gossip.Endpoint {
 	if p, ok := n.net.(*peers); ok {
 		return p.gossip.Endpoints()
@@ -117,7 +117,7 @@ func (n *Node) endpoints() []gossip.Endpoint {
 	return []gossip.Endpoint{e}
 }
 
-// said returns what a node has said of itself.
+// said returns one value of a node's gossip state.
 func (n *Node) said(node netip.AddrPort, s gossip.State) string {
 	if p, ok := n.net.(*peers); ok {
 		return p.gossip.Value(node, s)
@@ -125,7 +125,7 @@ func (n *Node) said(node netip.AddrPort, s gossip.State) string {
 	return n.says()[s]
 }
 
-// says returns what this node tells of itself. Source: org.apache.cassandra.service.StorageService.prepareToJoin.
+// says returns this node's gossip state. Source: org.apache.cassandra.service.StorageService.prepareToJoin.
 func (n *Node) says() map[gossip.State]string {
 	status := "NORMAL"
 	if self := n.inRing(); len(self.Tokens) > 0 {
@@ -142,11 +142,11 @@ func (n *Node) says() map[gossip.State]string {
 const (
 	// netVersion is the version of messages that Cassandra 5.0 has; nothing depends on it here.
 	netVersion = "12"
-	// hiddenTokens is what nodetool gossipinfo shows in the place of tokens, which the directory has.
+	// hiddenTokens is what nodetool gossipinfo shows for tokens. The real tokens are in the metadata log.
 	hiddenTokens = "<hidden>"
 )
 
-// tellStates says to the others what this node is.
+// tellStates publishes this node's gossip state.
 func (n *Node) tellStates(p *peers) {
 	for state, text := range n.says() {
 		p.gossip.Set(state, text)
@@ -167,8 +167,7 @@ func (n *Node) Phi() []admin.Phi {
 	return out
 }
 
-// parseKey returns the partition key of a text, in which the values of several columns stand with colons between them.
-// Source: CompositeType.fromString.
+// parseKey parses a partition key. Colons separate the parts of a composite key. Source: CompositeType.fromString.
 func parseKey(t *schema.Table, text string) ([]byte, error) {
 	if len(t.PartitionKey) == 1 {
 		key, err := t.PartitionKey[0].Type.FromString(text)

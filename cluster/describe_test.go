@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// TestOperator holds that what each node of a ring tells its operator is the same, and is so.
+// TestOperator checks that all nodes give the operator the same, correct description of the ring.
 func TestOperator(t *testing.T) {
 	nodes, cables := openRingWithCables(t, 3)
 	tb := testKeyspace(t, nodes[0], 2)
@@ -128,7 +128,7 @@ func TestOperator(t *testing.T) {
 	await(t, "node 3 is back", func() bool { return len(nodes[0].livePeers()) == 2 })
 }
 
-// TestSwitches holds that a node can be hidden from the others, and its timeouts be set.
+// TestSwitches checks that gossip can be turned off and timeouts can be set.
 func TestSwitches(t *testing.T) {
 	nodes := openRing(t, 2)
 	sees := func(up bool) func() bool { return func() bool { return (len(nodes[1].livePeers()) == 1) == up } }

@@ -8,10 +8,10 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// Estimates implements system.Source. Tools that read a whole table, as Spark does, divide it by them.
+// Estimates implements system.Source. Tools such as Spark use the estimates to split a full scan.
 //
-// Source: org.apache.cassandra.db.SizeEstimatesRecorder, which counts once in five minutes what is on disk. Here partitions are taken to be spread
-// evenly over the ranges that the node holds, and those in memory count too.
+// Source: org.apache.cassandra.db.SizeEstimatesRecorder, which counts SSTables every five minutes. Here memtables count
+// too, and partitions are assumed to be spread evenly over the node's ranges.
 func (s source) Estimates() (out []system.Estimate) {
 	n := s.n
 	st := n.state.Load()
@@ -48,12 +48,12 @@ func (s source) Estimates() (out []system.Estimate) {
 	return out
 }
 
-// estimate is what a node has of a table.
+// estimate is the size of a table on one node.
 type estimate struct {
 	table      *schema.Table
 	partitions float64
-	mean       int64   // bytes of a partition
-	share      float64 // of the whole ring that the node holds
+	mean       int64   // mean partition size in bytes
+	share      float64 // the fraction of the ring that the node holds
 }
 
 func (n *Node) estimateOf(t *schema.Table, p *ring.Placement) (*estimate, error) {
@@ -81,7 +81,7 @@ func (n *Node) estimateOf(t *schema.Table, p *ring.Placement) (*estimate, error)
 	return e, err
 }
 
-// appendRanges appends what of the table is in some ranges. One that goes over the end of the ring becomes two.
+// appendRanges appends an estimate for each range. A range that wraps around is split in two.
 func (e *estimate) appendRanges(out []system.Estimate, kind string, ranges []token.Range, by token.Partitioner) []system.Estimate {
 	for _, r := range ranges {
 		parts := []token.Range{r}

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// TestEstimates holds that the nodes of a ring together estimate each table once, over ranges that make up the whole ring.
+// TestEstimates checks that the estimates of all nodes cover the ring exactly once for each table.
 func TestEstimates(t *testing.T) {
 	nodes := openRing(t, 3)
 	tb := testKeyspace(t, nodes[0], 2)

@@ -19,7 +19,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// placement returns the replicas of a table's keyspace; a keyspace that is gone is Cassandra's InvalidRequest.
+// placement returns the replicas of a table's keyspace, or an InvalidRequest error if the keyspace was dropped.
 func (n *Node) placement(t *schema.Table) (*ring.Placement, error) {
 	if p := n.state.Load().placements[t.Keyspace]; p != nil {
 		return p, nil
@@ -67,7 +67,7 @@ func (n *Node) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteT
 	if kind == cql.WriteBatch && n.HasPeers() && severalPartitions(ms) {
 		return c.WriteLogged(ms, cl)
 	}
-	for start := 0; start < len(ms); { // all but batches over several keyspaces have one
+	for start := 0; start < len(ms); { // one iteration per keyspace
 		end := start + 1
 		for end < len(ms) && ms[end].Table.Keyspace == ms[start].Table.Keyspace {
 			end++
@@ -79,7 +79,7 @@ func (n *Node) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteT
 		if err != nil {
 			return err
 		}
-		// Beside increments a batch may delete from other partitions.
+		// A counter batch may also contain deletions of other partitions.
 		if part := ms[start:end]; slices.ContainsFunc(part, func(m request.Mutation) bool { return m.Counter }) {
 			err = c.WriteCounter(p, part, cl)
 		} else {
@@ -93,7 +93,7 @@ func (n *Node) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteT
 	return nil
 }
 
-// severalPartitions reports whether mutations are of more than one partition, so that some could be written and others not.
+// severalPartitions reports whether the mutations span partitions, so that a failure could apply only some.
 func severalPartitions(ms []request.Mutation) bool {
 	for i := range ms[1:] {
 		if !bytes.Equal(ms[i].Key, ms[i+1].Key) || ms[i].Table.Keyspace != ms[i+1].Table.Keyspace {
@@ -126,7 +126,7 @@ func (n *Node) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consisten
 func (n *Node) Describe() exec.ClusterInfo {
 	short := func(class string) string { return class[strings.LastIndexByte(class, '.')+1:] }
 	s := n.state.Load()
-	// Cassandra shows the snitch that it wraps around the one of the settings: nodetool describecluster shows that.
+	// Cassandra shows the dynamic snitch here. nodetool describecluster shows the configured one.
 	info := exec.ClusterInfo{Name: s.cluster.Name, Partitioner: short(s.cluster.Partitioner), Snitch: "DynamicEndpointSnitch", Ranges: map[string][]string{}}
 	for _, r := range s.topology.Ranges() {
 		info.Ranges[n.opts.Partitioner.Format(r.End)] = []string{"/" + r.Node.Internode.String()}
@@ -134,8 +134,8 @@ func (n *Node) Describe() exec.ClusterInfo {
 	return info
 }
 
-// Truncate implements exec.Writer: every node of the cluster must be there, since one that was not would bring the rows back.
-// Source: StorageProxy.truncateBlocking.
+// Truncate implements exec.Writer. All nodes must be up, because one that missed it would bring the rows back. Source:
+// StorageProxy.truncateBlocking.
 func (n *Node) Truncate(_ context.Context, t *schema.Table) error {
 	nodes := n.state.Load().topology.Nodes()
 	live := n.livePeers()

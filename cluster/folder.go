@@ -16,16 +16,19 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// A folder that is not this node's is never touched: whose it is, is found out by reading alone, before the first file in it is made or locked.
+// A node never changes a folder that is not its own. It determines the owner by reading only, before it creates or
+// locks any file.
 
-// InitMark is a file that the program may put into a folder before there is a node in it, to know later that there is work to do for a new one.
+// InitMark is a file that marks a new node's initialization as unfinished. It may be created before the node's own
+// files.
 const InitMark = "init.pending"
 
-// freshNames are what may be in the folder of a node that has never been part of a cluster: what a start that was ended leaves, and what a
-// volume comes with. All else is somebody's.
+// freshNames are the names allowed in the folder of a new node: leftovers of an interrupted start, and what an empty
+// volume contains. Any other name means that the folder belongs to somebody else.
 var freshNames = []string{"lost+found", lockName, InitMark, format.Name, format.Name + ".new", metadataName, metadataName + ".new"}
 
-// Vacant reports whether a folder is missing or empty, or holds no more than a start that was ended leaves: the next start makes a new node there.
+// Vacant reports whether a start would create a new node in dir: it is missing, empty, or holds only leftovers of an
+// interrupted start.
 func Vacant(fsys vfs.FS, dir string) (bool, error) {
 	names, err := fsys.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -74,7 +77,7 @@ func (o *Options) inspect() error {
 	return o.fits(log.State, log.State.Node(log.Host))
 }
 
-// stranger returns what the folder of the data is that holds others' files, and what to do.
+// stranger returns the error for a data folder with foreign files. The error says what the folder is and what to do.
 func (o *Options) stranger(names []string) error {
 	switch data := foreignData(o.FS, o.Dir); {
 	case slices.Contains(names, "manifest.journal"):
@@ -88,7 +91,7 @@ func (o *Options) stranger(names []string) error {
 		o.Dir, some(names), o.dirOption(), path.Join(o.Dir, "helenus-data"))
 }
 
-// some names a few of many.
+// some lists the first few names.
 func some(names []string) string {
 	const few = 3
 	if len(names) > few {
@@ -100,7 +103,7 @@ func some(names []string) string {
 // cassandraTable is the name of a table's folder in a data directory of Cassandra.
 var cassandraTable = regexp.MustCompile(`^[a-z_]+-[0-9a-f]{32}$`)
 
-// foreignData returns the data directory of a Cassandra that a folder is or holds, "" for none.
+// foreignData returns the Cassandra data directory at or below dir, or "" if there is none.
 func foreignData(fsys vfs.FS, dir string) string {
 	for _, data := range []string{dir, path.Join(dir, "data")} {
 		for _, keyspace := range []string{"system", "system_schema"} {
@@ -113,7 +116,7 @@ func foreignData(fsys vfs.FS, dir string) string {
 	return ""
 }
 
-// besideFolder is a folder of the node's that is not in that of its data.
+// besideFolder is a folder of the node outside its data folder.
 type besideFolder struct {
 	setting, dir string
 	own          *regexp.Regexp // the names of files that a node makes there
@@ -133,8 +136,8 @@ func (o *Options) beside() []besideFolder {
 	})
 }
 
-// inspect returns an error for a folder of somebody else. log is nil for a new node; marked says that the folder of the data has a mark, as the
-// first release made none.
+// inspect returns an error if the folder belongs to somebody else. log is nil for a new node. marked says that the data
+// folder has a format mark; the first release wrote none.
 func (b *besideFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool) error {
 	names, err := fsys.List(b.dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -159,7 +162,7 @@ func (b *besideFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool) erro
 	return fmt.Errorf("%s: %s holds files of another program (%s), and was left alone: give a folder of its own", b.setting, b.dir, some(names))
 }
 
-// markBeside says in the folders that were given separately whose they are.
+// markBeside records the owner in each separately configured folder.
 func (n *Node) markBeside() error {
 	for _, b := range n.opts.beside() {
 		m, err := format.ReadMark(n.opts.FS, b.dir)

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// onHints has f called where hints are handled, and returns when it has; false says that this node keeps none.
+// onHints runs f on the hint goroutine and waits for it. It returns false if this node keeps no hints.
 func (n *Node) onHints(f func(k *hint.Keeper)) bool {
 	n.following.Lock()
 	k, l := n.hints, n.hintLoop
@@ -29,21 +29,22 @@ func (n *Node) onHints(f func(k *hint.Keeper)) bool {
 	return true
 }
 
-// loneSwitches is what an operator has switched on a node that speaks with no others: scripts for any node work there too, and read back what they set.
+// loneSwitches remembers the gossip and hint switches of a node without peers. They have no effect there, but
+// operators' scripts can set them and read them back.
 type loneSwitches struct {
 	quiet   atomic.Bool // gossip is off
 	mu      sync.Mutex
 	handoff admin.Handoff // guarded by mu
 }
 
-// change sets what is said of hints, of which a node without others keeps none.
+// change updates the hint settings that a node without peers reports.
 func (a *loneSwitches) change(f func(h *admin.Handoff)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	f(&a.handoff)
 }
 
-// changeHints is onHints for what must be there. A node without others has only what it says changed.
+// changeHints runs f like onHints. On a node without peers it calls said to update the reported settings instead.
 func (n *Node) changeHints(f func(k *hint.Keeper), said func(h *admin.Handoff)) error {
 	switch {
 	case n.opts.Peers == nil:

@@ -8,14 +8,14 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// How clients lose a node that stops. Its connections end in silence, as what a client sends at that moment is lost. Clients that ask again as
-// soon as they have an answer are never silent, so the other nodes of the data center keep theirs for a moment: then each client waits, and
-// asks nobody anything.
+// A stopping node closes a client connection only while it is idle, because a request sent at that moment would be
+// lost. A client that sends a new request after each answer is never idle. So the other nodes of the data center
+// briefly hold back their answers ("hush"), until such clients are all waiting.
 
-// hushTime is for how long answers wait at most, when the node does not say that its clients are gone.
+// hushTime is the longest time that answers are held back.
 const hushTime = 100 * time.Millisecond
 
-// StopClients ends serving clients. It returns when they have their answers, or ctx ends.
+// StopClients stops serving clients. It returns when all requests are answered or ctx ends.
 func (n *Node) StopClients(ctx context.Context) error {
 	t := n.native.Load()
 	if t == nil {
@@ -28,7 +28,7 @@ func (n *Node) StopClients(ctx context.Context) error {
 	return (*t).Stop(ctx)
 }
 
-// hushOthers has the other nodes of the data center keep their answers, or send them, and returns when they do.
+// hushOthers asks the other nodes of the data center to hold back or release their answers, and waits for them.
 func (n *Node) hushOthers(on bool) {
 	body := []byte{0}
 	if on {

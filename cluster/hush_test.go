@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// fakeNative is a server of clients that notes whether it is hushed.
+// fakeNative is a CQL server that records whether it is hushed.
 type fakeNative struct {
 	hushed atomic.Bool
 	stop   func()
@@ -23,8 +23,8 @@ func (f *fakeNative) Stop(context.Context) error {
 
 func (f *fakeNative) Hush(on bool) { f.hushed.Store(on) }
 
-// TestStopClients holds that the nodes of the same data center let their clients wait while a node sends its own away, and only then, and
-// that they do not wait for a node that says nothing more.
+// TestStopClients checks that nodes of the same data center hold back answers only while a node disconnects its
+// clients, and that they resume if that node goes silent.
 func TestStopClients(t *testing.T) {
 	nodes := openRingWith(t, 3, func(i int, o *Options) {
 		if i == 2 {

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// openMetadata opens what the node knows of its cluster, and of itself.
+// openMetadata opens the metadata log, which also holds the node's identity.
 func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	o := &n.opts
 	r := metadata.Register{
@@ -40,7 +40,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	return metadata.Open(m, n.net, random)
 }
 
-// hasData reports whether this node holds rows of tables that are not the server's own.
+// hasData reports whether this node holds rows outside the system keyspaces.
 func (n *Node) hasData() bool {
 	n.following.Lock()
 	e := n.engine
@@ -48,8 +48,7 @@ func (n *Node) hasData() bool {
 	return e != nil && slices.ContainsFunc(e.Tables(), func(t *schema.Table) bool { return !schema.IsSystem(t.Keyspace) && e.Holds(t.ID) })
 }
 
-// findSelf returns this node as the cluster knows it, at its present addresses. What the data were made with must be what the node is
-// started with.
+// findSelf returns this node's record with its current addresses. It fails if the options contradict the stored data.
 func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	known := s.Node(n.meta.HostID())
 	if known == nil {
@@ -63,8 +62,8 @@ func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	return &self, nil
 }
 
-// fits returns an error when a node's data were made with other options than these; known is the node as its cluster knows it, nil while it does
-// not.
+// fits returns an error if the stored data was created with different options. known is the node's record, or nil if it
+// is not registered yet.
 func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	switch {
 	case s.Cluster.Name != o.ClusterName:
@@ -77,7 +76,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 		return fmt.Errorf("cannot start the node in data center %s: it was in %s before", o.DC, known.DC)
 	case known.Rack != o.Rack:
 		return fmt.Errorf("cannot start the node in rack %s: it was in %s before", o.Rack, known.Rack)
-	case len(known.Tokens) == 0 || s.Move != nil && s.Move.Node == known.ID: // it has its tokens when it is in the ring
+	case len(known.Tokens) == 0 || s.Move != nil && s.Move.Node == known.ID: // the node gets its tokens when it enters the ring
 		return nil
 	case len(known.Tokens) != o.NumTokens:
 		return fmt.Errorf("cannot change the number of tokens from %d to %d", len(known.Tokens), o.NumTokens)

@@ -15,7 +15,7 @@ func (n *Node) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[s
 	return n.engine.Restore(ctx, until, segments)
 }
 
-// Import implements admin.Node: an error of one directory leaves the others alone.
+// Import implements admin.Node. An error in one directory does not stop the others.
 func (n *Node) Import(ctx context.Context, i admin.Import, t *schema.Table) (admin.ImportResult, error) {
 	var r admin.ImportResult
 	if i.Refresh {
@@ -54,7 +54,7 @@ func (n *Node) Import(ctx context.Context, i admin.Import, t *schema.Table) (adm
 	return r, n.refillViews(ctx, t)
 }
 
-// refillViews tells the materialized views of a table of rows that came to it without a write.
+// refillViews rebuilds a table's materialized views after an import, whose rows bypass the write path.
 func (n *Node) refillViews(ctx context.Context, t *schema.Table) error {
 	for _, v := range t.Views {
 		if err := n.engine.BuildView(ctx, v.ID); err != nil {

@@ -17,12 +17,12 @@ import (
 
 // ForeignOptions say how a data directory of Cassandra is imported.
 type ForeignOptions struct {
-	// Skip leaves out what there is no way to have here; else nothing is done when there is such.
+	// Skip leaves out unsupported objects. Without it, one such object stops the import before it starts.
 	Skip bool
-	// IgnoreLog passes over a commit log that holds writes.
+	// IgnoreLog ignores a commit log that still holds writes.
 	IgnoreLog bool
 	Import    storage.ImportOptions
-	// Progress, unless nil, is told each table that was imported, and how many tables on disk that were.
+	// Progress, if set, is called after each table with the number of SSTables imported.
 	Progress func(table *schema.Table, sstables int)
 }
 
@@ -30,14 +30,15 @@ type ForeignOptions struct {
 type Foreign struct {
 	folders []storage.FolderOf
 	changes []schema.Change
-	// Views are the statements that make the materialized views, whose rows follow from those of their tables. They are the caller's to run.
+	// Views are the statements that create the materialized views. The caller must run them; the rows are rebuilt from
+	// the base tables.
 	Views []string
-	// Left is what there is no way to have here, a line each.
+	// Left lists the unsupported objects, one per line.
 	Left []string
 }
 
-// ReadForeign looks into the data directories of one drained Cassandra node and changes nothing. Everything is looked at but for the bytes of
-// the tables. Source: storage.md 1.16.
+// ReadForeign inspects the data directories of one drained Cassandra node without changing them. It checks everything
+// except the contents of the SSTables.
 func ReadForeign(ctx context.Context, fsys vfs.FS, dirs []string, o ForeignOptions) (*Foreign, error) {
 	f, err := readForeign(ctx, fsys, dirs)
 	if err != nil {
@@ -54,8 +55,8 @@ func ReadForeign(ctx context.Context, fsys vfs.FS, dirs []string, o ForeignOptio
 	return f, nil
 }
 
-// ImportForeign takes in what ReadForeign has found: the schema, whose tables keep their ids, and the tables on disk. It goes on where an import
-// of the same tables has ended before.
+// ImportForeign imports the schema and the SSTables that ReadForeign found. Tables keep their ids. It resumes an
+// interrupted import of the same tables.
 func (n *Node) ImportForeign(ctx context.Context, f *Foreign, o ForeignOptions) error {
 	var tables []*schema.Table
 	var changes []schema.Change
@@ -157,7 +158,8 @@ func readForeign(ctx context.Context, fsys vfs.FS, dirs []string) (*Foreign, err
 	return f, err
 }
 
-// readRecords returns the rows of a table of system_schema that live at now, in seconds; keys are as storage.ReadFolders takes them.
+// readRecords returns the rows of a system_schema table that are live at now (in seconds). For keys see
+// storage.ReadFolders.
 func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now int64) (records []schema.Record, err error) {
 	err = storage.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {
 		r := schema.Record{}

@@ -11,11 +11,10 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// goldenSchema holds the files of system_schema's tables that Cassandra wrote, one folder a table, beside the repository.
+// goldenSchema holds system_schema SSTables written by Cassandra, one folder per table. It is outside the repository.
 const goldenSchema = "../../shared/golden-sstables/live-5.0.6/system_schema"
 
-// TestForeignSchema reads a Cassandra's schema from its files and compares the statements that make it with those that it
-// printed itself.
+// TestForeignSchema reads a schema from Cassandra's files and compares its CREATE statements with Cassandra's own.
 func TestForeignSchema(t *testing.T) {
 	if _, err := os.Stat(goldenSchema); err != nil {
 		t.Skipf("%s is not there", goldenSchema)
@@ -26,7 +25,7 @@ func TestForeignSchema(t *testing.T) {
 	}
 	want := map[string]bool{}
 	for s := range strings.SplitSeq(string(printed), ";") {
-		if at := strings.LastIndex(s, "CREATE "); at >= 0 { // behind a remark on what is compact
+		if at := strings.LastIndex(s, "CREATE "); at >= 0 { // skip the warning about compact storage
 			want[strings.TrimSpace(s[at:])] = true
 		}
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// viewBuilds are the materialized views that this node has filled, or fills, with what their tables had before. Which are done is kept in
-// system.built_views, by the ids of the views; what a client reads there is made of it.
+// viewBuilds tracks the initial builds of materialized views on this node. Finished builds are stored by view id in
+// system.built_views; the rows that clients see there are derived from that.
 type viewBuilds struct {
 	mu   sync.Mutex
 	done map[schema.UUID]bool   // false while a view is being filled
-	keys map[schema.UUID][]byte // of the views in system_distributed.view_build_status
+	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
 }
 
-// loadViews reads which views are filled.
+// loadViews reads which views are built.
 func (n *Node) loadViews() error {
 	b := &n.views
 	b.done, b.stop, b.keys = map[schema.UUID]bool{}, map[schema.UUID]context.CancelFunc{}, map[schema.UUID][]byte{}
@@ -44,7 +44,7 @@ func (n *Node) loadViews() error {
 	return it.Err()
 }
 
-// noteView writes down that a view is filled, or forgets it.
+// noteView records whether a view is built.
 func (n *Node) noteView(id schema.UUID, built bool) { n.noteViewIn(n.engine, id, built) }
 
 func (n *Node) noteViewIn(e *storage.Engine, id schema.UUID, built bool) {
@@ -63,7 +63,7 @@ func (n *Node) noteViewIn(e *storage.Engine, id schema.UUID, built bool) {
 	}
 }
 
-// buildViews fills the views of a schema that are not filled yet, and forgets those that are gone.
+// buildViews builds the views that are not built yet, and forgets dropped views.
 func (n *Node) buildViews(s *schema.Snapshot) {
 	b := &n.views
 	b.mu.Lock()
@@ -81,7 +81,7 @@ func (n *Node) buildViews(s *schema.Snapshot) {
 		delete(b.keys, id)
 		n.background.Go(func() {
 			n.noteView(id, false)
-			if key != nil { // else it went while this node was away
+			if key != nil { // nil if the view was dropped while this node was down
 				n.tellView(n.life, key, "")
 			}
 		})
@@ -123,7 +123,8 @@ func statusKey(t *schema.Table) []byte {
 	return request.JoinKey([][]byte{[]byte(t.Keyspace), []byte(t.Name)})
 }
 
-// tellView shows in system_distributed.view_build_status how far this node is with a view; "" when there is no such view any more.
+// tellView writes this node's build status to system_distributed.view_build_status. The status is "" for a dropped
+// view.
 func (n *Node) tellView(ctx context.Context, key []byte, status string) {
 	to := n.Schema().Table("system_distributed", "view_build_status")
 	var b request.Builder

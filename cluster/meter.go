@@ -32,7 +32,8 @@ var gossipVerbs = map[messaging.Verb]bool{
 	messaging.Shutdown: true,
 }
 
-// PoolStats implements admin.Node. There are no thread pools here: what is told is the work that each of Cassandra's does.
+// PoolStats implements admin.Node. Helenus has no thread pools, so it reports its work under the names of Cassandra's
+// pools.
 func (n *Node) PoolStats() admin.PoolStats {
 	mutation, read, flush := admin.Pool{Name: "MutationStage"}, admin.Pool{Name: "ReadStage"}, admin.Pool{Name: "MemtableFlushWriter"}
 	for _, t := range n.engine.Tables() {
@@ -75,7 +76,7 @@ func (n *Node) PoolStats() admin.PoolStats {
 	return s
 }
 
-// verbWait tells of a verb's requests.
+// verbWait summarizes how long a verb's requests waited.
 func verbWait(v *messaging.VerbStats) admin.VerbWait {
 	w := admin.VerbWait{Verb: v.Verb.String(), Dropped: v.Dropped + v.DroppedReplies}
 	if p := distributed(v.Queue, 1e3); p != nil {

@@ -38,7 +38,7 @@ type growing struct {
 	machines map[netip.AddrPort]*machine
 }
 
-// machine is what is left of a node that was killed.
+// machine is the part of a node that survives a kill.
 type machine struct {
 	fs     *vfs.Mem
 	cable  *cable.Cable
@@ -105,11 +105,11 @@ func (g *growing) kill(n *Node) *vfs.Mem {
 	m.closed = true
 	disk := m.fs.CrashClone(rand.New(rand.NewPCG(rand.Uint64(), 0)))
 	g.remove(n)
-	_ = n.Close() // its disk is another one by now
+	_ = n.Close() // the returned disk is a clone, so Close cannot change it
 	return disk
 }
 
-// any returns a node that takes clients.
+// any returns a node that serves clients.
 func (g *growing) any() *Node {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -135,7 +135,7 @@ const movingKeys = 3000
 
 func keyOf(k int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(k)) }
 
-// begin starts clients and returns what ends them.
+// begin starts clients and returns a function that stops them.
 func (g *growing) begin(copies int) (m *moving, end func()) {
 	await(g.t, "the first nodes see each other", func() bool {
 		return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 })
@@ -165,7 +165,7 @@ func (g *growing) begin(copies int) (m *moving, end func()) {
 	}
 }
 
-// check holds that each acknowledged write is there, and that no node has rows that are not its own.
+// check checks that each acknowledged write is there, and that no node has rows that are not its own.
 func (m *moving) check() {
 	t := m.t
 	t.Helper()
@@ -223,8 +223,8 @@ func TestGrow(t *testing.T) {
 	}
 }
 
-// TestMoveThroughCrashes kills nodes while one joins: that one, or one that gives it data. Each comes back, the move goes on to its end, and what was
-// acknowledged is there. HELENUS_MOVES says how often (3).
+// TestMoveThroughCrashes kills the joining node or one of its sources, and restarts it. The move must finish and keep
+// all acknowledged writes. HELENUS_MOVES sets the number of rounds (3).
 func TestMoveThroughCrashes(t *testing.T) {
 	rounds := 3
 	if n, err := strconv.Atoi(os.Getenv("HELENUS_MOVES")); err == nil {
@@ -278,7 +278,7 @@ func TestMoveThroughCrashes(t *testing.T) {
 	}
 }
 
-// TestRemoveDead kills a node for good and has the others make its copies anew, and lets another one take the place of a second.
+// TestRemoveDead removes one dead node, whose data the others must re-replicate, and replaces a second.
 func TestRemoveDead(t *testing.T) {
 	g := &growing{t: t}
 	for range 5 {
@@ -331,7 +331,7 @@ func valueAt(t testing.TB, n *Node, tb *schema.Table, key []byte, cl cql.Consist
 	return firstValue(t, it)
 }
 
-// localValue returns what a node itself has, 0 for nothing.
+// localValue returns the value in a node's own replica, or 0.
 func localValue(t testing.TB, n *Node, tb *schema.Table, key []byte) int64 {
 	t.Helper()
 	it, err := n.engine.Read(t.Context(), &request.Read{Table: tb, Keys: [][]byte{key}, Now: time.Now().Unix()})

@@ -1,8 +1,8 @@
-// Package cluster is a node: it owns the schema and its log, the ring, the storage engine and the coordinator, starts and stops
-// them, and is the Writer that planner/exec calls. Its noun is the Node.
+// Package cluster implements a Node. A Node owns the metadata log, the ring, the storage engine and the coordinator,
+// and starts and stops them. It is the Writer that planner/exec calls.
 //
 // Floor: above storage and the packages below cluster; it never sees parser or session. Source:
-// org.apache.cassandra.service.CassandraDaemon, StorageService; cluster.md 1 to 4.
+// org.apache.cassandra.service.CassandraDaemon, StorageService.
 package cluster
 
 import (
@@ -43,61 +43,61 @@ type Timeouts = coordinator.Timeouts
 
 // Options say what node to open. FS, Partitioner and Log must be set.
 type Options struct {
-	// FS holds the folder Dir; a file system in memory and Dir "" make a node that forgets.
+	// FS holds the folder Dir. With an in-memory file system and an empty Dir, nothing is persisted.
 	FS  vfs.FS
 	Dir string
-	// DirOption is how users give Dir, for advice in errors; "" for the flag of the command.
+	// DirOption names the option that sets Dir, for error messages. Empty means the command-line flag.
 	DirOption string
-	// Storage is for the engine; its folder is the node's.
+	// Storage configures the engine, which uses the node's folder.
 	Storage storage.Options
 
 	ClusterName string
 	DC, Rack    string
 	Snitch      string // a class name, shown by DESCRIBE CLUSTER
 	NumTokens   int
-	// TokensForRF is how many copies the node's data center has of what its tokens are to spread evenly; 0 for 3.
+	// TokensForRF is the replication factor that token allocation optimizes for. 0 means 3.
 	TokensForRF   int
 	InitialTokens []string
 	Partitioner   token.Partitioner
-	// Internode is the address that peers know the node by, Native the one that clients use. Listen is where the node itself is, when that is
-	// another address than Internode.
+	// Internode is the address advertised to peers, Native the one advertised to clients. Listen is the bound address,
+	// if it differs from Internode.
 	Internode, Native, Listen netip.AddrPort
 
-	// Peers is nil for a node that speaks with no other.
+	// Peers is nil for a standalone node.
 	Peers *PeerOptions
-	// Handoff is what a node without peers says of its hints until it is told otherwise.
+	// Handoff holds the initial hint settings that a node without peers reports.
 	Handoff admin.Handoff
 
 	Snapshots         SnapshotOptions
 	Timeouts          Timeouts
 	DefaultKeyspaceRF int
-	// MaterializedViews says whether clients may create some.
+	// MaterializedViews allows clients to create materialized views.
 	MaterializedViews bool
-	// DefaultIndex is the class of an index without USING, "" for that of regular ones.
+	// DefaultIndex is the class of an index created without USING. Empty means a regular index.
 	DefaultIndex string
 	Log          *slog.Logger
 }
 
 func (o *Options) dirOption() string { return cmp.Or(o.DirOption, "--data-dir") }
 
-// Node is one member of a cluster. All methods are safe for concurrent use, but for Close.
+// Node is one member of a cluster. All methods are safe for concurrent use, except Close.
 type Node struct {
 	opts   Options
 	self   *ring.Node // as it was at the start
 	meta   *metadata.Service
 	net    network
 	engine *storage.Engine
-	opened atomic.Pointer[storage.Engine] // engine, for who does not know whether the node is open yet
+	opened atomic.Pointer[storage.Engine] // the engine, for callers that may run before the node is open
 	lock   io.Closer                      // of the folder; nil in memory
 	folder *format.Folder                 // nil in memory
 	coord  *coordinator.Coordinator
-	// hints and the goroutine that they are handled on are nil in a cluster of one node.
+	// hints and hintLoop, which runs it, are nil on a node without peers.
 	hints    *hint.Keeper
 	hintLoop *loop.Loop
-	noHints  sync.Map // the data centers for which none are kept
+	noHints  sync.Map // the data centers that get no hints
 	lone     loneSwitches
 	times    proxyTimes
-	traces   sync.Map // by id: *Trace, of requests that other nodes may yet tell of
+	traces   sync.Map // trace id to *Trace, while other nodes may still send events
 	tables   *system.Tables
 	started  time.Time
 	clock    micros
@@ -105,21 +105,21 @@ type Node struct {
 	facts    atomic.Pointer[Facts]
 
 	state atomic.Pointer[state]
-	// following is held while a new state is taken.
+	// following is held while a new metadata state is applied.
 	following sync.Mutex
 	indexes   sync.Map // *building
 	views     viewBuilds
 	repairs   repairs
-	schedule  atomic.Pointer[schedule] // of repairs; nil for a node without others, or without a schedule
+	schedule  atomic.Pointer[schedule] // the repair schedule; nil without peers or with auto_repair off
 	listeners []func(schema.Event)     // guarded by following
 	herald    atomic.Pointer[herald]
 
-	// life ends with the node, end ends it, and background waits for what runs until then.
-	mover      atomic.Pointer[mover] // nil for a node without others
-	life       context.Context       //nolint:containedctx // of what the node does for nobody
+	mover atomic.Pointer[mover] // nil for a node without others
+	// life is the context of background work. end cancels it, and background waits for that work.
+	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
 	background sync.WaitGroup
-	crew       crew.Crew // serves requests of other nodes that may wait
+	crew       crew.Crew // runs peer requests that may block
 	native     atomic.Pointer[NativeTransport]
 	drained    atomic.Bool
 
@@ -128,7 +128,7 @@ type Node struct {
 	truncated atomic.Pointer[map[schema.UUID][]byte]
 }
 
-// state is what changes with the cluster's metadata, published as one.
+// state holds everything derived from the cluster metadata. It is published atomically.
 type state struct {
 	epoch      uint64
 	fence      uint64 // see metadata.State
@@ -138,7 +138,7 @@ type state struct {
 	placements map[string]*ring.Placement // by keyspace
 }
 
-// network is the way to the other nodes.
+// network connects this node to its peers.
 type network interface {
 	coordinator.Network
 	Handle(v messaging.Verb, f messaging.Handler)
@@ -151,8 +151,8 @@ const (
 	lockName = "node.lock"
 )
 
-// Open brings a node up to the point where it can answer: identity, metadata, data. The folder is created when it is not there. One that is not
-// this node's is left as it is. A new node waits for its cluster, until ctx ends.
+// Open loads a node's identity, metadata and data, so that it can serve requests. It creates a missing folder and
+// refuses a foreign one without changing it. A new node waits for its cluster until ctx ends.
 func Open(ctx context.Context, o Options) (*Node, error) {
 	o.Timeouts, o.TokensForRF = o.Timeouts.WithDefaults(), cmp.Or(o.TokensForRF, 3)
 	n := &Node{opts: o, started: time.Now(), net: alone{}}
@@ -184,13 +184,13 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 	return n, nil
 }
 
-// takeFolder makes the folder of the data this process's alone.
+// takeFolder locks the data folder for this process.
 func (n *Node) takeFolder() error {
 	o := &n.opts
 	lock := path.Join(o.Dir, lockName)
 	_, err := o.FS.Stat(lock)
 	locked := err == nil
-	if locked { // before anything is read that another process may be writing
+	if locked { // lock before reading files that another process may be writing
 		if err := n.lockFolder(lock); err != nil {
 			return err
 		}
@@ -309,7 +309,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		return err
 	}
 	n.buildViews(n.Schema())
-	n.applied(nil, n.meta.State(), nil) // what came meanwhile
+	n.applied(nil, n.meta.State(), nil) // catch up with changes made during the start
 	if p, ok := n.net.(*peers); ok {
 		n.serve(p, local)
 		if !n.opts.Peers.NoSchedule {
@@ -324,7 +324,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	return nil
 }
 
-// tellFound logs what a start has found in the folders of tables.
+// tellFound logs the unexpected files that the engine found in table folders.
 func (n *Node) tellFound(stats *storage.Stats) {
 	log := n.opts.Log
 	if stats.Removed > 0 {
@@ -362,9 +362,9 @@ func (n *Node) Timestamp(now int64) int64 { return n.clock.at(now) }
 // MemoryBytes returns what the tables take in memory.
 func (n *Node) MemoryBytes() int64 { return n.engine.MemoryBytes() }
 
-// Settle returns when a process that is killed would lose nothing of what it has written. All that leaves the node, to clients and to other
-// nodes, waits for it. So nobody has heard of a write, a promise of Paxos or a counter's value that the node does not know when it is back.
-// With an error nothing may leave: its log has failed.
+// Settle waits until all writes so far would survive a kill of the process. Every message to a client or peer waits for
+// it, so nobody sees a write, Paxos promise or counter value that a restart would lose. An error means that the commit
+// log has failed and nothing may be sent.
 func (n *Node) Settle() error {
 	if e := n.opened.Load(); e != nil {
 		return e.FlushLog()
@@ -399,8 +399,8 @@ func (n *Node) unlock() error {
 	return n.lock.Close()
 }
 
-// OnSchemaEvent registers a listener that is called for each schema event, before the statement that made it is answered. It is
-// called before the node answers requests and must not block.
+// OnSchemaEvent registers a listener for schema events. The listener runs before the statement is answered and must not
+// block. Register it before the node serves requests.
 func (n *Node) OnSchemaEvent(f func(schema.Event)) {
 	n.following.Lock()
 	defer n.following.Unlock()

@@ -19,7 +19,7 @@ type MetadataLog struct {
 	lock io.Closer
 }
 
-// OpenMetadataLog opens that of the node in a folder, and keeps the node from being started until Close.
+// OpenMetadataLog opens the metadata log in dir. The node cannot start until Close.
 func OpenMetadataLog(fsys vfs.FS, dir string) (*MetadataLog, error) {
 	name := path.Join(dir, metadataName)
 	if _, err := fsys.Stat(name); err != nil {

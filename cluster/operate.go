@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// The node is what the verbs of its admin endpoint are for.
+// Node implements the verbs of the admin endpoint.
 var _ admin.Node = (*Node)(nil)
 
 // currentVersion is the version of the tables that the engine writes.
@@ -40,7 +40,7 @@ func (n *Node) Flush(ctx context.Context, tables []*schema.Table) error {
 	return n.engine.Flush(ctx, ids(tables)...)
 }
 
-// Drain implements admin.Node: clients are sent away, and nothing is left in the log. What is on disk does not change from then on.
+// Drain implements admin.Node. It disconnects clients and flushes all memtables. The files do not change afterwards.
 func (n *Node) Drain(ctx context.Context) error {
 	n.drained.Store(true)
 	if err := n.StopClients(ctx); err != nil {
@@ -55,8 +55,8 @@ func (n *Node) Drain(ctx context.Context) error {
 	return n.engine.Drain(ctx)
 }
 
-// FlushAll ends writes and puts what memtables hold on disk, so that the next start has nothing to replay. What ctx leaves no time
-// for stays in the log.
+// FlushAll stops writes and flushes all memtables, so that the next start has nothing to replay. If ctx ends first, the
+// rest stays in the commit log.
 func (n *Node) FlushAll(ctx context.Context) error {
 	if n.drained.Load() {
 		return nil
@@ -110,12 +110,12 @@ func (n *Node) Info() (admin.Info, error) {
 	return i, nil
 }
 
-// cacheKeyShare is which part of the cache of tables on disk, one in this many, is for keys.
+// cacheKeyShare says that 1/cacheKeyShare of the SSTable cache holds keys.
 const cacheKeyShare = 8
 
 func uuidText(id schema.UUID) string { return string(types.AppendUUIDText(nil, id[:])) }
 
-// percent returns a part in percent, 100 of nothing, with one digit behind the point.
+// percent returns part/all in percent with one decimal, or 100 if all is 0.
 func percent(part, all int64) float64 {
 	if all == 0 {
 		return 100
@@ -123,7 +123,7 @@ func percent(part, all int64) float64 {
 	return math.Round(float64(part)/float64(all)*1000) / 10
 }
 
-// eachLive calls f with the live tables on disk of a table; one that was dropped meanwhile has none.
+// eachLive calls f for each live SSTable of a table. A dropped table has none.
 func (n *Node) eachLive(t *schema.Table, f func(*storage.File)) error {
 	live, err := n.engine.Live(t.ID)
 	if err != nil {
@@ -180,7 +180,7 @@ func (n *Node) TableStats(t *schema.Table) (admin.TableStats, error) {
 	return s, err
 }
 
-// mean returns the mean, -1 of nothing.
+// mean returns the mean, or -1 if there are no samples.
 func mean(r storage.Recent) float64 {
 	if r.Count == 0 {
 		return -1
@@ -197,11 +197,11 @@ func (n *Node) fileSize(f *storage.File, component string) int64 {
 	return info.Size
 }
 
-// tableSums adds up what the tables on disk of a table say.
+// tableSums adds up the statistics of a table's SSTables.
 type tableSums struct {
-	now              int64 // what was deleted before can be dropped
+	now              int64 // older tombstones are droppable
 	compressed       bool
-	stored, length   int64 // of what is compressed, in bytes
+	stored, length   int64 // bytes of compressed SSTables, after and before compression
 	partitions       float64
 	partitionBytes   float64
 	cells, droppable float64
@@ -281,7 +281,7 @@ func (n *Node) TableHistograms(t *schema.Table) (admin.TableHistograms, error) {
 	return h, err
 }
 
-// distributed returns what was counted in units of one unit each, nil when that was nothing.
+// distributed returns the percentiles of d in the given unit, or nil if d is empty.
 func distributed(d latency.Distribution, unit float64) *admin.Percentiles {
 	if d.Count == 0 {
 		return nil
@@ -302,7 +302,8 @@ func percentiles(s *sstable.Spread) *admin.Percentiles {
 	return &p
 }
 
-// VerifyTables implements admin.Node: all of every file is read, but for a quick one, which finds the tables open.
+// VerifyTables implements admin.Node. It reads every file in full. A quick check only confirms that the SSTables are
+// open.
 func (n *Node) VerifyTables(ctx context.Context, v admin.Verify, tables []*schema.Table) error {
 	for _, t := range tables {
 		live, err := n.engine.Live(t.ID)

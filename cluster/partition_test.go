@@ -52,8 +52,8 @@ func await(t testing.TB, what string, holds func() bool) {
 	}
 }
 
-// TestPartition holds that a node that is cut off and the others take each other for down, that it writes alone what needs nobody else,
-// and that all is one ring again afterwards.
+// TestPartition cuts a node off. Both sides must see each other as down, the node must accept writes that need no other
+// replica, and the ring must heal afterwards.
 func TestPartition(t *testing.T) {
 	nodes, cables := openRingWithCables(t, 3)
 	tb := testKeyspace(t, nodes[0], 3)
@@ -77,7 +77,7 @@ func TestPartition(t *testing.T) {
 	}
 }
 
-// TestChangeWithoutNode holds that a change of the schema waits for a node that has just vanished only until it is taken for down.
+// TestChangeWithoutNode checks that a schema change waits for a vanished node only until it is marked down.
 func TestChangeWithoutNode(t *testing.T) {
 	nodes, cables := openRingWithCables(t, 3)
 	testKeyspace(t, nodes[0], 3)

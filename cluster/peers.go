@@ -26,25 +26,26 @@ import (
 
 // PeerOptions say how a node speaks with others.
 type PeerOptions struct {
-	// Listener accepts them at Options.Internode, or what that address is mapped to. The node closes it.
+	// Listener accepts peers at Options.Internode, or at the address that it maps to. The node closes it.
 	Listener net.Listener
-	// Dial connects to them; nil takes the system's way.
+	// Dial connects to peers. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Seeds are where a new node looks for its cluster; one that is the only seed begins one.
+	// Seeds are the nodes that a new node asks for its cluster. A node that is its only seed starts a new cluster.
 	Seeds []netip.AddrPort
 	// JoinWithoutData is auto_bootstrap: false.
 	JoinWithoutData bool
-	// Replace is the address of a dead node whose place this one takes when it starts for the first time; invalid for none.
+	// Replace is the address of the dead node that this one replaces at its first start, or the zero value.
 	Replace netip.AddrPort
-	// Hints says what is kept for nodes that are down; FS, Dir, Find and Log are the node's.
+	// Hints configures hinted handoff. The node fills in FS, Dir, Find and Log.
 	Hints hint.Options
-	// NoHintsFor are the data centers for whose nodes none are kept.
+	// NoHintsFor lists the data centers that get no hints.
 	NoHintsFor          []string
 	PhiConvictThreshold float64
-	// NoSchedule is auto_repair: false, by which ranges are repaired only when an operator calls for it.
+	// NoSchedule is auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
 	Limits     messaging.Limits
-	// Compression and Encryption say to which peers connections are compressed and encrypted; Encryption nil for none.
+	// Compression and Encryption select the peers whose connections are compressed and encrypted. Encryption may be
+	// nil.
 	Compression messaging.Scope
 	Encryption  *messaging.Encryption
 }
@@ -66,20 +67,20 @@ func (alone) Handle(messaging.Verb, messaging.Handler) {}
 type peers struct {
 	*messaging.Messenger
 	gossip *gossip.Service
-	// late are the handlers of verbs that are answered once the data are open.
+	// late are the handlers of verbs that are answered once the storage engine is open.
 	late [256]atomic.Pointer[messaging.Handler]
 }
 
-// dataVerbs are answered once the data are open.
+// dataVerbs are answered once the storage engine is open.
 var dataVerbs = [...]messaging.Verb{
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare,
 }
 
-// errStarting is what a node answers before its data are open.
+// errStarting is what a node answers before its storage engine is open.
 var errStarting = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the node is starting"}
 
-// newPeers makes the network; it is used once start was called.
+// newPeers creates the network. Call start before using it.
 func (n *Node) newPeers() *peers {
 	o := n.opts.Peers
 	p := &peers{Messenger: messaging.New(messaging.Options{
@@ -127,10 +128,10 @@ func (n *Node) newPeers() *peers {
 // Alive implements coordinator.Network.
 func (p *peers) Alive(n *ring.Node) bool { return p.gossip.Alive(n.Internode) }
 
-// lateNetwork takes handlers when the network runs already.
+// lateNetwork accepts handlers after the network has started.
 type lateNetwork struct{ *peers }
 
-// Handle has f answer a verb of the data.
+// Handle sets the handler of one of the dataVerbs.
 func (l lateNetwork) Handle(v messaging.Verb, f messaging.Handler) {
 	if !slices.Contains(dataVerbs[:], v) {
 		panic(fmt.Sprintf("%v is missing in dataVerbs: nobody would answer it", v))
@@ -138,7 +139,7 @@ func (l lateNetwork) Handle(v messaging.Verb, f messaging.Handler) {
 	l.late[v].Store(&f)
 }
 
-// start begins to listen, joins the cluster, and begins to look after the others.
+// start listens, joins the cluster and starts gossip.
 func (p *peers) start(ctx context.Context, n *Node) error {
 	host := n.meta.HostID()
 	p.Start(host, n.opts.Peers.Listener)
@@ -148,10 +149,10 @@ func (p *peers) start(ctx context.Context, n *Node) error {
 	return p.gossip.Start(host, n.meta.State().Cluster.ID)
 }
 
-// Close tells the others and ends the network.
+// Close announces the shutdown and closes the network.
 func (p *peers) Close() error { return errors.Join(p.gossip.Close(), p.Messenger.Close()) }
 
-// fence returns the least epoch that requests for data must know.
+// fence returns the oldest epoch that a data request may carry.
 func (n *Node) fence() uint64 {
 	least := n.state.Load().fence
 	if m := n.mover.Load(); m != nil {
@@ -197,7 +198,7 @@ func (n *Node) serve(p *peers, r *replica.Replica) {
 	})
 }
 
-// openHints opens what is kept for other nodes.
+// openHints opens the hint store.
 func (n *Node) openHints(p *peers) (coordinator.Hints, error) {
 	o := n.opts.Peers.Hints
 	if o.Dir == "" {
@@ -228,7 +229,7 @@ func (n *Node) openHints(p *peers) (coordinator.Hints, error) {
 	return keeper{k, &n.noHints}, nil
 }
 
-// keeper is a hint.Keeper as the coordinator sees it. without are the data centers for which nothing is kept.
+// keeper adapts a hint.Keeper to the coordinator. without holds the data centers that get no hints.
 type keeper struct {
 	*hint.Keeper
 	without *sync.Map
@@ -240,7 +241,7 @@ func (k keeper) Keep(n *ring.Node, mutations []byte) bool {
 	return !without && k.Keeper.Keep(n.ID, mutations)
 }
 
-// closeHints writes what is kept and not on disk yet.
+// closeHints writes buffered hints to disk.
 func (n *Node) closeHints() {
 	if n.hints != nil {
 		n.hintLoop.Post(func() { n.hints.Flush() })
@@ -248,10 +249,10 @@ func (n *Node) closeHints() {
 	}
 }
 
-// HasPeers reports whether the cluster has other nodes than this one, which may have to be asked.
+// HasPeers reports whether the cluster has other nodes.
 func (n *Node) HasPeers() bool { return len(n.state.Load().topology.Nodes()) > 1 }
 
-// inRing returns this node as the ring has it now: with its tokens when it is in there.
+// inRing returns this node's current record. It has tokens once the node has entered the ring.
 func (n *Node) inRing() *ring.Node {
 	for _, x := range n.nodes() {
 		if x.ID == n.self.ID {
@@ -298,7 +299,7 @@ func (n *Node) directory() []netip.AddrPort {
 	return out
 }
 
-// awaitEpoch calls then when this node has an epoch; not at all behind a deadline.
+// awaitEpoch calls then once this node has reached epoch, unless the deadline has passed.
 func (n *Node) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	if s := n.state.Load(); s != nil && s.epoch >= epoch {
 		then()

@@ -11,10 +11,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// proxyTimes are how long requests of clients took, in nanoseconds: of each kind, and by table.
-// Source: org.apache.cassandra.metrics.ClientRequestsMetricsHolder, TableMetrics.coordinatorReadLatency and those beside it.
+// proxyTimes holds the latencies of client requests in nanoseconds, by kind and by table. Source:
+// org.apache.cassandra.metrics.ClientRequestsMetricsHolder, TableMetrics.coordinatorReadLatency.
 type proxyTimes struct {
-	alone  [kinds]atomic.Int64 // requests that no other node had to do with
+	alone  [kinds]atomic.Int64 // requests that involved no other node
 	kinds  [kinds]latency.Histogram
 	tables sync.Map // by id: *tableTimes
 }
@@ -31,21 +31,20 @@ const (
 	kinds = int(iota)
 )
 
-// tableTimes are of the requests on a table that are told by table: reads, scans and writes.
+// tableTimes holds one table's latencies of reads, scans and writes.
 type tableTimes [writes + 1]latency.Histogram
 
-// timedShare is which part of the requests is timed where no other node has to be asked: one in so many. To take the time of each would be
-// a twentieth of the work.
+// timedShare says that one in this many local requests is timed. Timing all would cost about 5 %.
 const timedShare = 32
 
-// timing is a request whose time is taken; the zero value is one whose time is not.
+// timing measures one request. The zero value measures nothing.
 type timing struct {
 	begun time.Time
 	kind  *latency.Histogram
-	table *latency.Histogram // nil for kinds that are not told by table
+	table *latency.Histogram // nil for kinds without a per-table histogram
 }
 
-// time begins a request on a table.
+// time starts timing a request.
 func (p *proxyTimes) time(k kind, t *schema.Table, alone bool) timing {
 	if alone && p.alone[k].Add(1)%timedShare != 1 {
 		return timing{}
@@ -65,7 +64,7 @@ func (p *proxyTimes) of(table schema.UUID) *tableTimes {
 	return v.(*tableTimes)
 }
 
-// end ends the request.
+// end records the request's latency.
 func (t timing) end() {
 	if t.begun.IsZero() {
 		return
@@ -77,7 +76,7 @@ func (t timing) end() {
 	}
 }
 
-// rows returns it with the end of the request at its Close.
+// rows wraps an iterator so that its Close records the latency.
 func (t timing) rows(it row.Iterator) row.Iterator {
 	if t.begun.IsZero() {
 		return it
@@ -85,7 +84,7 @@ func (t timing) rows(it row.Iterator) row.Iterator {
 	return &timedRows{it, t}
 }
 
-// timedRows are the rows of a read whose time is taken.
+// timedRows are the rows of a timed read.
 type timedRows struct {
 	row.Iterator
 	timing timing

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// BenchmarkProxyTime is what it costs to count a request of a client, and to take the time of some.
+// BenchmarkProxyTime measures the cost of counting requests and timing a sample of them.
 func BenchmarkProxyTime(b *testing.B) {
 	var p proxyTimes
 	t := &schema.Table{ID: schema.UUID{1}}

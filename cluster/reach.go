@@ -13,12 +13,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Reach is what clients are told of another node.
+// Reach is an event about another node that is sent to clients.
 type Reach uint8
 
-// What there is to tell, in the order in which it happens.
+// The events, in the order in which they occur.
 const (
-	NewNode Reach = iota // it came into the cluster, and takes clients
+	NewNode Reach = iota // the node has joined and serves clients
 	NodeUp
 	NodeDown
 	RemovedNode
@@ -27,13 +27,14 @@ const (
 // acquaintance is what clients were told of a node.
 type acquaintance struct {
 	node  *ring.Node
-	old   bool // it was there before, or they know that it is new
+	old   bool // clients need no NewNode event for it
 	up    bool
-	going bool // they are to be told soon that it is not up any more
+	going bool // a delayed down event is pending
 }
 
-// acquaintances decide what clients are told, each thing once and in an order that drivers can follow: a node is new before it is up, and
-// both come when it takes clients. It is a state machine. Source: org.apache.cassandra.transport.Server.EventNotifier; protocol.md 3.7.
+// acquaintances is the state machine that decides which node events clients get. Each event is sent once, in the order
+// that drivers expect: new before up, and both only when the node serves clients. Source:
+// org.apache.cassandra.transport.Server.EventNotifier.
 type acquaintances struct {
 	self *ring.Node
 	all  []*acquaintance
@@ -42,17 +43,17 @@ type acquaintances struct {
 	later func(func())
 }
 
-// downDelay is how much later than this node clients hear that a node is down. Drivers do not believe it while they have a connection to it, and
-// those of a process that has ended take a moment to end too.
+// downDelay delays the event that a node is down. Drivers ignore the event while they have a connection to the node,
+// and the connections of a dead process take a moment to close.
 const downDelay = 100 * time.Millisecond
 
-// look compares what clients were told with how it is: which nodes there are, and which of them take clients.
+// look sends events for all changes in the set of nodes and in which of them serve clients.
 func (a *acquaintances) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 	a.all = slices.DeleteFunc(a.all, func(x *acquaintance) bool {
 		gone := !slices.ContainsFunc(nodes, func(n *ring.Node) bool { return n.ID == x.node.ID })
 		if gone && x.old {
 			a.tell(x.node, RemovedNode)
-			x.going = false // nothing more is said of it
+			x.going = false // cancel the pending down event
 		}
 		return gone
 	})
@@ -67,7 +68,7 @@ func (a *acquaintances) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 		}
 		x.node = n
 		switch up := serves(n); {
-		case up && x.going: // it was away
+		case up && x.going: // it returned before the down event was sent
 			a.gone(x)
 			fallthrough
 		case up && !x.up:
@@ -83,7 +84,7 @@ func (a *acquaintances) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 	}
 }
 
-// gone tells that a node is down, unless that was told.
+// gone sends the down event, unless it was already sent.
 func (a *acquaintances) gone(x *acquaintance) {
 	if x.going {
 		x.going, x.up = false, false
@@ -100,21 +101,21 @@ func (a *acquaintances) find(id schema.UUID) *acquaintance {
 	return nil
 }
 
-// herald tells clients of the other nodes. What happens to it happens on its loop.
+// herald sends node events to clients. All its work runs on its loop.
 type herald struct {
 	*loop.Loop
 	n     *Node
 	peers *peers
 	known acquaintances
-	// asked says of each node whether it has said what it is since it can be reached: before, what is known is of an earlier life.
+	// asked records whether each node has sent its gossip state since it became reachable. Until then, the known state
+	// may be from before a restart.
 	asked map[netip.AddrPort]*bool
 }
 
-// askAgain is how long after a peer that can be reached has not said what it is it is asked again.
+// askAgain is the delay before a reachable peer is asked again for its gossip state.
 const askAgain = 100 * time.Millisecond
 
-// OnReach has a listener told of each change of the other nodes that matters to clients, from now on. The listener must not block. It is
-// called once, before the node answers requests.
+// OnReach sets the listener for node events, which must not block. Call OnReach once, before the node serves requests.
 func (n *Node) OnReach(f func(native netip.AddrPort, r Reach)) {
 	p, ok := n.net.(*peers)
 	if !ok {
@@ -133,15 +134,15 @@ func (n *Node) OnReach(f func(native netip.AddrPort, r Reach)) {
 	go h.Run()
 }
 
-// ServeClients says whether this node takes clients from now on, which those of others are told.
+// ServeClients announces whether this node serves clients. Its peers notify their own clients.
 func (n *Node) ServeClients(on bool) {
 	if p, ok := n.net.(*peers); ok {
 		p.gossip.Set(gossip.RPCReady, strconv.FormatBool(on))
 	}
 }
 
-// Leave has the others send this node nothing new, and their clients know that it is about to stop. It returns when what they had sent is
-// answered, or half a second is over.
+// Leave announces that this node is about to stop, so that peers send it no new requests and notify their clients. It
+// waits up to half a second for pending requests.
 func (n *Node) Leave() {
 	p, ok := n.net.(*peers)
 	if !ok {
@@ -160,7 +161,7 @@ func (n *Node) Leave() {
 	}
 }
 
-// A node that leaves waits until others have asked nothing for quietTime, for leaveTime at most.
+// A stopping node waits until no peer request has come for quietTime, but no longer than leaveTime.
 const (
 	quietTime = 10 * time.Millisecond
 	leaveTime = 500 * time.Millisecond
@@ -177,7 +178,7 @@ func (p *peers) received() (all, open int64) {
 	return all, open
 }
 
-// reachChanged takes a new verdict on whether a peer can be reached.
+// reachChanged handles a peer going up or down.
 func (n *Node) reachChanged(e gossip.Event) {
 	if h := n.herald.Load(); h != nil {
 		h.Post(func() { h.reached(e.Peer) })
@@ -189,14 +190,14 @@ func (n *Node) reachChanged(e gossip.Event) {
 	}
 }
 
-// lookAround has clients told of what has changed.
+// lookAround schedules a call of look.
 func (n *Node) lookAround() {
 	if h := n.herald.Load(); h != nil {
 		h.Post(h.look)
 	}
 }
 
-// look tells what has changed.
+// look sends the events that are due.
 func (h *herald) look() {
 	h.known.look(h.n.nodes(), func(x *ring.Node) bool {
 		said := h.asked[x.Internode]
@@ -204,7 +205,7 @@ func (h *herald) look() {
 	})
 }
 
-// reached looks at a peer that can be reached since now, or not any more.
+// reached handles a peer that just became reachable or unreachable.
 func (h *herald) reached(peer netip.AddrPort) {
 	said := new(bool)
 	h.asked[peer] = said
@@ -212,7 +213,7 @@ func (h *herald) reached(peer netip.AddrPort) {
 	h.ask(peer, said)
 }
 
-// ask has a peer say what it is, until it has or cannot be reached.
+// ask requests a peer's gossip state, and retries while the peer is reachable.
 func (h *herald) ask(peer netip.AddrPort, said *bool) {
 	if !h.peers.gossip.Alive(peer) || h.asked[peer] != said {
 		return

@@ -13,7 +13,7 @@ import (
 
 var reachNames = map[Reach]string{NewNode: "new", NodeUp: "up", NodeDown: "down", RemovedNode: "removed"}
 
-// TestAcquaintances holds what clients are told, and in which order, of what happens to other nodes.
+// TestAcquaintances checks which node events clients get, and their order.
 func TestAcquaintances(t *testing.T) {
 	node := func(id byte) *ring.Node {
 		return &ring.Node{ID: [16]byte{id}, Native: netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, id}), 9042)}
@@ -40,7 +40,7 @@ func TestAcquaintances(t *testing.T) {
 		{"123", "123", "3 down, 3 up"}, // it started again at once
 		{"123", "123.", ""},
 		{"123", "12", ""},
-		{"12", "12", "3 removed"}, // and not that it is down, later
+		{"12", "12", "3 removed"}, // no down event follows
 		{"12", "12.", ""},
 		{"123", "123", "3 new, 3 up"},
 		{"1234", "123", ""},
@@ -67,7 +67,7 @@ func TestAcquaintances(t *testing.T) {
 	}
 }
 
-// TestReach holds that clients hear of a node when it takes clients, and at once when it cannot be reached, but nothing twice.
+// TestReach checks that clients get one event when a node starts to serve, and one as soon as it is unreachable.
 func TestReach(t *testing.T) {
 	nodes, cables := openRingWithCables(t, 3)
 	var mu sync.Mutex

@@ -34,7 +34,7 @@ func newRegisterStep(t *schema.Table, s linear.Step) *registerStep {
 
 func (s *registerStep) Read() *request.Read { return &s.read }
 
-// Decide writes To where From is.
+// Decide writes To if the value is From.
 func (s *registerStep) Decide(it row.Iterator, timestamp int64) ([]request.Mutation, bool, error) {
 	if s.found = registerValue(it); s.found != s.From {
 		return nil, false, it.Err()
@@ -69,8 +69,9 @@ func (s *registerStep) run(n *Node) (linear.Result, error) {
 	return linear.Result{Value: registerValue(it)}, it.Err()
 }
 
-// TestRegistersThroughPartitions has clients of all nodes compare, set and read registers, with one to three copies, while nodes are cut off: one,
-// two, some again and again at short intervals. The history must be that of registers. HELENUS_PARTITIONS says how often (2).
+// TestRegistersThroughPartitions runs compare-and-set and reads through all nodes, with one to three replicas, while
+// one or two nodes are cut off, sometimes repeatedly. The history must be linearizable. HELENUS_PARTITIONS sets the
+// number of rounds (2).
 func TestRegistersThroughPartitions(t *testing.T) {
 	partitions := 2
 	if s := os.Getenv("HELENUS_PARTITIONS"); s != "" {

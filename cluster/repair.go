@@ -22,35 +22,36 @@ import (
 )
 
 const (
-	// repairsKept is how many repairs that have ended can still be asked about.
+	// repairsKept is the number of finished repairs that can still be queried.
 	repairsKept = 50
 	// maxRepairThreads is how many tables may be repaired at a time.
 	maxRepairThreads = 4
-	// repairWait is how long who asks for news waits for some.
+	// repairWait is how long a progress request waits for new output.
 	repairWait = 5 * time.Second
-	// onlyWhenNamed is the keyspace that is repaired when a call names it, and not with all others. Source: org.apache.cassandra.tools.nodetool.Repair.
+	// onlyWhenNamed is a keyspace that is repaired only when the operator names it. Source:
+	// org.apache.cassandra.tools.nodetool.Repair.
 	onlyWhenNamed = "system_distributed"
 )
 
-// repairs are those that this node leads.
+// repairs holds the repairs that this node coordinates.
 type repairs struct {
 	mu       sync.Mutex
 	ids      int
-	commands int // each keyspace is one
+	commands int // one per keyspace
 	list     []*repairRun
 }
 
-// repairRun is one call of repair: command after command, each for a keyspace.
+// repairRun is one call of nodetool repair. It runs one command per keyspace, in sequence.
 type repairRun struct {
 	id    int
 	ended bool
 	err   string
 	lines []admin.RepairLine
-	news  chan struct{} // closed when there are some
-	// scheduled says that nobody called for it: it gives way to who does.
+	news  chan struct{} // closed when there is new output
+	// scheduled marks an automatic repair, which yields to one started by an operator.
 	scheduled bool
 
-	// The command that goes on:
+	// The running command:
 	session schema.UUID
 	cancel  context.CancelFunc
 	over    chan struct{} // closed at its end
@@ -112,14 +113,14 @@ func (r *repairs) add(scheduled bool) *repairRun {
 	return run
 }
 
-// remove forgets a repair that nobody follows.
+// remove forgets a repair that no client is watching.
 func (r *repairs) remove(run *repairRun) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.list = slices.DeleteFunc(r.list, func(x *repairRun) bool { return x == run })
 }
 
-// repairAll repairs keyspace after keyspace, up to the first that fails.
+// repairAll repairs the keyspaces in order and stops at the first failure.
 func (n *Node) repairAll(run *repairRun, o *admin.RepairOptions, tables []*schema.Table) {
 	var err error
 	for len(tables) > 0 && err == nil {
@@ -140,7 +141,7 @@ func (n *Node) repairAll(run *repairRun, o *admin.RepairOptions, tables []*schem
 	close(run.news)
 }
 
-// tell adds a line for who follows the repair.
+// tell adds a line to the repair's output.
 func (n *Node) tell(run *repairRun, format string, args ...any) {
 	n.repairs.mu.Lock()
 	defer n.repairs.mu.Unlock()
@@ -177,7 +178,7 @@ func (n *Node) repairKeyspace(run *repairRun, o *admin.RepairOptions, ks string,
 	return nil
 }
 
-// begin carries a command out and tells what came of it.
+// begin runs the command and reports its result.
 func (c *repairCommand) begin(ctx context.Context, t *ring.Topology, p *ring.Placement) (result string, err error) {
 	c.n.repairs.mu.Lock()
 	c.n.repairs.commands++
@@ -191,7 +192,8 @@ func (c *repairCommand) begin(ctx context.Context, t *ring.Topology, p *ring.Pla
 	return c.carryOut(ctx, p, local)
 }
 
-// inWords tells a duration as Java's DurationFormatUtils.formatDurationWords does, without zeros at the start and the end.
+// inWords formats a duration as Java's DurationFormatUtils.formatDurationWords does, without leading and trailing zero
+// units.
 func inWords(d time.Duration) string {
 	var out []string
 	left, said := int64(d/time.Second), 0
@@ -218,7 +220,8 @@ func inWords(d time.Duration) string {
 	return strings.Join(out[:said], " ")
 }
 
-// own sets the ranges to repair and returns all that this node holds. Source: StorageService.getPrimaryRanges, RepairCoordinator.
+// own sets the ranges to repair and returns all ranges that this node holds. Source: StorageService.getPrimaryRanges,
+// RepairCoordinator.
 func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.Range, err error) {
 	for _, r := range t.Ranges() {
 		replicas := p.Replicas(r.End)
@@ -262,7 +265,7 @@ func (c *repairCommand) texts(ranges []token.Range) []string {
 	return out
 }
 
-// options tells what is done as Cassandra tells it. Source: RepairOption.toString.
+// options formats the options as Cassandra does. Source: RepairOption.toString.
 func (c *repairCommand) options() string {
 	preview := "NONE"
 	if c.o.Preview {
@@ -290,7 +293,7 @@ func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
 	return out
 }
 
-// living returns the nodes that are up: all, unless --force lets the others out.
+// living returns the nodes that are up. A node that is down is an error, except with --force.
 func (c *repairCommand) living(nodes []*ring.Node) (out []*ring.Node, err error) {
 	for _, x := range nodes {
 		switch {
@@ -318,7 +321,7 @@ func isNamed(x *ring.Node, host string) bool {
 	return x.Internode.Addr().String() == host || x.Internode.String() == host
 }
 
-// repairSession is ranges that the same nodes hold.
+// repairSession groups the ranges that have the same replicas.
 type repairSession struct {
 	id     schema.UUID
 	nodes  []*ring.Node // without this one
@@ -352,7 +355,7 @@ func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*rep
 			return nil, err
 		}
 		nodes = slices.DeleteFunc(nodes, func(x *ring.Node) bool { return x.ID == c.n.self.ID })
-		if len(nodes) == 0 { // all others are down, and --force passes over them
+		if len(nodes) == 0 { // all others are down, and --force skips them
 			continue
 		}
 		i := slices.IndexFunc(out, func(s *repairSession) bool { return slices.Equal(s.nodes, nodes) })
@@ -364,7 +367,7 @@ func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*rep
 	return out, nil
 }
 
-// carryOut repairs session after session.
+// carryOut runs the sessions in order.
 func (c *repairCommand) carryOut(ctx context.Context, p *ring.Placement, local []token.Range) (result string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -410,7 +413,7 @@ func (c *repairCommand) carryOut(ctx context.Context, p *ring.Placement, local [
 	return fmt.Sprintf("Preview complete\n%s: %d rows or deletions are not on all replicas; %d bytes would be sent to other nodes, and %d come here", c.ks, differ, sent, fetched), nil
 }
 
-// enter begins a command unless another one repairs some of the same. One that nobody called for is ended first.
+// enter registers a command, unless it overlaps a running one. An overlapping scheduled repair is cancelled first.
 func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFunc) error {
 	r := &c.n.repairs
 	r.mu.Lock()
@@ -436,7 +439,7 @@ func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFu
 	return nil
 }
 
-// rival returns a repair that has some of the same rows, and their table. repairs.mu is held.
+// rival returns an overlapping repair and the table that they share. The caller holds repairs.mu.
 func (c *repairCommand) rival() (*repairRun, *schema.Table) {
 	for _, other := range c.n.repairs.list {
 		if other.cancel == nil {
@@ -501,7 +504,7 @@ func (c *repairCommand) table(ctx context.Context, s *repairSession, t *schema.T
 	return nil
 }
 
-// parts returns a range as ranges of keys, which do not wrap around.
+// parts splits a token range into key ranges that do not wrap around.
 func (c *repairCommand) parts(r token.Range) []request.KeyRange {
 	start, end := request.KeyBound{Token: r.Start}, request.KeyBound{Token: r.End, Inclusive: true}
 	if r.Start.Less(r.End) {

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// repaired has a node repair tables and returns all that it told.
+// repaired runs a repair and returns its output.
 func repaired(t *testing.T, n *Node, o admin.RepairOptions) (text string, err string) {
 	t.Helper()
 	var tables []*schema.Table
@@ -39,7 +39,7 @@ func repaired(t *testing.T, n *Node, o admin.RepairOptions) (text string, err st
 	}
 }
 
-// TestRepairOptions holds what a repair tells, and how it refuses what makes no sense. Source: what nodetool of Cassandra 5.0.6 printed.
+// TestRepairOptions compares the output and errors of repair with those of Cassandra 5.0.6's nodetool.
 func TestRepairOptions(t *testing.T) {
 	nodes := openRing(t, 3)
 	table := testKeyspace(t, nodes[0], 3)
@@ -54,8 +54,8 @@ func TestRepairOptions(t *testing.T) {
 	greatest := n.opts.Partitioner.Format(n.state.Load().topology.Ranges()[1].End)
 	for _, v := range []struct {
 		o    admin.RepairOptions
-		text string // a pattern of some of it
-		err  string // the same
+		text string // a pattern that the output must match
+		err  string // a pattern that the error must match
 	}{
 		{admin.RepairOptions{}, `Starting repair command #\d+ \(\S+\), repairing keyspace k with repair options \(parallelism: parallel, primary range: false, ` +
 			`incremental: false, job threads: 1, ColumnFamilies: \[\], dataCenters: \[\], hosts: \[\], previewKind: NONE, # of ranges: 48, `, ""},
@@ -91,7 +91,8 @@ func TestRepairOptions(t *testing.T) {
 	}
 }
 
-// TestRepairCancelled cancels a repair, during which no other one may have the same ranges, and finds all of it in the history.
+// TestRepairCancelled checks that a running repair blocks overlapping ones, can be cancelled, and appears in the
+// history.
 func TestRepairCancelled(t *testing.T) {
 	nodes := openRing(t, 2)
 	table := testKeyspace(t, nodes[0], 2)
@@ -138,7 +139,7 @@ func TestRepairCancelled(t *testing.T) {
 	}
 }
 
-// TestRepairWithoutReplica finds a replica down: a repair fails and names it, and with --force goes on without it.
+// TestRepairWithoutReplica checks that a repair fails and names a replica that is down, and skips it with --force.
 func TestRepairWithoutReplica(t *testing.T) {
 	g := &growing{t: t}
 	for range 3 {

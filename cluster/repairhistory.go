@@ -16,7 +16,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Operators and their tools read in system_distributed what was repaired, and when. Source: org.apache.cassandra.schema.SystemDistributedKeyspace.
+// The repair history is written to system_distributed for operators and their tools. Source:
+// org.apache.cassandra.schema.SystemDistributedKeyspace.
 
 // tellStart writes that a command has begun.
 func (c *repairCommand) tellStart(ctx context.Context) {
@@ -45,8 +46,8 @@ func (c *repairCommand) tellEnd(ctx context.Context, err error) {
 	c.n.record(ctx, "parent_repair_history", [][]byte{c.id[:]}, nil, columns)
 }
 
-// tellJob writes that the repair of a table has begun; what it returns writes how it ended. As in Cassandra a session has one row a table, with
-// its last range.
+// tellJob records the start of a table's repair and returns a function that records its end. As in Cassandra, a session
+// has one row per table, which shows its last range.
 func (c *repairCommand) tellJob(ctx context.Context, s *repairSession, t *schema.Table) func(error) {
 	if c.o.Preview {
 		return func(error) {}
@@ -81,7 +82,8 @@ func (n *Node) record(ctx context.Context, table string, key, clustering [][]byt
 	}
 }
 
-// rowOf makes a write of a row, whose values are of the types that the histories of repairs have. ttl is in seconds, 0 for ever.
+// rowOf builds the mutation for one row. It supports only the column types of the repair history. ttl is in seconds; 0
+// means no expiry.
 func (n *Node) rowOf(t *schema.Table, key, clustering [][]byte, columns map[string]any, ttl int32) request.Mutation {
 	joined := key[0]
 	if len(key) > 1 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRestart holds that a node that was away knows all that the others have agreed on meanwhile when it is open, before clients ask it.
+// TestRestart checks that a restarted node has caught up with the metadata log when Open returns.
 func TestRestart(t *testing.T) {
 	options := make([]Options, 3)
 	nodes := openRingWith(t, 3, func(i int, o *Options) { options[i] = *o })

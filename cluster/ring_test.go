@@ -26,7 +26,7 @@ func openRing(t testing.TB, n int) []*Node {
 	return openRingWith(t, n, func(int, *Options) {})
 }
 
-// openRingWith is openRing with something else about each node.
+// openRingWith is like openRing but lets adjust change each node's options.
 func openRingWith(t testing.TB, n int, adjust func(i int, o *Options)) []*Node {
 	t.Helper()
 	listeners := make([]net.Listener, n)

@@ -22,7 +22,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// schedule is the schedule of repairs of this node, and the goroutine that it is handled on.
+// schedule holds this node's repair schedule and the goroutine that runs it.
 type schedule struct {
 	*upkeep.Scheduler
 	loop *loop.Loop
@@ -31,20 +31,22 @@ type schedule struct {
 const (
 	// pausedMark is an empty file in the node's folder that says that the schedule is paused.
 	pausedMark = "repairs-paused"
-	// scheduledRows is how many rows are compared at a time when nobody waits for it: few, so that clients need not wait.
+	// scheduledRows is the number of rows that a scheduled repair compares at a time. It is small to keep client
+	// latency low.
 	scheduledRows = 200
-	// restShare is how many times as long as a piece took its replicas are left alone afterwards. A busy node takes longer, and is asked less.
+	// restShare is the pause after each piece, as a multiple of the time that the piece took. So a busy node gets less
+	// repair work.
 	restShare = 9
-	// usualGrace is gc_grace_seconds for tables that keep no deletions.
+	// usualGrace stands in for gc_grace_seconds where that is 0.
 	usualGrace = 864000
 	// finalized is the state of a repair that has succeeded. Source: org.apache.cassandra.repair.consistent.ConsistentSession.State.
 	finalized int32 = 4
 )
 
-// unscheduled are keyspaces whose rows are not worth it: histories and traces, which expire.
+// unscheduled lists the keyspaces that the schedule skips. They hold histories and traces, which expire.
 var unscheduled = []string{onlyWhenNamed, "system_traces"}
 
-// openSchedule begins to repair what is this node's turn.
+// openSchedule starts this node's scheduled repairs.
 func (n *Node) openSchedule() error {
 	known, err := n.loadRepaired()
 	if err != nil {
@@ -73,8 +75,8 @@ func (n *Node) openSchedule() error {
 	return nil
 }
 
-// turns returns what is repaired by this node, and how often: each range by the first of its replicas. While data move nobody repairs: two nodes
-// could take a range for theirs.
+// turns returns the ranges that this node repairs and their intervals. A range belongs to its first replica. During a
+// move there are none, because two nodes could claim the same range.
 func (n *Node) turns() map[upkeep.Part]time.Duration {
 	s, m := n.state.Load(), n.meta.State()
 	if m.Move != nil || len(m.Unclean) > 0 || s.topology.Size() < 2 {
@@ -135,7 +137,7 @@ func (n *Node) repairPart(ctx context.Context, p upkeep.Part, late bool) error {
 	return err
 }
 
-// keepRepaired writes to system.repairs that the tables of a part were repaired, until another round has surely ended.
+// keepRepaired records a part's repair in system.repairs. The row expires after the next round must have ended.
 func (n *Node) keepRepaired(p upkeep.Part, begun time.Time, every time.Duration) {
 	s := n.state.Load()
 	id := n.TimeUUID()
@@ -160,7 +162,7 @@ func (n *Node) keepRepaired(p upkeep.Part, begun time.Time, every time.Duration)
 	}
 }
 
-// loadRepaired returns when the last repairs began of which earlier lives of this node know.
+// loadRepaired reads the start time of each part's last repair.
 func (n *Node) loadRepaired() (map[upkeep.Part]time.Time, error) {
 	t := n.Schema().Table("system", "repairs")
 	now := time.Now().Unix()
@@ -179,7 +181,7 @@ func (n *Node) loadRepaired() (map[upkeep.Part]time.Time, error) {
 				continue
 			}
 			begun := time.UnixMilli(int64(binary.BigEndian.Uint64(at[0].Value)))
-			for _, id := range ids { // any table that is still there tells the keyspace
+			for _, id := range ids { // any remaining table identifies the keyspace
 				if len(id.Path) != len(schema.UUID{}) {
 					continue
 				}
@@ -236,7 +238,7 @@ func (n *Node) pausedBefore() (bool, error) {
 	return err == nil, err
 }
 
-// errUnscheduled is why the schedule cannot be paused.
+// errUnscheduled means that there is no schedule to pause.
 var errUnscheduled = admin.Failed("this node has no schedule of repairs: it is alone, or was started with auto_repair: false")
 
 // PauseRepairs implements admin.Node.

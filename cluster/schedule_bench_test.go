@@ -10,8 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// BenchmarkBesideSchedule measures what clients notice of scheduled repairs: three nodes in this process take 1,000 writes and reads a second at
-// QUORUM, in slices of a second with repairs without a pause and slices without any. The 99th percentiles are told in microseconds.
+// BenchmarkBesideSchedule measures how scheduled repairs affect clients. Three in-process nodes serve 1,000 writes and
+// reads a second at QUORUM. Seconds of continuous repair alternate with seconds without. It reports the 99th
+// percentiles in microseconds.
 func BenchmarkBesideSchedule(b *testing.B) {
 	nodes := openRing(b, 3)
 	table := testKeyspace(b, nodes[0], 3)

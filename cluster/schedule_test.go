@@ -43,7 +43,8 @@ func scheduled(t *testing.T, nodes []*Node) (parts []admin.ScheduledRepair) {
 	return parts
 }
 
-// TestSchedule lets a ring repair itself: a write that one replica missed comes to it, without being read, and each range has one node that repairs it.
+// TestSchedule checks that scheduled repairs deliver a missed write without any read, and that exactly one node repairs
+// each range.
 func TestSchedule(t *testing.T) {
 	nodes := openRingWith(t, 3, func(_ int, o *Options) { o.NumTokens = 2 })
 	table := testKeyspace(t, nodes[0], 3)
@@ -81,7 +82,7 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
-// TestScheduleAfterRestart finds a schedule as it was when its node ended: when ranges were repaired, and that it is paused.
+// TestScheduleAfterRestart checks that the repair times and the pause survive a restart.
 func TestScheduleAfterRestart(t *testing.T) {
 	g := &growing{t: t}
 	for range 2 {
@@ -142,7 +143,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 	})
 }
 
-// TestNoSchedule finds none at a node that is alone, and at one that was told so.
+// TestNoSchedule checks that there is no schedule on a single node or with auto_repair off.
 func TestNoSchedule(t *testing.T) {
 	at := netip.MustParseAddrPort("127.0.0.1:7000") // where nobody listens
 	alone, err := Open(t.Context(), Options{
@@ -168,7 +169,7 @@ func TestNoSchedule(t *testing.T) {
 	}
 }
 
-// TestScheduledGivesWay calls for a repair of ranges that the schedule has begun with: that one ends.
+// TestScheduledGivesWay checks that an operator's repair cancels an overlapping scheduled one.
 func TestScheduledGivesWay(t *testing.T) {
 	nodes := openRingWith(t, 2, func(_ int, o *Options) { o.NumTokens = 1 })
 	table := testKeyspace(t, nodes[0], 2)

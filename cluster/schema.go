@@ -19,19 +19,19 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The times of a schema change.
+// Timing of a schema change.
 const (
 	// changeTimeout is how long a change may wait for the majority that decides on it.
 	changeTimeout = 10 * time.Second
 	// catchUpTimeout is how long a node that starts waits for changes that were made while it was away.
 	catchUpTimeout = 5 * time.Second
-	// changeAgain is the longest wait before a change is made anew that another one came before.
+	// changeAgain is the longest delay before retrying a change that lost a race.
 	changeAgain = 20 * time.Millisecond
 )
 
-// ApplySchema makes one change of the schema: make sees the current snapshot, and what it returns goes into the metadata log, from which
-// all nodes take it. It is made anew when another change came first. Behind it stands the change visible on this node, and on all that
-// are up unless a warning says otherwise.
+// ApplySchema changes the schema. make computes the change from the current snapshot, and is called again if another
+// change commits first. On return the change is visible on this node and, unless a warning says otherwise, on all nodes
+// that are up.
 func (n *Node) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -70,8 +70,8 @@ func (n *Node) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *sch
 	}
 }
 
-// catchUp waits for what the cluster has decided while this node was away. It is called when the others see that the node is up, and before
-// clients do: who changes the schema waits for those that are up, so that a client that was told of a change finds it on every node.
+// catchUp waits for the changes made while this node was down. It runs after peers see the node as up and before
+// clients do. Later schema changes wait for this node, so a client finds every acknowledged change on it.
 func (n *Node) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
@@ -86,7 +86,7 @@ func (n *Node) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// schemaEnv is what schema statements depend on beside the schema.
+// schemaEnv returns the inputs of schema statements other than the schema itself.
 func (n *Node) schemaEnv(s *state) *schema.Env {
 	env := &schema.Env{DataCenters: map[string]int{}, DefaultKeyspaceRF: n.opts.DefaultKeyspaceRF, Views: n.opts.MaterializedViews, DefaultIndex: n.opts.DefaultIndex, NewID: n.TimeUUID, Now: n.clock.next()}
 	for _, x := range s.topology.Nodes() {
@@ -95,7 +95,7 @@ func (n *Node) schemaEnv(s *state) *schema.Env {
 	return env
 }
 
-// Datacenters returns the names of the data centers that there are.
+// Datacenters returns the names of all data centers.
 func (n *Node) Datacenters() []string {
 	return slices.Sorted(maps.Keys(n.schemaEnv(n.state.Load()).DataCenters))
 }
@@ -111,12 +111,12 @@ func (n *Node) livePeers() []netip.AddrPort {
 	return out
 }
 
-// applied takes a new state of the metadata: the log calls it for one after the other.
+// applied handles a new metadata state. The log calls it for each state in order.
 func (n *Node) applied(_, next *metadata.State, events []schema.Event) {
 	n.following.Lock()
 	defer n.following.Unlock()
 	if n.engine == nil || next.Epoch <= n.state.Load().epoch {
-		return // the node is starting: it will look itself, or has
+		return // the node is starting and reads the state itself
 	}
 	old := n.state.Load().snapshot
 	if old != next.Schema {
@@ -145,7 +145,7 @@ func (n *Node) applied(_, next *metadata.State, events []schema.Event) {
 	}
 }
 
-// publish makes a state of the metadata the current one, with the placements of its keyspaces.
+// publish installs a metadata state together with the placements of its keyspaces.
 func (n *Node) publish(s *metadata.State) error {
 	st := &state{epoch: s.Epoch, fence: s.Fence, cluster: s.Cluster, snapshot: s.Schema, topology: s.Topology, placements: make(map[string]*ring.Placement, len(s.Schema.Keyspaces))}
 	for name, ks := range s.Schema.Keyspaces {
@@ -162,14 +162,14 @@ func (n *Node) publish(s *metadata.State) error {
 	return nil
 }
 
-// building is an index that is filled with what was written before it was made.
+// building tracks the initial build of an index.
 type building struct {
 	name string
 	done chan struct{}
 	err  error
 }
 
-// buildIndexes begins to fill the indexes that next has and old had not.
+// buildIndexes starts to build the indexes that are in next but not in old.
 func (n *Node) buildIndexes(old, next *schema.Snapshot) {
 	if old == next {
 		return
@@ -188,7 +188,7 @@ func (n *Node) buildIndexes(old, next *schema.Snapshot) {
 	}
 }
 
-// awaitIndexes returns when the indexes are built that are being built now.
+// awaitIndexes waits for the running index builds.
 func (n *Node) awaitIndexes(ctx context.Context) error {
 	var failed []string
 	n.indexes.Range(func(k, _ any) bool {

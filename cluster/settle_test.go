@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// TestSettle holds, with the default commitlog_sync, that a replica which has said that it has a write still has it when its process is
-// killed at that moment; and that the coordinator has it when a client is about to be told.
+// TestSettle checks that, with the default commitlog_sync, a write survives a kill right after it is acknowledged, on a
+// replica and on the coordinator.
 func TestSettle(t *testing.T) {
 	disks := make([]*vfs.Mem, 3)
 	nodes := openRingWith(t, 3, func(i int, o *Options) {
@@ -35,7 +35,7 @@ func TestSettle(t *testing.T) {
 	}
 }
 
-// onDisk reports whether a file in a folder, or in one below it, contains some bytes.
+// onDisk reports whether any file below dir contains want.
 func onDisk(t *testing.T, fs *vfs.Mem, dir string, want []byte) bool {
 	t.Helper()
 	names, err := fs.List(dir)

@@ -56,7 +56,7 @@ func (c *slowConn) send() {
 	}
 }
 
-// TestSlowReplica has one of three nodes answer 200 ms late. Reads at QUORUM that others coordinate learn to do without it, but for a few.
+// TestSlowReplica delays one of three nodes by 200 ms. Nearly all QUORUM reads through the other nodes must avoid it.
 func TestSlowReplica(t *testing.T) {
 	var delay atomic.Int64
 	nodes := openRingWith(t, 3, func(i int, o *Options) {

@@ -14,15 +14,15 @@ import (
 
 // SnapshotOptions say which snapshots and backups a node makes by itself.
 type SnapshotOptions struct {
-	// Auto makes a snapshot of a table that is truncated or dropped, which expires after AutoTTL; 0 is never: auto_snapshot,
-	// auto_snapshot_ttl.
+	// Auto (auto_snapshot) takes a snapshot when a table is truncated or dropped. It expires after AutoTTL
+	// (auto_snapshot_ttl), or never if that is 0.
 	Auto    bool
 	AutoTTL time.Duration
-	// Incremental keeps every flushed table on disk in the folder backups: incremental_backups.
+	// Incremental (incremental_backups) keeps every flushed SSTable in the backups folder.
 	Incremental bool
 }
 
-// snapshotOptions are those of a snapshot that is made now.
+// snapshotOptions returns the options for a snapshot taken now.
 func (n *Node) snapshotOptions(ttl time.Duration) storage.SnapshotOptions {
 	o := storage.SnapshotOptions{Now: time.Now(), CQL: func(t *schema.Table) string {
 		return schema.SnapshotCQL(n.Schema().Keyspaces[t.Keyspace], t)
@@ -33,10 +33,10 @@ func (n *Node) snapshotOptions(ttl time.Duration) storage.SnapshotOptions {
 	return o
 }
 
-// hooks are what the node does when the engine's files come and go.
+// hooks returns the callbacks that the engine runs when it adds or removes SSTables.
 func (n *Node) hooks(e *storage.Engine) storage.Hooks {
 	o := n.opts.Snapshots
-	h := storage.Hooks{Bringing: func(t *schema.Table) { // the views lack the rows until they are filled again, by the next start if this one ends
+	h := storage.Hooks{Bringing: func(t *schema.Table) { // mark the views as unbuilt first, so that they are rebuilt even after a crash
 		for _, v := range t.Views {
 			n.noteViewIn(e, v.ID, false)
 		}
@@ -55,7 +55,7 @@ func (n *Node) hooks(e *storage.Engine) storage.Hooks {
 		allowed := func(t *schema.Table) bool { return t.Options.AllowAutoSnapshot == nil || *t.Options.AllowAutoSnapshot }
 		h.FlushBeforeDiscard = func(t *schema.Table, _ bool) bool { return allowed(t) }
 		h.Discard = func(t *schema.Table, files []*storage.File, dropped bool) {
-			// Deviation: of a table that holds nothing there is no snapshot.
+			// Deviation: an empty table gets no snapshot.
 			if !allowed(t) || len(files) == 0 {
 				return
 			}
@@ -94,7 +94,7 @@ func (n *Node) ListSnapshots() ([]admin.Snapshot, error) {
 	return out, err
 }
 
-// told returns what a client is told of a snapshot.
+// told converts a snapshot to its admin form.
 func told(s *storage.Snapshot) admin.Snapshot {
 	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size}
 	if !s.Created.IsZero() {
@@ -114,10 +114,10 @@ func (n *Node) ClearSnapshots(f func(*admin.Snapshot) bool) error {
 	})
 }
 
-// expireEvery is how often snapshots are looked at whose time may be over. Source: cassandra.snapshot.expiration_period, 60 s.
+// expireEvery is the interval between checks for expired snapshots. Source: cassandra.snapshot.expiration_period, 60 s.
 const expireEvery = time.Minute
 
-// expireSnapshots removes snapshots whose time is over, until stop is closed.
+// expireSnapshots removes expired snapshots until stop is closed.
 func (n *Node) expireSnapshots(stop <-chan struct{}) {
 	ticker := time.NewTicker(expireEvery)
 	defer ticker.Stop()

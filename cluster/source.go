@@ -22,23 +22,23 @@ type BatchFacts = system.BatchSizes
 // PreparedFacts is a row of system.prepared_statements.
 type PreparedFacts = system.Prepared
 
-// Facts are what the system tables show of the parts of the server that this package does not see. Nil functions show nothing.
+// Facts supplies system tables with data from higher layers of the server. A nil function yields no rows.
 type Facts struct {
 	Settings map[string]string
 	Clients  func() []system.Client
 	Prepared func() []system.Prepared
 	Metrics  func() system.Metrics
-	// Requests returns how many requests of clients are served now, and how many were.
+	// Requests returns the numbers of active and completed client requests.
 	Requests func() (active, completed int64)
-	// LogLevels are the levels of loggers by name; SetLogLevel sets one, and for two empty names takes back all that was set.
+	// LogLevels returns the level of each logger. SetLogLevel sets one; two empty strings reset all.
 	LogLevels   func() map[string]string
 	SetLogLevel func(logger, level string) error
 }
 
-// SetFacts tells the node what its system tables show of the rest of the server.
+// SetFacts sets the node's Facts.
 func (n *Node) SetFacts(f Facts) { n.facts.Store(&f) }
 
-// source is the node as its system tables read it.
+// source adapts the node to system.Source.
 type source struct{ n *Node }
 
 func (s source) Schema() *schema.Snapshot { return s.n.Schema() }
@@ -62,7 +62,7 @@ func (s source) Peers() []system.Peer {
 	st := n.state.Load()
 	var out []system.Peer
 	for _, x := range st.topology.Nodes() {
-		if x.ID == n.self.ID || len(x.Tokens) == 0 { // one that is joining is nobody's peer yet
+		if x.ID == n.self.ID || len(x.Tokens) == 0 { // a joining node is not listed as a peer yet
 			continue
 		}
 		out = append(out, system.Peer{
@@ -79,7 +79,7 @@ var settingOfTimeout = map[string]string{
 	"cascontention": "cas_contention_timeout", "truncate": "truncate_request_timeout", "misc": "request_timeout",
 }
 
-// Settings returns what was given, but for what is another value now.
+// Settings returns the configured settings, with runtime changes applied.
 func (s source) Settings() map[string]string {
 	now, began := s.n.Timeouts(), s.n.opts.Timeouts
 	all := maps.Clone(s.n.facts.Load().Settings)

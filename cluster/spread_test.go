@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// replicate gives the test's keyspace another number of copies.
+// replicate changes the replication factor of the test keyspace.
 func replicate(t *testing.T, n *Node, copies int) error {
 	t.Helper()
 	_, err := n.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
@@ -25,8 +25,8 @@ func replicate(t *testing.T, n *Node, copies int) error {
 	return err
 }
 
-// TestSpread gives a keyspace more copies under load. Nobody reads less than was acknowledged, at no moment, and no operation fails; in the end each
-// replica has all rows itself.
+// TestSpread raises a replication factor under load. No read may miss an acknowledged write, and no operation may fail.
+// In the end each replica must hold all rows.
 func TestSpread(t *testing.T) {
 	g := &growing{t: t}
 	for range 4 {
@@ -80,7 +80,8 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// TestSpreadWithoutNode gives a keyspace more copies while a node is down, and has one die while it is given rows: writes go on.
+// TestSpreadWithoutNode raises a replication factor while a node is down, and kills a node that is receiving rows.
+// Writes must continue.
 func TestSpreadWithoutNode(t *testing.T) {
 	g := &growing{t: t}
 	for range 3 {

@@ -19,7 +19,7 @@ import (
 // loadEvery is how often a node tells the others how much data it has. Source: LoadBroadcaster.BROADCAST_INTERVAL.
 const loadEvery = time.Minute
 
-// tellLoad tells the others how much data this node has, again and again.
+// tellLoad periodically gossips this node's data size.
 func (n *Node) tellLoad(p *peers) {
 	t := time.NewTicker(loadEvery)
 	defer t.Stop()
@@ -35,7 +35,7 @@ func (n *Node) tellLoad(p *peers) {
 	}
 }
 
-// load returns the bytes of all tables on disk.
+// load returns the bytes of all SSTables.
 func (n *Node) load() (bytes int64, err error) {
 	for _, t := range n.engine.Tables() {
 		if err := n.eachLive(t, func(f *storage.File) { bytes += f.Size() }); err != nil {
@@ -45,7 +45,7 @@ func (n *Node) load() (bytes int64, err error) {
 	return bytes, nil
 }
 
-// loadOf returns what a node has said of its load, admin.UnknownLoad when it has said nothing yet.
+// loadOf returns a node's gossiped load, or admin.UnknownLoad.
 func (n *Node) loadOf(x *ring.Node) int64 {
 	if x.ID == n.self.ID {
 		if load, err := n.load(); err == nil {
@@ -94,14 +94,15 @@ func (n *Node) Status(keyspace string) (admin.Status, error) {
 	return out, nil
 }
 
-// compareAddresses orders IP addresses given as text as numbers.
+// compareAddresses compares two textual IP addresses numerically.
 func compareAddresses(a, b string) int {
 	x, _ := netip.ParseAddr(a)
 	y, _ := netip.ParseAddr(b)
 	return x.Compare(y)
 }
 
-// alike returns a keyspace that all of users are replicated like, "" when there is none. Source: Schema.getUserKeyspaces.
+// alike returns a keyspace whose replication all user keyspaces share, or "" if they differ. Source:
+// Schema.getUserKeyspaces.
 func (n *Node) alike() string {
 	first, text := "", ""
 	keyspaces := n.Schema().Keyspaces

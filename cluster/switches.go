@@ -11,17 +11,17 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// NativeTransport is the server of CQL clients, as an operator turns it on and off.
+// NativeTransport lets an operator turn the CQL server on and off.
 type NativeTransport interface {
 	Running() bool
 	Start() error
 	// Stop returns when clients have their answers, or ctx ends.
 	Stop(ctx context.Context) error
-	// Hush has clients wait for their answers until it is called with false.
+	// Hush holds back answers until it is called with false.
 	Hush(on bool)
 }
 
-// SetNative says how clients are served. It is called before the node answers requests.
+// SetNative sets the CQL server. Call it before the node serves requests.
 func (n *Node) SetNative(t NativeTransport) { n.native.Store(&t) }
 
 // NativeRunning implements admin.Node.
@@ -66,7 +66,7 @@ func (n *Node) SwitchGossip(on bool) error {
 	return p.gossip.Switch(on)
 }
 
-// timeout returns the timeout of a kind that can be set, or nil.
+// timeout returns the adjustable request timeout named kind, or nil.
 func timeout(t *coordinator.Timeouts, kind string) *time.Duration {
 	switch kind {
 	case "read":
@@ -87,7 +87,7 @@ func timeout(t *coordinator.Timeouts, kind string) *time.Duration {
 	return nil
 }
 
-// patience returns the timeout of connections of a kind that can be set, or nil.
+// patience returns the adjustable connection timeout named kind, or nil.
 func patience(p *messaging.Patience, kind string) *time.Duration {
 	switch kind {
 	case "internodeconnect":
@@ -114,7 +114,7 @@ func (n *Node) Timeout(kind string) (ms int64, err error) {
 	return 0, unknownTimeout(kind)
 }
 
-// Timeouts returns how long replicas are waited for.
+// Timeouts returns how long the coordinator waits for replicas.
 func (n *Node) Timeouts() Timeouts { return n.coord.Timeouts() }
 
 // SetTimeout implements admin.Node.
@@ -142,7 +142,7 @@ func (n *Node) SetTimeout(kind string, ms int64) error {
 	return nil
 }
 
-// unknownTimeout is the answer about a timeout that cannot be asked for.
+// unknownTimeout returns the error for an unsupported kind of timeout.
 func unknownTimeout(kind string) error {
 	if slices.Contains(admin.TimeoutKinds, kind) {
 		return admin.Unsupported("the timeout %s is of connections that this node does not have", kind)

@@ -11,11 +11,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// TestTombstones holds that a client hears why a read of too many tombstones failed, whichever replicas found them.
+// TestTombstones checks that a read over too many tombstones reports that reason, whichever replica found them.
 func TestTombstones(t *testing.T) {
 	nodes := openRingWith(t, 3, func(_ int, o *Options) { o.Storage.Tombstones = storage.TombstoneLimits{Fail: 5} })
 	table := testKeyspace(t, nodes[0], 3)
-	for i := range 600 { // a range of tokens has more than five
+	for i := range 600 { // enough for more than five in one token range
 		key := []byte{0, 0, byte(i >> 8), byte(i)}
 		var m request.Builder
 		m.Reset(table, key, token.Murmur3{}.Token(key))

@@ -16,19 +16,20 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Bounds of tracing: what a client can make the node keep.
+// Limits on the resources that tracing may use.
 const (
 	// traceTTL is how long traces are kept, in seconds. Source: Config.trace_type_query_ttl.
 	traceTTL = 86400
 	// maxTraceEvents and maxTraceText bound one trace.
 	maxTraceEvents = 1000
 	maxTraceText   = 16 << 10
-	// traceWait is how long a request waits for other nodes to tell what they did for it, and lateTrace how long they may yet do so then.
+	// traceWait is how long a request waits for the events of other nodes. Later events are still accepted for
+	// lateTrace.
 	traceWait = 100 * time.Millisecond
 	lateTrace = 10 * time.Second
 )
 
-// Trace records one request in system_traces, with what other nodes did for it. It is for one request, whose goroutines may all add to it.
+// Trace records one request in system_traces, including the events of other nodes. It is safe for concurrent use.
 type Trace struct {
 	n          *Node
 	id         schema.UUID
@@ -39,12 +40,12 @@ type Trace struct {
 
 	mu     sync.Mutex // guards the rest
 	events []traceEvent
-	asked  int           // requests to other nodes that have not told what they did
-	heard  chan struct{} // one place: asked went down
+	asked  int           // peer requests whose events have not arrived
+	heard  chan struct{} // capacity 1; signals that asked decreased
 	ended  bool
 }
 
-// traceEvent is something that a node did. Its id says when.
+// traceEvent is one step on one node. Its id contains the time.
 type traceEvent struct {
 	id       schema.UUID
 	source   netip.AddrPort
@@ -59,7 +60,7 @@ const (
 	networkThread = "Messaging-EventLoop"
 )
 
-// NewTrace begins the trace of a request of a client's address. parameters are what system_traces.sessions shows.
+// NewTrace starts a trace. client is the client's address; parameters appear in system_traces.sessions.
 func (n *Node) NewTrace(client, request string, parameters map[string]string) *Trace {
 	t := &Trace{
 		n: n, id: n.TimeUUID(), started: time.Now(), client: client, request: request, parameters: parameters, heard: make(chan struct{}, 1),
@@ -91,8 +92,8 @@ func clip(s string) string {
 	return s
 }
 
-// End writes the trace. Clients take it for complete when duration is there, so all of it is written as one, once other nodes have told what
-// they did; those that do not within traceWait tell it later.
+// End waits up to traceWait for the events of other nodes, then writes the trace in one step, because clients consider
+// it complete once duration is set. Later events are added separately.
 func (t *Trace) End() {
 	duration := time.Since(t.started)
 	t.await()
@@ -158,7 +159,7 @@ func (t *Trace) eventRows(table *schema.Table, events []traceEvent) []request.Mu
 		w.liveness()
 		w.cell("activity", []byte(e.activity))
 		w.cell("source", e.source.Addr().AsSlice())
-		w.cell("source_elapsed", int4(max(int32(e.elapsed.Microseconds()), 1))) // cqlsh takes 0 for none
+		w.cell("source_elapsed", int4(max(int32(e.elapsed.Microseconds()), 1))) // cqlsh treats 0 as missing
 		w.cell("source_port", int4(int32(e.source.Port())))
 		w.cell("thread", []byte(e.thread))
 	}

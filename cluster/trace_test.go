@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// traced returns what system_traces.events has of a trace, as source and activity, and how long the request took by its session.
+// traced returns the source and activity of a trace's events, and the duration from its session row.
 func traced(t *testing.T, n *Node, id schema.UUID) (events []string, duration bool) {
 	t.Helper()
 	for _, name := range []string{"sessions", "events"} {
@@ -39,7 +39,7 @@ func traced(t *testing.T, n *Node, id schema.UUID) (events []string, duration bo
 	return events, duration
 }
 
-// TestTrace holds that a traced request shows what all replicas did for it, and is not held up by one that is gone.
+// TestTrace checks that a traced request shows what all replicas did for it, and is not held up by one that is gone.
 func TestTrace(t *testing.T) {
 	nodes, cables := openRingWithCables(t, 3)
 	tb := testKeyspace(t, nodes[0], 3)
@@ -99,7 +99,7 @@ func TestTrace(t *testing.T) {
 	})
 }
 
-// FuzzTrace holds that what a node sends of a trace is understood or refused, and that what is understood comes out again.
+// FuzzTrace checks that an encoded trace is either rejected or survives a round trip.
 func FuzzTrace(f *testing.F) {
 	f.Add(appendTrace(nil, [16]byte{1}, []traceEvent{{id: schema.UUID{2}, elapsed: 5 * time.Microsecond, thread: "ReadStage", activity: "Read"}}))
 	f.Add([]byte("0123456789abcdef0123456789abcdef1234\xff\xff"))

@@ -18,7 +18,7 @@ import (
 // A traced request carries the trace's id to other nodes. Each of them notes what it does, and sends that to the coordinator, which writes the
 // trace as a whole. Source: org.apache.cassandra.tracing.Tracing; there each node writes what it did by itself.
 
-// traceKey is under which a context has its trace.
+// traceKey is the context key of a trace.
 type traceKey struct{}
 
 // Context returns a context whose reads and writes are traced.
@@ -26,8 +26,8 @@ func (t *Trace) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// coordinatorOf returns the coordinator of a request: one that notes what it does when the request is traced. first is what it does first, ""
-// for nothing that is worth a line.
+// coordinatorOf returns the coordinator for a request, a tracing one if ctx has a trace. first is the first event, or
+// "" for none.
 func (n *Node) coordinatorOf(ctx context.Context, first string) *coordinator.Coordinator {
 	t, ok := ctx.Value(traceKey{}).(*Trace)
 	if !ok {
@@ -42,7 +42,7 @@ func (n *Node) coordinatorOf(ctx context.Context, first string) *coordinator.Coo
 	)
 }
 
-// tracedNetwork notes what is sent to other nodes for a request, and has them trace it.
+// tracedNetwork records the messages of a request and asks their receivers to trace them.
 type tracedNetwork struct {
 	coordinator.Network
 	t *Trace
@@ -74,14 +74,14 @@ func (x *tracedNetwork) Call(to netip.AddrPort, m messaging.Message, done func([
 		} else {
 			t.note(networkThread, fmt.Sprintf("%v of /%v failed: %v", m.Verb, to, err))
 			if _, answered := errors.AsType[*messaging.Failure](err); !answered {
-				t.expect(-1) // nothing is to be heard
+				t.expect(-1) // no events will come
 			}
 		}
 		done(reply, err)
 	})
 }
 
-// expect notes that requests were sent, or that what became of them is known.
+// expect adjusts the number of peers whose events are pending.
 func (t *Trace) expect(n int) {
 	t.mu.Lock()
 	t.asked += n
@@ -94,7 +94,7 @@ func (t *Trace) expect(n int) {
 	}
 }
 
-// await returns when all other nodes have told what they did, or traceWait is over.
+// await waits up to traceWait for the events of all other nodes.
 func (t *Trace) await() {
 	over := time.NewTimer(traceWait)
 	defer over.Stop()
@@ -113,7 +113,7 @@ func (t *Trace) await() {
 	}
 }
 
-// tell takes what another node did. When the trace is written already, it is added to it.
+// tell adds another node's events, even if the trace is already written.
 func (t *Trace) tell(events []traceEvent) {
 	t.mu.Lock()
 	ended := t.ended
@@ -126,7 +126,7 @@ func (t *Trace) tell(events []traceEvent) {
 	t.expect(-1)
 }
 
-// remoteTrace is what this node does for a request that another one traces.
+// remoteTrace collects this node's events for a request that another node coordinates.
 type remoteTrace struct {
 	n       *Node
 	started time.Time
@@ -145,7 +145,7 @@ func (t *remoteTrace) note(thread, activity string) {
 	}
 }
 
-// traceRequest has a request of another node traced, and returns its reply, which sends the trace before the answer.
+// traceRequest starts to trace a peer's request. It returns a reply function that sends the events before the answer.
 func (n *Node) traceRequest(p *peers, v messaging.Verb, q *messaging.Request, reply func([]byte, error)) func([]byte, error) {
 	t := &remoteTrace{n: n, started: time.Now(), thread: "MutationStage"}
 	if v == messaging.Read || v == messaging.ReadRange {
@@ -164,19 +164,19 @@ func (n *Node) traceRequest(p *peers, v messaging.Verb, q *messaging.Request, re
 	}
 }
 
-// takeTrace takes what another node did for a request of this one.
+// takeTrace receives a peer's events for a request that this node coordinates.
 func (n *Node) takeTrace(q *messaging.Request, _ func([]byte, error)) {
 	id, events, err := parseTrace(q.Body, q.From)
 	if err != nil {
 		return
 	}
 	if t, ok := n.traces.Load(id); ok {
-		go t.(*Trace).tell(events) // it may be written
+		go t.(*Trace).tell(events) // tell may block on a write
 	}
 }
 
-// A trace on its way: the id of the trace, then for each event its id, the elapsed microseconds as 4 bytes little-endian, and thread and
-// activity, each behind its length in 2 bytes.
+// appendTrace encodes the trace id and the events. Each event has its id, the elapsed microseconds (4 bytes,
+// little-endian), the thread and the activity. Both strings have a 2-byte length prefix.
 func appendTrace(dst []byte, id [16]byte, events []traceEvent) []byte {
 	dst = append(dst, id[:]...)
 	for i := range events {
@@ -189,10 +189,10 @@ func appendTrace(dst []byte, id [16]byte, events []traceEvent) []byte {
 	return dst
 }
 
-// errTrace is input that is no trace.
+// errTrace reports a malformed trace.
 var errTrace = errors.New("the trace is damaged")
 
-// parseTrace reads what a node sent.
+// parseTrace decodes the output of appendTrace.
 func parseTrace(b []byte, source netip.AddrPort) (id schema.UUID, events []traceEvent, err error) {
 	if len(b) < len(id) {
 		return id, nil, errTrace

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// truncate removes the rows that this node has of a table and of its materialized views, and remembers when: what others have kept for this node
-// since before must not bring them back.
+// truncate removes this node's rows of a table and its materialized views. It records the time, so that older hints and
+// batches cannot bring the rows back.
 func (n *Node) truncate(table schema.UUID) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -36,7 +36,7 @@ func (n *Node) truncate(table schema.UUID) error {
 	return n.keepTruncations(ids)
 }
 
-// localKey is the key of the row of system.local, of which the engine keeps truncated_at alone.
+// localKey is the key of the system.local row. Only its truncated_at column is stored.
 var localKey = []byte("local")
 
 // keepTruncations writes down when tables were truncated.
@@ -55,7 +55,7 @@ func (n *Node) keepTruncations(ids []schema.UUID) error {
 	return n.engine.Sync() // as durable as the truncation is
 }
 
-// loadTruncations reads that again.
+// loadTruncations reads the stored truncation times.
 func (n *Node) loadTruncations() error {
 	t := n.Schema().Table("system", "local")
 	it, err := n.engine.Read(n.life, &request.Read{Table: t, Keys: [][]byte{localKey}})

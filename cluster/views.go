@@ -23,7 +23,7 @@ func (s source) Gossip() (out []system.Gossip) {
 	return out
 }
 
-// internode returns the figures of each other node, that tell adds up over the lanes.
+// internode returns the statistics of each peer. tell sums them over the lanes.
 func (s source) internode(tell func(*messaging.PeerStats, map[string]int64)) (out []system.Internode) {
 	p, ok := s.n.net.(*peers)
 	if !ok {
@@ -78,7 +78,7 @@ func (s source) Inbound() []system.Internode {
 	return s.internode(func(p *messaging.PeerStats, to map[string]int64) {
 		for i := range p.Inbound {
 			o := &p.Inbound[i]
-			to["corrupt_frames_recovered"] += 0 // a connection with one is closed
+			to["corrupt_frames_recovered"] += 0 // a corrupt frame closes its connection
 			to["corrupt_frames_unrecovered"] += o.CorruptFramesUnrecovered
 			to["throttled_count"] += o.ThrottledCount
 			to["throttled_nanos"] += o.ThrottledNanos
@@ -110,7 +110,7 @@ func (s source) PendingHints() (out []system.PendingHints) {
 	return out
 }
 
-// Latencies implements system.Source. Requests that no other node had to do with are counted by the storage engine.
+// Latencies implements system.Source. The storage engine counts the requests that involved no other node.
 func (s source) Latencies() (out []system.TableLatencies) {
 	n := s.n
 	up := time.Since(n.started).Seconds()
