@@ -12,25 +12,26 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Command is an entry of the log: what is to change. One of its pointers is set; each is a change, and Command.change knows them all. Whoever
-// proposes it has fixed all ids and times, so that applying it needs nothing but the State.
+// Command is a log entry that describes one change. Exactly one of its pointers is set; Command.change lists them all.
+// The proposer fixes all ids and times, so applying a command depends only on the State.
 type Command struct {
-	// ID is new for each command, and stays when it is proposed again.
+	// ID is unique to the command. A retry uses the same ID.
 	ID       schema.UUID   `json:"id"`
 	Register *Register     `json:"register,omitempty"`
 	Schema   *SchemaChange `json:"schema,omitempty"`
 	// Since format version 2.
 	Bootstrap *Bootstrap `json:"bootstrap,omitempty"`
 	Move      *MoveStep  `json:"move,omitempty"`
-	// Spread says of a Schema change that gives a keyspace more replicas that these get its data before reads count on them.
+	// Spread applies to a Schema change that adds replicas to a keyspace: the new replicas receive the data before they
+	// serve reads.
 	Spread bool `json:"spread,omitempty"`
 }
 
-// change is what a command does. It edits a copy of the state, whose parts it replaces and never writes to; an error leaves the state as
-// it was, and is what the proposer is told.
+// change is the effect of a command. It edits a shallow copy of the state, so it must replace parts and never modify
+// them. An error leaves the state unchanged and goes to the proposer.
 type change interface{ apply(next *State) error }
 
-// change returns what the command does, or nil when that is not one thing.
+// change returns the command's change, or nil unless exactly one is set.
 func (c *Command) change() change {
 	var is change
 	count := 0
@@ -54,21 +55,21 @@ func (c *Command) change() change {
 	return is
 }
 
-// Register brings a node into the cluster, or tells new addresses of one that is there.
+// Register adds a node to the cluster, or updates the addresses of a known node.
 type Register struct {
-	// Cluster is the name that the node was configured with, Partitioner its class.
+	// Cluster is the cluster name in the node's settings. Partitioner is the class name of its partitioner.
 	Cluster     string `json:"cluster"`
 	Partitioner string `json:"partitioner"`
-	// Node has the tokens that it wants; without any it is given as many as NumTokens.
+	// Node lists the tokens that the node asks for. If it lists none, NumTokens tokens are allocated.
 	Node      NodeRecord `json:"node"`
 	NumTokens int        `json:"num_tokens"`
-	// Copies is how many replicas most keyspaces will have in the node's data center.
+	// Copies is the replication factor that most keyspaces will have in the node's data center.
 	Copies int `json:"copies"`
 
-	outside bool // of the ring, for now
+	outside bool // the node does not enter the ring yet
 }
 
-// SchemaChange is a change of the schema, made for the one of epoch Base.
+// SchemaChange is a change that was computed from the schema of epoch Base.
 type SchemaChange struct {
 	Base   uint64         `json:"base"`
 	Change []byte         `json:"change"` // as schema.AppendChange writes it
@@ -77,7 +78,7 @@ type SchemaChange struct {
 	spread bool // see Command
 }
 
-// refusal is why a command changes nothing.
+// refusal is the reason why a command was rejected.
 type refusal struct {
 	text  string
 	stale bool
@@ -102,7 +103,7 @@ func decodeCommand(b []byte) (*Command, error) {
 	return c, nil
 }
 
-// apply returns the state after c. It does not fail: a command that cannot be carried out is an outcome too.
+// apply returns the state after c. It cannot fail: a rejection is reported in the Outcome.
 func (s *State) apply(c *Command) (*State, Outcome) {
 	if o, ok := s.outcome(c.ID); ok {
 		return s, o
@@ -163,7 +164,7 @@ func (r *Register) apply(s *State) error {
 		case i == old:
 		case x.Internode == n.Internode:
 			return refuse("A node with address %v already exists, cancelling join.", n.Internode)
-		case raftID(x.ID) == raftID(n.ID) || [8]byte(x.ID[8:]) == [8]byte(n.ID[8:]): // ballots have the second half
+		case raftID(x.ID) == raftID(n.ID) || [8]byte(x.ID[8:]) == [8]byte(n.ID[8:]): // Paxos ballots use the second half of the id
 			return refuse("the node's host id is too much like that of %v", x.Internode)
 		}
 	}
@@ -188,7 +189,8 @@ func (r *Register) apply(s *State) error {
 	return s.arrange(nodes)
 }
 
-// place checks the tokens that a new node wants, or allocates some: here, where nobody else can take them at the same time.
+// place checks the tokens that a new node asks for, or allocates some. It runs while the command is applied, so two
+// nodes cannot take the same token.
 func (s *State) place(n *ring.Node, r *Register) error {
 	if len(n.Tokens) == 0 {
 		if r.NumTokens < 1 || r.NumTokens > maxTokens {

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// The records of the log's file, a commitlog.Journal, by their first byte:
+// The log file is a commitlog.Journal. The first byte of a record gives its kind:
 //
 //	identity  the node's host id, 16 bytes; the first record of every file
 //	raft      a raftpb.Message: hard state (term, vote, commit), entries, and a snapshot where the file begins anew
@@ -27,7 +27,8 @@ const (
 	recordState
 )
 
-// recordSize is how many bytes of entries share a record when the file is written anew; one that is larger has its own.
+// recordSize is how many bytes of entries share a record when the file is rewritten. A larger entry gets its own
+// record.
 const recordSize = 4 << 20
 
 // disk is the log as it is on disk, and a copy in memory that Raft reads.
@@ -39,11 +40,11 @@ type disk struct {
 	host    schema.UUID
 	hard    *raftpb.HardState
 	storage *raft.MemoryStorage
-	// grown is by how many bytes the file grew since it began with a snapshot.
+	// grown is the number of bytes appended since the file was last rewritten.
 	grown int
-	// size is that of the state in the snapshot, in bytes.
+	// size is the size of the snapshot's state, in bytes.
 	size int
-	// state is that of a state record, nil once there is a snapshot.
+	// state is the content of a state record. It is nil once there is a snapshot.
 	state []byte
 }
 
@@ -107,7 +108,7 @@ func (d *disk) load(r []byte, first bool) error {
 	return d.keep(m)
 }
 
-// alone reports whether the log has one member, this node, and always had: then what is in the log is agreed on.
+// alone reports whether this node has always been the only member. If so, every entry in the log is committed.
 func (d *disk) alone() bool {
 	snapshot, err := d.storage.Snapshot()
 	if err != nil || len(snapshot.GetMetadata().GetConfState().GetVoters()) != 1 || len(snapshot.GetMetadata().GetConfState().GetLearners()) > 0 {
@@ -122,7 +123,7 @@ func (d *disk) alone() bool {
 	return err == nil && !slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetType() != raftpb.EntryNormal })
 }
 
-// keep takes a record into memory.
+// keep adds a record to the copy in memory.
 func (d *disk) keep(m *raftpb.Message) error {
 	if m.Term != nil {
 		d.hard = &raftpb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}
@@ -139,7 +140,7 @@ func (d *disk) keep(m *raftpb.Message) error {
 	return d.storage.Append(m.Entries)
 }
 
-// save makes what Raft wants kept durable. With a snapshot the file begins anew.
+// save makes Raft's state durable. A snapshot causes the file to be rewritten.
 func (d *disk) save(hard *raftpb.HardState, entries []*raftpb.Entry, snapshot *raftpb.Snapshot) error {
 	m := &raftpb.Message{Entries: entries, Snapshot: snapshot}
 	if hard != nil {
@@ -171,7 +172,7 @@ func (d *disk) snapshotAt() uint64 {
 	return first - 1
 }
 
-// compact puts a snapshot of the state at an index into the place of all entries up to it.
+// compact replaces all entries up to index with a snapshot of the state.
 func (d *disk) compact(index uint64, members *raftpb.ConfState, state []byte) error {
 	if _, err := d.storage.CreateSnapshot(index, members, state); err != nil {
 		return err
@@ -180,7 +181,7 @@ func (d *disk) compact(index uint64, members *raftpb.ConfState, state []byte) er
 	return d.storage.Compact(index)
 }
 
-// rewrite begins the file anew with what there is: what other entries took the place of is gone.
+// rewrite writes the file again from memory, which drops the entries that were overwritten.
 func (d *disk) rewrite() error {
 	snapshot, err := d.storage.Snapshot()
 	if err != nil {
@@ -213,7 +214,7 @@ func (d *disk) replace(parts ...*raftpb.Message) error {
 	return d.begin(records...)
 }
 
-// begin makes the file one of the node's identity and some records.
+// begin replaces the file with one that holds the node's identity and the given records.
 func (d *disk) begin(records ...[]byte) error {
 	d.folder.Leave(d.journal)
 	if err := d.journal.Close(); err != nil {
@@ -227,7 +228,7 @@ func (d *disk) begin(records ...[]byte) error {
 	return d.folder.Join(d.journal)
 }
 
-// forget empties the log but for a state to go on with.
+// forget empties the log and keeps only the given state.
 func (d *disk) forget(state []byte) error {
 	d.hard, d.storage, d.state = new(raftpb.HardState), raft.NewMemoryStorage(), state
 	return d.begin(append([]byte{recordState}, state...))

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// eventsBetween returns what clients are told when a node comes from one state to another without the commands between them.
+// eventsBetween derives the client events from two states. It is used when a snapshot skips the commands between them.
 func eventsBetween(old, next *State) []schema.Event {
 	if old == nil || next == nil {
 		return nil

@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// TestFaults lets clients make keyspaces, tables and columns from all nodes while nodes crash, pause and lose sight of each other.
-// Whatever was acknowledged is in the schema of all nodes soon after the faults end, no id is there twice, and as many nodes vote as should;
-// that all have one state at each epoch is held all along. Every other seed has small limits, large changes and slow lines.
+// TestFaults creates keyspaces, tables and columns through all nodes while nodes crash, pause and are partitioned. Soon
+// after the faults end, every node must have every acknowledged change, ids must be unique, and the number of voters
+// must be right. At all times, nodes at the same epoch must have the same state. Every other seed uses small limits,
+// large changes and a slow network.
 func TestFaults(t *testing.T) {
 	first, count := simulator.Seeds(20)
 	changes := 0
@@ -62,7 +63,7 @@ func faults(t *testing.T, seed uint64) (trace uint64, acknowledged int) {
 		w.After(at, func() {
 			n := r.nodes[random.IntN(len(r.nodes))]
 			if !n.host.Up() || n.machine.State() == nil || r.waiting() > 8 {
-				return // clients have an end
+				return // the client is done
 			}
 			name := fmt.Sprint("x", next)
 			next++
@@ -113,13 +114,13 @@ func faults(t *testing.T, seed uint64) (trace uint64, acknowledged int) {
 	return w.Trace(), len(done)
 }
 
-// restless has nodes fall over just after they voted for another one, and come back at once, while messages take so long that a second
-// candidate often asks for the same vote. It holds that a term has one leader.
+// restless crashes and restarts nodes right after they vote. Messages are slow, so a second candidate often asks for
+// the same vote. It checks that no term has two leaders.
 func (r *testRing) restless(length time.Duration) {
 	w := r.world
 	w.Faults.MaxDelay = 400 * time.Millisecond
 	leaders := map[uint64]*node{}
-	fell := map[*node]uint64{} // in which term a node last did
+	fell := map[*node]uint64{} // the term of each node's last crash
 	for at := time.Duration(0); at < length; at += 10 * time.Millisecond {
 		w.After(at, func() {
 			for i, n := range r.nodes {
@@ -160,7 +161,7 @@ func column(name string) schema.ColumnDef {
 	return schema.ColumnDef{Name: name, Type: &schema.TypeRef{Name: "int"}}
 }
 
-// createTable makes a table with a comment of some bytes.
+// createTable creates a table with a comment of the given length.
 func createTable(name string, comment int) definition {
 	return func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
 		return schema.CreateTable(s, env, schema.TableDef{
@@ -176,7 +177,7 @@ func addColumn(name string) definition {
 	}
 }
 
-// define carries out a schema statement, again and again while others come first. made is false when it cannot be.
+// define runs a schema statement and retries it when another change wins the race. made is false if it is rejected.
 func (n *node) define(d definition, done func(made bool)) {
 	old := n.machine.State().Schema
 	env := &schema.Env{NewID: func() schema.UUID { return randomUUID(n.host.Rand()) }, Now: n.host.Now().UnixMicro()}
@@ -198,7 +199,7 @@ func (n *node) define(d definition, done func(made bool)) {
 	})
 }
 
-// fault does harm to a node.
+// fault injects a fault into a node.
 func (r *testRing) fault(kind int, n *node) {
 	w := r.world
 	switch kind {
@@ -229,7 +230,7 @@ func (r *testRing) fault(kind int, n *node) {
 	}
 }
 
-// waiting returns how many commands the nodes that run wait for.
+// waiting returns the number of pending commands on all running nodes.
 func (r *testRing) waiting() (n int) {
 	for _, x := range r.up() {
 		n += len(x.machine.waiting)

@@ -12,11 +12,11 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// recently is for how many ticks a member may be silent and still count as there.
+// recently is the number of ticks for which a silent member still counts as up.
 const recently = 2 * electionTicks
 
-// govern lets the log's members follow the directory: who is registered learns, and as many vote as wantedVoters says. It reports
-// whether it proposed a change. Only the leader does anything.
+// govern keeps the Raft membership in line with the registered nodes: each becomes a learner, and wantedVoters picks
+// the voters. It acts only on the leader, and reports whether it proposed a change.
 func (m *Machine) govern() bool {
 	if m.leader != m.id || m.state == nil || m.applied < m.reshaped || len(m.members.GetVotersOutgoing()) > 0 || m.governed {
 		return false
@@ -38,7 +38,7 @@ func (m *Machine) govern() bool {
 	return true
 }
 
-// wantedChanges returns the next change of members, if one is needed: first all nodes learn, then some vote.
+// wantedChanges returns the next membership change, if one is needed. Learners are added before voters are chosen.
 func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 	add := func(t raftpb.ConfChangeType, id uint64) {
 		changes = append(changes, &raftpb.ConfChangeSingle{Type: t.Enum(), NodeId: &id})
@@ -63,15 +63,15 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 		}
 	}
 	for _, id := range m.members.Voters {
-		if !slices.Contains(want, id) && id != m.id { // a leader that has left the directory hands over first
+		if !slices.Contains(want, id) && id != m.id { // a removed leader must transfer leadership first
 			add(raftpb.ConfChangeAddLearnerNode, id)
 		}
 	}
 	return changes
 }
 
-// removals returns the members that are in the directory no more, some time after they have left it: so that they hear of that themselves. When
-// this node is one of them it hands the log over.
+// removals returns the changes that drop members which have left the cluster. It delays them, so that those members can
+// learn of their removal. If this node has left, it transfers leadership.
 func (m *Machine) removals(nodes []*ring.Node) (changes []*raftpb.ConfChangeSingle) {
 	for _, id := range slices.Concat(m.members.GetVoters(), m.members.GetLearners()) {
 		if slices.ContainsFunc(nodes, func(n *ring.Node) bool { return raftID(n.ID) == id }) {
@@ -103,12 +103,12 @@ func (m *Machine) handOver(nodes []*ring.Node) {
 
 func (m *Machine) votes(id uint64) bool { return slices.Contains(m.members.GetVoters(), id) }
 
-// missed reports whether a member was not heard for so long that it should not vote.
+// missed reports whether a member has been silent long enough to lose its vote.
 func (m *Machine) missed(id uint64) bool {
 	return id != m.id && time.Duration(m.lastSeen[id])*tick > m.opts.Limits.Absence
 }
 
-// candidates returns the members that are there and have nearly all of the log.
+// candidates returns the members that are up and have nearly caught up.
 func (m *Machine) candidates() map[uint64]bool {
 	are := map[uint64]bool{}
 	m.node.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
@@ -117,9 +117,9 @@ func (m *Machine) candidates() map[uint64]bool {
 	return are
 }
 
-// wantedVoters returns who should vote: one of up to two nodes, three of up to four, else five; over as many data centers and racks
-// as there are, and rather those who do already. The leader stays. Others are chosen from those who vote or are candidates; who is
-// missed votes on only while there is nobody to take its place, and where five would need it there are three.
+// wantedVoters picks the voters: one in a cluster of up to two nodes, three for up to four nodes, otherwise five. It
+// spreads them over data centers and racks, prefers current voters, and always keeps the leader. A missed voter keeps
+// its vote only while no candidate can replace it. If five voters would include a missed one, it picks three.
 func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate func(id uint64) bool) []uint64 {
 	var left []*ring.Node
 	present := 0

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// TestWantedVoters holds, for random directories, that the voters are an odd number of nodes that are there, from as many data centers as can be,
-// with the leader among them, and that they stay who they are whoever leads.
+// TestWantedVoters checks the voters of random clusters. Their number is odd, they are up, they cover as many data
+// centers as possible, and they include the leader. A change of leader does not change them.
 func TestWantedVoters(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 5000 {

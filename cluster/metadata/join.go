@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// discovery is what a node tells one that looks for its cluster, or comes back to it.
+// discovery is a node's answer to a peer that is joining or rejoining the cluster.
 type discovery struct {
 	Host schema.UUID `json:"host"`
 	// Cluster is nil while the node has none.
@@ -24,18 +24,18 @@ type discovery struct {
 	Epoch   uint64       `json:"epoch,omitempty"`
 	Nodes   []NodeRecord `json:"nodes,omitempty"`
 	HasData bool         `json:"has_data,omitempty"`
-	// Moves says that the node knows commands by which data move.
+	// Moves says that the node supports the commands that move data.
 	Moves bool `json:"moves,omitempty"`
 }
 
-// Times of joining.
+// Timing of a join.
 const (
 	discoverTimeout = time.Second
 	searchAgain     = 300 * time.Millisecond
 	joinTimeout     = 10 * time.Second
-	// complainEvery is how often a node that waits for its seeds says so, in rounds of searching.
+	// complainEvery is the number of search rounds between two log messages about silent seeds.
 	complainEvery = 30
-	// patientRounds is for how many rounds nodes that do not answer are waited for before they count as holding data.
+	// patientRounds is the number of rounds after which a silent node is assumed to hold data.
 	patientRounds = 10
 )
 
@@ -56,11 +56,11 @@ func (m *Machine) discovered(_ *messaging.Request, reply func([]byte, error)) {
 	reply(b, err)
 }
 
-// Join brings the node into its cluster: the one it was in, the one that its seeds are in, or one that it begins. done is called when
-// the node is part of it, with an error when it will not be.
+// Join rejoins the node's cluster, joins that of its seeds, or starts a new one. It calls done when the node is a
+// member, or with an error when it cannot become one.
 func (m *Machine) Join(done func(error)) {
 	if m.state != nil {
-		if m.decides() && m.state.Topology.Size() > 1 { // the others have to hear of a log that was begun anew
+		if m.decides() && m.state.Topology.Size() > 1 { // after a recovery the others must learn of the new log
 			m.step(m.node.Campaign())
 		}
 		m.tellAddresses()
@@ -81,7 +81,7 @@ func (m *Machine) registration() *Command {
 	return &Command{ID: randomUUID(m.env.Rand()), Register: &m.opts.Self}
 }
 
-// tellAddresses corrects the directory when the node has moved. It may take until a majority is there; nobody waits for it.
+// tellAddresses registers the node's new addresses, if they changed. It does not wait, because that needs a majority.
 func (m *Machine) tellAddresses() {
 	n, want := m.self(), &m.opts.Self.Node
 	if n != nil && n.Internode == want.Internode && n.Native == want.Native {
@@ -95,7 +95,7 @@ func (m *Machine) tellAddresses() {
 	})
 }
 
-// found begins a cluster of this node alone.
+// found starts a new cluster that has only this node.
 func (m *Machine) found() error {
 	self := &m.opts.Self
 	next := &State{Cluster: Cluster{randomUUID(m.env.Rand()), self.Cluster, self.Partitioner}, Topology: ring.New(nil), Schema: m.opts.Base}
@@ -103,7 +103,7 @@ func (m *Machine) found() error {
 	if err != nil {
 		return err
 	}
-	if next, err = decodeState(b, m.opts.Base); err != nil { // which finds the partitioner
+	if next, err = decodeState(b, m.opts.Base); err != nil { // decoding resolves the partitioner
 		return err
 	}
 	next, o := next.apply(m.registration())
@@ -133,7 +133,7 @@ func (m *Machine) found() error {
 	return nil
 }
 
-// search is a node's looking for its cluster.
+// search is the state of a new node that looks for its cluster.
 type search struct {
 	seeds []netip.AddrPort // without this node
 	// founder says that this node is a seed itself and may begin a cluster.
@@ -143,10 +143,10 @@ type search struct {
 	rounds  int
 }
 
-// search asks all seeds, again and again, until one has a cluster or all agree that this node begins one: the seed with the lowest
-// id, when every seed has answered that it has none.
+// search polls all seeds until one has a cluster. If every seed answers that it has none, the seed with the lowest id
+// starts one.
 func (m *Machine) search(s *search) {
-	if m.self() != nil { // the answer was lost, the log came
+	if m.self() != nil { // the answer was lost, but the log has arrived
 		s.done(nil)
 		return
 	}
@@ -195,7 +195,8 @@ func (m *Machine) again(s *search) {
 	m.env.AfterFunc(searchAgain+time.Duration(m.env.Rand().Int64N(int64(searchAgain))), func() { m.search(s) })
 }
 
-// joinBy asks a seed to register this node: at once when no node holds data, else as one that is given its share first.
+// joinBy asks a seed to register this node. If any node holds data, this node bootstraps; otherwise it enters the ring
+// at once.
 func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 	if d.Cluster.Name != m.opts.Self.Cluster {
 		s.done(fmt.Errorf("%v is of cluster %q, this node is configured for %q", seed, d.Cluster.Name, m.opts.Self.Cluster))
@@ -265,7 +266,7 @@ func (m *Machine) replace(s *search, seed netip.AddrPort, d *discovery) {
 }
 
 func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
-	if m.self() != nil { // the log came meanwhile
+	if m.self() != nil { // the log has arrived in the meantime
 		s.done(nil)
 		return
 	}
@@ -279,7 +280,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 	m.env.Call(seed, messaging.Message{Verb: messaging.LogPropose, Body: b, Timeout: joinTimeout}, func(b []byte, err error) {
 		var o Outcome
 		switch {
-		case m.joined == nil: // the log was faster
+		case m.joined == nil: // the log arrived before the answer
 		case err != nil || json.Unmarshal(b, &o) != nil:
 			m.opts.Log.Warn("The cluster did not take this node in yet", slog.Any("seed", seed), slog.Any("reason", err))
 			m.joined = nil

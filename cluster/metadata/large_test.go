@@ -15,15 +15,15 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// large is a command that makes a keyspace and a table with a comment of some bytes, for the schema of a node.
+// large returns a command, based on n's schema, that creates a keyspace and a table with a comment of size bytes.
 func large(n *node, name string, size int) *Command {
 	k := &schema.PutKeyspace{Name: name, DurableWrites: true, Replication: map[string]string{"class": "SimpleStrategy", "comment": strings.Repeat("x", size)}}
 	return &Command{ID: randomUUID(n.host.Rand()), Schema: &SchemaChange{Base: n.machine.State().Schema.Epoch, Change: schema.AppendChange(nil, k)}}
 }
 
-// TestLargeChanges has five clients make a large change each when a majority is away, so that all of them wait in the leader's log. It holds
-// that the log goes on when the others are back, also when its nodes are started from the disks as they were, and with an entry that is larger
-// than all that Raft sends at once.
+// TestLargeChanges proposes five large changes while a majority is down, so that all stay uncommitted in the leader's
+// log. The log must resume when the majority returns. The cases include a restart from disk and an entry larger than a
+// Raft message.
 func TestLargeChanges(t *testing.T) {
 	for _, c := range []struct {
 		seed    uint64 // odd ones have small limits
@@ -70,7 +70,7 @@ func TestLargeChanges(t *testing.T) {
 				made++
 			}
 		}
-		if made != 1 { // the others were made for a schema that was the newest no more
+		if made != 1 { // the others were based on a stale schema
 			t.Errorf("%d keyspaces of 5", made)
 		}
 		w.Faults = simulator.Faults{PerByte: 100 * time.Nanosecond, MaxDelay: time.Millisecond}
@@ -87,8 +87,8 @@ func TestLargeChanges(t *testing.T) {
 	}
 }
 
-// TestFullOfWaiting starts a log that version 1 left in the state in which it did not start again: two changes of 1 MiB behind the snapshot, and
-// nothing that was applied.
+// TestFullOfWaiting opens a log that version 1 wrote and could not reopen: two unapplied changes of 1 MiB follow the
+// snapshot.
 func TestFullOfWaiting(t *testing.T) {
 	f, err := os.Open("testdata/full-of-waiting.log.gz")
 	if err != nil {
@@ -123,7 +123,7 @@ func TestFullOfWaiting(t *testing.T) {
 	}
 }
 
-// TestNewerCommand holds that nodes stop at an entry that only a later version knows, and do not go on without it.
+// TestNewerCommand checks that nodes stop at an entry from a later version and do not skip it.
 func TestNewerCommand(t *testing.T) {
 	r := newRing(t, 2, 3)
 	r.startAll()

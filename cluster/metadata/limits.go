@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// Limits are sizes in bytes, and a time. A zero field means the value that is given with it; tests set smaller ones to come upon them soon.
+// Limits bound the log. Sizes are in bytes. A zero field means the default in parentheses; tests use smaller values.
 type Limits struct {
-	// Rewrite is by how much the log's file grows before it is written anew (1 MiB).
+	// Rewrite is how much the log file may grow before it is rewritten (1 MiB).
 	Rewrite int
-	// Message is how much of the log goes to a member at once (1 MiB), Sent how much is on its way to it (8 MiB). An entry that is larger
-	// goes alone.
+	// Message bounds one message to a member (1 MiB); a larger entry is sent alone. Sent bounds the bytes in flight to
+	// a member (8 MiB).
 	Message, Sent uint64
-	// Uncommitted is how much a leader takes into the log before a majority has it (16 MiB). What more is proposed has to come again.
+	// Uncommitted bounds the leader's uncommitted entries (16 MiB). Further proposals are dropped and retried.
 	Uncommitted uint64
-	// Command is the largest command (24 MiB: a statement of 16 MiB, the most that clients can send by default, in JSON). State is the size
-	// of the state from which on only small commands are taken (32 MiB): it has to fit into one record of the log's file (64 MiB), and into
-	// one message.
+	// Command bounds one command (24 MiB, enough for the JSON of a 16 MiB statement). Once the state reaches the size
+	// State (32 MiB), only small commands are accepted: the state must fit into one log record (64 MiB) and one
+	// message.
 	Command, State int
-	// Absence is for how long a voter is missed before another takes its place (5 minutes).
+	// Absence is how long a voter may be silent before it is replaced (5 minutes).
 	Absence time.Duration
 }
 

@@ -15,31 +15,31 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Log is the metadata log of a node that does not run, for its operator.
+// Log gives offline tools access to the metadata log of a stopped node.
 type Log struct {
 	// Host is the node's id.
 	Host schema.UUID
-	// State is what the node would know if all that it has of the log was agreed on.
+	// State is the result of applying all entries, including uncommitted ones.
 	State *State
-	// Entries are those behind the last snapshot, the oldest first.
+	// Entries are the entries after the last snapshot, oldest first.
 	Entries []Entry
 	disk    *disk
 	last    uint64   // index
 	voters  []uint64 // as of the last change of members
 }
 
-// Entry is a place in the log.
+// Entry is one entry of the log.
 type Entry struct {
 	Index, Term uint64
-	// Agreed says that the node knew, when it last wrote, that a majority has the entry.
+	// Agreed says that the node had recorded the entry as committed.
 	Agreed bool
-	// Command is nil for a change of the log's members and for a new leader's first entry. Outcome is what became of it.
+	// Command is nil for a membership change and for a new leader's first entry. Outcome is the command's result.
 	Command *Command
 	Outcome Outcome
 }
 
-// ReadLog returns what the log in a file says, and changes nothing: it may be another node's. It is nil for a node that has never been part of
-// a cluster. Of what it returns only Host and State may be used.
+// ReadLog reads a log file without changing it, because it may belong to another node. It returns nil if the node never
+// joined a cluster. Only Host and State of the result may be used.
 func ReadLog(fsys vfs.FS, path string, base *schema.Snapshot) (*Log, error) {
 	records, err := commitlog.ReadJournal(fsys, path)
 	if err != nil || len(records) == 0 {
@@ -58,10 +58,11 @@ func ReadLog(fsys vfs.FS, path string, base *schema.Snapshot) (*Log, error) {
 	return l, nil
 }
 
-// errNoCluster is about a log without a state.
+// errNoCluster means that the log has no state.
 var errNoCluster = errors.New("the node has never been part of a cluster")
 
-// OpenLog reads the log in a file, which is in a folder; base is the schema of a new node. Nobody else may use the file until Close.
+// OpenLog opens the log file at path. base is the schema of a new node. The caller must have exclusive use of the file
+// until Close.
 func OpenLog(fsys vfs.FS, path string, folder *format.Folder, base *schema.Snapshot) (*Log, error) {
 	if _, err := fsys.Stat(path); err != nil {
 		return nil, fmt.Errorf("metadata log: %w", err)
@@ -123,7 +124,7 @@ func (l *Log) read(base *schema.Snapshot) error {
 	return nil
 }
 
-// follow takes a change of who votes.
+// follow applies a membership change to the list of voters.
 func (l *Log) follow(change []byte) error {
 	var cc raftpb.ConfChangeV2
 	if err := proto.Unmarshal(change, &cc); err != nil {
@@ -142,9 +143,9 @@ func (l *Log) follow(change []byte) error {
 // Votes reports whether a node votes on changes.
 func (l *Log) Votes(host schema.UUID) bool { return slices.Contains(l.voters, raftID(host)) }
 
-// Recover begins the log anew with this node as its only voter, for when a majority of the voters is lost for good. All that this node has of the
-// log counts as agreed on. The other nodes that are left follow when they hear of it, and give up what they had instead. It must be done on
-// one node only: two would begin two logs.
+// Recover restarts the log with this node as its only voter, after a majority of voters is lost for good. All entries
+// of this node count as committed. The surviving nodes discard their logs and follow the new one. Run it on one node
+// only: two nodes would start two logs.
 func (l *Log) Recover() error {
 	next := *l.State
 	next.Generation++

@@ -22,7 +22,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Env is the world of a Machine. What it calls it calls one after another, never two things at a time.
+// Env gives a Machine its clock, network and random numbers. It never runs two callbacks at once.
 type Env interface {
 	AfterFunc(d time.Duration, f func()) (stop func())
 	Rand() *rand.Rand
@@ -30,41 +30,41 @@ type Env interface {
 	Handle(v messaging.Verb, f messaging.Handler)
 }
 
-// Options are what a Machine is told. FS, Path, Base, Self and Log must be set.
+// Options configure a Machine. FS, Path, Base, Self and Log must be set.
 type Options struct {
 	FS   vfs.FS
 	Path string // the log's file
-	// Folder is the one that holds it.
+	// Folder is the data folder that holds the file.
 	Folder *format.Folder
 	// Base is the schema of a new node.
 	Base *schema.Snapshot
-	// Self is what this node says of itself; the id of its node is found on disk, or made.
+	// Self is this node's registration. The host id is read from disk or generated.
 	Self Register
-	// Seeds are where a new node looks for its cluster. One that has none but itself begins a cluster of its own.
+	// Seeds are the nodes that a new node asks for its cluster. A node that is its only seed starts a new cluster.
 	Seeds []netip.AddrPort
 	// Alone lets a new node begin a cluster although seeds do not answer.
 	Alone bool
-	// JoinWithoutData lets a new node join a cluster that holds data, without the share that will be its own.
+	// JoinWithoutData lets a new node enter the ring without first copying its share of the data.
 	JoinWithoutData bool
-	// Replace is the address of a dead node whose place a new node takes; invalid for none.
+	// Replace is the address of the dead node that a new node replaces, or the zero value.
 	Replace netip.AddrPort
-	// HasData reports whether this node holds rows of users.
+	// HasData reports whether this node holds user data.
 	HasData func() bool
-	// Joining, unless nil, is told the id of the node's cluster, before the others are asked for anything but that.
+	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.
 	Joining func(cluster schema.UUID)
-	// Applied is told each new state, in order, with the events of the schema that led to it.
+	// Applied receives each new state in order, with the schema events that led to it.
 	Applied func(old, next *State, events []schema.Event)
 	Log     *slog.Logger
 	Limits  Limits
 }
 
-// The clock of the log. A leader is missed after ElectionTick ticks, and up to as many more by chance.
+// Raft's timing. An election starts after a random silence of between electionTicks and twice as many ticks.
 const (
 	tick          = 100 * time.Millisecond
 	electionTicks = 10
 )
 
-// Machine is one node's part in the log. It is not safe for concurrent use, and its methods do not wait.
+// Machine runs the log on one node. It is not safe for concurrent use, and its methods do not block.
 type Machine struct {
 	env    Env
 	opts   Options
@@ -76,33 +76,34 @@ type Machine struct {
 	// members is the Raft group as of the last entry that was applied, at index applied.
 	members *raftpb.ConfState
 	applied uint64
-	alone   bool // the only member ever: what is in the log is agreed on
-	// quiet counts the ticks since the leader was heard, patience is after how many an election begins.
+	alone   bool // this node has always been the only member, so all entries are committed
+	// quiet counts the ticks since the leader's last message. An election starts when it reaches patience.
 	quiet, patience int
 	ticking         bool
-	lastSeen        map[uint64]int // ticks since a member was heard; the leader's view
-	// reshaped is where in the log the last change of members is, or could be: the next one may come when it is applied. Raft makes an
-	// empty entry of one that comes too early.
+	lastSeen        map[uint64]int // on the leader: ticks since each member's last message
+	// reshaped is the highest index that may hold a membership change. The next change must wait until that index is
+	// applied, or Raft turns it into an empty entry.
 	reshaped uint64
-	// leaving counts for how many looks members are no nodes any more; the leader's view.
+	// leaving counts, on the leader, the runs of govern since each member left the cluster.
 	leaving map[uint64]int
-	// governed says that nothing has happened since govern last looked who should be a member.
+	// governed says that nothing has changed since govern last ran.
 	governed bool
-	// proposed are the commands that this node has put into the log as its leader and not applied yet.
+	// proposed holds the commands that this node has appended as leader and not yet applied.
 	proposed map[schema.UUID]bool
 	waiting  map[schema.UUID]func(Outcome)
-	// heard are the addresses from which members last wrote, but for those that the directory has learned since: a node that was away does
-	// not know a leader that joined meanwhile, and nobody knows yet where one is that has moved.
+	// heard holds the address of each member's last message, until the state has it. The state lacks it when the member
+	// has changed its address, or joined while this node was down.
 	heard map[uint64]netip.AddrPort
-	// joining is the cluster that a node without one has asked to be taken into, and the generation of its log; joined is told when it is in.
+	// joining identifies the cluster and log generation that this new node has asked to join. joined is called once it
+	// is a member.
 	joining   schema.UUID
 	joiningAt uint64
 	joined    func(error)
-	broken    error // the disk failed: nothing is promised any more
-	running   bool  // inside of ready
+	broken    error // set after a disk failure; the node takes no further part in the log
+	running   bool  // ready is running
 }
 
-// New opens the log. The node's state is there when it has been in a cluster before.
+// New opens the log. If the node has been in a cluster before, State is available at once.
 func New(env Env, o Options) (*Machine, error) {
 	d, err := openDisk(o.FS, o.Path, o.Folder, func() schema.UUID { return randomUUID(env.Rand()) })
 	if err != nil {
@@ -126,7 +127,7 @@ func New(env Env, o Options) (*Machine, error) {
 	return m, nil
 }
 
-// load takes up where the node's last life ended.
+// load restores the state of the previous run.
 func (m *Machine) load() error {
 	d := m.disk
 	snapshot, err := d.storage.Snapshot()
@@ -152,7 +153,7 @@ func (m *Machine) load() error {
 	return m.startRaft()
 }
 
-// raftID is the number by which Raft knows a node. Ids of hosts are random, so their beginnings differ; register checks it.
+// raftID returns a node's id in Raft: the first half of its random host id. Registration rejects collisions.
 func raftID(host schema.UUID) uint64 { return binary.BigEndian.Uint64(host[:]) | 1 }
 
 func (m *Machine) restore(s *raftpb.Snapshot) error {
@@ -176,7 +177,8 @@ func (m *Machine) startRaft() error {
 	return err
 }
 
-// source is what Raft reads of the log. Who joins is sent the state of the moment: an older one would not know it as a member.
+// source is Raft's view of the log. Its snapshot is always the current state, because an older one would not list a
+// joining node as a member.
 type source struct {
 	*raft.MemoryStorage
 	m *Machine
@@ -199,7 +201,7 @@ func (s source) Snapshot() (*raftpb.Snapshot, error) {
 	return &raftpb.Snapshot{Data: b, Metadata: &raftpb.SnapshotMetadata{Index: new(m.applied), Term: &term, ConfState: m.members}}, nil
 }
 
-// drawPatience is the node's own choice of when to miss the leader: Raft's comes from a source that no seed reaches.
+// drawPatience picks a random election timeout. Raft's own choice cannot be seeded, and the simulator needs that.
 func (m *Machine) drawPatience() int { return electionTicks + m.env.Rand().IntN(electionTicks) }
 
 // HostID returns the id of this node.
@@ -222,7 +224,7 @@ func (m *Machine) listen() {
 			}
 			return
 		}
-		if reply == nil { // from a member that waits for the log itself
+		if reply == nil { // the sender learns the outcome from the log
 			m.offer(c, r.Body)
 			return
 		}
@@ -230,12 +232,12 @@ func (m *Machine) listen() {
 			b, err := json.Marshal(&o)
 			reply(b, err)
 		})
-		m.env.AfterFunc(joinTimeout, func() { m.Forget(c.ID) }) // who asked has given up, or asks again
+		m.env.AfterFunc(joinTimeout, func() { m.Forget(c.ID) }) // by then the sender has given up or retried
 	})
 	m.env.Handle(messaging.Discover, m.discovered)
 }
 
-// step goes on after something was given to Raft. That it dropped a proposal is no matter: it comes again.
+// step follows each call into Raft. It ignores a dropped proposal, because proposals are retried.
 func (m *Machine) step(err error) {
 	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
 		m.opts.Log.Debug("Raft refused a step", slog.Any("reason", err))
@@ -243,7 +245,7 @@ func (m *Machine) step(err error) {
 	m.ready()
 }
 
-// ready does what Raft wants done: keep, send, apply.
+// ready processes Raft's pending work: persist, send, apply.
 func (m *Machine) ready() {
 	if m.running {
 		return // the loop below sees it
@@ -285,8 +287,8 @@ func (m *Machine) handle(rd raft.Ready) error {
 	return m.compact()
 }
 
-// keep saves what must be on disk before anything is sent or applied. An epoch's effects are on disk too, so that it was agreed on
-// is kept before it is applied; a node that is alone knows it anyway.
+// keep persists what must be on disk before anything is sent or applied. That includes the commit index, because
+// applying an entry changes other files. A single-member log does not need the commit index.
 func (m *Machine) keep(rd *raft.Ready) error {
 	snapshot := rd.Snapshot
 	if raft.IsEmptySnap(snapshot) {
@@ -304,7 +306,7 @@ func (m *Machine) keep(rd *raft.Ready) error {
 	return m.disk.save(rd.HardState, rd.Entries, snapshot)
 }
 
-// versionOf returns the format that something has which is to be kept: nodes that move came with V2.
+// versionOf returns the format version needed to store the entries and the snapshot. Moves need V2.
 func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Version {
 	var is struct {
 		Bootstrap, Move *struct{}
@@ -325,13 +327,13 @@ func (m *Machine) fail(err error) {
 	m.opts.Log.Error("The metadata log failed: this node takes no part in it until it is started again", slog.Any("reason", err))
 }
 
-// install takes the state that the leader sent in place of entries that it has no more.
+// install applies a snapshot that the leader sent in place of compacted entries.
 func (m *Machine) install(s *raftpb.Snapshot) error {
 	old := m.state
 	if err := m.restore(s); err != nil {
 		return err
 	}
-	clear(m.heard) // the directory is newer
+	clear(m.heard) // the snapshot has newer addresses
 	m.publish(old, eventsBetween(old, m.state))
 	for _, o := range m.state.outcomes {
 		m.settle(o)
@@ -339,8 +341,8 @@ func (m *Machine) install(s *raftpb.Snapshot) error {
 	return nil
 }
 
-// apply takes an entry that was agreed on. One that this version does not know ends the node's part in the log, and is taken by the next
-// version: to pass it over would give this node another state than the others have.
+// apply applies a committed entry. An entry from a later version stops the log on this node until it is upgraded.
+// Skipping the entry would make this node's state diverge.
 func (m *Machine) apply(e *raftpb.Entry) error {
 	m.applied, m.governed = e.GetIndex(), false
 	switch e.GetType() {
@@ -349,13 +351,13 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		if err := proto.Unmarshal(e.Data, &cc); err != nil {
 			return fmt.Errorf("entry %d: %w", m.applied, err)
 		}
-		m.members = nil // while Raft has new ones already
+		m.members = nil // stale: Raft already has the new members
 		m.members = m.node.ApplyConfChange(&cc)
 		m.alone = false
 		return nil
 	}
 	if len(e.Data) == 0 {
-		return nil // a new leader's first, or a change of members that came too early
+		return nil // a new leader's first entry, or a premature membership change
 	}
 	c, err := decodeCommand(e.Data)
 	if err != nil {
@@ -380,7 +382,7 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 	return nil
 }
 
-// publish tells of a new state whoever waits for it. One that differs from the old by refused commands only is none.
+// publish announces a new state, unless it differs from the old one only by rejected commands.
 func (m *Machine) publish(old *State, events []schema.Event) {
 	if m.opts.Applied != nil && (old == nil || old.Epoch != m.state.Epoch || old.Generation != m.state.Generation) {
 		m.opts.Applied(old, m.state, events)
@@ -399,8 +401,8 @@ func (m *Machine) settle(o Outcome) {
 	}
 }
 
-// compact begins the log's file anew when it has grown, with a snapshot in the place of what was applied. All of it may still wait for a
-// majority: then the snapshot stays.
+// compact rewrites the log file when it has grown, and replaces the applied entries with a snapshot. If none were
+// applied since the last snapshot, that snapshot stays.
 func (m *Machine) compact() error {
 	if m.disk.grown < m.opts.Limits.Rewrite || m.state == nil || m.members == nil {
 		return nil
@@ -417,7 +419,7 @@ func (m *Machine) compact() error {
 	return m.disk.rewrite()
 }
 
-// address finds a member: where it wrote from, unless it is silent there.
+// address returns a member's address. It prefers the source of its last message, unless that has gone silent.
 func (m *Machine) address(id uint64) (netip.AddrPort, bool) {
 	if addr, ok := m.heard[id]; ok && m.lastSeen[id] < recently {
 		return addr, true
@@ -432,7 +434,7 @@ func (m *Machine) address(id uint64) (netip.AddrPort, bool) {
 	return netip.AddrPort{}, false
 }
 
-// self returns this node in the directory, or nil.
+// self returns this node's record in the state, or nil.
 func (m *Machine) self() *ring.Node {
 	if m.state == nil {
 		return nil

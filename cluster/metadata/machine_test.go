@@ -23,7 +23,7 @@ type testRing struct {
 	t     testing.TB
 	world *simulator.World
 	nodes []*node
-	// states tells the state of each epoch, as the first node that reached it had it.
+	// states holds the state of each epoch, from the first node that reached it.
 	states map[uint64]string
 	limits Limits
 }
@@ -61,7 +61,7 @@ func (r *testRing) options(i int) Options {
 	}
 }
 
-// start begins a life of the node's program.
+// start starts or restarts the node.
 func (n *node) start(o Options) {
 	n.joined, n.err = false, nil
 	o.FS = n.host.FS()
@@ -74,13 +74,13 @@ func (n *node) start(o Options) {
 	m.Join(func(err error) { n.joined, n.err = err == nil, err })
 }
 
-// applied holds that all nodes have the same state at an epoch, and that epochs only go up.
+// applied checks that all nodes have the same state at an epoch, and that epochs only go up.
 func (n *node) applied(old, next *State, events []schema.Event) {
 	n.events += len(events)
 	if old != nil && next.Epoch <= old.Epoch {
 		n.ring.t.Fatalf("%v: epoch %d after %d", n.host.Addr(), next.Epoch, old.Epoch)
 	}
-	made := slices.DeleteFunc(slices.Clone(next.outcomes), func(o Outcome) bool { return o.Refused != "" }) // those refused later make no epoch
+	made := slices.DeleteFunc(slices.Clone(next.outcomes), func(o Outcome) bool { return o.Refused != "" }) // rejected commands do not advance the epoch
 	is := fmt.Sprint(next.Schema.Version, next.Schema.Epoch, len(next.Topology.Ranges()), made[len(made)-1])
 	if first, ok := n.ring.states[next.Epoch]; !ok {
 		n.ring.states[next.Epoch] = is
@@ -111,8 +111,7 @@ func (r *testRing) leader() *node {
 	return first
 }
 
-// governed reports whether the log has the members that it should: all nodes, with as many voters as there should be, and none of them down
-// when others could vote.
+// governed reports whether all nodes are members, the number of voters is right, and no replaceable voter is down.
 func (r *testRing) governed() bool {
 	l := r.leader()
 	if l == nil || l.machine.applied < l.machine.reshaped {
@@ -135,7 +134,7 @@ func (r *testRing) governed() bool {
 	return len(is.Voters) == want && len(is.Voters)+len(is.Learners) == len(r.nodes) && len(is.VotersOutgoing) == 0 && down == max(0, want-len(up))
 }
 
-// agreed reports whether all nodes that run have joined and are at one epoch, with all nodes in the directory, where they are.
+// agreed reports whether all running nodes have joined, are at the same epoch, and know every node's current address.
 func (r *testRing) agreed() bool {
 	epoch := uint64(0)
 	for _, n := range r.up() {
@@ -160,7 +159,8 @@ func keyspace(n *node, name string) *Command {
 	}}
 }
 
-// TestOneCluster starts five nodes at once and holds that they form one cluster, of three voters from three racks, then five.
+// TestOneCluster starts five nodes at once. They must form one cluster, first with three voters from three racks, then
+// with five.
 func TestOneCluster(t *testing.T) {
 	r := newRing(t, 1, 5)
 	r.startAll()
@@ -186,8 +186,8 @@ func TestOneCluster(t *testing.T) {
 	}
 }
 
-// TestSchemaChange holds that a change made at any node is seen by all, that of two made at once one is stale, and that a command
-// that comes twice counts once.
+// TestSchemaChange checks that a change reaches all nodes, that one of two concurrent changes is stale, and that a
+// duplicate command is applied once.
 func TestSchemaChange(t *testing.T) {
 	r := newRing(t, 2, 3)
 	r.startAll()
@@ -219,7 +219,7 @@ func TestSchemaChange(t *testing.T) {
 	}
 }
 
-// TestRestart holds that a node that is alone has its state at once after a crash, with all that was acknowledged.
+// TestRestart checks that a single node has all acknowledged changes right after a crash.
 func TestRestart(t *testing.T) {
 	r := newRing(t, 3, 1)
 	o := r.options(0)
@@ -243,8 +243,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestRecover loses the majority of a cluster for good, begins the log anew on one of the two nodes that are left, and holds that both go on; and
-// that those who were lost, when they come back after all, follow the new log.
+// TestRecover loses a majority and recovers the log on one of two survivors. Both must continue. If the lost nodes
+// return, they must follow the new log.
 func TestRecover(t *testing.T) {
 	r := newRing(t, 3, 5)
 	w := r.world

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/simulator"
 )
 
-// TestMembers lets nodes join a cluster, several at once, while its leader dies, and the next one too, as long as a majority lives. Whoever is
-// up ends as a member with one schema; those that stay dead lose their votes, so that one more can die; and they come back as members, from the same
-// address or another one.
+// TestMembers joins several nodes at once while successive leaders die; a majority always survives. All live nodes must
+// become members and agree on the schema. Dead nodes must lose their votes, so that another node can die. They must be
+// able to return, at the same address or a new one.
 func TestMembers(t *testing.T) {
 	first, count := simulator.Seeds(50)
 	for seed := first; seed < first+count; seed++ {
@@ -49,7 +49,7 @@ func members(t *testing.T, seed uint64) uint64 {
 		n.machine = nil
 		w.After(time.Duration(random.IntN(1500))*time.Millisecond, func() {
 			o := r.options(old + i)
-			o.JoinWithoutData = true // the dead cannot tell whether they have any
+			o.JoinWithoutData = true // dead nodes cannot report whether they hold data
 			for j := range old {
 				o.Seeds = append(o.Seeds, addr(j))
 			}
@@ -67,7 +67,7 @@ func members(t *testing.T, seed uint64) uint64 {
 	}
 	dead := 0
 	for at := time.Duration(0); at < 4*time.Second; at += 5 * time.Millisecond {
-		w.After(at, func() { // a leader rather dies while something is under way
+		w.After(at, func() { // prefer to kill a leader in the middle of a change
 			if l := r.leader(); l != nil && dead < 2 && r.spares(l) {
 				last, _ := l.machine.disk.storage.LastIndex()
 				if last > l.machine.applied && random.IntN(10) == 0 || random.IntN(1000) == 0 {
@@ -119,9 +119,9 @@ func members(t *testing.T, seed uint64) uint64 {
 	return w.Trace()
 }
 
-// spares reports whether the log has a majority without a node, its leader. Three and five voters can spare any one, whoever they will be when a
-// change of members is under way. Beyond that there must be a majority of those who vote as each node knows it: Raft elects by what was applied,
-// and one who has not heard that a change is over needs the voters before it too.
+// spares reports whether a majority remains if the given leader dies. Three or five voters can always lose one, even
+// during a membership change. For further losses, every node's own view of the voters must keep a majority: a node that
+// has not applied the end of a change still needs the old voters.
 func (r *testRing) spares(dead *node) bool {
 	if !slices.ContainsFunc(r.nodes, func(n *node) bool { return !n.host.Up() }) {
 		return true
@@ -149,7 +149,7 @@ func (r *testRing) spares(dead *node) bool {
 	return true
 }
 
-// describe logs how the nodes stand.
+// describe logs the state of each node.
 func (r *testRing) describe() {
 	for _, n := range r.nodes {
 		m := n.machine

@@ -15,20 +15,20 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// A Raft message on its way: the cluster's id, the generation of its log as a varint, and a raftpb.Message.
+// A Raft message is encoded as the cluster id, the log's generation as a varint, and a raftpb.Message.
 
 // snapshotTimeout is how long a member may take to receive a small snapshot.
 const snapshotTimeout = 30 * time.Second
 
 func (m *Machine) send(msg *raftpb.Message) {
 	sent := func(status raft.SnapshotStatus) {
-		if msg.GetType() == raftpb.MsgSnap { // Raft sends nothing else until it hears of it
+		if msg.GetType() == raftpb.MsgSnap { // Raft sends the member nothing else until it learns the result
 			m.node.ReportSnapshot(msg.GetTo(), status)
 		}
 	}
 	addr, ok := m.address(msg.GetTo())
 	if !ok {
-		sent(raft.SnapshotFailure) // it left
+		sent(raft.SnapshotFailure) // the member has left
 		return
 	}
 	cluster, generation := m.joining, m.joiningAt
@@ -58,7 +58,7 @@ func (m *Machine) send(msg *raftpb.Message) {
 	})
 }
 
-// receive takes a message of another member.
+// receive handles a message from another member.
 func (m *Machine) receive(r *messaging.Request, reply func([]byte, error)) {
 	err := m.take(r.From, r.Body)
 	if reply != nil {
@@ -101,7 +101,7 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 			return err
 		}
 	}
-	defer func() { // Raft panics at what cannot be; that is no reason for the data to be gone
+	defer func() { // Raft panics on a broken invariant; the node must keep serving data
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v", p)
 			m.fail(err)
@@ -119,7 +119,7 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	return nil
 }
 
-// restart leaves the log of a majority that was lost for one that was begun anew. The state stays until that log's comes.
+// restart discards this log to follow a recovered one. The current state stays until the new log's state arrives.
 func (m *Machine) restart(generation uint64) error {
 	m.opts.Log.Warn("The metadata log was begun anew by hand: this node follows the new one", slog.Uint64("generation", generation))
 	next := *m.state
@@ -136,7 +136,7 @@ func (m *Machine) restart(generation uint64) error {
 	return m.startRaft()
 }
 
-// startTicking lets time pass for Raft while there are others in the log.
+// startTicking runs Raft's clock while the log has other members.
 func (m *Machine) startTicking() {
 	if m.ticking || m.broken != nil || m.members != nil && len(m.members.Voters)+len(m.members.Learners) < 2 {
 		return
@@ -149,7 +149,7 @@ func (m *Machine) tick() {
 	m.ticking = false
 	if m.leader == m.id {
 		for _, ids := range [][]uint64{m.members.GetVoters(), m.members.GetLearners()} {
-			for _, id := range ids { // those too that this leader never heard
+			for _, id := range ids { // including members that never answered this leader
 				m.lastSeen[id]++
 			}
 		}
@@ -158,15 +158,15 @@ func (m *Machine) tick() {
 		m.ready()
 		return
 	}
-	m.node.TickQuiesced()                                                        // time passes, but when to begin an election is decided here
-	if m.quiet++; m.quiet >= m.patience && (m.state == nil || m.self() != nil) { // who has left the cluster asks for no vote
+	m.node.TickQuiesced()                                                        // advance the clock only; the code below starts elections
+	if m.quiet++; m.quiet >= m.patience && (m.state == nil || m.self() != nil) { // a removed node does not campaign
 		m.quiet, m.patience = 0, m.drawPatience()
 		m.step(m.node.Campaign())
 	}
 	m.ready()
 }
 
-// raftLogger hands Raft's own words to the log, most of them as details.
+// raftLogger forwards Raft's messages to the logger, mostly at debug level.
 type raftLogger struct{ log *slog.Logger }
 
 func (l raftLogger) Debug(...any)          {}

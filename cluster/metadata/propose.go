@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// proposeAgain is after how long a command that was not seen is sent once more.
+	// proposeAgain is the delay before a pending command is proposed again.
 	proposeAgain = 500 * time.Millisecond
-	// smallCommand is up to which size in bytes a command is small.
+	// smallCommand is the size in bytes up to which a command counts as small.
 	smallCommand = 64 << 10
-	// slowLine is how long a byte may take to another node, so that what is large has more time.
+	// slowLine is the extra time allowed per byte sent, so that large messages get longer timeouts.
 	slowLine = time.Microsecond
 )
 
@@ -23,11 +23,11 @@ func timeFor(size int, least time.Duration) time.Duration {
 	return least + time.Duration(size)*slowLine
 }
 
-// Propose puts a command into the log; done is told what became of it when this node has applied it. It is proposed until then, so
-// whoever does not want to wait longer calls Forget.
+// Propose adds a command to the log and calls done with the outcome once this node has applied it. It retries until
+// then; call Forget to give up.
 func (m *Machine) Propose(c *Command, done func(Outcome)) { m.propose(c, true, done) }
 
-// propose puts a command into the log, one of this node's own or one that another node has asked for.
+// propose adds a command to the log. own is false for a command forwarded by another node.
 func (m *Machine) propose(c *Command, own bool, done func(Outcome)) {
 	if m.state != nil {
 		if o, ok := m.state.outcome(c.ID); ok {
@@ -50,16 +50,16 @@ func (m *Machine) propose(c *Command, own bool, done func(Outcome)) {
 	}
 }
 
-// tooLarge reports whether a command of some bytes is more than the log can take. What the log has grown by counts as part of the state. Small
-// commands always pass, so that tables can be dropped.
+// tooLarge reports whether a command of size bytes exceeds the limits. The log's growth since the snapshot counts as
+// state. Small commands always pass, so that tables can be dropped.
 func (m *Machine) tooLarge(size int) bool {
 	return size > m.opts.Limits.Command || size > smallCommand && m.disk.size+m.disk.grown+size > m.opts.Limits.State
 }
 
-// Forget ends the waiting for a command, whose outcome stays unknown.
+// Forget stops waiting for a command. It may still be applied.
 func (m *Machine) Forget(id schema.UUID) { delete(m.waiting, id) }
 
-// push proposes a command until its outcome is there, or nobody waits for it any more.
+// push proposes a command until it has an outcome or is forgotten.
 func (m *Machine) push(c *Command, b []byte, own bool) {
 	if m.waiting[c.ID] != nil {
 		m.offer(c, b)
@@ -70,13 +70,14 @@ func (m *Machine) push(c *Command, b []byte, own bool) {
 	out := messaging.Message{Verb: messaging.LogPropose, Body: b, Timeout: timeFor(len(b), proposeAgain)}
 	if addr, ok := m.address(m.leader); ok && m.leader != m.id {
 		m.env.Call(addr, out, nil)
-	} else if others := m.others(); own && m.leader == 0 && len(others) > 0 { // a leader does not find a node that has moved
-		m.env.Call(others[m.env.Rand().IntN(len(others))], out, func([]byte, error) {}) // the answer comes by the log
+	} else if others := m.others(); own && m.leader == 0 && len(others) > 0 { // the leader cannot reach a node whose address changed
+		m.env.Call(others[m.env.Rand().IntN(len(others))], out, func([]byte, error) {}) // the outcome arrives through the log
 	}
 	m.env.AfterFunc(out.Timeout, func() { m.push(c, b, own) })
 }
 
-// others returns where other nodes of the cluster may be: what the directory says, and the seeds, in case that all in it have moved.
+// others returns the registered addresses of the other nodes. It adds the seeds, in case all those addresses have
+// changed.
 func (m *Machine) others() []netip.AddrPort {
 	all := slices.Clone(m.opts.Seeds)
 	if m.state != nil {
@@ -92,7 +93,7 @@ func (m *Machine) decides() bool {
 	return len(m.members.GetVoters()) == 1 && m.members.Voters[0] == m.id && len(m.members.VotersOutgoing) == 0
 }
 
-// offer proposes a command to Raft when this node leads and has not done so.
+// offer hands a command to Raft, if this node is the leader and has not proposed it yet.
 func (m *Machine) offer(c *Command, b []byte) {
 	if m.broken != nil || m.state == nil {
 		return

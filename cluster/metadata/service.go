@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Service runs a Machine: what happens to it happens on one goroutine. What follows from a new state, which may take long, happens on
-// another. Its methods may be called from any other.
+// Service runs a Machine on one goroutine and calls Options.Applied, which may be slow, on a second. Its methods may be
+// called from any goroutine but these two.
 type Service struct {
 	machine *Machine
 	net     loop.Network
@@ -26,7 +26,7 @@ type Service struct {
 	effects *loop.Loop
 
 	mu sync.Mutex
-	// state is the newest whose effects are there; waiting are told when they are those of an epoch.
+	// state is the newest state for which Applied has returned. waiting holds the callbacks for later epochs.
 	state   *State
 	waiting []awaited
 }
@@ -36,17 +36,17 @@ type awaited struct {
 	then  func()
 }
 
-// maxWaiting bounds what peers can have waiting for an epoch.
+// maxWaiting bounds the number of peer requests that wait for an epoch.
 const maxWaiting = 1 << 14
 
-// Open opens the log and starts its goroutines. Applied is called for each new state, one after the other; the state is seen by others
-// when it has returned. That of the node's last life is there at once. random is used by nobody else from then on.
+// Open opens the log and starts its goroutines. The state of the previous run is available at once. Each later state
+// becomes visible after Applied has returned for it. The service takes ownership of random.
 func Open(o Options, net loop.Network, random *rand.Rand) (*Service, error) {
 	s := &Service{net: net, log: loop.New(net, random), effects: loop.New(nil, nil)}
 	applied := o.Applied
 	o.Applied = func(old, next *State, events []schema.Event) {
 		if s.machine == nil {
-			return // what the log holds already; whoever opens it reads the state
+			return // replay at start; the caller of Open reads the resulting state
 		}
 		s.effects.Post(func() {
 			if applied != nil {
@@ -71,7 +71,7 @@ func Open(o Options, net loop.Network, random *rand.Rand) (*Service, error) {
 	return s, nil
 }
 
-// reached publishes a state whose effects are there.
+// reached publishes a state after Applied has returned for it.
 func (s *Service) reached(next *State) {
 	s.mu.Lock()
 	s.state = next
@@ -92,8 +92,8 @@ func (s *Service) reached(next *State) {
 	}
 }
 
-// Then calls then when this node has the state of an epoch with all that follows from it, at once when it does; false means that too
-// many wait already.
+// Then calls then once this node has fully applied epoch, which may be at once. It returns false if too many callbacks
+// are waiting.
 func (s *Service) Then(epoch uint64, then func()) bool {
 	s.mu.Lock()
 	switch {
@@ -148,7 +148,7 @@ func (s *Service) Join(ctx context.Context) error {
 // ErrRemoved is returned by CatchUp to a node that the cluster has removed.
 var ErrRemoved = errors.New("this node was removed from its cluster")
 
-// CatchUp returns when this node has all that those peers have agreed on which answer, or with an error when ctx ends before.
+// CatchUp waits until this node has reached the epoch of every peer that answers. It fails if ctx ends first.
 func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
 	answers := make(chan uint64, len(peers))
 	var removed atomic.Bool
@@ -189,7 +189,7 @@ func (s *Service) wait(ctx context.Context, epoch uint64) error {
 	}
 }
 
-// Propose puts a command into the log and returns what became of it, once this node has it with all that follows. When ctx ends before, the
+// Propose adds a command to the log and returns its outcome once this node has fully applied it. If ctx ends first, the
 // outcome is unknown.
 func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	done := make(chan Outcome, 1)
@@ -207,11 +207,11 @@ func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 
 var errClosed = errors.New("the metadata log is closed")
 
-// upEvery is how often it is looked whether those that are waited for are still up.
+// upEvery is how often Await checks that the nodes it waits for are still up.
 const upEvery = 100 * time.Millisecond
 
-// Await returns when all given nodes have an epoch with what follows from it, but for those that are not up any more, or with those that have
-// not when the time is over.
+// Await waits until the given nodes have fully applied epoch or are down. On timeout it returns the nodes that are
+// still behind.
 func (s *Service) Await(epoch uint64, nodes []netip.AddrPort, timeout time.Duration, up func(netip.AddrPort) bool) (late []netip.AddrPort) {
 	type answer struct {
 		node netip.AddrPort

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// TestSpread gives a keyspace a second copy. Reads go by the old replicas until these have handed out the rows, writes by all; each state is the same when
-// it is read from disk; and meanwhile nothing else moves.
+// TestSpread raises a keyspace's replication factor to 2. Until the rows are copied, reads must use the old replicas,
+// writes must use all, and no other move may start. Each state must survive encoding.
 func TestSpread(t *testing.T) {
 	var nodes []*ring.Node
 	for i := range 3 {
@@ -88,7 +88,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// where returns who reads and who writes the rows of token 500.
+// where returns the read and write replicas of token 500.
 func where(t *testing.T, s *State) string {
 	t.Helper()
 	by, err := ring.ParseStrategy(s.Schema.Keyspaces["ks"].Replication)
