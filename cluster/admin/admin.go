@@ -1,14 +1,13 @@
-// Package admin is the local endpoint of a node for its operator: verbs over HTTP and JSON, one table of them all. Its nouns
-// are the Server and the Node, which is what the verbs need of the node they are for.
+// Package admin is the operator's endpoint of a node. A Server offers verbs over HTTP and JSON and runs them on a Node.
 //
 // A verb is a POST of a JSON object, its arguments, to /v1/ and its name; the answer is a JSON object. GET /v1/ lists the verbs.
 // An error is {"error": text, "kind": kind}, the kind being one of the constants below.
 //
-// Who may call: without a token only clients of this machine, and no web page in a browser of it: a request must name a
-// loopback address as its host, come from one, have a content type that a form cannot have, and no origin. With a token every
-// request must bring it, as a bearer token or as the password of basic authentication with any name.
+// Without a token, only local programs may call, and web pages may not. A request must come from a loopback address,
+// name one as its host, have no Origin header, and use a content type that forms cannot send. With a token, every
+// request must carry it, as a bearer token or as the password of basic authentication.
 //
-// Floor: above cql/schema. Source: org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean; ecosystem.md 3.2.
+// Floor: above cql/schema. Source: org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
 package admin
 
 import (
@@ -41,15 +40,15 @@ const (
 
 // The kinds of errors.
 const (
-	// KindArgument is a call that names what is not there, or asks for what makes no sense.
+	// KindArgument means that an argument is invalid or names something that does not exist.
 	KindArgument = "argument"
-	// KindRefused is one too, which nodetool has always told as something that failed.
+	// KindRefused is a bad argument that Cassandra's nodetool reports as a failure.
 	KindRefused = "refused"
 	// KindFailed is a call that was understood and could not be carried out.
 	KindFailed = "failed"
-	// KindUnsupported is a call for what this version does not do.
+	// KindUnsupported means that this version lacks the feature.
 	KindUnsupported = "unsupported"
-	// KindDenied is a call by someone who may not.
+	// KindDenied means that the caller is not authorized.
 	KindDenied = "denied"
 )
 
@@ -84,7 +83,7 @@ func Unsupported(format string, args ...any) error {
 
 // Options say how to serve. Log must be set.
 type Options struct {
-	// Token is what callers must bring; "" lets in the users of this machine, and only them.
+	// Token is the secret that callers must send. If empty, only local callers are accepted.
 	Token string
 	Log   *slog.Logger
 }
@@ -110,7 +109,7 @@ func New(node Node, o Options) *Server {
 	return s
 }
 
-// Check returns why an address may not be listened on with these options: beyond this machine there must be a token.
+// Check returns an error if a is not a loopback address and there is no token.
 func (o *Options) Check(a netip.Addr) error {
 	if !a.IsLoopback() && o.Token == "" {
 		return fmt.Errorf("%s is reachable from other machines: the admin endpoint listens there only with a token", a)

@@ -19,7 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// fakeNode notes what it is asked. What a test does not need it does not have: it would panic.
+// fakeNode records its calls. Methods that no test needs panic.
 type fakeNode struct {
 	Node
 	schema *schema.Snapshot
@@ -140,7 +140,7 @@ func TestVerbs(t *testing.T) {
 	}
 }
 
-// TestProfile wants a profile in the form of pprof, which is compressed.
+// TestProfile expects a compressed pprof profile.
 func TestProfile(t *testing.T) {
 	_, answer := send(New(newFake(), Options{Log: slog.New(slog.DiscardHandler)}), nil, "profile", `{"seconds":1}`)
 	var p Profiled
@@ -149,7 +149,7 @@ func TestProfile(t *testing.T) {
 	}
 }
 
-// TestAdmit holds who may call.
+// TestAdmit checks who may call.
 func TestAdmit(t *testing.T) {
 	open := New(newFake(), Options{Log: slog.New(slog.DiscardHandler)})
 	closed := New(newFake(), Options{Token: "secret", Log: slog.New(slog.DiscardHandler)})
@@ -185,7 +185,7 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
-// TestBound refuses what is more than the bound, and serves again after.
+// TestBound checks that requests beyond the limit are refused, and that later ones are served.
 func TestBound(t *testing.T) {
 	f := newFake()
 	f.block = make(chan struct{})
@@ -251,7 +251,7 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// FuzzArguments finds no panic in what callers send as arguments.
+// FuzzArguments checks that no arguments cause a panic.
 func FuzzArguments(f *testing.F) {
 	for _, body := range []string{`{"keyspace":"ks","tables":["a"]}`, `{"tag":"s","list":["ks.a"]}`, `{"all":true,"older_than":9}`, `[`, `{"tag":"\u0000"}`} {
 		f.Add("snapshot", body)

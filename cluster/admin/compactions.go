@@ -6,11 +6,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Compactor is what verbs about compactions need of a node beside Compact and Rewrite.
+// Compactor has the methods for compaction verbs, other than Compact and Rewrite.
 type Compactor interface {
-	// StopCompactions stops the running ones of a kind, under the name of Cassandra's OperationType, or the one with an id.
+	// StopCompactions stops the compaction with the given id, or all of a kind. Kinds are Cassandra's OperationType
+	// names.
 	StopCompactions(kind, id string) error
-	// ConcurrentCompactors is how many run at once at most.
+	// ConcurrentCompactors returns the limit on parallel compactions.
 	ConcurrentCompactors() (int, error)
 	SetConcurrentCompactors(n int) error
 	// AutoCompaction reports whether a table is compacted in the background.
@@ -19,11 +20,11 @@ type Compactor interface {
 	CompactionThresholds(t *schema.Table) (low, high int, err error)
 	// Cleanup drops what the node does not own.
 	Cleanup(ctx context.Context, jobs int, tables []*schema.Table) error
-	// ForceCompact compacts what holds partition keys, given as text, without regard to gc_grace_seconds.
+	// ForceCompact compacts the SSTables that hold the given partition keys, ignoring gc_grace_seconds.
 	ForceCompact(ctx context.Context, t *schema.Table, keys []string) error
 }
 
-// StopArguments are those of stop.
+// StopArguments are the arguments of stop.
 type StopArguments struct {
 	Kind string `json:"compaction_type,omitempty"`
 	ID   string `json:"id,omitempty"`
@@ -33,7 +34,7 @@ func stopCompactions(_ context.Context, n Node, a StopArguments) (any, error) {
 	return nil, n.StopCompactions(a.Kind, a.ID)
 }
 
-// Compactors is how many compactions run at once at most.
+// Compactors is the limit on parallel compactions.
 type Compactors struct {
 	Count int `json:"concurrent_compactors"`
 }
@@ -50,7 +51,7 @@ func setCompactors(_ context.Context, n Node, a Compactors) (any, error) {
 	return nil, n.SetConcurrentCompactors(a.Count)
 }
 
-// AutoCompaction says of a table whether it is compacted in the background.
+// AutoCompaction says whether a table is compacted in the background.
 type AutoCompaction struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
@@ -108,7 +109,7 @@ func compactionThresholds(_ context.Context, n Node, a TableArguments) (any, err
 	return Thresholds{low, high}, err
 }
 
-// CleanupArguments are those of cleanup.
+// CleanupArguments are the arguments of cleanup.
 type CleanupArguments struct {
 	Names
 	Jobs int `json:"jobs,omitempty"`
@@ -122,7 +123,7 @@ func cleanup(ctx context.Context, n Node, a CleanupArguments) (any, error) {
 	return nil, n.Cleanup(ctx, a.Jobs, tables)
 }
 
-// ForceCompactArguments are those of forcecompact.
+// ForceCompactArguments are the arguments of forcecompact.
 type ForceCompactArguments struct {
 	TableArguments
 	Keys []string `json:"keys"`

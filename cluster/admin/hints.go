@@ -2,18 +2,18 @@ package admin
 
 import "context"
 
-// HintKeeper is what verbs about hints need of a node. Source: org.apache.cassandra.hints.HintsServiceMBean.
+// HintKeeper has the methods for verbs about hints. Source: org.apache.cassandra.hints.HintsServiceMBean.
 type HintKeeper interface {
 	Handoff() Handoff
 	KeepHints(on bool) error
 	PauseHints(on bool) error
 	// KeepHintsFor says whether hints are kept for the nodes of a data center.
 	KeepHintsFor(dc string, on bool) error
-	// SetHintWindow sets for how many milliseconds after the first hint more are kept for a node.
+	// SetHintWindow sets how long hints are stored for a node after its first hint, in milliseconds.
 	SetHintWindow(ms int64) error
-	// ThrottleHints sets how many KiB a second go to a node that is back, 0 for no bound.
+	// ThrottleHints limits hint delivery to a node, in KiB per second. 0 means no limit.
 	ThrottleHints(kib int64) error
-	// TruncateHints drops what is kept for a node, "" for all.
+	// TruncateHints drops the hints for one node, or for all if address is empty.
 	TruncateHints(address string) error
 	PendingHints() []PendingHints
 }
@@ -90,7 +90,7 @@ type AllPendingHints struct {
 	Hosts []PendingHints `json:"hosts"`
 }
 
-// PendingHints is what is kept for a node. Times are milliseconds since 1970.
+// PendingHints describes the hints stored for a node. Times are milliseconds since 1970.
 type PendingHints struct {
 	HostID     string `json:"host_id"`
 	Address    string `json:"address"`

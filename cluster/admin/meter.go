@@ -2,7 +2,7 @@ package admin
 
 import "context"
 
-// Meter is what verbs about the traffic of a node need of it.
+// Meter has the methods for verbs about a node's traffic.
 type Meter interface {
 	NetStats() NetStats
 	PoolStats() PoolStats
@@ -24,7 +24,7 @@ type ReadRepairs struct {
 	Background int64 `json:"mismatch_background"`
 }
 
-// Messages are those of one kind to other nodes.
+// Messages counts the outbound messages of one lane.
 type Messages struct {
 	Kind      string `json:"kind"` // Large, Small or Gossip
 	Pending   int64  `json:"pending"`
@@ -50,7 +50,7 @@ type Pool struct {
 	BlockedAllTime int64  `json:"all_time_blocked"`
 }
 
-// VerbWait is what became of messages of a kind: how many were dropped, and how many microseconds they waited until they were sent.
+// VerbWait reports how many messages of a verb were dropped, and their queueing time in microseconds.
 type VerbWait struct {
 	Verb    string      `json:"verb"`
 	Dropped int64       `json:"dropped"`

@@ -2,12 +2,13 @@ package admin
 
 import "context"
 
-// Mover is what verbs that change the ring need of a node.
+// Mover has the methods for verbs that change the ring.
 type Mover interface {
-	// Decommission returns when the others have this node's data; force lets a keyspace have fewer copies than it should.
+	// Decommission returns when other nodes have this node's data. force allows fewer nodes than the replication
+	// factor.
 	Decommission(ctx context.Context, force bool) error
-	// RemoveNode takes a dead node out of the ring and returns when its copies were made anew; Removal tells how far that is, and
-	// ForceRemoval does not wait for it.
+	// RemoveNode removes a dead node and returns when its data is re-replicated. Removal reports the progress.
+	// ForceRemoval finishes without waiting.
 	RemoveNode(ctx context.Context, id string) error
 	Removal() string
 	ForceRemoval(ctx context.Context) error
@@ -15,7 +16,7 @@ type Mover interface {
 	Assassinate(ctx context.Context, address string) error
 }
 
-// DecommissionArguments are those of decommission.
+// DecommissionArguments are the arguments of decommission.
 type DecommissionArguments struct {
 	Force bool `json:"force,omitempty"`
 }
@@ -24,12 +25,12 @@ func decommission(ctx context.Context, n Node, a DecommissionArguments) (any, er
 	return nil, n.Decommission(ctx, a.Force)
 }
 
-// RemoveArguments are those of removenode: the id of a host, "status" or "force".
+// RemoveArguments are the arguments of removenode: the id of a host, "status" or "force".
 type RemoveArguments struct {
 	Node string `json:"node"`
 }
 
-// Removal is what removenode tells.
+// Removal is the answer to removenode.
 type Removal struct {
 	Status string `json:"status"`
 }
@@ -44,7 +45,7 @@ func removeNode(ctx context.Context, n Node, a RemoveArguments) (any, error) {
 	return Removal{}, n.RemoveNode(ctx, a.Node)
 }
 
-// AssassinateArguments are those of assassinate.
+// AssassinateArguments are the arguments of assassinate.
 type AssassinateArguments struct {
 	Address string `json:"address"`
 }

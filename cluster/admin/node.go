@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Node is what verbs need of a node. Its methods may be called by many goroutines. What a node does not do yet it answers with
-// an error of Unsupported.
+// Node has the methods that verbs call. They are safe for concurrent use. A missing feature returns an Unsupported
+// error.
 type Node interface {
 	// Schema returns the current schema.
 	Schema() *schema.Snapshot
@@ -23,7 +23,7 @@ type Node interface {
 	Flush(ctx context.Context, tables []*schema.Table) error
 	Drain(ctx context.Context) error
 
-	// TableStats takes the tables that IndexTables gives too: those of a table's indexes.
+	// TableStats also accepts the index tables that IndexTables returns.
 	TableStats(t *schema.Table) (TableStats, error)
 	IndexTables(t *schema.Table) []*schema.Table
 	TableHistograms(t *schema.Table) (TableHistograms, error)
@@ -44,7 +44,7 @@ type Node interface {
 
 	// Snapshot makes a snapshot of tables under a tag; ttl is 0 for one that stays.
 	Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error
-	// ListSnapshots tells of the snapshots, those of tables that were dropped too.
+	// ListSnapshots lists all snapshots, including those of dropped tables.
 	ListSnapshots() ([]Snapshot, error)
 	// ClearSnapshots removes the snapshots that f picks.
 	ClearSnapshots(f func(*Snapshot) bool) error
@@ -60,7 +60,7 @@ const (
 	RowCache CacheKind = "row"
 )
 
-// Info is what nodetool info tells.
+// Info is the answer to info.
 type Info struct {
 	ID               string   `json:"id"`
 	GossipActive     bool     `json:"gossip_active"`
@@ -83,7 +83,7 @@ type Info struct {
 	Tokens           []string `json:"tokens"`
 }
 
-// Cache is what is told of a cache; sizes are bytes.
+// Cache describes a cache. Sizes are in bytes.
 type Cache struct {
 	Entries    int64 `json:"entries"`
 	Size       int64 `json:"size"`
@@ -93,7 +93,8 @@ type Cache struct {
 	SavePeriod int   `json:"save_period"` // seconds
 }
 
-// TableStats is what nodetool tablestats tells of one table; sizes are bytes, latencies milliseconds, -1 where there is none.
+// TableStats is one table in the answer to tablestats. Sizes are in bytes. Latencies are in milliseconds, or -1 if
+// unknown.
 type TableStats struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
@@ -133,7 +134,7 @@ type TableStats struct {
 	PartitionMax        int64   `json:"compacted_partition_maximum_bytes"`
 	PartitionMean       int64   `json:"compacted_partition_mean_bytes"`
 	DroppableTombstones float64 `json:"droppable_tombstone_ratio"`
-	// Of the last minutes: how many rows and tombstones a read came upon, in the mean (-1 without reads) and at most.
+	// The mean and maximum numbers of rows and tombstones per read in the last minutes. The mean is -1 without reads.
 	LiveMean      float64 `json:"average_live_cells_per_slice_last_five_minutes"`
 	LiveMax       int64   `json:"maximum_live_cells_per_slice_last_five_minutes"`
 	TombstoneMean float64 `json:"average_tombstones_per_slice_last_five_minutes"`
@@ -143,7 +144,7 @@ type TableStats struct {
 // Percentiles are the values at 50, 75, 95, 98 and 99 percent of a distribution, and the least and the greatest.
 type Percentiles [7]float64
 
-// TableHistograms is what nodetool tablehistograms tells; latencies are microseconds. What is nil is not known.
+// TableHistograms is one table in the answer to tablehistograms. Latencies are in microseconds. Nil means unknown.
 type TableHistograms struct {
 	Keyspace      string       `json:"keyspace"`
 	Table         string       `json:"table"`
@@ -164,30 +165,31 @@ type Compact struct {
 	Partition   string   `json:"partition,omitempty"`
 }
 
-// Rewrite says how tables on disk are written anew.
+// Rewrite says how to rewrite SSTables.
 type Rewrite struct {
 	// Kind is scrub, upgradesstables or garbagecollect.
 	Kind string `json:"kind"`
 	Jobs int    `json:"jobs,omitempty"`
-	// NoValidate, NoSnapshot and SkipCorrupted are of scrub.
+	// NoValidate, NoSnapshot and SkipCorrupted apply to scrub.
 	NoValidate    bool `json:"no_validate,omitempty"`
 	NoSnapshot    bool `json:"no_snapshot,omitempty"`
 	SkipCorrupted bool `json:"skip_corrupted,omitempty"`
-	// All rewrites tables of the current version too, when upgrading; MaxTimestamp, unless 0, only those that are older.
+	// All makes upgradesstables rewrite SSTables of the current version too. A nonzero MaxTimestamp limits it to older
+	// SSTables.
 	All          bool  `json:"all,omitempty"`
 	MaxTimestamp int64 `json:"max_timestamp,omitempty"`
-	// Cells removes what was overwritten too, when collecting garbage.
+	// Cells makes garbagecollect remove overwritten cells too.
 	Cells bool `json:"cells,omitempty"`
 }
 
-// Verify says what to check of tables on disk.
+// Verify says how to check SSTables.
 type Verify struct {
 	Extended     bool `json:"extended,omitempty"`
 	Quick        bool `json:"quick,omitempty"`
 	CheckVersion bool `json:"check_version,omitempty"`
 }
 
-// CompactionStats is what nodetool compactionstats tells.
+// CompactionStats is the answer to compactionstats.
 type CompactionStats struct {
 	Compactors       int                `json:"concurrent_compactors"`
 	Pending          map[string]int     `json:"pending_tasks"` // by keyspace.table
@@ -203,7 +205,7 @@ type CompactionStats struct {
 	RemainingSeconds int64              `json:"active_compaction_remaining_time"` // -1: not known
 }
 
-// ActiveCompaction is one that is running; Completed and Total are in Unit.
+// ActiveCompaction is a running compaction; Completed and Total are in Unit.
 type ActiveCompaction struct {
 	ID        string `json:"id"`
 	Kind      string `json:"compaction_type"`
@@ -212,12 +214,12 @@ type ActiveCompaction struct {
 	Completed int64  `json:"completed"`
 	Total     int64  `json:"total"`
 	Unit      string `json:"unit"`
-	// SSTables is how many tables on disk it reads, Directory where it writes.
+	// SSTables is how many SSTables it reads, Directory where it writes.
 	SSTables  int    `json:"sstables"`
 	Directory string `json:"target_directory"`
 }
 
-// Compaction is one that was.
+// Compaction is a finished compaction.
 type Compaction struct {
 	ID         string            `json:"id"`
 	Keyspace   string            `json:"keyspace_name"`
@@ -234,19 +236,19 @@ type Snapshot struct {
 	Tag      string `json:"snapshot"`
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// True is what would be free if the snapshot was not there.
+	// True is the space that deleting the snapshot would free.
 	True int64 `json:"true_size"`
-	// Tables is that part of True that is tables, not what describes them.
+	// Tables is the part of True that SSTables use.
 	Tables  int64 `json:"true_tables_size"`
 	Size    int64 `json:"size_on_disk"`
 	Created int64 `json:"creation_time"`
 	Expires int64 `json:"expiration_time"` // 0: never
 }
 
-// Import is the import of folders of tables into a table.
+// Import describes an import of SSTable folders into a table.
 type Import struct {
 	Directories []string `json:"directories"`
-	// KeepLevel and KeepRepaired leave what the tables say of themselves.
+	// KeepLevel and KeepRepaired preserve the SSTables' level and repair state.
 	KeepLevel    bool `json:"keep_level,omitempty"`
 	KeepRepaired bool `json:"keep_repaired,omitempty"`
 	NoVerify     bool `json:"no_verify,omitempty"`
@@ -258,9 +260,9 @@ type Import struct {
 	Refresh bool `json:"refresh,omitempty"`
 }
 
-// ImportResult is what became of an import.
+// ImportResult is the result of an import.
 type ImportResult struct {
-	Imported int `json:"imported"` // tables on disk
-	// Failed are the directories that nothing was taken from, with the reason.
+	Imported int `json:"imported"` // SSTables
+	// Failed maps each directory that was not imported to the reason.
 	Failed map[string]string `json:"failed,omitempty"`
 }

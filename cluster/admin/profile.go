@@ -15,7 +15,7 @@ type Profile struct {
 	Seconds int `json:"seconds"`
 }
 
-// Profiled is its answer: where the process has spent processor time meanwhile, as go tool pprof reads it.
+// Profiled is the answer to profile: a CPU profile for go tool pprof.
 type Profiled struct {
 	CPU []byte `json:"cpu"`
 }

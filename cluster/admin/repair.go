@@ -6,24 +6,26 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Repairer is what verbs about repairs need of a node.
+// Repairer has the methods for verbs about repairs.
 type Repairer interface {
-	// Repair begins a repair of tables, keyspace by keyspace, and returns its number; it goes on when nobody asks for it.
+	// Repair starts a repair and returns its number. The repair continues even if nobody polls it.
 	Repair(o RepairOptions, tables []*schema.Table) (int, error)
-	// RepairProgress returns what a repair has told behind the first lines, as soon as there is something, and whether it has ended.
+	// RepairProgress waits for output beyond the given number of lines. It returns that output and whether the repair
+	// has ended.
 	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
 	Repairs() []RepairSession
 	// CancelRepair ends the repair of a session.
 	CancelRepair(session string) error
-	// RepairSchedule returns what the node repairs by itself, and when; PauseRepairs ends that until it is called with false, also after a restart.
+	// RepairSchedule returns the node's scheduled repairs. PauseRepairs pauses or resumes them; the choice survives a
+	// restart.
 	RepairSchedule(ctx context.Context) (RepairSchedule, error)
 	PauseRepairs(on bool) error
 }
 
-// RepairSchedule is what a node repairs without being told.
+// RepairSchedule lists a node's automatic repairs.
 type RepairSchedule struct {
 	State string `json:"state"` // running, paused or off
-	// Parts are those whose turn is at this node, the most urgent first.
+	// Parts are the ranges that this node is responsible for, most urgent first.
 	Parts []ScheduledRepair `json:"parts"`
 }
 
@@ -32,14 +34,14 @@ type ScheduledRepair struct {
 	Keyspace string `json:"keyspace"`
 	Start    string `json:"start_token"`
 	End      string `json:"end_token"`
-	Every    int64  `json:"every_seconds"`  // it comes round
-	Last     int64  `json:"last,omitempty"` // when the last repair began that succeeded, in milliseconds since 1970
+	Every    int64  `json:"every_seconds"`  // the repair interval
+	Last     int64  `json:"last,omitempty"` // start of the last successful repair, in Unix milliseconds
 	Due      int64  `json:"due"`            // when the next one must have succeeded
 	Running  bool   `json:"running,omitempty"`
 	Failure  string `json:"failure,omitempty"` // of the last try
 }
 
-// RepairOptions say what is compared with whom.
+// RepairOptions select the ranges and replicas of a repair.
 type RepairOptions struct {
 	Names
 	PrimaryRange bool `json:"primary_range,omitempty"`
@@ -54,7 +56,7 @@ type RepairOptions struct {
 	JobThreads  int    `json:"job_threads,omitempty"` // 0 for one
 	Preview     bool   `json:"preview,omitempty"`
 	Force       bool   `json:"force,omitempty"`
-	// IgnoreUnreplicated passes over ranges that no other node has.
+	// IgnoreUnreplicated skips ranges that no other node has.
 	IgnoreUnreplicated bool `json:"ignore_unreplicated,omitempty"`
 }
 
@@ -66,10 +68,10 @@ type RepairStarted struct {
 // RepairArguments ask for the progress of a repair.
 type RepairArguments struct {
 	ID    int `json:"id"`
-	Lines int `json:"lines"` // that are known already
+	Lines int `json:"lines"` // the number of lines that the caller already has
 }
 
-// RepairProgress is what a repair has told since.
+// RepairProgress is the new output of a repair.
 type RepairProgress struct {
 	Lines []RepairLine `json:"lines"`
 	Ended bool         `json:"ended"`
@@ -82,7 +84,7 @@ type RepairLine struct {
 	Text string `json:"text"`
 }
 
-// RepairSession is a repair of a keyspace that goes on.
+// RepairSession is a running repair of one keyspace.
 type RepairSession struct {
 	ID           string   `json:"id"`
 	State        string   `json:"state"`
@@ -96,7 +98,7 @@ type RepairSessions struct {
 	Sessions []RepairSession `json:"sessions"`
 }
 
-// CancelArguments are those of cancelrepair.
+// CancelArguments are the arguments of cancelrepair.
 type CancelArguments struct {
 	Session string `json:"session"`
 }

@@ -7,33 +7,33 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Ringer is what verbs about the cluster need of a node.
+// Ringer has the methods for verbs about the cluster.
 type Ringer interface {
-	// Status tells of the nodes of the cluster; ownership is that of a keyspace, "" for what can be said of all.
+	// Status describes the nodes. Ownership refers to the given keyspace, or to all if it is empty.
 	Status(keyspace string) (Status, error)
 	// Tokens returns who has which token, in the order of the ring.
 	Tokens() []RingToken
 	// Ranges returns the ranges of a keyspace's ring with their replicas.
 	Ranges(keyspace string) ([]RingRange, error)
 	DescribeCluster() Cluster
-	// Gossip returns what nodes say of themselves, and Phi how unlikely their silence is, both by address.
+	// Gossip returns each node's gossip state and Phi its suspicion level, both ordered by address.
 	Gossip() []GossipEndpoint
 	Phi() []Phi
-	// Replicas returns who has the partition of a key, which is given as text.
+	// Replicas returns the replicas of a partition key given as text.
 	Replicas(t *schema.Table, key string) ([]Endpoint, error)
-	// KeyFiles returns the tables on disk that hold the key, which is given as text, or in hexadecimal.
+	// KeyFiles returns the SSTables that hold the key, which is given as text, or in hexadecimal.
 	KeyFiles(t *schema.Table, key string, hex bool) ([]KeyFile, error)
 }
 
-// Status is what nodetool status tells.
+// Status is the answer to status.
 type Status struct {
 	Members []Member `json:"nodes"`
-	// Effective says that the shares are those of copies of data; where that means nothing, Note says why.
+	// Effective says that ownership includes replication. If it cannot, Note says why.
 	Effective bool   `json:"ownership_effective"`
 	Note      string `json:"note,omitempty"`
 }
 
-// UnknownLoad is the load of a node that has not told any.
+// UnknownLoad is the load of a node that has not reported one.
 const UnknownLoad = -1
 
 // Member is a node of the cluster.
@@ -88,14 +88,14 @@ type RingDescription struct {
 	Ranges        []RingRange `json:"token_ranges"`
 }
 
-// RingRange is a range of the ring, behind Start up to and with End.
+// RingRange is the token range (Start, End].
 type RingRange struct {
 	Start     string     `json:"start_token"`
 	End       string     `json:"end_token"`
 	Endpoints []Endpoint `json:"endpoints"`
 }
 
-// Endpoint is a node where there are data.
+// Endpoint identifies a replica.
 type Endpoint struct {
 	Address       string `json:"address"`
 	Port          int    `json:"port"`
@@ -120,7 +120,7 @@ type Cluster struct {
 	Name        string              `json:"name"`
 	Snitch      string              `json:"snitch"`
 	Partitioner string              `json:"partitioner"`
-	Schemas     map[string][]string `json:"schema_versions"` // the addresses of those that have one
+	Schemas     map[string][]string `json:"schema_versions"` // node addresses by schema version
 	Unreachable []string            `json:"unreachable"`
 	Nodes       []Member            `json:"nodes"`
 	Versions    map[string][]string `json:"database_versions"`
@@ -169,7 +169,7 @@ type FailureDetector struct {
 	Endpoints []Phi `json:"endpoints"`
 }
 
-// Phi is how unlikely the silence of a node is.
+// Phi is the failure detector's suspicion level for a node.
 type Phi struct {
 	Address string  `json:"address"`
 	Port    int     `json:"port"`
@@ -211,7 +211,7 @@ type KeyFiles struct {
 	Leveled bool      `json:"leveled"`
 }
 
-// KeyFile is a table on disk that holds a partition.
+// KeyFile is an SSTable that holds a partition.
 type KeyFile struct {
 	Name  string `json:"name"`
 	Level int    `json:"level"`

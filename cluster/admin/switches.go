@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Switches is what can be turned on and off, and set, while a node runs.
+// Switches has the methods that change settings at run time.
 type Switches interface {
 	GossipRunning() bool
 	SwitchGossip(on bool) error
@@ -17,7 +17,7 @@ type Switches interface {
 	SetTimeout(kind string, ms int64) error
 	// LogLevels returns the levels of loggers by their names, ROOT among them.
 	LogLevels() map[string]string
-	// SetLogLevel sets one; "" for both takes back all that was set.
+	// SetLogLevel sets a logger's level. Two empty strings reset all levels.
 	SetLogLevel(logger, level string) error
 }
 
@@ -74,7 +74,7 @@ func getLevels(_ context.Context, n Node, _ Nothing) (any, error) {
 	return LogLevels{n.LogLevels()}, nil
 }
 
-// LevelArguments are those of setlogginglevel.
+// LevelArguments are the arguments of setlogginglevel.
 type LevelArguments struct {
 	Logger string `json:"logger,omitempty"`
 	Level  string `json:"level,omitempty"`

@@ -19,7 +19,7 @@ func version(context.Context, Node, Nothing) (any, error) { return Version{cql.R
 
 func info(_ context.Context, n Node, _ Nothing) (any, error) { return n.Info() }
 
-// StatsArguments are those of tablestats: names of keyspaces and of tables, keyspace.table; with Ignore all but these.
+// StatsArguments are the arguments of tablestats: names of keyspaces and of tables, keyspace.table; with Ignore all but these.
 type StatsArguments struct {
 	Names  []string `json:"names,omitempty"`
 	Ignore bool     `json:"ignore,omitempty"`
@@ -79,7 +79,7 @@ func (a *StatsArguments) named(s *schema.Snapshot) (map[*schema.Table]bool, erro
 	return out, nil
 }
 
-// HistogramsArguments are those of tablehistograms: one table, or all when there is no name.
+// HistogramsArguments are the arguments of tablehistograms: one table, or all when there is no name.
 type HistogramsArguments struct {
 	Keyspace string `json:"keyspace,omitempty"`
 	Table    string `json:"table,omitempty"`

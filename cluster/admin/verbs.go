@@ -16,11 +16,11 @@ import (
 type verb struct {
 	// call decodes the arguments and carries the verb out. What it returns is encoded as JSON; nil stands for {}.
 	call func(ctx context.Context, n Node, body []byte) (any, error)
-	// changes says that the verb is worth a line in the log; detached that it goes on when its caller leaves.
+	// changes says that calls are logged. detached says that a call continues after its caller disconnects.
 	changes, detached bool
 }
 
-// verbs are all there are, by name.
+// verbs holds all verbs by name.
 var verbs = map[string]verb{
 	"version":                    {call: with(version)},
 	"info":                       {call: with(info)},
@@ -101,7 +101,7 @@ var verbs = map[string]verb{
 // Verbs returns the names of all verbs, sorted.
 func Verbs() []string { return slices.Sorted(maps.Keys(verbs)) }
 
-// with makes a verb's function of one that takes decoded arguments. A name that the arguments do not have is an error.
+// with adapts f to a verb by decoding its JSON arguments. Unknown fields are an error.
 func with[A any](f func(ctx context.Context, n Node, a A) (any, error)) func(context.Context, Node, []byte) (any, error) {
 	return func(ctx context.Context, n Node, body []byte) (any, error) {
 		var a A
@@ -122,7 +122,7 @@ func with[A any](f func(ctx context.Context, n Node, a A) (any, error)) func(con
 // Nothing is the arguments of a verb that takes none.
 type Nothing struct{}
 
-// Names are the tables that a verb is for: all of all keyspaces, all of a keyspace, or some of it.
+// Names selects the tables for a verb: all tables, all in one keyspace, or the listed ones.
 type Names struct {
 	Keyspace string   `json:"keyspace,omitempty"`
 	Tables   []string `json:"tables,omitempty"`
@@ -131,7 +131,7 @@ type Names struct {
 // unknownTable is the text about a table that is not there.
 const unknownTable = "Unknown keyspace/cf pair (%s.%s)"
 
-// find returns the tables, in the order of their keyspaces and names; missing makes the error of one that is not there.
+// find returns the tables, sorted by keyspace and name. missing builds the error for an unknown one.
 func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any) error) ([]*schema.Table, error) {
 	if n.Keyspace == "" {
 		var out []*schema.Table
@@ -181,7 +181,7 @@ func flush(ctx context.Context, n Node, a Names) (any, error) {
 
 func drain(ctx context.Context, n Node, _ Nothing) (any, error) { return nil, n.Drain(ctx) }
 
-// CompactArguments are those of compact.
+// CompactArguments are the arguments of compact.
 type CompactArguments struct {
 	Names
 	Compact
@@ -204,7 +204,7 @@ func compact(ctx context.Context, n Node, a CompactArguments) (any, error) {
 	return nil, n.Compact(ctx, a.Compact, tables)
 }
 
-// RewriteArguments are those of scrub, upgradesstables and garbagecollect.
+// RewriteArguments are the arguments of scrub, upgradesstables and garbagecollect.
 type RewriteArguments struct {
 	Names
 	Rewrite
@@ -221,7 +221,7 @@ func rewrite(kind string) func(context.Context, Node, RewriteArguments) (any, er
 	}
 }
 
-// VerifyArguments are those of verify.
+// VerifyArguments are the arguments of verify.
 type VerifyArguments struct {
 	Names
 	Verify
@@ -278,7 +278,7 @@ func invalidate(kind CacheKind) func(context.Context, Node, Nothing) (any, error
 	return func(_ context.Context, n Node, _ Nothing) (any, error) { return nil, n.InvalidateCache(kind) }
 }
 
-// SnapshotArguments are those of snapshot: all keyspaces, some, one table of one (Table), or a list of keyspace.table (List).
+// SnapshotArguments are the arguments of snapshot: all keyspaces, some, one table of one (Table), or a list of keyspace.table (List).
 type SnapshotArguments struct {
 	Tag       string   `json:"tag"`
 	Keyspaces []string `json:"keyspaces,omitempty"`
@@ -340,7 +340,7 @@ func (a *SnapshotArguments) tables(s *schema.Snapshot) ([]*schema.Table, error) 
 	return out, nil
 }
 
-// listed returns the tables of names with their keyspaces.
+// listed resolves names of the form keyspace.table.
 func listed(s *schema.Snapshot, names []string) ([]*schema.Table, error) {
 	var out []*schema.Table
 	for _, name := range names {
@@ -367,7 +367,7 @@ func listSnapshots(_ context.Context, n Node, _ Nothing) (any, error) {
 	return Snapshots{list}, err
 }
 
-// ClearArguments are those of clearsnapshot.
+// ClearArguments are the arguments of clearsnapshot.
 type ClearArguments struct {
 	Tag       string   `json:"tag,omitempty"` // "" with All
 	All       bool     `json:"all,omitempty"`
@@ -388,7 +388,7 @@ func clearSnapshot(_ context.Context, n Node, a ClearArguments) (any, error) {
 	})
 }
 
-// ImportArguments are those of import.
+// ImportArguments are the arguments of import.
 type ImportArguments struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
