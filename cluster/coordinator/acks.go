@@ -8,21 +8,21 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Status is where a request stands after an event.
+// Status is the state of a request.
 type Status uint8
 
-// The states. Waiting is the only one that is left again.
+// The states. Met and Failed are final.
 const (
 	Waiting Status = iota
-	Met            // as many answers came as the level needs
-	Failed         // so many replicas failed that it cannot be met
+	Met            // enough replicas have answered
+	Failed         // too many replicas have failed to reach the level
 )
 
 // Acks counts the answers of replicas to one request. It is a pure state machine: each event returns the state after it, and nothing
 // changes once the state is Met or Failed.
 type Acks struct {
 	Consistency cql.Consistency
-	// Need is how many answers the level needs, as clients are told.
+	// Need is the number of answers that the level requires. Errors report it to the client.
 	Need     int
 	quotas   []quota
 	one      [1]quota
@@ -31,15 +31,15 @@ type Acks struct {
 	status   Status
 }
 
-// quota is how many answers are needed of the replicas of a data center, or of all.
+// quota is the number of answers needed from one data center, or from all replicas.
 type quota struct {
 	dc   string // "" for all
 	need int
-	// open is how many of those asked have neither answered nor failed.
+	// open counts the contacted replicas that have neither answered nor failed.
 	open int
 }
 
-// newAcks returns the count for a level over the replicas that are asked, by a coordinator in data center dc.
+// newAcks returns the Acks for level c over the contacted replicas. dc is the coordinator's data center.
 func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node) *Acks {
 	a := &Acks{Consistency: c, Need: p.BlockFor(c, dc)}
 	a.quotas = append(a.one[:0], quota{need: a.Need})
@@ -63,7 +63,7 @@ func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node
 	return a
 }
 
-// newWriteAcks is newAcks for a write, which pending replicas have to take too.
+// newWriteAcks is newAcks for a write, which pending replicas must acknowledge too.
 func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked, pending []*ring.Node) *Acks {
 	a := newAcks(p, c, dc, asked)
 	if more := ring.PendingFor(c, dc, pending); more > 0 {
@@ -80,7 +80,7 @@ func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked, pendin
 	return a
 }
 
-// newCount returns the count over some nodes that are asked, of which need must answer: a level that the keyspace has no say in.
+// newCount returns an Acks that requires need answers from asked nodes, regardless of the keyspace's replication.
 func newCount(c cql.Consistency, need, asked int) *Acks {
 	a := &Acks{Consistency: c, Need: need}
 	a.quotas = append(a.one[:0], quota{need: need, open: asked})
@@ -89,7 +89,7 @@ func newCount(c cql.Consistency, need, asked int) *Acks {
 
 func (q *quota) counts(n *ring.Node) bool { return q.dc == "" || q.dc == n.DC }
 
-// Ack takes a replica's answer.
+// Ack records a replica's answer.
 func (a *Acks) Ack(n *ring.Node) Status {
 	if a.status != Waiting {
 		return a.status
@@ -110,7 +110,7 @@ func (a *Acks) Ack(n *ring.Node) Status {
 	return a.status
 }
 
-// Fail takes a replica's failure.
+// Fail records a replica's failure.
 func (a *Acks) Fail(n *ring.Node, f cql.Failure) Status {
 	if a.status != Waiting {
 		return a.status
@@ -129,7 +129,7 @@ func (a *Acks) Fail(n *ring.Node, f cql.Failure) Status {
 // Status returns the present state.
 func (a *Acks) Status() Status { return a.status }
 
-// WriteTimeout is the error of a write whose time is up. Source: WriteTimeoutException.
+// WriteTimeout is the error of a write that timed out. Source: WriteTimeoutException.
 func (a *Acks) WriteTimeout(t cql.WriteType) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeWriteTimeout, Message: a.timeoutText(),
@@ -137,8 +137,8 @@ func (a *Acks) WriteTimeout(t cql.WriteType) *cql.Error {
 	}
 }
 
-// CASTimeout is the error of a conditional write whose time is up: of type WriteCAS while it is not decided, of WriteSimple afterwards.
-// Source: CasWriteTimeoutException.
+// CASTimeout is the error of a conditional write that timed out. t is WriteCAS before the decision and WriteSimple
+// after it. Source: CasWriteTimeoutException.
 func (a *Acks) CASTimeout(t cql.WriteType, contentions int) *cql.Error {
 	return &cql.Error{
 		Code:    cql.CodeWriteTimeout,
@@ -157,7 +157,7 @@ func (a *Acks) WriteFailure(t cql.WriteType) *cql.Error {
 	}
 }
 
-// ReadTimeout is the error of a read whose time is up; data says whether one of the answers held the rows themselves.
+// ReadTimeout is the error of a read that timed out. data says whether any replica sent rows rather than a digest.
 func (a *Acks) ReadTimeout(data bool) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeReadTimeout, Message: a.timeoutText(),
@@ -173,7 +173,7 @@ func (a *Acks) ReadFailure(data bool) *cql.Error {
 	}
 }
 
-// counted returns how many answers came, as clients are told: never as many as are needed, which drivers would take for success.
+// counted returns the number of answers to report in an error. It stays below Need, or drivers would assume success.
 func (a *Acks) counted() int { return min(a.received, a.Need-1) }
 
 func (a *Acks) timeoutText() string {

@@ -12,15 +12,15 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// WriteLogged applies the mutations of a logged batch, of any keyspaces: all of them, or, eventually, all of them. Before anything is written
-// two other nodes have the whole batch, and carry it out when this one does not tell them that it is done.
+// WriteLogged applies a logged batch, which may span keyspaces. If any mutation is applied, all eventually are. The
+// batch is first stored on two other nodes, which replay it unless this node reports completion.
 //
-// Source: org.apache.cassandra.service.StorageProxy.mutateAtomically, batchlog.BatchlogManager; cluster.md 4.2.
+// Source: org.apache.cassandra.service.StorageProxy.mutateAtomically, batchlog.BatchlogManager.
 func (c *Coordinator) WriteLogged(ms []request.Mutation, cl cql.Consistency) error {
 	return wait(func(done func(error)) { c.StartLogged(ms, cl, done) })
 }
 
-// StartLogged is WriteLogged for who cannot wait.
+// StartLogged is the asynchronous form of WriteLogged.
 func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	var topology *ring.Topology
 	for i := range ms {
@@ -58,7 +58,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 	})
 }
 
-// writeAll writes mutations of any keyspaces.
+// writeAll writes mutations that may span keyspaces.
 func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	var parts [][]request.Mutation
 	for start := 0; start < len(ms); {
@@ -75,8 +75,9 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, done f
 	}
 }
 
-// keepers returns the nodes that are to have a batch before it is written, and the level that this counts as: all nodes of a data center of
-// one or two, also those that are down; of a larger one two that are up, of other racks where there are any, but not this one.
+// keepers returns the nodes that store a batch before it is applied, and the consistency level of that write. In a data
+// center of one or two nodes these are all nodes, up or down. In a larger one they are two other live nodes, preferably
+// from other racks.
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) ([]*ring.Node, cql.Consistency, error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
@@ -112,7 +113,7 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) ([]*ring.Nod
 		return found[:2], cql.Two, nil
 	case len(found) == 1:
 		return found, cql.One, nil
-	case cl == cql.Any: // Cassandra counts this node then, and finds it too few
+	case cl == cql.Any: // Cassandra falls back to this node alone, which is still too few
 		return nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
 	}
 	err := cql.UnavailableError(cql.Two, "", 2, 0)
@@ -120,7 +121,7 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) ([]*ring.Nod
 	return nil, 0, err
 }
 
-// batch is a logged batch that others keep.
+// batch is a logged batch that is stored on its keepers.
 type batch struct {
 	c       *Coordinator
 	id      schema.UUID
@@ -132,7 +133,7 @@ type batch struct {
 	done func(error) // nil once it was called
 }
 
-// store has the keepers take the batch.
+// store sends the batch to the keepers.
 func (b *batch) store(record []byte, done func(error)) {
 	b.left, b.done = len(b.keepers), done
 	body := append(b.id[:], record...)
@@ -177,14 +178,14 @@ func (b *batch) end(n *ring.Node, err error) {
 func (b *batch) remove() {
 	for _, n := range b.keepers {
 		if b.c.isSelf(n) {
-			_ = b.c.local.DropBatch(b.id) // it is carried out once more, which changes nothing
+			_ = b.c.local.DropBatch(b.id) // on failure the batch is replayed, which is harmless
 			continue
 		}
 		b.c.net.Call(n.Internode, messaging.Message{Verb: messaging.BatchRemove, Body: b.id[:], Timeout: b.c.timeouts.Load().Write}, nil)
 	}
 }
 
-// ReplayBatches carries out the batches that this node keeps and whose coordinators have not said for long that they are done.
+// ReplayBatches applies the stored batches whose coordinators have not reported completion in time.
 func (c *Coordinator) ReplayBatches() error {
 	before := c.clock.Now().Add(-2 * c.timeouts.Load().Write)
 	return c.local.Batches(before, func(id schema.UUID, made time.Time, record []byte) {
@@ -196,17 +197,17 @@ func (c *Coordinator) ReplayBatches() error {
 			}
 		}
 		if err != nil || len(known) == 0 {
-			_ = c.local.DropBatch(id) // its tables are gone, or what they had
+			_ = c.local.DropBatch(id) // its tables were dropped or truncated
 			return
 		}
 		drop := func(ok bool) {
 			if ok {
-				_ = c.local.DropBatch(id) // else it is carried out once more
+				_ = c.local.DropBatch(id) // on failure it is replayed again
 			}
 		}
 		c.writeAll(known, cql.All, func(err error) {
 			if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeWriteTimeout {
-				c.hints.Save(drop) // who did not answer was left a hint, which a crash must not lose with the batch
+				c.hints.Save(drop) // hints for silent replicas must be durable before the batch is dropped
 				return
 			}
 			drop(err == nil)
@@ -214,5 +215,5 @@ func (c *Coordinator) ReplayBatches() error {
 	})
 }
 
-// ReplayEvery is how often ReplayBatches is to be called.
+// ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second

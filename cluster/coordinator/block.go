@@ -14,34 +14,34 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// What a Read or ReadRange request asks for, in the first byte of its body; an encoded request.Read follows.
+// The first byte of a Read or ReadRange request says what to return. An encoded request.Read follows.
 const (
 	AskData    byte = iota // the answer
 	AskDigest              // its answer.Digest
 	AskMatches             // the live rows that match filters and index, as an answer
 )
 
-// block is one request for what replicas have of a partition, or of a range that the same nodes hold. One of them sends its answer,
-// the others its digest. When these differ the replicas are mended before the client sees anything.
+// block is one read request for a partition, or for a range with one set of replicas. One replica sends data and the
+// others send digests. If they differ, read repair runs before the client sees the result.
 //
 // Source: org.apache.cassandra.service.reads.AbstractReadExecutor, DigestResolver.
 type block struct {
 	c   *Coordinator
 	ctx context.Context
 	rd  *request.Read
-	// replicas are those that count and are up, the nearest first; need is how many must agree.
+	// replicas are the live replicas that count for the level, nearest first. need is how many must agree.
 	replicas []*ring.Node
 	need     int
 	epoch    uint64 // of their placement
 
 	mu    sync.Mutex
 	acks  *Acks
-	asked []contact // the first of replicas, at the same places
-	stop  func()    // the timer of speculation; nil for none
+	asked []contact // asked[i] belongs to replicas[i]
+	stop  func()    // stops the speculative retry timer; may be nil
 	done  func(*answer.Answer, error)
 }
 
-// contact is one replica's part.
+// contact is the state of the request to one replica.
 type contact struct {
 	data, ended bool
 	err         error
@@ -49,7 +49,7 @@ type contact struct {
 	digest      answer.Digest
 }
 
-// startBlock reads rd, which neither filters nor looks up an index, at replicas; done is told the merged answer.
+// startBlock reads rd from replicas and calls done with the merged answer. rd must not use filters or an index.
 func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	b := &block{c: c, ctx: ctx, rd: rd, epoch: p.Epoch, done: done}
 	b.replicas = c.candidates(replicas, cl)
@@ -57,7 +57,7 @@ func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *req
 	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
 		b.replicas = ofEach(b.replicas, b.acks.quotas)
 	}
-	if b.need > len(b.replicas) { // a majority that has agreed may be less than the level needs, or they went down since it was judged
+	if b.need > len(b.replicas) { // a Paxos majority may be smaller than the level needs, or replicas went down after the check
 		done(nil, cql.UnavailableError(cl, "", b.need, len(b.replicas)))
 		return
 	}
@@ -68,7 +68,7 @@ func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *req
 	}
 	b.speculateLocked()
 	b.mu.Unlock()
-	for _, f := range slices.Backward(ask) { // the nearest last, which may be this node: the others are at work meanwhile
+	for _, f := range slices.Backward(ask) { // nearest last: a local read blocks, and the others can work meanwhile
 		f()
 	}
 }
@@ -87,7 +87,7 @@ func (c *Coordinator) candidates(replicas []*ring.Node, cl cql.Consistency) []*r
 	return out
 }
 
-// ofEach returns as many replicas of each data center as are needed there, in their order.
+// ofEach picks the first replicas of each data center, as many as its quota needs.
 func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	var out []*ring.Node
 	taken := map[string]int{}
@@ -102,8 +102,8 @@ func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	return out
 }
 
-// nextLocked adds the next replica to those asked and returns what asks it, to be called without the lock. It is asked for the answer
-// while nobody else has sent it or may.
+// nextLocked picks the next replica and returns a function that sends its request; call that without the lock. It asks
+// for data, unless another replica has sent data or still may.
 func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.data && x.err == nil })
@@ -117,7 +117,7 @@ func (b *block) nextLocked() func() {
 	}
 }
 
-// ask asks one replica, this node's own at once. epoch is that of the placement that names it.
+// ask sends a read to one replica. A local read runs synchronously. epoch is the epoch of the placement.
 func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
 	if c.isSelf(n) {
 		if err := c.current(epoch); err != nil {
@@ -155,10 +155,10 @@ func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind by
 	return r.Answer(ctx, dst, rd)
 }
 
-// errReply is returned for what no replica of this release sends.
+// errReply reports a reply that this release never sends.
 var errReply = errors.New("malformed reply")
 
-// take takes a replica's reply.
+// take handles a replica's reply.
 func (b *block) take(i int, reply []byte, err error) {
 	b.mu.Lock()
 	if b.done == nil {
@@ -182,7 +182,7 @@ func (b *block) take(i int, reply []byte, err error) {
 		b.acks.Ack(n)
 	case isSilent(err):
 		if isEarly(err) && len(b.asked) < len(b.replicas) {
-			next = b.nextLocked() // nobody is there; another one may be
+			next = b.nextLocked() // this replica is unavailable; try another
 		}
 	default:
 		b.acks.Fail(n, failure(n, err))
@@ -196,8 +196,7 @@ func (b *block) take(i int, reply []byte, err error) {
 	}
 }
 
-// isSilent reports whether a replica neither did what it was asked nor refused it for good: it did not answer in time, or cannot now. A write
-// that it missed so is left to a hint.
+// isSilent reports whether err is a timeout or a temporary refusal. A write that fails in this way gets a hint.
 func isSilent(err error) bool {
 	if f, ok := errors.AsType[*messaging.Failure](err); ok {
 		return f.Reason == cql.ReasonTimeout
@@ -205,12 +204,12 @@ func isSilent(err error) bool {
 	return errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrUnreachable)
 }
 
-// isEarly reports whether there is time left after a request that ended without an answer.
+// isEarly reports whether a request failed before its timeout, so that there is time to ask another replica.
 func isEarly(err error) bool {
 	return !errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrLost)
 }
 
-// judgeLocked looks whether the replies are enough and returns what follows, nil when others are waited for.
+// judgeLocked returns the next step, or nil if more replies are needed.
 func (b *block) judgeLocked() func() {
 	good, open := 0, 0
 	var data *contact
@@ -229,13 +228,13 @@ func (b *block) judgeLocked() func() {
 		return b.compareLocked(data)
 	case open > 0 && b.acks.Status() != Failed:
 		return nil
-	case b.acks.Status() == Met && len(b.asked) < len(b.replicas): // by digests alone
+	case b.acks.Status() == Met && len(b.asked) < len(b.replicas): // only digests have arrived
 		return b.nextLocked()
 	}
 	return b.endLocked(nil, b.errorLocked(data != nil))
 }
 
-// compareLocked ends the read when all that answered agree, else has them mended.
+// compareLocked ends the read if all replies agree, and otherwise starts read repair.
 func (b *block) compareLocked(data *contact) func() {
 	differs := func(x contact) bool { return x.ended && x.err == nil && x.digest != data.digest }
 	if !slices.ContainsFunc(b.asked, differs) {
@@ -252,7 +251,7 @@ func (b *block) compareLocked(data *contact) func() {
 	return m.start
 }
 
-// errorLocked is what the client is told when the level was not met.
+// errorLocked returns the client's error when the level was not met.
 func (b *block) errorLocked(data bool) error {
 	for i := range b.asked {
 		if answer := answerOf(b.asked[i].err); answer != nil {
@@ -265,7 +264,7 @@ func (b *block) errorLocked(data bool) error {
 	return b.acks.ReadTimeout(data)
 }
 
-// endLocked ends the read; what it returns tells whoever waits.
+// endLocked ends the read and returns a function that notifies the caller.
 func (b *block) endLocked(a *answer.Answer, err error) func() {
 	done := b.done
 	b.done = nil
@@ -275,8 +274,7 @@ func (b *block) endLocked(a *answer.Answer, err error) func() {
 	return func() { done(a, err) }
 }
 
-// StartRead reads one partition, or rather its beginning, for who cannot wait: done is told what as many replicas as the level needs
-// have of it.
+// StartRead reads the first block of one partition asynchronously and calls done with the merged answer.
 func (c *Coordinator) StartRead(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, done func(*answer.Answer, error)) {
 	replicas := p.Replicas(c.token(rd.Keys[0]))
 	if cl.IsSerial() {

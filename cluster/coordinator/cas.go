@@ -15,17 +15,17 @@ import (
 // Conditional is a compare-and-set on one partition.
 type Conditional struct {
 	Placement *ring.Placement
-	// Read is what Decide wants to see; its one key is the partition.
+	// Read selects the rows that Decide needs. It has exactly one key.
 	Read *request.Read
-	// Decide looks at what is there and returns the change, or applied false. All that it writes has the timestamp of the ballot, in
-	// microseconds. When agreement has to be sought anew it is called again.
+	// Decide checks the condition and returns the mutations, or applied = false. They must use the ballot's timestamp,
+	// in microseconds. It is called again for each Paxos retry.
 	Decide func(it row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
-	// Serial is the level of agreement, Commit that of the write.
+	// Serial is the consistency level of Paxos, Commit that of the write.
 	Serial, Commit cql.Consistency
 }
 
-// CAS carries out a conditional write: among those of one partition one after another, each seeing what the last one wrote. A node without
-// others agrees with itself in one step. Source: StorageProxy.cas.
+// CAS runs a conditional write. Those of one partition are linearizable. A single-node cluster decides in one step.
+// Source: StorageProxy.cas.
 func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err error) {
 	replicas := w.Placement.Writers(c.token(w.Read.Keys[0]))
 	if err := c.canAgree(replicas, w.Serial); err != nil {
@@ -34,11 +34,11 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 	if isAlone(w.Placement) {
 		return c.casAlone(ctx, &w, replicas)
 	}
-	if w.Read, err = w.Read.Clone(); err != nil { // replicas that nobody waits for are asked after the end
+	if w.Read, err = w.Read.Clone(); err != nil { // requests to replicas may outlive this call
 		return false, err
 	}
 	partition := string(w.Read.Table.ID[:]) + string(w.Read.Keys[0])
-	end, ok := c.turns.take(partition, c.clock, c.timeouts.Load().CAS) // this node's clients wait here, not for each other's ballots
+	end, ok := c.turns.take(partition, c.clock, c.timeouts.Load().CAS) // queue local clients, so that their ballots do not compete
 	if !ok {
 		return false, c.newRound(ctx, w.Placement, w.Read, w.Serial).timeout(0)
 	}
@@ -52,10 +52,10 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 	return applied, err
 }
 
-// isAlone reports whether a cluster has one node. As soon as it has more they agree by rounds, also where one holds the only copy.
+// isAlone reports whether the cluster has one node. Larger clusters always run Paxos rounds, even with one replica.
 func isAlone(p *ring.Placement) bool { return len(p.Topology.Nodes()) == 1 }
 
-// canAgree checks that a majority of those who vote is there.
+// canAgree checks that a majority of the voters is up.
 func (c *Coordinator) canAgree(replicas []*ring.Node, serial cql.Consistency) error {
 	e := ring.Elect(replicas, serial, c.self.DC)
 	live := 0
@@ -111,7 +111,7 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 			return nil, false, err
 		}
 		if short := r.p.SufficientToWrite(w.Commit, c.self.DC, c.token(w.Read.Keys[0]), c.alive); short != nil {
-			return nil, false, short // before anything is proposed, which others would finish
+			return nil, false, short // fail before proposing, because another node would finish the proposal
 		}
 		return ms, true, nil
 	}
@@ -120,7 +120,7 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 	r.begin()
 }
 
-// startSerial is startBlock for one partition in the order of its conditional writes.
+// startSerial is like startBlock, but linearizable with the partition's conditional writes.
 func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	if err := c.canAgree(replicas, cl); err != nil {
 		done(nil, err)
@@ -133,7 +133,7 @@ func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *re
 	r.begin()
 }
 
-// settle returns when a majority has all conditional writes that were decided before in the partitions of rd.
+// settle waits until a majority has applied all decided conditional writes in the partitions of rd.
 func (c *Coordinator) settle(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) error {
 	for _, key := range rd.Keys {
 		one := &request.Read{Table: rd.Table, Keys: [][]byte{key}, Now: rd.Now, RowLimit: 1}
@@ -147,7 +147,7 @@ func (c *Coordinator) settle(ctx context.Context, p *ring.Placement, rd *request
 	return nil
 }
 
-// How long a round that lost against another one waits before the next, at most; it doubles with each.
+// Bounds of the backoff after a round loses to another ballot. It doubles with each retry.
 const (
 	firstBackoff = 5 * time.Millisecond
 	lastBackoff  = 100 * time.Millisecond

@@ -11,17 +11,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// What a Compare request asks of a read's answer, in the first byte of its body. Then come a list of numbers with its length, and an encoded
-// request.Read. Each step tells more of less, so that replicas find out what differs without sending what does not.
+// A Compare request has one of these steps as its first byte, then a length-prefixed list of numbers, then an encoded
+// request.Read. Each step narrows the difference down, so that equal data is never sent.
 const (
-	askOutline  byte = iota // its digest, how many elements it has, and where it ends
-	askSums                 // the sum of the names in each of as many groups as the only number says
-	askElements             // the names in some groups: the numbers are how many groups there are, and the wanted ones
-	askParts                // the parts that the numbers name, as an answer
+	askOutline  byte = iota // the answer's digest, number of elements and end position
+	askSums                 // one checksum per group of elements; the number is the group count
+	askElements             // the element hashes of some groups; the numbers are the group count, then the groups
+	askParts                // the data of the elements whose hashes are given, as an answer
 )
 
-// Compare answers one step of a repair. The reply is empty when the answer to the read has more than one reply may hold, as it has grown since
-// another step found where it ends.
+// Compare answers one step of a repair. The reply is empty if the data has grown since the outline step and no longer
+// fits into one reply.
 func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table) ([]byte, error) {
 	in := row.Reader{B: body}
 	step, numbers := in.Byte(), in.Uvarints()
@@ -95,7 +95,7 @@ func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *re
 // maxGroups bounds how many sums are asked for.
 const maxGroups = 1 << 12
 
-// group returns in which of n groups an element is.
+// group assigns an element to one of n groups.
 func group(e answer.Element, n uint64) uint64 { return uint64(e) >> 8 % n }
 
 func appendWords(dst []byte, words []uint64) []byte {
@@ -105,14 +105,14 @@ func appendWords(dst []byte, words []uint64) []byte {
 	return dst
 }
 
-// outline is what a replica first tells of its answer. key is the last partition when the answer ends there and not with the range; it ends behind
-// the row after, or with the partition when that is nil.
+// outline summarizes a replica's answer. If the answer stops before the end of the range, key is its last partition and
+// after is its last row. after is nil if that partition is complete.
 type outline struct {
 	digest answer.Digest
-	count  int // of elements, at most
+	count  int // upper bound on the number of elements
 	key    []byte
 	after  [][]byte
-	before bool // the range was cut in front of key
+	before bool // the range was cut before key
 }
 
 func outlineOf(encoded []byte, a *answer.Answer) *outline {
@@ -161,7 +161,7 @@ func decodeOutline(b []byte, t *schema.Table) (*outline, error) {
 	return p, nil
 }
 
-// reaches reports whether an answer goes to the end of a read that was cut where an earlier answer ended.
+// reaches reports whether a covers all of rd, a read that was cut at the end of an earlier answer.
 func reaches(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 {
 		return true

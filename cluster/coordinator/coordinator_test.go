@@ -25,12 +25,12 @@ const (
 	fails
 	silent
 	late // answers after the timeout
-	busy // cannot now
+	busy // refuses for now
 )
 
 // fake is a replica: this node's, or one on the network below.
 type fake struct {
-	Replica // what no test calls
+	Replica // supplies the methods that no test calls
 	fate    fate
 	delay   time.Duration
 	got     int
@@ -77,8 +77,8 @@ func (n *fakeNet) Call(to netip.AddrPort, m messaging.Message, done func([]byte,
 	time.AfterFunc(d, func() { done(nil, err) })
 }
 
-// TestWriteOutcomes draws clusters of one to five nodes whose replicas answer, fail, stay silent or are down, and holds what the
-// client is told against counting by hand: success exactly when enough answered in time.
+// TestWriteOutcomes builds random clusters of one to five nodes whose replicas answer, fail, stay silent or are down. A
+// write must succeed exactly when enough replicas answered in time.
 func TestWriteOutcomes(t *testing.T) {
 	for seed := range uint64(3000) {
 		synctest.Test(t, func(t *testing.T) { writeOutcome(t, seed) })
@@ -164,7 +164,7 @@ func outcome(t *testing.T, err error) string {
 	return e.Message
 }
 
-// TestFailureText holds the text that a live server gave for a failed replica.
+// TestFailureText compares the text for a failed replica with that of a live Cassandra.
 func TestFailureText(t *testing.T) {
 	a := Acks{Consistency: cql.One, Need: 1}
 	a.Fail(&ring.Node{}, cql.Failure{Endpoint: netip.MustParseAddrPort("127.0.0.1:7000"), Reason: cql.ReasonIndexNotAvailable})

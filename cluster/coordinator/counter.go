@@ -12,17 +12,17 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// WriteCounter applies increments. One replica leads those of a partition: it adds them to its own share of each counter and sends that to
-// the others. This node leads when it is a replica, else the nearest of its data center. An increment must not be sent twice: when nobody
-// answers, whether it was counted is not known.
+// WriteCounter applies increments. For each partition one replica is the leader: it adds the increments to its own
+// shard and replicates the shard. The leader is this node if it is a replica, otherwise the nearest one in its data
+// center. Increments are never retried, because one that timed out may have been counted.
 //
-// Source: org.apache.cassandra.service.StorageProxy.mutateCounter. Deviation: there the leader is drawn by lot, and one whose own replicas
-// do not answer reports success.
+// Source: org.apache.cassandra.service.StorageProxy.mutateCounter. Deviation: Cassandra picks the leader at random, and
+// its leader reports success even if the other replicas do not answer.
 func (c *Coordinator) WriteCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency) error {
 	return wait(func(done func(error)) { c.StartCounter(p, ms, cl, done) })
 }
 
-// StartCounter is WriteCounter for who cannot wait.
+// StartCounter is the asynchronous form of WriteCounter.
 func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	for i := range ms {
 		if !slices.ContainsFunc(p.Replicas(ms[i].Token), c.alive) { // nobody can lead
@@ -46,7 +46,7 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 	}
 }
 
-// startCounter has the increments of one partition led.
+// startCounter hands one partition's increments to their leader.
 func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	replicas := p.Replicas(ms[0].Token)
 	if c.holds(replicas) {
@@ -76,7 +76,7 @@ func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl 
 	})
 }
 
-// lead counts on this node and writes the result to the other replicas.
+// lead applies increments locally and replicates the result.
 func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, timeout time.Duration, done func(error)) {
 	led, err := c.local.Lead(ms)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Cons
 	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, done)
 }
 
-// Server is where requests of other coordinators come from.
+// Server delivers the requests of other coordinators.
 type Server interface {
 	Handle(v messaging.Verb, f messaging.Handler)
 }
@@ -94,7 +94,7 @@ type Server interface {
 // errNoTable is returned for increments of a table that is not known here.
 var errNoTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 
-// Serve answers the requests of other coordinators. spawn runs what may wait beside the network's goroutine.
+// Serve answers the requests of other coordinators. spawn runs blocking work off the network goroutine.
 func (c *Coordinator) Serve(s Server, spawn func(func())) {
 	s.Handle(messaging.CounterLead, func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil || len(q.Body) == 0 {
@@ -114,13 +114,13 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 				reply(nil, errNoTable)
 				return
 			}
-			timeout := c.timeouts.Load().Counter * 9 / 10 // or who asked would not wait for the answer any more
+			timeout := c.timeouts.Load().Counter * 9 / 10 // answer before the sender gives up
 			c.lead(p, ms, cql.Consistency(q.Body[0]), timeout, func(err error) { reply(encodeOutcome(err), nil) })
 		})
 	})
 }
 
-// ledOutcome is how a led write failed, as it is told to the coordinator that the client speaks with.
+// ledOutcome is the error that a counter's leader sends back to the coordinator.
 type ledOutcome struct {
 	Code    cql.ErrorCode     `json:"code"`
 	Message string            `json:"message"`
@@ -142,7 +142,7 @@ func encodeOutcome(err error) []byte {
 			o.Failure = d
 		}
 	}
-	b, _ := json.Marshal(&o) // it has nothing that could fail
+	b, _ := json.Marshal(&o) // cannot fail
 	return b
 }
 

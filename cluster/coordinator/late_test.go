@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// mute is a network on which nobody answers; it keeps what was asked.
+// mute is a network that records requests and never answers.
 type mute struct {
 	mu    sync.Mutex
 	asked [][]byte
@@ -31,8 +31,8 @@ func (n *mute) Call(_ netip.AddrPort, m messaging.Message, _ func([]byte, error)
 	n.asked = append(n.asked, m.Body)
 }
 
-// TestLateRequests has the reader go while replicas are still waited for. Those that speculation asks then must be asked for what the
-// reader wanted, though its memory is another request's by now.
+// TestLateRequests abandons a read while replicas are pending. Speculative retries must still send the original read,
+// although the caller has reused its memory.
 func TestLateRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var nodes []*ring.Node

@@ -14,8 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// readMatching reads rows that match filters or are found by an index. One replica alone is believed. Where several must agree a row
-// of one may match that is newer, or deleted, at another: what any of them finds is read again at all of them, then judged.
+// readMatching reads the rows that match filters or an index. With several replicas, a row may match on one and be
+// overwritten or deleted on another. So every row that any replica finds is read again from all, merged, and filtered
+// again.
 //
 // Source: org.apache.cassandra.service.reads.ReplicaFilteringProtection.
 func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
@@ -23,7 +24,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	if rd.Index != nil {
 		term, ok := request.IndexFilter(rd.Index, rd.Term)
 		if !ok {
-			rd = &request.Read{Table: rd.Table, Keys: [][]byte{}, Now: rd.Now} // nothing has such a value
+			rd = &request.Read{Table: rd.Table, Keys: [][]byte{}, Now: rd.Now} // no row can have such a value
 		}
 		terms = append([]request.Filter{term}, terms...)
 	}
@@ -37,7 +38,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	found := c.newScan(ctx, p, loose, cl)
 	found.start = c.startMatches
 	again := *rd
-	if again.Columns != nil { // what is judged must be there
+	if again.Columns != nil { // the filtered columns must be read too
 		again.Columns = slices.Clone(again.Columns)
 		for i := range terms {
 			again.Columns = append(again.Columns, terms[i].Column.ID)
@@ -47,8 +48,9 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
-// candidates returns a read that finds at least at one replica whatever matches rd when all are merged: by terms of the key, which is the
-// same everywhere, and by one other, since each column's newest value stands somewhere. ofRows says that this one is of rows.
+// candidates loosens rd so that at least one replica finds every row that matches after merging. It keeps the
+// restrictions on the key and only one other, because the newest values of two columns may be on different replicas.
+// ofRows says that this restriction selects rows rather than partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd
 	out.Filter = nil
@@ -104,7 +106,7 @@ type matches struct {
 
 	mu      sync.Mutex
 	acks    *Acks
-	spare   []*ring.Node // for those that are silent
+	spare   []*ring.Node // replacements for silent replicas
 	left    int
 	answers []*answer.Answer
 	err     error
@@ -156,7 +158,7 @@ func (m *matches) end() {
 	}
 }
 
-// verified reads again, at all replicas that must agree, what any of them found.
+// verified reads each candidate row again at the full consistency level.
 type verified struct {
 	found  *scan
 	rd     *request.Read
@@ -214,7 +216,7 @@ type verifiedRows struct {
 	ended    bool
 }
 
-// more reads the next rows that were found of which something is left, or the whole partition; nil when there is nothing more.
+// more reads the next candidate rows that still exist, or the whole partition. It returns nil at the end.
 func (r *verifiedRows) more() *row.Partition {
 	s := r.v.found
 	for !r.ended && r.v.err == nil {
@@ -234,7 +236,7 @@ func (r *verifiedRows) more() *row.Partition {
 	return nil
 }
 
-// next takes the next rows that were found, as slices in stored order.
+// next returns the next candidate rows as slices, in stored order.
 func (r *verifiedRows) next() []row.Slice {
 	out := make([]row.Slice, 0, 8)
 	for len(out) < verifyRows {

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// mend merges the answers of replicas that do not agree, and gives each what it lacks before the client sees the result: what one read
-// has seen the next one sees too. A table with read_repair = 'NONE' is left as it is.
+// mend is blocking read repair. It merges differing answers and sends each replica what it lacks before the client sees
+// the result, so reads are monotonic. Tables with read_repair = 'NONE' are not written to.
 //
 // Source: org.apache.cassandra.service.reads.repair.BlockingReadRepair.
 type mend struct {
@@ -23,10 +23,10 @@ type mend struct {
 	done    func(*answer.Answer, error)
 
 	mu     sync.Mutex
-	left   int // replies, then repairs, that are waited for
+	left   int // pending replies or, later, pending repair writes
 	spare  int // how many of them may fail
 	result *answer.Answer
-	next   func() // what follows the last of them; nil once it was called
+	next   func() // runs when none is pending; nil once it was called
 }
 
 // start asks for the answers that are missing.
@@ -50,7 +50,8 @@ func (m *mend) start() {
 	m.end(nil)
 }
 
-// await has next called when all have ended that are expected until the next end, or when too many failed.
+// await starts a phase. next runs when all requests of the phase have ended or too many have failed. The caller must
+// call end once after sending them.
 func (m *mend) await(next func()) { m.left, m.next = 1, next }
 
 func (m *mend) expect() {
@@ -80,7 +81,7 @@ func (m *mend) end(err error) {
 	}
 }
 
-// merge merges the answers and repairs who lacks something. As many as the level says must have what the client is told.
+// merge merges the answers and repairs stale replicas. The result must be on as many replicas as the level requires.
 func (m *mend) merge() {
 	var answers []*answer.Answer
 	var from []*ring.Node

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Noting returns a replica that says what it does, in Cassandra's words, for a trace.
+// Noting wraps a replica so that it emits trace events, with Cassandra's texts.
 func Noting(r Replica, note func(activity string)) Replica { return &noting{r, note} }
 
 type noting struct {
@@ -45,7 +45,7 @@ func (n *noting) written(ms []request.Mutation) {
 	}
 }
 
-// reading says what is read.
+// reading emits the trace event for a read.
 func (n *noting) reading(rd *request.Read) {
 	if rd.Keys != nil {
 		n.note("Executing single-partition query on " + rd.Table.Name)
@@ -72,7 +72,7 @@ func (n *noting) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]by
 	if err != nil {
 		return dst, err
 	}
-	if a, err := answer.Decode(dst[at:], rd.Table); err == nil { // else who asked will say so
+	if a, err := answer.Decode(dst[at:], rd.Table); err == nil { // the caller reports decoding errors
 		c := counting{n: n, now: rd.Now}
 		for i := range a.Partitions {
 			for _, u := range a.Partitions[i].Items {
@@ -84,7 +84,7 @@ func (n *noting) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]by
 	return dst, nil
 }
 
-// counting are rows that are counted as they are read.
+// counting is an iterator that counts the rows read.
 type counting struct {
 	row.Iterator
 	n                *noting

@@ -12,8 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Read returns the rows of rd at level cl, deletions included. rd is the caller's again when the
-// iterator is closed.
+// Read returns the rows of rd at level cl, deletions included. The caller may reuse rd after closing the iterator.
 func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	local, err := c.judge(p, rd, cl)
 	if err != nil {
@@ -29,7 +28,7 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 		}
 		return &localRows{it, c, cl}, nil
 	}
-	// Replicas are asked, and mended, also when the reader has what it wants or gave up.
+	// Requests and read repairs may outlive the iterator.
 	if rd, err = rd.Clone(); err != nil {
 		return nil, err
 	}
@@ -49,10 +48,10 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	return request.Resuming(merge.Rows(ctx, row.NewLayout(rd.Table), s), rd), nil
 }
 
-// judge checks that the level can be met for all that is read, and reports whether this node's own answer is enough.
+// judge checks that enough replicas are up for rd, and reports whether the local replica alone can answer.
 func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consistency) (local bool, err error) {
 	serial := cl.IsSerial() && rd.Keys != nil
-	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p)) // who holds the only copy may have accepted a change and not carried it out
+	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p)) // a sole replica may have accepted a proposal and not applied it yet
 	for _, replicas := range c.asked(p, rd) {
 		if serial {
 			err = c.canAgree(replicas, cl)
@@ -67,7 +66,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	return local, nil
 }
 
-// asked returns the groups of replicas that have what is read.
+// asked returns the replica sets that rd touches.
 func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ring.Node) {
 	if len(p.Sets()) == 1 || rd.Keys == nil && rd.Range.Start.Open && rd.Range.End.Open {
 		return p.Sets()
@@ -90,7 +89,7 @@ func (c *Coordinator) holds(replicas []*ring.Node) bool {
 	return slices.ContainsFunc(replicas, c.isSelf)
 }
 
-// ReadError turns an error of this node's replica, met while it read, into a ReadFailure; an answer for the client stays what it is.
+// ReadError converts a read error of the local replica to a ReadFailure. Client-facing errors pass through.
 func (c *Coordinator) ReadError(err error, cl cql.Consistency) error {
 	if answer := answerOf(err); answer != nil {
 		return answer
@@ -100,7 +99,7 @@ func (c *Coordinator) ReadError(err error, cl cql.Consistency) error {
 	return a.ReadFailure(false)
 }
 
-// localRows are rows of this node's replica. When it ends them early for a reason that clients know, they are told as of any other replica.
+// localRows wraps the local replica's iterator, so that clients see its failures like those of a remote replica.
 type localRows struct {
 	row.Iterator
 	c  *Coordinator

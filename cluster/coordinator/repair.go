@@ -19,21 +19,21 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Repair says what to compare, and with whom.
+// Repair describes which data to repair and on which replicas.
 type Repair struct {
 	Table *schema.Table
 	Range request.KeyRange
-	// Among picks those of a partition's replicas that take part; nil takes all.
+	// Among selects the replicas that take part. Nil selects all.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
-	// Rows is how many live rows are compared at a time; 0 for as many as go well.
+	// Rows is how many live rows are compared at a time; 0 means the default.
 	Rows int
-	// Lane names what must not be asked of several replicas at the same time: those with one name are asked one after the other. Nil is for all at once.
+	// Lane groups the replicas. Those with the same lane name are asked one at a time. Nil asks all in parallel.
 	Lane func(*ring.Node) string
-	// Rest says how long to leave replicas alone after a piece that took some time; nil for not at all.
+	// Rest returns the pause after a piece, given how long the piece took. Nil means no pause.
 	Rest func(took time.Duration) time.Duration
-	// Preview finds out what differs and leaves it so.
+	// Preview finds the differences without repairing them.
 	Preview bool
-	// Tally may be looked at while the repair goes on.
+	// Tally may be read while the repair runs.
 	Tally *Tally
 }
 
@@ -41,28 +41,29 @@ type Repair struct {
 type Tally struct {
 	Pieces, Differing atomic.Int64
 	Elements          atomic.Int64 // that some replica lacked
-	Compared, Fetched atomic.Int64 // bytes of fingerprints, and of rows that came here
+	Compared, Fetched atomic.Int64 // bytes of hashes, and of rows fetched
 	Sent              atomic.Int64 // bytes of rows that replicas lacked
 }
 
 const (
-	// pieceRows is how many live rows are compared at a time: half of what an answer may have, so that it may grow meanwhile.
+	// pieceRows is the default number of live rows compared at a time. It is half the limit of an answer, to leave room
+	// for concurrent writes.
 	pieceRows = 5000
-	// groupElements is how many names stand behind a sum when there are many.
+	// groupElements is the number of elements per checksum in a large piece.
 	groupElements = 8
-	// repairTries is how often a piece is begun, and repairPause how long after a failure.
+	// repairTries is the number of attempts per piece. repairPause is the delay between them.
 	repairTries = 4
 	repairPause = 500 * time.Millisecond
 )
 
-// errGrown is about an answer that has more than it had a moment ago, and than one reply holds.
+// errGrown means that a piece grew during the comparison and no longer fits into one reply.
 var errGrown = errors.New("a partition grows faster than it can be compared")
 
-// Repair goes through a range of a table, piece by piece: the replicas give fingerprints, and where these differ each is sent what it lacks. It
-// returns when they have it. Tombstones older than gc_grace_seconds are left out on all sides. Where data move, the nodes that gain them get too
-// what a replica lacked.
+// Repair repairs a range of a table piece by piece. It compares the replicas' hashes, sends each replica what it lacks,
+// and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending
+// replicas receive the repaired rows too.
 //
-// Source: org.apache.cassandra.repair.RepairJob; its trees of hashes are as deep as the data ask for here.
+// Source: org.apache.cassandra.repair.RepairJob. Here the depth of the hash trees adapts to the data.
 func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 	r := &repair{Repair: what, c: c, ctx: ctx, layout: row.NewLayout(what.Table), left: what.Range}
 	usual := cmp.Or(what.Rows, pieceRows)
@@ -112,18 +113,18 @@ func (c *Coordinator) sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// repair is how far Repair is.
+// repair is the progress of one Repair.
 type repair struct {
 	*Repair
 	c      *Coordinator
 	ctx    context.Context //nolint:containedctx // of one call
 	layout *row.Layout
 	left   request.KeyRange
-	// within is where a partition that is larger than a piece goes on, before the rest of left; nil for none.
+	// within is the position at which to resume a partition that is larger than a piece, or nil. It precedes left.
 	within *request.Position
 	rows   int
 
-	// p and nodes are those of the present piece.
+	// p and nodes are the placement and the replicas of the current piece.
 	p     *ring.Placement
 	nodes []*ring.Node
 }
@@ -134,7 +135,7 @@ func (r *repair) next() (more bool, err error) {
 		return false, nil // there is no such keyspace any more
 	}
 	rd := &request.Read{Table: r.Table, Now: r.c.clock.Now().Unix(), RowLimit: r.rows}
-	last := false // behind the range of the piece nothing is left
+	last := false // the piece's range is the last one
 	if r.within != nil {
 		rd.Keys = [][]byte{r.within.Key}
 		if r.within.Clustering != nil {
@@ -158,7 +159,7 @@ func (r *repair) next() (more bool, err error) {
 	return r.pass(rd, end, last), nil
 }
 
-// span returns the beginning of what is left that the same nodes hold; last says that this is all.
+// span returns the first part of the remaining range that has one set of replicas. last says that nothing follows it.
 func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) {
 	spans := r.p.Spans()
 	for i := range spans {
@@ -176,7 +177,7 @@ func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) 
 	return r.left, nil, true
 }
 
-// pass goes on behind a piece, of which end says where it ended.
+// pass advances past a piece that stopped at end.
 func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	switch {
 	case end.after != nil:
@@ -193,7 +194,7 @@ func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	return true
 }
 
-// piece repairs the beginning of what rd wants and returns where that ended.
+// piece repairs the first piece of rd and returns where it ended.
 func (r *repair) piece(rd *request.Read) (*outline, error) {
 	outlines := make([]*outline, len(r.nodes))
 	err := r.all(askOutline, nil, rd, func(i int, b []byte) (err error) {
@@ -230,7 +231,8 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns a read of what rd wants up to end. A range ends in front of a partition of which it has only a part, unless it begins with it.
+// until returns rd cut off at end. If end is inside a partition, the range stops before that partition, unless it is
+// the first.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -253,7 +255,7 @@ func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	return &out
 }
 
-// mend finds out which of about count elements some replica lacks, and sends it what it has not.
+// mend finds the elements that each replica lacks and sends them. count is the approximate number of elements.
 func (r *repair) mend(rd *request.Read, count int) error {
 	differing, err := r.groups(rd, uint64(min(max(count/groupElements, 1), maxGroups)))
 	if err != nil || len(differing) < 2 {
@@ -296,7 +298,7 @@ func (r *repair) mend(rd *request.Read, count int) error {
 	return r.send(lacks)
 }
 
-// groups returns n, and in which of n groups of elements the replicas differ.
+// groups splits the elements into n groups. It returns n followed by the groups in which the replicas differ.
 func (r *repair) groups(rd *request.Read, n uint64) ([]uint64, error) {
 	if n == 1 {
 		return []uint64{1, 0}, nil
@@ -322,7 +324,7 @@ func (r *repair) groups(rd *request.Read, n uint64) ([]uint64, error) {
 	return differing, nil
 }
 
-// sources says from which replica each element comes that not all have: from this node, where it can.
+// sources picks a source replica for each element that some replica lacks. It prefers this node.
 func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	order := make([]int, len(has))
 	for i := range order {
@@ -352,7 +354,7 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	return from
 }
 
-// fetch gets elements from where sources says.
+// fetch reads elements from the replicas that sources picked.
 func (r *repair) fetch(rd *request.Read, from [][]uint64) ([]*answer.Answer, error) {
 	var nodes []*ring.Node
 	var names [][]uint64
@@ -372,7 +374,7 @@ func (r *repair) fetch(rd *request.Read, from [][]uint64) ([]*answer.Answer, err
 	return out, err
 }
 
-// send gives replicas what they lack, and all of that to those that gain the data too.
+// send writes to each replica what it lacks. Pending replicas receive all of these writes.
 func (r *repair) send(lacks [][]request.Mutation) error {
 	nodes := slices.Clone(r.nodes)
 	for _, ms := range lacks[:len(r.nodes)] {
@@ -409,12 +411,12 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 	}, func(int, []byte) error { return nil })
 }
 
-// all has all replicas take a step and gives take their replies.
+// all runs a step on all replicas and passes each reply to take.
 func (r *repair) all(step byte, numbers []uint64, rd *request.Read, take func(i int, b []byte) error) error {
 	return r.each(r.nodes, func(i int, done func([]byte, error)) { r.ask(r.nodes[i], step, numbers, rd, done) }, take)
 }
 
-// ask has one replica take a step.
+// ask runs a step on one replica.
 func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read, done func([]byte, error)) {
 	if r.c.isSelf(n) {
 		if err := r.c.current(r.p.Epoch); err != nil {
@@ -436,8 +438,8 @@ func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read
 	})
 }
 
-// each calls begin for nodes, this one last as the others are at work meanwhile, and take with what came of it, lane by lane. It returns the first
-// error.
+// each calls begin for each node, one at a time per lane, and passes the results to take. This node comes last, so that
+// the others work meanwhile. It returns the first error.
 func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, error)), take func(i int, b []byte) error) error {
 	type reply struct {
 		i   int
@@ -450,7 +452,7 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 	if lane == nil {
 		lane = func(n *ring.Node) string { return string(n.ID[:]) }
 	}
-	waiting := map[string][]int{} // by lane, behind the one that is asked
+	waiting := map[string][]int{} // the nodes queued in each lane
 	self := -1
 	enter := func(i int) {
 		l := lane(nodes[i])
@@ -492,7 +494,7 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 	return nil
 }
 
-// ReplicaError says which replica a repair could not go on with.
+// ReplicaError names the replica that made a repair fail.
 type ReplicaError struct {
 	Node *ring.Node
 	Err  error

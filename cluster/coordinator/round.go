@@ -17,16 +17,16 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// round seeks agreement on one partition, ballot after ballot: prepare, read, decide, propose, commit. Package paxos says how that holds
-// together. Source: org.apache.cassandra.service.paxos.Paxos.
+// round runs Paxos for one operation on a partition: prepare, read, decide, propose, commit. It retries with new
+// ballots. Package paxos explains the protocol. Source: org.apache.cassandra.service.paxos.Paxos.
 type round struct {
 	c   *Coordinator
 	ctx context.Context
 	p   *ring.Placement
 	rd  *request.Read
-	// serial is the level of agreement.
+	// serial is SERIAL or LOCAL_SERIAL.
 	serial cql.Consistency
-	// replicas are read; while data move more nodes than these vote and take the change.
+	// replicas serve the read. During a move, pending replicas also vote and receive the commit.
 	replicas   []*ring.Node
 	writers    []*ring.Node
 	electorate ring.Electorate
@@ -37,7 +37,7 @@ type round struct {
 
 	deadline    time.Time
 	ballot      paxos.Ballot
-	seen        atomic.Int64 // the newest time of a ballot that others know of
+	seen        atomic.Int64 // the time of the newest ballot that replicas have reported
 	contentions int
 }
 
@@ -48,7 +48,7 @@ func (c *Coordinator) newRound(ctx context.Context, p *ring.Placement, rd *reque
 	return r
 }
 
-// elect looks who holds the partition and votes. A ballot may have been refused because that has changed.
+// elect looks up the partition's replicas and voters. They may have changed since the last ballot.
 func (r *round) elect() {
 	if p := r.c.placed(r.rd.Table); p != nil {
 		r.p = p
@@ -63,9 +63,9 @@ type votes struct {
 	mu      sync.Mutex
 	acks    *Acks
 	left    int
-	replies []vote // of those who did it
+	replies []vote // from the voters that agreed
 	refused int
-	silent  int          // may have done it
+	silent  int          // voters that did not answer and may have agreed
 	next    func(*votes) // nil once it was called
 }
 
@@ -74,7 +74,7 @@ type vote struct {
 	*paxos.Reply
 }
 
-// ask has the electorate carry out a step; next is told when a majority did, or when that cannot be any more.
+// ask sends a step to the voters. It calls next when a majority has agreed or can no longer agree.
 func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: r.electorate.ID, Change: change}
 	body := q.Append(nil)
@@ -156,14 +156,15 @@ func (r *round) begin() {
 	r.ask(messaging.PaxosPrepare, nil, r.prepared)
 }
 
-// author returns the second half of a ballot, another one for each round: where this node's clock is behind, two of them may have the same time.
+// author returns the second half of a ballot. It is unique per round, because two rounds may get the same time when
+// this node's clock is behind.
 func (c *Coordinator) author() (id [8]byte) {
 	copy(id[:], c.self.ID[8:])
 	binary.BigEndian.PutUint32(id[4:], c.rounds.Add(1))
 	return id
 }
 
-// again begins anew a little later: somebody else is at the partition.
+// again retries after a backoff, because another proposer is competing for the partition.
 func (r *round) again() {
 	r.contentions++
 	wait := min(firstBackoff<<min(r.contentions, 10), lastBackoff)
@@ -179,7 +180,7 @@ func (r *round) fail(err error) { r.done(nil, false, err) }
 func (r *round) timeout(received int) error {
 	a := Acks{Consistency: r.serial, Need: r.electorate.Majority}
 	if r.reading {
-		return a.ReadTimeout(false) // votes are no answers to a read
+		return a.ReadTimeout(false) // votes do not count as read responses
 	}
 	a.received = received
 	return a.CASTimeout(cql.WriteCAS, r.contentions)
@@ -194,7 +195,7 @@ func (r *round) unknown(accepted int) error {
 	}
 }
 
-// untouched reports whether nobody did what was asked, nor will.
+// untouched reports whether it is certain that no voter accepted the step.
 func (s *votes) untouched() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -214,7 +215,8 @@ func (r *round) doubtful(s *votes) error {
 	return r.unknown(len(s.replies))
 }
 
-// lost ends a step that no majority took: because of a newer ballot, which the next one beats, or because too few are there.
+// lost handles a step without a majority. The cause is either a newer ballot, which a retry can beat, or too few
+// answers.
 func (r *round) lost(s *votes) {
 	switch {
 	case s.refused > 0:
@@ -228,8 +230,8 @@ func (r *round) lost(s *votes) {
 	}
 }
 
-// prepared looks at what those who promised know: a change that is decided must be carried out everywhere, one that may be must be
-// finished, before anything is read.
+// prepared handles the promises. Before the read, a decided change must be committed on the voters that lack it, and a
+// possibly decided one must be finished.
 func (r *round) prepared(s *votes) {
 	if s.acks.Status() != Met {
 		r.lost(s)
@@ -270,7 +272,7 @@ func (r *round) prepared(s *votes) {
 	})
 }
 
-// finish carries somebody else's change to its end, under this ballot, and begins anew.
+// finish completes another proposer's change under this ballot, then starts over.
 func (r *round) finish(change []byte) {
 	r.ask(messaging.PaxosPropose, change, func(s *votes) {
 		if s.acks.Status() != Met {
@@ -281,7 +283,8 @@ func (r *round) finish(change []byte) {
 	})
 }
 
-// commit has nodes carry out a decided change; next is told how many did, as soon as need have or all have ended.
+// commit sends a decided change to nodes. It calls next with the number of acknowledgements, once there are need of
+// them or all requests have ended.
 func (r *round) commit(b paxos.Ballot, change []byte, nodes []*ring.Node, need int, next func(ok int)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: b, Change: change}
 	body := q.Append(nil)
@@ -311,7 +314,7 @@ func (r *round) commit(b paxos.Ballot, change []byte, nodes []*ring.Node, need i
 	}
 }
 
-// read reads the partition at a majority of the electorate, all of what was asked for.
+// read reads all requested rows from a majority of the voters.
 func (r *round) read() {
 	var all *answer.Answer
 	rd := *r.rd
@@ -340,7 +343,7 @@ func (r *round) read() {
 	r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
 }
 
-// propose decides and proposes: nothing, when nothing is to be written.
+// propose evaluates the condition and proposes the result, which is an empty change if there is nothing to write.
 func (r *round) propose(a *answer.Answer) {
 	ms, applied, err := r.decide(a, r.ballot.Time)
 	if err != nil {
@@ -359,7 +362,7 @@ func (r *round) propose(a *answer.Answer) {
 			r.carryOut(change)
 		case change == nil || s.untouched():
 			r.lost(s)
-		default: // somebody may have accepted it, and another ballot may finish it: to try again could find it, and take it for another's
+		default: // another ballot may still finish this proposal, and a retry would mistake it for somebody else's write
 			r.fail(r.doubtful(s))
 		}
 	})
@@ -396,7 +399,7 @@ func (r *round) carryOut(change []byte) {
 	}
 	if r.commitAt == cql.Any {
 		w.mu.Lock()
-		w.hinted = true // who finds the change accepted carries it out
+		w.hinted = true // counts as hinted: the next proposer finds the accepted change and commits it
 		w.mu.Unlock()
 	}
 	w.end(nil, nil)

@@ -11,10 +11,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// scan gives the partitions of a read that other nodes hold too, as a row.Source: block after block, as the reader goes on. A block
-// ends where any of the replicas that it was merged of ended, so that no row is given that another one could have deleted.
+// scan is a row.Source that fetches partitions from replicas block by block, on demand. A block ends where the shortest
+// replica answer ends, because that replica could hold a tombstone for any later row.
 //
-// Source: org.apache.cassandra.service.reads.range.RangeCommandIterator; ShortReadRowsProtection, which it makes needless.
+// Source: org.apache.cassandra.service.reads.range.RangeCommandIterator. The rule above replaces
+// ShortReadRowsProtection.
 type scan struct {
 	c   *Coordinator
 	ctx context.Context
@@ -25,15 +26,15 @@ type scan struct {
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
 	units []unit
-	// width is how many units are asked for at once: more while they give little.
+	// width is the number of units requested in parallel. It grows while they return few rows.
 	width int
-	block *answer.Answer // of the first unit, less what was given
+	block *answer.Answer // the unread rest of the first unit's block
 	part  row.Partition
 	rows  scanRows
 	err   error
 }
 
-// unit is a partition, or a range that the same nodes hold, with its request when that is under way.
+// unit is a partition, or a range with one set of replicas, together with its pending request.
 type unit struct {
 	rd       *request.Read
 	replicas []*ring.Node
@@ -59,7 +60,7 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 	return s
 }
 
-// addKeys makes a unit of each partition that an earlier page is not done with.
+// addKeys adds a unit for each partition that earlier pages have not finished.
 func (s *scan) addKeys() {
 	a := s.rd.After
 	for i, key := range s.rd.Keys {
@@ -78,7 +79,7 @@ func (s *scan) addKeys() {
 	}
 }
 
-// addSpans makes a unit of each stretch of the ring that the range has a part of; what an earlier page left of a partition comes first.
+// addSpans adds the units of a range read. The rest of the previous page's last partition comes first.
 func (s *scan) addSpans() {
 	rg, a := s.rd.Range, s.rd.After
 	if a != nil {
@@ -93,7 +94,7 @@ func (s *scan) addSpans() {
 	s.split(rg)
 }
 
-// split makes a unit of each stretch of the ring that a range has a part of.
+// split adds a unit for each span of the ring that overlaps rg.
 func (s *scan) split(rg request.KeyRange) {
 	for _, x := range s.p.Spans() {
 		one := *s.rd
@@ -105,7 +106,7 @@ func (s *scan) split(rg request.KeyRange) {
 	}
 }
 
-// cut returns the part of a range that lies in a stretch of the ring.
+// cut returns the intersection of a range and a span.
 func cut(rg request.KeyRange, x *ring.Span) (out request.KeyRange, some bool) {
 	if !x.OpenStart && (rg.Start.Open || rg.Start.Token.Compare(x.Start) <= 0) {
 		rg.Start = request.KeyBound{Token: x.Start}
@@ -116,7 +117,7 @@ func cut(rg request.KeyRange, x *ring.Span) (out request.KeyRange, some bool) {
 	return rg, rg.Start.Open || rg.End.Open || rg.Start.Token.Compare(rg.End.Token) <= 0
 }
 
-// ask asks for the first units that were not asked for yet, unless the client is gone.
+// ask sends the requests for the next units, unless the client is gone.
 func (s *scan) ask() {
 	if s.err = s.ctx.Err(); s.err != nil {
 		return
@@ -131,7 +132,8 @@ func (s *scan) ask() {
 	}
 }
 
-// renew places what was not asked for yet anew when the metadata have changed: a scan may take longer than a node needs to leave.
+// renew recomputes the replicas of unrequested units after a metadata change. A node may leave the ring during a long
+// scan.
 func (s *scan) renew() {
 	p := s.c.placed(s.rd.Table)
 	if p == nil || p.Epoch == s.p.Epoch {
@@ -198,12 +200,12 @@ func (s *scan) Next() *row.Partition {
 	return nil
 }
 
-// give gives the next partition of the block.
+// give returns the next partition of the block.
 func (s *scan) give(u *unit) *row.Partition {
 	p := &s.block.Partitions[0]
 	s.block.Partitions = s.block.Partitions[1:]
 	if len(s.block.Partitions) == 0 && s.block.More {
-		next := *u.rd // for the block behind this one
+		next := *u.rd // for the next block
 		next.Range.Start = request.KeyBound{Token: p.Token, Key: p.Key}
 		u.rd, u.reply = &next, nil
 	}
@@ -244,7 +246,7 @@ func (r *scanRows) Next() *row.Unfiltered {
 	return u
 }
 
-// more asks for the rows behind the last.
+// more requests the rows after the last one.
 func (r *scanRows) more() {
 	one := *r.s.rd
 	one.Keys, one.After, one.Distinct = [][]byte{r.p.Key}, nil, false

@@ -11,18 +11,18 @@ import (
 	"github.com/helenusdb/helenus/storage/answer"
 )
 
-// pace is how long reads of one table have taken, and what follows for speculation. Source: the option speculative_retry,
-// org.apache.cassandra.service.reads.SpeculativeRetryPolicy.
+// pace holds a table's read latencies and the resulting delay of speculative retries. Source: the option
+// speculative_retry, org.apache.cassandra.service.reads.SpeculativeRetryPolicy.
 type pace struct {
 	took  atomic.Pointer[latency.Histogram] // microseconds, of the last reads
 	reads atomic.Int64
-	// wait is how long another replica is left alone, in microseconds; 0 while that is not known: half of the timeout.
+	// wait is the delay before a speculative retry, in microseconds. While it is 0, half the timeout is used.
 	wait atomic.Int64
-	// policy is the value of the option that wait follows from.
+	// policy is the value of speculative_retry from which wait was computed.
 	policy atomic.Pointer[string]
 }
 
-// judgeEvery is after how many reads of a table the time to wait is judged anew, by them alone: what was slow once is forgotten.
+// judgeEvery is the number of reads after which the delay is recomputed. Older reads are then forgotten.
 const judgeEvery = 1024
 
 func (c *Coordinator) paceOf(t *schema.Table) *pace {
@@ -35,7 +35,7 @@ func (c *Coordinator) paceOf(t *schema.Table) *pace {
 	return v.(*pace)
 }
 
-// speculateLocked has one replica more asked when the answers take longer than they use to.
+// speculateLocked arranges to ask one more replica if the answers take longer than usual.
 func (b *block) speculateLocked() {
 	if len(b.asked) == len(b.replicas) || b.rd.Keys == nil || len(b.acks.quotas) > 1 {
 		return
@@ -68,7 +68,8 @@ func (b *block) speculateLocked() {
 	})
 }
 
-// add takes the time of a read. The first are judged after 1, 2, 4 and so on, and the first under a new policy.
+// add records a read's latency. The delay is also recomputed after reads 1, 2, 4 and so on, and when the policy
+// changes.
 func (p *pace) add(took time.Duration, policy string) {
 	h, n := p.took.Load(), p.reads.Add(1)
 	h.Add(took.Microseconds())
@@ -86,8 +87,7 @@ func (p *pace) add(took time.Duration, policy string) {
 	}
 }
 
-// policyWait is what a value of speculative_retry, which the schema has checked, comes to: "99p", "50ms", "NONE", "ALWAYS", or MIN or MAX of
-// two.
+// policyWait returns the delay for a valid speculative_retry: "99p", "50ms", "NONE", "ALWAYS", or MIN or MAX of two.
 func policyWait(policy string, d latency.Distribution) time.Duration {
 	policy = strings.ToLower(strings.TrimSpace(policy))
 	if name, args, ok := strings.Cut(policy, "("); ok {

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/latency"
 )
 
-// TestPace holds that the time to wait follows the last reads, so that replicas which were silent for long do not end speculation for good.
+// TestPace checks that the delay follows recent reads, so that a long outage does not disable speculation for good.
 func TestPace(t *testing.T) {
 	p := new(pace)
 	p.took.Store(new(latency.Histogram))
@@ -30,7 +30,7 @@ func TestPace(t *testing.T) {
 	}
 }
 
-// TestPolicy holds how long each kind of policy waits, from the first read under it on.
+// TestPolicy checks the delay of each kind of policy, starting with the first read after it is set.
 func TestPolicy(t *testing.T) {
 	p := new(pace)
 	p.took.Store(new(latency.Histogram))

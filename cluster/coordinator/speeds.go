@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// speeds are how fast the other nodes have answered of late. They order replicas, nothing else.
-// Source: org.apache.cassandra.locator.DynamicEndpointSnitch. Deviation: a moving average of microseconds in the place of samples.
+// speeds holds the recent latencies of other nodes. They are used only to order replicas. Source:
+// org.apache.cassandra.locator.DynamicEndpointSnitch. Deviation: a moving average replaces the samples.
 type speeds struct {
 	nodes sync.Map // by host id: *speed
 }
@@ -21,10 +21,11 @@ type speed struct {
 	micros atomic.Int64 // moving average
 }
 
-// smoothing is how many answers the average goes back.
+// smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// slowAnswer is what a request counts that was not answered. Who takes asleep on average is asked after those of other data centers.
+// slowAnswer is the latency recorded for an unanswered request. A node whose average reaches asleep is ranked after
+// other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond
 	asleep     = slowAnswer / 5
@@ -38,14 +39,14 @@ func (s *speeds) of(id schema.UUID) *speed {
 	return v.(*speed)
 }
 
-// add takes the time that a node took for a request.
+// add records the latency of a request to n.
 func (s *speeds) add(n *ring.Node, took time.Duration, err error) {
 	if err != nil {
 		took = max(took, slowAnswer)
 	}
 	x := s.of(n.ID)
 	old := x.micros.Load()
-	x.micros.Store(old + (took.Microseconds()-old)/smoothing) // a lost update is no matter
+	x.micros.Store(old + (took.Microseconds()-old)/smoothing) // a lost update does no harm
 }
 
 // order sorts nodes for a read: this node first, then those of its data center, then the others, and last those that hardly answer, each by speed. Speeds that differ by

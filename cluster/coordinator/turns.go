@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// turns let one after the other at a key, in the order in which they came. The zero value is ready.
+// turns is a first-in, first-out lock per key. The zero value is ready to use.
 type turns struct {
 	mu sync.Mutex
-	at map[string]*turn // those that somebody has or waits for
+	at map[string]*turn // the keys that are held or awaited
 }
 
 type turn struct {
@@ -16,7 +16,7 @@ type turn struct {
 	users int
 }
 
-// take waits for the turn of a key, no longer than limit. end, which is nil unless ok, gives it to the next.
+// take locks key, waiting at most limit. If ok, the caller must call end to unlock it.
 func (t *turns) take(key string, clock Clock, limit time.Duration) (end func(), ok bool) {
 	t.mu.Lock()
 	x := t.at[key]

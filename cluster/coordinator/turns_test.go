@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestTurns holds that nobody waits for a key longer than the limit, and that who comes first is first.
+// TestTurns checks the time limit and the first-in, first-out order.
 func TestTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all turns

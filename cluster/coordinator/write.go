@@ -10,11 +10,11 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Write applies ms, whose partitions are placed by p, and returns when as many replicas have each as level cl needs. The mutations
-// of all partitions that only this node holds are applied as one. ms are the caller's again afterwards.
+// Write applies ms and returns when each partition has reached level cl. Mutations of partitions that only this node
+// holds are applied atomically. The caller may reuse ms afterwards.
 func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
 	local := c.onlyLocal(p, ms)
-	if local && cl == cql.One { // which this node, being there, is enough for
+	if local && cl == cql.One { // this node alone satisfies the level
 		return c.writeLocal(ms, cl, t)
 	}
 	if err := c.sufficient(p, ms, cl); err != nil {
@@ -26,7 +26,7 @@ func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Con
 	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, done) })
 }
 
-// StartWrite is Write for who cannot wait: done is told how it ended.
+// StartWrite is the asynchronous form of Write.
 func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, done func(error)) {
 	if err := c.sufficient(p, ms, cl); err != nil {
 		done(err)
@@ -54,12 +54,12 @@ func (c *Coordinator) onlyLocal(p *ring.Placement, ms []request.Mutation) bool {
 	return true
 }
 
-// writeLocal is the way of a write that no other node sees: no goroutine, no timer, no allocation.
+// writeLocal is the fast path for a write with no remote replica: no goroutine, timer or allocation.
 func (c *Coordinator) writeLocal(ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
 	return c.localFailure(c.local.Apply(ms), cl, t)
 }
 
-// localFailure turns an error of this node's replica into a WriteFailure; an answer for the client stays what it is.
+// localFailure converts an error of the local replica to a WriteFailure. Client-facing errors pass through.
 func (c *Coordinator) localFailure(err error, cl cql.Consistency, t cql.WriteType) error {
 	if err == nil {
 		return nil
@@ -72,7 +72,7 @@ func (c *Coordinator) localFailure(err error, cl cql.Consistency, t cql.WriteTyp
 	return a.WriteFailure(t)
 }
 
-// startWrites writes each partition to its replicas, all at once, and ends with the first error in the order of the partitions.
+// startWrites writes all partitions in parallel. It reports the error of the first partition that has one.
 func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, done func(error)) {
 	groups := byPartition(ms)
 	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done}
@@ -81,7 +81,7 @@ func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl c
 	}
 }
 
-// joined ends when several operations have.
+// joined waits for several operations.
 type joined struct {
 	mu   sync.Mutex
 	errs []error
@@ -126,7 +126,7 @@ func byPartition(ms []request.Mutation) [][]request.Mutation {
 	return groups
 }
 
-// writing is the write of one partition on its way to its replicas.
+// writing is a pending write of one partition.
 type writing struct {
 	c    *Coordinator
 	kind cql.WriteType
@@ -139,8 +139,8 @@ type writing struct {
 	done   func(error) // nil once it was called
 }
 
-// startWrite sends one partition's mutations to all of its replicas, of which this node's may have them already; those that are down, or
-// do not answer, are left hints. ms are not used any more when it returns.
+// startWrite sends one partition's mutations to all replicas; the local one may have them already. Replicas that are
+// down or silent get hints. It does not retain ms.
 func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
 	done func(error)) {
 	replicas := p.Writers(ms[0].Token)
@@ -181,7 +181,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	w.end(nil, nil) // everybody was asked
 }
 
-// end takes the end of a replica's part.
+// end records a replica's result.
 func (w *writing) end(n *ring.Node, err error) {
 	silent := isSilent(err)
 	hinted := silent && w.c.hints.Keep(n, w.body) && w.kind != cql.WriteBatch // ANY is not met by late hints for a logged batch
@@ -207,7 +207,7 @@ func (w *writing) end(n *ring.Node, err error) {
 	done(out)
 }
 
-// outcome is what the client is told.
+// outcome returns the result for the client.
 func (w *writing) outcome(status Status, n *ring.Node, err error) error {
 	switch {
 	case status == Met:
@@ -216,7 +216,7 @@ func (w *writing) outcome(status Status, n *ring.Node, err error) error {
 		return nil
 	case status == Failed:
 		if answer := answerOf(err); answer != nil && w.c.isSelf(n) {
-			return answer // what is wrong with the mutation itself
+			return answer // the mutation itself is invalid
 		}
 		return w.acks.WriteFailure(w.kind)
 	}
