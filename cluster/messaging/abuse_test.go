@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// intruder connects and does the handshake as a node of the cluster would. Like one, it tries again when others crowd it out.
+// intruder connects with a valid handshake. Like a real node, it retries when it is crowded out.
 func intruder(t *testing.T, to *Messenger, addr string) net.Conn {
 	t.Helper()
 	h := hello{min: 1, max: 1, lane: Large, cluster: to.id.Load().cluster, host: [16]byte{7, 7}, addr: netip.MustParseAddrPort(addr)}
@@ -33,7 +33,7 @@ func intruder(t *testing.T, to *Messenger, addr string) net.Conn {
 	return nil
 }
 
-// wantClosed holds that the other side closes the connection, and says nothing before that.
+// wantClosed checks that the other side closes the connection without sending anything.
 func wantClosed(t *testing.T, what string, c net.Conn) {
 	t.Helper()
 	defer c.Close()
@@ -43,7 +43,7 @@ func wantClosed(t *testing.T, what string, c net.Conn) {
 	}
 }
 
-// TestStrangers throws what is no node at the port: it is refused and counted.
+// TestStrangers checks that other protocols are refused and counted.
 func TestStrangers(t *testing.T) {
 	b := node(t, nil, nil)
 	good := hello{min: 1, max: 1, cluster: b.id.Load().cluster, host: [16]byte{1, 2}, addr: netip.MustParseAddrPort("127.0.0.1:9")}
@@ -79,8 +79,8 @@ func TestStrangers(t *testing.T) {
 	}
 }
 
-// TestAbuse has a good peer work while others, some of whom know the cluster's id, send nonsense, begin and do not finish, and fill the
-// port with connections: its calls all succeed, memory stays small, and nothing is left of the others at the end.
+// TestAbuse runs a good peer while others send garbage, leave messages unfinished and open many connections; some know
+// the cluster id. The peer's calls must all succeed, memory must stay small, and nothing may leak.
 func TestAbuse(t *testing.T) {
 	a, b := node(t, nil, nil), node(t, nil, nil)
 	b.stall = 300 * time.Millisecond
@@ -164,7 +164,7 @@ type caller struct {
 
 func (c caller) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.from) }
 
-// TestCrowd holds that one machine's connections do not take the place of others'.
+// TestCrowd checks that one machine's connections cannot displace those of others.
 func TestCrowd(t *testing.T) {
 	var all []net.Conn
 	for _, from := range []string{"10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1", "[::ffff:10.0.0.2]:2", "10.0.0.1:2", "10.0.0.2:3"} {
@@ -175,7 +175,7 @@ func TestCrowd(t *testing.T) {
 	}
 }
 
-// TestCassandra holds that who comes with Cassandra's handshake is told by what would work, in the log.
+// TestCassandra checks that Cassandra's handshake is logged with advice on what to use instead.
 func TestCassandra(t *testing.T) {
 	if _, err := readSigned(bytes.NewReader([]byte{0xca, 0x55, 0x2d, 0xfa, 0, 0, 0, 12})); !errors.Is(err, errCassandra) {
 		t.Errorf("%v", err)

@@ -24,7 +24,7 @@ func (m *Messenger) accept(l net.Listener) {
 		if m.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 			return
 		}
-		// Too many open files, or a peer that was gone at once: others will come.
+		// A temporary error: too many open files, or a peer that hung up at once.
 		wait = min(max(2*wait, 5*time.Millisecond), time.Second)
 		m.log.Warn("accepting a node failed", slog.String("error", err.Error()))
 		select {
@@ -34,13 +34,13 @@ func (m *Messenger) accept(l net.Listener) {
 	}
 }
 
-// enter notes a connection whose peer has not said who it is. When there are too many, the oldest has had its time of those from where
-// most come.
+// enter registers a connection that has not finished its handshake. If there are too many, it closes the oldest one
+// from the machine that has the most.
 func (m *Messenger) enter(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
-		_ = c.Close() // nobody heard of it
+		_ = c.Close() // it was never used
 		return false
 	}
 	if len(m.greeting) >= maxGreeting {
@@ -67,7 +67,7 @@ func crowd(all []net.Conn) (first int) {
 	return slices.IndexFunc(all, func(c net.Conn) bool { return count[machine(c)] == most })
 }
 
-// leave forgets what enter noted. It returns false when the connection was closed meanwhile.
+// leave undoes enter. It returns false if the connection was closed meanwhile.
 func (m *Messenger) leave(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -137,7 +137,7 @@ func (m *Messenger) receiveHello(nc net.Conn) (*inbound, error) {
 	return m.newInbound(&link{Conn: nc, compress: h.compress}, h, member), nil
 }
 
-// judge says whether a peer is let in, and whether as a member of the cluster.
+// judge decides whether to accept a peer, and whether it is a member of the cluster.
 func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err error) {
 	if err := m.allowed(c, h.addr); err != nil {
 		return false, err
@@ -182,14 +182,14 @@ func (p *peer) isOther(host [16]byte) bool {
 	return false
 }
 
-// newInbound returns a connection of which nothing is read. One that is no member's shares nothing with others.
+// newInbound wraps an accepted connection. That of a non-member shares no state with others.
 func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 	c := &inbound{link: l, m: m, hello: h, member: member, r: m.newReader(l), done: make(chan struct{})}
 	if member {
 		c.p = m.peer(h.addr)
 	} else {
 		c.p = m.newPeer(h.addr)
-		c.p.closed = true // nothing is sent to who only says that this is its address
+		c.p.closed = true // never send to an address that a non-member merely claims
 		c.p.heard.Store(m.clock())
 	}
 	c.room = capacity{own: m.limits.Receive, peer: &c.p.receive, all: &m.receive}
@@ -197,8 +197,7 @@ func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 	return c
 }
 
-// enlist takes a connection among those that are served. A peer has one for each lane: an older one is dead, though nothing may have
-// told so yet.
+// enlist registers a connection. A peer has one per lane, so an older one must be dead and is replaced.
 func (m *Messenger) enlist(c *inbound) bool {
 	m.mu.Lock()
 	if !c.member && m.strangers >= maxStrangers || m.closed {

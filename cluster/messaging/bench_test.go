@@ -17,7 +17,7 @@ func cpu() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkCall asks and is answered the same bytes. CPU is of both ends together.
+// BenchmarkCall measures echo calls. The CPU time includes both ends.
 func BenchmarkCall(b *testing.B) {
 	for _, c := range []struct {
 		name         string

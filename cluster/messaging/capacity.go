@@ -5,13 +5,13 @@ import (
 	"sync/atomic"
 )
 
-// reserve is room, in bytes, that several queues share.
+// reserve is a byte budget that several queues share.
 type reserve struct {
 	limit int64
 	used  atomic.Int64
 }
 
-// take takes n bytes, or none when there are not as many.
+// take reserves n bytes, all or nothing.
 func (r *reserve) take(n int64) bool {
 	if r.used.Add(n) <= r.limit {
 		return true
@@ -20,19 +20,19 @@ func (r *reserve) take(n int64) bool {
 	return false
 }
 
-// capacity is the room of one queue: so much of its own, and beyond that what the reserves of its peer and of all peers have. So one
-// peer cannot take what others need. It is guarded by the queue's lock.
-// Source: org.apache.cassandra.net.OutboundConnection.acquireCapacity, ResourceLimits.EndpointAndGlobal.
+// capacity is the byte budget of one queue. Beyond its own share it borrows from the peer's reserve and the global one,
+// so one peer cannot starve others. The queue's lock guards it. Source:
+// org.apache.cassandra.net.OutboundConnection.acquireCapacity, ResourceLimits.EndpointAndGlobal.
 type capacity struct {
 	own       int64
 	used      int64
 	peer, all *reserve
 }
 
-// beyond returns how much of n bytes the reserves hold.
+// beyond returns the part of n bytes that must come from the reserves.
 func (c *capacity) beyond(n int64) int64 { return max(0, n-c.own) }
 
-// take takes n bytes, or none when there are not as many.
+// take reserves n bytes, all or nothing.
 func (c *capacity) take(n int64) bool {
 	if more := c.beyond(c.used+n) - c.beyond(c.used); more > 0 {
 		if !c.peer.take(more) {
@@ -47,7 +47,7 @@ func (c *capacity) take(n int64) bool {
 	return true
 }
 
-// give brings n bytes back.
+// give releases n bytes.
 func (c *capacity) give(n int64) {
 	if less := c.beyond(c.used) - c.beyond(c.used-n); less > 0 {
 		c.peer.used.Add(-less)
@@ -56,7 +56,7 @@ func (c *capacity) give(n int64) {
 	c.used -= n
 }
 
-// turnstile is where readers wait for room, first come, first served as far as there is some for them.
+// turnstile queues readers that wait for capacity. It admits those that fit, in order of arrival.
 type turnstile struct {
 	waiting atomic.Int32
 	mu      sync.Mutex
@@ -73,7 +73,7 @@ type turn struct {
 func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	me := &turn{try: try, in: make(chan struct{})}
 	t.mu.Lock()
-	t.waiting.Add(1) // before the last try: who gives room later sees it
+	t.waiting.Add(1) // before the last try, so that a later release sees the waiter
 	t.queue = append(t.queue, me)
 	t.admitLocked()
 	t.mu.Unlock()
@@ -94,7 +94,7 @@ func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	return true // it was let in meanwhile
 }
 
-// open lets in whom there is room for now. It is called after room was given back, without the lock that guards it.
+// open admits the waiters that fit now. Call it after releasing capacity, without holding the capacity's lock.
 func (t *turnstile) open() {
 	if t.waiting.Load() == 0 {
 		return

@@ -10,19 +10,18 @@ import (
 // errMore is returned by decoder.next when the input ends before the next message does.
 var errMore = errors.New("more bytes are needed")
 
-// message is a message as it was received. The body of one that is not owned lies in what the decoder was given, or in its own
-// memory, and is valid until the next call.
+// message is a received message. Unless it is owned, its body points into the decoder's input or scratch and is valid
+// only until the next call.
 type message struct {
 	header
 	body  []byte
 	owned bool
 }
 
-// decoder takes messages out of a stream of bytes that its caller reads and holds: a state machine without I/O. Beside the bytes
-// that it is given it holds one frame that was compressed, and the part of one large message that has come, in at most four times
-// its size.
+// decoder extracts messages from bytes that the caller reads; it does no I/O. It buffers one decompressed frame and one
+// partial large message. That buffer is at most four times the bytes received.
 type decoder struct {
-	// room, unless nil, is asked before a large message is put together. It may wait; an error ends the connection.
+	// room, if set, is called before a large message is assembled. It may block; an error ends the connection.
 	room func(h *header) error
 	// maxMessage bounds the body of a message, in bytes.
 	maxMessage int
@@ -35,8 +34,8 @@ type decoder struct {
 	within  bool // a large message has begun
 }
 
-// next returns the next message of in, and how many bytes of in are used up. After errMore the caller adds bytes and calls again;
-// what was used up must stay as it is until then. Any other error means that the stream cannot be understood any more.
+// next returns the next message and the number of bytes consumed. After errMore, the caller adds bytes and calls again.
+// Consumed bytes must not change before errMore. Any other error is fatal for the stream.
 func (d *decoder) next(in []byte) (m message, n int, err error) {
 	for len(d.frame) == 0 {
 		payload, k, whole, err := d.open(in[n:])
@@ -136,7 +135,7 @@ func (d *decoder) part(payload []byte) (done bool, err error) {
 	if have > m.size {
 		return false, errFrame("a large message of %d bytes has more", m.size)
 	}
-	if have > cap(m.body) { // the size is only said, the bytes are there
+	if have > cap(m.body) { // grow with the bytes received, not with the claimed size
 		m.body = append(make([]byte, 0, min(m.size, max(1<<20, 4*have))), m.body...)
 	}
 	m.body = append(m.body, payload...)

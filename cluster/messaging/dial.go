@@ -8,7 +8,7 @@ import (
 	"net/netip"
 )
 
-// errNotStarted is returned before the node can say who it is.
+// errNotStarted is returned before Start.
 var errNotStarted = errors.New("the messenger is not started")
 
 // dial connects to a peer and does the handshake.
@@ -27,7 +27,7 @@ func (m *Messenger) dial(to netip.AddrPort, lane Lane) (*link, error) {
 		return nil, err
 	}
 	m.tune(c)
-	stop := context.AfterFunc(ctx, func() { _ = c.Close() }) // who waits for an answer is told
+	stop := context.AfterFunc(ctx, func() { _ = c.Close() }) // unblocks the handshake
 	var l *link
 	s, err := m.wrap(ctx, c, to)
 	if err == nil {
@@ -43,7 +43,7 @@ func (m *Messenger) dial(to netip.AddrPort, lane Lane) (*link, error) {
 	return l, nil
 }
 
-// sendHello says who this node is and reads what the peer thinks of it.
+// sendHello sends the hello and reads the peer's verdict.
 func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, error) {
 	id := m.id.Load()
 	h := hello{
@@ -69,7 +69,7 @@ func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, 
 	return &link{Conn: c, compress: h.compress}, nil
 }
 
-// tune sets how long a connection lives whose other end is gone, and the sizes of its buffers. What the system does not know is left.
+// tune sets a connection's timeouts and buffer sizes. It skips options that the system lacks.
 func (m *Messenger) tune(c net.Conn) {
 	t, ok := c.(*net.TCPConn)
 	if !ok {

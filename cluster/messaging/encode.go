@@ -14,11 +14,11 @@ const (
 	frameHeader  = 8
 	frameTrailer = 4
 	clockSize    = 4
-	// largeMessage is the largest body that shares a frame with others and goes by a lane of small messages.
+	// largeMessage is the size above which a body gets its own frames and uses the large lane.
 	largeMessage = 64 << 10
 	// smallestPacked is the smallest payload that is compressed: below, it costs more time than it saves bytes.
 	smallestPacked = 1 << 10
-	// writeStep is how much is gathered at most before it is written.
+	// writeStep is the most that is buffered before a write.
 	writeStep = 256 << 10
 )
 
@@ -31,7 +31,7 @@ type encoder struct {
 	packed   []byte // scratch of compression
 }
 
-// encoders holds encoders between writes, so that a connection on which nothing happens has no buffer.
+// encoders pools encoders between writes, so that an idle connection holds no buffer.
 var encoders = sync.Pool{New: func() any { return &encoder{open: -1} }}
 
 // newEncoder returns an encoder of the frames of one write. clock is the sender's time in microseconds, from any start.
@@ -85,7 +85,7 @@ func (e *encoder) part(h *header, body []byte) (rest []byte) {
 	return body[n:]
 }
 
-// seal ends the open frame: its header, and the checksum behind it.
+// seal finishes the open frame by writing its header and checksum.
 func (e *encoder) seal(whole bool) {
 	at := e.open + frameHeader
 	size, raw := len(e.buf)-at, 0
@@ -120,7 +120,7 @@ func (e *encoder) pack(payload []byte) int {
 // full reports whether enough is gathered for a write.
 func (e *encoder) full() bool { return len(e.buf) >= writeStep }
 
-// bytes returns the frames, the open one ended. They are valid until reset.
+// bytes seals the open frame and returns all frames. They are valid until reset.
 func (e *encoder) bytes() []byte {
 	if e.open >= 0 {
 		e.seal(true)

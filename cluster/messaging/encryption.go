@@ -8,18 +8,19 @@ import (
 
 // EncryptionOptions are server_encryption_options, by Cassandra's names.
 type EncryptionOptions struct {
-	// InternodeEncryption says to which peers connections are encrypted. Others may then only connect in plain when it does not cover
-	// them, or with Optional.
+	// InternodeEncryption selects the peers whose connections are encrypted. Those peers must also connect with TLS,
+	// unless Optional is set.
 	InternodeEncryption Scope
-	// Optional lets all connect in plain or encrypted: for the time in which a cluster is changed from one to the other.
+	// Optional accepts both plain and encrypted connections, for use while a cluster switches over.
 	Optional bool
-	// RequireEndpointVerification wants a peer's certificate to have its internode IP address among its names.
+	// RequireEndpointVerification requires a peer's certificate to list its internode IP address.
 	RequireEndpointVerification bool
-	// Options are the certificates. Without a ClientAuth who connects needs one: else everybody who reaches the port could join.
+	// Options holds the certificates. If ClientAuth is unset, a client certificate is required; otherwise anybody who
+	// reaches the port could join.
 	certs.Options
 }
 
-// Encryption encrypts connections between nodes, and knows who may have one.
+// Encryption encrypts and authenticates connections between nodes.
 type Encryption struct {
 	*certs.Store
 	o EncryptionOptions

@@ -36,7 +36,7 @@ func newAuthority(t testing.TB) *authority {
 	return a
 }
 
-// sign makes a certificate, by the authority or, for the authority itself, by its own key.
+// sign issues a certificate. The authority's own is self-signed.
 func (a *authority) sign(c *x509.Certificate) (*x509.Certificate, *ecdsa.PrivateKey, string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -73,7 +73,7 @@ func (a *authority) store(ip string) string {
 	return text + string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 }
 
-// encrypted returns what makes a node encrypt.
+// encrypted returns a setup function that enables encryption.
 func encrypted(t testing.TB, o EncryptionOptions) func(*setup) {
 	e, err := NewEncryption(o)
 	if err != nil {
@@ -82,7 +82,7 @@ func encrypted(t testing.TB, o EncryptionOptions) func(*setup) {
 	return func(o *setup) { o.Encryption = e }
 }
 
-// TestEncryption holds who can talk with a node that encrypts, and that nobody else reads a byte of it.
+// TestEncryption checks which peers an encrypting node accepts, and that the others receive no data.
 func TestEncryption(t *testing.T) {
 	ours, theirs := newAuthority(t), newAuthority(t)
 	all := EncryptionOptions{
@@ -97,7 +97,7 @@ func TestEncryption(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		prior  func(*setup)
-		reason string // "" when it can
+		reason string // "" if the peer is accepted
 	}{
 		{"a node of the cluster", encrypted(t, all), ""},
 		{"TLSv1.2", change(func(o *EncryptionOptions) { o.AcceptedProtocols = []string{"TLSv1.2"} }), ""},
@@ -129,7 +129,7 @@ func TestEncryption(t *testing.T) {
 	}
 	nameless := tls.Client(mustDial(t, b.opts.Address), &tls.Config{InsecureSkipVerify: true})
 	defer nameless.Close()
-	if got, err := io.ReadAll(nameless); len(got) > 0 || err == nil { // TLS 1.3 tells a client after its handshake
+	if got, err := io.ReadAll(nameless); len(got) > 0 || err == nil { // in TLS 1.3 a client learns of the refusal after its handshake
 		t.Errorf("without a certificate: %q, %v", got, err)
 	}
 }
@@ -142,7 +142,7 @@ func mustDial(t *testing.T, to netip.AddrPort) net.Conn {
 	return c
 }
 
-// TestEncryptionScopes holds that nodes encrypt to those whom their options name, and that optional takes both.
+// TestEncryptionScopes checks that nodes encrypt to the peers in scope, and that Optional accepts both kinds.
 func TestEncryptionScopes(t *testing.T) {
 	ca := newAuthority(t)
 	far := map[netip.AddrPort]Distance{}
@@ -183,8 +183,8 @@ func TestEncryptionScopes(t *testing.T) {
 	}
 }
 
-// TestReload holds that new certificates are taken from their files, that an authority that is not trusted any more counts at once, also
-// on connections that are open, and that files that make no sense change nothing.
+// TestReload checks that changed certificate files are loaded, that removing an authority also closes open connections,
+// and that invalid files are ignored.
 func TestReload(t *testing.T) {
 	old, next := newAuthority(t), newAuthority(t)
 	dir := t.TempDir()
@@ -245,7 +245,7 @@ func TestReload(t *testing.T) {
 	}
 }
 
-// TestStores holds what is said of stores and options that cannot be used.
+// TestStores checks the errors for unusable stores and options.
 func TestStores(t *testing.T) {
 	ca := newAuthority(t)
 	good := EncryptionOptions{Options: certs.Options{Keystore: ca.store("127.0.0.1"), Truststore: ca.pem}}

@@ -19,7 +19,7 @@ func silent(t *testing.T) netip.AddrPort {
 	return l.Addr().(*net.TCPAddr).AddrPort()
 }
 
-// wantError asks and compares how it ends, and how long that takes.
+// wantError makes a call and checks its error and duration.
 func wantError(t *testing.T, m *Messenger, to netip.AddrPort, msg Message, want error, least, most time.Duration) {
 	t.Helper()
 	begun := time.Now()
@@ -29,7 +29,8 @@ func wantError(t *testing.T, m *Messenger, to netip.AddrPort, msg Message, want 
 	}
 }
 
-// TestUnreachable holds that a call to nobody ends at once, and one to a machine that does not answer within the time for connecting.
+// TestUnreachable checks that a call to a closed port fails at once, and one to a silent machine within the connect
+// timeout.
 func TestUnreachable(t *testing.T) {
 	a := node(t, func(o *setup) { o.Limits.ConnectTimeout = 700 * time.Millisecond }, nil)
 	nobody := silent(t)
@@ -46,7 +47,7 @@ func TestUnreachable(t *testing.T) {
 	wantError(t, a, gone.Addr().(*net.TCPAddr).AddrPort(), Message{Verb: Write, Body: make([]byte, 129<<20)}, ErrUnreachable, 0, time.Second)
 }
 
-// TestTimeout holds that a call that is not answered ends in time, a late answer harms nobody, and what it took is given back.
+// TestTimeout checks that an unanswered call times out and releases its resources, and that a late answer is ignored.
 func TestTimeout(t *testing.T) {
 	a := node(t, nil, nil)
 	var late atomic.Pointer[func([]byte, error)]
@@ -77,8 +78,8 @@ func eventually(t *testing.T, ok func() bool) {
 	}
 }
 
-// TestLost holds that calls end as soon as the peer's process does, that who watches is told, and that the peer is found again at once
-// when it is back at its address.
+// TestLost checks that calls fail and the watcher is notified as soon as the peer dies, and that a restarted peer is
+// reached at once.
 func TestLost(t *testing.T) {
 	var told atomic.Int32
 	a := node(t, nil, func(m *Messenger) { m.Watch(func(netip.AddrPort) { told.Add(1) }) })
@@ -114,7 +115,7 @@ func TestLost(t *testing.T) {
 	}
 }
 
-// TestRefused holds who is not let in, and that who is of no cluster yet can ask only what is for all.
+// TestRefused checks which peers are refused, and that a node without a cluster can use only the open verbs.
 func TestRefused(t *testing.T) {
 	b := node(t, func(o *setup) {
 		o.Admit = func(host [16]byte, _ netip.AddrPort) error {
@@ -155,7 +156,7 @@ func TestRefused(t *testing.T) {
 	})
 }
 
-// TestAddressTaken holds that a second host under a peer's address is refused while the first is there, and let in after it.
+// TestAddressTaken checks that a second host under a peer's address is refused while the first is there, and let in after it.
 func TestAddressTaken(t *testing.T) {
 	b := node(t, nil, nil)
 	first := node(t, nil, nil)
@@ -174,13 +175,13 @@ func TestAddressTaken(t *testing.T) {
 	})
 }
 
-// TestOneWay holds that large answers arrive also from a node that cannot connect to who asks.
+// TestOneWay checks that large answers arrive also from a node that cannot connect back to the caller.
 func TestOneWay(t *testing.T) {
 	b := node(t, nil, nil)
 	o := node(t, nil, nil).opts
 	o.Address = netip.MustParseAddrPort("127.0.0.1:1") // nobody listens there
 	a := New(o)
-	wantError(t, a, b.opts.Address, Message{Verb: Write}, ErrUnreachable, 0, time.Second) // it is nobody yet
+	wantError(t, a, b.opts.Address, Message{Verb: Write}, ErrUnreachable, 0, time.Second) // it has not been started
 	a.Join(b.id.Load().cluster)
 	a.Start([16]byte{5})
 	defer a.Close()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// sample returns a message with all that its kind can have.
+// sample returns a message with all fields that its kind allows.
 func sample(r *rand.Rand, size int) message {
 	m := message{body: make([]byte, size)}
 	m.size = size
@@ -60,7 +60,7 @@ func drain(d *decoder, in []byte, step int) (all []message, err error) {
 	}
 }
 
-// TestFrames holds that messages of all sizes come out of frames as they went in, however the bytes are cut.
+// TestFrames checks that messages of all sizes come out of frames as they went in, however the bytes are cut.
 func TestFrames(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, compress := range []bool{false, true} {
@@ -89,7 +89,7 @@ func TestFrames(t *testing.T) {
 	}
 }
 
-// TestFlippedBits holds that no single bit can change without being noticed, and that a size that lies takes no memory.
+// TestFlippedBits checks that every flipped bit is detected, and that a false size allocates no memory.
 func TestFlippedBits(t *testing.T) {
 	in := encoded([]message{sample(rand.New(rand.NewPCG(3, 4)), 50)}, false)
 	for i := range len(in) * 8 {
@@ -108,7 +108,8 @@ func TestFlippedBits(t *testing.T) {
 	}
 }
 
-// FuzzDecode holds that whatever comes is understood or refused, in bounded memory, and that what is understood can be sent again.
+// FuzzDecode checks that any input is decoded or rejected in bounded memory, and that decoded messages can be encoded
+// again.
 func FuzzDecode(f *testing.F) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for _, compress := range []bool{false, true} {
@@ -127,7 +128,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// seal gives the frames that in may hold right checksums, so that the fuzzer gets past them.
+// seal corrects the checksums of the input's frames, so that the fuzzer gets past them.
 func seal(in []byte) []byte {
 	out := bytes.Clone(in)
 	for b := out; len(b) >= frameHeader+frameTrailer; {
@@ -143,7 +144,7 @@ func seal(in []byte) []byte {
 	return out
 }
 
-// FuzzHandshake holds that whatever comes first is a handshake or refused.
+// FuzzHandshake checks that any input is parsed as a handshake or rejected.
 func FuzzHandshake(f *testing.F) {
 	h := hello{min: 1, max: 1, addr: netip.MustParseAddrPort("127.0.0.1:7000")}
 	f.Add(h.append(nil), true)

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 )
 
-// The versions of frames and messages that are spoken. A connection has the highest that both sides know.
+// The supported protocol versions. A connection uses the highest that both sides know.
 const (
 	minVersion = 1
 	maxVersion = 1
@@ -20,12 +20,12 @@ const magic = "HLNS"
 // maxHandshake bounds what follows the magic and the length, in bytes.
 const maxHandshake = 256
 
-// hello is what who connects says first.
+// hello is the first message of the connecting side.
 type hello struct {
 	min, max uint8 // versions
 	lane     Lane
 	compress bool     // both sides may compress frames
-	cluster  [16]byte // zero for who is of no cluster yet
+	cluster  [16]byte // zero if the sender has no cluster yet
 	host     [16]byte
 	addr     netip.AddrPort // the sender's internode address
 }
@@ -47,25 +47,25 @@ func (h *hello) append(dst []byte) []byte {
 	return sign(dst, at)
 }
 
-// sign completes a message of the handshake that begins at at: its length, and the checksum behind it.
+// sign fills in the length of the handshake message that starts at offset at, and appends its checksum.
 func sign(dst []byte, at int) []byte {
 	binary.LittleEndian.PutUint16(dst[at+4:], uint16(len(dst)-at-6+4))
 	return binary.LittleEndian.AppendUint32(dst, crc32c(dst[at:]))
 }
 
-// errStranger is input that is no handshake.
+// errStranger means that the input is not a handshake.
 var errStranger = errors.New("this is no node of a cluster")
 
-// errCassandra is the handshake of Cassandra's nodes, and of its sstableloader, which brings tables this way.
+// errCassandra means that the input is the handshake of a Cassandra node or of sstableloader.
 var errCassandra = errors.New("this is a node or the sstableloader of Apache Cassandra, which cannot send tables here: bring them by nodetool import")
 
 // cassandraMagic begins that handshake. Source: org.apache.cassandra.net.Message.PROTOCOL_MAGIC.
 const cassandraMagic = 0xCA
 
-// readSigned reads a message of the handshake, and not a byte more, and returns what stands between its length and its checksum.
+// readSigned reads exactly one handshake message and returns its payload.
 func readSigned(r io.Reader) ([]byte, error) {
 	b := make([]byte, 6, 6+maxHandshake)
-	if _, err := io.ReadFull(r, b[:1]); err != nil { // who speaks something else may wait for an answer to a few bytes
+	if _, err := io.ReadFull(r, b[:1]); err != nil { // check the first byte alone: another protocol may send only a few and then wait
 		return nil, err
 	}
 	if b[0] == cassandraMagic {
@@ -109,7 +109,7 @@ func parseHello(b []byte) (h hello, err error) {
 // verdict is the answer to a hello.
 type verdict uint8
 
-// The verdicts. They are sent: they stay what they are.
+// The verdicts. Their numbers are part of the protocol and must not change.
 const (
 	accepted     verdict = 0
 	wrongCluster verdict = 1
@@ -139,7 +139,7 @@ func (v verdict) String() string {
 type welcome struct {
 	verdict verdict
 	version uint8
-	host    [16]byte // who answers
+	host    [16]byte // the id of the answering node
 }
 
 // append appends the welcome as it is sent: "HLNS", u16 length, u8 verdict, u8 version, 16 bytes host id, CRC32C.

@@ -13,7 +13,7 @@ import (
 // kind says what a message is.
 type kind uint8
 
-// The kinds, and what may be said beside them in the byte that holds them.
+// The kinds, and the flags that share their byte.
 const (
 	kindRequest kind = 0
 	kindReply   kind = 1
@@ -24,16 +24,16 @@ const (
 	traced     = 0x08 // a trace's id follows
 )
 
-// header is what stands before a message's body.
+// header precedes a message's body.
 type header struct {
 	kind   kind
 	answer bool // an answer is wanted
 	verb   Verb // of a request, as the three below
 	size   int  // of the body, bytes
-	// id is the sender's name of a request that it wants an answer to, which brings it back; else 0.
+	// id matches a reply to its request. It is 0 if no reply is wanted.
 	id     uint64
 	epoch  uint64
-	budget time.Duration // what the sender waits yet, whole microseconds
+	budget time.Duration // the sender's remaining timeout, in whole microseconds
 	trace  [16]byte
 }
 
@@ -102,7 +102,7 @@ func (h *header) parse(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// errCorrupt is input that no good peer sends: the connection that it came by is closed.
+// errCorrupt reports malformed input. It closes the connection.
 var errCorrupt = errors.New("bad frame")
 
 // errFrame says what is wrong with a frame.
@@ -119,7 +119,7 @@ func appendFailure(dst []byte, f *Failure) []byte {
 	return append(dst, f.Text[:min(len(f.Text), maxFailureText)]...)
 }
 
-// parseFailure reads what appendFailure wrote. A body that is none still says that the request failed.
+// parseFailure decodes the output of appendFailure. A malformed body still yields a Failure.
 func parseFailure(b []byte) *Failure {
 	if len(b) < 2 {
 		return &Failure{Reason: cql.ReasonUnknown}

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// inbound is a connection that a peer opened. Its goroutine reads requests, has them handled, and writes what was answered meanwhile;
-// later answers are written by a goroutine that lives while there are any.
+// inbound is a connection that a peer opened. Its goroutine reads requests, calls their handlers and writes the
+// immediate answers. A temporary goroutine writes later answers.
 type inbound struct {
 	*link
 	m      *Messenger
@@ -19,13 +19,13 @@ type inbound struct {
 	member bool // of this node's cluster
 	r      reader
 	count  InboundStats // since the last flush
-	now    int64        // not long ago, for deadlines
+	now    int64        // a recent clock reading, for deadlines
 
 	mu        sync.Mutex // guards the rest
 	total     InboundStats
 	served    pending[served]
 	room      capacity // of requests that are not answered
-	held      int64    // of room, for a large request that comes
+	held      int64    // capacity reserved for a large request that is arriving
 	replies   outbox
 	gathering bool // the connection's goroutine will write what is queued
 	ended     bool
@@ -42,11 +42,11 @@ type served struct {
 }
 
 const (
-	replyBatch  = 64  // so many requests are handled at most before their replies are written
-	requestCost = 512 // what a request takes beside its bytes
+	replyBatch  = 64  // the most requests handled before their replies are written
+	requestCost = 512 // the overhead of a request, in bytes
 )
 
-// errGone ends a connection that waited for room when it was closed.
+// errGone means that a connection was closed while it waited for capacity.
 var errGone = fmt.Errorf("connection: %w", net.ErrClosed)
 
 // run serves the connection until it ends.
@@ -77,10 +77,10 @@ func (c *inbound) run() error {
 	}
 }
 
-// take does with a message what its kind asks for.
+// take dispatches a message by its kind.
 func (c *inbound) take(m *message) error {
 	if m.kind != kindRequest {
-		c.p.answer(m, c.now) // one that was too large for the connection by which it was asked for
+		c.p.answer(m, c.now) // a reply that was too large for its request's lane
 		return nil
 	}
 	if m.owned {
@@ -114,7 +114,7 @@ func (c *inbound) take(m *message) error {
 	return nil
 }
 
-// refuse answers a request that is not for here.
+// refuse answers a request that this node does not serve.
 func (c *inbound) refuse(m *message) {
 	if !m.answer {
 		return
@@ -126,8 +126,8 @@ func (c *inbound) refuse(m *message) {
 	c.reply(&served{id: m.id, verb: m.verb, deadline: c.now + int64(m.budget)}, nil, f)
 }
 
-// admit counts a request until it is answered or its time is over, and waits until there is room for it: meanwhile nothing is read,
-// and the peer's queue fills.
+// admit reserves capacity for a request until it is answered or expires. While it waits, the connection is not read,
+// which pushes back on the peer.
 func (c *inbound) admit(m *message, deadline int64) (id uint64, err error) {
 	s := served{m.id, m.verb, deadline, int64(m.size) + requestCost}
 	if id = c.tryAdmit(s); id != 0 {
@@ -156,10 +156,10 @@ func (c *inbound) tryAdmit(s served) (id uint64) {
 	return id
 }
 
-// admitLarge waits until there is room for a large request that has begun to come, and holds it until the request is there.
+// admitLarge reserves capacity for a large request while it arrives, waiting if necessary.
 func (c *inbound) admitLarge(h *header) error {
 	if h.kind != kindRequest {
-		return nil // it was asked for
+		return nil // a reply to a request of this node
 	}
 	cost := int64(h.size)
 	try := func() bool {
@@ -184,7 +184,7 @@ func (c *inbound) release() {
 	c.mu.Unlock()
 }
 
-// await waits until ok, which tries to take room, does.
+// await waits until ok succeeds in reserving capacity.
 func (c *inbound) await(ok func() bool) error {
 	c.flush()
 	begun := c.m.clock()
@@ -198,7 +198,7 @@ func (c *inbound) await(ok func() bool) error {
 	return nil
 }
 
-// expire forgets requests that nobody waits for any more. Their handlers may have kept them and not answered.
+// expire releases requests whose deadline has passed, because a handler may never answer.
 func (c *inbound) expire(now int64) {
 	c.mu.Lock()
 	over := c.served.expire(now, nil)

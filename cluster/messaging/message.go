@@ -1,11 +1,10 @@
 // Package messaging carries requests between the nodes of a cluster. Its nouns are the Verb, which says what is asked, the
 // Message, and the Handler that answers it.
 //
-// Nodes know each other by their internode address. Delivery promises little: a message may be lost, late, or behind one that was sent
-// after it. It does not come twice, which counters and agreement rely on. Who calls is told exactly once how it ended, and by its own
-// clock when no answer came.
+// Nodes identify each other by internode address. A message may be lost, late or reordered, but is never duplicated;
+// counters and Paxos rely on that. A caller gets exactly one result. Timeouts use the caller's clock.
 //
-// The Messenger is what nodes have; cluster/simulator has a Host with the same methods, for tests.
+// Real nodes use a Messenger. For tests, cluster/simulator has a Host with the same methods.
 //
 // Floor: above cql. Source: org.apache.cassandra.net.
 package messaging
@@ -22,25 +21,25 @@ import (
 // Message is a request to a peer.
 type Message struct {
 	Verb Verb
-	// Body belongs to the message from then on: nobody changes it.
+	// Body must not be changed after the message is sent.
 	Body []byte
-	// Timeout is how long the caller waits, and after which nobody needs to carry the request out any more.
+	// Timeout is how long the caller waits. After it, the receiver may drop the request.
 	Timeout time.Duration
 	// Trace is the id of the trace that the request belongs to; zero for none.
 	Trace [16]byte
-	// Epoch is that of the cluster's metadata by which the request was made; 0 for the newest.
+	// Epoch is the metadata epoch on which the request is based. 0 means the current one.
 	Epoch uint64
 }
 
-// Request is a message as the peer that it was sent to sees it.
+// Request is a Message on the receiving side.
 type Request struct {
 	From  netip.AddrPort // the sender's internode address
-	Epoch uint64         // of the cluster's metadata at the sender when it sent the request
+	Epoch uint64         // the sender's metadata epoch
 	Trace [16]byte
-	// Deadline is by the receiver's clock: the time that the sender had left, counted from the arrival.
+	// Deadline is the arrival time plus the sender's remaining timeout.
 	Deadline time.Time
-	Body     []byte // the handler's for good
-	// Note, unless nil, adds a line to the trace that the request belongs to.
+	Body     []byte // the handler may keep it
+	// Note, if set, adds a line to the trace that the request belongs to.
 	Note func(activity string)
 }
 
@@ -57,13 +56,14 @@ type Failure struct {
 // Error returns the peer's text.
 func (f *Failure) Error() string { return f.Text }
 
-// reasoned is an error that knows what a client is told of it.
+// reasoned is an error with a failure reason for clients.
 type reasoned interface {
 	error
 	Reason() cql.FailureReason
 }
 
-// FailureOf returns err as it is sent to a peer: the *Failure that it is or wraps, else one of its Reason, if it has that, with its text.
+// FailureOf converts err for sending to a peer. It returns the *Failure that err is or wraps, or builds one from err's
+// text and Reason.
 func FailureOf(err error) *Failure {
 	if f, ok := errors.AsType[*Failure](err); ok {
 		return f

@@ -16,31 +16,31 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Options says what a Messenger is made of.
+// Options configure a Messenger.
 type Options struct {
-	// Address is what peers call this node by, and connect to (broadcast_address and storage_port).
+	// Address is the address advertised to peers (broadcast_address and storage_port).
 	Address netip.AddrPort
 	Limits  Limits
-	// Dial connects to a peer; nil takes the system's way.
+	// Dial connects to a peer. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Distance says how far away a peer is; nil takes all for remote.
+	// Distance says how far away a peer is. If nil, all peers are remote.
 	Distance func(peer netip.AddrPort) Distance
 	// Compression says to which peers frames are compressed: internode_compression.
 	Compression Scope
 	// Encryption is server_encryption_options; nil encrypts nothing.
 	Encryption *Encryption
-	// Admit, unless nil, is asked whether a host of the cluster may connect. An error says why not.
+	// Admit, if set, is asked whether a host of the cluster may connect. An error says why not.
 	Admit func(host [16]byte, addr netip.AddrPort) error
-	// Settle, unless nil, is called before anything is sent: what peers are told must not be lost with the process. After an error
+	// Settle, if set, is called before each send, so that peers never see state that a kill would lose. After an error
 	// nothing is sent.
 	Settle func() error
-	// Log is told of connections that were refused or lost; nil drops that.
+	// Log records refused and lost connections. It may be nil.
 	Log *slog.Logger
 }
 
 // Messenger carries requests to peers over TCP, and those of peers to their handlers. DESIGN.md has its frames and its handshake.
 //
-// New makes it, then come Handle, Epoch and Watch, then Start. Until then nobody can be called. Close ends it.
+// Call New, then Handle, Epoch and Watch, then Start. Calls fail before Start and after Close.
 type Messenger struct {
 	opts     Options
 	limits   Limits
@@ -56,26 +56,26 @@ type Messenger struct {
 	ticked        atomic.Int64 // when the ticker ran last
 	send, receive reserve      // of all peers
 	turnstile     turnstile
-	stall         time.Duration // stallTime, but for tests
+	stall         time.Duration // stallTime, except in tests
 
 	self  *peer                                    // for calls to the node itself
 	peers atomic.Pointer[map[netip.AddrPort]*peer] // replaced, never changed
-	ctx   context.Context                          // it ends what New's owner does not wait for: attempts to connect
+	ctx   context.Context                          // cancels connection attempts on Close
 	stop  context.CancelFunc
 
-	mu        sync.Mutex // guards the rest, and who replaces peers; may be held when the lock of a peer is taken
+	mu        sync.Mutex // guards the fields below and updates of peers; taken before a peer's lock
 	closed    bool
 	listeners []net.Listener
-	greeting  []net.Conn // connections whose peer has not said who it is, the oldest first
+	greeting  []net.Conn // connections in the handshake, oldest first
 	inbound   map[*inbound]struct{}
 	strangers int // of inbound
 	running   sync.WaitGroup
 }
 
-// identity is who the node is, by its own id, which is zero until Start, and that of its cluster, which is zero while it has none.
+// identity holds the host id, zero until Start, and the cluster id, zero until Join.
 type identity struct{ host, cluster [16]byte }
 
-// What else keeps a request from being sent.
+// Further reasons why a request is not sent.
 var (
 	errOverload = fmt.Errorf("%w: too much waits to be sent to it", ErrUnreachable)
 	errTooLarge = fmt.Errorf("%w: the message is larger than internode_max_message_size", ErrUnreachable)
@@ -102,14 +102,14 @@ func New(o Options) *Messenger {
 	return m
 }
 
-// Handle has f answer the requests of a verb. It is called before Start.
+// Handle sets the handler of a verb. Call it before Start.
 func (m *Messenger) Handle(v Verb, f Handler) { m.handlers[v] = f }
 
-// Epoch has f say which epoch of the metadata outgoing requests carry. It is called before Start.
+// Epoch sets the source of the metadata epoch that requests carry. Call it before Start.
 func (m *Messenger) Epoch(f func() uint64) { m.epoch = f }
 
-// Watch has f told when a connection to a peer was lost or could not be made, and when a peer connects: it may be reachable or not any
-// more. f must not block, and is called from many goroutines. It is called before Start.
+// Watch sets a function that is called when a peer connects, or when a connection to it fails or is lost. f runs on
+// many goroutines and must not block. Call Watch before Start.
 func (m *Messenger) Watch(f func(peer netip.AddrPort)) { m.watch = f }
 
 // clock returns the time since the start in nanoseconds.
@@ -181,7 +181,7 @@ func (m *Messenger) Traffic(peer netip.AddrPort) (heard time.Time, waiting bool)
 	return heard, waiting
 }
 
-// callSelf has the node's own handler answer.
+// callSelf passes a message to the node's own handler.
 func (m *Messenger) callSelf(msg *Message, done func(reply []byte, err error)) {
 	now, verb, f := m.clock(), msg.Verb, m.handler(msg.Verb)
 	deadline := now + int64(msg.Timeout)
@@ -211,10 +211,10 @@ func (m *Messenger) callSelf(msg *Message, done func(reply []byte, err error)) {
 	}()
 }
 
-// tick is how often deadlines are looked at: who waits may be told so much later that its time is over.
+// tick is the interval between deadline checks, so a timeout may be reported this much late.
 const tick = 40 * time.Millisecond
 
-// tick ends the calls whose time is over, and forgets what is not used any more.
+// tick expires calls and removes unused state.
 func (m *Messenger) tick() {
 	t := time.NewTicker(tick)
 	defer t.Stop()
@@ -246,7 +246,7 @@ func (m *Messenger) tick() {
 	}
 }
 
-// forget removes the peers that nothing was heard of or sent to for long: nodes leave, and come back under other addresses.
+// forget removes long-idle peers, because nodes leave or change their addresses.
 func (m *Messenger) forget(now int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -255,7 +255,7 @@ func (m *Messenger) forget(now int64) {
 	m.peers.Store(&peers)
 }
 
-// connections returns the connections of peers to here.
+// connections returns the inbound connections.
 func (m *Messenger) connections() []*inbound {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -266,7 +266,7 @@ func (m *Messenger) connections() []*inbound {
 	return all
 }
 
-// identify changes who the node is.
+// identify updates the node's identity.
 func (m *Messenger) identify(change func(*identity)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -275,8 +275,8 @@ func (m *Messenger) identify(change func(*identity)) {
 	m.id.Store(&id)
 }
 
-// Join says of which cluster the node is from now on. Before, it asks others, and hears of others, no more than what brings it into one.
-// Connections are made anew, so that peers hear it; calls under way are lost.
+// Join sets the node's cluster id. Before that, only the verbs needed for joining work. It closes all connections, so
+// that new handshakes carry the id; pending calls are lost.
 func (m *Messenger) Join(cluster [16]byte) {
 	if m.id.Load().cluster == cluster {
 		return

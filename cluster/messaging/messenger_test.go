@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// setup is what a messenger is made of, and who it is.
+// setup holds a messenger's options and identity.
 type setup struct {
 	Options
 	identity
@@ -65,7 +65,7 @@ func ask(m *Messenger, to netip.AddrPort, msg Message) (reply []byte, err error)
 	return reply, err
 }
 
-// TestAnswers holds that requests of all sizes are answered over each lane, by the node itself too, and carry what they should.
+// TestAnswers checks that requests of all sizes are answered over each lane, by the node itself too, and carry what they should.
 func TestAnswers(t *testing.T) {
 	for _, compress := range []Scope{ScopeNone, ScopeAll} {
 		var seen atomic.Pointer[Request]
@@ -102,7 +102,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestSettle holds that questions and answers wait for Options.Settle.
+// TestSettle checks that questions and answers wait for Options.Settle.
 func TestSettle(t *testing.T) {
 	var asked, answered atomic.Int64
 	a := node(t, func(o *setup) { o.Settle = func() error { asked.Add(1); return nil } }, nil)

@@ -12,7 +12,7 @@ type link struct {
 	compress bool // frames may be compressed, in both directions
 }
 
-// Close closes the connection without a farewell, for which TLS would wait.
+// Close closes the connection without TLS's close_notify, which could block.
 func (l *link) Close() error {
 	if t, ok := l.Conn.(*tls.Conn); ok {
 		return t.NetConn().Close()
@@ -28,7 +28,7 @@ type outgoing struct {
 	deadline int64 // after it nobody waits for the message
 }
 
-// cost is what the message takes of a queue's room: its bytes, and something for what is kept beside them.
+// cost is the queue capacity that the message uses: its body plus a fixed overhead.
 func (o *outgoing) cost() int64 { return int64(len(o.body)) + 128 }
 
 // outbox is a queue of messages to one peer. It is guarded by its owner's lock.
@@ -50,7 +50,7 @@ func (b *outbox) push(o *outgoing) (ok bool) {
 	return true
 }
 
-// take returns what is queued and its cost, which goes back by done.
+// take empties the queue and returns its messages and their cost. Pass both to done.
 func (b *outbox) take() (batch []outgoing, cost int64) {
 	batch, cost = b.queue, b.cost
 	b.queue, b.spare, b.cost = b.spare[:0], nil, 0
@@ -60,7 +60,7 @@ func (b *outbox) take() (batch []outgoing, cost int64) {
 // maxSpare is how many messages a queue keeps room for.
 const maxSpare = 256
 
-// done takes back what take returned, when it is written.
+// done releases a batch after it was written.
 func (b *outbox) done(batch []outgoing, cost int64) {
 	b.room.give(cost)
 	if cap(batch) <= maxSpare {
@@ -69,10 +69,10 @@ func (b *outbox) done(batch []outgoing, cost int64) {
 	}
 }
 
-// written is what became of a batch.
+// written is the result of writing a batch.
 type written struct{ sent, expired, failed Tally }
 
-// write writes a batch with as few system calls as its size allows. Messages whose time is over are left out.
+// write writes a batch with as few system calls as its size allows. Messages that have expired are left out.
 func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 	now := m.clock()
 	e := newEncoder(uint32(now/1000), c.compress)

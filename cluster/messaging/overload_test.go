@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestPeerDoesNotRead holds that what waits for a peer that reads nothing is bounded, that calls beyond that fail at once, and that others
-// are not touched.
+// TestPeerDoesNotRead checks that the queue for a stalled peer is bounded, that further calls fail at once, and that
+// other peers are unaffected.
 func TestPeerDoesNotRead(t *testing.T) {
 	a := node(t, func(o *setup) { o.Limits = Limits{Send: 1 << 20, SendPeer: 2 << 20, SendAll: 3 << 20} }, nil)
 	good := node(t, nil, nil)
@@ -59,8 +59,8 @@ func TestPeerDoesNotRead(t *testing.T) {
 	l.Close()
 }
 
-// TestSlowHandler holds that requests that are not answered take no more than their room, that the rest waits at the sender and is served
-// in the end, and that another peer is served meanwhile.
+// TestSlowHandler checks that unanswered requests stay within their capacity, that the rest wait at the sender and are
+// served later, and that other peers are unaffected.
 func TestSlowHandler(t *testing.T) {
 	var mu sync.Mutex
 	var open []func([]byte, error)
@@ -117,7 +117,7 @@ func TestSlowHandler(t *testing.T) {
 	}
 }
 
-// TestRepliesNotRead holds that answers that a peer does not read are bounded, and that their room comes back when it is gone.
+// TestRepliesNotRead checks that unread replies are bounded, and released when the peer disconnects.
 func TestRepliesNotRead(t *testing.T) {
 	b := node(t, func(o *setup) { o.Limits = Limits{Send: 100 << 10, SendPeer: 300 << 10, SendAll: 300 << 10} }, func(m *Messenger) {
 		m.Handle(Read, func(r *Request, reply func([]byte, error)) { go reply(r.Body, nil) })
@@ -137,7 +137,7 @@ func TestRepliesNotRead(t *testing.T) {
 	eventually(t, func() bool { return b.send.used.Load() == 0 && len(b.connections()) == 0 })
 }
 
-// TestPausedReceiver holds that what waited too long in the buffers of a connection is not carried out.
+// TestPausedReceiver checks that requests which expired in socket buffers are dropped.
 func TestPausedReceiver(t *testing.T) {
 	var served atomic.Int32
 	resume := make(chan struct{})
@@ -147,7 +147,7 @@ func TestPausedReceiver(t *testing.T) {
 			reply(nil, nil)
 		})
 		m.Handle(Truncate, func(*Request, func([]byte, error)) {})
-		m.Handle(Hint, func(*Request, func([]byte, error)) { <-resume }) // which no handler may, but a machine that stands still does
+		m.Handle(Hint, func(*Request, func([]byte, error)) { <-resume }) // block to imitate a paused machine; real handlers must not
 	})
 	a := node(t, nil, nil)
 	if _, err := ask(a, b.opts.Address, Message{Verb: Read}); err != nil {

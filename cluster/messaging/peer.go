@@ -10,19 +10,19 @@ import (
 	"time"
 )
 
-// peer is another node as seen from here: the requests that it has not answered, and the lanes by which it is sent to.
+// peer holds the pending calls and the outbound lanes to another node.
 type peer struct {
 	m             *Messenger
 	addr          netip.AddrPort
 	heard         atomic.Int64 // when something last came from it, 0 for never
-	send, receive reserve      // what its queues have beyond their own room, in each direction
+	send, receive reserve      // the reserves that its queues share, per direction
 
 	mu     sync.Mutex // guards the rest
 	closed bool
-	used   int64 // when something was last to be sent
+	used   int64 // when a message was last queued
 	calls  pending[call]
 	lanes  [lanes]outbound
-	from   [lanes]*inbound     // its connections to here, the newest of each lane
+	from   [lanes]*inbound     // its newest inbound connection of each lane
 	past   [lanes]InboundStats // of those that ended
 }
 
@@ -38,8 +38,8 @@ type call struct {
 type outbound struct {
 	outbox
 	conn    *link         // nil while there is none
-	wait    time.Duration // between the last attempts to connect, 0 after one that succeeded
-	retryAt int64         // until then nothing is taken
+	wait    time.Duration // the reconnect backoff; 0 after a success
+	retryAt int64         // messages are refused until then
 	stats   OutboundStats
 }
 
@@ -67,7 +67,7 @@ func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	}
 }
 
-// sendLocked queues a message. done, unless nil, is to be called when its answer comes or nobody waits for it any more.
+// sendLocked queues a message. done, if set, is called when it is answered or expires.
 func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error {
 	lane := o.verb.lane(o.size)
 	l := &p.lanes[lane]
@@ -102,7 +102,7 @@ func (p *peer) drain(lane Lane) {
 	defer p.m.running.Done()
 	l := &p.lanes[lane]
 	for {
-		runtime.Gosched() // whoever can run may have something to send too: one write takes it all
+		runtime.Gosched() // let other goroutines queue their messages, so that one write sends them all
 		p.mu.Lock()
 		if len(l.queue) == 0 {
 			l.writing = false
@@ -130,7 +130,7 @@ func (p *peer) drain(lane Lane) {
 	}
 }
 
-// connect opens the connection of a lane. When that fails, nothing of what is queued will be sent.
+// connect opens a lane's connection. If that fails, all queued messages fail.
 func (p *peer) connect(lane Lane) {
 	c, err := p.m.dial(p.addr, lane)
 	p.m.unconnected(p.addr, err)
@@ -173,7 +173,7 @@ func (p *peer) connect(lane Lane) {
 	p.m.watch(p.addr)
 }
 
-// listen takes the answers that come by a connection to the peer, until it ends.
+// listen reads answers from an outbound connection until it ends.
 func (p *peer) listen(lane Lane, c *link) {
 	defer p.m.running.Done()
 	r := p.m.newReader(c)
@@ -196,7 +196,7 @@ func (p *peer) listen(lane Lane, c *link) {
 	p.lose(lane, c)
 }
 
-// answer ends a call with what the peer says.
+// answer completes a call with the peer's reply.
 func (p *peer) answer(m *message, now int64) {
 	p.mu.Lock()
 	c, ok := p.calls.take(m.id)
@@ -212,7 +212,7 @@ func (p *peer) answer(m *message, now int64) {
 	}
 }
 
-// lose gives up a connection to the peer. What was sent by it may have been carried out.
+// lose closes a failed connection. Requests sent on it may have been executed.
 func (p *peer) lose(lane Lane, c *link) {
 	_ = c.Close() // nothing is expected of it any more
 	l := &p.lanes[lane]
@@ -236,7 +236,7 @@ func (p *peer) lose(lane Lane, c *link) {
 	p.m.watch(p.addr)
 }
 
-// begin notes a call to the node itself, for which a goroutine is counted. An id of 0 is that of one without an answer.
+// begin registers a call to the node itself and counts its goroutine. id is 0 if no answer is wanted.
 func (p *peer) begin(c call, deadline int64) (id uint64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -262,7 +262,7 @@ func (p *peer) end(id uint64, reply []byte, err error) {
 	}
 }
 
-// expire ends the calls whose time is over.
+// expire ends the calls that have expired.
 func (p *peer) expire(now int64) {
 	p.mu.Lock()
 	over := p.calls.expire(now, nil)
@@ -279,7 +279,7 @@ func (p *peer) traffic() (heard int64, waiting bool) {
 	return p.heard.Load(), p.calls.count > 0
 }
 
-// retry lets the next message connect at once: the peer was heard of.
+// retry resets the backoff after a sign of life from the peer.
 func (p *peer) retry() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -292,7 +292,7 @@ func (p *peer) retryLocked() {
 	}
 }
 
-// disconnect closes those connections to the peer that are to be.
+// disconnect closes the peer's connections that match the predicate.
 func (p *peer) disconnect(is func(net.Conn) bool) {
 	p.mu.Lock()
 	var open []*link

@@ -8,7 +8,7 @@ const (
 	wheelSize = 256
 )
 
-// An id is the number of a slot, and above it a count of all that was added: it does not come twice.
+// An id has the slot number in its low bits and a counter above them, so it is never reused.
 const (
 	slotBits   = 20
 	maxPending = 1<<slotBits - 1
@@ -52,7 +52,7 @@ func (p *pending[T]) add(value T, deadline int64) (id uint64) {
 	p.added++
 	p.count++
 	s := &p.slots[at]
-	// It is looked at in the first step that begins when the deadline is over.
+	// Use the first step that begins after the deadline.
 	bucket := max(deadline/int64(wheelStep)+1, p.step+1) % wheelSize
 	s.value, s.deadline, s.bucket, s.id = value, deadline, bucket, p.added<<slotBits|uint64(at)
 	first := &p.wheel[bucket]
@@ -91,7 +91,7 @@ func (p *pending[T]) remove(at uint32) T {
 	return value
 }
 
-// expire removes what is over at now and appends it to over.
+// expire removes the expired values and appends them to over.
 func (p *pending[T]) expire(now int64, over []T) []T {
 	last := now / int64(wheelStep)
 	if p.count > 0 {
@@ -109,7 +109,7 @@ func (p *pending[T]) expire(now int64, over []T) []T {
 	return over
 }
 
-// removeIf removes the values that are to be and appends them to removed.
+// removeIf removes the matching values and appends them to removed.
 func (p *pending[T]) removeIf(is func(id uint64, value *T) bool, removed []T) []T {
 	for at := range p.slots {
 		if s := &p.slots[at]; s.id != 0 && is(s.id, &s.value) {

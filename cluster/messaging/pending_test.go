@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestPending compares with a map: what is added is there until it is taken or over, and no id comes twice.
+// TestPending compares pending with a map: a value stays until it is taken or expires, and ids are unique.
 func TestPending(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -60,7 +60,7 @@ func TestPending(t *testing.T) {
 	}
 }
 
-// TestCapacity holds that what queues take never goes beyond their own room and the reserves, and that all of it comes back.
+// TestCapacity checks that queues never exceed their share plus the reserves, and that they release everything.
 func TestCapacity(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	all := &reserve{limit: 1000}
@@ -93,7 +93,7 @@ func TestCapacity(t *testing.T) {
 	}
 }
 
-// TestTurnstile has many wait for little room: each gets in, and who gives up leaves nothing behind.
+// TestTurnstile lets many readers wait for little capacity. All must get in, and those that give up must leak nothing.
 func TestTurnstile(t *testing.T) {
 	var s turnstile
 	room := reserve{limit: 3}
@@ -117,7 +117,7 @@ func TestTurnstile(t *testing.T) {
 	}
 }
 
-// TestTransit holds that only frames that waited are late, by clocks that have nothing to do with each other and drift apart.
+// TestTransit checks that only delayed frames count as late, even with unrelated, drifting clocks.
 func TestTransit(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for _, offset := range []uint32{0, 1 << 31, 1<<32 - 1000} {

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// The sizes of a connection's buffer for what it reads, in bytes: it grows while there is more to read than fits, and shrinks when it
-// was far too large for a while.
+// The bounds of a connection's read buffer, in bytes. It grows when reads fill it and shrinks after a run of small
+// reads.
 const (
 	minReadBuffer = 4 << 10
 	maxReadBuffer = 256 << 10
 	calmReads     = 1 << 10
 )
 
-// maxChunk is the most memory that bodies of messages share: a body that is kept keeps its neighbours.
+// maxChunk bounds an allocation shared by several bodies, because retaining one body retains them all.
 const maxChunk = 16 << 10
 
 // reader takes messages from a connection. It belongs to one goroutine.
@@ -26,8 +26,8 @@ type reader struct {
 	calm  int  // reads in a row that used little of buf
 	timed bool // there is a deadline for reads
 
-	now  int64         // when what is at hand was read
-	away time.Duration // for how long nobody looked before that
+	now  int64         // the time of the last read
+	away time.Duration // how long the socket went unread before that
 	way  transit
 
 	chunk []byte // what is left of the memory for bodies
@@ -38,8 +38,8 @@ func (m *Messenger) newReader(c net.Conn) reader {
 	return reader{m: m, net: c, dec: decoder{maxMessage: m.limits.MaxMessage}, buf: make([]byte, minReadBuffer), now: m.clock()}
 }
 
-// next returns the next message, nil when all that was read is used up and fill must be called. It is valid until the next call, its
-// body for good.
+// next returns the next message, or nil if fill must be called. The message is valid until the next call; its body
+// stays valid.
 func (r *reader) next() (*message, error) {
 	m, n, err := r.dec.next(r.buf[r.r:r.w])
 	r.r += n
@@ -76,7 +76,7 @@ func (r *reader) own(b []byte) []byte {
 func (r *reader) fill() error {
 	r.chunk = nil
 	r.makeRoom()
-	if r.dec.within || r.timed { // a large message holds room for all of it
+	if r.dec.within || r.timed { // a partial large message holds capacity, so it must not stall
 		var until time.Time
 		if r.timed = r.dec.within; r.timed {
 			until = time.Now().Add(r.m.stall)
@@ -92,7 +92,8 @@ func (r *reader) fill() error {
 	}
 	r.w += n
 	r.now = r.m.clock()
-	// What was there at once may have waited since the last look. Who stood still altogether did not look either.
+	// Data that was ready at once may have waited since the last read. The same is true if the whole process was
+	// paused.
 	r.away = 0
 	if r.now-asked < int64(time.Millisecond) {
 		r.away = time.Duration(asked - last)
@@ -101,7 +102,7 @@ func (r *reader) fill() error {
 	return nil
 }
 
-// makeRoom sees to it that buf has free bytes behind w, and can hold the next frame.
+// makeRoom ensures that buf has free space after w and can hold the next frame.
 func (r *reader) makeRoom() {
 	have, size := r.w-r.r, len(r.buf)
 	switch {

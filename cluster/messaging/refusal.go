@@ -18,10 +18,10 @@ type refusal struct {
 // Error implements error.
 func (r *refusal) Error() string { return r.reason }
 
-// logEvery is the time between two lines of one kind: who is refused comes again at once.
+// logEvery is the least time between two log lines of one kind, because refused peers retry at once.
 const logEvery = 30 * time.Second
 
-// seldom lets one of many through in a while.
+// seldom limits the rate of a log message.
 type seldom struct{ next atomic.Int64 }
 
 func (s *seldom) ok(now int64, every time.Duration) bool {
@@ -29,7 +29,7 @@ func (s *seldom) ok(now int64, every time.Duration) bool {
 	return now >= next && s.next.CompareAndSwap(next, now+int64(every))
 }
 
-// refused counts a connection that was not let in, and tells of it once in a while.
+// refused counts a refused connection and logs it at a limited rate.
 func (m *Messenger) refused(from net.Addr, err error) {
 	s := &m.stats
 	count := &s.strangers
@@ -52,7 +52,8 @@ func (m *Messenger) refused(from net.Addr, err error) {
 	}
 }
 
-// broken tells of a connection whose bytes made no sense, once in a while. That others end is no news: the node's liveness is.
+// broken logs a corrupt connection at a limited rate. Ordinary disconnects are not logged; gossip reports nodes that
+// are down.
 func (m *Messenger) broken(c net.Conn, err error) bool {
 	if !errors.Is(err, errCorrupt) {
 		return false
@@ -63,7 +64,7 @@ func (m *Messenger) broken(c net.Conn, err error) bool {
 	return true
 }
 
-// unconnected tells why a peer that is there does not let this node in, once in a while. That nobody is there is no news either.
+// unconnected logs, at a limited rate, why a peer refused this node. An unreachable peer is not logged.
 func (m *Messenger) unconnected(to netip.AddrPort, err error) {
 	e, network := errors.AsType[*net.OpError](err)
 	if err == nil || m.ctx.Err() != nil || network && (e.Op == "dial" || e.Op == "read" || e.Op == "write") {

@@ -6,8 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// answer ends a request that was admitted, by what its handler says. A second answer, and one that comes when the time is over, is
-// dropped.
+// answer completes an admitted request with the handler's result. Duplicate and late answers are dropped.
 func (c *inbound) answer(id uint64, body []byte, err error) {
 	c.mu.Lock()
 	s, ok := c.served.take(id)
@@ -21,8 +20,8 @@ func (c *inbound) answer(id uint64, body []byte, err error) {
 	}
 }
 
-// reply sends the answer to a request. A large one goes by this node's own lane to the peer, so that the small do not wait behind it,
-// unless there is no such way.
+// reply sends an answer. A large one uses this node's outbound large lane if possible, so that it does not delay small
+// ones.
 func (c *inbound) reply(s *served, body []byte, err error) {
 	o := outgoing{
 		header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, queued: c.m.clock(), deadline: s.deadline,
@@ -39,10 +38,10 @@ func (c *inbound) reply(s *served, body []byte, err error) {
 	}
 }
 
-// errAnswer takes the place of an answer that no node would take.
+// errAnswer replaces an answer that exceeds the size limit.
 var errAnswer = &Failure{Reason: cql.ReasonReadSize, Text: "the answer is larger than internode_max_message_size"}
 
-// send sends an answer by this connection. It is dropped when the connection has ended, or too much waits for it.
+// send queues an answer on this connection. It drops the answer if the connection is closed or its queue is full.
 func (c *inbound) send(o *outgoing) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,7 +59,7 @@ func (p *peer) replyLarge(o *outgoing) bool {
 	return p.sendLocked(o, nil) == nil
 }
 
-// replyBack sends answers by the peer's own connections, when there is no other way to it.
+// replyBack sends answers over the peer's inbound connections when this node cannot connect to it.
 func (p *peer) replyBack(answers []outgoing) {
 	p.mu.Lock()
 	from := p.from
@@ -82,7 +81,7 @@ func (c *inbound) gather() {
 	c.mu.Unlock()
 }
 
-// flush writes the replies that are queued, unless somebody does already.
+// flush writes the queued replies, unless another goroutine is writing.
 func (c *inbound) flush() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

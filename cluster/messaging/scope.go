@@ -33,7 +33,7 @@ func ParseScope(text string) (Scope, error) {
 	return 0, fmt.Errorf("%q is none of none, dc, rack and all", text)
 }
 
-// covers reports whether a peer at a distance is of the scope.
+// covers reports whether the scope includes a peer at distance d.
 func (s Scope) covers(d Distance) bool {
 	switch s {
 	case ScopeAll:

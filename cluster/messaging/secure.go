@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// unwrap finds out how a peer speaks that connected, and returns the connection as it is to be used, and what was read of it already.
+// unwrap detects whether a new connection uses TLS. It returns the connection to use and the bytes already read.
 func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first []byte, err error) {
 	first = make([]byte, 1)
 	if _, err := io.ReadFull(nc, first); err != nil {
@@ -21,7 +21,7 @@ func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first 
 	}
 	e := m.opts.Encryption
 	switch {
-	case first[0] != certs.ClientHello: // allowed may yet say no
+	case first[0] != certs.ClientHello: // plain text; allowed may still refuse it
 		return nc, first, nil
 	case e == nil:
 		return nil, nil, &refusal{notSecure, "it speaks TLS, and this node has no server_encryption_options"}
@@ -33,7 +33,7 @@ func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first 
 	return t, nil, nil
 }
 
-// allowed holds that a peer encrypts as it has to from its address, and that the address is that of its certificate.
+// allowed checks that a peer uses TLS if its address requires that, and that its certificate matches the address.
 func (m *Messenger) allowed(c net.Conn, peer netip.AddrPort) error {
 	e := m.opts.Encryption
 	if e == nil {
@@ -62,7 +62,7 @@ func (m *Messenger) distance(peer netip.AddrPort) Distance {
 	return m.opts.Distance(peer)
 }
 
-// wrap encrypts a connection to a peer, when it is to be.
+// wrap starts TLS on an outbound connection if the peer is in scope.
 func (m *Messenger) wrap(ctx context.Context, c net.Conn, peer netip.AddrPort) (net.Conn, error) {
 	e := m.opts.Encryption
 	if e == nil || !e.o.InternodeEncryption.covers(m.distance(peer)) {
@@ -98,7 +98,7 @@ func (m *Messenger) ReloadCertificates() error {
 	return nil
 }
 
-// trusts reports whether a connection would still be let in. What is not encrypted is not its matter.
+// trusts reports whether a connection's certificate is still trusted. Plain connections always pass.
 func (e *Encryption) trusts(c net.Conn) bool {
 	t, ok := c.(*tls.Conn)
 	if !ok {
@@ -108,7 +108,7 @@ func (e *Encryption) trusts(c net.Conn) bool {
 	return len(s.PeerCertificates) == 0 || e.Verify(s) == nil
 }
 
-// refresh looks for new certificates, and tells when the old will not do for long.
+// refresh loads changed certificates and warns about those that expire soon.
 func (m *Messenger) refresh(now time.Time) {
 	if err := m.ReloadCertificates(); err != nil && m.stats.stores.ok(m.clock(), logEvery) {
 		m.log.Error("the new certificates cannot be used: the old ones stay", slog.String("error", err.Error()))

@@ -14,7 +14,7 @@ func setUserTimeout(c *net.TCPConn, d time.Duration) {
 	if err != nil {
 		return
 	}
-	_ = raw.Control(func(fd uintptr) { // keepalive finds it out too, later
+	_ = raw.Control(func(fd uintptr) { // if this fails, keepalive detects a dead peer later
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(d.Milliseconds()))
 	})
 }

@@ -7,5 +7,5 @@ import (
 	"time"
 )
 
-// setUserTimeout does nothing where the system has no such option: keepalive finds out who vanished.
+// setUserTimeout does nothing on systems without the option. Keepalive detects dead peers there.
 func setUserTimeout(*net.TCPConn, time.Duration) {}

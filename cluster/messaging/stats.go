@@ -14,7 +14,7 @@ type Tally struct{ Count, Bytes int64 }
 func (t *Tally) add(size int)     { t.Count++; t.Bytes += int64(size) }
 func (t *Tally) merge(more Tally) { t.Count += more.Count; t.Bytes += more.Bytes }
 
-// OutboundStats are what became of the messages of a lane to a peer, as system_views.internode_outbound has them.
+// OutboundStats counts the messages of one lane to a peer, for system_views.internode_outbound.
 type OutboundStats struct {
 	ActiveConnections, ConnectionAttempts, SuccessfulConnectionAttempts int64
 	Pending, Sent                                                       Tally
@@ -24,18 +24,18 @@ type OutboundStats struct {
 	UsingBytes, UsingReserveBytes                                       int64
 }
 
-// InboundStats are what became of the messages that a peer sent by a lane, as system_views.internode_inbound has them.
+// InboundStats counts the messages of one lane from a peer, for system_views.internode_inbound.
 type InboundStats struct {
 	Received, Processed            Tally
 	Scheduled                      Tally // handled, but not answered yet
 	Expired                        Tally // their time was over when they were read
-	Error                          Tally // nobody here serves them
+	Error                          Tally // the verb has no handler
 	CorruptFramesUnrecovered       int64
 	ThrottledCount, ThrottledNanos int64 // waits for room
 	UsingBytes, UsingReserveBytes  int64
 }
 
-// merge adds what only grows.
+// merge adds the cumulative counters.
 func (s *InboundStats) merge(more *InboundStats) {
 	s.Received.merge(more.Received)
 	s.Processed.merge(more.Processed)
@@ -56,8 +56,8 @@ type PeerStats struct {
 // VerbStats are the figures of a verb, of all peers together.
 type VerbStats struct {
 	Verb Verb
-	// Sent and Received count requests; Dropped those, and DroppedReplies the answers, whose time was over before they were sent or
-	// handled.
+	// Sent and Received count requests. Dropped and DroppedReplies count requests and replies that expired before they
+	// were sent or handled.
 	Sent, Received, Dropped, DroppedReplies int64
 	// Queue is how long requests waited until they were written, Answer how long their answers took, in nanoseconds.
 	Queue, Answer latency.Distribution
@@ -71,10 +71,10 @@ type verbStats struct {
 
 // Refusals count the connections that were not let in.
 type Refusals struct {
-	Strangers int64 // no handshake of a node came
+	Strangers int64 // not a Helenus handshake
 	Cluster   int64 // of another cluster
 	Version   int64 // no version in common
-	Host      int64 // banned, or under the name of another
+	Host      int64 // banned, or using another node's address
 	Insecure  int64 // not encrypted, or without a certificate that is trusted
 }
 
@@ -159,7 +159,7 @@ func (p *peer) figures() PeerStats {
 	return s
 }
 
-// figures adds those of the connection.
+// figures adds the connection's counters to s.
 func (c *inbound) figures(s *InboundStats) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -2,21 +2,21 @@ package messaging
 
 import "time"
 
-// transitWindow is how long the shortest way is remembered: two clocks drift apart by some milliseconds in it.
+// transitWindow is how long the minimum delay is remembered. Clocks drift only milliseconds in this time.
 const transitWindow = 30 * time.Second
 
-// transit tells how much longer than at best a frame was under way, without clocks that agree: each frame says when it was written by
-// the sender's clock, and the least difference to the receiver's that was seen lately stands for a way without waiting. So a node
-// that was paused, or is behind, does not begin with what nobody waits for any more.
+// transit estimates how long a frame was queued, without synchronized clocks. Each frame carries the sender's clock.
+// The smallest recent difference to the receiver's clock stands for no queueing. This lets a paused or overloaded node
+// drop expired requests.
 type transit struct {
 	seen        bool
 	least, next uint32 // the least differences of the last window and of this one, microseconds
 	until       int64  // nanoseconds, when this window ends
 }
 
-// late returns how long a frame has waited that was written at sent (microseconds of the sender's clock, which wrap) and came at now
-// (nanoseconds of the receiver's). It is no more than away, for which the receiver did not look: the sender's clock may have stood
-// still.
+// late returns how long a frame was queued. sent is the sender's clock in microseconds, which wraps; now is the
+// receiver's in nanoseconds. The result is capped at away, the time for which the socket went unread, because the
+// sender's clock may have stalled.
 func (t *transit) late(sent uint32, now int64, away time.Duration) time.Duration {
 	d := uint32(now/1000) - sent
 	switch {

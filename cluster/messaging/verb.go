@@ -1,13 +1,13 @@
 package messaging
 
-// Verb says what a request asks. The numbers are sent: they stay what they are, and those that are given up are not used again.
-// Source: org.apache.cassandra.net.Verb.
+// Verb identifies the kind of a request. The numbers are part of the protocol: never change or reuse one. Source:
+// org.apache.cassandra.net.Verb.
 type Verb uint16
 
-// The verbs, in the groups of those who handle them.
+// The verbs, grouped by the package that handles them.
 const (
 	// Liveness and what nodes tell about themselves: cluster/gossip.
-	Echo Verb = 1 // answered at once: can the other be reached from here
+	Echo Verb = 1 // a reachability probe, answered at once
 	// GossipPacket and GossipStream carry what memberlist sends.
 	GossipPacket Verb = 2
 	GossipStream Verb = 3
@@ -15,16 +15,16 @@ const (
 	StateSyn  Verb = 4
 	StateAck2 Verb = 6
 	Shutdown  Verb = 7 // the sender stops on purpose
-	Hush      Verb = 8 // let your clients wait for a moment: the sender sends its own away
+	Hush      Verb = 8 // briefly hold back answers while the sender disconnects its clients
 	Sees      Verb = 9 // is the sender up, as far as you know
 
 	// The metadata log: cluster/metadata.
-	Discover    Verb = 20 // of which cluster are you
+	Discover    Verb = 20 // which cluster do you belong to
 	RaftMessage Verb = 21
 	LogPropose  Verb = 22 // put a command into the log
 	LogAwait    Verb = 23 // answer when you have applied an epoch
 
-	// Data: cluster/coordinator asks, cluster/replica answers. 41, 43, 54 and 55 are given up.
+	// Data: cluster/coordinator asks, cluster/replica answers. 41, 43, 54 and 55 are retired.
 	Write        Verb = 40
 	Read         Verb = 42
 	ReadRange    Verb = 44

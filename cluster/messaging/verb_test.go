@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestVerbTable holds that each verb has its row in the table, and no two have one name or number.
+// TestVerbTable checks that each verb has its row in the table, and no two have one name or number.
 func TestVerbTable(t *testing.T) {
 	f, err := parser.ParseFile(token.NewFileSet(), "verb.go", nil, 0)
 	if err != nil {

@@ -4,7 +4,7 @@ package messaging
 // Source: org.apache.cassandra.net.ConnectionType.
 type Lane uint8
 
-// The lanes. A message goes by that of its verb, unless it is larger than 64 KiB.
+// The lanes. A message uses its verb's lane, unless it is larger than 64 KiB.
 const (
 	Urgent Lane = iota
 	Small
@@ -12,7 +12,7 @@ const (
 	lanes = 3
 )
 
-// String returns the word by which nodetool netstats knows the lane.
+// String returns the lane's name in nodetool netstats.
 func (l Lane) String() string { return [...]string{"Gossip", "Small", "Large"}[l] }
 
 // TimeoutClass names the timeout that requests of a verb have, as nodetool gettimeout does.
@@ -28,13 +28,13 @@ const (
 	MiscTimeout     TimeoutClass = "misc" // request_timeout
 )
 
-// trait is what is to be known of a verb. The zero value is that of a verb nobody knows.
+// trait holds the properties of a verb. An unknown verb has the zero value.
 type trait struct {
 	name    string // Cassandra's, where it has such a verb
 	lane    Lane
 	timeout TimeoutClass
-	late    bool // carried out also when its time is over
-	open    bool // heard of nodes too that are not, or not yet, of this cluster
+	late    bool // executed even after its deadline
+	open    bool // accepted from nodes outside the cluster too
 }
 
 // traits is the table of all verbs. Source: org.apache.cassandra.net.Verb.
@@ -48,7 +48,7 @@ var traits = [...]trait{
 	Hush:         {name: "_HUSH", lane: Urgent, timeout: MiscTimeout},
 	Sees:         {name: "_SEES", lane: Urgent, timeout: MiscTimeout},
 
-	// By these a node comes into a cluster, and learns which one it is.
+	// A new node uses these verbs to find and join its cluster.
 	Discover:    {name: "TCM_DISCOVER_REQ", lane: Urgent, timeout: MiscTimeout, open: true},
 	RaftMessage: {name: "RAFT_MSG", lane: Urgent, timeout: MiscTimeout, open: true},
 	LogPropose:  {name: "TCM_COMMIT_REQ", lane: Urgent, timeout: MiscTimeout, open: true},
@@ -81,7 +81,7 @@ func (v Verb) trait() *trait {
 // Known reports whether the verb is one of the table.
 func (v Verb) Known() bool { return v.trait().name != "" }
 
-// String returns Cassandra's name of the verb, "UNKNOWN" for one that is none.
+// String returns Cassandra's name for the verb, or "UNKNOWN".
 func (v Verb) String() string {
 	if n := v.trait().name; n != "" {
 		return n
@@ -92,7 +92,7 @@ func (v Verb) String() string {
 // Timeout returns which timeout requests of the verb have.
 func (v Verb) Timeout() TimeoutClass { return v.trait().timeout }
 
-// lane returns by which lane a message of the verb with a body of size bytes goes.
+// lane returns the lane for a message with a body of size bytes.
 func (v Verb) lane(size int) Lane {
 	if size > largeMessage {
 		return Large
