@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// batchVersion is the column version of system.batches for records of request.EncodeMutations.
+// batchVersion is the value of system.batches.version for records encoded by request.EncodeMutations.
 const batchVersion = 1
 
 // KeepBatch keeps the mutations of a logged batch in system.batches, until DropBatch.

@@ -27,8 +27,8 @@ func valueOf(it row.Iterator) int {
 	return 0
 }
 
-// TestConditionalWrites lets clients compare and set registers from all nodes, and read them at SERIAL, while nodes crash, pause and lose
-// messages: each history must be that of a register that changes in one moment at a time.
+// TestConditionalWrites lets clients compare and set registers from all nodes, and read them at SERIAL, while nodes
+// crash, pause and lose messages: each history must be linearizable.
 func TestConditionalWrites(t *testing.T) { many(t, 15, conditional) }
 
 func conditional(t *testing.T, seed uint64) (got tally) {
@@ -38,7 +38,7 @@ func conditional(t *testing.T, seed uint64) (got tally) {
 	for _, n := range r.nodes {
 		n.host.Skew(time.Duration(w.Rand().IntN(2000)) * time.Millisecond)
 	}
-	w.Faults.Drop = w.Rand().Float64() * 0.05 // no message comes twice: who refuses the second one would hide that the first was accepted
+	w.Faults.Drop = w.Rand().Float64() * 0.05 // no duplicates: refusing the second copy would hide that the first was accepted
 	history := r.compete([][]byte{intBytes(0), intBytes(1), intBytes(2)}, &got)
 	r.trouble(competing)
 	w.Run(competing + 20*time.Second)
@@ -49,8 +49,8 @@ func conditional(t *testing.T, seed uint64) (got tally) {
 	return got
 }
 
-// TestElectorate adds replicas to a partition, which one node does not hear of for a while: with what it takes for a majority it must not
-// decide anything beside the others.
+// TestElectorate adds replicas while one node keeps the old placement for a while. That node must not decide anything
+// with its outdated majority.
 func TestElectorate(t *testing.T) { many(t, 8, electorate) }
 
 func electorate(t *testing.T, seed uint64) (got tally) {
@@ -58,7 +58,7 @@ func electorate(t *testing.T, seed uint64) (got tally) {
 	defer r.close()
 	replicas := r.placement.Replicas(token.Murmur3{}.Token(intBytes(0)))
 	for _, n := range r.nodes {
-		if !slices.Contains(replicas, n.self) { // who has a copy is asked, and hears of it then
+		if !slices.Contains(replicas, n.self) { // a replica would learn of the change from the first request
 			n.stale = r.place(r.placement.Topology, 3)
 			r.world.After(competing/2, func() { n.stale = nil })
 		}
@@ -72,15 +72,15 @@ func electorate(t *testing.T, seed uint64) (got tally) {
 	return got
 }
 
-// TestFirstNode lets the clients of a node that has no others compete, then those of nodes that join: they go on from what the first one
-// has decided alone, though their clocks are behind.
+// TestFirstNode runs conditional writes on a single node, then also through nodes that join. These must build on its
+// decisions, although their clocks are behind.
 func TestFirstNode(t *testing.T) { many(t, 8, firstNode) }
 
 func firstNode(t *testing.T, seed uint64) (got tally) {
 	r := newRing(t, seed, 3, 1)
 	defer r.close()
 	w, first := r.world, r.nodes[0]
-	var registers [][]byte // that stay where they are
+	var registers [][]byte // those whose replica does not change
 	for i := 0; len(registers) < 2; i++ {
 		if r.placement.Replicas(token.Murmur3{}.Token(intBytes(i)))[0] == first.self {
 			registers = append(registers, intBytes(i))
@@ -93,7 +93,7 @@ func firstNode(t *testing.T, seed uint64) (got tally) {
 	first.stale = r.place(ring.New([]*ring.Node{first.self}), 1)
 	w.After(competing/2, func() {
 		for _, n := range r.nodes[1:] {
-			n.away = false // what the first of them asks tells the first node of them
+			n.away = false // the first node learns of the others from their first request
 		}
 	})
 	history := r.compete(registers, &got)
@@ -105,7 +105,7 @@ func firstNode(t *testing.T, seed uint64) (got tally) {
 	return got
 }
 
-// competing is for how long compete has clients at work.
+// competing is how long compete runs its clients.
 const competing = 20 * time.Second
 
 // compete lets clients of all nodes change and read some registers, and returns what they see.

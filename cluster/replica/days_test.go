@@ -16,9 +16,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// TestDays lets a ring live for a day in which its own schedule of repairs is all that brings replicas together: clients write and delete at ONE, no
-// hints are kept, nodes crash, and deletions are purged two hours after they were made. Each range comes round within one hour, and what was deleted
-// never returns.
+// TestDays simulates a day in which only scheduled repairs synchronize the replicas. Clients write and delete at ONE,
+// there are no hints, nodes crash, and tombstones are purged after two hours. Each range must be repaired every hour,
+// and deleted rows must never return.
 func TestDays(t *testing.T) {
 	many(t, 2, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = aDay(t, seed) })
@@ -29,13 +29,14 @@ func TestDays(t *testing.T) {
 // dayGrace is the table's gc_grace_seconds.
 const dayGrace = 7200
 
-// day is what a ring remembers of its repairs.
+// day records the repairs of a run.
 type day struct {
 	*testRing
 	last map[token.Range]time.Time
 	busy map[token.Range]*node
 	kept map[*node]map[upkeep.Part]time.Time // on disk
-	// repairs counts those that succeeded, rows what they brought, and worst is how long a range was left alone.
+	// repairs counts successful repairs and rows the rows that they sent. worst is the longest time between two repairs
+	// of a range.
 	repairs, rows int
 	worst         time.Duration
 }
@@ -75,7 +76,7 @@ func aDay(t *testing.T, seed uint64) (got tally) {
 		r.cameRound(x, w.Now())
 	}
 	w.Faults.Drop = 0
-	r.run(2 * time.Hour) // the last writes come to all
+	r.run(2 * time.Hour) // let the last writes reach all replicas
 	for _, p := range parts {
 		rd := &request.Read{Table: table, Keys: [][]byte{p.key}, Now: w.Now().Unix()}
 		for _, n := range r.nodes {
@@ -125,7 +126,7 @@ func (r *day) trouble(n *node) {
 	}
 }
 
-// cameRound holds that a range was not left alone for too long.
+// cameRound checks that a range was repaired in time.
 func (r *day) cameRound(x token.Range, now time.Time) {
 	alone := now.Sub(r.last[x])
 	if r.worst = max(r.worst, alone); alone > dayGrace/2*time.Second {
@@ -133,7 +134,7 @@ func (r *day) cameRound(x token.Range, now time.Time) {
 	}
 }
 
-// keep begins the schedule of a node in its present life.
+// keep starts a node's repair schedule, which runs until the node crashes.
 func (r *day) keep(n *node) {
 	known := maps.Clone(r.kept[n])
 	coord, life := n.coord, n.life
@@ -179,7 +180,7 @@ func (r *day) keep(n *node) {
 				ended = true
 			}()
 			var look func()
-			look = func() { // the scheduler is told where its timers call
+			look = func() { // report to the scheduler from a timer callback
 				if !ended {
 					n.host.AfterFunc(time.Second, look)
 					return

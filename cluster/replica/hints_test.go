@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// TestHints writes through one node that stays up while the others come and go, and holds that all have the same soon after they are back:
-// without any read, by hints alone.
+// TestHints writes through one node while the others crash and restart. Hints alone, without reads, must make all
+// replicas equal.
 func TestHints(t *testing.T) {
 	first, count := simulator.Seeds(10)
 	for seed := first; seed < first+count; seed++ {
@@ -47,7 +47,7 @@ func TestHints(t *testing.T) {
 		}
 		w.Run(length)
 		w.Heal()
-		r.fault(2, nil) // who is down comes back
+		r.fault(2, nil) // restart the nodes that are down
 		w.Run(time.Minute)
 		open := request.KeyBound{Open: true}
 		rd := &request.Read{Table: r.table, Range: request.KeyRange{Start: open, End: open}, Now: w.Now().Unix()}

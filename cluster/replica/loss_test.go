@@ -21,9 +21,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// TestRepairOfLoss gives replicas a random history of writes and deletions, of which one replica loses one in twenty, or all that stands in one of
-// its tables on disk. A repair makes them equal again, and sends little more than what was lost. A second one sends nothing, also when replicas have
-// purged deletions meanwhile, and what was deleted stays so.
+// TestRepairOfLoss applies random writes and deletions. One replica loses one in twenty of them, or a whole SSTable. A
+// repair must make the replicas equal and send little more than was lost. A second repair must send nothing, even after
+// tombstones were purged, and deleted rows must stay deleted.
 func TestRepairOfLoss(t *testing.T) {
 	many(t, 10, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = losses(t, seed) })
@@ -175,7 +175,7 @@ func (r *testRing) random(p *partition) (request.Mutation, lost) {
 	return m, l
 }
 
-// loseTable removes a table on disk of a node, counted from the oldest, as an operator does whose disk has lost it.
+// loseTable deletes one of the node's SSTables. at counts from the oldest.
 func (n *node) loseTable(at int) {
 	t := n.ring.t
 	live, err := n.engine.Live(n.ring.table.ID)
@@ -215,10 +215,10 @@ func (n *node) loseTable(at int) {
 	n.rest()
 }
 
-// rest ends compactions in the background, so that a seed gives the same tables on disk each time.
+// rest disables background compaction, so that a seed always gives the same SSTables.
 func (n *node) rest() { n.engine.Compactions().SetAuto(n.ring.table.ID, false) }
 
-// difference returns how many bytes of a partition a replica has that the others have not, and the other way round.
+// difference returns by how many bytes a partition differs between one replica and the others.
 func (r *testRing) difference(p *partition, of *node) (size int) {
 	var contents []map[string]int
 	at := -1
@@ -271,7 +271,7 @@ func (n *node) contents(p *partition) map[string]int {
 	return out
 }
 
-// stop ends the node's program in order, restart begins it again.
+// stop shuts the node down cleanly; restart starts it again.
 func (n *node) stop() {
 	n.end()
 	if err := n.engine.Close(); err != nil {
@@ -285,7 +285,7 @@ func (n *node) restart() {
 	n.rest()
 }
 
-// repairAll has each node repair what it is the first replica of, one node after the other.
+// repairAll repairs each node's primary ranges, one node at a time.
 func (r *testRing) repairAll() *coordinator.Tally {
 	sum := &coordinator.Tally{}
 	for _, n := range r.nodes {

@@ -9,14 +9,14 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// stage is what the metadata log says in an epoch, which is its number among the stages, from 1.
+// stage is the metadata of one epoch. Stage i has epoch i+1.
 type stage struct {
 	placement *ring.Placement
 	fence     uint64
-	copies    bool // what nodes gain is copied before the next stage
+	copies    bool // gained ranges must be copied before the next stage
 }
 
-// moves are the stages of a node's way into the ring, or out of it, as cluster/metadata has them.
+// moves returns the stages of a join or a leave, as in cluster/metadata.
 func moves(before, after *ring.Placement) []stage {
 	stages := []stage{
 		{placement: before.Beside(nil)},
@@ -31,11 +31,12 @@ func moves(before, after *ring.Placement) []stage {
 	return stages
 }
 
-// settled is for how long all nodes must have known a stage before the next one.
+// settled is how long all nodes must know a stage before the next begins.
 const settled = time.Second
 
-// TestMoves lets nodes enter and leave the ring, with one to three copies, or adds a copy, while clients write and read registers at QUORUM, and compare and set
-// others, and nodes crash, pause and lose messages. What was acknowledged stays, and the conditional writes are in one order.
+// TestMoves adds and removes nodes, or raises the replication factor, with one to three replicas. Meanwhile clients run
+// QUORUM reads and writes and conditional writes, and nodes crash, pause and lose messages. Acknowledged writes must
+// survive, and conditional writes must be linearizable.
 func TestMoves(t *testing.T) {
 	many(t, 12, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = movesOf(t, seed) })
@@ -105,7 +106,8 @@ func movesOf(t *testing.T, seed uint64) (got tally) {
 	return got
 }
 
-// move brings the ring from a stage to the next when all nodes that are up have known it since some time, and have copied what they gain.
+// move advances to the next stage once all live nodes have known the current one long enough and have copied their new
+// ranges.
 func (r *testRing) move(at int, since time.Time) {
 	w := r.world
 	s := &r.stages[at]
@@ -131,7 +133,7 @@ func (r *testRing) move(at int, since time.Time) {
 				ready = false
 				if n.host.Up() && !n.copying {
 					n.copyGains(s.placement)
-					break // one goroutine an event, so that a seed gives the same run
+					break // one goroutine per event keeps the run deterministic
 				}
 			}
 		}

@@ -16,19 +16,19 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// acceptor keeps what this replica promised and accepted in the table system.paxos. Nothing of it expires: a promise that is forgotten
-// is a promise broken. Source: org.apache.cassandra.db.SystemKeyspace.savePaxosWritePromise.
+// acceptor keeps what this replica promised and accepted in the table system.paxos. The rows never expire, because
+// forgetting a promise would break it. Source: org.apache.cassandra.db.SystemKeyspace.savePaxosWritePromise.
 type acceptor struct {
 	r     *Replica
 	table *schema.Table // system.paxos
-	// asked says that other nodes may know of rounds. Before that Agree keeps no record of what it decides; alone is the time of the newest such
-	// change, or of this node's start, and no older ballot is taken.
+	// asked is set once other nodes may have run Paxos rounds here. Until then Agree stores no Paxos state. Instead,
+	// alone holds the time of its last decision, or of the node's start, and older ballots are refused.
 	asked   atomic.Bool
 	alone   atomic.Int64
 	columns struct{ promised, accepted, proposal, committed, update schema.ColumnID }
 }
 
-// maxAhead is how far a ballot may be ahead of this node's clock: one of the far future would keep everybody else out.
+// maxAhead is how far a ballot may be ahead of this node's clock. A ballot in the far future would block all others.
 const maxAhead = 24 * time.Hour
 
 func newAcceptor(r *Replica, table *schema.Table) *acceptor {
@@ -41,7 +41,7 @@ func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 	return a
 }
 
-// isEmpty reports whether nothing is remembered of any partition.
+// isEmpty reports whether system.paxos is empty.
 func (a *acceptor) isEmpty() bool {
 	open := request.KeyBound{Open: true}
 	it, err := a.r.engine.Read(context.Background(), &request.Read{
@@ -54,8 +54,8 @@ func (a *acceptor) isEmpty() bool {
 	return !it.NextPartition() && it.Err() == nil
 }
 
-// Paxos carries out a step of agreement on this replica: that of messaging.PaxosPrepare, PaxosPropose or PaxosCommit. What it answers is on
-// disk, as commitlog_sync asks.
+// Paxos runs a messaging.PaxosPrepare, PaxosPropose or PaxosCommit step. The new state is as durable as commitlog_sync
+// requires before it returns.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
 	if time.UnixMicro(q.Ballot.Time).After(a.r.opts.Now().Add(maxAhead)) {
@@ -70,7 +70,7 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		if ms, err = r.decode(q.Change); err != nil {
 			return nil, err
 		}
-		// Who lacks a commit is sent it again, also when its table was truncated since. Source: PaxosState.commitDirect.
+		// A commit may be sent again after its table was truncated. Source: PaxosState.commitDirect.
 		ms = slices.DeleteFunc(ms, func(m request.Mutation) bool { return q.Ballot.Time/1000 <= r.opts.TruncatedAt(m.Table.ID) })
 	}
 	a.asked.Store(true)
@@ -106,12 +106,12 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	return &paxos.Reply{Done: true, State: *s}, err
 }
 
-// Renew lets no ballot be taken any more that is older than this moment: it is called when the node has taken over partitions, as it does not know
-// which ballots were taken before.
+// Renew refuses all ballots older than now. A node calls it after taking over partitions, because it does not know
+// their earlier ballots.
 func (r *Replica) Renew() { r.acceptor.alone.Store(r.opts.Micros()) }
 
-// Agree carries out a conditional write of a partition whose one replica this is: prepare, propose and commit in one step. Nodes that join
-// later refuse, or do not begin, older ballots, and go on from what was decided here.
+// Agree runs prepare, propose and commit in one step, for a partition with no other replica. Nodes that join later
+// cannot use older ballots, so they build on this decision.
 func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
 	a := r.acceptor
 	defer r.engine.LockPartition(a.table, key)()
@@ -128,13 +128,13 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	return r.Apply(ms)
 }
 
-// agree is Agree where other nodes may have begun rounds, or will go on with them.
+// agree is Agree with stored Paxos state, for when other nodes may run rounds too.
 func (a *acceptor) agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
 	s, version, err := a.load(t.ID, key)
 	if err != nil {
 		return err
 	}
-	if len(s.Proposal) > 0 { // it was accepted, and may be known as decided
+	if len(s.Proposal) > 0 { // an accepted proposal may already count as decided
 		open, err := a.r.decode(s.Proposal)
 		if err != nil {
 			return err
@@ -155,8 +155,8 @@ func (a *acceptor) agree(t *schema.Table, key []byte, decide func(ballot int64) 
 	return a.r.Apply(append(ms, a.save(t.ID, key, s, version+1)))
 }
 
-// elects reports whether those vote on a partition of whom the proposer knows. Source: org.apache.cassandra.service.paxos.PaxosPrepare,
-// ELECTORATE_MISMATCH.
+// elects reports whether the proposer and this replica agree on the partition's voters. Source:
+// org.apache.cassandra.service.paxos.PaxosPrepare, ELECTORATE_MISMATCH.
 func (a *acceptor) elects(q *paxos.Request) bool {
 	t := a.r.opts.Table(q.Table)
 	if t == nil {
@@ -170,7 +170,7 @@ func (a *acceptor) elects(q *paxos.Request) bool {
 	return q.Electorate == ring.Elect(replicas, cql.Serial, dc).ID || q.Electorate == ring.Elect(replicas, cql.LocalSerial, dc).ID
 }
 
-// load reads what is remembered of a partition, and the timestamp that it was written with.
+// load reads a partition's Paxos state and its write timestamp.
 func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version int64, err error) {
 	at := row.Bound{Values: [][]byte{table[:]}, Inclusive: true}
 	it, err := a.r.engine.Read(context.Background(), &request.Read{
@@ -199,7 +199,7 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 	return s, version, it.Err()
 }
 
-// save returns the change that remembers s, all of it with one timestamp, which is a version and no time.
+// save returns the mutation that stores s. Its timestamp is a version counter, not a time.
 func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64) request.Mutation {
 	var b request.Builder
 	b.Reset(a.table, key, a.r.opts.Token(key))
@@ -218,7 +218,7 @@ func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version i
 // gregorian is the number of 100 ns steps from 1582-10-15, where the time of UUIDs begins, to 1970-01-01.
 const gregorian = 0x01b21dd213814000
 
-// uuidOf returns a ballot as a timeuuid: what the table holds.
+// uuidOf converts a ballot to the timeuuid that the table stores.
 func uuidOf(b paxos.Ballot) []byte {
 	t := uint64(b.Time*10 + gregorian)
 	u := binary.BigEndian.AppendUint32(nil, uint32(t))

@@ -17,8 +17,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// TestRepair writes at ONE while nodes crash, are cut off and keep no hints, so that each replica misses something. A repair, during which that goes
-// on for a while, makes them equal: with all that was acknowledged, and without what was deleted. A second one finds nothing to do.
+// TestRepair writes at ONE under faults and without hints, so that each replica misses writes. A repair, partly under
+// the same faults, must make the replicas equal, keep acknowledged writes and not revive deleted rows. A second repair
+// must find nothing.
 func TestRepair(t *testing.T) {
 	many(t, 20, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = repairs(t, seed) })
@@ -80,7 +81,7 @@ type repairing struct {
 	err   error
 }
 
-// repair has a node repair the whole ring, rows live ones at a time, after some time.
+// repair starts a repair of the whole ring after a delay, in pieces of the given number of rows.
 func (n *node) repair(after time.Duration, rows int) *repairing {
 	x := &repairing{}
 	n.ring.world.After(after, func() {
@@ -100,7 +101,7 @@ func (n *node) repair(after time.Duration, rows int) *repairing {
 	return x
 }
 
-// equal holds that all replicas of a partition have the same, which is what the last acknowledged write made of each row, or a later one.
+// equal checks that all replicas are equal and that each row reflects the last acknowledged write or a later one.
 func (r *testRing) equal(parts []*partition) {
 	now := r.world.Now()
 	for _, p := range parts {
@@ -122,7 +123,7 @@ func (r *testRing) equal(parts []*partition) {
 	}
 }
 
-// holds holds that a replica has what was written to a partition.
+// holds checks that a replica has the writes of a partition.
 func (r *testRing) holds(e *storage.Engine, rd *request.Read, p *partition) {
 	it, err := e.Read(context.Background(), rd)
 	if err != nil {

@@ -1,5 +1,4 @@
-// Package replica is one node's replica: the storage engine behind the interface of the coordinator on this node, and behind the
-// requests of those on others.
+// Package replica exposes a node's storage engine to the local coordinator and to the coordinators on other nodes.
 //
 // Floor: above storage and cluster/coordinator, below cluster. Source: org.apache.cassandra.db.MutationVerbHandler,
 // ReadCommandVerbHandler.
@@ -20,24 +19,24 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Options are what a Replica works with. All must be set.
+// Options configure a Replica. All must be set.
 type Options struct {
 	Engine *storage.Engine
-	// Host is the id of this node, under which it counts.
+	// Host is the id of this node. It identifies the node's counter shards.
 	Host schema.UUID
-	// Micros is the clock of counters, in microseconds; it never gives a time twice.
+	// Micros returns unique timestamps for counters, in microseconds.
 	Micros func() int64
 	Now    func() time.Time
 	Token  func(key []byte) token.Token
 	// Table returns the table of an id, or nil; those of the keyspace system are always there.
 	Table func(id schema.UUID) *schema.Table
-	// Placement returns where a table's rows are, nil when there is no such keyspace any more; DC is the data center of this node.
+	// Placement returns a table's replicas, or nil if its keyspace was dropped. DC is this node's data center.
 	Placement func(t *schema.Table) *ring.Placement
 	DC        string
-	// TruncatedAt returns when this node has truncated a table, in milliseconds since 1970; 0 for never. Nil stands for a function that does.
+	// TruncatedAt returns when this node last truncated a table, in Unix milliseconds, or 0 for never. It may be nil.
 	TruncatedAt func(table schema.UUID) int64
-	// NewID returns a version 1 UUID of the time, none twice. Send brings mutations, as request.EncodeMutations writes them, to a replica of
-	// materialized views. Both are only for clusters of several nodes.
+	// NewID returns a unique version 1 UUID. Send delivers view updates, encoded by request.EncodeMutations, to another
+	// replica. A single node needs neither.
 	NewID func() schema.UUID
 	Send  func(to *ring.Node, record []byte, done func(error))
 }
@@ -74,9 +73,9 @@ func (r *Replica) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]b
 	return r.engine.Answer(ctx, dst, rd)
 }
 
-// reasoned gives an error the reason that coordinators and clients are told.
+// reasoned adds the protocol's failure reason to an error.
 func reasoned(err error) error {
-	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeOverloaded { // full, or about to stop: it passes
+	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeOverloaded { // overloaded or stopping: a temporary failure
 		return &messaging.Failure{Reason: cql.ReasonTimeout, Text: e.Message}
 	}
 	if errors.Is(err, storage.ErrIndexNotBuilt) {

@@ -42,7 +42,7 @@ type testRing struct {
 	hintless  bool    // nodes keep no hints
 }
 
-// node is one life after the other of a node.
+// node is a simulated node. It persists across restarts.
 type node struct {
 	ring    *testRing
 	host    *simulator.Host
@@ -50,15 +50,15 @@ type node struct {
 	engine  *storage.Engine
 	coord   *coordinator.Coordinator
 	replica *Replica
-	// stage is the newest that the node knows, copying that it copies what it gains, and copied that it has.
+	// stage is the newest stage that the node knows. copying and copied track the copy of its new ranges.
 	stage           int
 	copying, copied bool
 	diedAt          time.Time
-	// stale is what the node takes for the placement; nil when it knows better.
+	// stale is an outdated placement that the node still uses, or nil.
 	stale *ring.Placement
 	// away says that clients do not know the node yet.
 	away bool
-	// life ends with the node's program.
+	// life is cancelled when the node stops.
 	life context.Context
 	end  context.CancelFunc
 }
@@ -117,7 +117,7 @@ func (r *testRing) place(nodes *ring.Topology, rf int) *ring.Placement {
 	return ring.NewPlacement(nodes, s, nodes.Nodes()[0])
 }
 
-// close ends the programs that run.
+// close stops all running nodes.
 func (r *testRing) close() {
 	for _, n := range r.nodes {
 		if n.host.Up() {
@@ -127,7 +127,7 @@ func (r *testRing) close() {
 	}
 }
 
-// start begins a life of the node's program.
+// start starts or restarts the node.
 func (n *node) start() {
 	born := n.host.Now() // the engine's own goroutines cannot ask the world's clock
 	e, err := storage.Open("data", storage.Options{
@@ -164,7 +164,7 @@ func (n *node) start() {
 		Net: n.host, Spawn: func(f func()) { f() },
 		Fence: n.fence,
 		Await: func(epoch uint64, _ time.Time, then func()) {
-			n.stale = nil // who asks knows it, and the log is there
+			n.stale = nil // a request with a newer epoch makes the node catch up
 			n.stage = max(n.stage, int(epoch)-1)
 			then()
 		},
@@ -195,7 +195,7 @@ func (n *node) start() {
 	n.host.AfterFunc(coordinator.ReplayEvery, replay)
 }
 
-// fence returns the least epoch that requests for data must know.
+// fence returns the oldest epoch that a data request may carry.
 func (n *node) fence() uint64 {
 	if len(n.ring.stages) == 0 {
 		return 0
@@ -218,7 +218,7 @@ func (n *node) crash() {
 	n.diedAt = n.ring.world.Now()
 	n.host.Crash()
 	n.end()
-	_ = n.engine.Close() // its disk is another one by now
+	_ = n.engine.Close() // the disk was already cloned
 }
 
 // keeper is a hint.Keeper as the coordinator sees it.
@@ -262,17 +262,18 @@ type register struct {
 	key     []byte
 	next    int // the value of the next write
 	acked   int // the greatest value that was acknowledged
-	seen    int // the greatest value that a read that has ended gave
+	seen    int // the greatest value that a finished read returned
 	writing bool
 }
 
 func intBytes(v int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v)) }
 
-// TestRegisters lets clients write and read at QUORUM while nodes crash, pause and lose messages. A read gives at least what was
-// acknowledged, and what an earlier read gave, before it began; and nothing that was never written.
+// TestRegisters lets clients write and read at QUORUM while nodes crash, pause and lose messages. A read must return a
+// written value that is no older than any acknowledged write or finished read before it.
 func TestRegisters(t *testing.T) { many(t, 15, registers) }
 
-// many runs a test for each seed, every fifth twice, which must be the same both times. Before that it runs those that failed once.
+// many runs a test for each seed, starting with seeds that failed in the past. Every fifth seed runs twice and must
+// give the same trace.
 func many(t *testing.T, n uint64, run func(t *testing.T, seed uint64) tally, failed ...uint64) {
 	for _, seed := range failed {
 		run(t, seed)
@@ -294,7 +295,7 @@ func many(t *testing.T, n uint64, run func(t *testing.T, seed uint64) tally, fai
 	t.Logf("%d seeds: %d writes and %d reads succeeded, %d failed", count, total.writes, total.reads, total.failed)
 }
 
-// tally is what came of a run.
+// tally counts the outcomes of a run.
 type tally struct {
 	writes, reads, failed int
 	trace                 uint64
@@ -329,7 +330,7 @@ func registers(t *testing.T, seed uint64) (got tally) {
 	return got
 }
 
-// trouble has faults happen to nodes for a while.
+// trouble injects faults for the given time.
 func (r *testRing) trouble(length time.Duration) {
 	random := r.world.Rand()
 	for at := time.Duration(0); at < length; at += time.Duration(random.IntN(3000)) * time.Millisecond {
@@ -373,7 +374,7 @@ func (r *testRing) fault(kind int, n *node) {
 			w.Partition(n.host)
 			return
 		}
-		for _, x := range r.nodes { // it hears the others, and is not heard
+		for _, x := range r.nodes { // a one-way partition: it receives but cannot send
 			w.Cut(n.host, x.host)
 		}
 	case 5:
@@ -404,7 +405,7 @@ func (n *node) write(x *register, got *tally) {
 
 func (n *node) read(x *register, got *tally) {
 	least, written := max(x.acked, x.seen), x.next
-	if len(n.ring.stages) > 0 { // what failed may be seen while data move, and be gone again
+	if len(n.ring.stages) > 0 { // during a move, a failed write may be seen and then disappear
 		least = x.acked
 	}
 	rd := &request.Read{Table: n.ring.table, Keys: [][]byte{x.key}, Now: n.host.Now().Unix()}

@@ -19,13 +19,13 @@ import (
 // content is what a row holds: nothing when it was deleted or is expired.
 type content struct {
 	value   int
-	expires int64 // from this second on there is nothing; 0 for never
+	expires int64 // the second at which the row expires; 0 for never
 }
 
-// change is what a write made of one row.
+// change is the effect of a write on one row.
 type change struct {
 	content
-	acked time.Duration // math.MaxInt64 while, or when, nobody knows whether it was made
+	acked time.Duration // math.MaxInt64 unless the write was acknowledged
 }
 
 // at returns what the row holds at a time in seconds.
@@ -48,9 +48,9 @@ const (
 	partitionsAll = 6
 )
 
-// TestRows lets clients insert, expire and delete rows, slices and partitions at QUORUM, and read partitions, slices and all there is page by
-// page, while nodes crash, pause and lose messages. Each row that is read, or is missing, must be what the last acknowledged write
-// before the read made of it, or a later one.
+// TestRows inserts, expires and deletes rows, slices and partitions at QUORUM, and reads them with filters, limits and
+// pages, while nodes crash, pause and lose messages. Each row, or its absence, must reflect the last acknowledged write
+// before the read, or a later one.
 func TestRows(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = rows(t, seed) })
@@ -88,7 +88,7 @@ func rows(t *testing.T, seed uint64) (got tally) {
 	return got
 }
 
-// run carries out the events of the next d, letting those who wait go on after each.
+// run advances the simulation by d and lets blocked goroutines run after each event.
 func (r *testRing) run(d time.Duration) {
 	r.world.RunUntil(d, func() bool {
 		synctest.Wait()
@@ -145,7 +145,7 @@ func (n *node) change(p *partition, cl cql.Consistency, got *tally) {
 	})
 }
 
-// scan reads a partition, a part of one, or page by page all of them, and judges what it finds.
+// scan reads a partition, a slice or the whole table in pages, and checks the result.
 func (n *node) scan(parts []*partition, got *tally) {
 	w := n.ring.world
 	random := w.Rand()
@@ -216,15 +216,16 @@ func (n *node) scan(parts []*partition, got *tally) {
 	}()
 }
 
-// filter makes a read want rows with values from lo to hi, by two terms of which no replica can judge both alone. It returns what they say.
+// filter restricts rd to values from lo to hi, using two terms, so that the coordinator must filter again. It returns
+// the same condition as a function.
 func (n *node) filter(rd *request.Read, lo, hi int) func(content) bool {
 	v := n.ring.table.ByName["v"]
 	rd.Filter = []request.Filter{{Column: v, Op: request.OpGE, Value: intBytes(lo)}, {Column: v, Op: request.OpLE, Value: intBytes(hi)}}
 	return func(c content) bool { return c.value >= lo && c.value <= hi }
 }
 
-// possible reports whether a read that began at some time, and went on from one second to another, may have seen the row as may says: as the
-// last acknowledged change before made it, or as a later one did.
+// possible reports whether may accepts a state of the row that the read could have seen: that after the last
+// acknowledged change before the read, or after a later change.
 func possible(changes []*change, may func(content) bool, began time.Duration, from, to int64) bool {
 	for _, c := range slices.Backward(changes) {
 		if may(c.at(from)) || may(c.at(to)) {

@@ -14,21 +14,22 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Network is where requests of other nodes come from.
+// Network delivers the requests of other nodes.
 type Network interface {
 	Handle(v messaging.Verb, f messaging.Handler)
 }
 
-// Peers are how other nodes reach the replica.
+// Peers connects the replica to other nodes.
 type Peers struct {
 	Net Network
-	// Fence returns the least epoch that a request must know: who knows only older ones takes other nodes for the replicas. Nil is for 0.
+	// Fence returns the oldest epoch that a request may carry. Older requests were routed by an outdated placement. Nil
+	// means 0.
 	Fence func() uint64
-	// Await calls then when this node has the metadata of an epoch, at once when it does; not at all behind the deadline.
+	// Await calls then once this node has reached epoch, unless the deadline has passed.
 	Await func(epoch uint64, deadline time.Time, then func())
-	// Spawn runs what may wait, for a disk above all, beside the network's goroutine.
+	// Spawn runs blocking work, such as disk access, off the network goroutine.
 	Spawn func(func())
-	// Context ends at a deadline of the network's clock: context.WithDeadline of the background, but in a simulation.
+	// Context returns a context that ends at a deadline. Simulations replace context.WithDeadline here.
 	Context func(time.Time) (context.Context, context.CancelFunc)
 }
 
@@ -103,7 +104,7 @@ func (r *Replica) Serve(p Peers) {
 	}
 }
 
-// serveWrite writes to memory on the network's goroutine, unless that may take long, so that many answers go out as one.
+// serveWrite applies quick writes on the network goroutine, so that their answers can be sent together.
 func (r *Replica) serveWrite(p Peers) messaging.Handler {
 	return func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil {
@@ -146,7 +147,7 @@ func (r *Replica) write(q *messaging.Request) error {
 	return reasoned(r.noting(q).Apply(ms))
 }
 
-// noting returns the replica as it serves a request: one that is traced is told what is done.
+// noting returns the replica for a request, wrapped to emit events if the request is traced.
 func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
 	if q.Note == nil {
 		return r
@@ -154,8 +155,9 @@ func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
 	return coordinator.Noting(r, q.Note)
 }
 
-// takeHint applies what this node missed, but for what is older than the table's gc_grace_seconds, as deletions that hid it may have been
-// purged since, or than its last truncation. Source: org.apache.cassandra.hints.Hint.apply.
+// takeHint applies a hint. It skips mutations older than the table's last truncation. It also skips those older than
+// gc_grace_seconds, because tombstones that cover them may have been purged. Source:
+// org.apache.cassandra.hints.Hint.apply.
 func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 	created, record, ok := hint.Body(q.Body).Created()
 	if !ok {
@@ -194,7 +196,7 @@ func (r *Replica) decode(b []byte) ([]request.Mutation, error) {
 
 // The refusals of a replica.
 var (
-	// errUnknownTable is about a table that is not, or no longer, in this node's schema.
+	// errUnknownTable means that the table is not in this node's schema.
 	errUnknownTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 	errEmpty        = &messaging.Failure{Text: "the request is empty"}
 )

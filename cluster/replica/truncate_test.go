@@ -34,7 +34,7 @@ func TestCommitAfterTruncation(t *testing.T) {
 		TruncatedAt: func(schema.UUID) int64 { return truncated },
 	})
 	for i, v := range []struct {
-		at      int64 // ms beside the truncation
+		at      int64 // ms relative to the truncation
 		written bool
 	}{{-5, false}, {5, true}} {
 		key := intBytes(i)

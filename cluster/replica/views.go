@@ -9,11 +9,11 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// routeViews implements storage.ViewRouter. Each replica of a partition brings what follows from it to one replica of the view: to this node,
-// when it is one. What is for others is kept as a batch, in one record with the change that it follows from, until they have it: when they do
-// not answer, ReplayBatches brings it to all replicas of the view.
+// routeViews implements storage.ViewRouter. Each base replica sends its view updates to one view replica, itself if
+// possible. Updates for other nodes are stored as a batch, atomically with the base write, until they are acknowledged.
+// If they are not, ReplayBatches sends them to all view replicas.
 //
-// Source: org.apache.cassandra.service.StorageProxy.mutateMV; cluster.md 4.2.
+// Source: org.apache.cassandra.service.StorageProxy.mutateMV.
 func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here []request.Mutation, then func()) {
 	type parcel struct {
 		to      *ring.Node
@@ -33,7 +33,7 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 	}
 	for _, m := range changes {
 		to := r.partner(m.Table, base, m.Token)
-		if to == nil { // the partition is not for this node: others look after its views
+		if to == nil { // this node is not a base replica; the replicas update the views
 			continue
 		}
 		send(to, m)
@@ -53,16 +53,16 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 		for i, p := range parcels {
 			r.opts.Send(p.to, records[i], func(err error) {
 				if err == nil {
-					_ = r.DropBatch(ids[i]) // else it is brought once more, which changes nothing
+					_ = r.DropBatch(ids[i]) // on failure the batch is replayed, which is harmless
 				}
 			})
 		}
 	}
 }
 
-// partner returns the replica of a view's partition that a replica of the base partition brings changes to: itself, or else the one that stands
-// among those of the view where it stands among those of the base, without the nodes that are in both. It is nil when this node is no
-// replica. With NetworkTopologyStrategy each data center looks after itself. Source: org.apache.cassandra.db.view.ViewUtils.
+// partner returns the view replica that this base replica updates, or nil if this node is no base replica. A node that
+// is in both lists is its own partner. The remaining base and view replicas are paired by position.
+// NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
 func (r *Replica) partner(view *schema.Table, base, of token.Token) *ring.Node {
 	p := r.opts.Placement(view)
 	if p == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// viewedTable returns a table as others here, with a view whose partitions are its values.
+// viewedTable returns a test table with a materialized view that is keyed by the value column.
 func viewedTable() *schema.Table {
 	base, view := testTable(3, types.TInt), testTable(4, types.TInt)
 	k, c, v := *base.ByName["k"], *base.ByName["c"], *base.ByName["v"]
@@ -34,8 +34,8 @@ func viewedTable() *schema.Table {
 	return base
 }
 
-// TestViews writes to a table with a materialized view while nodes crash, pause and lose messages. Soon after the last fault, when the
-// replicas of the table agree again, the view has what follows from it.
+// TestViews writes to a table with a materialized view while nodes crash, pause and lose messages. Soon after the last
+// fault, when the replicas of the table agree again, the view must match the table.
 func TestViews(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
 		r := newRing(t, seed, 3+int(seed%4), 1+int(seed/4%3))
@@ -98,7 +98,7 @@ func TestViews(t *testing.T) {
 			slices.Sort(out)
 			return out
 		}
-		read(r.viewed, keys) // mends what replicas lack, and with it the view
+		read(r.viewed, keys) // read repair fixes the base replicas, and so the view
 		w.Run(time.Minute)
 		want, is := read(r.viewed, keys), read(r.viewed.Views[0], values)
 		if !slices.Equal(is, want) {

@@ -20,7 +20,7 @@ func TestCounters(t *testing.T) {
 		defer r.close()
 		w := r.world
 		random := w.Rand()
-		w.Faults.Drop = random.Float64() * 0.05 // the connections of nodes give no message twice, and an increment would count twice
+		w.Faults.Drop = random.Float64() * 0.05 // no duplicates: real connections have none, and an increment would count twice
 		type counter struct{ acked, tried int64 }
 		counters := make([]counter, 4)
 		const length = 20 * time.Second
@@ -100,9 +100,9 @@ func (n *node) total(key []byte, cl cql.Consistency, done func(int64, error)) {
 	})
 }
 
-// TestBatches lets clients write logged batches over three partitions while nodes crash, coordinators among them, pause and lose messages. Soon
-// after the last fault each batch is there whole or not at all, and whole when it was acknowledged. No batch writes over another, which would
-// hide what that one lacks.
+// TestBatches writes logged batches over three partitions while nodes crash, pause and lose messages. Soon after the
+// last fault, each batch must be complete or absent, and complete if it was acknowledged. Batches use distinct keys, so
+// that one cannot hide the gaps of another.
 func TestBatches(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
 		r := newRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
@@ -165,7 +165,7 @@ func TestBatches(t *testing.T) {
 	})
 }
 
-// put returns a write of v, which is its timestamp too, to the register of a key.
+// put returns a mutation that sets a register to v, with v as its timestamp.
 func (r *testRing) put(key, v int) request.Mutation {
 	var b request.Builder
 	b.Reset(r.table, intBytes(key), token.Murmur3{}.Token(intBytes(key)))
