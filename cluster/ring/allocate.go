@@ -6,12 +6,11 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Allocate returns n tokens for a new node of a data center and rack, so that its nodes come to hold about the same. With as many
-// racks as copies each rack holds everything once, and the new node shares with those of its own; else with all of the data
-// center. Each token takes from whoever holds most; the first node of all spreads its tokens evenly. rf is how many copies most
-// keyspaces will have there.
+// Allocate returns n tokens for a new node that keep its data center balanced. rf is the expected replication factor.
+// If there are as many racks as replicas, it balances the node's rack; otherwise the whole data center. Each token
+// splits a range of the node that owns most. The first node spaces its tokens evenly.
 //
-// Source: cluster.md 5.2. Deviation: org.apache.cassandra.dht.tokenallocator weighs replicas too where there are fewer racks.
+// Deviation: with fewer racks than replicas, org.apache.cassandra.dht.tokenallocator also weighs replicated ranges.
 func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *rand.Rand) []token.Token {
 	a := allocation{topo: t, p: p, taken: map[token.Token]bool{}}
 	racks := map[string]bool{rack: true}
@@ -32,7 +31,7 @@ func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *r
 	return a.split(n)
 }
 
-// allocation is the ring of those that a new node shares with.
+// allocation is the ring of the nodes that the new node is balanced against.
 type allocation struct {
 	topo  *Topology
 	p     token.Partitioner
@@ -49,7 +48,7 @@ func (a *allocation) own(o owner) {
 	a.nodes[o.node] = true
 }
 
-// even spreads n tokens from a random place on.
+// even spaces n tokens evenly, starting at a random position.
 func (a *allocation) even(n int, r *rand.Rand) []token.Token {
 	start := a.p.Random(r)
 	out := make([]token.Token, n)
@@ -79,7 +78,7 @@ func (a *allocation) split(n int) []token.Token {
 	return out
 }
 
-// free returns the token at a part of r, or the next that nobody has, and takes it.
+// free claims the first unused token at or after the given fraction of r.
 func (a *allocation) free(r token.Range, part float64) token.Token {
 	t := a.p.At(r, part)
 	for a.taken[t] {
@@ -109,7 +108,7 @@ func (a *allocation) fullest() (i int, load float64) {
 		}
 	}
 	i = -1
-	for _, o := range a.ring { // in the order of the ring: the same everywhere
+	for _, o := range a.ring { // ring order, so that all nodes pick the same
 		if o.node != nil && (i < 0 || loads[o.node] > load) {
 			i, load = largest[o.node], loads[o.node]
 		}

@@ -9,11 +9,11 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// TestAllocate grows rings of several shapes node by node and holds that nobody has to keep much more than the others.
+// TestAllocate grows rings of several shapes node by node and checks that no node owns much more than the others.
 func TestAllocate(t *testing.T) {
 	for _, v := range []struct {
 		nodes, racks, tokens, rf int
-		most                     float64 // what a node holds, replicas counted, at most of the mean
+		most                     float64 // the highest allowed ratio of a node's effective ownership to the mean
 	}{
 		{3, 1, 16, 3, 1.001}, {6, 1, 16, 3, 1.2}, {12, 3, 16, 3, 1.12}, {12, 1, 16, 1, 1.12}, {30, 3, 4, 3, 1.25}, {30, 3, 16, 3, 1.15}, {20, 2, 8, 3, 1.4},
 	} {

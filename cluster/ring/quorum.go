@@ -15,11 +15,11 @@ func (p *Placement) Replicas(tok token.Token) []*Node {
 	return p.replicas[p.Topology.first(tok)]
 }
 
-// Sets returns the different replica lists of the ring: what a read of every partition has to ask. The slice is shared.
+// Sets returns the distinct replica lists of the ring. A full scan must ask each. The slice is shared.
 func (p *Placement) Sets() [][]*Node { return p.sets }
 
-// BlockFor returns how many answers a level needs, for a coordinator in data center dc. It counts copies that the
-// keyspace should have, not nodes that are there. Source: ConsistencyLevel.blockFor.
+// BlockFor returns how many answers a level needs, for a coordinator in data center dc. It uses the replication factor,
+// even if there are fewer nodes. Source: ConsistencyLevel.blockFor.
 func (p *Placement) BlockFor(c cql.Consistency, dc string) int {
 	s, t := p.Strategy, p.Topology
 	quorum := func(n int) int { return n/2 + 1 }
@@ -61,7 +61,7 @@ func (p *Placement) Sufficient(c cql.Consistency, dc string, replicas []*Node, a
 		for _, d := range p.Topology.dcs {
 			f := p.Strategy.PerDC[d]
 			if f > 0 && count(replicas, func(n *Node) bool { return n.DC == d && alive(n) }) < f/2+1 {
-				return cql.UnavailableError(c, d, f/2+1, 0) // 5.0.6 says that none is alive, however many are
+				return cql.UnavailableError(c, d, f/2+1, 0) // Cassandra 5.0.6 always reports 0 alive here
 			}
 		}
 		return nil
@@ -69,8 +69,8 @@ func (p *Placement) Sufficient(c cql.Consistency, dc string, replicas []*Node, a
 	return short(c, p.BlockFor(c, dc), count(replicas, alive))
 }
 
-// PendingFor returns how many answers a level needs of pending replicas beside those of the others: all that it counts. So the write is where any
-// read of either placement finds it. Source: ConsistencyLevel.blockForWrite.
+// PendingFor returns the extra answers that a write needs: one for each pending replica that counts for the level.
+// Reads then find the write under both placements. Source: ConsistencyLevel.blockForWrite.
 func PendingFor(c cql.Consistency, dc string, pending []*Node) int {
 	switch {
 	case c == cql.Any:
@@ -81,7 +81,7 @@ func PendingFor(c cql.Consistency, dc string, pending []*Node) int {
 	return len(pending)
 }
 
-// SufficientToWrite is Sufficient for a write of tok, which pending replicas have to take too.
+// SufficientToWrite is Sufficient for a write of tok, which pending replicas must acknowledge too.
 func (p *Placement) SufficientToWrite(c cql.Consistency, dc string, tok token.Token, alive func(*Node) bool) *cql.Error {
 	if err := p.Sufficient(c, dc, p.Replicas(tok), alive); err != nil || p.other == nil {
 		return err
@@ -102,8 +102,8 @@ func short(c cql.Consistency, required, alive int) *cql.Error {
 	return cql.UnavailableError(c, "", required, alive)
 }
 
-// QuorumOf returns the level that agreement at a serial level asks of a partition's replicas, and the level itself when it is not
-// serial. Source: ConsistencyLevel in Paxos.Participants.
+// QuorumOf maps a serial level to its quorum level and returns other levels unchanged. Source: ConsistencyLevel in
+// Paxos.Participants.
 func QuorumOf(c cql.Consistency) cql.Consistency {
 	switch c {
 	case cql.Serial:
@@ -114,16 +114,16 @@ func QuorumOf(c cql.Consistency) cql.Consistency {
 	return c
 }
 
-// Electorate is who agrees on the conditional writes of a partition, at SERIAL or LOCAL_SERIAL. Copies for which there are no nodes have no
-// vote. Source: org.apache.cassandra.service.paxos.Paxos.Participants.
+// Electorate is the set of Paxos voters for a partition. Only existing nodes count, even if the replication factor is
+// higher. Source: org.apache.cassandra.service.paxos.Paxos.Participants.
 type Electorate struct {
 	Voters   []*Node
 	Majority int
-	// ID is the same for the same voters and level, in any order, and for others with hardly any likelihood.
+	// ID is a hash of the level and the voters. Their order does not matter.
 	ID uint64
 }
 
-// Elect returns who of a partition's replicas vote, for a client in data center dc.
+// Elect returns the replicas that vote, for a coordinator in data center dc.
 func Elect(replicas []*Node, serial cql.Consistency, dc string) Electorate {
 	e := Electorate{Voters: make([]*Node, 0, len(replicas)), ID: uint64(serial)}
 	for _, n := range replicas {

@@ -1,7 +1,7 @@
 // Package ring says who holds what: nodes and their tokens, replication strategies, the replicas of a token, and how
 // many of them a consistency level needs. It is pure and immutable: a change of the cluster makes a new Topology.
 //
-// Floor: above cql, cql/schema, cql/token. Source: org.apache.cassandra.locator; db.ConsistencyLevel; cluster.md 3.
+// Floor: above cql, cql/schema, cql/token. Source: org.apache.cassandra.locator; db.ConsistencyLevel.
 package ring
 
 import (

@@ -37,7 +37,7 @@ func strategy(t *testing.T, m map[string]string) *Strategy {
 	return s
 }
 
-// TestReplicas holds placements worked out by hand from the rules of SimpleStrategy and NetworkTopologyStrategy.
+// TestReplicas checks placements derived from the rules of SimpleStrategy and NetworkTopologyStrategy.
 func TestReplicas(t *testing.T) {
 	topo := New([]*Node{
 		node('a', "dc1", "r1", 0, 40), node('b', "dc1", "r1", 10), node('c', "dc1", "r2", 20),
@@ -65,7 +65,7 @@ func TestReplicas(t *testing.T) {
 	}
 }
 
-// TestSufficient holds the numbers of Unavailable as Cassandra reports them (consistency-matrix of the specification).
+// TestSufficient checks that Unavailable has the numbers that Cassandra reports.
 func TestSufficient(t *testing.T) {
 	one := New([]*Node{node('a', "datacenter1", "rack1", 0)})
 	alive := func(*Node) bool { return true }
@@ -99,8 +99,8 @@ func TestSufficient(t *testing.T) {
 	}
 }
 
-// TestPlacementSpreads holds that on a random ring every range has as many distinct replicas as asked, none of them in a
-// data center that was not.
+// TestPlacementSpreads checks on random rings that every range has the requested number of distinct replicas, and only
+// in the requested data centers.
 func TestPlacementSpreads(t *testing.T) {
 	var nodes []*Node
 	for i := range 12 {
@@ -125,7 +125,7 @@ func TestPlacementSpreads(t *testing.T) {
 	}
 }
 
-// TestShares holds that what nodes have copies of is as much as there are copies.
+// TestShares checks that the shares add up to the replication factor.
 func TestShares(t *testing.T) {
 	nodes := []*Node{node('a', "d", "r", -4e18, 1e18), node('b', "d", "r", -3e18, 8e18), node('c', "d", "r", 0, 5e18)}
 	for copies := 1; copies <= 3; copies++ {

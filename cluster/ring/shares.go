@@ -2,8 +2,8 @@ package ring
 
 import "github.com/helenusdb/helenus/cql/token"
 
-// Shares returns which part of all data each node has a copy of, in 0..1: together that is the number of copies.
-// Source: StorageService.effectiveOwnership.
+// Shares returns the fraction of all data that each node replicates. The sum is the replication factor. Source:
+// StorageService.effectiveOwnership.
 func (p *Placement) Shares(by token.Partitioner) map[*Node]float64 {
 	shares := map[*Node]float64{}
 	for _, r := range p.Topology.Ranges() {

@@ -69,7 +69,7 @@ func ParseStrategy(replication map[string]string) (*Strategy, error) {
 	return s, nil
 }
 
-// Total returns the number of copies in all, whether or not there are nodes for them.
+// Total returns the total replication factor, even if there are fewer nodes.
 func (s *Strategy) Total(t *Topology) int {
 	switch s.Kind {
 	case Simple:
@@ -86,7 +86,7 @@ func (s *Strategy) Total(t *Topology) int {
 	return 1
 }
 
-// InDC returns the number of copies in one data center: all of them for strategies that do not know data centers.
+// InDC returns the replication factor of one data center, or the total if the strategy ignores data centers.
 func (s *Strategy) InDC(t *Topology, dc string) int {
 	if s.Kind == NetworkTopology {
 		return s.PerDC[dc]
@@ -94,34 +94,35 @@ func (s *Strategy) InDC(t *Topology, dc string) int {
 	return s.Total(t)
 }
 
-// Placement is the replicas of one keyspace over a topology: a table made once, looked up for each request.
+// Placement is a precomputed table of one keyspace's replicas in a topology.
 type Placement struct {
 	Strategy *Strategy
 	Topology *Topology
-	// Epoch is that of the metadata that it was made from, for requests to tell; 0 where nobody asks.
+	// Epoch is the metadata epoch of the placement, which requests carry. It is 0 where unused.
 	Epoch    uint64
 	replicas [][]*Node // per entry of Topology.ring, or one list for all tokens
 	spans    []Span
 	sets     [][]*Node // the different lists among replicas
 	other    *Placement
-	gone     schema.UUID // a dead node, which takes no writes although the other placement names it
+	gone     schema.UUID // a dead node that gets no writes, although the other placement lists it
 }
 
-// Beside returns p while data move between it and another placement: p is what reads go by, and writes go to the replicas of both.
+// Beside returns a copy of p for use during a move. Reads use p; writes go to the replicas of both p and other.
 func (p *Placement) Beside(other *Placement) *Placement {
 	q := *p
 	q.other = other
 	return &q
 }
 
-// Without returns p with a dead node that takes no writes although the placement beside p names it.
+// Without returns a copy of p that never treats the dead node as a pending replica.
 func (p *Placement) Without(dead schema.UUID) *Placement {
 	q := *p
 	q.gone = dead
 	return &q
 }
 
-// Pending returns the nodes that hold tok in the other placement alone: they take its writes too. It is nil while no data move.
+// Pending returns the nodes that replicate tok only in the other placement. They receive its writes too. It returns nil
+// outside a move.
 func (p *Placement) Pending(tok token.Token) []*Node {
 	if p.other == nil {
 		return nil
@@ -129,7 +130,7 @@ func (p *Placement) Pending(tok token.Token) []*Node {
 	return slices.DeleteFunc(without(p.other.Replicas(tok), p.Replicas(tok)), func(n *Node) bool { return n.ID == p.gone })
 }
 
-// Writers returns all nodes that take the writes of tok. The slice is shared while no data move.
+// Writers returns all nodes that receive writes for tok. Outside a move the slice is shared.
 func (p *Placement) Writers(tok token.Token) []*Node {
 	more := p.Pending(tok)
 	if len(more) == 0 {
@@ -174,14 +175,14 @@ func NewPlacement(t *Topology, s *Strategy, self *Node) *Placement {
 	return p
 }
 
-// Span is a stretch of tokens that the same nodes hold: after Start up to and with End. Open ends are those of the whole ring.
+// Span is a token range (Start, End] with one set of replicas. An open end extends to the end of the ring.
 type Span struct {
 	Start, End         token.Token
 	OpenStart, OpenEnd bool
 	Replicas           []*Node
 }
 
-// Spans returns the stretches of the ring in the order of tokens, cut where it wraps around. The slice is shared.
+// Spans returns the spans in token order, split where the ring wraps around. The slice is shared.
 func (p *Placement) Spans() []Span { return p.spans }
 
 func spans(t *Topology, replicas [][]*Node, sets int) []Span {
@@ -203,7 +204,7 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 		}
 		add(s)
 	}
-	add(Span{Start: t.ring[len(t.ring)-1].token, OpenEnd: true, Replicas: replicas[0]}) // behind the last token the first node goes on
+	add(Span{Start: t.ring[len(t.ring)-1].token, OpenEnd: true, Replicas: replicas[0]}) // tokens after the last one belong to the first node
 	return out
 }
 
@@ -232,8 +233,8 @@ func simple(t *Topology, i, n int) []*Node {
 	return out
 }
 
-// dcPick gathers the replicas of one data center: a rack that already has one waits until every rack has, or until as
-// many were skipped as there is room for. Source: NetworkTopologyStrategy.DatacenterEndpoints.
+// dcPick collects the replicas of one data center. It uses a rack twice only as often as there are more replicas than
+// racks. Source: NetworkTopologyStrategy.DatacenterEndpoints.
 type dcPick struct {
 	left       int // copies still to place
 	repeatable int // how many may share a rack with another
@@ -274,7 +275,7 @@ func networkTopology(t *Topology, i int, perDC map[string]int) []*Node {
 	return out
 }
 
-// Gain is a stretch of tokens that a node holds in the other placement alone.
+// Gain is a span that a node replicates only in the other placement.
 type Gain struct {
 	Span // Replicas are those that have it now
 	Node *Node
@@ -282,7 +283,7 @@ type Gain struct {
 	From []*Node
 }
 
-// Gains returns what nodes gain when p gives way to the placement beside it.
+// Gains returns the spans that nodes gain when the other placement replaces p.
 func (p *Placement) Gains() (out []Gain) {
 	if p.other == nil {
 		return nil
@@ -302,7 +303,7 @@ func (p *Placement) Gains() (out []Gain) {
 	return out
 }
 
-// overlap returns what two stretches have in common, with the replicas of the first.
+// overlap returns the intersection of two spans, with the replicas of x.
 func overlap(x, y *Span) (out Span, some bool) {
 	out = *x
 	if !y.OpenStart && (out.OpenStart || out.Start.Less(y.Start)) {
