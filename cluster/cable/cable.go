@@ -1,5 +1,5 @@
-// Package cable is a node's way into the network as something that can be pulled out and put back, while everything else of the
-// node runs on: for tests and for helenus demo. Its noun is the Cable.
+// Package cable simulates a node's network cable, which can be pulled and plugged in while the node runs. Tests and
+// helenus demo use it.
 //
 // Floor: below all.
 package cable
@@ -18,7 +18,7 @@ type Cable struct {
 	in    chan struct{}      // closed while the cable is plugged in
 	cut   bool               // for good
 	conns map[*conn]struct{} // that are open
-	// slow is how much later all arrives; turned is closed when it changes.
+	// slow is the delay of incoming data. turned is closed when it changes.
 	slow   time.Duration
 	turned chan struct{}
 }
@@ -39,7 +39,7 @@ func (c *Cable) Pull() {
 	}
 }
 
-// Plug lets through what has waited, and what comes.
+// Plug resumes traffic, including data that was held up.
 func (c *Cable) Plug() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +64,7 @@ func (c *Cable) pluggedLocked() bool {
 	}
 }
 
-// Slow has all that comes in through the cable arrive later by d. What waits already arrives at once.
+// Slow delays incoming data by d. Data that is already delayed arrives at once.
 func (c *Cable) Slow(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -76,7 +76,7 @@ func (c *Cable) Slow(d time.Duration) {
 func (c *Cable) Cut() {
 	c.mu.Lock()
 	c.cut = true
-	if !c.pluggedLocked() { // whoever waits, for this or for a slow cable, is to hear of it
+	if !c.pluggedLocked() { // wake all waiters
 		close(c.in)
 	}
 	close(c.turned)
@@ -146,7 +146,7 @@ func (c *Cable) wrap(nc net.Conn) (net.Conn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.cut {
-		_ = nc.Close() // nobody heard of it
+		_ = nc.Close() // it was never used
 		return nil, net.ErrClosed
 	}
 	c.conns[x] = struct{}{}

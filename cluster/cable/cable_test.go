@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestCable holds that what is sent while a cable is pulled arrives when it is back, and that a cut one ends its connections and lets
-// no other through.
+// TestCable checks that data sent while a cable is pulled arrives after Plug, and that Cut closes connections and
+// refuses new ones.
 func TestCable(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -90,7 +90,7 @@ func TestCable(t *testing.T) {
 	}
 }
 
-// TestSlow holds that what comes in through a slow cable is late, and that it arrives at once when the cable is fast again.
+// TestSlow checks that what comes in through a slow cable is late, and that it arrives at once when the cable is fast again.
 func TestSlow(t *testing.T) {
 	near, far := net.Pipe()
 	c := New()
