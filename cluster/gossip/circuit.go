@@ -6,51 +6,51 @@ import (
 	"time"
 )
 
-// Times of the detector.
+// Timing of the detector.
 const (
-	interval = 250 * time.Millisecond // peers are looked at so often
-	quiet    = time.Second            // a peer from which nothing came for so long is asked for a sign of life
-	patience = 500 * time.Millisecond // for the answer; then it is asked again
-	silence  = 2 * time.Second        // a peer that was asked and says nothing for so long is down, by phi_convict_threshold 8
-	// A peer that is down is asked again after minRetry, then twice that, up to maxRetry. When it is back it connects to here, and is
-	// asked at once.
+	interval = 250 * time.Millisecond // between two checks of all peers
+	quiet    = time.Second            // after this much silence a peer gets an echo request
+	patience = 500 * time.Millisecond // timeout of one echo
+	silence  = 2 * time.Second        // a peer that ignores echoes this long is down, at phi_convict_threshold 8
+	// A peer that is down is probed with a backoff from minRetry to maxRetry. It is probed at once when it connects to
+	// this node.
 	minRetry = 500 * time.Millisecond
 	maxRetry = 5 * time.Second
-	// stall is how much later than it should this node looks when it stood still itself: then nobody else is to blame.
+	// stall is the delay of a tick that shows this node itself was paused. Peers are not blamed for that time.
 	stall = time.Second
-	// maxEchoes is how many peers are asked at a time, so that a node of a large cluster has time for something else.
+	// maxEchoes bounds concurrent echoes, so that they do not swamp a node in a large cluster.
 	maxEchoes = 32
 )
 
-// circuit is what is known of the way to a peer.
+// circuit is the liveness state of one peer.
 type circuit struct {
 	addr  netip.AddrPort
 	up    bool
 	heard time.Time     // when something last came from it
 	asked bool          // an echo is under way
-	again bool          // and what has happened since wants another
-	since time.Time     // when it was first asked after heard; zero when it was not
+	again bool          // another echo is due after this one
+	since time.Time     // the first echo since heard, or zero
 	doubt bool          // a connection ended, or others say that it is gone: the next echo decides
 	after time.Time     // while it is down: when it is asked again
-	wait  time.Duration // how long after the last time
+	wait  time.Duration // the current backoff
 	mean  float64       // seconds between signs of life, lately
 }
 
-// Event says that a peer can be reached from now on, or cannot any more.
+// Event says that a peer became reachable or unreachable.
 type Event struct {
 	Peer netip.AddrPort
 	Up   bool
 }
 
-// circuits decide which peers can be reached: a state machine, in which what happens comes with the time, and from which comes what is to
-// be done.
+// circuits is the state machine that decides which peers are reachable. It takes timestamped events and outputs
+// actions.
 type circuits struct {
-	self    netip.AddrPort // who looks
+	self    netip.AddrPort // this node
 	silence time.Duration
 	given   []netip.AddrPort
 	all     []*circuit // by address
 	last    time.Time  // when tick ran
-	// What is to be done, in order. The owner takes it after each call.
+	// The pending actions, in order. The owner collects them after each call.
 	echo    []netip.AddrPort // whom to ask for a sign of life
 	changed []Event
 }
@@ -63,7 +63,7 @@ func (s *circuits) find(addr netip.AddrPort) *circuit {
 	return nil
 }
 
-// set says which peers there are. Those that are gone are down; new ones are asked by the next tick.
+// set replaces the list of peers. Removed peers count as down; new ones are probed at the next tick.
 func (s *circuits) set(peers []netip.AddrPort) {
 	if slices.Equal(peers, s.given) {
 		return
@@ -99,7 +99,7 @@ func (s *circuits) turn(c *circuit, up bool) {
 	}
 }
 
-// ask sends an echo to a peer, or has it sent when that under way has ended.
+// ask sends an echo to a peer, after the pending one if there is one.
 func (s *circuits) ask(c *circuit, now time.Time) {
 	if c.again = c.asked; c.asked {
 		return
@@ -130,7 +130,7 @@ func (c *circuit) phi(now time.Time) float64 {
 	return max(0, now.Sub(c.heard).Seconds()) / max(c.mean, 0.05) * 0.4342944819
 }
 
-// forgive gives all peers time when this node has stood still.
+// forgive extends all deadlines after this node was paused.
 func (s *circuits) forgive(now time.Time) {
 	if !s.last.IsZero() && now.Sub(s.last) > interval+stall {
 		for _, c := range s.all {
@@ -167,7 +167,7 @@ func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.
 	}
 }
 
-// suspect has a peer asked at once. With doubt, others say that it is gone.
+// suspect probes a peer at once. doubt says that other nodes report it as down.
 func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	if c := s.find(addr); c != nil {
 		c.doubt = c.doubt || doubt && c.up
@@ -175,7 +175,7 @@ func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	}
 }
 
-// leave takes a peer for down that says so itself, and asks it whether that still holds: the message may be old.
+// leave marks a peer down at its own request, then probes it, because the message may be old.
 func (s *circuits) leave(addr netip.AddrPort, now time.Time) {
 	if c := s.find(addr); c != nil {
 		s.turn(c, false)

@@ -6,14 +6,14 @@ import (
 	"net/netip"
 )
 
-// A message of the exchange is two lists, each after its length in 2 bytes, little-endian:
+// An exchange message has two lists, each with a 2-byte little-endian length prefix:
 //
 //	digests    u8 length of the address, address, u16 port, i32 generation, i32 version, i32 heartbeat
 //	endpoints  address as above, i32 generation, i32 heartbeat, u8 number of values; each u8 state, i32 version, u16 length, text
 //
 // StateSyn has digests alone, StateAck2 endpoints alone; the answer to StateSyn has both.
 
-// errBad is input that is no such message.
+// errBad reports a malformed message.
 var errBad = errors.New("gossip: bad message")
 
 func appendAddr(dst []byte, a netip.AddrPort) []byte {
@@ -44,7 +44,7 @@ func appendExchange(dst []byte, digests []digest, endpoints []Endpoint) []byte {
 	return dst
 }
 
-// fields takes one field after another. After the first that is not there all are zero, and bad is set.
+// fields reads one field after another. If the input is too short, it sets bad and returns zeros from then on.
 type fields struct {
 	b   []byte
 	bad bool
@@ -74,7 +74,7 @@ func (f *fields) addr() netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), uint16(f.u16()))
 }
 
-// text takes a text of 2 bytes length.
+// text reads a string with a 2-byte length prefix.
 func (f *fields) text() string {
 	n := f.u16()
 	if n > maxValue || n > len(f.b) {
@@ -84,7 +84,7 @@ func (f *fields) text() string {
 	return string(f.take(n))
 }
 
-// parseExchange reads a message. Memory grows with what is there, not with what lengths say.
+// parseExchange decodes a message. It allocates by the actual input, not by claimed lengths.
 func parseExchange(b []byte) (digests []digest, endpoints []Endpoint, err error) {
 	f := &fields{b: b}
 	for n := f.u16(); n > 0 && !f.bad; n-- {

@@ -10,19 +10,19 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// DetectorOptions say what a Detector is made of.
+// DetectorOptions configure a Detector.
 type DetectorOptions struct {
 	// Self is the node's own internode address: it is always up.
 	Self netip.AddrPort
-	// Peers returns the addresses of all nodes that the directory has, this one too or not.
+	// Peers returns the addresses of all registered nodes. It may include this one.
 	Peers func() []netip.AddrPort
 	// PhiConvictThreshold scales how long a peer may be silent: phi_convict_threshold, 8 by default for two to three seconds.
 	PhiConvictThreshold float64
-	// Hidden has the others take this node for down until Return.
+	// Hidden makes this node appear down until Return.
 	Hidden bool
-	// Traffic, unless nil, says when something last came from a peer, and whether requests to it wait for answers.
+	// Traffic, if set, says when something last came from a peer, and whether requests to it wait for answers.
 	Traffic func(peer netip.AddrPort) (heard time.Time, waiting bool)
-	// Changed, unless nil, is told of each change once, and in order: a call begins when the last has ended.
+	// Changed, if set, receives each change once, in order, and never concurrently.
 	Changed func(Event)
 }
 
@@ -39,7 +39,7 @@ type Detector struct {
 	mu       sync.Mutex // guards the rest
 	circuits circuits
 	stop     func() // the next tick; nil before Start and after Stop
-	leaving  bool   // this node is to be taken for down
+	leaving  bool   // this node wants to appear down
 }
 
 // NewDetector returns a detector that does nothing yet, but answers others' echoes.
@@ -67,7 +67,7 @@ func NewDetector(host Host, o DetectorOptions) *Detector {
 // Alive reports whether a node can be reached from here.
 func (d *Detector) Alive(node netip.AddrPort) bool { return (*d.up.Load())[node] }
 
-// Start begins to look at the peers.
+// Start starts probing the peers.
 func (d *Detector) Start() {
 	d.mu.Lock()
 	d.stop = func() {}
@@ -75,7 +75,7 @@ func (d *Detector) Start() {
 	d.tick()
 }
 
-// Stop ends it. Verdicts stay what they are.
+// Stop stops probing. The last verdicts remain.
 func (d *Detector) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -85,7 +85,7 @@ func (d *Detector) Stop() {
 	}
 }
 
-// tick looks at all peers, again and again.
+// tick checks all peers and schedules itself again.
 func (d *Detector) tick() {
 	peers := d.o.Peers()
 	d.do(func(s *circuits, now time.Time) {
@@ -95,7 +95,7 @@ func (d *Detector) tick() {
 	})
 }
 
-// do has the circuits change, and does what follows from it. A detector that does not run changes nothing.
+// do applies change to the circuits and runs the resulting actions. It does nothing while the detector is stopped.
 func (d *Detector) do(change func(s *circuits, now time.Time)) {
 	d.mu.Lock()
 	if d.stop == nil {
@@ -118,7 +118,7 @@ func (d *Detector) do(change func(s *circuits, now time.Time)) {
 	}
 }
 
-// publishLocked makes what has changed known. Who is told of a change finds it in Alive.
+// publishLocked publishes changes. It updates Alive before it notifies the listener.
 func (d *Detector) publishLocked() {
 	up := map[netip.AddrPort]bool{d.o.Self: true}
 	for _, c := range d.circuits.all {
@@ -150,11 +150,10 @@ func outcomeOf(reply []byte, err error) outcome {
 	return refused
 }
 
-// sign is the answer to an echo, by whether the node is to be taken for down.
+// sign maps the leaving flag to the answer to an echo.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer gives a sign of life. A peer that asks is there, so it is asked too when
-// it was not.
+// answer replies to an echo. If the sender is marked down, it is probed in turn.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -167,8 +166,8 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// Suspect has a peer asked for a sign of life now: something has happened to its connections. With doubt, others say that it is gone, and
-// it has one chance, unless phi_convict_threshold gives it more time than others do.
+// Suspect probes a peer at once, after an event on its connections. doubt says that other nodes report it as down. One
+// failed probe then marks it down, unless phi_convict_threshold is raised.
 func (d *Detector) Suspect(peer netip.AddrPort, doubt bool) {
 	doubt = doubt && d.circuits.silence <= silence
 	peers := d.o.Peers() // it may be new
@@ -178,13 +177,14 @@ func (d *Detector) Suspect(peer netip.AddrPort, doubt bool) {
 	})
 }
 
-// Leave has all peers take this node for down at once, though it may run on, and calls done when they know, or half a second is over.
+// Leave makes all peers mark this node down, although it may keep running. It calls done when they have, or after half
+// a second.
 func (d *Detector) Leave(done func()) { d.announce(true, messaging.Shutdown, done) }
 
-// Return takes Leave back.
+// Return undoes Leave.
 func (d *Detector) Return() { d.announce(false, messaging.Echo, func() {}) }
 
-// announce changes what the node answers to an echo, and has those peers ask that are up.
+// announce changes this node's answer to echoes and prompts live peers to probe it.
 func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	d.mu.Lock()
 	d.leaving = leaving

@@ -16,7 +16,7 @@ type ring struct {
 	t         *testing.T
 	addrs     []netip.AddrPort
 	detectors []*Detector
-	told      [][]Event // what each was told in this life
+	told      [][]Event // each node's events since its last start
 	phi       float64   // of those that start from now on
 }
 
@@ -32,7 +32,7 @@ func newRing(t *testing.T, seed uint64, n int) *ring {
 	return r
 }
 
-// start begins a node's life.
+// start starts or restarts a node.
 func (r *ring) start(i int) {
 	r.told[i] = nil
 	r.detectors[i] = NewDetector(r.Hosts()[i], DetectorOptions{
@@ -45,7 +45,7 @@ func (r *ring) start(i int) {
 	r.detectors[i].Start()
 }
 
-// sees reports whether node i takes exactly the given nodes for up.
+// sees reports whether node i sees exactly the given nodes as up.
 func (r *ring) sees(i int, up ...int) bool {
 	for j, a := range r.addrs {
 		if r.detectors[i].Alive(a) != slices.Contains(up, j) {
@@ -65,7 +65,7 @@ func (r *ring) within(limit time.Duration, what string, ok func() bool) {
 	r.t.Logf("%v: %s", r.Now().Sub(begun), what)
 }
 
-// TestVerdicts follows a ring through what can happen to its nodes, and holds how fast each shows.
+// TestVerdicts checks how fast each kind of failure and recovery is detected.
 func TestVerdicts(t *testing.T) {
 	r := newRing(t, 1, 4)
 	r.Faults = simulator.Faults{MinDelay: 200 * time.Microsecond, MaxDelay: 2 * time.Millisecond}
@@ -116,7 +116,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// alternate holds that a node was told of each change once: up and down by turns.
+// alternate checks that a node's up and down events alternate.
 func alternate(t *testing.T, i int, told []Event) {
 	t.Helper()
 	up := map[netip.AddrPort]bool{}
@@ -128,7 +128,7 @@ func alternate(t *testing.T, i int, told []Event) {
 	}
 }
 
-// TestPatience holds that a peer has the time that phi_convict_threshold gives it, also when others say that it is gone.
+// TestPatience checks that a peer has the time that phi_convict_threshold gives it, also when others say that it is gone.
 func TestPatience(t *testing.T) {
 	r := newRing(t, 1, 2)
 	r.phi = 80
@@ -144,7 +144,7 @@ func TestPatience(t *testing.T) {
 	r.within(10*time.Second, "its time is over", func() bool { return r.sees(0, 0) })
 }
 
-// TestFalseAlarms holds that a network that loses some messages, and delays all, brings nobody down.
+// TestFalseAlarms checks that a network that loses some messages, and delays all, brings nobody down.
 func TestFalseAlarms(t *testing.T) {
 	for seed := range uint64(20) {
 		r := newRing(t, seed, 3)
@@ -160,8 +160,8 @@ func TestFalseAlarms(t *testing.T) {
 	}
 }
 
-// TestSeeds has everything happen at random, and holds that all nodes see each other soon after it is over, that nobody is told twice,
-// and that a seed is always the same run.
+// TestSeeds injects random faults. Soon afterwards all nodes must see each other. No event may repeat, and each seed
+// must be deterministic.
 func TestSeeds(t *testing.T) {
 	run := func(seed uint64) uint64 {
 		r := newRing(t, seed, 5)

@@ -1,10 +1,10 @@
 // Package gossip knows which nodes can be reached from here, and what nodes tell about themselves.
 //
-// Its nouns: the Detector asks peers for a sign of life over the connections that requests take, so that its verdict is that of a
-// coordinator; States are what each node says of itself (load, version, readiness), exchanged by digests and deltas; the members are
-// hashicorp's memberlist, whose hints come from all nodes together. The Service has them all for a node.
+// The Detector probes peers over the connections that requests use, so its verdicts match what a coordinator sees.
+// States spreads each node's load, version and readiness by digests and deltas. HashiCorp's memberlist adds the
+// observations of other nodes. A Service combines the three.
 //
-// That a node belongs to the cluster is not decided here: the directory of the metadata log does that.
+// Membership is not decided here, but in the metadata log.
 //
 // Floor: above messaging. Source: org.apache.cassandra.gms (Gossiper, FailureDetector, EndpointState); DESIGN.md.
 package gossip

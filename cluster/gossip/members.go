@@ -11,31 +11,31 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// members is this node's part of a memberlist: all nodes watch each other, and what one notices all hear. Its verdicts are hints for the
-// Detector, which looks itself. That way a node of a large cluster hears early of the death of one that it has nothing to do with.
+// members runs this node's memberlist, in which all nodes share what they observe. Its verdicts only prompt the
+// Detector to probe. In a large cluster, a node thus learns early of the death of a peer that it rarely talks to.
 //
-// memberlist forgets who is dead for long, and never speaks to it again. So whoever the Detector finds up and memberlist does not have is
-// joined anew.
+// memberlist forgets long-dead nodes for good. So a peer is joined again when the Detector finds it up and memberlist
+// lacks it.
 type members struct {
 	list *memberlist.Memberlist
 	*hints
 	join chan netip.AddrPort
 	done chan struct{}
 	over chan struct{} // closed when run has ended
-	// leaving begins the end, and left is closed when some others have heard of it.
+	// leaving starts the announcement of a shutdown. left is closed when some peers have received it.
 	leaving sync.Once
 	left    chan struct{}
 }
 
-// hints tells the detector what memberlist notices, and remembers whom it has: the nodes that memberlist lists are changed by it without a
-// lock that others could take.
+// hints passes memberlist's events to the detector. It keeps its own list of members, because memberlist modifies its
+// nodes under a private lock.
 type hints struct {
 	detector *Detector
 	mu       sync.Mutex
 	present  map[string]netip.AddrPort // by name
 }
 
-// note takes what memberlist, which holds its locks, tells of a node; the detector hears of it later.
+// note records an event. memberlist holds its locks during the call, so the detector is notified later.
 func (h *hints) note(n *memberlist.Node, there bool) (peer netip.AddrPort) {
 	if ip, ok := netip.AddrFromSlice(n.Addr); ok {
 		peer = netip.AddrPortFrom(ip.Unmap(), n.Port)
@@ -75,16 +75,16 @@ func (h *hints) NotifyLeave(n *memberlist.Node) { h.hint(h.note(n, false), true)
 // NotifyUpdate implements memberlist.EventDelegate.
 func (h *hints) NotifyUpdate(n *memberlist.Node) { h.note(n, true) }
 
-// startMembers begins to take part.
+// startMembers starts the memberlist.
 func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, error) {
 	c := memberlist.DefaultLANConfig()
 	h := &hints{detector: d, present: map[string]netip.AddrPort{}}
 	c.Name, c.Label, c.Transport, c.Events = hex.EncodeToString(host[:]), string(cluster[:]), t, h
 	c.AdvertisePort, c.BindPort = int(t.self.Port()), int(t.self.Port())
-	c.Logger = log.New(io.Discard, "", 0) // the detector's verdicts are what is to be known
+	c.Logger = log.New(io.Discard, "", 0) // only the detector's verdicts are worth logging
 	c.EnableCompression = false
 	c.UDPBufferSize = 8 << 10 // packets are messages here
-	c.DisableTcpPings = true  // as they take the same way as others
+	c.DisableTcpPings = true  // they would use the same connections as other pings
 	c.DeadNodeReclaimTime = time.Second
 	c.GossipInterval = 50 * time.Millisecond // instead of 200: a node that stops waits for two of them
 	t.open()
@@ -97,15 +97,15 @@ func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, 
 	return m, nil
 }
 
-// found has a peer joined that can be reached, unless it is there already.
+// found queues a reachable peer for joining, unless memberlist has it.
 func (m *members) found(peer netip.AddrPort) {
 	select {
 	case m.join <- peer:
-	default: // those that are joined first know the others
+	default: // the queued peers will introduce the rest
 	}
 }
 
-// run joins whom found brings.
+// run joins the peers that found has queued.
 func (m *members) run() {
 	defer close(m.over)
 	for {
@@ -114,7 +114,7 @@ func (m *members) run() {
 			return
 		case peer := <-m.join:
 			if !m.has(peer) {
-				_, _ = m.list.Join([]string{peer.String()}) // who cannot be joined now is found again
+				_, _ = m.list.Join([]string{peer.String()}) // after a failure the peer is found again later
 			}
 		}
 	}
@@ -126,12 +126,12 @@ func (m *members) leave() {
 		close(m.done)
 		go func() {
 			defer close(m.left)
-			_ = m.list.Leave(250 * time.Millisecond) // it fails when not all have heard, which the detectors tell them
+			_ = m.list.Leave(250 * time.Millisecond) // peers that miss it learn from their detectors
 		}()
 	})
 }
 
-// stop ends this node's part when others have heard that it leaves.
+// stop shuts the memberlist down after the announcement.
 func (m *members) stop() error {
 	m.leave()
 	<-m.left

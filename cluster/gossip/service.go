@@ -11,23 +11,24 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// Options say what a Service is made of.
+// Options configure a Service.
 type Options struct {
 	Self netip.AddrPort // the node's internode address
-	// Peers returns the nodes of the cluster as the directory has them, this one too or not. It is called some times a second.
+	// Peers returns all registered nodes and may include this one. It is called several times a second.
 	Peers func() []netip.AddrPort
-	// Hidden has the others take this node for down until Return: it can be spoken with, but not asked for data yet.
+	// Hidden makes this node appear down until Return, so that it gets no data requests.
 	Hidden bool
-	// PhiConvictThreshold is phi_convict_threshold: 8 by default, for a peer that is silent for three seconds; more for longer.
+	// PhiConvictThreshold is phi_convict_threshold. The default of 8 allows three seconds of silence; higher values
+	// allow more.
 	PhiConvictThreshold float64
-	// Changed is told when a peer can be reached or not any more, StateChanged when one says something new of itself. There is one call
-	// at a time, in order.
+	// Changed is called when a peer goes up or down, StateChanged when one of its values changes. Calls come one at a
+	// time, in order.
 	Changed      func(Event)
 	StateChanged func(Change)
 	Log          *slog.Logger
 }
 
-// Service is liveness and states of a node: a Detector and States on a Messenger, and a part in a memberlist.
+// Service runs a Detector, States and a memberlist on a Messenger.
 type Service struct {
 	o         Options
 	transport *transport
@@ -67,12 +68,12 @@ func New(m *messaging.Messenger, o Options) *Service {
 		Self: o.Self, Peers: o.Peers, Alive: s.detector.Alive, Changed: o.StateChanged,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	})
-	s.states.tell = s.detector.tell // one order for all
+	s.states.tell = s.detector.tell // share one queue, so that all events are ordered
 	m.Watch(func(peer netip.AddrPort) { s.detector.Suspect(peer, false) })
 	return s
 }
 
-// changed tells of a change of the detector.
+// changed handles an event of the detector.
 func (s *Service) changed(e Event) {
 	word := "DOWN"
 	if e.Up {
@@ -89,7 +90,7 @@ func (s *Service) changed(e Event) {
 	}
 }
 
-// Start begins to look at the others, when the messenger runs. The ids are those of the node and of the cluster that it is in.
+// Start starts gossip. The messenger must be running.
 func (s *Service) Start(host, cluster [16]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,8 +107,7 @@ func (s *Service) startLocked() (err error) {
 	return nil
 }
 
-// Leave has all others take this node for down, while it goes on, and returns when they know, or half a second is over. Close is soon to
-// follow.
+// Leave makes all peers mark this node down, and waits up to half a second for them. Close should follow soon.
 func (s *Service) Leave() {
 	s.mu.Lock()
 	if s.members != nil {
@@ -119,7 +119,7 @@ func (s *Service) Leave() {
 	<-told
 }
 
-// Return takes Leave back, and Hidden.
+// Return undoes Leave and Options.Hidden.
 func (s *Service) Return() { s.detector.Return() }
 
 // Close tells the others that this node stops, waits until they know, half a second at most, and ends.
@@ -150,7 +150,7 @@ func (s *Service) Running() bool {
 	return s.members != nil
 }
 
-// Switch turns gossip off, so that others take the node for down, and on again: nodetool disablegossip, enablegossip.
+// Switch turns gossip on or off (nodetool enablegossip, disablegossip). While it is off, the node appears down.
 func (s *Service) Switch(on bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,13 +171,13 @@ func (s *Service) Alive(node netip.AddrPort) bool { return s.detector.Alive(node
 // Phi returns what nodetool failuredetector shows of each peer.
 func (s *Service) Phi() map[netip.AddrPort]float64 { return s.detector.Phi() }
 
-// Set says something of this node, which all others hear.
+// Set publishes a value of this node.
 func (s *Service) Set(state State, text string) { s.states.Set(state, text) }
 
-// Ask has a peer tell what it says of itself now, and calls done when it has, or does not answer.
+// Ask fetches a peer's current values and reports to done whether it answered.
 func (s *Service) Ask(peer netip.AddrPort, done func(ok bool)) { s.states.Ask(peer, done) }
 
-// Value returns what a node says of itself, "" when that is not known.
+// Value returns a node's value, or "" if it is unknown.
 func (s *Service) Value(node netip.AddrPort, state State) string { return s.states.Value(node, state) }
 
 // Endpoints returns what is known of all nodes, by address: nodetool gossipinfo.

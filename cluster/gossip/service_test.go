@@ -74,8 +74,8 @@ func within(t *testing.T, limit time.Duration, what string, ok func() bool) {
 	t.Logf("%v: %s", time.Since(begun).Round(time.Millisecond), what)
 }
 
-// TestService runs three nodes over loopback: they find each other, memberlist has all, states spread, and who leaves or turns gossip off is
-// down at once.
+// TestService runs three nodes over loopback. They must find each other and exchange states. A node that leaves or
+// turns gossip off must be down at once.
 func TestService(t *testing.T) {
 	listeners, addrs := listen(t, 3)
 	nodes := make([]*live, 3)
@@ -128,14 +128,14 @@ func TestService(t *testing.T) {
 	defer nodes[0].mu.Unlock()
 	one, two := fmt.Sprint(addrs[1].Port()), fmt.Sprint(addrs[2].Port())
 	told := slices.Clone(nodes[0].told)
-	slices.Sort(told[:2]) // who is up first is chance
+	slices.Sort(told[:2]) // the order of these two is random
 	want := []string{min(one, two) + " true", max(one, two) + " true", one + " false", one + " true"}
 	if !slices.Equal(told, want) {
 		t.Errorf("told %v, want %v", told, want)
 	}
 }
 
-// TestMain lets the test's own program be a node of its own process, which can be killed.
+// TestMain lets the test binary run as a node in a child process, which tests can kill.
 func TestMain(m *testing.M) {
 	if peers := os.Getenv("GOSSIP_TEST_PEERS"); peers != "" {
 		child(strings.Fields(peers))
@@ -163,7 +163,7 @@ func child(peers []string) {
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
-// TestProcesses holds how fast a process that is killed, started again, or stopped shows at another.
+// TestProcesses checks how fast a peer notices that a process was killed, restarted or stopped.
 func TestProcesses(t *testing.T) {
 	listeners, addrs := listen(t, 2)
 	listeners[1].Close()

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// State names a value that a node tells of itself. The numbers are sent. Source: org.apache.cassandra.gms.ApplicationState.
+// State names a value that a node publishes. The numbers are part of the protocol. Source:
+// org.apache.cassandra.gms.ApplicationState.
 type State uint8
 
 // The states, by Cassandra's order, in which nodetool gossipinfo shows them. X1 to X10 are left out.
@@ -49,7 +50,7 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Value is what a node says of itself under a State. Version grows with each change of any of a node's values.
+// Value is a node's value for one State. All values of a node share one Version counter.
 type Value struct {
 	State   State
 	Version int32
@@ -59,7 +60,8 @@ type Value struct {
 // Endpoint is what is known of a node. Source: org.apache.cassandra.gms.EndpointState.
 type Endpoint struct {
 	Addr netip.AddrPort
-	// Generation is that of the node's life: the time of its start in seconds, or more. Heartbeat grows while it runs.
+	// Generation increases with each start of the node; it is at least the start time in seconds. Heartbeat increases
+	// while it runs.
 	Generation, Heartbeat int32
 	Values                []Value // by State
 }
@@ -76,7 +78,7 @@ func (e *Endpoint) find(s State) (int, bool) {
 	return slices.BinarySearchFunc(e.Values, s, func(v Value, s State) int { return int(v.State) - int(s) })
 }
 
-// version returns that of the newest value.
+// version returns the highest version of the endpoint's values.
 func (e *Endpoint) version() int32 {
 	v := int32(0)
 	for i := range e.Values {
@@ -103,10 +105,10 @@ type digest struct {
 	generation, version, heartbeat int32
 }
 
-// What is taken from others at most: nobody can fill a node's memory with names.
+// Limits on received gossip, so that a peer cannot exhaust memory.
 const (
 	maxValue    = 4 << 10 // bytes of a text
-	maxDigests  = 256     // in one exchange; who they are changes
+	maxDigests  = 256     // per exchange; the selection varies
 	maxExchange = 256 << 10
 	futureLimit = 24 * time.Hour // how far ahead of the clock a generation may be
 )
@@ -118,7 +120,7 @@ type endpoints struct {
 	all  map[netip.AddrPort]*Endpoint
 	// changed has the values whose text is new. The owner takes it after each call.
 	changed []Change
-	// outlived says that this node has a new generation, which others have to hear. The owner takes it too.
+	// outlived says that this node has raised its generation and must announce it. The owner resets it.
 	outlived bool
 }
 
@@ -151,7 +153,7 @@ func (s *endpoints) digests(of []netip.AddrPort) []digest {
 	return all
 }
 
-// compare returns of which nodes a peer knows more, and what it does not know.
+// compare returns the nodes for which the peer has newer data, and the data that the peer lacks.
 func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) {
 	size := 0
 	for _, d := range theirs {
@@ -181,7 +183,7 @@ func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) 
 	return wanted, news
 }
 
-// since returns the endpoint with what is newer than a version.
+// since returns a copy of the endpoint with only the values newer than version.
 func (e *Endpoint) since(version int32) Endpoint {
 	n := *e
 	n.Values = nil
@@ -201,7 +203,7 @@ func (e *Endpoint) size() int {
 	return n
 }
 
-// merge takes what a peer knows of the given nodes. Others are none, or not yet.
+// merge applies a peer's data. It ignores nodes that are not in of.
 func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool, now time.Time) {
 	for i := range news {
 		n := &news[i]
@@ -230,7 +232,7 @@ func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool, now time.
 	}
 }
 
-// take puts newer values into e, the oldest first: so they are told in the order in which the node set them.
+// take stores newer values in e, oldest first, so that listeners see them in the order in which they were set.
 func (s *endpoints) take(e *Endpoint, values []Value) {
 	values = slices.Clone(values)
 	slices.SortFunc(values, func(a, b Value) int { return int(a.Version) - int(b.Version) })
@@ -242,11 +244,11 @@ func (s *endpoints) take(e *Endpoint, values []Value) {
 			s.changed = append(s.changed, Change{e.Addr, v.State, v.Text})
 		}
 	}
-	e.Values = slices.DeleteFunc(e.Values, func(v Value) bool { return v.Version < 0 }) // of an earlier life
+	e.Values = slices.DeleteFunc(e.Values, func(v Value) bool { return v.Version < 0 }) // from an earlier generation
 }
 
-// outlive makes this node's generation greater than that of an earlier life that others remember: its clock was ahead, or no second has
-// passed.
+// outlive raises this node's generation above one that peers remember from an earlier run. That is needed if the clock
+// was ahead then, or after a restart within one second.
 func (s *endpoints) outlive(n *Endpoint) {
 	if n.Generation > s.self.Generation || n.Generation == s.self.Generation && n.version() > s.self.version() {
 		s.self.Generation = n.Generation + 1
@@ -254,15 +256,15 @@ func (s *endpoints) outlive(n *Endpoint) {
 	}
 }
 
-// reborn forgets what a node said that asks others what it said: it has an earlier life, of which it is told now. Its generation is going to
-// be the next.
+// reborn drops the values of a node that asks for its own state. It has restarted with an old generation and will now
+// raise it.
 func (s *endpoints) reborn(node netip.AddrPort) {
 	if e := s.all[node]; e != nil && e != s.self {
 		s.all[node] = &Endpoint{Addr: node, Generation: e.Generation + 1}
 	}
 }
 
-// forget removes nodes that are none any more.
+// forget removes the nodes that have left the cluster.
 func (s *endpoints) forget(peers []netip.AddrPort) {
 	is := setOf(peers)
 	is[s.self.Addr] = true

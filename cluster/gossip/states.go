@@ -10,22 +10,22 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// StatesOptions say what States are made of.
+// StatesOptions configure States.
 type StatesOptions struct {
 	Self netip.AddrPort
-	// Generation is greater than in all earlier lives of the node; 0 takes the clock's seconds.
+	// Generation must increase with each start of the node. 0 means the current time in seconds.
 	Generation int32
-	// Peers returns the addresses of all nodes that the directory has. Of others nothing is taken.
+	// Peers returns the addresses of all registered nodes. Gossip about other nodes is ignored.
 	Peers func() []netip.AddrPort
 	// Alive says which of them can be reached.
 	Alive func(netip.AddrPort) bool
-	// Changed, unless nil, is told of each new value of another node, in the order in which the node set them.
+	// Changed, if set, is told of each new value of another node, in the order in which the node set them.
 	Changed func(Change)
 	Rand    *rand.Rand
 }
 
-// States are what all nodes tell about themselves. Once a second a node compares what it knows with one other; what it sets itself it
-// tells three at once. Methods may be called by many goroutines.
+// States holds the values that all nodes publish. Once a second it compares them with one peer. A local change is
+// pushed to three peers at once. It is safe for concurrent use.
 //
 // Source: org.apache.cassandra.gms.Gossiper, whose heartbeats are left out: a Detector does their work.
 type States struct {
@@ -39,7 +39,7 @@ type States struct {
 	urgent bool   // a round is about to begin
 }
 
-// round is the time between two exchanges, and spread how many are told at once of what the node sets.
+// round is the time between two exchanges. spread is the number of peers to which a local change is pushed.
 const (
 	round  = time.Second
 	spread = 3
@@ -75,7 +75,7 @@ func (s *States) Stop() {
 	}
 }
 
-// Set says something of this node. A text is at most 4 KiB.
+// Set publishes a value of this node, of at most 4 KiB.
 func (s *States) Set(state State, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +84,7 @@ func (s *States) Set(state State, text string) {
 	}
 }
 
-// hurryLocked tells some others soon. What is set until then goes with it.
+// hurryLocked schedules an early exchange. It carries all changes made until it runs.
 func (s *States) hurryLocked() {
 	if !s.urgent && s.stop != nil {
 		s.urgent = true
@@ -104,7 +104,7 @@ func (s *States) All() []Endpoint {
 	return all
 }
 
-// Value returns what a node says of itself, "" when that is not known.
+// Value returns a node's value, or "" if it is unknown.
 func (s *States) Value(node netip.AddrPort, state State) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,7 +114,7 @@ func (s *States) Value(node netip.AddrPort, state State) string {
 	return ""
 }
 
-// tick exchanges again and again.
+// tick runs an exchange and schedules the next.
 func (s *States) tick() {
 	s.mu.Lock()
 	if s.stop == nil {
@@ -134,7 +134,7 @@ func (s *States) exchange(with int) {
 	s.urgent = false
 	s.known.forget(peers)
 	s.o.Rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	// This node's own news always go along.
+	// Always include this node's own digest.
 	digests := s.known.digests(append([]netip.AddrPort{s.o.Self}, peers[:min(len(peers), maxDigests)]...))
 	s.mu.Unlock()
 	body := appendExchange(nil, digests, nil)
@@ -150,7 +150,7 @@ func (s *States) exchange(with int) {
 	}
 }
 
-// Ask has a peer tell what it says of itself now, and calls done when it has, or does not answer.
+// Ask fetches a peer's current values and reports to done whether it answered.
 func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.mu.Lock()
 	digests := s.known.digests([]netip.AddrPort{s.o.Self, peer})
@@ -170,7 +170,7 @@ func (s *States) ask(peer netip.AddrPort, digests []byte, done func(ok bool)) {
 	})
 }
 
-// syn answers a peer's digests: what it wants to know of, and what the peer does not know.
+// syn answers a peer's digests with requests for newer data and with the data that the peer lacks.
 func (s *States) syn(r *messaging.Request, reply func([]byte, error)) {
 	digests, _, err := parseExchange(r.Body)
 	if reply == nil || err != nil {
@@ -185,7 +185,7 @@ func (s *States) syn(r *messaging.Request, reply func([]byte, error)) {
 	reply(appendExchange(nil, wanted, news), nil)
 }
 
-// ack takes the answer of a peer, and tells it what it wants to know.
+// ack handles the answer to a syn and sends the data that the peer requested.
 func (s *States) ack(peer netip.AddrPort, body []byte) {
 	wanted, news, err := parseExchange(body)
 	if err != nil {
@@ -203,7 +203,7 @@ func (s *States) ack(peer netip.AddrPort, body []byte) {
 	}
 }
 
-// ack2 takes what this node wanted to know.
+// ack2 receives the data that this node requested.
 func (s *States) ack2(r *messaging.Request, _ func([]byte, error)) {
 	if _, news, err := parseExchange(r.Body); err == nil {
 		s.merge(news)

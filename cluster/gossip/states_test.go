@@ -43,7 +43,7 @@ func (w *talkers) start(i int, generation int32) {
 	w.states[i].Start()
 }
 
-// agree reports whether all know the same of each node, but for heartbeats.
+// agree reports whether all nodes have the same states, ignoring heartbeats.
 func (w *talkers) agree() bool {
 	first := values(w.states[0])
 	return len(first) == len(w.addrs) && !slices.ContainsFunc(w.states, func(s *States) bool { return !reflect.DeepEqual(values(s), first) })
@@ -57,7 +57,7 @@ func values(s *States) []Endpoint {
 	return all
 }
 
-// TestStates holds that what a node sets is known to all soon, through losses, and that a restarted node's values take the place of the
+// TestStates checks that what a node sets is known to all soon, through losses, and that a restarted node's values take the place of the
 // old ones.
 func TestStates(t *testing.T) {
 	for seed := range uint64(20) {
@@ -100,7 +100,7 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// TestLies holds that nobody can put nodes or lives into the others' heads that there cannot be.
+// TestLies checks that gossip about unknown nodes and impossible generations is ignored.
 func TestLies(t *testing.T) {
 	w := newTalkers(1, 2)
 	w.Run(5 * time.Second)
@@ -128,7 +128,7 @@ func TestLies(t *testing.T) {
 	}
 }
 
-// FuzzExchange holds that a message is understood or refused, and that what is understood comes out again.
+// FuzzExchange checks that a message is either rejected or survives a round trip.
 func FuzzExchange(f *testing.F) {
 	a, b := netip.MustParseAddrPort("10.0.0.1:7000"), netip.MustParseAddrPort("[2001:db8::1]:7001")
 	f.Add(appendExchange(nil, []digest{{a, 1, 2, 3}, {b, -1, 0, 9}}, nil))
@@ -140,15 +140,14 @@ func FuzzExchange(f *testing.F) {
 			return
 		}
 		out := appendExchange(nil, digests, endpoints)
-		mapped := strings.Contains(string(in), "\xff\xff") // an IPv4 address in one of IPv6 gets shorter
+		mapped := strings.Contains(string(in), "\xff\xff") // an IPv4-mapped IPv6 address gets shorter
 		if !bytes.Equal(out, in) && !mapped {
 			t.Fatalf("%x\n%x", in, out)
 		}
 	})
 }
 
-// TestSameSecond holds that a node that starts again within the second of its last start is not taken for what it was: who asks it hears
-// that it says nothing yet, and what it says then comes soon.
+// TestSameSecond restarts a node within one second. Peers that ask must drop its old values and soon get the new ones.
 func TestSameSecond(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newTalkers(seed, 3)

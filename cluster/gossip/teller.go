@@ -2,7 +2,7 @@ package gossip
 
 import "sync"
 
-// teller runs functions one after another, in the order in which they came, where no lock is held.
+// teller runs functions in order, one at a time, with no lock held.
 type teller struct {
 	host Host
 
@@ -11,7 +11,7 @@ type teller struct {
 	busy  bool
 }
 
-// tell has f run soon. It may be called with locks held.
+// tell queues f. It may be called with locks held.
 func (t *teller) tell(f func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// transport carries what memberlist sends as messages between nodes, so that there is one port, and one TLS, for all. A packet is a
-// request without an answer. A stream, by which memberlist asks one thing and is answered, is a request with one.
+// transport carries memberlist's traffic as internode messages, so it needs no port or TLS setup of its own. A packet
+// becomes a one-way request. A stream becomes a request with an answer.
 type transport struct {
 	host    Host
 	self    netip.AddrPort
@@ -23,7 +23,7 @@ type transport struct {
 	done    atomic.Pointer[chan struct{}] // closed by Shutdown; nil while there is no memberlist
 }
 
-// newTransport returns a transport and has the host hand it what comes.
+// newTransport returns a transport and registers its handlers with host.
 func newTransport(host Host, self netip.AddrPort) *transport {
 	t := &transport{host: host, self: self, packets: make(chan *memberlist.Packet, 256), streams: make(chan net.Conn, 16)}
 	host.Handle(messaging.GossipPacket, func(r *messaging.Request, _ func([]byte, error)) {
@@ -32,7 +32,7 @@ func newTransport(host Host, self netip.AddrPort) *transport {
 		}
 		select {
 		case t.packets <- &memberlist.Packet{Buf: r.Body, From: net.UDPAddrFromAddrPort(r.From), Timestamp: host.Now()}:
-		default: // it does not come after, or is not there; packets may be lost
+		default: // memberlist is busy or stopped; packets may be dropped
 		}
 	})
 	host.Handle(messaging.GossipStream, func(r *messaging.Request, reply func([]byte, error)) {
@@ -130,7 +130,7 @@ func (e ends) SetReadDeadline(time.Time) error { return nil }
 // SetWriteDeadline does nothing.
 func (e ends) SetWriteDeadline(time.Time) error { return nil }
 
-// asking is a stream's end at who asks: what is written is sent when the answer is first read.
+// asking is the client end of a stream. The first Read sends what was written.
 type asking struct {
 	ends
 	host    Host
@@ -169,7 +169,7 @@ func (a *asking) Read(b []byte) (int, error) {
 // Close implements net.Conn.
 func (a *asking) Close() error { return nil }
 
-// answering is a stream's end at who is asked: what is written is the answer when it is closed.
+// answering is the server end of a stream. Close sends what was written.
 type answering struct {
 	ends
 	in    io.Reader
