@@ -40,7 +40,7 @@ func (k *Keeper) Deliver() {
 	}
 }
 
-// send sends the next page of a node's oldest file, and then the next, until there are none or one is not taken.
+// send delivers a node's hints page by page, oldest file first, until all are sent or one fails.
 func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	i := slices.IndexFunc(k.files, func(f *file) bool { return f.host == id })
 	if i < 0 || k.paused.Load() {
@@ -88,7 +88,7 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	}
 }
 
-// end ends the sending to a node; all says that it has everything.
+// end finishes a delivery. all says that the node has received every hint.
 func (k *Keeper) end(id schema.UUID, all bool) {
 	delete(k.sending, id)
 	if !all {
@@ -115,7 +115,7 @@ func (k *Keeper) remove(f *file) {
 	}
 }
 
-// Truncate drops the hints for a node, for all with a zero id: nodetool truncatehints.
+// Truncate drops the hints for a node, or for all nodes if id is zero: nodetool truncatehints.
 func (k *Keeper) Truncate(id schema.UUID) {
 	for _, f := range slices.Clone(k.files) {
 		if f.host == id || id == (schema.UUID{}) {
@@ -139,17 +139,17 @@ func (k *Keeper) Pause(on bool) { k.paused.Store(on) }
 // Paused reports whether sending is paused.
 func (k *Keeper) Paused() bool { return k.paused.Load() }
 
-// Enable has hints kept or not: nodetool enablehandoff, disablehandoff and statushandoff.
+// Enable turns the storing of hints on or off: nodetool enablehandoff, disablehandoff and statushandoff.
 func (k *Keeper) Enable(on bool) { k.enabled.Store(on) }
 
 // Enabled reports whether hints are kept.
 func (k *Keeper) Enabled() bool { return k.enabled.Load() }
 
-// SetThrottle sets how many bytes a second go to a node, below 0 for no bound: nodetool sethintedhandoffthrottlekb. It is called where Env
-// calls.
+// SetThrottle limits delivery to a node in bytes per second; a negative value means no limit. Call it on the Env's
+// goroutine.
 func (k *Keeper) SetThrottle(bytes int64) { k.opts.Throttle = bytes }
 
-// Pending is what is kept for a node.
+// Pending describes the hints stored for a node.
 type Pending struct {
 	Host           schema.UUID
 	Files          int
@@ -157,8 +157,7 @@ type Pending struct {
 	Oldest, Newest time.Time // of the files
 }
 
-// Pending returns what is kept, by the ids of the nodes, and writes before what is not on disk yet: nodetool listpendinghints. It is called
-// where Env calls.
+// Pending flushes buffered hints and describes the stored ones, ordered by node id. Call it on the Env's goroutine.
 func (k *Keeper) Pending() []Pending {
 	k.Flush()
 	kept := map[schema.UUID]*Pending{}
@@ -179,5 +178,5 @@ func (k *Keeper) Pending() []Pending {
 	return out
 }
 
-// Counts returns how many hints were kept and how many were taken.
+// Counts returns how many hints were stored and how many were delivered.
 func (k *Keeper) Counts() (kept, sent int64) { return k.kept.Load(), k.sent.Load() }

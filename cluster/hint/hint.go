@@ -1,14 +1,16 @@
-// Package hint keeps writes for nodes that were not there, and brings them when they are back. Its noun is the Keeper.
+// Package hint implements hinted handoff. A Keeper stores the writes that a node missed and delivers them when it
+// returns.
 //
-// The hints of a node are in files of its own, written every now and then: what was not yet when this node crashes is lost, as in
-// Cassandra, and left to read repair and repair. A file is gone when its node has taken all of it; what it took twice changes nothing.
+// Each target node has its own files, which are flushed periodically. As in Cassandra, a crash loses unflushed hints;
+// read repair and repair cover them. A file is deleted after it was fully delivered. Delivering a hint twice is
+// harmless.
 //
 //	file    "HELENUSH", then records; the first of a file that is not of format.V1 has a body of 4 bytes, the version
 //	record  uint32 length | uint32 crc32c of the body | body: created, in milliseconds since 1970 (8 bytes); mutations
 //
 // Integers are little-endian; mutations are as request.EncodeMutations writes them.
 //
-// Floor: above cluster/messaging and storage/vfs. Source: org.apache.cassandra.hints; cluster.md 4.5.
+// Floor: above cluster/messaging and storage/vfs. Source: org.apache.cassandra.hints.
 package hint
 
 import (
@@ -30,7 +32,7 @@ import (
 const (
 	magic       = "HELENUSH"
 	recordHead  = 8
-	versionBody = 4 // bytes: less than any hint has
+	versionBody = 4 // bytes; shorter than any hint
 	suffix      = ".hints"
 )
 
@@ -39,7 +41,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Body is one hint as it is sent: when it was made, and the mutations.
 type Body []byte
 
-// Created returns when the hint was made, in milliseconds since 1970, and the mutations; ok is false for what is no hint.
+// Created returns when the hint was made, in milliseconds since 1970, and the mutations; ok is false for a malformed
+// body.
 func (b Body) Created() (ms int64, mutations []byte, ok bool) {
 	if len(b) < 8 {
 		return 0, nil, false
@@ -57,7 +60,7 @@ func appendRecord(dst []byte, createdMs int64, mutations []byte) []byte {
 	return dst
 }
 
-// appendHead appends what a file begins with.
+// appendHead appends the file header.
 func appendHead(dst []byte, v format.Version) []byte {
 	dst = append(dst, magic...)
 	if v == format.V1 {
@@ -68,7 +71,7 @@ func appendHead(dst []byte, v format.Version) []byte {
 	return append(binary.LittleEndian.AppendUint32(dst, crc32.Checksum(body, castagnoli)), body...)
 }
 
-// versionOf returns the version of a file's format; a head that is torn is that of a file without hints.
+// versionOf returns a file's format version. A file with a torn header counts as empty.
 func versionOf(fsys vfs.FS, name string) (format.Version, error) {
 	h, err := fsys.Open(name)
 	if err != nil {
@@ -93,15 +96,15 @@ type file struct {
 	host schema.UUID
 	seq  uint64
 	size int64
-	// version is that of the format of its records.
+	// version is the format version of its records.
 	version format.Version
-	// read is up to where its node has taken it.
+	// read is the offset up to which it was delivered.
 	read int64
 }
 
 func (f *file) name() string { return fmt.Sprintf("%s-%d%s", f.host, f.seq, suffix) }
 
-// parseName reads a file's name; ok is false for another file's.
+// parseName parses a file name. ok is false if it is not a hint file.
 func parseName(name string) (f file, ok bool) {
 	stem, ok := strings.CutSuffix(name, suffix)
 	i := strings.LastIndexByte(stem, '-')
@@ -113,7 +116,7 @@ func parseName(name string) (f file, ok bool) {
 	return f, err == nil
 }
 
-// list returns the files in a folder, the oldest of each node first, and those sorted by name.
+// list returns the hint files in a folder, sorted by node and then oldest first.
 func list(fsys vfs.FS, dir string) ([]file, error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -141,8 +144,8 @@ func list(fsys vfs.FS, dir string) ([]file, error) {
 	return out, err
 }
 
-// page reads hints of a file from a position on, some bytes at a time. next is the position behind them, the file's size at its end. A
-// damaged record ends the file: what follows cannot be found.
+// page reads about the given number of bytes of undelivered hints. next is the offset after them. A damaged record ends
+// the file, because the next record cannot be located.
 func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64, err error) {
 	h, err := fsys.Open(path.Join(dir, f.name()))
 	if err != nil {

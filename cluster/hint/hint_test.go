@@ -49,7 +49,7 @@ func (p *pair) open(t *testing.T, o Options) {
 	p.keeper = k
 }
 
-// TestKeeps holds that what was flushed outlives a crash, comes when the node is back, and is gone then.
+// TestKeeps checks that flushed hints survive a crash, are delivered when the node returns, and are then deleted.
 func TestKeeps(t *testing.T) {
 	p := newPair(t, Options{})
 	for i := range 100 {
@@ -81,7 +81,7 @@ func TestKeeps(t *testing.T) {
 	}
 }
 
-// TestBounds holds that no more is kept than the window, the size and the switch allow.
+// TestBounds checks that no more is kept than the window, the size and the switch allow.
 func TestBounds(t *testing.T) {
 	p := newPair(t, Options{Window: time.Hour, MaxBytes: 1000})
 	keep := func() bool { return p.keeper.Keep(target, make([]byte, 100)) }
@@ -109,7 +109,7 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestDamage holds that a damaged or torn file gives what stands before the damage, and is then given up.
+// TestDamage checks that a damaged or torn file is delivered up to the damage and then deleted.
 func TestDamage(t *testing.T) {
 	for _, damage := range []func(b []byte) []byte{
 		func(b []byte) []byte { b[len(b)/2] ^= 1; return b },
@@ -159,7 +159,7 @@ func rewrite(t *testing.T, fsys vfs.FS, name string, f func([]byte) []byte) {
 	}
 }
 
-// FuzzPage holds that no file makes the reader panic or read for ever.
+// FuzzPage checks that no file makes the reader panic or read for ever.
 func FuzzPage(f *testing.F) {
 	f.Add(appendRecord(appendRecord([]byte(magic), 5, []byte("one")), 6, []byte("two")), 10)
 	f.Fuzz(func(t *testing.T, b []byte, bytes int) {

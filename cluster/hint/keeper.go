@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Env is the world of a Keeper. What it calls it calls one after another, never two things at a time.
+// Env gives a Keeper its clock and network. It never runs two callbacks at once.
 type Env interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
@@ -29,22 +29,23 @@ type Target struct {
 	Addr netip.AddrPort
 }
 
-// Options are what a Keeper is told. FS, Dir, Find and Log must be set; other zeros mean Cassandra's defaults.
+// Options configure a Keeper. FS, Dir, Find and Log must be set; other zero values mean Cassandra's defaults.
 type Options struct {
 	FS  vfs.FS
 	Dir string // hints_directory
-	// Folder is that of the node's data, whose version the files are written in.
+	// Folder is the node's data folder. Its format version applies to hint files too.
 	Folder *format.Folder
-	// Find returns where a node is; up says that it can be reached, known that it is of the cluster.
+	// Find returns a node's address, whether it is up, and whether it is still in the cluster.
 	Find func(id schema.UUID) (addr netip.AddrPort, up, known bool)
-	// Window is max_hint_window: for a node whose oldest hint is older nothing more is kept.
+	// Window is max_hint_window. No more hints are stored for a node once its oldest hint has this age.
 	Window time.Duration
 	// MaxBytes is max_hints_size_per_host; 0 is no bound.
 	MaxBytes int64
 	// FlushPeriod is hints_flush_period, FileBytes max_hints_file_size.
 	FlushPeriod time.Duration
 	FileBytes   int64
-	// Throttle is hinted_handoff_throttle in bytes a second, shared by all that send to one node; below 0 is none.
+	// Throttle is hinted_handoff_throttle in bytes per second, shared by all senders to one node. Negative means no
+	// limit.
 	Throttle int64
 	Disabled bool // hinted_handoff_enabled: false
 	Log      *slog.Logger
@@ -67,16 +68,17 @@ func (o Options) withDefaults() Options {
 }
 
 const (
-	// pageBytes is how much is sent before it is waited for.
+	// pageBytes is how much is sent before waiting for acknowledgements.
 	pageBytes = 512 << 10
-	// maxBuffered bounds what waits to be written, for all nodes: more is not kept.
+	// maxBuffered bounds the unflushed hints of all nodes. Further hints are dropped.
 	maxBuffered = 64 << 20
-	// deliverEvery is how often it is looked who is back.
+	// deliverEvery is the interval between checks for nodes that have returned.
 	deliverEvery = 10 * time.Second
 	hintTimeout  = 10 * time.Second
 )
 
-// Keeper keeps hints. Keep and the figures may be called from any goroutine; all else happens where its Env calls.
+// Keeper stores and delivers hints. Keep and the counters are safe on any goroutine; everything else must run on the
+// Env's.
 type Keeper struct {
 	env  Env
 	opts Options
@@ -84,8 +86,8 @@ type Keeper struct {
 	mu       sync.Mutex // guards the next four
 	buffers  map[schema.UUID][]byte
 	buffered int
-	oldest   map[schema.UUID]time.Time // of what is kept for a node
-	bytes    map[schema.UUID]int64     // kept for a node, on disk and not
+	oldest   map[schema.UUID]time.Time // the time of each node's oldest hint
+	bytes    map[schema.UUID]int64     // the size of each node's hints, flushed or not
 	paused   atomic.Bool
 	enabled  atomic.Bool
 	window   atomic.Int64 // Options.Window as it is now, in ns
@@ -97,7 +99,7 @@ type Keeper struct {
 	sent, kept atomic.Int64
 }
 
-// New returns a keeper with the hints of earlier lives.
+// New returns a Keeper that has loaded the existing hint files.
 func New(env Env, o Options) (*Keeper, error) {
 	k := &Keeper{env: env, opts: o.withDefaults(), buffers: map[schema.UUID][]byte{}, oldest: map[schema.UUID]time.Time{},
 		bytes: map[schema.UUID]int64{}, sending: map[schema.UUID]bool{}}
@@ -124,13 +126,13 @@ func (k *Keeper) Start() {
 	k.env.AfterFunc(deliverEvery, k.deliverLater)
 }
 
-// Window returns how long after its first hint more are kept for a node.
+// Window returns the current max_hint_window.
 func (k *Keeper) Window() time.Duration { return time.Duration(k.window.Load()) }
 
 // SetWindow changes it.
 func (k *Keeper) SetWindow(d time.Duration) { k.window.Store(int64(d)) }
 
-// Keep takes mutations for a node that missed them; false when they are not kept.
+// Keep stores a hint for a node and reports whether it did.
 func (k *Keeper) Keep(id schema.UUID, mutations []byte) bool {
 	now := k.env.Now()
 	k.mu.Lock()
@@ -156,10 +158,10 @@ func (k *Keeper) flushLater() {
 	k.env.AfterFunc(k.opts.FlushPeriod, k.flushLater)
 }
 
-// Save tells done whether all that Keep has taken is on disk, as soon as it can be. Like Keep it may be called by any goroutine.
+// Save schedules a flush and reports its result to done. It is safe on any goroutine.
 func (k *Keeper) Save(done func(ok bool)) { k.env.AfterFunc(0, func() { done(k.Flush()) }) }
 
-// Flush writes what waits, and reports whether it could. What cannot be written stays for the next time.
+// Flush writes the buffered hints and reports success. After a failure they stay buffered.
 func (k *Keeper) Flush() (ok bool) {
 	k.mu.Lock()
 	buffers := k.buffers
