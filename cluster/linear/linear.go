@@ -1,7 +1,6 @@
-// Package linear judges whether registers that many clients compared, set and read at once behaved as if each operation had happened
-// in one moment between its beginning and its end. Its noun is the History.
+// Package linear checks whether a History of reads and compare-and-set operations on registers is linearizable.
 //
-// Floor: below all; only tests use it. Source: reliability.md 2.3; the search is porcupine's.
+// Floor: below all; only tests use it. Porcupine does the search.
 package linear
 
 import (
@@ -13,15 +12,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Step is an operation on a register: a read, or a write of To where the register holds From. To is another one for each step, and not 0,
-// which a register holds that was never written.
+// Step is a read, or a write of To if the register holds From. To must be unique and not 0, the initial value.
 type Step struct {
 	Key      string
 	Read     bool
 	From, To int
 }
 
-// Result is what came of a step: whether it wrote, and the value that it found.
+// Result says whether a step wrote, and which value it found.
 type Result struct {
 	Applied bool
 	Value   int
@@ -34,7 +32,7 @@ type History struct {
 	ops []*porcupine.Operation
 }
 
-// Begin notes that a step begins at a time. end, which may never be called, notes what came of it.
+// Begin records the start of a step. Call end with its result, or never if the result is unknown.
 func (h *History) Begin(s Step, at int64) (end func(r Result, at int64)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -57,8 +55,8 @@ func (h *History) Check(limit time.Duration) error {
 	return nil
 }
 
-// known leaves out what nobody can tell anything of: reads without an answer, and writes without one whose value nobody has seen. As
-// every value is written once, such a write changed nothing, or was the last.
+// known drops unanswered reads, and unanswered writes whose value nobody saw. Values are unique, so such a write either
+// failed or was the last one.
 func (h *History) known() []porcupine.Operation {
 	type place struct {
 		key   string
@@ -87,7 +85,7 @@ func (h *History) known() []porcupine.Operation {
 	return list
 }
 
-// model is a register that a step reads or changes in one moment.
+// model is an atomic register.
 var model = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		index := map[string]int{}

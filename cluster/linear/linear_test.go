@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestCheck holds that histories are told from each other that no register, and that one, gives.
+// TestCheck checks that linearizable histories pass and others fail.
 func TestCheck(t *testing.T) {
 	for _, c := range []struct {
 		name string
