@@ -1,5 +1,5 @@
-// Package loop runs a state machine of the cluster outside of the simulator: whatever happens to it, a timer, a message or an answer,
-// happens on one goroutine, one after the other. Its noun is the Loop.
+// Package loop runs a state machine outside the simulator. A Loop handles all its timers, messages and answers on one
+// goroutine.
 //
 // Floor: above cluster/messaging.
 package loop
@@ -26,21 +26,20 @@ const maxQueue = 1 << 14
 // ErrBusy is returned to peers whose requests do not fit into the queue.
 var ErrBusy = errors.New("too many requests wait here")
 
-// Loop is a goroutine with a queue, and the world as what runs on it sees it: the methods of a simulator.Host. New makes it, Run lets it
-// begin, Close ends it.
+// Loop is a goroutine with a queue. It offers the same methods as a simulator.Host. Call New, Run and finally Close.
 type Loop struct {
 	net    Network
 	random *rand.Rand
 
 	mu     sync.Mutex
 	queue  []func()
-	timers map[*time.Timer]struct{} // that run: they would keep all that they call for as long
+	timers map[*time.Timer]struct{} // pending timers; Close stops them, so that their closures can be freed
 	closed bool
-	wake   chan struct{} // one place: there is something in the queue, or it is closed
+	wake   chan struct{} // capacity 1; signals new work or Close
 	ended  chan struct{}
 }
 
-// New returns a loop that does not run yet. random is used by nobody else from then on; net and random may be nil for who needs none.
+// New returns a loop that does not run yet. It takes ownership of random. net and random may be nil if unused.
 func New(net Network, random *rand.Rand) *Loop {
 	return &Loop{net: net, random: random, timers: map[*time.Timer]struct{}{}, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
@@ -64,7 +63,7 @@ func (l *Loop) Run() {
 	}
 }
 
-// Post has f called; false means that the loop is closed.
+// Post queues f. It returns false if the loop is closed.
 func (l *Loop) Post(f func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,7 +134,7 @@ func (l *Loop) Call(to netip.AddrPort, m messaging.Message, done func([]byte, er
 	l.net.Call(to, m, func(b []byte, err error) { l.Post(func() { done(b, err) }) })
 }
 
-// Handle has f answer the requests of a verb.
+// Handle sets the handler of a verb.
 func (l *Loop) Handle(v messaging.Verb, f messaging.Handler) {
 	l.net.Handle(v, func(r *messaging.Request, reply func([]byte, error)) {
 		if (l.full() || !l.Post(func() { f(r, reply) })) && reply != nil {
