@@ -1,15 +1,14 @@
-// Package paxos is agreement on the changes of one partition: what an acceptor remembers and answers, and how it is sent. Its nouns are
-// the Ballot and the State. It is pure.
+// Package paxos has the acceptor's State and the messages of per-partition Paxos. It is pure.
 //
-// A change goes through three steps, each at a majority of the partition's replicas, or of those in one data center: with Prepare they
-// promise to take no older ballot and tell what they know, with Propose they accept the change, with Commit they carry it out. Who finds
-// a change that was accepted and not committed finishes it first. Who only reads, or finds that its condition does not hold, proposes
-// an empty change: an older one that a minority accepted unseen can then never come back.
+// A change takes three steps, each on a majority of the partition's replicas (of one data center for LOCAL_SERIAL). In
+// Prepare they promise to refuse older ballots and report their state. In Propose they accept the change. In Commit
+// they apply it. A proposer that finds an accepted, uncommitted change finishes it first. A read or a failed condition
+// proposes an empty change, so that an older change accepted by a minority can never resurface.
 //
-// Majorities meet only among the same voters. So a request says who votes as far as the proposer knows, and an acceptor that knows of others
-// refuses it.
+// Two majorities overlap only if they have the same set of voters. So each request identifies the proposer's set, and
+// an acceptor with a different set refuses it.
 //
-// Floor: above cql/schema. Source: org.apache.cassandra.service.paxos; cluster.md 4.4.
+// Floor: above cql/schema. Source: org.apache.cassandra.service.paxos.
 package paxos
 
 import (
@@ -21,8 +20,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Ballot numbers a round. Time is in microseconds, and is that of what the round writes: no two rounds of a partition have the same.
-// The zero value is no round.
+// Ballot identifies a round. Time, in microseconds, is also the timestamp of its write and is unique per partition. The
+// zero value means no round.
 type Ballot struct {
 	Time int64
 	Node [8]byte // of the proposer
@@ -69,7 +68,7 @@ func (s *State) Propose(b Ballot, proposal []byte) bool {
 	return true
 }
 
-// Commit remembers that a change was carried out; false when one as new was before.
+// Commit records an applied change. It returns false if the same or a newer ballot was already committed.
 func (s *State) Commit(b Ballot, update []byte) bool {
 	if b.Time <= s.Committed.Time {
 		return false
@@ -81,7 +80,7 @@ func (s *State) Commit(b Ballot, update []byte) bool {
 	return true
 }
 
-// Request is what is asked of an acceptor, with the verb that it comes by.
+// Request is a message to an acceptor. The verb says which step it is.
 type Request struct {
 	Table  schema.UUID
 	Key    []byte
@@ -92,13 +91,13 @@ type Request struct {
 	Change []byte
 }
 
-// Reply is an acceptor's answer to Prepare and Propose: whether it did, and what it remembers now.
+// Reply answers Prepare and Propose. It says whether the acceptor agreed, and gives its state.
 type Reply struct {
 	Done bool
 	State
 }
 
-// ErrEncoding is returned when bytes are no request or reply.
+// ErrEncoding reports a malformed request or reply.
 var ErrEncoding = errors.New("malformed paxos message")
 
 func appendBytes(dst, b []byte) []byte {
@@ -126,7 +125,7 @@ func (r *Reply) Append(dst []byte) []byte {
 	return appendBytes(appendBallot(dst, r.Committed), r.Update)
 }
 
-// decoder takes fields off b; after the first that is not there every other is zero and bad is set.
+// decoder reads fields from b. If the input is too short, it sets bad and returns zeros from then on.
 type decoder struct {
 	b   []byte
 	bad bool

@@ -29,7 +29,7 @@ func TestState(t *testing.T) {
 		{func() bool { return s.Propose(at(7, 2), nil) }, true},
 		{func() bool { return s.Commit(at(9, 3), []byte("b")) }, true}, // decided without this acceptor
 		{func() bool { return s.Accepted.IsZero() }, true},
-		{func() bool { return s.Prepare(at(8, 1)) }, false}, // behind what is committed
+		{func() bool { return s.Prepare(at(8, 1)) }, false}, // older than the committed ballot
 		{func() bool { return s.Prepare(at(10, 1)) }, true},
 	} {
 		if got := step.do(); got != step.want {
