@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Host is a machine: a clock, a random source, a disk and a place in the network. What runs on it is given the Host as each of
-// these. A crash ends one life of the host and begins the next.
+// Host is a simulated machine with a clock, a random source, a disk and a network address. A "life" is the time from
+// one start to the next crash.
 type Host struct {
 	world       *World
 	addr        netip.AddrPort
@@ -24,7 +24,7 @@ type Host struct {
 	pausedUntil time.Time
 	epoch       func() uint64
 	handlers    map[messaging.Verb]messaging.Handler
-	asked       []*call // of this life, by others
+	asked       []*call // requests received in this life
 }
 
 // call is a request that was sent to a host.
@@ -70,8 +70,8 @@ func (h *Host) AfterFunc(d time.Duration, f func()) (stop func()) {
 	return func() { e.stopped = true }
 }
 
-// Crash ends the host: its timers and calls are gone, its disk keeps what was synced and some of what was not. Who waits for an answer of
-// it hears that the connection is lost, if anything passes between them.
+// Crash drops the host's timers and calls. Its disk keeps all synced data and some unsynced data. Callers that can
+// reach it see a lost connection.
 func (h *Host) Crash() {
 	h.world.Note("%v crashes", h.addr)
 	for _, c := range h.asked {
@@ -92,25 +92,26 @@ func (h *Host) Move(to netip.AddrPort) {
 	h.world.byAddr[to] = h
 }
 
-// Restart begins the next life of a host that crashed. Whoever runs on it is to be started anew.
+// Restart brings a crashed host back up. The caller must restart the code that ran on it.
 func (h *Host) Restart() {
 	h.world.Note("%v restarts", h.addr)
 	h.reset()
 }
 
-// Pause lets the host do nothing for d; what happens to it meanwhile happens then.
+// Pause freezes the host for d. Its events are delayed until then.
 func (h *Host) Pause(d time.Duration) {
 	h.world.Note("%v pauses for %v", h.addr, d)
 	h.pausedUntil = h.world.now.Add(d)
 }
 
-// Handle has f answer the requests of a verb.
+// Handle sets the handler of a verb.
 func (h *Host) Handle(v messaging.Verb, f messaging.Handler) { h.handlers[v] = f }
 
-// Epoch has f say which epoch of the metadata the host's messages carry.
+// Epoch sets the source of the metadata epoch that the host's messages carry.
 func (h *Host) Epoch(f func() uint64) { h.epoch = f }
 
-// Call sends a request as messaging.Messenger does: done is called once, unless the host crashes before; nil for who wants no answer.
+// Call sends a request like messaging.Messenger. It calls done once, unless the host crashes first. A nil done asks for
+// no answer.
 func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error)) {
 	w, peer := h.world, h.world.byAddr[to]
 	c := &call{from: h, life: h.life, end: func([]byte, error) {}}
@@ -155,7 +156,7 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 	})
 }
 
-// deliver has run called at the host to, once, twice or never, as the network's faults will.
+// deliver schedules run on the receiver once, twice or never, depending on the network's faults.
 func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func()) {
 	n := 1
 	if from != to {

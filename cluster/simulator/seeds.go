@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Seeds says which seeds a test is to run: the first, and how many. They are 1 to count, unless SIMULATOR_SEEDS says how many and SIMULATOR_SEED
-// which is the first; SIMULATOR_SEED alone means that one only.
+// Seeds returns the first seed and the number of seeds for a test: by default 1 and count. SIMULATOR_SEED overrides the
+// first and SIMULATOR_SEEDS the number. SIMULATOR_SEED alone runs just that seed.
 func Seeds(count uint64) (first, n uint64) {
 	first = 1
 	if v, err := strconv.ParseUint(os.Getenv("SIMULATOR_SEED"), 10, 64); err == nil {

@@ -1,10 +1,10 @@
 // Package simulator runs nodes in one goroutine under a virtual clock, so that one seed replays a run: their time, their random
 // numbers, the network between them and their disks come from here. Its nouns are the World and the Host.
 //
-// What runs on a Host starts no goroutine, waits for nothing, and takes no decision from the order of a map: it reacts to the
-// timers and messages that it is given. The trace of two runs of a seed tells whether that holds.
+// Code on a Host must not start goroutines, block, or depend on map order. It only reacts to timers and messages.
+// Comparing the traces of two runs of a seed checks this.
 //
-// Floor: above messaging and storage/vfs; only tests use it. Source: reliability.md 2.1.
+// Floor: above messaging and storage/vfs; only tests use it.
 package simulator
 
 import (
@@ -34,7 +34,7 @@ type Faults struct {
 	PerByte time.Duration
 }
 
-// World is some hosts and what is between them. It is used by one goroutine.
+// World is a set of hosts and their network. It is not safe for concurrent use.
 type World struct {
 	// Faults may be changed between steps.
 	Faults Faults
@@ -43,7 +43,7 @@ type World struct {
 	rand   *rand.Rand
 	now    time.Time
 	events eventQueue
-	order  uint64 // of events of one moment
+	order  uint64 // orders simultaneous events
 	hosts  []*Host
 	byAddr map[netip.AddrPort]*Host
 	cut    map[[2]*Host]bool // from, to
@@ -51,7 +51,7 @@ type World struct {
 	log    func(string)
 }
 
-// New returns an empty world. Runs of one seed that do the same are the same.
+// New returns an empty world. The same seed and the same calls give the same run.
 func New(seed uint64) *World {
 	return &World{
 		seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), now: Start, byAddr: map[netip.AddrPort]*Host{}, cut: map[[2]*Host]bool{},
@@ -59,7 +59,7 @@ func New(seed uint64) *World {
 	}
 }
 
-// Log has f called with a line for each event, for who looks into a run.
+// Log sets a function that receives one line per event, for debugging.
 func (w *World) Log(f func(string)) { w.log = f }
 
 // Now returns the true time, which no host knows.
@@ -71,7 +71,7 @@ func (w *World) Rand() *rand.Rand { return w.rand }
 // Trace returns a hash of all that has happened.
 func (w *World) Trace() uint64 { return w.trace.Sum64() }
 
-// Note adds something to the trace and the log: what a client saw, for one.
+// Note adds a line to the trace and the log, such as a result that a client saw.
 func (w *World) Note(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	w.mark(line)
@@ -83,11 +83,11 @@ func (w *World) Note(format string, args ...any) {
 func (w *World) mark(line string) {
 	var b [8]byte
 	binary.LittleEndian.PutUint64(b[:], uint64(w.now.UnixNano()))
-	_, _ = w.trace.Write(b[:])         // a hash takes all
-	_, _ = w.trace.Write([]byte(line)) // of it
+	_, _ = w.trace.Write(b[:])         // writing to a hash cannot fail
+	_, _ = w.trace.Write([]byte(line)) // likewise
 }
 
-// After calls f in d of true time. It is how a test's load and faults come about.
+// After calls f after d of true time. Tests use it to schedule load and faults.
 func (w *World) After(d time.Duration, f func()) {
 	w.push(&event{at: w.now.Add(max(d, 0)), run: f})
 }
@@ -111,7 +111,7 @@ func (w *World) Step() bool {
 	return false
 }
 
-// Run carries out the events of the next d.
+// Run advances the simulation by d.
 func (w *World) Run(d time.Duration) {
 	end := w.now.Add(d)
 	for len(w.events) > 0 && !w.events[0].at.After(end) {
@@ -136,7 +136,7 @@ func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 // Cut lets no message pass from one host to the other, one way, until Heal.
 func (w *World) Cut(from, to *Host) { w.cut[[2]*Host{from, to}] = true }
 
-// Partition cuts the hosts of some off from all others, both ways.
+// Partition cuts the given hosts off from all others, in both directions.
 func (w *World) Partition(some ...*Host) {
 	in := map[*Host]bool{}
 	for _, h := range some {
@@ -154,7 +154,7 @@ func (w *World) Partition(some ...*Host) {
 // Heal lets all messages pass again; the Faults stay.
 func (w *World) Heal() { clear(w.cut) }
 
-// event is something that happens at a time. Host and life are set when it happens to a host: it is void when that life is over.
+// event is a scheduled call. If it belongs to a host, a crash of that host cancels it.
 type event struct {
 	at      time.Time
 	order   uint64

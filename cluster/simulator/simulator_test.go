@@ -25,7 +25,7 @@ func listen(h *Host) {
 	h.Handle(messaging.Echo, func(r *messaging.Request, reply func([]byte, error)) { reply(r.Body, nil) })
 }
 
-// TestOneSeedOneRun holds that a seed gives the same trace each time, with all faults on, and another seed another one.
+// TestOneSeedOneRun checks that a seed gives the same trace each time, with all faults on, and another seed another one.
 func TestOneSeedOneRun(t *testing.T) {
 	run := func(seed uint64) uint64 {
 		w := world(seed, 4)
@@ -56,7 +56,7 @@ func TestOneSeedOneRun(t *testing.T) {
 	}
 }
 
-// TestCallEndsOnce holds that a call ends exactly once whatever becomes of it, and how.
+// TestCallEndsOnce checks that a call ends exactly once, with the right error, under each fault.
 func TestCallEndsOnce(t *testing.T) {
 	w := world(1, 3)
 	a, b, c := w.Hosts()[0], w.Hosts()[1], w.Hosts()[2]
