@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// definitions holds all tables as text, one a line; a line that begins with blanks goes on with the last one. A line
+// definitions holds all tables as text, one per line; a line that begins with blanks continues the previous one. A line
 //
 //	keyspace NAME STRATEGY OPTION=VALUE...
 //
@@ -29,7 +29,7 @@ import (
 var definitions string
 
 // Keyspaces returns the system keyspaces for schema.NewSnapshot. The tables are shared and immutable; keyspaces and maps are
-// made anew.
+// made again.
 func Keyspaces() []*schema.Keyspace {
 	var all []*schema.Keyspace
 	for _, k := range parsed() {
@@ -202,8 +202,8 @@ func setOption(t *schema.Table, option string) error {
 	return nil
 }
 
-// uncommitted is the index that Cassandra shows on its table of Paxos state. It stands in listings alone: nothing looks rows
-// up by it.
+// uncommitted is the index that Cassandra shows on its table of Paxos state. It only appears in listings: nothing looks
+// rows up by it.
 func uncommitted(t *schema.Table) *schema.Index {
 	return &schema.Index{
 		Name: "PaxosUncommittedIndex", Kind: "CUSTOM", Column: t.PartitionKey[0], Target: schema.TargetFull,

@@ -49,7 +49,7 @@ func TestColumns(t *testing.T) {
 	compare(t, got, golden(t, "columns.golden"))
 }
 
-// TestIDs compares the ids of the real tables; those of virtual ones stand in TestDescribe.
+// TestIDs compares the ids of the real tables; TestDescribe covers the virtual ones.
 func TestIDs(t *testing.T) {
 	var got []string
 	for _, k := range Keyspaces() {
@@ -89,7 +89,7 @@ func TestDescribe(t *testing.T) {
 	}
 }
 
-// TestStored holds which tables the engine keeps.
+// TestStored checks which tables the engine keeps.
 func TestStored(t *testing.T) {
 	for _, k := range Keyspaces() {
 		for _, table := range k.Tables {

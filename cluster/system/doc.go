@@ -1,5 +1,4 @@
-// Package system is the tables that the server itself defines: their definitions, what the node shows in them, and how a read
-// of such rows is answered.
+// Package system defines the system tables, generates their rows and answers reads of them.
 //
 // Three kinds: generated tables (system, system_schema) and virtual ones (system_views, system_virtual_schema) have rows that
 // are made when they are read; stored ones (system_traces, system_auth, system_distributed) are kept by the engine like any

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// writtenAt is the timestamp of all cells, in microseconds: what is made when it is read has no time of its own.
+// writtenAt is the timestamp of all generated cells, in microseconds.
 const writtenAt = 1
 
 // partition is the rows of one key, in clustering order.
@@ -29,9 +29,8 @@ type iterator struct {
 	at, next int
 }
 
-// NewIterator answers r from all rows of its table. Partitions of a virtual table come in the order of their keys, those of
-// others in the order of the ring of p; that is also the order in which r.After stands. Columns that are not wanted are there
-// too. The iterator keeps the values of rows.
+// NewIterator answers r from all rows of its table. Partitions, and r.After, are in key order for virtual tables and in
+// token order otherwise. It returns all columns and retains the values of rows.
 func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator {
 	all := group(p, r.Table, rows)
 	order := func(a, b *partition) int { return comparePartitions(r.Table, a, b) }
@@ -105,8 +104,8 @@ func group(p token.Partitioner, t *schema.Table, rows []Row) []partition {
 	return all
 }
 
-// partitionKey serializes the key of a row: the value itself, or for several columns each with a uint16 length before it and a
-// zero byte behind it.
+// partitionKey serializes the key of a row: the value itself, or for several columns each with a uint16 length before
+// it and a zero byte after it.
 func partitionKey(t *schema.Table, values Row) []byte {
 	if len(t.PartitionKey) == 1 {
 		return values[0]
@@ -119,8 +118,8 @@ func partitionKey(t *schema.Table, values Row) []byte {
 	return key
 }
 
-// makeRow makes cells of values. The ids of a system table's columns are in the order of SELECT *, so the cells are sorted.
-// Multi-cell lists, of which generated tables fill none, are left out.
+// makeRow makes cells of values. The ids of a system table's columns are in the order of SELECT *, so the cells are
+// sorted. Multi-cell lists are left out; no generated table fills one.
 func makeRow(t *schema.Table, values Row) *row.Row {
 	r := &row.Row{Liveness: row.Liveness{Timestamp: writtenAt, Expiry: row.NoLocal}, Deletion: row.Live}
 	n := len(t.PartitionKey)
@@ -187,7 +186,7 @@ func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	return d*side > 0 || d == 0 && !b.Inclusive
 }
 
-// wanted reports whether a row is in the slices, behind position (nil for none) and matches the filter.
+// wanted reports whether a row is in the slices, after position (nil for none) and matches the filter.
 func wanted(r *request.Read, key []byte, one *row.Row, position [][]byte) bool {
 	if position != nil {
 		d := row.CompareClustering(r.Table, one.Clustering, position)

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Ring is what the tables tell of the other nodes, and of the requests that they have to do with.
+// Ring supplies the rows about other nodes and about requests.
 type Ring interface {
 	Gossip() []Gossip
 	Outbound() []Internode
@@ -15,7 +15,7 @@ type Ring interface {
 	PendingHints() []PendingHints
 	// Latencies returns how long requests on each table took.
 	Latencies() []TableLatencies
-	// Estimates returns how much of each table is in the ranges of tokens that this node is the first to answer for.
+	// Estimates returns the size of each table in this node's primary ranges.
 	Estimates() []Estimate
 }
 
@@ -52,7 +52,7 @@ type PendingHints struct {
 // Estimate is a row of system.table_estimates.
 type Estimate struct {
 	Keyspace, Table      string
-	Kind                 string // of range: primary, of the whole ring, or local_primary, of the data center's
+	Kind                 string // "primary" for the whole ring, or "local_primary" for the data center
 	Start, End           string // tokens, the first exclusive
 	MeanSize, Partitions int64  // bytes of a partition, and how many there are
 }

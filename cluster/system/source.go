@@ -6,8 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Source is what the tables tell of the node and its peers. Its methods may be called from any goroutine; what they return is
-// not changed afterwards by either side.
+// Source supplies the rows about the node and its peers. It must be safe for concurrent use. Neither side may modify
+// what it returns.
 type Source interface {
 	Schema() *schema.Snapshot
 	Local() Local

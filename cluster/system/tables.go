@@ -31,8 +31,7 @@ type Tables struct {
 // New returns the tables of a node; p is the cluster's partitioner.
 func New(source Source, p token.Partitioner) *Tables { return &Tables{source, p} }
 
-// Read answers a read of a table that is not stored; rows that are made at once are not waited for, so ctx only ends what was
-// not begun.
+// Read answers a read of a generated or virtual table. It checks ctx only before it starts.
 func (t *Tables) Read(ctx context.Context, r *request.Read) (row.Iterator, error) {
 	rows, err := t.Rows(ctx, r.Table)
 	if err != nil {
@@ -41,7 +40,7 @@ func (t *Tables) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 	return NewIterator(t.ring, rows, r), nil
 }
 
-// Rows returns all rows of a table that is not stored, in no order; none for a table that shows what the node does not have.
+// Rows returns all rows of a generated or virtual table, unordered. Tables about features that Helenus lacks are empty.
 func (t *Tables) Rows(ctx context.Context, table *schema.Table) ([]Row, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -204,8 +203,8 @@ func prepared(s Source, yield func(record)) {
 	}
 }
 
-// settingsText is what a node shows that was given only what is mandatory: a name and a value a line, "null" for null
-// and two quotes for an empty text. Source: system_views.settings of Cassandra 5.0.6.
+// settingsText lists the default settings, one name and value per line. "null" is null, and two quotes are an empty
+// string. Source: system_views.settings of Cassandra 5.0.6.
 //
 //go:embed settings.txt
 var settingsText string
@@ -250,8 +249,8 @@ func settings(s Source, yield func(record)) {
 	}
 }
 
-// set puts a setting under each of the names that Cassandra shows it by: what names a class has its parameters beside it, and many have an
-// older name as well.
+// set stores a setting under all its names in Cassandra. Many have an older name, and a class has separate entries for
+// its parameters.
 func set(all map[string]*string, name, value string) {
 	put := func(name, value string) bool {
 		_, known := all[name]

@@ -148,7 +148,7 @@ func TestEveryTable(t *testing.T) {
 	}
 }
 
-// TestLocal holds what drivers cannot do without (protocol.md 1.7).
+// TestLocal checks the columns of system.local that drivers need.
 func TestLocal(t *testing.T) {
 	tables, s := newNode()
 	table := s.Table("system", "local")
@@ -190,7 +190,7 @@ func TestLocal(t *testing.T) {
 	}
 }
 
-// TestSettings holds that a setting that was given replaces the default, and that virtual tables come in the order of keys.
+// TestSettings checks that a setting that was given replaces the default, and that virtual tables come in the order of keys.
 func TestSettings(t *testing.T) {
 	tables, s := newNode()
 	open := request.KeyBound{Open: true}
