@@ -1,9 +1,8 @@
-// Package upkeep brings every range of the ring round in time: it decides which one a node repairs next, and when. Its noun is the Scheduler, a
-// state machine.
+// Package upkeep schedules automatic repairs. Its Scheduler is a state machine that decides which range a node repairs
+// next, and when.
 //
-// A deletion must be on all replicas before the first of them purges it, gc_grace_seconds later. So each range is repaired within half of that
-// time. It is the turn of the first of its replicas, by the metadata that all nodes agree on; nobody else repairs it, and all replicas are needed
-// anyway, that one too.
+// A tombstone must reach all replicas before one purges it, after gc_grace_seconds. So each range is repaired within
+// half of that time, by its first replica. No other node stands in, because a repair needs all replicas anyway.
 //
 // Floor: above cql/token.
 package upkeep
@@ -19,38 +18,39 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Env is the world of a Scheduler. What it calls it calls one after another, never two things at a time.
+// Env gives a Scheduler its clock. It never runs two callbacks at once.
 type Env interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
 	Rand() *rand.Rand
 }
 
-// Part is what is repaired at a time: the tables of a keyspace in a range.
+// Part is the unit of repair: one range of all tables in a keyspace.
 type Part struct {
 	Keyspace string
 	Range    token.Range
 }
 
-// Options are how a Scheduler sees its node. All must be set. Each is called where the Env calls.
+// Options connect a Scheduler to its node. All must be set. They are called on the Env's goroutine.
 type Options struct {
-	// Parts returns the parts whose turn it is here, and within what time each must come round. There are none while data move, and none in a
-	// cluster of one node.
+	// Parts returns this node's parts and the repair interval of each. There are none during a move or in a single-node
+	// cluster.
 	Parts func() map[Part]time.Duration
 	// Ready reports whether all replicas of a part are up.
 	Ready func(Part) bool
-	// Repair begins to repair a part, and calls done where the Env calls. It gives way to clients, unless it is late.
+	// Repair starts to repair a part and calls done on the Env's goroutine. It yields to client traffic unless late is
+	// set.
 	Repair func(ctx context.Context, p Part, late bool, done func(error))
-	// Keep remembers for the next start when a repair began that has succeeded.
+	// Keep persists the start time of a successful repair.
 	Keep func(p Part, begun time.Time, every time.Duration)
 	Log  *slog.Logger
 }
 
-// State is how far a part is.
+// State is the repair status of a part.
 type State struct {
 	Part
 	Every time.Duration
-	// Last is when the last repair began that succeeded; zero when this node does not know of any.
+	// Last is the start of the last successful repair, or zero if none is known.
 	Last time.Time
 	// Due is when the next one must have succeeded.
 	Due     time.Time
@@ -59,36 +59,36 @@ type State struct {
 	Failure string
 }
 
-// Scheduler is the schedule of one node. Its methods are called where the Env calls.
+// Scheduler is the schedule of one node. Call its methods on the Env's goroutine.
 type Scheduler struct {
 	env    Env
 	opts   Options
 	paused bool
-	known  map[Part]time.Time // when parts were repaired that are not this node's now, or were in an earlier life
+	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
 	parts  map[Part]*part
 	// begun is when the last repair began.
 	begun   time.Time
 	running *part
 	cancel  context.CancelFunc
-	stop    func() // ends the wait for the next look
+	stop    func() // cancels the timer of the next Look
 }
 
-// part is a part whose turn is here.
+// part is a Part that this node owns.
 type part struct {
 	State
-	since  time.Time // it has been this node's
-	again  time.Time // it may be tried, after a failure
+	since  time.Time // when this node became its owner
+	again  time.Time // the earliest retry after a failure
 	warned bool
 }
 
 const (
-	// settleTime is how long a part that has become this node's is left alone: the node whose it was may not have heard of that yet.
+	// settleTime delays the repair of a newly owned part, because its previous owner may not know of the change yet.
 	settleTime = 5 * time.Minute
-	// lookEvery is how often it is looked what is due, leastLook how often at the most.
+	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
 	lookEvery, leastLook = time.Minute, time.Second
 )
 
-// New returns a scheduler. known is what was kept in earlier lives; it is the scheduler's own from then on.
+// New returns a scheduler. known holds the persisted repair times; the scheduler takes ownership of it.
 func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
 	if known == nil {
 		known = map[Part]time.Time{}
@@ -101,7 +101,7 @@ func (s *Scheduler) Start() {
 	s.stop = s.env.AfterFunc(time.Duration(s.env.Rand().Int64N(int64(leastLook))), s.Look)
 }
 
-// Pause ends the repair that goes on and begins no other one until Pause(false).
+// Pause cancels the running repair and starts no other until Pause(false).
 func (s *Scheduler) Pause(on bool) {
 	if s.paused = on; on && s.running != nil {
 		s.cancel()
@@ -111,7 +111,7 @@ func (s *Scheduler) Pause(on bool) {
 // Paused reports whether it is paused.
 func (s *Scheduler) Paused() bool { return s.paused }
 
-// States returns how far each part is, the most urgent first.
+// States returns the status of each part, the most urgent first.
 func (s *Scheduler) States() []State {
 	out := make([]State, 0, len(s.parts))
 	for _, p := range s.sorted() {
@@ -120,8 +120,8 @@ func (s *Scheduler) States() []State {
 	return out
 }
 
-// Look begins the next repair when it is time, and ends one whose turn is elsewhere now. It is called when the metadata have changed, and calls itself
-// from time to time.
+// Look starts the next repair that is due, and cancels one whose part has a new owner. Call it after a metadata change.
+// It also runs periodically.
 func (s *Scheduler) Look() {
 	now := s.env.Now()
 	least := s.take(s.opts.Parts(), now)
@@ -141,12 +141,12 @@ func (s *Scheduler) Look() {
 	s.stop = s.env.AfterFunc(again, s.Look)
 }
 
-// take learns which parts are this node's, and returns the least time in which one must come round.
+// take updates this node's parts and returns their shortest interval.
 func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least time.Duration) {
 	for key, p := range s.parts {
 		if _, ours := parts[key]; !ours {
 			delete(s.parts, key)
-			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every { // it may come back: parts have no turn while data move
+			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every { // it may come back: parts have no owner during a move
 				s.known[key] = p.Last
 			}
 		}
@@ -163,15 +163,14 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		}
 		p.Every = every
 		p.Due = p.Last.Add(every)
-		if p.Last.IsZero() { // whose turn it was before may have let most of the time pass
+		if p.Last.IsZero() { // the previous owner may have used up most of the interval
 			p.Due = p.since.Add(every / 4)
 		}
 	}
 	return least
 }
 
-// gap is the time from the start of a repair to that of the next one, which must come round in some time: a round takes a quarter of that if all
-// goes well.
+// gap returns the time between the starts of two repairs, so that all parts together take a quarter of the interval.
 func (s *Scheduler) gap(every time.Duration) time.Duration {
 	return every / 4 / time.Duration(len(s.parts))
 }

@@ -22,7 +22,7 @@ type testRing struct {
 	world   *simulator.World
 	nodes   []*testNode
 	parts   []Part
-	epochs  []map[Part]int // the owner of each part, as the metadata had it one after the other
+	epochs  []map[Part]int // the owner of each part in each epoch
 	running map[Part]int   // the node that repairs it
 	last    map[Part]time.Time
 	repairs int
@@ -38,11 +38,11 @@ type testNode struct {
 	s     *Scheduler
 }
 
-// every is the time in which each part is to come round.
+// every is the repair interval of each part.
 const every = 4 * time.Hour
 
-// TestUpkeep runs a ring for a day in which nodes crash, repairs fail, and parts go from one node to another, of which both hear late. Each part comes
-// round in time, and never do two nodes repair it at the same time.
+// TestUpkeep simulates a day in which nodes crash, repairs fail, and parts change owners, who learn of it late. Each
+// part must be repaired in time, and never by two nodes at once.
 func TestUpkeep(t *testing.T) {
 	first, count := simulator.Seeds(10)
 	repairs, worst := 0, time.Duration(0)
@@ -94,7 +94,7 @@ func aDay(t *testing.T, seed uint64) *testRing {
 	return r
 }
 
-// cameRound holds that a part was not left alone for too long.
+// cameRound checks that a part was repaired in time.
 func (r *testRing) cameRound(p Part, now time.Time) {
 	alone := now.Sub(r.last[p])
 	r.worst = max(r.worst, alone)
@@ -181,7 +181,7 @@ func (n *testNode) start() {
 	n.s.Start()
 }
 
-// TestPause ends a repair, begins none while it lasts, and goes on afterwards.
+// TestPause checks that a pause cancels the running repair and that repairs resume only afterwards.
 func TestPause(t *testing.T) {
 	w := simulator.New(1)
 	h := w.AddHost(netip.MustParseAddrPort("127.0.0.1:7000"))
