@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// TestPointInTime truncates a table by mistake and gets back what was written until some time, from segments of the commit log that
-// archive_command has kept.
+// TestPointInTime truncates a table, then restores it to a point in time from archived commit log segments.
 func TestPointInTime(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {

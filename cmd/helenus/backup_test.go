@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestBackup loses a table by TRUNCATE and by DROP, and gets it back from the snapshots that were made by hand and of
-// themselves, and from incremental backups.
+// TestBackup restores a truncated and a dropped table from manual snapshots, automatic snapshots and incremental
+// backups.
 func TestBackup(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 	cassandraConf = "/etc/cassandra"
 )
 
-// property is a setting that was given as a system property of Java's, -Dname=value.
+// property is a setting given as a Java system property, -Dname=value.
 type property struct{ name, setting, value string }
 
 // cassandraCommand starts a node as Cassandra's own program is called: with its flags, its configuration file and its folders.
@@ -57,7 +57,7 @@ func cassandraCommand() *cobra.Command {
 		if *heap != "" || *crash != "" {
 			log.Warn("-H and -E have no effect: there is no Java machine")
 		}
-		_ = *root // Helenus does not mind
+		_ = *root // accepted and ignored: Helenus may run as root
 		if *pidFile != "" {
 			f.pidFile = *pidFile
 		}
@@ -72,7 +72,7 @@ func cassandraCommand() *cobra.Command {
 	return cmd
 }
 
-// likeCassandra gives f the file and the folder that Cassandra has when nothing else is said. Neither needs to be there.
+// likeCassandra sets Cassandra's default configuration file and data folder. Neither has to exist.
 func (f *startFlags) likeCassandra(flags *pflag.FlagSet) error {
 	if _, err := os.Stat(cassandraHome); err == nil && f.home == "" {
 		f.home = cassandraHome
@@ -98,8 +98,8 @@ var propertySettings = map[string]string{
 	"cassandra.replace_address_first_boot": "replace_address_first_boot",
 }
 
-// propertyRefusals are system properties that ask for what a node does not do; to start it without that would be wrong. The value is the one that
-// asks for nothing.
+// propertyRefusals are system properties for unsupported features, which must not be ignored. Each maps to its one
+// harmless value.
 var propertyRefusals = map[string]string{
 	"cassandra.join_ring": "true", "cassandra.write_survey": "false",
 	"cassandra.start_native_transport": "true",
@@ -115,7 +115,7 @@ func extraProperties() (out []string) {
 	return out
 }
 
-// define takes system properties.
+// define applies system properties.
 func (f *startFlags) define(flags *pflag.FlagSet, properties []string, log *slog.Logger) error {
 	for _, p := range properties {
 		name, value, _ := strings.Cut(p, "=")
@@ -148,7 +148,7 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string, log *slog
 	return nil
 }
 
-// ownWorkings reports whether a system property steers only how Cassandra or Java get their work done.
+// ownWorkings reports whether a system property only tunes the internals of Cassandra or Java.
 func ownWorkings(name string) bool {
 	switch name {
 	case "cassandra-foreground", "cassandra.skip_wait_for_gossip_to_settle", "cassandra.ring_delay_ms", "cassandra.superuser_setup_delay_ms",

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// threeNodes returns `make cluster` on ports that are free, without its building.
+// threeNodes returns the command that `make cluster` runs, on free ports.
 func threeNodes(t *testing.T) (cmd *exec.Cmd, port string, out *bytes.Buffer) {
 	t.Helper()
 	script, err := filepath.Abs("../../integration/cluster.sh")
@@ -25,7 +25,7 @@ func threeNodes(t *testing.T) (cmd *exec.Cmd, port string, out *bytes.Buffer) {
 	return cmd, port, out
 }
 
-// TestThreeNodes holds that the processes of make cluster say which they are, and end together.
+// TestThreeNodes checks that the processes of make cluster label their logs, and end together.
 func TestThreeNodes(t *testing.T) {
 	cmd, port, out := threeNodes(t)
 	if err := cmd.Start(); err != nil {
@@ -62,7 +62,7 @@ func TestThreeNodes(t *testing.T) {
 	}
 }
 
-// TestThreeNodesTakenPort holds that make cluster fails when one node has no port.
+// TestThreeNodesTakenPort checks that make cluster fails when one node has no port.
 func TestThreeNodesTakenPort(t *testing.T) {
 	cmd, port, out := threeNodes(t)
 	l, err := net.Listen("tcp", "127.0.0.2:"+port)

@@ -15,14 +15,14 @@ import (
 // containerPrefix begins the environment variables of Cassandra's official container image.
 const containerPrefix = "CASSANDRA_"
 
-// containerSettings are those of them that set what cassandra.yaml does, in the order in which they are taken.
+// containerSettings are the variables that map to cassandra.yaml settings, in the order in which they are applied.
 var containerSettings = []string{
 	"cluster_name", "num_tokens", "endpoint_snitch", "listen_address", "broadcast_address", "broadcast_rpc_address", "rpc_address",
 }
 
-// fromContainer takes the variables of Cassandra's official container image over cfg. An empty variable is none, "auto" is the machine's own address, and
-// what is not given follows from the others as it does there. But for an address, a node listens on loopback alone, in a container too.
-// Source: docker-library/cassandra, docker-entrypoint.sh.
+// fromContainer applies the variables of Cassandra's official image to cfg. An empty variable counts as unset, "auto"
+// means the machine's address, and defaults are derived as in the image. Without an address variable the node listens
+// only on loopback. Source: docker-library/cassandra, docker-entrypoint.sh.
 func fromContainer(cfg *config.Config, log *slog.Logger) error {
 	given := map[string]string{}
 	for _, name := range append([]string{"seeds", "name", "start_rpc", "dc", "rack"}, containerSettings...) {
@@ -71,8 +71,8 @@ func setContainer(cfg *config.Config, variable, setting, value string) error {
 	return err
 }
 
-// placeFromContainer takes the data center or the rack into at. As in the image they count with a snitch that reads cassandra-rackdc.properties, and stand
-// for its lines; dir is where that file is, "" for nowhere.
+// placeFromContainer sets *at from the data center or rack variable. As in the image, this works only with a snitch
+// that reads cassandra-rackdc.properties. dir is that file's folder, or "".
 func placeFromContainer(cfg *config.Config, dir, name string, at *string, log *slog.Logger) {
 	variable := containerPrefix + strings.ToUpper(name)
 	value, reads := os.Getenv(variable), config.SnitchReadsFile(cfg.Snitch)
@@ -87,7 +87,7 @@ func placeFromContainer(cfg *config.Config, dir, name string, at *string, log *s
 	}
 }
 
-// beyondLoopback reports whether one of some seeds is another machine.
+// beyondLoopback reports whether any seed is on another machine.
 func beyondLoopback(seeds string) bool {
 	for s := range strings.FieldsFuncSeq(seeds, func(r rune) bool { return r == ',' || r == ' ' }) {
 		host := s

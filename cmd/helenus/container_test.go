@@ -36,14 +36,14 @@ func settled(t *testing.T, args []string, variables ...string) (*config.Config, 
 	return cfg, log.String()
 }
 
-// TestContainerVariables holds what each variable of Cassandra's container image does, with the image's own values and defaults.
+// TestContainerVariables checks what each variable of Cassandra's container image does, with the image's own values and defaults.
 func TestContainerVariables(t *testing.T) {
 	self := instance.Outward()
 	for _, v := range []struct {
 		name      string
 		variables []string
 		want      func(c *config.Config) bool
-		log       string // "" for a silent one
+		log       string // "" if nothing is logged
 	}{
 		{"name and tokens", []string{"CASSANDRA_CLUSTER_NAME=Shop", "CASSANDRA_NUM_TOKENS=8"},
 			func(c *config.Config) bool { return c.ClusterName == "Shop" && c.NumTokens == 8 }, ""},
@@ -85,7 +85,7 @@ func TestContainerVariables(t *testing.T) {
 	}
 }
 
-// TestContainerOrder holds that the file is the weakest, then come the variables of Cassandra's image, those of Helenus, and the flags.
+// TestContainerOrder checks the precedence, lowest first: file, CASSANDRA_ variables, HELENUS_ variables, flags.
 func TestContainerOrder(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "cassandra.yaml")
 	if err := os.WriteFile(file, []byte("cluster_name: file\n"), 0o644); err != nil {

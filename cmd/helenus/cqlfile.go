@@ -8,8 +8,8 @@ type cqlStatement struct {
 	line int
 }
 
-// splitCQL takes a text apart at the semicolons that end its statements, as cqlsh does: those in strings, names and comments, and those between the
-// statements of a batch, end none. rest is what follows the last one, with an empty text when that is blank.
+// splitCQL splits text into statements, as cqlsh does. It ignores semicolons inside strings, quoted names, comments and
+// batches. rest is an unterminated last statement; its text is empty if there is none.
 func splitCQL(text string) (list []cqlStatement, rest cqlStatement) {
 	var words [3]string // the first word of the statement and the last two, in upper case
 	start, line, counted := -1, 1, 0
@@ -42,7 +42,8 @@ func splitCQL(text string) (list []cqlStatement, rest cqlStatement) {
 	return list, rest
 }
 
-// tokenEnd returns where the piece of text ends that begins at i, and the piece, which is "" for blanks and comments. What is not closed goes to the end.
+// tokenEnd returns the token that starts at i and its end. The token is "" for white space and comments. An unclosed
+// token extends to the end of text.
 func tokenEnd(text string, i int) (end int, word string) {
 	upTo := func(from int, close string) int {
 		if n := strings.Index(text[from:], close); n >= 0 {

@@ -19,7 +19,7 @@ type demoTalk struct {
 	lines chan string
 }
 
-// say gives a command, "" for none, and returns the first line of the answers that holds a text.
+// say sends a command, unless it is empty, and returns the first output line that contains want.
 func (d *demoTalk) say(command, want string) string {
 	d.t.Helper()
 	if command != "" {

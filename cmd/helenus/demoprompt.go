@@ -29,7 +29,7 @@ With a copy on each of three nodes, QUORUM works while two of them reach each ot
 // demoPrompt is shown to people, not to scripts.
 const demoPrompt = "demo> "
 
-// obey carries out commands until ctx or the input ends, or one says so.
+// obey runs commands until ctx or the input ends, or the user quits.
 func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 	prompt := ""
 	if f, ok := in.(*os.File); ok {
@@ -38,7 +38,7 @@ func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 		}
 	}
 	lines := make(chan string)
-	go func() { // a read of a terminal cannot be broken off: it ends with the process
+	go func() { // a terminal read cannot be interrupted; it ends with the process
 		defer close(lines)
 		for s := bufio.NewScanner(in); s.Scan(); {
 			select {
@@ -63,7 +63,7 @@ func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 }
 
-// command carries out one command, and says what came of it.
+// command runs one command and prints its result.
 func (d *demo) command(ctx context.Context, out io.Writer, words []string) {
 	switch words[0] {
 	case "help":
@@ -141,7 +141,7 @@ func (d *demo) remove(ctx context.Context, out io.Writer, x *localring.Node) err
 	return nil
 }
 
-// suffer does to a node what a command says.
+// suffer injects or heals the fault that a command names.
 func suffer(ctx context.Context, out io.Writer, x *localring.Node, what string) error {
 	if dead := !x.Runs(); dead != (what == "revive") {
 		return fmt.Errorf("node %d is %s already", x.Number, map[bool]string{true: "dead", false: "alive"}[dead])
@@ -164,7 +164,7 @@ func suffer(ctx context.Context, out io.Writer, x *localring.Node, what string) 
 	return nil
 }
 
-// status says how the nodes are, and whom each can reach.
+// status prints each node's state and the peers that it can reach.
 func (d *demo) status(out io.Writer) {
 	for _, x := range d.ring.Nodes {
 		fmt.Fprintf(out, "  node %d  %-15s  %s\n", x.Number, x.Address(), d.state(x))

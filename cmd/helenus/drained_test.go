@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// drained holds what nodetool drain has left of a Cassandra 5.0.6: the folders data, without those of the system but its schema, and commitlog, whose
-// segment is cut to 4 KiB. drained.json has the rows that this Cassandra gave. HELENUS_JUDGE=HOST:PORT reads them anew.
+// drained holds the folders of a drained Cassandra 5.0.6. Of the system keyspaces only system_schema is kept, and the
+// commit log segment is cut to 4 KiB. drained.json has the rows that Cassandra returned; HELENUS_JUDGE=HOST:PORT
+// records them again.
 const drained = "testdata/drained"
 
 // drainedReads are of tables of all kinds: collections, user types, counters, statics, TTLs, each compression, vectors, indexes, a dropped column.

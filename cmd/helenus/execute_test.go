@@ -145,8 +145,8 @@ const (
 	depth      = 64 // requests in one block
 )
 
-// TestExecuteAllocations holds what one EXECUTE costs the server in allocations: none for an insert into table and log but what
-// grows, 12 for a read.
+// TestExecuteAllocations bounds the server's allocations per EXECUTE: none for an insert, apart from growing buffers,
+// and 12 for a read.
 func TestExecuteAllocations(t *testing.T) {
 	if raceDetector {
 		t.Skip("pools drop what they hold under the race detector")
@@ -198,7 +198,7 @@ func BenchmarkInsert(b *testing.B) { benchmarkExecute(b, insertText, voidBytes, 
 // BenchmarkSelect is one EXECUTE that reads one row, likewise.
 func BenchmarkSelect(b *testing.B) { benchmarkExecute(b, selectText, rowBytes, key) }
 
-// TestLiteralsStayApart holds that the literals of one statement never reach the execution of another, whatever is pooled.
+// TestLiteralsStayApart checks that the literals of one statement never reach the execution of another, whatever is pooled.
 func TestLiteralsStayApart(t *testing.T) {
 	r := benchNode(t, true)
 	for pk := range 9 {
@@ -220,7 +220,7 @@ func TestLiteralsStayApart(t *testing.T) {
 	}
 }
 
-// TestPagingSurvivesAlter holds that a column added between two pages does not end the paging (the Node.js driver's suite).
+// TestPagingSurvivesAlter checks that a column added between two pages does not end the paging (the Node.js driver's suite).
 func TestPagingSurvivesAlter(t *testing.T) {
 	r := benchNode(t, true)
 	r.query("INSERT INTO b.t (pk, ck, v) VALUES (1, 1, 0x01)")

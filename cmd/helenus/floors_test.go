@@ -81,7 +81,7 @@ var floors = map[string]string{
 	"cmd/helenus/bench":     "cql cql/types cql/wire",
 }
 
-// TestFloors holds that packages import only downward. It walks the tree in this process: a test that asked the go command
+// TestFloors checks that packages import only downward. It walks the tree in this process: a test that asked the go command
 // would be cached and stay green when an import is added.
 func TestFloors(t *testing.T) {
 	root := filepath.Join("..", "..")

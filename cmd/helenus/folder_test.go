@@ -58,8 +58,8 @@ func put(t *testing.T, root string, names ...string) {
 	}
 }
 
-// TestStrangersFolders starts a node, an import and a look into the metadata on folders that are somebody else's. Each is told whose they are, and
-// leaves them as they were, to the byte.
+// TestStrangersFolders runs start, import and the metadata tools on foreign folders. Each must say what the folder is
+// and leave every byte unchanged.
 func TestStrangersFolders(t *testing.T) {
 	const leftAlone = "left alone"
 	five := []string{"data/system/local-7ad54392bcdd35a684174e047860b377/nb-1-big-Data.db", "data/system_schema/tables-afddfb9dbc1e30688056eed6c302ba09/nb-7-big-TOC.txt",
@@ -69,7 +69,7 @@ func TestStrangersFolders(t *testing.T) {
 	for _, v := range []struct {
 		name  string
 		files []string
-		data  string            // of the folders, the one given as that of the data; "" for a new one
+		data  string            // the folder given as --data-dir; "" for a new one
 		env   map[string]string // settings that name other folders
 		want  string
 	}{
@@ -113,7 +113,7 @@ func TestStrangersFolders(t *testing.T) {
 	}
 }
 
-// TestOwnFolderOtherwise starts a node on the folder of another cluster's, and of a newer version's node: both stay as they are.
+// TestOwnFolderOtherwise checks that the folders of another cluster and of a newer version are refused and unchanged.
 func TestOwnFolderOtherwise(t *testing.T) {
 	root := t.TempDir()
 	data, log := filepath.Join(root, "data"), filepath.Join(root, "log")
@@ -163,7 +163,7 @@ func TestOwnFolderOtherwise(t *testing.T) {
 	n.stop(t)
 }
 
-// TestImportMakesNothing holds that an import of what is not there leaves no folder behind.
+// TestImportMakesNothing checks that an import of what is not there leaves no folder behind.
 func TestImportMakesNothing(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "q")
 	if code, out, errs := call(t, "import", "/nothere", "--data-dir", data); code == 0 || !strings.Contains(errs, "/nothere does not exist") {

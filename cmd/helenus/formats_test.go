@@ -20,7 +20,7 @@ import (
 )
 
 // formats holds a folder of a node for each version of the formats, N.tar.gz, and the rows that were read of it then, N.json. Half of the rows are
-// in tables on disk, half in the commit log alone: the process was killed.
+// in SSTables, half in the commit log alone: the process was killed.
 const formats = "testdata/formats"
 
 // formatWrites make the folder; formatReads are compared. A line that begins with ! is a verb of nodetool.
@@ -82,7 +82,7 @@ func TestFormats(t *testing.T) {
 			}
 			n.stop(t)
 		}
-		// The way back: the program that wrote the folder opens it still.
+		// Downgrade: the release that wrote the folder must still be able to open it.
 		if m, err := format.ReadMark(vfs.OS{}, data); err != nil || m.Version != v {
 			t.Errorf("format %d: opening it has brought the folder to %+v, %v", v, m, err)
 		}
@@ -161,7 +161,7 @@ func pack(t *testing.T, root, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	z, _ := gzip.NewWriterLevel(out, gzip.BestCompression) // the level is one that there is
+	z, _ := gzip.NewWriterLevel(out, gzip.BestCompression) // the level is valid
 	w := tar.NewWriter(z)
 	err = filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {

@@ -17,18 +17,18 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// goldenLive holds what a Cassandra wrote, one folder a table and format, with the rows that its driver read, beside the
-// repository.
+// goldenLive holds SSTables written by Cassandra, one folder per table and format, with the rows that its driver read.
+// It is outside the repository.
 const goldenLive = "../../../shared/golden-sstables/live-5.0.6"
 
-// goldenRows is rows.json: of each row the values as text, then in hexadecimal.
+// goldenRows is rows.json: each row's values as text and in hexadecimal.
 type goldenRows struct {
 	Table   string
 	Columns []struct{ Name string }
 	Rows    [][][]any
 }
 
-// hex returns the values of a row in hexadecimal, "null" for null and "*" for one that is told as text alone.
+// hex returns the values of a row in hexadecimal, "null" for null and "*" for one that is recorded only as text.
 func (g *goldenRows) hex(row int) []string {
 	out := make([]string, len(g.Columns))
 	for i := range out {

@@ -19,7 +19,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// importCommand takes in the data of a Cassandra node while no node is running on the folder.
+// importCommand imports a Cassandra node's data into the folder of a stopped node.
 func importCommand() *cobra.Command {
 	var f startFlags
 	var o cluster.ForeignOptions
@@ -58,7 +58,7 @@ func importCommand() *cobra.Command {
 			}
 			dirs[i] = filepath.ToSlash(dirs[i])
 		}
-		// The foreign folders come first: one that cannot be imported leaves no folder behind.
+		// Check the source first, so that a failed import creates no folder.
 		found, err := cluster.ReadForeign(ctx, vfs.OS{}, dirs, o)
 		if err != nil {
 			return err
@@ -68,7 +68,7 @@ func importCommand() *cobra.Command {
 			return instance.ConfigError{Err: err}
 		}
 		b.Obey()
-		cfg.MaterializedViews = true // there were some
+		cfg.MaterializedViews = true // the source has views
 		made, err := instance.NodeOptions(cfg, &f.Options, &b, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(cfg.NativePort)), log)
 		if err != nil {
 			return err

@@ -18,15 +18,16 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// initFiles are the *.cql files that a new node runs before it has clients. A mark in the folder of the data says how far they are: it is made before
-// anything else is, and removed at the end, so that each statement runs once, whatever ends the node meanwhile.
+// initFiles are the *.cql files that a new node runs before it serves clients. A marker file in the data folder records
+// the progress. It is created first and removed last, so that an interrupted start resumes where it stopped.
 type initFiles struct {
 	paths []string
 	mark  string // "" for a node in memory
 	log   *slog.Logger
 }
 
-// findInitFiles returns what is to be run, and marks the folder of a new node. A node that was there before runs nothing unless it is marked.
+// findInitFiles returns the files to run and creates the marker for a new node. An existing node runs them only if it
+// still has the marker.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger) (*initFiles, error) {
 	if f.initDir == "" {
 		return nil, nil
@@ -69,7 +70,8 @@ func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger) (*initFi
 	return i, vfs.OS{}.SyncDir(filepath.ToSlash(cfg.DataDir))
 }
 
-// run runs the files on a node that has no clients yet, in the order of their names. A node that joined others runs none: the first of them did.
+// run executes the files in name order. A node that joined an existing cluster skips them, because the first node ran
+// them.
 func (i *initFiles) run(ctx context.Context, r *instance.Instance) error {
 	if i == nil {
 		return nil
@@ -109,18 +111,18 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance) error {
 	return i.finish()
 }
 
-// runFile runs the statements of a file from one on.
+// runFile runs a file's statements, starting at index from.
 func (i *initFiles) runFile(c *instance.Insider, path string, from int) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	list, rest := splitCQL(strings.TrimPrefix(string(text), "\ufeff"))
-	if rest.text != "" { // it may be half of what was meant
+	if rest.text != "" { // it may be a truncated statement
 		return fmt.Errorf("%s:%d: the last statement has no semicolon. Nothing of the file was run", path, rest.line)
 	}
 	for n, st := range list {
-		if n < from && !useStatement.MatchString(st.text) { // the keyspace is the connection's
+		if n < from && !useStatement.MatchString(st.text) { // repeat USE, because this is a new connection
 			continue
 		}
 		if err := c.Query(st.text); err != nil {
@@ -138,7 +140,8 @@ var (
 	errorLine    = regexp.MustCompile(`^line (\d+):\d+ `)
 )
 
-// atLine puts the line of the file before the error of a statement that begins at first. An error that names a line counts from there.
+// atLine prefixes err with its line in the file. first is the statement's first line; a line number in err is relative
+// to it.
 func atLine(err error, first int) error {
 	text := err.Error()
 	if m := errorLine.FindStringSubmatch(text); m != nil {
@@ -150,7 +153,7 @@ func atLine(err error, first int) error {
 	return fmt.Errorf("%d: %s", first, text)
 }
 
-// progress is how many statements of a file have run; those of the files before it all have.
+// progress names a file and how many of its statements have run. All earlier files are complete.
 type progress struct {
 	file       string
 	statements int

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestSplitCQL holds where statements of a file begin and end.
+// TestSplitCQL checks where statements of a file begin and end.
 func TestSplitCQL(t *testing.T) {
 	for _, v := range []struct {
 		text string
@@ -29,7 +29,8 @@ func TestSplitCQL(t *testing.T) {
 	}
 }
 
-// TestInitFiles holds that each statement for a new node runs once, also when one of them fails at first, and that a node that was there runs none.
+// TestInitFiles checks that a new node runs each statement once, even after a failed start, and that an existing node
+// runs none.
 func TestInitFiles(t *testing.T) {
 	data, files := filepath.Join(t.TempDir(), "data"), t.TempDir()
 	write := func(name, text string) {

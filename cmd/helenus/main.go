@@ -63,7 +63,7 @@ func run(args []string) int {
 	return 1
 }
 
-// exitCode ends the program; what there is to say has been said.
+// exitCode is an error that ends the program without a further message.
 type exitCode int
 
 func (exitCode) Error() string { return "exit" }

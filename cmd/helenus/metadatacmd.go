@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// metadataCommand holds the tools for what a stopped node knows of its cluster.
+// metadataCommand holds the tools for the metadata log of a stopped node.
 func metadataCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{

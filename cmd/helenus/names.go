@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
 )
 
-// calledAs carries out one call of the program by a name: links to it stand for the programs of Cassandra and of its container image.
+// calledAs dispatches on the program's name, so that links can stand in for Cassandra's programs and its image's entry
+// point.
 func calledAs(name string, args []string) int {
 	switch name = strings.TrimSuffix(name, ".exe"); name {
 	case "nodetool", "cassandra":
@@ -22,9 +23,8 @@ func calledAs(name string, args []string) int {
 	return run(args)
 }
 
-// containerDefaults are the variables that the entry point of Cassandra's image has when they are not set, and ours for what is the same in it:
-// everybody is served without a login, who can reach the container.
-// Source: docker-library/cassandra, docker-entrypoint.sh.
+// containerDefaults are the defaults of Cassandra's image, plus the Helenus variables that match its behaviour: anybody
+// who can reach the container is served without a login. Source: docker-library/cassandra, docker-entrypoint.sh.
 var containerDefaults = [][2]string{
 	{"CASSANDRA_RPC_ADDRESS", "0.0.0.0"},
 	{"CASSANDRA_LISTEN_ADDRESS", "auto"},
@@ -32,7 +32,7 @@ var containerDefaults = [][2]string{
 	{"HELENUS_INIT_DIR", "/docker-entrypoint-initdb.d"},
 }
 
-// entrypoint starts what a container was told to run: a node when that is nothing, flags alone or "cassandra".
+// entrypoint runs a container's command. No command, only flags, or "cassandra" starts a node.
 func entrypoint(args []string) int {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		args = append([]string{"cassandra", "-f"}, args...)
@@ -56,7 +56,8 @@ func entrypoint(args []string) int {
 	return run(args)
 }
 
-// fillEnvironment sets those of containerDefaults that are not set. An empty variable is set: the configuration file counts then.
+// fillEnvironment applies containerDefaults to unset variables. An empty variable stays empty, so the configuration
+// file applies.
 func fillEnvironment() error {
 	for _, d := range containerDefaults {
 		if _, set := os.LookupEnv(d[0]); set {

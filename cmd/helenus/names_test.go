@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// named returns the command as a link of another name starts it. Its folders are the test's own.
+// named prepares to run the program through a link with another name, in the test's own folders.
 func named(t *testing.T, name string, args ...string) (cmdArgs []string, env []string) {
 	t.Helper()
 	bin := t.TempDir()
@@ -23,7 +23,7 @@ func named(t *testing.T, name string, args ...string) (cmdArgs []string, env []s
 	return append([]string{name}, args...), []string{"PATH=" + bin, "CASSANDRA_CONF=" + t.TempDir()}
 }
 
-// TestNames holds what the program does under the names of Cassandra's programs.
+// TestNames checks what the program does under the names of Cassandra's programs.
 func TestNames(t *testing.T) {
 	for _, v := range []struct {
 		name, args string
@@ -51,7 +51,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestCassandra holds that a node is started by Cassandra's flags, with the file and the folder that Cassandra has.
+// TestCassandra checks that a node is started by Cassandra's flags, with the file and the folder that Cassandra has.
 func TestCassandra(t *testing.T) {
 	cmd := command(t)
 	home, pid := t.TempDir(), filepath.Join(t.TempDir(), "pid")
@@ -95,10 +95,10 @@ func TestCassandra(t *testing.T) {
 	}
 }
 
-// TestFillEnvironment holds that a container serves everybody unless it was told where, as Cassandra's does.
+// TestFillEnvironment checks that a container listens on all addresses by default, as Cassandra's does.
 func TestFillEnvironment(t *testing.T) {
 	for _, d := range containerDefaults {
-		t.Setenv(d[0], "") // so that the test gives back what was there
+		t.Setenv(d[0], "") // restores the old value after the test
 		if err := os.Unsetenv(d[0]); err != nil {
 			t.Fatal(err)
 		}
@@ -117,7 +117,7 @@ func TestFillEnvironment(t *testing.T) {
 	}
 }
 
-// TestCommitOf holds how a binary knows its commit, however it was built.
+// TestCommitOf checks how a binary knows its commit, however it was built.
 func TestCommitOf(t *testing.T) {
 	vcs := func(s ...string) (list []debug.BuildSetting) {
 		for i := 0; i < len(s); i += 2 {

@@ -2,5 +2,5 @@
 
 package main
 
-// raceDetector says whether the race detector is on, under which pools drop what they hold and allocations count nothing.
+// raceDetector says whether the race detector is on. It makes pools drop items, so allocation counts are meaningless.
 const raceDetector = false

@@ -23,7 +23,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err != nil {
 		return instance.ConfigError{Err: err}
 	}
-	if !f.Memory { // else tables are bounded by nothing, and the collector could not keep what is asked of it
+	if !f.Memory { // in-memory tables are unbounded, so the collector could not meet a limit
 		b.Obey()
 		var garbage sync.WaitGroup
 		defer garbage.Wait()

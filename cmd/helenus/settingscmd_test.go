@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestConfigurationPage holds that docs/configuration.md is what the program prints.
+// TestConfigurationPage checks that docs/configuration.md is what the program prints.
 func TestConfigurationPage(t *testing.T) {
 	page, err := os.ReadFile("../../docs/configuration.md")
 	if err != nil {

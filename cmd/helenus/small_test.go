@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// TestSmallNode loads a node that may have 128 MiB, with values that fill its memtables again and again, and holds that it stays
-// within them and a tenth more. HELENUS_SMALL says for how long, like 60s; without it that is a moment.
+// TestSmallNode writes enough to a 128 MiB node to fill its memtables repeatedly. It may exceed the limit by at most 10
+// %. HELENUS_SMALL sets a longer duration, such as 60s.
 func TestSmallNode(t *testing.T) {
 	if raceDetector {
 		t.Skip("the race detector takes more memory than the node")

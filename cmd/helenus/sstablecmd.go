@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// sstableCommand holds the tools for Cassandra's tables as files: no node, no schema.
+// sstableCommand holds the SSTable tools. They need no node or schema.
 func sstableCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sstable",
@@ -110,13 +110,13 @@ func sstableVerifyCommand() *cobra.Command {
 	}
 }
 
-// tableFile is a table named by a caller.
+// tableFile is an SSTable named on the command line.
 type tableFile struct {
 	dir  string
 	desc sstable.Descriptor
 }
 
-// String returns what the paths of the table's files begin with.
+// String returns the common path prefix of the SSTable's files.
 func (t tableFile) String() string { return path.Join(t.dir, t.desc.String()) }
 
 // open opens the table for as long as f takes.
@@ -129,7 +129,7 @@ func (t tableFile) open(f func(r *sstable.Reader, dir string) error) error {
 	return f(r, t.dir)
 }
 
-// eachTable opens one table after the other, up to the first error, which it names.
+// eachTable calls f for each SSTable. It stops at the first error and adds the SSTable's name to it.
 func eachTable(args []string, f func(r *sstable.Reader, dir string) error) error {
 	tables, err := findTables(args)
 	if err != nil {

@@ -79,7 +79,7 @@ func TestSSTableVerifyDamage(t *testing.T) {
 	}
 }
 
-// TestSSTableCalls holds what is said to calls that cannot be followed.
+// TestSSTableCalls checks the messages for invalid calls.
 func TestSSTableCalls(t *testing.T) {
 	for _, v := range []struct {
 		args string

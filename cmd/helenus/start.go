@@ -26,7 +26,8 @@ type startFlags struct {
 	dc, rack              string
 	strict                bool
 	pidFile, initDir      string
-	// home is the folder that Cassandra has its data in, "" for a node that is no stand-in for one; properties are settings in the way of its -D.
+	// home is Cassandra's data folder, set only when the program runs under the name cassandra. properties are the -D
+	// settings.
 	home       string
 	properties []property
 }
@@ -42,7 +43,7 @@ const envPrefix = "HELENUS_"
 
 func startCommand() *cobra.Command { return nodeCommand(new(startFlags)) }
 
-// nodeCommand returns the command that starts a node with what f holds and the flags add.
+// nodeCommand returns the command that starts a node. Its flags are parsed into f.
 func nodeCommand(f *startFlags) *cobra.Command {
 	def := config.Default()
 	cmd := &cobra.Command{
@@ -90,7 +91,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	return cmd
 }
 
-// settle returns what a command that opens a node is to do it with, and the log.
+// settle returns the final configuration and the logger for a command that opens a node.
 func settle(cmd *cobra.Command, f *startFlags) (*config.Config, *slog.Logger, error) {
 	log := slog.New(instance.NewLogHandler(os.Stderr))
 	given, err := environment(cmd.Flags())
@@ -104,13 +105,13 @@ func settle(cmd *cobra.Command, f *startFlags) (*config.Config, *slog.Logger, er
 	return cfg, log, nil
 }
 
-// environment sets the flags that were not given from HELENUS_ variables and returns the others, which are settings, by name.
+// environment fills unset flags from HELENUS_ variables. It returns the remaining variables, which are settings.
 func environment(fs *pflag.FlagSet) (settings map[string]string, err error) {
 	settings = map[string]string{}
 	for _, kv := range os.Environ() {
 		name, value, _ := strings.Cut(kv, "=")
 		name, ok := strings.CutPrefix(name, envPrefix)
-		if !ok || strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://") { // Kubernetes names a service called helenus so
+		if !ok || strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://") { // Kubernetes sets such variables for a service named helenus
 			continue
 		}
 		flag := strings.ReplaceAll(strings.ToLower(name), "_", "-")
@@ -129,7 +130,8 @@ func environment(fs *pflag.FlagSet) (settings map[string]string, err error) {
 	return settings, nil
 }
 
-// configure lays the file, the variables of Cassandra's container image, those of Helenus and the flags over each other, in this order.
+// configure applies the file, the CASSANDRA_ variables, the HELENUS_ variables and the flags. Later ones override
+// earlier ones.
 func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slog.Logger) (*config.Config, error) {
 	cfg, dir := config.Default(), ""
 	if f.home != "" {

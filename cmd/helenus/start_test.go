@@ -51,7 +51,7 @@ func call(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
 }
 
-// TestCalls holds exit codes and what is said to calls that start nothing.
+// TestCalls checks the exit codes and messages of calls that start no node.
 func TestCalls(t *testing.T) {
 	for _, v := range []struct {
 		args string
@@ -78,7 +78,7 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-// TestNoFalseSecurity holds that a node does not start which would be more open than it was told to be.
+// TestNoFalseSecurity checks that a node refuses to start if it cannot provide the configured security.
 func TestNoFalseSecurity(t *testing.T) {
 	t.Setenv("HELENUS_AUTHORIZER", "CassandraAuthorizer")
 	if code, out, errs := call(t, "start", "--memory", "--port", "0"); code != exitConfig || !strings.Contains(errs, "enable authentication") {
@@ -118,7 +118,7 @@ func start(t *testing.T, cmd *exec.Cmd) *node {
 	return nil
 }
 
-// stop ends the node by SIGTERM and holds that it says goodbye with 0.
+// stop sends SIGTERM and checks for a clean exit.
 func (n *node) stop(t *testing.T) string {
 	t.Helper()
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
@@ -151,7 +151,7 @@ func options(t *testing.T, addr string) byte {
 	return h[4]
 }
 
-// TestStart holds the life of a node: a free port, the ready file, the lines that Cassandra's users look for, SIGTERM.
+// TestStart checks the life of a node: a free port, the ready file, the lines that Cassandra's users look for, SIGTERM.
 func TestStart(t *testing.T) {
 	cmd := command(t, "start", "--port", "0", "--cluster-name", "Mine")
 	n := start(t, cmd)
@@ -174,7 +174,7 @@ func TestStart(t *testing.T) {
 	}
 }
 
-// TestStarting holds that clients of a node that is not ready yet are turned away, and do not wait for it.
+// TestStarting checks that clients of a node that is not ready yet are turned away, and do not wait for it.
 func TestStarting(t *testing.T) {
 	free := func() string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -185,7 +185,7 @@ func TestStarting(t *testing.T) {
 		return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 	}
 	port := free()
-	cmd := command(t, "start", "--port", port, "--internode-port", free(), "--seeds", "127.0.0.1:1") // where nobody is
+	cmd := command(t, "start", "--port", port, "--internode-port", free(), "--seeds", "127.0.0.1:1") // nothing listens at the seed's address
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestStarting(t *testing.T) {
 	}
 }
 
-// TestConfigLayers holds that flags win over the environment, and the environment over the file.
+// TestConfigLayers checks that flags win over the environment, and the environment over the file.
 func TestConfigLayers(t *testing.T) {
 	cmd := command(t, "start", "--config", "cassandra.yaml", "--port", "0", "--dc", "flagdc")
 	yaml := "cluster_name: FromFile\nnative_transport_port: 1\nendpoint_snitch: GossipingPropertyFileSnitch\nrole_managr: x\ncdc_enabled: true\n" +
@@ -237,7 +237,7 @@ func TestConfigLayers(t *testing.T) {
 	}
 }
 
-// TestMemoryLeavesNothing holds that --memory writes no file.
+// TestMemoryLeavesNothing checks that --memory writes no file.
 func TestMemoryLeavesNothing(t *testing.T) {
 	cmd := command(t, "start", "--memory", "--port", "0")
 	start(t, cmd).stop(t)
@@ -331,7 +331,7 @@ func TestNodetool(t *testing.T) {
 	}
 }
 
-// TestSettingsInForce holds that system_views.settings shows what the node works with, however that was set.
+// TestSettingsInForce checks that system_views.settings shows what the node works with, however that was set.
 func TestSettingsInForce(t *testing.T) {
 	port := aPort(t)
 	cmd := command(t, "start", "--memory", "--port", "0", "--admin-port", port)
@@ -353,7 +353,7 @@ func TestSettingsInForce(t *testing.T) {
 	}
 }
 
-// aPort returns a port of this machine's that nobody listened at a moment ago.
+// aPort returns a local port that was free a moment ago.
 func aPort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

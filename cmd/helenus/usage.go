@@ -20,7 +20,7 @@ type usageError struct {
 	cmd *cobra.Command
 }
 
-// advice returns what is wrong and where help is: the verbs when one is missing, else the command that lists the flags.
+// advice returns the error and a pointer to help: the list of verbs if one is missing, otherwise the --help command.
 func (e usageError) advice() string {
 	if e.cmd.HasAvailableSubCommands() {
 		return fmt.Sprintf("%v\n\n%s", e.error, e.cmd.UsageString())
@@ -56,7 +56,8 @@ func valueError(e *pflag.InvalidValueError) error {
 	return e.Unwrap()
 }
 
-// endings are the signals that end a command in good order. A terminal that closes sends SIGHUP, which nohup has ignored.
+// endings returns the signals that cause a clean shutdown. They include SIGHUP, unless nohup made the process ignore
+// it.
 func endings() []os.Signal {
 	all := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {

@@ -17,7 +17,7 @@ import (
 // internals are words of Go and its libraries that tell a user nothing.
 var internals = []string{"strconv", "unmarshal", "map[", "[]string", "invalid syntax", "*config", "yaml: "}
 
-// wantAdvice holds that an error takes one or two lines, has a text, and speaks of no internals.
+// wantAdvice checks that an error has at most two lines, contains want, and names no Go internals.
 func wantAdvice(t *testing.T, what, errs, want string) {
 	t.Helper()
 	if !strings.Contains(errs, want) || strings.Count(errs, "\n") > 2 {
@@ -30,7 +30,7 @@ func wantAdvice(t *testing.T, what, errs, want string) {
 	}
 }
 
-// TestWrongFlags gives each flag of each command a value that it cannot have, where there is one.
+// TestWrongFlags passes an invalid value to every flag that can have one.
 func TestWrongFlags(t *testing.T) {
 	seen := 0
 	for _, cmd := range []*cobra.Command{startCommand(), demoCommand(), importCommand(), workloadCommand("write")} {
@@ -55,7 +55,7 @@ func TestWrongFlags(t *testing.T) {
 	}
 }
 
-// TestWrongCalls holds what is said to calls that a node cannot start with.
+// TestWrongCalls checks the messages for invalid start options.
 func TestWrongCalls(t *testing.T) {
 	for _, v := range []struct{ args, want string }{
 		{"start --colour", "unknown flag: --colour"},
@@ -74,7 +74,7 @@ func TestWrongCalls(t *testing.T) {
 	}
 }
 
-// TestWrongVariables does the same with variables of the environment, which are named.
+// TestWrongVariables checks that errors name the invalid environment variable.
 func TestWrongVariables(t *testing.T) {
 	for variable, want := range map[string]string{
 		"HELENUS_PORT=many":                      `HELENUS_PORT: expected a whole number, not "many"`,
@@ -106,7 +106,7 @@ func TestWrongVariables(t *testing.T) {
 	}
 }
 
-// TestTakenPorts holds that each port which another process has is named with the flag that chooses another one.
+// TestTakenPorts checks that the error for a busy port names the flag that changes it.
 func TestTakenPorts(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -125,7 +125,7 @@ func TestTakenPorts(t *testing.T) {
 	}
 }
 
-// TestForeignFolder holds that a folder which the user may not write is not said to be in use.
+// TestForeignFolder checks that a folder which the user may not write is not said to be in use.
 func TestForeignFolder(t *testing.T) {
 	dir := t.TempDir()
 	lock := filepath.Join(dir, "data", "lock")
@@ -136,7 +136,7 @@ func TestForeignFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", filepath.Dir(lock))
-	if os.Geteuid() == 0 { // whom no mode keeps out
+	if os.Geteuid() == 0 { // root ignores file modes
 		asNobody(t, cmd, dir)
 	}
 	out, err := cmd.CombinedOutput()
@@ -145,7 +145,7 @@ func TestForeignFolder(t *testing.T) {
 	}
 }
 
-// asNobody lets a command run as a user without rights, who can reach it and dir.
+// asNobody makes cmd run as an unprivileged user who can reach the binary and dir.
 func asNobody(t *testing.T, cmd *exec.Cmd, dir string) {
 	t.Helper()
 	self, err := os.ReadFile(cmd.Path)
@@ -169,7 +169,7 @@ func asNobody(t *testing.T, cmd *exec.Cmd, dir string) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 }
 
-// TestClosedTerminal holds that SIGHUP ends a node as SIGTERM does, and leaves one alone that nohup started.
+// TestClosedTerminal checks that SIGHUP ends a node as SIGTERM does, and leaves one alone that nohup started.
 func TestClosedTerminal(t *testing.T) {
 	n := start(t, command(t, "start", "--port", "0", "--admin-port", "0"))
 	if err := n.cmd.Process.Signal(syscall.SIGHUP); err != nil {

@@ -13,7 +13,8 @@ import (
 	"syscall"
 )
 
-// becomeUser gives up root for a user, who gets what is in some folders first. It does nothing when the process is not root's.
+// becomeUser gives the folders to a user and then drops root for that user. It does nothing unless the process runs as
+// root.
 func becomeUser(name string, folders []string, log *slog.Logger) error {
 	if os.Getuid() != 0 {
 		return nil

@@ -25,7 +25,7 @@ func versionCommand() *cobra.Command {
 	}
 }
 
-// versionLine says what this is, what it was built from, and what it stands in for.
+// versionLine names the release, the commit and the compatible Cassandra version.
 func versionLine() string {
 	from := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -39,7 +39,8 @@ func versionLine() string {
 // pseudoVersion is what Go calls a commit without a tag: v0.0.0-20261220112545-0abfd7e14bd7.
 var pseudoVersion = regexp.MustCompile(`^v.*[-.]\d{14}-([0-9a-f]{12})(\+.*)?$`)
 
-// commitOf returns the first 12 digits of the commit that a binary was built from; of `go install` with a tag, which knows no commit, the tag.
+// commitOf returns the first 12 digits of the binary's commit. After `go install` of a tag the commit is unknown, so it
+// returns the tag.
 func commitOf(info *debug.BuildInfo) string {
 	revision, changed := "", ""
 	for _, s := range info.Settings {
