@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestLoadAgainstFloor runs each workload, closed and open, for a moment and holds that the figures fit together.
+// TestLoadAgainstFloor runs each workload, closed and open, for a moment and checks that the figures fit together.
 func TestLoadAgainstFloor(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -39,7 +39,7 @@ func TestLoadAgainstFloor(t *testing.T) {
 	}
 }
 
-// TestServerGone holds that a run against a server that goes away ends with an error and does not hang.
+// TestServerGone checks that a run against a server that goes away ends with an error and does not hang.
 func TestServerGone(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

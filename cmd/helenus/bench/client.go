@@ -1,5 +1,5 @@
-// Package bench is the load generator behind `helenus bench`: writes, reads and mixes of both by prepared statements against
-// any CQL server, and the floor, the least that a CQL server could do, to hold the figures against.
+// Package bench is the load generator of `helenus bench`. It runs prepared writes and reads against any CQL server. It
+// also has the floor server, which does the least possible work and serves as a baseline.
 //
 // Floor: above cql/wire, below cmd/helenus. It speaks protocol v4 by itself: no driver stands between clock and socket.
 package bench
@@ -160,7 +160,7 @@ func (c *conn) read() {
 			c.fail(fmt.Errorf("an answer of %d bytes", n))
 			return
 		}
-		if id < 0 || int(id) >= len(c.streams) { // an event, or an answer to nobody
+		if id < 0 || int(id) >= len(c.streams) { // an event, or an unknown stream
 			if _, err := r.Discard(n); err != nil {
 				c.fail(err)
 				return

@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// ServeFloor answers the load of this package with the least any server could do: it stores nothing, answers every EXECUTE with
-// the same bytes (VOID for a write, one row for a read) and writes once for all requests of a read. Its speed is the limit that
-// client, loopback and Go's network stack set. It returns when the listener is closed.
+// ServeFloor answers the load of this package with the least any server could do: it stores nothing, answers every
+// EXECUTE with the same bytes (VOID for a write, one row for a read) and batches its replies. Its speed is the limit
+// that client, loopback and Go's network stack set. It returns when the listener is closed.
 func ServeFloor(l net.Listener, valueBytes int) error {
 	row := floorRow(valueBytes)
 	for {

@@ -308,8 +308,8 @@ func (w *worker) one(s *stream) error {
 	return nil
 }
 
-// closed sends the next request when the last was answered. Its latencies are corrected with the worker's own mean as the
-// interval at which it would have sent.
+// closed runs a closed loop: each request follows the previous answer. It corrects latencies for coordinated omission,
+// using the worker's mean as the expected interval.
 func (w *worker) closed(ctx context.Context, s *stream, h *hdrhistogram.Histogram) error {
 	var sum, n int64
 	for ctx.Err() == nil {
