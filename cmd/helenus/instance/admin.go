@@ -25,7 +25,7 @@ type adminEndpoint struct {
 	log     *slog.Logger
 }
 
-// startAdmin starts the admin endpoint of a node. When nobody asked for its port and the port is taken, the node does without.
+// startAdmin starts the admin endpoint of a node. If the default port is busy, the node runs without the endpoint.
 func startAdmin(f *Options, node *cluster.Node, log *slog.Logger) (*adminEndpoint, error) {
 	a := &adminEndpoint{log: log}
 	o := admin.Options{Log: log}
@@ -59,7 +59,7 @@ func startAdmin(f *Options, node *cluster.Node, log *slog.Logger) (*adminEndpoin
 	return a, nil
 }
 
-// stop ends the endpoint and what it does.
+// stop closes the endpoint and cancels its requests.
 func (a *adminEndpoint) stop() {
 	if a.server == nil {
 		return

@@ -16,10 +16,10 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 )
 
-// maxOutput bounds what of the output of a command is shown, in bytes.
+// maxOutput is how many bytes of a command's output an error shows.
 const maxOutput = 1 << 10
 
-// runCommand runs a program with its arguments, in which names are replaced. What it prints is part of its error.
+// runCommand runs a program after substituting placeholders in its arguments. An error includes its output.
 func runCommand(ctx context.Context, command []string, names ...string) error {
 	args := make([]string, len(command))
 	r := strings.NewReplacer(names...)
@@ -33,7 +33,7 @@ func runCommand(ctx context.Context, command []string, names ...string) error {
 	return nil
 }
 
-// archiver returns what keeps segments of the commit log by archive_command; nil without one.
+// archiver returns the function that runs archive_command on a commit log segment, or nil if there is no command.
 func archiver(a *config.Archiving) func(ctx context.Context, path, name string) error {
 	if len(a.Archive) == 0 {
 		return nil
@@ -67,8 +67,8 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 	return nil
 }
 
-// archivedFiles gives the files in restore_directories, one after the other: what restore_command makes of each in the folder to, or
-// without a command the file itself.
+// archivedFiles yields each file in restore_directories. With a restore_command, it yields the copy that the command
+// writes to the folder to.
 func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, dir := range a.RestoreDirs {

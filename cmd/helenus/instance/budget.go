@@ -10,11 +10,11 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 )
 
-// Budget is how the memory of a node is divided. What has a setting of its own that is set keeps it; the rest are parts of the
-// limit. All but compactors are bytes.
+// Budget divides a node's memory. An explicit setting wins; the other parts are fractions of the limit. All fields but
+// compactors are in bytes.
 type Budget struct {
-	limit int64 // of what is resident
-	// heap is what the Go runtime is held to: the limit without the command itself, which is mapped.
+	limit int64 // of resident memory
+	// heap is the Go runtime's memory limit: limit minus the mapped binary.
 	heap      int64
 	memtables int64
 	cache     int64 // of tables on disk
@@ -25,8 +25,8 @@ type Budget struct {
 	compactors int
 }
 
-// The parts of a budget, as divisors of the limit. What is left, more than a third, is for the filters and summaries of tables on
-// disk, for buffers, and for garbage: the collector has more work the less of that there is.
+// The parts of a budget, as divisors of the limit. More than a third remains for SSTable filters and summaries, buffers
+// and garbage. Less room for garbage would mean more collections.
 const (
 	memtablePart   = 4
 	cachePart      = 4
@@ -34,27 +34,27 @@ const (
 	requestPart    = 8
 	largePart      = 16
 	preparedPart   = 16
-	// A compaction takes up to about compactionCost for what it reads ahead and has not written.
+	// compactionCost is roughly the memory of one compaction's read and write buffers.
 	compactionCost = 16 << 20
 	compactionPart = 8
 )
 
-// Bounds of what is divided.
+// Bounds of the parts.
 const (
 	minLimit     = 64 << 20
 	smallLimit   = 512 << 20
-	codeSize     = 16 << 20 // of the command that is resident
-	maxMemtables = 1 << 30  // a start reads as much of the log, at some 500 MB a second
+	codeSize     = 16 << 20 // the resident part of the binary
+	maxMemtables = 1 << 30  // a start may replay this much commit log, at about 500 MB/s
 	maxCache     = 8 << 30
 	maxRequests  = 256 << 20
 	maxLarge     = 128 << 20
 )
 
-// Divide divides the memory that a node may take which has the process for itself.
+// Divide returns the budget of a node that has the process to itself.
 func Divide(cfg *config.Config) (Budget, error) { return divide(cfg, physicalMemory(), cgroupLimit()) }
 
-// Share divides the memory that one of so many nodes may take in a process that does other things too. The collector is left alone, so the
-// limit bounds what the node keeps, and not the process.
+// Share returns the budget of one of several nodes embedded in another program. It does not tune the collector, so the
+// limit bounds the node's data, not the process.
 func Share(cfg *config.Config, nodes int) (Budget, error) {
 	machine := int64(2 * smallLimit)
 	for _, bytes := range []int64{physicalMemory(), cgroupLimit()} {
@@ -65,8 +65,8 @@ func Share(cfg *config.Config, nodes int) (Budget, error) {
 	return divide(cfg, machine, 0)
 }
 
-// divide divides the memory of a machine or of a control group, either 0 when it is not known or without a bound. When no limit
-// is set it is half of the machine's memory, or three quarters of the group's, which is for this node alone.
+// divide computes a budget from the memory of the machine and of the cgroup; 0 means unknown or unlimited. The default
+// limit is half of the machine's memory, or three quarters of the cgroup's.
 func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	b := Budget{limit: cfg.MemoryLimitBytes, memtables: cfg.MemtableHeapBytes + cfg.MemtableOffheapBytes,
 		cache: cfg.FileCacheBytes + cfg.KeyCacheBytes, requests: cfg.RequestBytes, prepared: cfg.PreparedStatementsBytes,
@@ -87,10 +87,10 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 		if group > 0 && group < machine {
 			b.limit = group / 4 * 3
 		}
-		// Who sets those sizes alone means them.
+		// Explicit sizes raise the default limit.
 		b.limit = max(b.limit, minLimit, fixed+fixed/2)
 	}
-	rest := b.limit - cfg.RowCacheBytes // a row cache is none of the parts
+	rest := b.limit - cfg.RowCacheBytes // the row cache is subtracted before dividing
 	part := func(v *int64, divisor, most int64) {
 		if *v <= 0 {
 			*v = min(rest/divisor, most)
@@ -113,7 +113,7 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	return b, nil
 }
 
-// Obey holds the Go runtime to the budget, unless its own variable GOMEMLIMIT says otherwise.
+// Obey sets the Go runtime's memory limit, unless GOMEMLIMIT is set.
 func (b *Budget) Obey() {
 	if os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64 {
 		debug.SetMemoryLimit(b.heap)

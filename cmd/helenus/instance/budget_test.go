@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 )
 
-// TestDivide holds what a budget is made of, what is set by its own name, and what cannot be.
+// TestDivide checks default budgets, explicit settings and impossible combinations.
 func TestDivide(t *testing.T) {
 	const mib, gib = int64(1 << 20), int64(1 << 30)
 	for _, v := range []struct {

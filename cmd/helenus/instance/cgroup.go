@@ -11,9 +11,9 @@ import (
 // known.
 func cgroupLimit() int64 { return readCgroupLimit("/proc/self/cgroup", "/sys/fs/cgroup") }
 
-// readCgroupLimit returns the least bound of the groups that a file like /proc/self/cgroup names and of those above them; mount
-// is where the groups are. Of version 1 the hierarchy of the memory controller counts. In a container the group may be named as the
-// host sees it, and is then the mount itself.
+// readCgroupLimit returns the lowest memory limit of the process's cgroups and their ancestors. file is like
+// /proc/self/cgroup, and mount is the cgroup root. Version 1 uses the memory controller's hierarchy. In a container the
+// file may give the host's path; the group is then the mount itself.
 func readCgroupLimit(file, mount string) int64 {
 	groups, err := os.ReadFile(file)
 	if err != nil {
@@ -25,7 +25,7 @@ func readCgroupLimit(file, mount string) int64 {
 		if err != nil {
 			return
 		}
-		// "max", and what version 1 says for no bound, are none.
+		// "max" and version 1's huge value both mean no limit.
 		n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
 		if err == nil && n > 0 && n < 1<<60 && (least == 0 || n < least) {
 			least = n

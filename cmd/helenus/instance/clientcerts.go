@@ -14,7 +14,7 @@ import (
 // clientCerts encrypts connections with clients. Nil encrypts none.
 type clientCerts struct {
 	*certs.Store
-	optional bool // for those that want it
+	optional bool // plain connections are accepted too
 	log      *slog.Logger
 
 	mu   sync.Mutex // guards seen
@@ -46,7 +46,7 @@ func (c *clientCerts) policy() string {
 	return "encrypted"
 }
 
-// certsFresh is for how long the files of certificates are not looked at again.
+// certsFresh is the least time between two checks of the certificate files.
 const certsFresh = 10 * time.Second
 
 // refresh reads files that have changed.
@@ -69,7 +69,7 @@ func (c *clientCerts) refresh() {
 	}
 }
 
-// listener makes l one of encrypted connections.
+// listener wraps l with TLS.
 func (c *clientCerts) listener(l net.Listener) net.Listener {
 	if c == nil {
 		return l

@@ -15,7 +15,7 @@ func clientFacts(clients []server.Client) []cluster.ClientFacts {
 	var out []cluster.ClientFacts
 	for _, c := range clients {
 		if c.User == "" && c.Stage == "READY" {
-			c.User = "anonymous" // who needs no login; Source: AuthenticatedUser.ANONYMOUS_USERNAME
+			c.User = "anonymous" // no login; Source: AuthenticatedUser.ANONYMOUS_USERNAME
 		}
 		f := cluster.ClientFacts{
 			Address: c.Address, Hostname: c.Address.Addr().String(), Username: c.User, Stage: strings.ToLower(c.Stage), ProtocolVersion: int32(c.Version),

@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// How much garbage the heap gathers before the next collection: as much as there is that lives, which is Go's way, up to freeGarbage;
-// of a larger heap the least part, in percent. Most of a large heap is memtables and pages of tables, in which the collector has
-// nothing to look at, so that it may come more often: else a node would take twice the memory that it needs.
+// The garbage allowed between collections equals the live heap, as is Go's default, up to freeGarbage. Larger heaps get
+// a smaller percentage, or a node would use twice the memory it needs. The extra collections are cheap, because
+// memtables and cached pages contain no pointers.
 const (
 	freeGarbage   = 256 << 20
 	leastGarbage  = 25
 	garbagePeriod = 5 * time.Second // between two looks at the heap
 )
 
-// garbagePercent returns what the collector is to be set to when so many bytes live.
+// garbagePercent returns the GC percentage for a live heap of the given size.
 func garbagePercent(live uint64) int {
 	return int(min(max(100*freeGarbage/max(live, 1), leastGarbage), 100))
 }
 
-// BoundGarbage keeps the collector at garbagePercent until ctx ends, unless Go's own variable GOGC says what it is.
+// BoundGarbage keeps the collector at garbagePercent until ctx ends, unless GOGC is set.
 func BoundGarbage(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return

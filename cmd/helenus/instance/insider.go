@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// Insider is a client in the node's own process, served as others are while these are still turned away. With logins it is the first superuser.
+// Insider is an in-process client that is served before other clients are accepted. With authentication on, it is the
+// default superuser.
 type Insider struct {
 	conn   net.Conn
 	in     *bufio.Reader
@@ -46,7 +47,7 @@ func (t *nativeTransport) inside(ctx context.Context) (*Insider, error) {
 	return c, nil
 }
 
-// Query runs a statement, at the level of consistency that cqlsh has.
+// Query runs a statement at cqlsh's default consistency level.
 func (c *Insider) Query(text string) error {
 	body := wire.AppendShort(wire.AppendLongString(nil, text), uint16(cql.One))
 	_, err := c.do(wire.OpQuery, append(body, 0))
@@ -98,7 +99,7 @@ func (superuser) Class() string { return "org.apache.cassandra.auth.PasswordAuth
 // Login implements server.Authenticator.
 func (superuser) Login([]byte) (string, error) { return "cassandra", nil }
 
-// pipeListener accepts the one connection that is in it, and then waits for its end.
+// pipeListener accepts one prepared connection and then blocks until it is closed.
 type pipeListener struct {
 	conns  chan net.Conn
 	once   sync.Once

@@ -1,5 +1,5 @@
-// Package instance is a node as something that runs: it makes of the settings of cassandra.yaml a node, what serves its clients and what
-// serves its operator, and starts and stops them in order. Its noun is the Instance.
+// Package instance builds a node, its CQL server and its admin endpoint from the settings. An Instance starts and stops
+// them in order.
 //
 // Floor: below the commands and whoever embeds a node, above all that a node consists of.
 package instance
@@ -19,39 +19,41 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// After SIGTERM requests in flight may take shutdownTime to finish, and then memtables flushTime to come to disk: many supervisors
-// kill what has not ended after 10 seconds.
+// After SIGTERM, requests get shutdownTime to finish and memtables get flushTime to flush. Many supervisors kill a
+// process after 10 seconds.
 const (
 	shutdownTime = 10 * time.Second
 	flushTime    = 8 * time.Second
 )
 
-// Options say of an instance what no setting of cassandra.yaml does.
+// Options holds the configuration that has no setting in cassandra.yaml.
 type Options struct {
 	// Memory keeps everything in memory, nothing on disk.
 	Memory bool
-	// Insecure allows to listen beyond loopback without authentication, or with the first password.
+	// Insecure allows listening beyond loopback without authentication, or with the default password.
 	Insecure bool
-	// Listen opens a port, that of clients each time that they are let in; the caller turns them away until then. Nil takes the system's way.
+	// Listen opens a port; nil means the default. For the client port it is called each time the CQL server starts, and
+	// the caller must refuse clients until then.
 	Listen func(address string) (net.Listener, error)
-	// Dial connects to another node; nil takes the system's way.
+	// Dial connects to another node; nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// FS has the folder of a node in memory that is to find its data when it is started again; nil for one that is not.
+	// FS, if set, holds the files of an in-memory node, so that it keeps its data across restarts.
 	FS vfs.FS
-	// Name returns how users set what has this flag in the command, for advice in errors; nil for the flag itself.
+	// Name translates a command-line flag to the caller's name for that option, for error messages. Nil keeps the flag.
 	Name func(flag string) string
 
 	// NoAdmin leaves the operator's endpoint out.
 	NoAdmin bool
-	// AdminAddress and AdminPort are where nodetool is served; port 0 is a free one. AdminTokenFile holds what it must bring.
+	// AdminAddress and AdminPort are where nodetool is served; port 0 is a free one. AdminTokenFile holds the token
+	// that callers must send.
 	AdminAddress   string
 	AdminPort      int
 	AdminTokenFile string
-	// AdminGiven says that the port was asked for: one that is taken is then an error.
+	// AdminGiven says that the port was set explicitly. A busy port is then an error.
 	AdminGiven bool
 }
 
-// name returns how users set what has this flag in the command.
+// name returns the user-facing name of a flag. See Options.Name.
 func (f *Options) name(flag string) string {
 	if f.Name != nil {
 		return f.Name(flag)
@@ -59,7 +61,7 @@ func (f *Options) name(flag string) string {
 	return "--" + flag
 }
 
-// ConfigError is a configuration that a node does not start with.
+// ConfigError reports a configuration that prevents the start.
 type ConfigError struct{ Err error }
 
 func (e ConfigError) Error() string { return e.Err.Error() }
@@ -67,14 +69,14 @@ func (e ConfigError) Error() string { return e.Err.Error() }
 // Unwrap returns what is wrong.
 func (e ConfigError) Unwrap() error { return e.Err }
 
-// Instance is a node with what serves its clients and its operator.
+// Instance is a node with its CQL server and admin endpoint.
 type Instance struct {
 	Node     *cluster.Node
 	native   *nativeTransport
 	operator *adminEndpoint
 	log      *slog.Logger
 	memory   bool
-	tasks    sync.WaitGroup // of the background, which stop ends
+	tasks    sync.WaitGroup // background tasks; stop cancels them
 	stop     context.CancelFunc
 }
 
@@ -123,7 +125,7 @@ func (r *Instance) AdminAddress() string {
 	return r.operator.address
 }
 
-// Failed gets the reason when clients are not served any more and nobody has asked for that.
+// Failed receives an error if the CQL server stops unexpectedly.
 func (r *Instance) Failed() <-chan error { return r.native.failed }
 
 // Inside connects a client that is in this process. It ends with ctx.
@@ -137,7 +139,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {
 		if o.Peers != nil {
-			_ = o.Peers.Listener.Close() // again, if the node came as far as to use it
+			_ = o.Peers.Listener.Close() // the node may have closed it already
 		}
 		return err
 	}
@@ -166,8 +168,8 @@ func (r *Instance) Accept() error {
 	return nil
 }
 
-// Finish ends serving clients, and puts all on disk. Other nodes are told when the clients are gone: drivers do not believe that a node is
-// down while they are connected.
+// Finish stops serving clients and flushes all memtables. Other nodes are told when the clients are gone: drivers do
+// not believe that a node is down while they are connected.
 func (r *Instance) Finish() error {
 	r.log.Info("Stopping: finishing requests in flight")
 	stop, cancel := context.WithTimeout(context.Background(), shutdownTime)
@@ -182,7 +184,8 @@ func (r *Instance) Finish() error {
 	return nil
 }
 
-// Close ends all that Launch began, when clients are not served any more. After an error some data may not be on disk.
+// Close releases everything that Launch started. Stop serving clients first. After an error some data may not be on
+// disk.
 func (r *Instance) Close() error {
 	r.stop()
 	r.tasks.Wait()
@@ -208,7 +211,7 @@ func flushAll(node *cluster.Node, log *slog.Logger) {
 	log.Info("Flushed all memtables", slog.Int64("took_ms", time.Since(began).Milliseconds()))
 }
 
-// Kill ends the node as the end of its process does: nobody is told. network is cut by then.
+// Kill stops the node like a killed process, without notifying anybody. The caller has already cut its network.
 func (r *Instance) Kill() error {
 	return errors.Join(r.native.kill(), r.Close())
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// connections says what the connections between nodes are like.
+// connections applies the internode settings to p.
 func connections(c *config.Internode, p *cluster.PeerOptions) (err error) {
 	p.Limits = messaging.Limits{
 		Send: c.SendBytes, SendPeer: c.SendPeerBytes, SendAll: c.SendAllBytes,
@@ -31,7 +31,7 @@ func connections(c *config.Internode, p *cluster.PeerOptions) (err error) {
 	return err
 }
 
-// certificates returns what a block of encryption options says of them.
+// certificates extracts the certificate options from an encryption block.
 func certificates(e *config.Encryption) certs.Options {
 	return certs.Options{
 		Keystore: e.Keystore, Truststore: e.Truststore, OutboundKeystore: e.OutboundKeystore, ClientAuth: e.RequireClientAuth,

@@ -15,18 +15,18 @@ const (
 	levelOff   = slog.LevelError + 4
 )
 
-// levelNames are those that nodetool setlogginglevel takes. Another one is DEBUG, as in Cassandra.
+// levelNames are those that nodetool setlogginglevel takes. An unknown name means DEBUG, as in Cassandra.
 var levelNames = map[string]slog.Level{
 	"ALL": levelTrace, "TRACE": levelTrace, "DEBUG": slog.LevelDebug, "INFO": slog.LevelInfo, "WARN": slog.LevelWarn, "ERROR": slog.LevelError,
 	"OFF": levelOff,
 }
 
-// rootLogger is the logger of all that has no other.
+// rootLogger names the logger whose level is the default.
 const rootLogger = "ROOT"
 
-// logLevels say what is logged: a level for all, and others for parts of the server, which have the names of Cassandra's packages.
+// logLevels holds the default log level and overrides for parts of the server, which go by Cassandra's package names.
 type logLevels struct {
-	least atomic.Int64 // of all loggers: what is below is not made
+	least atomic.Int64 // the lowest level of any logger; records below it are not built
 
 	mu    sync.RWMutex // guards the rest
 	names map[string]string
@@ -75,7 +75,7 @@ func (l *logLevels) set(logger, level string) error {
 	return nil
 }
 
-// cassandraPackages are the names by which operators know the parts of the server, by ours.
+// cassandraPackages maps Helenus packages to the Cassandra package names that operators use.
 var cassandraPackages = map[string]string{
 	"cluster": "service", "cluster/admin": "tools", "cluster/coordinator": "service", "cluster/gossip": "gms", "cluster/hint": "hints",
 	"cluster/messaging": "net", "cluster/metadata": "schema", "cluster/replica": "service", "cluster/ring": "locator", "cql/auth": "auth",
@@ -88,7 +88,7 @@ const (
 	cassandraPackage = "org.apache.cassandra"
 )
 
-// allows reports whether a record is to be logged, which was made at pc.
+// allows reports whether to log a record that was created at pc.
 func (l *logLevels) allows(level slog.Level, pc uintptr) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -106,7 +106,7 @@ func (l *logLevels) allows(level slog.Level, pc uintptr) bool {
 	return level >= levelNames[name]
 }
 
-// loggerOf returns Cassandra's name of the package that a place in the code is in.
+// loggerOf returns the Cassandra package name for the code at pc.
 func loggerOf(pc uintptr) string {
 	frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
 	path, ok := strings.CutPrefix(frame.Function, ourPackages)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestLogLevels holds that the levels that an operator sets are those of the packages that he names.
+// TestLogLevels checks that a level applies only to the named package.
 func TestLogLevels(t *testing.T) {
 	var out bytes.Buffer
 	h := NewLogHandler(&out).(*logHandler)

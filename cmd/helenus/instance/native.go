@@ -14,18 +14,18 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// nativeTransport is the server of CQL clients as something that is turned on and off.
+// nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
 	address netip.AddrPort
 	open    func(address string) (net.Listener, error)
 	options server.Options
 	certs   *clientCerts // nil when nothing is encrypted
 	log     *slog.Logger
-	failed  chan error // why it ended when nobody had turned it off
+	failed  chan error // receives the error of an unexpected stop
 
 	mu       sync.Mutex   // held while it is turned on or off; guards the next three
-	listener net.Listener // for the first start, until which clients are turned away; then nil
-	welcome  func()       // ends that
+	listener net.Listener // refuses clients until the first start; nil afterwards
+	welcome  func()       // stops refusing clients
 	served   chan struct{}
 	server   atomic.Pointer[server.Server] // nil while it is off
 }
@@ -118,8 +118,8 @@ func (t *nativeTransport) clients() []server.Client {
 	return nil
 }
 
-// requests returns how many are served now by other goroutines than those of connections, and how many were since the transport was turned
-// on.
+// requests returns the number of requests running on their own goroutines, and the number completed since the transport
+// started.
 func (t *nativeTransport) requests() (active, completed int64) {
 	if s := t.server.Load(); s != nil {
 		st := s.Stats()

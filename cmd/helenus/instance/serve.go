@@ -29,7 +29,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// NodeOptions returns what the node is made of that cfg describes.
+// NodeOptions converts cfg to the options of a cluster.Node.
 func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPort, log *slog.Logger) (*cluster.Options, error) {
 	partitioner, err := token.ByClass(cfg.Partitioner)
 	if err != nil {
@@ -43,7 +43,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	if err != nil {
 		return nil, ConfigError{err}
 	}
-	if known.Addr().IsUnspecified() && len(cfg.Seeds) > 0 { // the others could not call it
+	if known.Addr().IsUnspecified() && len(cfg.Seeds) > 0 { // peers could not connect to a wildcard address
 		return nil, ConfigError{fmt.Errorf("listen_address cannot be a wildcard address (%s)! Set broadcast_address", known.Addr())}
 	}
 	advertised := native
@@ -110,7 +110,7 @@ func (f *Options) listenForPeers(cfg *config.Config) (*cluster.PeerOptions, erro
 	return p, err
 }
 
-// peerAddress returns where another node is, which is given as host or host:port.
+// peerAddress resolves a peer given as host or host:port.
 func peerAddress(s string, port int) (netip.AddrPort, error) {
 	host, text, err := net.SplitHostPort(s)
 	if err != nil {
@@ -122,7 +122,7 @@ func peerAddress(s string, port int) (netip.AddrPort, error) {
 	return Resolve(host, port)
 }
 
-// hintOptions returns what is set of hints, of which no throttle is 0 and not less.
+// hintOptions converts the hint settings. "No throttle" is 0 in the settings and negative in the options.
 func hintOptions(h *config.Hints) hint.Options {
 	o := hint.Options{
 		Dir: h.Dir, Window: h.Window, FlushPeriod: h.FlushPeriod, FileBytes: h.FileBytes, MaxBytes: h.PerHostBytes,
@@ -150,7 +150,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 	}
 }
 
-// compactionOptions returns what is set of compaction, in which no bound is 0 and not less.
+// compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
 	o := storage.CompactionOptions{Throughput: cfg.CompactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
 	if o.Throughput == 0 {
@@ -159,7 +159,7 @@ func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions 
 	return o
 }
 
-// reachEvents are what clients are told of other nodes.
+// reachEvents maps node events to protocol events.
 var reachEvents = map[cluster.Reach]wire.Event{
 	cluster.NewNode:     {Type: wire.TopologyChange, Change: wire.NewNode},
 	cluster.RemovedNode: {Type: wire.TopologyChange, Change: wire.RemovedNode},
@@ -167,7 +167,8 @@ var reachEvents = map[cluster.Reach]wire.Event{
 	cluster.NodeDown:    {Type: wire.StatusChange, Change: wire.NodeDown},
 }
 
-// ensureLater creates the default role when the nodes that hold the roles answer. A default password was refused when the cluster began.
+// ensureLater creates the default role once the replicas of the roles answer. The check for a default password was done
+// when the cluster was created.
 func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
 	for {
 		select {
@@ -184,7 +185,7 @@ func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
 	}
 }
 
-// serveCQL puts sessions on a node, for the transport to serve. What it leaves to tasks ends with ctx.
+// serveCQL creates the session handler that the transport serves. Its background tasks end with ctx.
 func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, b *Budget, node *cluster.Node, native *nativeTransport) error {
 	synced := cfg.CommitlogSync != "periodic" && !f.Memory
 	roles := access.New(access.Options{

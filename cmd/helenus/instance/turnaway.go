@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TurnAway resets the connections that clients make, until the returned function is called: the port is taken before the node can answer, and a
-// driver that waits here would not ask another node. Cassandra does not listen yet at that time.
+// TurnAway resets incoming connections until end is called. The port is bound before the node can answer, and a driver
+// that waited here would not try another node. Cassandra does not listen at that stage.
 func TurnAway(l *net.TCPListener) (end func()) {
 	done := make(chan struct{})
 	go func() {
@@ -16,12 +16,12 @@ func TurnAway(l *net.TCPListener) (end func()) {
 			if err != nil {
 				return
 			}
-			_ = c.SetLinger(0) // or the port would stay in use for a while by connections that have ended
+			_ = c.SetLinger(0) // avoid TIME_WAIT, which would keep the port busy
 			_ = c.Close()
 		}
 	}()
 	return func() {
-		_ = l.SetDeadline(time.Unix(1, 0)) // which ends the waiting; it fails only when the listener is closed
+		_ = l.SetDeadline(time.Unix(1, 0)) // unblocks Accept; fails only on a closed listener
 		<-done
 		_ = l.SetDeadline(time.Time{})
 	}
