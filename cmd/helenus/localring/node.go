@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
 )
 
-// Node is one of a ring. Its data and its ports outlive it.
+// Node is one node of a Ring. It keeps its data and ports while it is down.
 type Node struct {
 	Number  int // from 1
 	cfg     *config.Config
@@ -29,7 +29,7 @@ type Node struct {
 	run *instance.Instance // nil while it is dead
 	// peers has the connections with other nodes, clients those with clients. Both are new for each start.
 	peers, clients *cable.Cable
-	// dead ends its log.
+	// dead silences its log.
 	dead *atomic.Bool
 }
 
@@ -115,13 +115,13 @@ func (x *Node) killLocked() error {
 // CutOff cuts the node off from the other nodes, which are not told either. Its clients still reach it.
 func (x *Node) CutOff() { x.with(func() { x.peers.Pull() }) }
 
-// IsCutOff reports whether it is.
+// IsCutOff reports whether the node is cut off.
 func (x *Node) IsCutOff() (cut bool) {
 	x.with(func() { cut = !x.peers.Plugged() })
 	return cut
 }
 
-// Slow has all that clients and other nodes send to the node arrive later by d.
+// Slow delays everything that clients and peers send to the node by d.
 func (x *Node) Slow(d time.Duration) {
 	x.with(func() {
 		x.peers.Slow(d)
@@ -129,7 +129,7 @@ func (x *Node) Slow(d time.Duration) {
 	})
 }
 
-// Heal takes back what CutOff and Slow did.
+// Heal undoes CutOff and Slow.
 func (x *Node) Heal() {
 	x.with(func() {
 		x.peers.Slow(0)
@@ -147,7 +147,7 @@ func (x *Node) with(f func()) {
 	}
 }
 
-// closeLocked ends the node in good order, when it runs, and gives back its ports.
+// closeLocked shuts the node down cleanly and releases its ports.
 func (x *Node) closeLocked() (err error) {
 	if x.run != nil {
 		err = errors.Join(x.run.Finish(), x.run.Close())
@@ -157,7 +157,7 @@ func (x *Node) closeLocked() (err error) {
 	return err
 }
 
-// mortal is the log of a node until it is dead: what its parts say while they end, no dead process would.
+// mortal is a log handler that goes silent when its node is killed, as a real process would.
 type mortal struct {
 	slog.Handler
 	dead *atomic.Bool

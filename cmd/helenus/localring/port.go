@@ -21,10 +21,10 @@ const (
 	kinds
 )
 
-// ports are those of a node by their kind, nil where it has none.
+// ports holds a node's ports by kind. Unused ones are nil.
 type ports [kinds]*port
 
-// close gives them back. Nobody listens any more.
+// close releases the ports. Their listeners must be closed.
 func (a *ports) close() {
 	for i, p := range a {
 		if p != nil {
@@ -34,10 +34,10 @@ func (a *ports) close() {
 	}
 }
 
-// port is a port that stays the ring's while its node is dead, so that the node finds it free when it comes back. Connections are reset then.
+// port stays bound while its node is down, so that no other process can take it. It resets connections in that time.
 type port struct {
 	l   *net.TCPListener
-	end func() // ends that; nil while somebody listens
+	end func() // stops the resetting; nil while a node listens
 }
 
 // takePort takes a port of this machine, any free one for 0.
@@ -67,7 +67,7 @@ func (p *port) close() {
 	}
 }
 
-// guest listens at a port that outlives it.
+// guest is a listener whose Close leaves the port bound.
 type guest struct {
 	port      *port
 	closed    atomic.Bool
@@ -104,7 +104,8 @@ func (g *guest) Close() error {
 // Addr implements net.Listener.
 func (g *guest) Addr() net.Addr { return g.port.l.Addr() }
 
-// takePorts takes the same port at all hosts: the first from number on that is free, or number itself when it is exact, or any for 0.
+// takePorts binds the same port on all hosts: the first free one from number on, or only number if exact is set. 0
+// means any.
 func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
 	const tries = 1000
 	for i := range tries {

@@ -23,19 +23,19 @@ import (
 type Options struct {
 	// Nodes is how many there are at first, at 127.0.0.1, 127.0.0.2 and so on.
 	Nodes int
-	// Alone is for one node that never gets another, and starts faster for it.
+	// Alone says that the ring will only ever have one node, which then starts faster.
 	Alone bool
 	// Dir has a folder for each node; "" keeps all in memory.
 	Dir string
-	// Native, Internode and Admin are the first ports that are tried, each for all nodes; 0 takes any. Without Admin there is no endpoint for
-	// nodetool. On disk Internode is not changed, as the nodes know each other by it.
+	// Native, Internode and Admin are the first ports to try; all nodes use the same ones. 0 means any port, but for
+	// Admin it means no endpoint. A ring on disk uses exactly Internode, because the nodes have stored it.
 	Native, Internode, Admin int
 	// Set changes the settings of a node; nil leaves them.
 	Set func(*config.Config) error
 	Log *slog.Logger
 }
 
-// Ring is some nodes of one cluster. Its methods are for one goroutine, those of its nodes for any.
+// Ring is an in-process cluster. Its methods are not safe for concurrent use, but those of its nodes are.
 type Ring struct {
 	Nodes []*Node
 	opts  Options
@@ -46,7 +46,7 @@ type Ring struct {
 // Host returns the address of a node by its number, which counts from 1.
 func Host(number int) string { return "127.0.0." + strconv.Itoa(number) }
 
-// New takes the ports of a ring of which nothing runs yet. Close gives them back.
+// New binds the ports of a ring without starting it. Close releases them.
 func New(o Options) (*Ring, error) {
 	r := &Ring{opts: o}
 	hosts := make([]string, o.Nodes)
@@ -160,7 +160,7 @@ func (r *Ring) each(f func(*Node) error) error {
 	return errors.Join(errs...)
 }
 
-// Reached returns the other nodes that one can reach.
+// Reached returns the other nodes that x can reach.
 func (r *Ring) Reached(x *Node) (others []*Node) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -208,7 +208,7 @@ func (r *Ring) Add(ctx context.Context) (*Node, error) {
 	return x, nil
 }
 
-// Remove lets a node that runs give its data to the others and leave.
+// Remove decommissions a running node.
 func (r *Ring) Remove(ctx context.Context, x *Node) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -219,7 +219,7 @@ func (r *Ring) Remove(ctx context.Context, x *Node) error {
 	return x.closeLocked()
 }
 
-// Kill ends all nodes without grace and for good.
+// Kill kills all nodes. The ring cannot be restarted.
 func (r *Ring) Kill() error {
 	return r.each(func(x *Node) error {
 		x.mu.Lock()
@@ -229,7 +229,7 @@ func (r *Ring) Kill() error {
 	})
 }
 
-// Close ends all nodes in good order and for good.
+// Close shuts all nodes down cleanly. The ring cannot be restarted.
 func (r *Ring) Close() error {
 	for _, x := range r.Nodes {
 		x.Heal() // or it would wait for the others

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// TestCancelled ends the start of a ring, and of a node that joins one with data, at many moments, and holds that nothing of them goes on.
+// TestCancelled cancels the start of a ring, and of a joining node, at many moments. Nothing may keep running.
 func TestCancelled(t *testing.T) {
 	before := runtime.NumGoroutine()
 	started := false
