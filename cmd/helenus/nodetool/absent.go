@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// absent holds the verbs of Cassandra's nodetool that are not here, and why, so that nobody looks for a mistake in the call.
-// Source: nodetool help of Cassandra 5.0.6.
+// absent maps the unsupported verbs of Cassandra's nodetool to the reason, so that users do not suspect a typo. Source:
+// nodetool help of Cassandra 5.0.6.
 var absent = reasons(map[string]string{
 	"a node joins, and goes on with it after a restart, by itself":                             `bootstrap join`,
 	"tokens of a node do not change while it is in the ring":                                   `move`,
@@ -41,7 +41,7 @@ func reasons(lists map[string]string) map[string]string {
 	return m
 }
 
-// absence returns the error of a verb that is not here, nil for any other word.
+// absence returns the error for an unsupported verb, or nil for any other word.
 func absence(name string) error {
 	why, ok := absent[name]
 	if !ok {

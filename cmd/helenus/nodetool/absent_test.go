@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestAbsentVerbs holds that a verb of Cassandra's which is not here is named, with any options, and is no mistake of the call.
+// TestAbsentVerbs checks that an unsupported verb is reported as such, whatever its options.
 func TestAbsentVerbs(t *testing.T) {
 	for name := range absent {
 		if _, ok := verbs[name]; ok {

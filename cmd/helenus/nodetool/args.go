@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// option is an option of a command line; the first of its names is the one that it is asked by.
+// option is a command-line option. Code looks it up by its first name.
 type option struct {
 	names []string
 	value string // what its value is called, "" for an option without one
 	help  string
 }
 
-// call returns how the option is given.
+// call returns the option's usage text.
 func (o *option) call() string {
 	out := strings.Join(o.names, " | ")
 	if o.value != "" {
@@ -41,8 +41,8 @@ func (p *parsed) value(name string) string {
 	return ""
 }
 
-// parse takes a command line apart, options and parameters in any order; behind -- all are parameters. Of two options of the
-// same name the first counts.
+// parse accepts options and parameters in any order. Everything after -- is a parameter. If two entries of options
+// share a name, the first wins.
 func parse(options []option, args []string) (*parsed, error) {
 	p := &parsed{values: map[string][]string{}}
 	for len(args) > 0 {
@@ -82,7 +82,7 @@ func parseLeading(options []option, args []string) (p *parsed, rest []string, er
 	return p, args, nil
 }
 
-// option takes one option and returns how many arguments it was; 0 when it is none.
+// option parses one option and returns the number of arguments consumed, or 0 if args does not start with an option.
 func (p *parsed) option(options []option, args []string) (n int, err error) {
 	name, value, joined := args[0], "", false
 	if strings.HasPrefix(name, "--") {

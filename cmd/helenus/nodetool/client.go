@@ -53,7 +53,7 @@ func newClient(p *parsed) (*client, error) {
 	return c, nil
 }
 
-// readPassword returns the only word of a file, or the word behind a user's name at the start of one of its lines.
+// readPassword returns the only word of a file, or the word after a user's name at the start of one of its lines.
 func readPassword(file, user string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {

@@ -36,8 +36,8 @@ func (t *columns) print(c *call) {
 	}
 }
 
-// size prints bytes with the unit that fits and at most two digits behind the point.
-// Source: org.apache.cassandra.io.util.FileUtils.stringifyFileSize.
+// size prints bytes with the unit that fits and at most two decimals. Source:
+// org.apache.cassandra.io.util.FileUtils.stringifyFileSize.
 func size(n int64) string {
 	units := []string{"KiB", "MiB", "GiB", "TiB"}
 	if n < 1<<10 {
@@ -51,8 +51,8 @@ func size(n int64) string {
 	return strings.TrimRight(strings.TrimRight(s, "0"), ".") + " " + units[i]
 }
 
-// memory prints bytes with the unit that fits and three digits behind the point.
-// Source: org.apache.cassandra.utils.FBUtilities.prettyPrintMemory.
+// memory prints bytes with the unit that fits and three decimals. Source:
+// org.apache.cassandra.utils.FBUtilities.prettyPrintMemory.
 func memory(n int64) string {
 	switch {
 	case n >= 1<<30:
@@ -70,7 +70,7 @@ func double(f float64) string {
 	return string(types.TDouble.AppendText(nil, types.AppendFloat64(nil, f)))
 }
 
-// decimals prints a number with some digits behind the point, and NaN for what is not there.
+// decimals formats a number with n decimals, or NaN for a missing value.
 func decimals(f float64, n int) string {
 	if math.IsNaN(f) {
 		return "NaN"

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// TestCompactionVerbs compares with what Cassandra 5.0.6's nodetool prints, and holds what is asked of the node.
+// TestCompactionVerbs compares with what Cassandra 5.0.6's nodetool prints, and checks what is asked of the node.
 func TestCompactionVerbs(t *testing.T) {
 	status := admin.AutoCompactions{Tables: []admin.AutoCompaction{{Keyspace: "h5y", Table: "t", Running: true}}}
 	mixed := admin.AutoCompactions{Tables: []admin.AutoCompaction{{Keyspace: "k", Table: "a", Running: true}, {Keyspace: "k", Table: "b"}}}

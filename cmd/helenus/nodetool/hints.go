@@ -55,7 +55,7 @@ func setHintWindow(ctx context.Context, c *call) error {
 func truncateHints(ctx context.Context, c *call) error {
 	a := admin.AddressArguments{}
 	if n := len(c.params); n > 0 {
-		a.Address = c.params[n-1] // of several Cassandra too takes the last
+		a.Address = c.params[n-1] // like Cassandra, use the last one
 	}
 	return act(ctx, c, "truncatehints", a)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// TestHints holds what Cassandra 5.0.6 printed for the same commands.
+// TestHints compares the output with what Cassandra 5.0.6 printed for the same commands.
 func TestHints(t *testing.T) {
 	n := newNode(t, map[string]any{
 		"getmaxhintwindow": admin.HintWindow{MS: 10800000}, "statushandoff": admin.Handoff{Running: true, DisabledDCs: []string{"datacenter1", "nowhere"}},

@@ -3,7 +3,7 @@
 //
 // Exit codes are nodetool's: 0, 1 for a call that makes no sense, 2 for one that the node could not carry out.
 //
-// Floor: above cluster/admin. Source: org.apache.cassandra.tools.NodeTool and nodetool.*; ecosystem.md 3.2.
+// Floor: above cluster/admin. Source: org.apache.cassandra.tools.NodeTool and nodetool.*.
 package nodetool
 
 import (
@@ -30,7 +30,7 @@ const (
 // verb is one command.
 type verb struct {
 	summary string
-	// params is how the parameters are called in the help, "" for none.
+	// params is the usage text of the parameters, or "".
 	params  string
 	options []option
 	run     func(ctx context.Context, c *call) error
@@ -41,13 +41,13 @@ type call struct {
 	*parsed
 	client *client
 	out    io.Writer
-	// json says that the answer is printed as it is, yaml that this is done as YAML.
+	// json and yaml select those formats for the raw answer.
 	json, yaml bool
 	// ports says that nodes are shown with their ports.
 	ports bool
 }
 
-// printf prints to the output. An error of the output stays for the end of the program.
+// printf writes to the output. Write errors are not reported here.
 func (c *call) printf(format string, args ...any) { fmt.Fprintf(c.out, format, args...) }
 
 // usageError is a call that makes no sense: it is printed with the advice how to get help.
@@ -57,7 +57,7 @@ func (e *usageError) Error() string { return e.text }
 
 func wrongUse(format string, args ...any) error { return &usageError{fmt.Sprintf(format, args...)} }
 
-// said is an exit code for what has been printed.
+// said is the exit code of an error that was already printed.
 type said int
 
 func (said) Error() string { return "said" }
@@ -117,7 +117,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return wrongUse("Found unexpected parameters: [%s]", strings.Join(p.params, ", "))
 	}
 	for _, o := range globals {
-		// An option of the verb hides the one of all verbs: -p of import copies the data.
+		// A verb's option shadows a global one: for import, -p means to copy the data.
 		own := slices.ContainsFunc(v.options, func(x option) bool { return slices.Contains(x.names, o.names[0]) })
 		if values := p.values[o.names[0]]; !own && len(values) > 0 {
 			global.values[o.names[0]] = values
@@ -160,7 +160,7 @@ func act[A any](ctx context.Context, c *call, verb string, args A) error {
 	return err
 }
 
-// print prints a value as JSON, as Cassandra's printer of JSON lays it out as far as Go's can, or as YAML.
+// print prints a value as YAML, or as JSON in a layout close to Cassandra's.
 func (c *call) print(v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -173,7 +173,7 @@ func (c *call) print(v any) error {
 	return err
 }
 
-// printYAML prints JSON, which is YAML too, in the style of blocks.
+// printYAML converts JSON to block-style YAML.
 func printYAML(out io.Writer, text []byte) error {
 	var n yaml.Node
 	if err := yaml.Unmarshal(text, &n); err != nil {
@@ -185,7 +185,7 @@ func printYAML(out io.Writer, text []byte) error {
 	return errors.Join(e.Encode(&n), e.Close())
 }
 
-// plain makes a node and what is in it free of brackets and needless quotes.
+// plain removes flow style and needless quotes from a YAML tree.
 func plain(n *yaml.Node) {
 	if n.Style = 0; len(n.Content) == 0 && n.Kind != yaml.ScalarNode {
 		n.Style = yaml.FlowStyle

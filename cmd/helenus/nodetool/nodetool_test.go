@@ -147,7 +147,7 @@ func TestShapes(t *testing.T) {
 				want += line
 			}
 		}
-		// What a keyspace has in sum is of its coordinator in Cassandra.
+		// Cassandra takes a keyspace's totals from its coordinator.
 		if v.verb == "tablestats" {
 			want = strings.NewReplacer("2.5280967741935485", "0.223", "Write Count: 163", "Write Count: 144", "0.14473006134969324", "0.052").Replace(want)
 		}
@@ -159,7 +159,7 @@ func TestShapes(t *testing.T) {
 	}
 }
 
-// TestAsked holds what command lines ask for.
+// TestAsked checks the request that each command line sends.
 func TestAsked(t *testing.T) {
 	for _, v := range []struct{ args, want string }{
 		{"flush", `flush {}`},
@@ -192,7 +192,7 @@ func TestAsked(t *testing.T) {
 	}
 }
 
-// TestRefusals holds texts and exit codes of calls that go wrong, as nodetool has them.
+// TestRefusals checks texts and exit codes of calls that go wrong, as nodetool has them.
 func TestRefusals(t *testing.T) {
 	const see = "\nSee 'nodetool help' or 'nodetool help <command>'.\n"
 	for _, v := range []struct {
@@ -276,7 +276,7 @@ func TestHelp(t *testing.T) {
 // TestFormats prints the answer of any verb as JSON, and the same as YAML.
 func TestFormats(t *testing.T) {
 	for name, v := range verbs {
-		n := newNode(t, map[string]any{"repairprogress": admin.RepairProgress{Ended: true}}) // which repair asks for until it has ended
+		n := newNode(t, map[string]any{"repairprogress": admin.RepairProgress{Ended: true}}) // repair polls this until it has ended
 		args := []string{name, "-F", "json"}
 		switch name {
 		case "verify":
@@ -317,7 +317,7 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// TestYAML holds the layout.
+// TestYAML checks the layout.
 func TestYAML(t *testing.T) {
 	var out strings.Builder
 	if err := printYAML(&out, []byte(`{"b": {"x": 1.5, "text": "12", "none": null, "empty": []}, "a": ["one", "two: 2"]}`)); err != nil {

@@ -43,7 +43,7 @@ var refusedRepairs = [][2]string{
 	{"-tr", "--trace is not supported: the node's log tells what was compared and sent"},
 }
 
-// repair begins a repair and prints what the node tells of it until it ends. Source: org.apache.cassandra.tools.RepairRunner.
+// repair begins a repair and prints its progress until it ends. Source: org.apache.cassandra.tools.RepairRunner.
 func repair(ctx context.Context, c *call) error {
 	for _, r := range refusedRepairs {
 		if c.has(r[0]) {

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// TestRepair holds how repair and repair_admin are called, and that no option is passed over which cannot be honoured.
+// TestRepair checks the requests of repair and repair_admin, and that unsupported options are refused.
 func TestRepair(t *testing.T) {
 	time.Local = time.UTC
 	n := newNode(t, map[string]any{

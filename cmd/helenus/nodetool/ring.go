@@ -21,7 +21,7 @@ func (c *call) address(host string, port int) string {
 	return host
 }
 
-// load prints what a node has told of its load.
+// load formats a node's load.
 func load(bytes int64) string {
 	if bytes == admin.UnknownLoad {
 		return "?"
@@ -29,7 +29,7 @@ func load(bytes int64) string {
 	return size(bytes)
 }
 
-// onKeyspace calls a verb that takes a keyspace or none. One that is not there is told as status and ring do.
+// onKeyspace calls a verb with an optional keyspace. It reports an unknown keyspace as Cassandra's status and ring do.
 func onKeyspace[R any](ctx context.Context, c *call, verb string) (r R, done bool, err error) {
 	a := admin.KeyspaceArguments{}
 	if len(c.params) > 0 {
@@ -181,7 +181,7 @@ func describeRing(ctx context.Context, c *call) error {
 	return nil
 }
 
-// list prints texts as Java does a list.
+// list formats strings like Java's List.toString.
 func list(texts []string) string { return "[" + strings.Join(texts, ", ") + "]" }
 
 func describeCluster(ctx context.Context, c *call) error {

@@ -19,7 +19,7 @@ func states(lines ...string) []admin.GossipState {
 	return out
 }
 
-// withoutVersions returns the output of gossipinfo with the versions of its states counted.
+// withoutVersions returns the output of gossipinfo with the state versions normalized.
 func withoutVersions(text string) string {
 	out, n := "", 0
 	for line := range strings.Lines(text) {

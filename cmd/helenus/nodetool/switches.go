@@ -22,7 +22,7 @@ func running(name string) func(context.Context, *call) error {
 	}
 }
 
-// timeoutKinds is how texts name the timeouts.
+// timeoutKinds lists the timeout names for messages.
 var timeoutKinds = "(" + strings.Join(admin.TimeoutKinds, ", ") + " (general rpc_timeout_in_ms))"
 
 func getTimeout(ctx context.Context, c *call) error {

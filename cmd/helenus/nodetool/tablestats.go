@@ -73,7 +73,7 @@ func byKeyspace(tables []admin.TableStats) []keyspaceStats {
 	return out
 }
 
-// latency returns what was measured, a latency in milliseconds or a mean, NaN when nothing was.
+// latency returns a measured value, or NaN if there is none.
 func latency(ms float64) float64 {
 	if ms < 0 {
 		return math.NaN()
@@ -81,7 +81,7 @@ func latency(ms float64) float64 {
 	return ms
 }
 
-// ratio returns reads for each write.
+// ratio returns the number of reads per write.
 func ratio(t *admin.TableStats) float64 {
 	if t.Writes == 0 {
 		return 0

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// keyspaceTables is how the tables of most verbs are named.
+// keyspaceTables is the usage text of verbs that take a keyspace and tables.
 const keyspaceTables = "[<keyspace> <tables>...]"
 
 // verbs are all commands, by name.
@@ -237,7 +237,7 @@ func (c *call) number(name, called string) (int64, error) {
 	return n, nil
 }
 
-// onTables is a verb that is named tables and answers nothing.
+// onTables returns a verb that takes tables and prints nothing.
 func onTables(name string) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error { return act(ctx, c, name, c.names()) }
 }
