@@ -151,6 +151,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, status, &Error{KindDenied, err.Error()})
 		return
 	}
+	if s.route(w, r) {
+		return
+	}
 	name, ok := strings.CutPrefix(r.URL.Path, "/v1/")
 	if !ok {
 		s.refuse(w, http.StatusNotFound, &Error{KindArgument, "verbs are below /v1/"})

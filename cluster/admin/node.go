@@ -15,6 +15,7 @@ type Node interface {
 	Info() (Info, error)
 	Ringer
 	Meter
+	Archiver
 	Switches
 	HintKeeper
 	Mover

@@ -95,6 +95,10 @@ var verbs = map[string]verb{
 	"snapshot":                   {call: with(snapshot), changes: true, detached: true},
 	"listsnapshots":              {call: with(listSnapshots)},
 	"clearsnapshot":              {call: with(clearSnapshot), changes: true, detached: true},
+	"layout":                     {call: with(layout)},
+	"snapshotsstables":           {call: with(snapshotSSTables)},
+	"createmissing":              {call: with(createMissing), changes: true},
+	"restore":                    {call: with(restore), changes: true},
 	"import":                     {call: with(importTables), changes: true, detached: true},
 }
 

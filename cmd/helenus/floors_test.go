@@ -71,13 +71,14 @@ var floors = map[string]string{
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/replica cluster/ring cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",
-	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/bench cmd/helenus/config cmd/helenus/instance cmd/helenus/localring cmd/helenus/nodetool cql cql/schema parser planner storage/sstable storage/vfs",
+	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/instance cmd/helenus/localring cmd/helenus/nodetool cql cql/schema parser planner storage/sstable storage/vfs",
 	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cmd/helenus/config cql cql/auth cql/certs cql/latency cql/schema cql/server cql/session cql/token cql/wire planner/access planner/exec storage storage/vfs",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"cmd/helenus/config":    "cql",
 	"cmd/helenus/nodetool":  "cluster/admin cql/types",
+	"cmd/helenus/backup":    "cluster/admin cluster/system cmd/helenus/nodetool cql/schema cql/token storage/sstable storage/vfs",
 	"cmd/helenus/bench":     "cql cql/types cql/wire",
 }
 

@@ -2,12 +2,14 @@ package nodetool
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"strconv"
 	"strings"
@@ -22,13 +24,19 @@ const (
 	maxPasswords = 64 << 10
 )
 
-// client calls one admin endpoint.
-type client struct {
+// Client calls one admin endpoint.
+type Client struct {
 	address, user, token string
 	http                 *http.Client
 }
 
-func newClient(p *parsed) (*client, error) {
+// NewClient returns a client of the endpoint at host:port. The token may be "".
+func NewClient(address, token string) *Client {
+	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second}
+	return &Client{address: address, token: token, http: &http.Client{Transport: transport}}
+}
+
+func newClient(p *parsed) (*Client, error) {
 	host, port := p.value("-h"), p.value("-p")
 	if host == "" {
 		host = "127.0.0.1"
@@ -39,22 +47,19 @@ func newClient(p *parsed) (*client, error) {
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
 		return nil, wrongUse("port: can not convert %q to a Integer", port)
 	}
-	c := &client{address: net.JoinHostPort(host, port), user: p.value("-u"), token: p.value("-pw")}
+	c := NewClient(net.JoinHostPort(host, port), p.value("-pw"))
+	c.user = p.value("-u")
 	if file := p.value("-pwf"); file != "" && c.token == "" {
 		var err error
-		if c.token, err = readPassword(file, c.user); err != nil {
+		if c.token, err = ReadPassword(file, c.user); err != nil {
 			return nil, err
 		}
 	}
-	if c.user == "" {
-		c.user = "nodetool"
-	}
-	c.http = &http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext}}
 	return c, nil
 }
 
-// readPassword returns the only word of a file, or the word after a user's name at the start of one of its lines.
-func readPassword(file, user string) (string, error) {
+// ReadPassword returns the only word of a file, or the word after a user's name at the start of one of its lines.
+func ReadPassword(file, user string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return "", err
@@ -76,7 +81,7 @@ func readPassword(file, user string) (string, error) {
 }
 
 // post calls a verb and returns its answer, or its error.
-func (c *client) post(ctx context.Context, verb string, args any) ([]byte, error) {
+func (c *Client) post(ctx context.Context, verb string, args any) ([]byte, error) {
 	body, err := json.Marshal(args)
 	if err != nil {
 		return nil, err
@@ -86,30 +91,75 @@ func (c *client) post(ctx context.Context, verb string, args any) ([]byte, error
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	answer, err := c.do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Close()
+	return io.ReadAll(io.LimitReader(answer, maxAnswer))
+}
+
+// Call calls a verb and decodes its answer into result, unless that is nil.
+func (c *Client) Call(ctx context.Context, verb string, args, result any) error {
+	b, err := c.post(ctx, verb, args)
+	if err != nil || result == nil {
+		return err
+	}
+	return json.Unmarshal(b, result)
+}
+
+// Get downloads a file. The caller closes it.
+func (c *Client) Get(ctx context.Context, path string, args any) (io.ReadCloser, error) {
+	return c.transfer(ctx, http.MethodGet, path, args, 0, nil)
+}
+
+// Put uploads a file.
+func (c *Client) Put(ctx context.Context, path string, args any, size int64, r io.Reader) error {
+	answer, err := c.transfer(ctx, http.MethodPut, path, args, size, r)
+	if err != nil {
+		return err
+	}
+	return answer.Close()
+}
+
+func (c *Client) transfer(ctx context.Context, method, path string, args any, size int64, body io.Reader) (io.ReadCloser, error) {
+	query, err := json.Marshal(args)
+	if err != nil {
+		return nil, err
+	}
+	if size == 0 {
+		body = nil // else the length would count as unknown
+	}
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.address+path+"?arguments="+url.QueryEscape(string(query)), body)
+	if err != nil {
+		return nil, err
+	}
+	req.ContentLength = size
+	return c.do(req)
+}
+
+// do sends a request and returns the body of a successful answer.
+func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 	if c.token != "" {
-		req.SetBasicAuth(c.user, c.token)
+		req.SetBasicAuth(cmp.Or(c.user, "nodetool"), c.token)
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, c.unreachable(err)
 	}
-	defer resp.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-	if err != nil {
-		return nil, err
-	}
 	if resp.StatusCode == http.StatusOK {
-		return b, nil
+		return resp.Body, nil
 	}
+	defer resp.Body.Close()
 	e := new(admin.Error)
-	if err := json.Unmarshal(b, e); err != nil || e.Message == "" {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(e); err != nil || e.Message == "" {
 		return nil, fmt.Errorf("%s answered %s: it is not the admin endpoint of a node", c.address, resp.Status)
 	}
 	return nil, e
 }
 
 // unreachable makes the error of a node that does not answer.
-func (c *client) unreachable(err error) error {
+func (c *Client) unreachable(err error) error {
 	host, port, splitErr := net.SplitHostPort(c.address)
 	if splitErr != nil {
 		return err

@@ -39,7 +39,7 @@ type verb struct {
 // call is one call of a verb: what was given, where to ask, and where to print.
 type call struct {
 	*parsed
-	client *client
+	client *Client
 	out    io.Writer
 	// json and yaml select those formats for the raw answer.
 	json, yaml bool

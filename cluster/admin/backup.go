@@ -1,0 +1,202 @@
+package admin
+
+import (
+	"context"
+	"hash/fnv"
+	"io"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// Archiver is what helenus backup and helenus restore need of a node.
+type Archiver interface {
+	Layout() Layout
+	// SnapshotSSTables lists the SSTables of all tables with a snapshot of this tag, except those of views.
+	SnapshotSSTables(tag string) ([]SSTable, error)
+	// OpenSnapshotFile returns a file of a snapshot and its size.
+	OpenSnapshotFile(f SnapshotFile) (io.ReadCloser, int64, error)
+	// CreateMissing makes a change that creates a keyspace, type, table or view, unless the name exists.
+	CreateMissing(ctx context.Context, c schema.Change) error
+	Restore(ctx context.Context, r RestoreStep) (RestoreState, error)
+	// Stage stores a file for a restore that has begun.
+	Stage(f StagedFile, size int64, r io.Reader) error
+}
+
+// Layout is the cluster at one epoch, and the share of the node that answers.
+type Layout struct {
+	Host        schema.UUID `json:"host_id"`
+	Cluster     string      `json:"cluster_name"`
+	ClusterID   schema.UUID `json:"cluster_id"`
+	Partitioner string      `json:"partitioner"`
+	Epoch       uint64      `json:"epoch"`
+	// Moving says that ranges are changing their replicas.
+	Moving bool         `json:"moving"`
+	Nodes  []LayoutNode `json:"nodes"`
+	// Schema holds the encoded changes that create the schema.
+	Schema [][]byte `json:"schema"`
+	// Spans are the ranges of which the node is a replica, by keyspace, in token order.
+	Spans map[string][]Span `json:"spans"`
+}
+
+// LayoutNode is a member of the ring.
+type LayoutNode struct {
+	Host    schema.UUID `json:"host_id"`
+	Address netip.Addr  `json:"address"`
+	DC      string      `json:"data_center"`
+	Up      bool        `json:"up"`
+}
+
+// Span is the tokens after Start, up to and including End. It does not wrap around; nil is an end of the ring.
+type Span struct {
+	Start *string `json:"start"`
+	End   *string `json:"end"`
+}
+
+// SSTable is an SSTable in a snapshot.
+type SSTable struct {
+	Keyspace string      `json:"keyspace"`
+	Table    string      `json:"table"`
+	TableID  schema.UUID `json:"table_id"`
+	Name     string      `json:"name"` // such as nb-1-big
+	// Fingerprint identifies the content; "" if that is not possible.
+	Fingerprint string           `json:"fingerprint"`
+	Sizes       map[string]int64 `json:"sizes"` // bytes by component
+}
+
+// Tag names a snapshot.
+type Tag struct {
+	Tag string `json:"tag"`
+}
+
+// SSTables is the answer to snapshotsstables.
+type SSTables struct {
+	SSTables []SSTable `json:"sstables"`
+}
+
+// SnapshotFile names a file of a snapshot.
+type SnapshotFile struct {
+	Keyspace string      `json:"keyspace"`
+	Table    string      `json:"table"`
+	TableID  schema.UUID `json:"table_id"`
+	Tag      string      `json:"tag"`
+	Name     string      `json:"name"`
+}
+
+// SchemaChange is an encoded change of the schema.
+type SchemaChange struct {
+	Change []byte `json:"change"`
+}
+
+// RestoreTarget names the restore of one backup into one table. Spans are the ranges that the caller takes to be the node's.
+type RestoreTarget struct {
+	Backup  string      `json:"backup"`
+	TableID schema.UUID `json:"table_id"`
+	Spans   string      `json:"spans"` // see HashSpans
+}
+
+// The steps of a restore, in their order. RestoreLook changes nothing.
+const (
+	RestoreLook   = "look"
+	RestoreBegin  = "begin"
+	RestoreImport = "import"
+	RestoreEnd    = "end"
+)
+
+// RestoreStep is the arguments of restore.
+type RestoreStep struct {
+	RestoreTarget
+	Step string `json:"step"`
+}
+
+// RestoreState is the answer to restore.
+type RestoreState struct {
+	// Occupied says that the table has data, and no restore of this backup has begun.
+	Occupied bool     `json:"occupied,omitempty"`
+	Staged   []string `json:"staged,omitempty"`
+	Imported bool     `json:"imported,omitempty"`
+}
+
+// StagedFile names a file of a restore.
+type StagedFile struct {
+	RestoreTarget
+	Name string `json:"name"`
+}
+
+// HashSpans returns a short name for a list of ranges.
+func HashSpans(spans []Span) string {
+	h := fnv.New64a()
+	for _, s := range spans {
+		for _, t := range []*string{s.Start, s.End} {
+			if t != nil {
+				_, _ = h.Write([]byte(*t)) // a hash does not fail
+			}
+			_, _ = h.Write([]byte{0})
+		}
+	}
+	return strconv.FormatUint(h.Sum64(), 16)
+}
+
+func layout(_ context.Context, n Node, _ Nothing) (any, error) { return n.Layout(), nil }
+
+func snapshotSSTables(_ context.Context, n Node, a Tag) (any, error) {
+	list, err := n.SnapshotSSTables(a.Tag)
+	return SSTables{list}, err
+}
+
+func createMissing(ctx context.Context, n Node, a SchemaChange) (any, error) {
+	c, err := schema.DecodeChange(a.Change)
+	if err != nil {
+		return nil, Argument("change: %v", err)
+	}
+	return nil, n.CreateMissing(ctx, c)
+}
+
+func restore(ctx context.Context, n Node, a RestoreStep) (any, error) { return n.Restore(ctx, a) }
+
+func sendSnapshotFile(s *Server, w http.ResponseWriter, r *http.Request) error {
+	a, err := queryArguments[SnapshotFile](r)
+	if err != nil {
+		return err
+	}
+	f, size, err := s.node.OpenSnapshotFile(a)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // only read
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
+	_, _ = io.Copy(w, patient{f, http.NewResponseController(w).SetWriteDeadline}) // the client sees a short body
+	return nil
+}
+
+func receiveStagedFile(s *Server, w http.ResponseWriter, r *http.Request) error {
+	a, err := queryArguments[StagedFile](r)
+	if err != nil {
+		return err
+	}
+	if r.ContentLength < 0 {
+		return Argument("a file needs a Content-Length")
+	}
+	return s.node.Stage(a, r.ContentLength, patient{r.Body, http.NewResponseController(w).SetReadDeadline})
+}
+
+// stallTime is how long the transfer of a file may make no progress.
+const stallTime = 10 * time.Minute
+
+// patient moves a deadline of the connection before each read.
+type patient struct {
+	io.Reader
+	setDeadline func(time.Time) error
+}
+
+// Read implements io.Reader.
+func (p patient) Read(b []byte) (int, error) {
+	if err := p.setDeadline(time.Now().Add(stallTime)); err != nil {
+		return 0, err
+	}
+	return p.Reader.Read(b)
+}

@@ -1,0 +1,131 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// Cluster is the admin endpoints of a cluster's nodes.
+type Cluster struct{ nodes []*node }
+
+type node struct {
+	*nodetool.Client
+	admin.Layout
+	address string
+}
+
+// askTime is how long a node may take to tell its layout, and agreeTime how long the nodes may take to reach one epoch.
+const (
+	askTime   = 30 * time.Second
+	agreeTime = 15 * time.Second
+)
+
+// Connect finds all nodes of a cluster from at least one address, HOST or HOST:PORT. A node that is not named is expected at its internode
+// address, with the port of the first. skipDown leaves out the nodes that the first one sees as down.
+func Connect(ctx context.Context, addresses []string, token string, skipDown bool) (*Cluster, error) {
+	c := &Cluster{}
+	for _, a := range addresses {
+		if _, _, err := net.SplitHostPort(a); err != nil {
+			a = net.JoinHostPort(strings.Trim(a, "[]"), strconv.Itoa(admin.DefaultPort))
+		}
+		if err := c.add(ctx, a, token); err != nil {
+			return nil, err
+		}
+	}
+	_, port, _ := net.SplitHostPort(c.nodes[0].address)
+	for _, x := range c.layout().Nodes {
+		if c.node(x.Host) != nil || !x.Up && skipDown {
+			continue
+		}
+		if !x.Up {
+			return nil, fmt.Errorf("node %s is down", x.Address)
+		}
+		err := c.add(ctx, net.JoinHostPort(x.Address.String(), port), token)
+		if err == nil && c.node(x.Host) == nil {
+			err = errors.New("another node answers at its address")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("node %s: %w\nStart each node with --admin-address and --admin-token-file, or name its admin endpoint with --host", x.Host, err)
+		}
+	}
+	return c, nil
+}
+
+func (c *Cluster) add(ctx context.Context, address, token string) error {
+	n := &node{Client: nodetool.NewClient(address, token), address: address}
+	if err := n.refresh(ctx); err != nil {
+		return err
+	}
+	if len(c.nodes) > 0 && n.ClusterID != c.layout().ClusterID {
+		return fmt.Errorf("%s and %s belong to different clusters", c.nodes[0].address, address)
+	}
+	if c.node(n.Host) == nil {
+		c.nodes = append(c.nodes, n)
+	}
+	return nil
+}
+
+func (n *node) refresh(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	n.Layout = admin.Layout{}
+	return n.Call(ctx, "layout", admin.Nothing{}, &n.Layout)
+}
+
+func (c *Cluster) layout() *admin.Layout { return &c.nodes[0].Layout }
+
+func (c *Cluster) node(host schema.UUID) *node {
+	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.Host == host }); i >= 0 {
+		return c.nodes[i]
+	}
+	return nil
+}
+
+// each calls f for all nodes at once, and waits for all of them.
+func (c *Cluster) each(f func(i int, n *node) error) error {
+	errs := make([]error, len(c.nodes))
+	var wg sync.WaitGroup
+	for i, n := range c.nodes {
+		wg.Go(func() {
+			if err := f(i, n); err != nil {
+				errs[i] = fmt.Errorf("node %s: %w", n.address, err)
+			}
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// agree waits until all nodes are at the same epoch and no data move.
+func (c *Cluster) agree(ctx context.Context) error {
+	members := c.layout().Nodes
+	for began := time.Now(); ; {
+		if err := c.each(func(_ int, n *node) error { return n.refresh(ctx) }); err != nil {
+			return err
+		}
+		if !slices.EqualFunc(members, c.layout().Nodes, func(a, b admin.LayoutNode) bool { return a.Host == b.Host }) {
+			return errors.New("a node has joined or left meanwhile")
+		}
+		if !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.Moving || n.Epoch != c.layout().Epoch }) {
+			return nil
+		}
+		if time.Since(began) > agreeTime {
+			return errors.New("the ring or the schema is changing: try again when nodetool status shows all nodes as UN")
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}

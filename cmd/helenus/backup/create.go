@@ -1,0 +1,281 @@
+package backup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Options say what to back up.
+type Options struct {
+	Name string
+	// Keyspaces are those to copy; none means all of the users', and the roles.
+	Keyspaces []string
+	// Jobs is the number of SSTables copied at a time.
+	Jobs int
+	// Verify reads every SSTable back from the store, and copies again those that were damaged there.
+	Verify bool
+	Report *Report
+}
+
+const (
+	// snapshotTTL is how long the nodes keep the snapshot of a backup that nobody continues.
+	snapshotTTL = 7 * 24 * time.Hour
+	// snapshotTries is how often the snapshot is taken if the epoch changes meanwhile.
+	snapshotTries = 5
+)
+
+// Create makes a backup, or continues the incomplete one of that name.
+func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, error) {
+	m, err := load(ctx, s, o.Name)
+	switch {
+	case errors.Is(err, errNoBackup):
+		m, err = begin(ctx, c, s, &o)
+	case err != nil:
+	case m.Complete:
+		err = fmt.Errorf("backup %s exists already", o.Name)
+	case m.ClusterID != c.layout().ClusterID:
+		err = fmt.Errorf("backup %s was begun for another cluster", o.Name)
+	case len(o.Keyspaces) > 0 && !slices.Equal(sortedSet(o.Keyspaces), m.Keyspaces):
+		err = fmt.Errorf("backup %s was begun for other keyspaces: %s", o.Name, strings.Join(m.Keyspaces, ", "))
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Report.printf("Snapshot of %s at epoch %d: %d nodes, %d SSTables, %s", m.Created.Format(time.RFC3339), m.Epoch, len(m.Spans), len(m.SSTables), Bytes(m.Size()))
+	o.Report.expect(m.Size())
+	if err := fill(ctx, c, s, m, &o); err != nil {
+		return nil, fmt.Errorf("%w\nThe backup is not complete. Continue it with --name %s", err, m.Name)
+	}
+	if err := errors.Join(s.Delete(ctx, m.key(startedFile)), c.clearSnapshot(ctx, m)); err != nil {
+		o.Report.printf("Warning: the backup is complete, but cleaning up failed: %v", err)
+	}
+	return m, nil
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// begin takes a snapshot on all nodes at one epoch, and notes its content in the store.
+func begin(ctx context.Context, c *Cluster, s Store, o *Options) (*Manifest, error) {
+	if err := c.agree(ctx); err != nil {
+		return nil, err
+	}
+	for range snapshotTries {
+		m, err := plan(c, o)
+		if err != nil {
+			return nil, err
+		}
+		err = c.snapshot(ctx, m)
+		if lost := c.agree(ctx); lost != nil {
+			err = cmp.Or(err, lost)
+		} else if c.layout().Epoch != m.Epoch {
+			err = nil
+		} else if err == nil {
+			if err = putJSON(ctx, s, m.key(startedFile), m); err == nil {
+				return m, nil
+			}
+		}
+		if err := cmp.Or(err, c.clearSnapshot(ctx, m)); err != nil {
+			return nil, err
+		}
+	}
+	return nil, fmt.Errorf("the schema or the ring changed during each of %d snapshots", snapshotTries)
+}
+
+// plan returns the manifest of a backup at the cluster's epoch, without SSTables.
+func plan(c *Cluster, o *Options) (*Manifest, error) {
+	l := c.layout()
+	m := &Manifest{
+		Name: o.Name, ID: strings.ToLower(rand.Text()[:12]), Created: time.Now().UTC(), Cluster: l.Cluster, ClusterID: l.ClusterID,
+		Partitioner: l.Partitioner, Epoch: l.Epoch, Schema: l.Schema, Spans: map[schema.UUID]map[string][]admin.Span{},
+	}
+	all := slices.DeleteFunc(slices.Sorted(maps.Keys(l.Spans)), func(name string) bool { return schema.IsSystem(name) && name != authKeyspace })
+	var err error
+	if m.Keyspaces, err = choose(all, o.Keyspaces); err != nil {
+		return nil, err
+	}
+	for _, n := range c.nodes {
+		m.Spans[n.Host] = n.Spans
+	}
+	if !slices.ContainsFunc(l.Nodes, func(x admin.LayoutNode) bool { return c.node(x.Host) == nil }) {
+		return m, nil
+	}
+	for _, name := range m.Keyspaces {
+		if lists, err := c.spansOf(name); err != nil || !coverRing(lists) {
+			return nil, cmp.Or(err, fmt.Errorf("all replicas of a range of keyspace %s are down", name))
+		}
+	}
+	o.Report.printf("Warning: writes that only the nodes which are down have are not in the backup")
+	return m, nil
+}
+
+// choose returns the wanted keyspaces, or all if none are named.
+func choose(all, wanted []string) ([]string, error) {
+	for _, name := range wanted {
+		if !slices.Contains(all, name) {
+			return nil, fmt.Errorf("keyspace %s is not one of: %s", name, strings.Join(all, ", "))
+		}
+	}
+	if len(wanted) == 0 {
+		wanted = all
+	}
+	return sortedSet(wanted), nil
+}
+
+// snapshot takes the snapshot and adds its SSTables to the manifest.
+func (c *Cluster) snapshot(ctx context.Context, m *Manifest) error {
+	lists := make([]admin.SSTables, len(c.nodes))
+	err := c.each(func(i int, n *node) error {
+		if err := n.Call(ctx, "snapshot", admin.SnapshotArguments{Tag: m.tag(), Keyspaces: m.Keyspaces, TTL: int64(snapshotTTL.Seconds())}, nil); err != nil {
+			return err
+		}
+		return n.Call(ctx, "snapshotsstables", admin.Tag{Tag: m.tag()}, &lists[i])
+	})
+	for i, list := range lists {
+		for _, x := range list.SSTables {
+			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID) // without a fingerprint it is shared with no other backup
+			m.SSTables = append(m.SSTables, SSTable{SSTable: x, Host: c.nodes[i].Host})
+		}
+	}
+	// This order spreads the copying over the nodes.
+	slices.SortStableFunc(m.SSTables, func(a, b SSTable) int { return cmp.Compare(b.size(), a.size()) })
+	return cmp.Or(err, m.check())
+}
+
+func (c *Cluster) clearSnapshot(ctx context.Context, m *Manifest) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime)
+	defer cancel()
+	return c.each(func(_ int, n *node) error {
+		return n.Call(ctx, "clearsnapshot", admin.ClearArguments{Tag: m.tag()}, nil)
+	})
+}
+
+// fill copies the SSTables that the store lacks, and completes the backup.
+func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) error {
+	objects, err := s.List(ctx, sstablesFolder)
+	if err != nil {
+		return err
+	}
+	err = parallel(ctx, o.Jobs, len(m.SSTables), func(ctx context.Context, i int) error {
+		x := &m.SSTables[i]
+		err := x.find(ctx, s, objects)
+		if err == nil && o.Verify {
+			err = x.verify(ctx, s)
+		}
+		missing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, errDamaged)
+		if missing {
+			if err = x.copy(ctx, c.node(x.Host), m.tag(), s); err == nil && o.Verify {
+				err = x.verify(ctx, s)
+			}
+		}
+		if err == nil {
+			o.Report.count(x.size(), missing)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	text, err := m.describe()
+	if err != nil {
+		return err
+	}
+	if err := s.Put(ctx, m.key(schemaFile), int64(text.Len()), text); err != nil {
+		return err
+	}
+	if objects, err = s.List(ctx, sstablesFolder); err != nil {
+		return err
+	}
+	if err := m.checkListed(objects, m.Keyspaces); err != nil {
+		return err
+	}
+	return putJSON(ctx, s, m.key(manifestFile), m)
+}
+
+// checkListed returns an error unless a listing of the store has all files of some keyspaces in their full size.
+func (m *Manifest) checkListed(objects map[string]int64, keyspaces []string) error {
+	for i := range m.SSTables {
+		if x := &m.SSTables[i]; slices.Contains(keyspaces, x.Keyspace) && !x.listed(objects) {
+			return fmt.Errorf("%s %w: a file is missing or has the wrong size", x.folder(), errDamaged)
+		}
+	}
+	return nil
+}
+
+func (s *SSTable) listed(objects map[string]int64) bool {
+	for c, want := range s.Sizes {
+		if size, ok := objects[s.key(c)]; !ok || size != want {
+			return false
+		}
+	}
+	return true
+}
+
+// find reads the checksums of an SSTable that the store has already.
+func (s *SSTable) find(ctx context.Context, in Store, objects map[string]int64) error {
+	if !s.listed(objects) {
+		return fs.ErrNotExist
+	}
+	return getJSON(ctx, in, path.Join(s.folder(), sumsFile), &s.Sums)
+}
+
+// copy copies an SSTable from a node to the store. It compares the data with the checksum that the node computed when it wrote them.
+func (s *SSTable) copy(ctx context.Context, from *node, tag string, to Store) error {
+	if from == nil {
+		return fmt.Errorf("node %s is down or has left", s.Host)
+	}
+	s.Sums = map[string]string{}
+	crc, digest := crc32.NewIEEE(), new(strings.Builder)
+	also := map[string]io.Writer{sstable.CompData: crc, sstable.CompDigest: digest}
+	for c, size := range s.Sizes {
+		r, err := from.Get(ctx, "/files/snapshot", admin.SnapshotFile{Keyspace: s.Keyspace, Table: s.Table, TableID: s.TableID, Tag: tag, Name: s.file(c)})
+		if err != nil {
+			return fmt.Errorf("node %s: %w", from.address, err)
+		}
+		h := sha256.New()
+		err = to.Put(ctx, s.key(c), size, io.TeeReader(r, io.MultiWriter(h, cmp.Or(also[c], io.Discard))))
+		if err = errors.Join(err, r.Close()); err != nil {
+			return fmt.Errorf("%s of %s.%s from node %s: %w", s.file(c), s.Keyspace, s.Table, from.address, err)
+		}
+		s.Sums[c] = hex.EncodeToString(h.Sum(nil))
+	}
+	if want := strings.TrimSpace(digest.String()); want != "" && want != strconv.FormatUint(uint64(crc.Sum32()), 10) {
+		return errors.Join(fmt.Errorf("%s of %s.%s is damaged on node %s: run nodetool scrub and repair there, then make a new backup",
+			s.Name, s.Keyspace, s.Table, from.address), to.Delete(ctx, s.key(sstable.CompData)))
+	}
+	return putJSON(ctx, to, path.Join(s.folder(), sumsFile), s.Sums)
+}
+
+// describe returns the statements that create the backup's keyspaces.
+func (m *Manifest) describe() (*bytes.Buffer, error) {
+	s, err := decodeSchema(m.Schema)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := schema.Describe(s, schema.DescribeDef{Kind: schema.DescribeSchema})
+	text := bytes.NewBufferString("-- Backup " + m.Name + "\n")
+	for _, r := range rows {
+		if slices.Contains(m.Keyspaces, r.Keyspace) {
+			fmt.Fprintf(text, "\n%s\n", r.Create)
+		}
+	}
+	return text, err
+}

@@ -1,0 +1,163 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// delivery brings one SSTable of a backup to the nodes that are now replicas of its rows.
+type delivery struct {
+	*restorer
+	table  *schema.Table
+	source *SSTable
+	// number is the SSTable's id on the receivers. It is the same in every attempt.
+	number string
+
+	dir    string // holds the SSTable
+	reader *sstable.Reader
+	owned  spans // of the node that wrote it
+}
+
+type receiver struct {
+	node  *node
+	share spans
+}
+
+// receipt is an empty file that is sent last. A node that has it has its part, or needs none.
+func (d *delivery) receipt() string { return "received." + d.number }
+
+func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
+	if len(to) == 0 {
+		return nil
+	}
+	if d.owned, err = parseSpans(d.partitioner, d.manifest.Spans[d.source.Host][d.table.Keyspace]); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(d.TempDir, "helenus-restore-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	d.dir = filepath.ToSlash(dir)
+	if err := d.download(ctx); err != nil {
+		return err
+	}
+	defer d.reader.Close()
+	for _, r := range to {
+		if err = d.sendPart(ctx, r); err == nil {
+			err = r.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, r.node), Name: d.receipt()}, 0, http.NoBody)
+		}
+		if err != nil {
+			return fmt.Errorf("%s to node %s: %w", d.source.Name, r.node.address, err)
+		}
+	}
+	return nil
+}
+
+// download fetches the SSTable and opens it.
+func (d *delivery) download(ctx context.Context) error {
+	for c := range d.source.Sizes {
+		f, err := os.Create(path.Join(d.dir, d.source.file(c)))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(d.source.fetch(ctx, d.store, c, f), f.Close()); err != nil {
+			return err
+		}
+	}
+	desc, _, err := sstable.ParseFile(d.source.file(sstable.CompData))
+	if err == nil {
+		d.reader, err = sstable.Open(vfs.OS{}, d.dir, desc, sstable.OpenOptions{Table: d.table})
+	}
+	return err
+}
+
+// sendPart sends the SSTable as it is if all of it is for the receiver, and otherwise a new one with the receiver's partitions.
+func (d *delivery) sendPart(ctx context.Context, to receiver) error {
+	first, _ := d.reader.First()
+	last, _ := d.reader.Last()
+	// The cluster's table may not know which columns were dropped.
+	dropped := len(d.table.Dropped)+len(d.table.Readded) > 0
+	switch {
+	case !to.share.overlap(first, last):
+		return nil
+	case !dropped && to.share.contain(first, last) && d.owned.contain(first, last):
+		return d.send(ctx, to.node, d.dir, d.reader.Descriptor())
+	}
+	dir, desc := path.Join(d.dir, "part"), sstable.Descriptor{Version: "nb", ID: d.number, Format: "big"}
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	w, err := sstable.NewWriter(vfs.OS{}, dir, desc, d.reader.RewriteOptions(d.table))
+	if err != nil {
+		return err
+	}
+	if err = d.cut(ctx, w, to.share); err == nil {
+		err = w.Finish()
+	}
+	if err != nil {
+		return errors.Join(err, w.Abort())
+	}
+	if w.Keys() == 0 {
+		return nil
+	}
+	return d.send(ctx, to.node, dir, desc)
+}
+
+// cut writes the partitions of a share, with their tombstones and expiry times.
+func (d *delivery) cut(ctx context.Context, w *sstable.Writer, share spans) error {
+	projection, err := d.reader.Project(d.table)
+	for i := 0; i < len(share) && err == nil; i++ {
+		r := sstable.All()
+		if t := share[i].start; t != nil {
+			r.Start = sstable.KeyBound{Token: *t}
+		}
+		if t := share[i].end; t != nil {
+			r.End = sstable.KeyBound{Token: *t, Inclusive: true}
+		}
+		source := projection.Stream(r)
+		for p := source.Next(); p != nil && err == nil; p = source.Next() {
+			if err = ctx.Err(); err == nil && d.owned.contain(p.Token, p.Token) {
+				err = w.Append(p)
+			}
+		}
+		err = errors.Join(err, source.Err())
+		source.Close()
+	}
+	return err
+}
+
+func (d *delivery) send(ctx context.Context, to *node, dir string, desc sstable.Descriptor) error {
+	components, err := sstable.Components(vfs.OS{}, dir, desc)
+	if err != nil {
+		return err
+	}
+	renamed := desc
+	renamed.ID = d.number
+	for _, c := range components {
+		f, err := os.Open(path.Join(dir, desc.File(c)))
+		if err != nil {
+			return err
+		}
+		info, err := f.Stat()
+		if err == nil {
+			err = to.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, to), Name: renamed.File(c)}, info.Size(), f)
+		}
+		f.Close()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

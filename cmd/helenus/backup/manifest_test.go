@@ -1,0 +1,32 @@
+package backup
+
+import (
+	"encoding/json"
+	"io/fs"
+	"strings"
+	"testing"
+)
+
+// FuzzManifest checks that a manifest which is accepted names only files in the folder of the SSTables.
+func FuzzManifest(f *testing.F) {
+	const good = `{"id":"x","sstables":[{"keyspace":"ks","table":"t","name":"nb-1-big","fingerprint":"f","sizes":{"Data.db":1}}]}`
+	f.Add(good)
+	f.Add(strings.Replace(good, `"ks"`, `".."`, 1))
+	f.Add(strings.Replace(good, "Data.db", "a/../../b", 1))
+	f.Fuzz(func(t *testing.T, text string) {
+		var m Manifest
+		if json.Unmarshal([]byte(text), &m) != nil || m.check() != nil {
+			if text == good {
+				t.Fatal("refused")
+			}
+			return
+		}
+		for _, s := range m.SSTables {
+			for c := range s.Sizes {
+				if key := s.key(c); !fs.ValidPath(key) || strings.Count(key, "/") != 5 {
+					t.Fatal(key)
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,197 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// RestoreOptions say what to restore.
+type RestoreOptions struct {
+	// Keyspaces are those to restore; none means all of the backup.
+	Keyspaces []string
+	// NoRoles leaves out roles and permissions.
+	NoRoles bool
+	// Replication, unless empty, is the number of replicas by data center for the keyspaces that are created.
+	Replication map[string]int
+	// Merge allows tables that have data. The newer timestamp wins.
+	Merge bool
+	// Jobs is the number of SSTables handled at a time. Each needs twice its size in TempDir; "" is the system's folder.
+	Jobs    int
+	TempDir string
+	Report  *Report
+}
+
+type restorer struct {
+	RestoreOptions
+	cluster     *Cluster
+	store       Store
+	manifest    *Manifest
+	partitioner token.Partitioner
+	// saved is the schema of the backup, current that of the cluster.
+	saved, current *schema.Snapshot
+	tables         []*schema.Table // of saved
+}
+
+// Restore brings a backup into a running cluster. After an error, the same call continues where this one ended.
+func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOptions) error {
+	r := &restorer{RestoreOptions: o, cluster: c, store: s, manifest: m}
+	changes, err := r.check(ctx)
+	if err != nil {
+		return fmt.Errorf("%w\nNothing was changed", err)
+	}
+	if err := r.run(ctx, changes); err != nil {
+		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
+	}
+	return nil
+}
+
+func (r *restorer) readSchema(ctx context.Context) (err error) {
+	if err = r.cluster.agree(ctx); err == nil {
+		r.current, err = decodeSchema(r.cluster.layout().Schema)
+	}
+	return err
+}
+
+// check finds out whether the backup fits the cluster, and returns the schema changes that it needs.
+func (r *restorer) check(ctx context.Context) (changes []schema.Change, err error) {
+	m := r.manifest
+	if have := r.cluster.layout().Partitioner; have != m.Partitioner {
+		return nil, fmt.Errorf("the backup has partitioner %s, the cluster has %s", m.Partitioner, have)
+	}
+	if r.partitioner, err = token.ByClass(m.Partitioner); err != nil {
+		return nil, err
+	}
+	if r.Keyspaces, err = choose(m.Keyspaces, r.Keyspaces); err != nil {
+		return nil, err
+	}
+	r.Keyspaces = slices.DeleteFunc(r.Keyspaces, func(name string) bool { return r.NoRoles && name == authKeyspace })
+	if r.saved, err = decodeSchema(m.Schema); err != nil {
+		return nil, err
+	}
+	if err := r.readSchema(ctx); err != nil {
+		return nil, err
+	}
+	for _, name := range r.Keyspaces {
+		k := r.saved.Keyspaces[name]
+		if k == nil {
+			return nil, fmt.Errorf("the manifest has no schema of keyspace %s", name)
+		}
+		more, err := r.missingSchema(k, r.current.Keyspaces[name])
+		if err != nil {
+			return nil, err
+		}
+		changes, r.tables = append(changes, more...), append(r.tables, baseTables(k)...)
+	}
+	if err := r.checkEmpty(ctx); err != nil {
+		return nil, err
+	}
+	objects, err := r.store.List(ctx, sstablesFolder)
+	if err != nil {
+		return nil, err
+	}
+	return changes, m.checkListed(objects, r.Keyspaces)
+}
+
+func (r *restorer) checkEmpty(ctx context.Context) error {
+	for _, t := range r.tables {
+		if r.Merge || t.Keyspace == authKeyspace || r.current.Table(t.Keyspace, t.Name) == nil {
+			continue
+		}
+		states, err := r.step(ctx, t, admin.RestoreLook)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(states, func(s admin.RestoreState) bool { return s.Occupied }) {
+			return fmt.Errorf("table %s.%s has data: truncate or drop it, or give --merge", t.Keyspace, t.Name)
+		}
+	}
+	return nil
+}
+
+func (r *restorer) run(ctx context.Context, changes []schema.Change) error {
+	for _, c := range changes {
+		if err := r.cluster.nodes[0].Call(ctx, "createmissing", admin.SchemaChange{Change: schema.AppendChange(nil, c)}, nil); err != nil {
+			return err
+		}
+	}
+	if err := r.readSchema(ctx); err != nil {
+		return err
+	}
+	sstables := map[schema.UUID][]*SSTable{}
+	for i := range r.manifest.SSTables {
+		if x := &r.manifest.SSTables[i]; slices.Contains(r.Keyspaces, x.Keyspace) {
+			sstables[x.TableID] = append(sstables[x.TableID], x)
+			r.Report.expect(x.size())
+		}
+	}
+	r.tables = slices.DeleteFunc(r.tables, func(t *schema.Table) bool { return len(sstables[t.ID]) == 0 })
+	for _, t := range r.tables {
+		if err := r.restoreTable(ctx, t, sstables[t.ID]); err != nil {
+			return fmt.Errorf("table %s.%s: %w", t.Keyspace, t.Name, err)
+		}
+		r.Report.printf("%s.%s: %d SSTables", t.Keyspace, t.Name, len(sstables[t.ID]))
+	}
+	for _, t := range r.tables {
+		if _, err := r.step(ctx, t, admin.RestoreEnd); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// target names the restore of a saved table on a node.
+func (r *restorer) target(t *schema.Table, n *node) admin.RestoreTarget {
+	id := cmp.Or(r.current.Table(t.Keyspace, t.Name), t).ID
+	return admin.RestoreTarget{Backup: r.manifest.ID, TableID: id, Spans: admin.HashSpans(n.Spans[t.Keyspace])}
+}
+
+// step takes a step on all nodes.
+func (r *restorer) step(ctx context.Context, t *schema.Table, step string) ([]admin.RestoreState, error) {
+	states := make([]admin.RestoreState, len(r.cluster.nodes))
+	return states, r.cluster.each(func(i int, n *node) error {
+		return n.Call(ctx, "restore", admin.RestoreStep{RestoreTarget: r.target(t, n), Step: step}, &states[i])
+	})
+}
+
+// restoreTable sends each node its parts of the SSTables, and then has it import them.
+func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables []*SSTable) error {
+	shares, err := r.cluster.spansOf(t.Keyspace)
+	if err != nil || !coverRing(shares) {
+		return cmp.Or(err, errors.New("its keyspace has no replicas in this cluster"))
+	}
+	states, err := r.step(ctx, t, admin.RestoreBegin)
+	if err != nil {
+		return err
+	}
+	err = parallel(ctx, r.Jobs, len(sstables), func(ctx context.Context, i int) error {
+		d := delivery{restorer: r, table: t, source: sstables[i], number: strconv.Itoa(i + 1)}
+		var to []receiver
+		for j, n := range r.cluster.nodes {
+			if _, has := slices.BinarySearch(states[j].Staged, d.receipt()); !has && !states[j].Imported {
+				to = append(to, receiver{n, shares[j]})
+			}
+		}
+		err := d.deliver(ctx, to)
+		if err == nil {
+			r.Report.count(d.source.size(), len(to) > 0)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return r.cluster.each(func(i int, n *node) error {
+		if states[i].Imported {
+			return nil
+		}
+		return n.Call(ctx, "restore", admin.RestoreStep{RestoreTarget: r.target(t, n), Step: admin.RestoreImport}, nil)
+	})
+}

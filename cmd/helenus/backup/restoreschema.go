@@ -1,0 +1,118 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+const networkTopology = "org.apache.cassandra.locator.NetworkTopologyStrategy"
+
+// missingSchema returns the changes that create what the cluster lacks of a keyspace. have is nil if it lacks all of it. A table that exists
+// keeps its options, indexes and views, but must be able to take the rows.
+func (r *restorer) missingSchema(k, have *schema.Keyspace) (changes []schema.Change, err error) {
+	if have == nil {
+		replication, err := r.replication(k)
+		if err != nil {
+			return nil, err
+		}
+		changes, have = append(changes, &schema.PutKeyspace{Name: k.Name, DurableWrites: k.DurableWrites, Replication: replication}), &schema.Keyspace{}
+	}
+	for _, name := range k.TypeNames() {
+		if c := (&schema.PutType{Type: k.Types[name]}); have.Types[name] == nil {
+			changes = append(changes, c)
+		} else if !sameChange(c, &schema.PutType{Type: have.Types[name]}) {
+			return nil, fmt.Errorf("type %s.%s exists, and differs from the one in the backup", k.Name, name)
+		}
+	}
+	for _, t := range baseTables(k) {
+		old := have.Tables[t.Name]
+		if old == nil {
+			changes = append(changes, &schema.PutTable{Table: t})
+		} else if err := checkColumns(t, old); err != nil {
+			return nil, fmt.Errorf("table %s.%s exists, and %w", k.Name, t.Name, err)
+		}
+		for _, v := range t.Views {
+			switch {
+			case have.Tables[v.Name] != nil:
+			case old == nil || sameChange(&schema.PutTable{Table: t}, &schema.PutTable{Table: old}):
+				changes = append(changes, &schema.PutTable{Table: v})
+			default:
+				r.Report.printf("Warning: view %s.%s is not created, because its table exists with another definition", k.Name, v.Name)
+			}
+		}
+		for _, x := range t.Indexes {
+			if old != nil && old.Index(x.Name) == nil {
+				r.Report.printf("Warning: index %s.%s is not created, because its table exists without it", k.Name, x.Name)
+			}
+		}
+	}
+	return changes, nil
+}
+
+func sameChange(a, b schema.Change) bool {
+	return slices.Equal(schema.AppendChange(nil, a), schema.AppendChange(nil, b))
+}
+
+// baseTables returns the tables of a keyspace without its views, ordered by name.
+func baseTables(k *schema.Keyspace) (out []*schema.Table) {
+	for _, name := range k.TableNames() {
+		if t := k.Tables[name]; t.View == nil {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// checkColumns returns why the rows of t do not fit into another table.
+func checkColumns(t, into *schema.Table) error {
+	if into.View != nil || len(t.PartitionKey) != len(into.PartitionKey) || len(t.Clustering) != len(into.Clustering) {
+		return errors.New("has another primary key")
+	}
+	for _, c := range t.AllColumns() {
+		switch o := into.ByName[c.Name]; {
+		case o == nil:
+			return fmt.Errorf("has no column %s", c.Name)
+		case o.Kind != c.Kind || o.Position != c.Position || o.Desc != c.Desc || o.Type.String() != c.Type.String():
+			return fmt.Errorf("its column %s differs from the one in the backup", c.Name)
+		case o.DroppedAt > c.DroppedAt:
+			return fmt.Errorf("its column %s was dropped after the backup, which would hide the restored values", c.Name)
+		}
+	}
+	return nil
+}
+
+// replication returns the replication of a keyspace that the restore creates.
+func (r *restorer) replication(k *schema.Keyspace) (map[string]string, error) {
+	m := k.Replication
+	if len(r.Replication) > 0 {
+		m = map[string]string{"class": networkTopology}
+		for dc, n := range r.Replication {
+			m[dc] = strconv.Itoa(n)
+		}
+	}
+	nodes := map[string]int{}
+	for _, x := range r.cluster.layout().Nodes {
+		if m["class"] == networkTopology {
+			nodes[x.DC]++
+		} else {
+			nodes["replication_factor"]++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m)) {
+		switch factor, _ := strconv.Atoi(m[name]); {
+		case factor <= nodes[name]:
+		case nodes[name] == 0:
+			return nil, fmt.Errorf("keyspace %s has replicas in data center %s, but the cluster has only %s: give --replication DC=N, or create the keyspace first",
+				k.Name, name, strings.Join(slices.Sorted(maps.Keys(nodes)), ", "))
+		default:
+			r.Report.printf("Warning: keyspace %s wants %d replicas (%s) on %d nodes; lower that with ALTER KEYSPACE", k.Name, factor, name, nodes[name])
+		}
+	}
+	return m, nil
+}

@@ -1,0 +1,72 @@
+package backup
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// span is a parsed admin.Span.
+type span struct{ start, end *token.Token }
+
+// spans are in token order and do not overlap.
+type spans []span
+
+func parseSpans(p token.Partitioner, list []admin.Span) (out spans, err error) {
+	parse := func(text *string) *token.Token {
+		if text == nil || err != nil {
+			return nil
+		}
+		var t token.Token
+		t, err = p.Parse(*text)
+		return &t
+	}
+	for _, s := range list {
+		out = append(out, span{parse(s.Start), parse(s.End)})
+	}
+	return out, err
+}
+
+// reaching returns the first span that does not end before t, or nil.
+func (s spans) reaching(t token.Token) *span {
+	if i := sort.Search(len(s), func(i int) bool { return s[i].end == nil || !s[i].end.Less(t) }); i < len(s) {
+		return &s[i]
+	}
+	return nil
+}
+
+// contain reports whether one span has all tokens from first to last.
+func (s spans) contain(first, last token.Token) bool {
+	x := s.reaching(last)
+	return x != nil && (x.start == nil || x.start.Less(first))
+}
+
+// overlap reports whether a span has a token from first to last.
+func (s spans) overlap(first, last token.Token) bool {
+	x := s.reaching(first)
+	return x != nil && (x.start == nil || x.start.Less(last))
+}
+
+// coverRing reports whether every token is in one of the lists. A gap would end where a span starts, or at the end of the ring.
+func coverRing(lists []spans) bool {
+	reachesEnd := false
+	for _, x := range slices.Concat(lists...) {
+		reachesEnd = reachesEnd || x.end == nil
+		if x.start != nil && !slices.ContainsFunc(lists, func(s spans) bool { return s.contain(*x.start, *x.start) }) {
+			return false
+		}
+	}
+	return reachesEnd
+}
+
+// spansOf returns the ranges of each node for a keyspace.
+func (c *Cluster) spansOf(keyspace string) ([]spans, error) {
+	p, err := token.ByClass(c.layout().Partitioner)
+	out := make([]spans, len(c.nodes))
+	for i := 0; i < len(out) && err == nil; i++ {
+		out[i], err = parseSpans(p, c.nodes[i].Spans[keyspace])
+	}
+	return out, err
+}

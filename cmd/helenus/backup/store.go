@@ -1,0 +1,114 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Store holds objects under slash-separated keys. It is safe for concurrent use.
+type Store interface {
+	// Put stores size bytes durably. An object is there completely or not at all.
+	Put(ctx context.Context, key string, size int64, r io.Reader) error
+	// Get opens an object. The error for a missing one wraps fs.ErrNotExist.
+	Get(ctx context.Context, key string) (io.ReadCloser, error)
+	// List returns the sizes of all objects below a folder, by key.
+	List(ctx context.Context, folder string) (map[string]int64, error)
+	// Delete removes an object. A missing one is no error.
+	Delete(ctx context.Context, key string) error
+}
+
+// OpenStore returns the store at a location: a directory, or s3://BUCKET/PREFIX.
+func OpenStore(location string, o S3Options) (Store, error) {
+	if rest, ok := strings.CutPrefix(location, "s3://"); ok {
+		return openBucket(rest, o)
+	}
+	if location == "" || strings.Contains(location, "://") {
+		return nil, fmt.Errorf("%q is neither a directory nor s3://BUCKET/PREFIX", location)
+	}
+	dir, err := filepath.Abs(location)
+	return directory(dir), err
+}
+
+// directory is a Store in a file system. Only its owner can read what it creates.
+type directory string
+
+func (d directory) path(key string) string { return filepath.Join(string(d), filepath.FromSlash(key)) }
+
+// Put implements Store.
+func (d directory) Put(_ context.Context, key string, size int64, r io.Reader) error {
+	dir := filepath.Dir(d.path(key))
+	if err := makeDir(dir); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(dir, "partial.")
+	if err != nil {
+		return err
+	}
+	if _, err = io.CopyN(f, r, size); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), d.path(key))
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	return vfs.OS{}.SyncDir(dir)
+}
+
+// makeDir durably creates a folder and its parents.
+func makeDir(dir string) error {
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return err
+	}
+	if err := makeDir(parent); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return vfs.OS{}.SyncDir(parent)
+}
+
+// Get implements Store.
+func (d directory) Get(_ context.Context, key string) (io.ReadCloser, error) {
+	return os.Open(d.path(key))
+}
+
+// List implements Store.
+func (d directory) List(_ context.Context, folder string) (map[string]int64, error) {
+	sizes := map[string]int64{}
+	err := fs.WalkDir(os.DirFS(string(d)), folder, func(key string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			var info fs.FileInfo
+			if info, err = e.Info(); err == nil {
+				sizes[key] = info.Size()
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+	return sizes, err
+}
+
+// Delete implements Store. It also removes the folders that become empty.
+func (d directory) Delete(_ context.Context, key string) error {
+	if err := os.Remove(d.path(key)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for dir := filepath.Dir(d.path(key)); dir != string(d) && os.Remove(dir) == nil; {
+		dir = filepath.Dir(dir)
+	}
+	return nil
+}

@@ -1,0 +1,179 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/helenusdb/helenus/cmd/helenus/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+)
+
+const storeHelp = "\n\nSTORE is a directory or s3://BUCKET/PREFIX. S3 needs --s3-endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+
+// defaultJobs and maxJobs are numbers of SSTables at a time. An admin endpoint must have room for other requests too.
+const (
+	defaultJobs = 4
+	maxJobs     = 16
+)
+
+// storeCommand returns a command whose argument is a store of backups.
+func storeCommand(verb, short string, run func(context.Context, *cobra.Command, backup.Store) error) *cobra.Command {
+	var o backup.S3Options
+	cmd := &cobra.Command{Use: verb + " STORE", Short: short, Long: short + "." + storeHelp, Args: cobra.ExactArgs(1)}
+	cmd.Flags().StringVar(&o.Endpoint, "s3-endpoint", "", "URL of the S3-compatible store (default: AWS_ENDPOINT_URL)")
+	cmd.Flags().StringVar(&o.Region, "s3-region", "", "region of the bucket (default: AWS_REGION, or what the store says)")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		o.Endpoint, o.Region = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(o.Region, os.Getenv("AWS_REGION"))
+		o.AccessKey, o.SecretKey, o.SessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
+		s, err := backup.OpenStore(args[0], o)
+		if err != nil {
+			return usageError{err, cmd}
+		}
+		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
+		defer stop()
+		return run(ctx, cmd, s)
+	}
+	return cmd
+}
+
+// clusterFlags say how to reach the nodes of a cluster.
+type clusterFlags struct {
+	hosts     []string
+	tokenFile string
+	jobs      int
+	skipDown  bool
+}
+
+func (f *clusterFlags) add(cmd *cobra.Command) {
+	cmd.Flags().StringSliceVar(&f.hosts, "host", []string{"127.0.0.1"}, "admin endpoint of a node, HOST[:PORT]; the other nodes are expected at the same port")
+	cmd.Flags().StringVar(&f.tokenFile, "admin-token-file", "", "file with the token of the admin endpoints")
+	cmd.Flags().IntVarP(&f.jobs, "jobs", "j", defaultJobs, "SSTables to copy at a time")
+}
+
+func (f *clusterFlags) connect(ctx context.Context, cmd *cobra.Command) (c *backup.Cluster, err error) {
+	var token string
+	switch {
+	case len(f.hosts) == 0:
+		return nil, usageError{errors.New("--host is empty"), cmd}
+	case f.jobs < 1 || f.jobs > maxJobs:
+		return nil, usageError{fmt.Errorf("--jobs must be between 1 and %d", maxJobs), cmd}
+	case f.tokenFile != "":
+		if token, err = nodetool.ReadPassword(f.tokenFile, ""); err != nil {
+			return nil, err
+		}
+	}
+	return backup.Connect(ctx, f.hosts, token, f.skipDown)
+}
+
+func backupCommand() *cobra.Command {
+	var f clusterFlags
+	var o backup.Options
+	cmd := storeCommand("backup", "Copy a running cluster to a directory or an S3 bucket", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+		c, err := f.connect(ctx, cmd)
+		if err != nil {
+			return err
+		}
+		o.Name, o.Jobs, o.Report = cmp.Or(o.Name, time.Now().UTC().Format("20060102T150405Z")), f.jobs, &backup.Report{Out: cmd.OutOrStdout()}
+		if _, err = backup.Create(ctx, c, s, o); err == nil {
+			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is complete: %v\n", o.Name, o.Report)
+		}
+		return err
+	})
+	f.add(cmd)
+	fs := cmd.Flags()
+	fs.StringVar(&o.Name, "name", "", "name of the backup; an incomplete one is continued (default: the time)")
+	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces; system_auth has the roles")
+	fs.BoolVar(&o.Verify, "verify", false, "read every SSTable back from the store, and replace damaged ones")
+	fs.BoolVar(&f.skipDown, "skip-down", false, "leave out nodes that are down, if every range has a replica that is up")
+	cmd.AddCommand(storeCommand("list", "List the backups of a store", listBackups), verifyBackupCommand(), removeBackupCommand())
+	return cmd
+}
+
+func listBackups(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+	all, err := backup.List(ctx, s)
+	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "Name\tSnapshot\tState\tNodes\tSSTables\tSize\tCluster")
+	for _, m := range all {
+		state := "incomplete"
+		if m.Complete {
+			state = "complete"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%q\n", m.Name, m.Created.Format(time.RFC3339), state, len(m.Spans), len(m.SSTables), backup.Bytes(m.Size()), m.Cluster)
+	}
+	return errors.Join(err, w.Flush())
+}
+
+func verifyBackupCommand() *cobra.Command {
+	var name string
+	cmd := storeCommand("verify", "Check every byte of a backup", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+		m, err := backup.Find(ctx, s, name)
+		if err != nil {
+			return err
+		}
+		if err = backup.Verify(ctx, s, m, defaultJobs); err == nil {
+			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is intact: %d SSTables, %s\n", m.Name, len(m.SSTables), backup.Bytes(m.Size()))
+		}
+		return err
+	})
+	cmd.Flags().StringVar(&name, "name", "", "name of the backup (default: the newest)")
+	return cmd
+}
+
+func removeBackupCommand() *cobra.Command {
+	var name string
+	cmd := storeCommand("remove", "Remove a backup and the SSTables that no other one needs", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+		if name == "" {
+			return usageError{errors.New("--name is missing"), cmd}
+		}
+		freed, err := backup.Remove(ctx, s, name)
+		if err == nil {
+			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is removed: %s freed\n", name, backup.Bytes(freed))
+		}
+		return err
+	})
+	cmd.Flags().StringVar(&name, "name", "", "name of the backup")
+	return cmd
+}
+
+func restoreCommand() *cobra.Command {
+	var f clusterFlags
+	var o backup.RestoreOptions
+	var name string
+	cmd := storeCommand("restore", "Bring a backup into a running cluster of any size", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+		for dc, n := range o.Replication {
+			if n < 1 || dc == "class" {
+				return usageError{fmt.Errorf("--replication %s=%d: expected a data center and at least 1 replica", dc, n), cmd}
+			}
+		}
+		m, err := backup.Find(ctx, s, name)
+		if err != nil {
+			return err
+		}
+		c, err := f.connect(ctx, cmd)
+		if err != nil {
+			return err
+		}
+		o.Jobs, o.Report = f.jobs, &backup.Report{Out: cmd.OutOrStdout()}
+		if err = backup.Restore(ctx, c, s, m, o); err == nil {
+			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is restored: %v\n", m.Name, o.Report)
+		}
+		return err
+	})
+	f.add(cmd)
+	fs := cmd.Flags()
+	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")
+	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "restore only these keyspaces; system_auth has the roles")
+	fs.BoolVar(&o.NoRoles, "no-roles", false, "leave out roles and permissions")
+	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in the backup)")
+	fs.BoolVar(&o.Merge, "merge", false, "allow tables that have data; the newer timestamp wins")
+	fs.StringVar(&o.TempDir, "temp-dir", "", "folder for the SSTables on their way (default: the system's)")
+	return cmd
+}

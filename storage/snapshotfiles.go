@@ -1,0 +1,65 @@
+package storage
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"path"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// SnapshotSSTable is an SSTable in a snapshot.
+type SnapshotSSTable struct {
+	Descriptor sstable.Descriptor
+	// Fingerprint is a hash of the data checksum and the statistics; "" if the SSTable has no checksum.
+	Fingerprint string
+	// Sizes holds the size in bytes of each component.
+	Sizes map[string]int64
+}
+
+// SnapshotSSTables lists the SSTables of a snapshot that Snapshots returned.
+func (e *Engine) SnapshotSSTables(s *Snapshot) ([]SnapshotSSTable, error) {
+	found, err := sstable.List(e.opts.FS, s.dir)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]SnapshotSSTable, len(found))
+	for i, d := range found {
+		out[i] = SnapshotSSTable{Descriptor: d, Sizes: map[string]int64{}}
+		components, err := sstable.Components(e.opts.FS, s.dir, d)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range components {
+			info, err := e.opts.FS.Stat(path.Join(s.dir, d.File(c)))
+			if err != nil {
+				return nil, err
+			}
+			out[i].Sizes[c] = info.Size
+		}
+		content, err := e.fingerprint(s.dir, d)
+		if err != nil {
+			return nil, err
+		}
+		if content != "" {
+			sum := sha256.Sum256([]byte(content))
+			out[i].Fingerprint = hex.EncodeToString(sum[:12])
+		}
+	}
+	return out, nil
+}
+
+// OpenSnapshotFile opens a file of a snapshot. The table may have been dropped since.
+func (e *Engine) OpenSnapshotFile(keyspace, table string, id schema.UUID, tag, name string) (vfs.File, error) {
+	if e.dir == "" {
+		return nil, errNoFiles
+	}
+	if err := errors.Join(checkTag(keyspace), checkTag(table), checkTag(tag), checkTag(name)); err != nil {
+		return nil, err
+	}
+	t := &schema.Table{Keyspace: keyspace, Name: table, ID: id}
+	return e.opts.FS.Open(path.Join(tableDir(e.dir, t), snapshotsDir, tag, name))
+}

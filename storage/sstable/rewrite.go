@@ -1,0 +1,19 @@
+package sstable
+
+import "github.com/helenusdb/helenus/cql/schema"
+
+// maxHashedKeys is the number of keys up to which a rewrite keeps their hashes in memory to size the Bloom filter exactly.
+const maxHashedKeys = 512 << 10
+
+// RewriteOptions returns the options for writing some or all partitions of the SSTable again, with the columns of t.
+func (r *Reader) RewriteOptions(t *schema.Table) WriterOptions {
+	s := r.Statistics()
+	o := WriterOptions{
+		Table: t, Partitioner: s.Partitioner, RepairedAt: s.Stats.RepairedAt,
+		Encoding: EncodingStats{MinTimestamp: s.Header.MinTimestamp, MinLocal: s.Header.MinLocal, MinTTL: int32(s.Header.MinTTL)},
+	}
+	if keys := r.EstimatedKeys(); keys > maxHashedKeys {
+		o.ExpectedKeys = keys
+	}
+	return o
+}
