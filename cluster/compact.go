@@ -21,7 +21,7 @@ import (
 func (n *Node) compactions() (*compaction.Manager, error) {
 	m := n.engine.Compactions()
 	if m == nil {
-		return nil, admin.Unsupported("a node that keeps everything in memory has no tables on disk")
+		return nil, admin.Unsupported("an in-memory node has no SSTables")
 	}
 	return m, nil
 }
@@ -115,7 +115,7 @@ func (n *Node) compactFiles(ctx context.Context, m *compaction.Manager, files []
 			live.Release()
 		}
 		if !found {
-			return admin.Argument("%s is no live table on disk", name)
+			return admin.Argument("%s is not a live SSTable", name)
 		}
 	}
 	for id, names := range chosen {

@@ -81,10 +81,10 @@ func (o *Options) inspect() error {
 func (o *Options) stranger(names []string) error {
 	switch data := foreignData(o.FS, o.Dir); {
 	case slices.Contains(names, "manifest.journal"):
-		return fmt.Errorf("%s holds the data of a node, but its %s is missing or empty, without which no table is known: put it back from a backup. "+
+		return fmt.Errorf("%s holds the data of a node, but its %s is missing or empty. That file holds the schema: restore it from a backup. "+
 			"Nothing was changed", o.Dir, metadataName)
 	case data != "":
-		return fmt.Errorf("%s holds the data of an Apache Cassandra and was left alone. To take them in, drain and stop that one, then:\n"+
+		return fmt.Errorf("%s holds the data of an Apache Cassandra and was left alone. To import it, drain and stop Cassandra, then run:\n"+
 			"  helenus import --data-dir NEW-FOLDER %s", o.Dir, data)
 	}
 	return fmt.Errorf("%s is not empty and not the folder of a node (%s), and was left alone: give a new or empty folder, like %s %s",

@@ -25,7 +25,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	for _, s := range o.InitialTokens {
 		t, err := o.Partitioner.Parse(s)
 		if err != nil {
-			return nil, fmt.Errorf("initial_token: %q is no token of %s", s, o.Partitioner.Class())
+			return nil, fmt.Errorf("initial_token: %q is not a token of %s", s, o.Partitioner.Class())
 		}
 		r.Node.Tokens = append(r.Node.Tokens, o.Partitioner.Format(t))
 	}
@@ -69,7 +69,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	case s.Cluster.Name != o.ClusterName:
 		return fmt.Errorf("saved cluster name %q does not match configured name %q", s.Cluster.Name, o.ClusterName)
 	case s.Cluster.Partitioner != o.Partitioner.Class():
-		return fmt.Errorf("the data were written with partitioner %s, configured is %s", s.Cluster.Partitioner, o.Partitioner.Class())
+		return fmt.Errorf("the data was written with partitioner %s, but %s is configured", s.Cluster.Partitioner, o.Partitioner.Class())
 	case known == nil:
 		return nil
 	case known.DC != o.DC:

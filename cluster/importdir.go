@@ -45,7 +45,7 @@ func ReadForeign(ctx context.Context, fsys vfs.FS, dirs []string, o ForeignOptio
 		return nil, err
 	}
 	if len(f.Left) > 0 && !o.Skip {
-		return nil, fmt.Errorf("there is no way to have this here:\n  %s\nNothing was imported. --skip-unsupported leaves it out", strings.Join(f.Left, "\n  "))
+		return nil, fmt.Errorf("the schema has unsupported objects:\n  %s\nNothing was imported. --skip-unsupported leaves them out", strings.Join(f.Left, "\n  "))
 	}
 	if !o.IgnoreLog {
 		if err := checkForeignLogs(fsys, dirs); err != nil {
@@ -71,7 +71,7 @@ func (n *Node) ImportForeign(ctx context.Context, f *Foreign, o ForeignOptions) 
 		tables = append(tables, t)
 		switch old := before.ByID[t.ID]; {
 		case old != nil && (old.Keyspace != t.Keyspace || old.Name != t.Name):
-			return fmt.Errorf("table id %s of %s.%s is that of %s.%s here", uuidText(t.ID), t.Keyspace, t.Name, old.Keyspace, old.Name)
+			return fmt.Errorf("table id %s of %s.%s is already used by %s.%s", uuidText(t.ID), t.Keyspace, t.Name, old.Keyspace, old.Name)
 		case old == nil && before.Table(t.Keyspace, t.Name) != nil:
 			return fmt.Errorf("another table %s.%s is here already: import into a new folder (--data-dir), or drop that table first", t.Keyspace, t.Name)
 		case old == nil:

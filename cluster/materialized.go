@@ -59,7 +59,7 @@ func (n *Node) noteViewIn(e *storage.Engine, id schema.UUID, built bool) {
 		b.DeleteRow(row.Deletion{Timestamp: at, Local: at / 1e6})
 	}
 	if _, err := e.Apply([]request.Mutation{b.Mutation()}); err != nil {
-		n.opts.Log.Error("What is known of materialized views cannot be written", slog.Any("reason", err))
+		n.opts.Log.Error("Cannot record which materialized views are built", slog.Any("reason", err))
 	}
 }
 
@@ -104,7 +104,7 @@ func (n *Node) buildView(ctx context.Context, t *schema.Table) {
 	n.tellView(ctx, statusKey(t), "STARTED")
 	if err := n.engine.BuildView(ctx, t.ID); err != nil {
 		if ctx.Err() == nil {
-			log.Error("The materialized view is not filled with what its table had before: the next start tries again", slog.Any("reason", err))
+			log.Error("Cannot build the materialized view: the next start tries again", slog.Any("reason", err))
 		}
 		return
 	}
@@ -137,7 +137,7 @@ func (n *Node) tellView(ctx context.Context, key []byte, status string) {
 		b.Cell(row.Cell{Column: to.ByName["status"].ID, Value: []byte(status), Timestamp: at, Local: row.NoLocal})
 	}
 	if err := n.Write(ctx, []request.Mutation{b.Mutation()}, cql.WriteSimple, cql.One); err != nil && ctx.Err() == nil {
-		n.opts.Log.Warn("The status of a materialized view cannot be told", slog.Any("reason", err))
+		n.opts.Log.Warn("Cannot write the build status of a materialized view", slog.Any("reason", err))
 	}
 }
 

@@ -328,10 +328,10 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 func (n *Node) tellFound(stats *storage.Stats) {
 	log := n.opts.Log
 	if stats.Removed > 0 {
-		log.Info("Removed tables on disk that were void, or half-made when the node ended", slog.Int("sstables", stats.Removed))
+		log.Info("Removed SSTables that were obsolete or unfinished when the node stopped", slog.Int("sstables", stats.Removed))
 	}
 	for _, gone := range stats.Replaced {
-		log.Warn("A table on disk was removed while the node was stopped, and others were put in its place", slog.String("files", gone))
+		log.Warn("An SSTable was removed while the node was stopped, and others were put in its place", slog.String("files", gone))
 	}
 	for _, t := range slices.CompactFunc(slices.Clone(stats.Taken), func(a, b *schema.Table) bool { return a.ID == b.ID }) {
 		count := 0
@@ -340,10 +340,10 @@ func (n *Node) tellFound(stats *storage.Stats) {
 				count++
 			}
 		}
-		log.Info("Took in tables on disk that were put into a table's folder", slog.String("table", t.Keyspace+"."+t.Name), slog.Int("sstables", count))
+		log.Info("Loaded SSTables that were copied into a table's folder", slog.String("table", t.Keyspace+"."+t.Name), slog.Int("sstables", count))
 	}
 	for _, err := range stats.Left {
-		log.Error("A table on disk that was put into a table's folder cannot be taken in, and stays there", slog.String("error", err.Error()))
+		log.Error("Cannot load an SSTable that was copied into a table's folder; it stays there", slog.String("error", err.Error()))
 	}
 }
 

@@ -30,7 +30,7 @@ func OpenMetadataLog(fsys vfs.FS, dir string) (*MetadataLog, error) {
 	}
 	lock, err := fsys.Lock(path.Join(dir, lockName))
 	if err != nil {
-		return nil, fmt.Errorf("the node in %s runs, or another tool looks into it: %w", dir, err)
+		return nil, fmt.Errorf("the node in %s is running, or another tool has its folder open: %w", dir, err)
 	}
 	folder, err := format.Open(fsys, dir)
 	if err != nil {

@@ -183,7 +183,7 @@ func (n *Node) serve(p *peers, r *replica.Replica) {
 			select {
 			case <-t.C:
 				if err := n.coord.ReplayBatches(); err != nil {
-					n.opts.Log.Error("Logged batches that others left cannot be read", slog.Any("reason", err))
+					n.opts.Log.Error("Cannot read the batch log", slog.Any("reason", err))
 				}
 			case <-n.life.Done():
 				return

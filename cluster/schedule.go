@@ -158,7 +158,7 @@ func (n *Node) keepRepaired(p upkeep.Part, begun time.Time, every time.Duration)
 		"ranges": [][]byte{n.appendRange(nil, p.Range)},
 	}, int32(4*every/time.Second))
 	if _, err := n.engine.Apply([]request.Mutation{m}); err != nil {
-		n.opts.Log.Warn("That a range was repaired cannot be written: after the next start it is repaired again", slog.Any("reason", err))
+		n.opts.Log.Warn("Cannot record a finished repair: the range is repaired again after the next start", slog.Any("reason", err))
 	}
 }
 

@@ -210,7 +210,7 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 			_, given, _ = r.BasicAuth()
 		}
 		if subtle.ConstantTimeCompare([]byte(given), []byte(s.opts.Token)) != 1 {
-			return http.StatusUnauthorized, errors.New("the admin endpoint wants its token: give it as the password")
+			return http.StatusUnauthorized, errors.New("the admin endpoint requires its token: give it as the password")
 		}
 		return 0, nil
 	}

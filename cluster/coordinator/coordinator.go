@@ -179,7 +179,7 @@ func (c *Coordinator) SetTimeouts(t Timeouts) {
 func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == c.self.ID }
 
 // ErrOutdated means that a request used an outdated placement. The sender can retry once it has the new metadata.
-var ErrOutdated = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the request was made for nodes that have changed meanwhile"}
+var ErrOutdated = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replicas have changed since the request was made"}
 
 // current returns ErrOutdated if epoch is older than the fence.
 func (c *Coordinator) current(epoch uint64) error {

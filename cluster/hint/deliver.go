@@ -111,7 +111,7 @@ func (k *Keeper) remove(f *file) {
 	}
 	k.mu.Unlock()
 	if err := k.opts.FS.Remove(path.Join(k.opts.Dir, f.name())); err != nil {
-		k.opts.Log.Error("A file of hints cannot be removed: its hints come once more", slog.Any("reason", err))
+		k.opts.Log.Error("Cannot remove a hint file: its hints will be sent again", slog.Any("reason", err))
 	}
 }
 

@@ -50,7 +50,7 @@ func (h *History) Check(limit time.Duration) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if r := porcupine.CheckOperationsTimeout(model, h.known(), limit); r != porcupine.Ok {
-		return fmt.Errorf("whether the history of %d steps is that of registers: %s", len(h.ops), r)
+		return fmt.Errorf("linearizability check of %d steps: %s", len(h.ops), r)
 	}
 	return nil
 }

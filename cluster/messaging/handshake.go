@@ -54,10 +54,10 @@ func sign(dst []byte, at int) []byte {
 }
 
 // errStranger means that the input is not a handshake.
-var errStranger = errors.New("this is no node of a cluster")
+var errStranger = errors.New("the peer is not a Helenus node")
 
 // errCassandra means that the input is the handshake of a Cassandra node or of sstableloader.
-var errCassandra = errors.New("this is a node or the sstableloader of Apache Cassandra, which cannot send tables here: bring them by nodetool import")
+var errCassandra = errors.New("this is a node or the sstableloader of Apache Cassandra, which cannot send tables here: use nodetool import")
 
 // cassandraMagic begins that handshake. Source: org.apache.cassandra.net.Message.PROTOCOL_MAGIC.
 const cassandraMagic = 0xCA

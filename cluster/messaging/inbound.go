@@ -121,7 +121,7 @@ func (c *inbound) refuse(m *message) {
 	}
 	f := unserved(m.verb)
 	if !c.member {
-		f = &Failure{Reason: cql.ReasonUnknown, Text: "the node is not of this cluster"}
+		f = &Failure{Reason: cql.ReasonUnknown, Text: "the node is not a member of this cluster"}
 	}
 	c.reply(&served{id: m.id, verb: m.verb, deadline: c.now + int64(m.budget)}, nil, f)
 }

@@ -77,7 +77,7 @@ type identity struct{ host, cluster [16]byte }
 
 // Further reasons why a request is not sent.
 var (
-	errOverload = fmt.Errorf("%w: too much waits to be sent to it", ErrUnreachable)
+	errOverload = fmt.Errorf("%w: its send queue is full", ErrUnreachable)
 	errTooLarge = fmt.Errorf("%w: the message is larger than internode_max_message_size", ErrUnreachable)
 )
 

@@ -71,6 +71,6 @@ func (m *Messenger) unconnected(to netip.AddrPort, err error) {
 		return
 	}
 	if m.stats.unconnected.ok(m.clock(), logEvery) {
-		m.log.Warn("a node cannot be connected to", slog.String("node", to.String()), slog.String("reason", err.Error()))
+		m.log.Warn("cannot connect to a node", slog.String("node", to.String()), slog.String("reason", err.Error()))
 	}
 }

@@ -30,7 +30,7 @@ func ParseScope(text string) (Scope, error) {
 			return Scope(s), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is none of none, dc, rack and all", text)
+	return 0, fmt.Errorf("%q must be none, dc, rack or all", text)
 }
 
 // covers reports whether the scope includes a peer at distance d.

@@ -282,7 +282,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 		switch {
 		case m.joined == nil: // the log arrived before the answer
 		case err != nil || json.Unmarshal(b, &o) != nil:
-			m.opts.Log.Warn("The cluster did not take this node in yet", slog.Any("seed", seed), slog.Any("reason", err))
+			m.opts.Log.Warn("The cluster has not accepted this node yet", slog.Any("seed", seed), slog.Any("reason", err))
 			m.joined = nil
 			m.again(s)
 		case o.Stale:

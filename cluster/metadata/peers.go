@@ -121,7 +121,7 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 
 // restart discards this log to follow a recovered one. The current state stays until the new log's state arrives.
 func (m *Machine) restart(generation uint64) error {
-	m.opts.Log.Warn("The metadata log was begun anew by hand: this node follows the new one", slog.Uint64("generation", generation))
+	m.opts.Log.Warn("The metadata log was recovered on another node: this node follows the new one", slog.Uint64("generation", generation))
 	next := *m.state
 	next.Generation = generation
 	b, err := next.encode()

@@ -43,7 +43,7 @@ func cassandraCommand() *cobra.Command {
 	pidFile := fs.StringP("pid", "p", "", "file to write the process id to")
 	properties := fs.StringArrayP("define", "D", nil, "a system property, like cassandra.native_transport_port=9142 or cassandra.settings.NAME=VALUE")
 	heap := fs.StringP("heap-dump", "H", "", "has no effect: there is no Java heap")
-	crash := fs.StringP("error-file", "E", "", "has no effect: there is no Java machine")
+	crash := fs.StringP("error-file", "E", "", "has no effect: there is no JVM")
 	start := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *show {
@@ -55,7 +55,7 @@ func cassandraCommand() *cobra.Command {
 			log.Warn("cassandra stays in the foreground, also without -f: let systemd, a container or '&' put it into the background")
 		}
 		if *heap != "" || *crash != "" {
-			log.Warn("-H and -E have no effect: there is no Java machine")
+			log.Warn("-H and -E have no effect: there is no JVM")
 		}
 		_ = *root // accepted and ignored: Helenus may run as root
 		if *pidFile != "" {
@@ -140,7 +140,7 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string, log *slog
 		case isSetting:
 			f.properties = append(f.properties, property{name, setting, value})
 		case refused && value != nothing:
-			return fmt.Errorf("-D%s is not supported: a node cannot be started so", p)
+			return fmt.Errorf("-D%s is not supported: Helenus cannot start in that mode", p)
 		case !refused && !ownWorkings(name):
 			log.Warn("-D" + name + " has no effect")
 		}

@@ -67,7 +67,7 @@ func TestThreeNodesTakenPort(t *testing.T) {
 	cmd, port, out := threeNodes(t)
 	l, err := net.Listen("tcp", "127.0.0.2:"+port)
 	if err != nil {
-		t.Skip("127.0.0.2 is no address of this machine")
+		t.Skip("127.0.0.2 is not an address of this machine")
 	}
 	defer l.Close()
 	if err := cmd.Start(); err != nil {

@@ -82,7 +82,7 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance) error {
 	}
 	if !begun {
 		if r.Node.HasPeers() {
-			i.log.Info("The files for the first start are not run: the cluster has begun before")
+			i.log.Info("The files for the first start are not run: the cluster already exists")
 			return i.finish()
 		}
 		if err := i.note(done); err != nil { // others may join from now on

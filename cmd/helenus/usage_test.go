@@ -84,7 +84,7 @@ func TestWrongVariables(t *testing.T) {
 		"HELENUS_PHI_CONVICT_THRESHOLD=high":     `HELENUS_PHI_CONVICT_THRESHOLD: expected a number, not "high"`,
 		"HELENUS_AUTO_SNAPSHOT=maybe":            `HELENUS_AUTO_SNAPSHOT: expected true or false, not "maybe"`,
 		"HELENUS_READ_REQUEST_TIMEOUT=5":         `HELENUS_READ_REQUEST_TIMEOUT: expected a duration such as 10s or 500ms, not "5"`,
-		"HELENUS_INITIAL_TOKEN=abc":              `initial_token: "abc" is no token of org.apache.cassandra.dht.Murmur3Partitioner`,
+		"HELENUS_INITIAL_TOKEN=abc":              `initial_token: "abc" is not a token of org.apache.cassandra.dht.Murmur3Partitioner`,
 		"HELENUS_COMMITLOG_SYNC=never":           `HELENUS_COMMITLOG_SYNC: expected one of periodic, batch, group, not "never"`,
 		"HELENUS_CLIENT_ENCRYPTION_OPTIONS={a: ": "HELENUS_CLIENT_ENCRYPTION_OPTIONS: ",
 		"CASSANDRA_NUM_TOKENS=all":               `CASSANDRA_NUM_TOKENS: expected a whole number, not "all"`,

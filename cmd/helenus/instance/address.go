@@ -59,7 +59,7 @@ func (f *Options) listen(at, portFlag, addressFlag string) (net.Listener, error)
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf("%s is in use by another process: stop that one, or give %s to use another port: %w", at, f.name(portFlag), syscall.EADDRINUSE)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return nil, fmt.Errorf("%s is no address of this machine: give one with %s", at, f.name(addressFlag))
+		return nil, fmt.Errorf("%s is not an address of this machine: give one with %s", at, f.name(addressFlag))
 	case errors.Is(err, os.ErrPermission):
 		return nil, fmt.Errorf("%s is a port that only root may use: give %s to use another one", at, f.name(portFlag))
 	}

@@ -205,7 +205,7 @@ func flushAll(node *cluster.Node, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(context.Background(), flushTime)
 	defer cancel()
 	if err := node.FlushAll(ctx); err != nil {
-		log.Warn("Not all memtables came to disk: the next start replays the commit log", slog.String("error", err.Error()))
+		log.Warn("Not all memtables were flushed: the next start replays the commit log", slog.String("error", err.Error()))
 		return
 	}
 	log.Info("Flushed all memtables", slog.Int64("took_ms", time.Since(began).Milliseconds()))

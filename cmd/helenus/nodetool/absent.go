@@ -19,7 +19,7 @@ var absent = reasons(map[string]string{
 	"there is no log of full queries":                                                          `disablefullquerylog enablefullquerylog getfullquerylog resetfullquerylog`,
 	"addresses of clients are in no groups": `cidrfilteringstats dropcidrgroup getcidrgroupsofip invalidatecidrpermissionscache listcidrgroups
 		reloadcidrgroupscache updatecidrgroup`,
-	"there is no Java machine": `gcstats sjk invalidatejmxpermissionscache`,
+	"there is no JVM": `gcstats sjk invalidatejmxpermissionscache`,
 	"there are no triggers":    `reloadtriggers`,
 	"it is set in cassandra.yaml, and read when a node starts": `disablebackup enablebackup statusbackup disableoldprotocolversions enableoldprotocolversions
 		getcolumnindexsize setcolumnindexsize getdefaultrf setdefaultrf setcachecapacity setcachekeystosave`,
