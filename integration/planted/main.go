@@ -94,8 +94,8 @@ var bugs = []bug{
 	{"a leader does not notice the absence of voters that it never heard from", "cluster/metadata/peers.go",
 		"m.lastSeen[id]++", "if _, heard := m.lastSeen[id]; heard {\nm.lastSeen[id]++\n}", metadata, "TestMembers"},
 	{"a membership change that Raft refused as too early counts as in progress", "cluster/metadata/machine.go",
-		"m.reshaped, _ = m.disk.storage.LastIndex()" + and + "return nil // a new leader's first, or",
-		"m.reshaped = 0" + and + "if m.reshaped == m.applied {\nm.reshaped = ^uint64(0)\n}\nreturn nil // or", metadata, "TestMembers"},
+		"m.reshaped, _ = m.disk.storage.LastIndex()" + and + "return nil // a new leader's first",
+		"m.reshaped = 0" + and + "if m.reshaped == m.applied {\nm.reshaped = ^uint64(0)\n}\nreturn nil //", metadata, "TestMembers"},
 	{"a node that was down cannot answer a leader that joined meanwhile", "cluster/metadata/machine.go",
 		"if addr, ok := m.heard[id]; ok &&", "if addr, ok := m.heard[id]; ok && m.state == nil &&", metadata, "TestMembers"},
 }
@@ -162,26 +162,38 @@ func run(only string, seeds int, verbose bool) error {
 			fmt.Println(out)
 		}
 	}
+	if tried == 0 {
+		return fmt.Errorf("no bug has %q in its name", only)
+	}
 	if missed > 0 {
 		return fmt.Errorf("%d of %d bugs were not found", missed, tried)
 	}
 	return nil
 }
 
-// plant runs the test with the planted bug. found says whether the test failed because of it.
-func (b *bug) plant(root, dir string, seeds int) (out string, found bool, err error) {
-	file := filepath.Join(root, b.file)
-	text, err := os.ReadFile(file)
+// source returns the text of the bug's file with the bug in it.
+func (b *bug) source(root string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(root, b.file))
 	if err != nil {
-		return "", false, err
+		return "", err
 	}
 	with := string(text)
 	pieces := strings.Split(b.new, and)
 	for i, old := range strings.Split(b.old, and) {
 		if n := strings.Count(with, old); n != 1 {
-			return "", false, fmt.Errorf("%s has %d times %q", b.file, n, old)
+			return "", fmt.Errorf("%s contains %q %d times, not once", b.file, old, n)
 		}
 		with = strings.Replace(with, old, pieces[i], 1)
+	}
+	return with, nil
+}
+
+// plant runs the test with the planted bug. found says whether the test failed because of it.
+func (b *bug) plant(root, dir string, seeds int) (out string, found bool, err error) {
+	file := filepath.Join(root, b.file)
+	with, err := b.source(root)
+	if err != nil {
+		return "", false, err
 	}
 	planted := filepath.Join(dir, "planted.go")
 	if err := os.WriteFile(planted, []byte(with), 0o600); err != nil {
@@ -201,7 +213,7 @@ func (b *bug) plant(root, dir string, seeds int) (out string, found bool, err er
 	if o, err := build.CombinedOutput(); err != nil {
 		return string(o), false, fmt.Errorf("it does not compile: %w", err)
 	}
-	test := exec.Command(binary, "-test.run", "^"+b.test+"$", "-test.timeout", "5m")
+	test := exec.Command(binary, "-test.run", "^"+b.test+"$", "-test.timeout", "5m", "-test.failfast")
 	test.Dir = filepath.Join(root, b.pkg)
 	test.Env = append(os.Environ(), fmt.Sprint("SIMULATOR_SEEDS=", seeds))
 	o, err := test.CombinedOutput()
