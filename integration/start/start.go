@@ -22,8 +22,17 @@ const readyWithin = 60 * time.Second
 
 // Root is the root folder of the repository.
 func Root() string {
-	_, file, _, _ := runtime.Caller(0)
-	return filepath.Dir(filepath.Dir(filepath.Dir(file)))
+	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {
+		return filepath.Dir(filepath.Dir(filepath.Dir(file)))
+	}
+	// A build with -trimpath does not know where its sources are.
+	dir, _ := os.Getwd()
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "integration", "start")); err == nil {
+			return dir
+		}
+	}
+	return "."
 }
 
 var build = sync.OnceValues(func() (string, error) {
