@@ -88,8 +88,8 @@ abuse: build ## a million malformed frames, half-sent headers and floods beside 
 release: ## archives, deb, rpm and container images in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems
 	cd integration/release && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 
-release-test: ## install the deb, the image and the module as users do, embed its packages, and talk to each by cqlsh (needs Linux, root and make release)
-	cd integration/release && $(GO) vet ./... && $(GO) run ./check $(abspath $(RELEASE))
+release-test: ## install the deb, the rpm, the archive, the image and the module as users do, embed its packages, and talk to each by cqlsh (needs Linux, root, dpkg, rpm and make release)
+	cd integration/release && $(GO) vet ./... && $(GO) test . && $(GO) run ./check $(abspath $(RELEASE))
 
 narrow: ## hold that the program compiles where a word has 32 bits
 	CGO_ENABLED=0 GOARCH=386 $(GO) build -o /dev/null ./cmd/helenus

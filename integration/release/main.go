@@ -51,6 +51,11 @@ func run(out string, chosen []string) error {
 	if len(chosen) == 0 {
 		chosen = targets
 	}
+	for _, t := range chosen {
+		if !slices.Contains(targets, t) {
+			return fmt.Errorf("unknown target %s: choose from %s", t, strings.Join(targets, ", "))
+		}
+	}
 	clone, err := os.MkdirTemp("", "helenus-source-")
 	if err != nil {
 		return err
@@ -64,9 +69,6 @@ func run(out string, chosen []string) error {
 		return err
 	}
 	for _, t := range chosen {
-		if !slices.Contains(targets, t) {
-			return fmt.Errorf("%s is none of %s", t, strings.Join(targets, ", "))
-		}
 		goos, arch, _ := strings.Cut(t, "/")
 		if err := r.make(goos, arch); err != nil {
 			return fmt.Errorf("%s: %w", t, err)
@@ -105,10 +107,32 @@ func begin(clone, out string) (*release, error) {
 		return nil, err
 	}
 	r.time = time.Unix(n, 0).UTC()
-	if err := os.RemoveAll(out); err != nil {
-		return nil, err
+	return r, prepare(out)
+}
+
+// releaseFile matches the names of the files that a release consists of.
+var releaseFile = regexp.MustCompile(`^(SHA256SUMS|helenus[-_][0-9].*\.(tar|tar\.gz|zip|deb|rpm))$`)
+
+// prepare creates the output folder and removes an earlier release from it. It refuses a folder with other files.
+func prepare(out string) error {
+	if err := os.MkdirAll(out, 0o755); err != nil {
+		return err
 	}
-	return r, os.MkdirAll(out, 0o755)
+	entries, err := os.ReadDir(out)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if !releaseFile.MatchString(e.Name()) {
+			return fmt.Errorf("%s holds %s, which is not part of a release: give a new or empty folder", out, e.Name())
+		}
+	}
+	for _, e := range entries {
+		if err := os.Remove(filepath.Join(out, e.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // make builds the program for one system, and all that carries it there.

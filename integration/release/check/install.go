@@ -69,6 +69,24 @@ func checkInstall(_ string, c client) error {
 	if err := u.run(dir, "install", module+"/cmd/helenus@"+u.head); err != nil {
 		return err
 	}
+	return checkProgram(dir, c)
+}
+
+// checkArchive unpacks an archive and runs its program.
+func checkArchive(path string, c client) error {
+	dir, remove, err := temporary()
+	if err != nil {
+		return err
+	}
+	defer remove()
+	if err := command("tar", "-xzf", path, "--strip-components=1", "-C", dir); err != nil {
+		return err
+	}
+	return checkProgram(dir, c)
+}
+
+// checkProgram checks that the program in dir names its commit and serves a session.
+func checkProgram(dir string, c client) error {
 	program := filepath.Join(dir, "helenus")
 	version, err := exec.Command(program, "--version").Output()
 	if err != nil {

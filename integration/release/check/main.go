@@ -35,7 +35,9 @@ func run(out string) error {
 		name, pattern string
 		check         func(path string, c client) error
 	}{
-		{"deb", "helenus_*_" + runtime.GOARCH + ".deb", checkDeb},
+		{"deb", "helenus_*_" + runtime.GOARCH + ".deb", dpkg.check},
+		{"rpm", "helenus-*." + map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH] + ".rpm", rpm.check},
+		{"archive", "helenus-*-linux-" + runtime.GOARCH + ".tar.gz", checkArchive},
 		{"image", "helenus-*-image-linux-" + runtime.GOARCH + ".tar", checkImage},
 		{"go install", "", checkInstall},
 		{"go packages", "", checkPackages},

@@ -12,8 +12,23 @@ import (
 
 var systemPath = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive"}
 
-// checkDeb installs a package with dpkg into a layer over this machine's root folder, runs what its service runs, and purges it.
-func checkDeb(path string, c client) (err error) {
+// manager is a package manager, with its arguments to install the file /helenus.package and to remove it again.
+type manager struct {
+	program         string
+	install, remove []string
+}
+
+var (
+	dpkg = manager{"/usr/bin/dpkg", []string{"--install", "/helenus.package"}, []string{"--purge", "helenus"}}
+	// On Debian the rpm database is empty, so dependencies cannot be checked.
+	rpm = manager{"/usr/bin/rpm", []string{"--install", "--nodeps", "/helenus.package"}, []string{"--erase", "helenus"}}
+)
+
+// check installs a package into an overlay of this machine's root folder, runs its service's command, and removes it.
+func (m manager) check(path string, c client) (err error) {
+	if _, err := os.Stat(m.program); err != nil {
+		return fmt.Errorf("install %s first: %w", filepath.Base(m.program), err)
+	}
 	dir, remove, err := temporary()
 	if err != nil {
 		return err
@@ -40,10 +55,10 @@ func checkDeb(path string, c client) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(root, "helenus.deb"), data, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(root, "helenus.package"), data, 0o644); err != nil {
 		return err
 	}
-	if _, err := in(root, systemPath, "/usr/bin/dpkg", "--install", "/helenus.deb"); err != nil {
+	if _, err := in(root, systemPath, m.program, m.install...); err != nil {
 		return err
 	}
 	version, err := in(root, systemPath, "/usr/bin/helenus", "version")
@@ -69,7 +84,7 @@ func checkDeb(path string, c client) (err error) {
 	if err := errors.Join(talked, told, n.stop()); err != nil {
 		return err
 	}
-	if _, err := in(root, systemPath, "/usr/bin/dpkg", "--purge", "helenus"); err != nil {
+	if _, err := in(root, systemPath, m.program, m.remove...); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(root, "var", "lib", "cassandra", "data", "metadata.log")); err != nil {
