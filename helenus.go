@@ -1,5 +1,5 @@
-// Package helenus is a database for programs that carry their own: it speaks Apache Cassandra's protocol and query language, so that every
-// Cassandra driver works with it, and runs in the program's process.
+// Package helenus embeds a database in a Go program. It speaks Apache Cassandra's protocol and query language, so every
+// Cassandra driver works with it.
 //
 //	db, err := helenus.Open(ctx, helenus.Options{Dir: "data"})
 //	if err != nil {
@@ -11,7 +11,7 @@
 // A program may open several databases. They change nothing that belongs to the whole process: signals, the limits of the garbage collector and
 // the default logger are the program's.
 //
-// Tests take package helenustest. These two packages are the module's API; the others may change in any release.
+// For tests, use package helenustest. These two packages are the module's API; the others may change in any release.
 package helenus
 
 import (
@@ -33,15 +33,16 @@ import (
 type Options struct {
 	// Dir is the folder of the data. It is made if it does not exist. One process at a time can open it.
 	Dir string
-	// Memory keeps all data in memory. They are gone after Close.
+	// Memory keeps all data in memory. It is gone after Close.
 	Memory bool
 
 	// Address is where clients connect, as host:port. Port 0 takes a free one. "" means 127.0.0.1:0, which only this machine can reach.
 	Address string
-	// Insecure allows an Address that other machines can reach although clients need no login, or can log in with the first password.
+	// Insecure allows an Address that other machines can reach, even without authentication or with the default
+	// password.
 	Insecure bool
 
-	// Log gets what the database reports. With nil, warnings and errors go to [slog.Default], and the rest is dropped.
+	// Log receives the database's log. If nil, warnings and errors go to [slog.Default] and the rest is dropped.
 	Log *slog.Logger
 	// Settings are settings of cassandra.yaml by name, with the values that they have there, such as "read_request_timeout": "2s". An unknown
 	// name is an error. memory_limit bounds memtables, caches and requests. It is 512MiB unless given, and at most half of the machine's memory.
@@ -52,22 +53,23 @@ type Options struct {
 type DB struct {
 	node *instance.Instance
 	once sync.Once
-	err  error // of closing
+	err  error // the result of Close
 }
 
-// fixed are the settings that have an option.
+// fixed lists the settings that must be given as fields of Options.
 var fixed = map[string]string{
 	"data_file_directories": "set Options.Dir instead", "rpc_address": "set Options.Address instead", "rpc_interface": "set Options.Address instead",
 	"native_transport_port": "set Options.Address instead",
 }
 
-// options are what has these flags in the command.
+// options maps command-line flags to their equivalents here, for error messages.
 var options = map[string]string{
 	"port": "Options.Address", "listen-address": "Options.Address", "insecure": "Options.Insecure", "data-dir": "Options.Dir",
 	"internode-port": "the setting storage_port", "internode-address": "the setting listen_address",
 }
 
-// Open opens a database, and returns when clients can connect. ctx is for opening alone: when it ends later, the database goes on.
+// Open opens a database and returns when clients can connect. ctx bounds only this call; cancelling it later has no
+// effect.
 func Open(ctx context.Context, o Options) (*DB, error) {
 	db, err := open(ctx, &o)
 	if err != nil {
@@ -111,7 +113,7 @@ func open(ctx context.Context, o *Options) (*DB, error) {
 	return &DB{node: node}, nil
 }
 
-// settings returns what a node is made of with these options.
+// settings converts the options to a node's configuration.
 func (o *Options) settings() (*config.Config, error) {
 	cfg := config.Default()
 	if err := cfg.SetByName(o.Settings, fixed); err != nil {
@@ -146,8 +148,8 @@ func (o *Options) settings() (*config.Config, error) {
 // Address returns where clients connect, as host:port.
 func (db *DB) Address() string { return db.node.Address().String() }
 
-// Close answers the requests that clients have sent, for up to ten seconds, ends their connections, and puts all data on disk unless they are in
-// memory. Later calls wait for the first one and return the same.
+// Close waits up to ten seconds for pending requests, closes client connections, and flushes the data unless Memory is
+// set. Later calls wait for the first and return its result.
 func (db *DB) Close() error {
 	db.once.Do(func() { db.err = errors.Join(db.node.Finish(), db.node.Close()) })
 	return db.err

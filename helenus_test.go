@@ -47,7 +47,7 @@ func run(t *testing.T, db *helenus.DB, statements ...string) {
 
 const keyspace = "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
 
-// TestTwoInOneProcess opens two databases that know nothing of each other, and holds that what belongs to the process stays as it was.
+// TestTwoInOneProcess checks that two databases are independent and change no process-wide state.
 func TestTwoInOneProcess(t *testing.T) {
 	var said bytes.Buffer
 	old := slog.Default()
@@ -62,7 +62,7 @@ func TestTwoInOneProcess(t *testing.T) {
 		t.Errorf("both are at %s", first.Address())
 	}
 	run(t, first, keyspace)
-	run(t, second, keyspace) // which would exist already
+	run(t, second, keyspace) // would fail if they shared a schema
 
 	if now := debug.SetMemoryLimit(-1); now != limit {
 		t.Errorf("the limit of memory was %d and is %d", limit, now)
@@ -78,7 +78,8 @@ func TestTwoInOneProcess(t *testing.T) {
 	}
 }
 
-// TestRefusedOptions holds that what cannot be meant is refused with words that a caller of Open understands, before anything is touched.
+// TestRefusedOptions checks that invalid options are refused before anything is changed, in terms that a caller of Open
+// knows.
 func TestRefusedOptions(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -126,7 +127,7 @@ func TestRefusedOptions(t *testing.T) {
 	}
 }
 
-// TestSettings holds that settings of cassandra.yaml count, nested ones too.
+// TestSettings checks that cassandra.yaml settings take effect, including nested ones.
 func TestSettings(t *testing.T) {
 	db := open(t, helenus.Options{Memory: true, Settings: map[string]string{
 		"use_statements_enabled": "false", "client_encryption_options": "{enabled: false, optional: true}", "compaction_throughput_mb_per_sec": "16",
@@ -136,7 +137,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// TestFolder closes a database while clients write, opens it again, and holds that a folder has one user at a time.
+// TestFolder closes a database while clients write, opens it again, and checks that a folder has one user at a time.
 func TestFolder(t *testing.T) {
 	dir := t.TempDir()
 	db := open(t, helenus.Options{Dir: dir})
@@ -177,7 +178,8 @@ func TestFolder(t *testing.T) {
 	run(t, again, "INSERT INTO k.t (id) VALUES (1)") // into the table that is there
 }
 
-// TestOtherProcess holds that a folder that another process has open is refused until that one ends, however it does.
+// TestOtherProcess checks that a folder is refused while another process has it open, and is free after that process is
+// killed.
 func TestOtherProcess(t *testing.T) {
 	const variable = "HELENUS_TEST_FOLDER"
 	if dir := os.Getenv(variable); dir != "" { // this is the other process
@@ -214,7 +216,7 @@ func TestOtherProcess(t *testing.T) {
 	open(t, helenus.Options{Dir: dir})
 }
 
-// TestCancelled holds that an Open whose context ends leaves nothing open, whenever that is.
+// TestCancelled cancels Open at many moments. It must leave nothing open.
 func TestCancelled(t *testing.T) {
 	dir := t.TempDir()
 	if err := open(t, helenus.Options{Dir: dir}).Close(); err != nil {
@@ -223,7 +225,7 @@ func TestCancelled(t *testing.T) {
 	for wait := time.Duration(0); wait < 10*time.Millisecond; wait += 500 * time.Microsecond {
 		ctx, cancel := context.WithTimeout(t.Context(), wait)
 		db, err := helenus.Open(ctx, helenus.Options{Dir: dir})
-		if err == nil { // in time: it goes on after ctx
+		if err == nil { // Open finished first, so the database must outlive ctx
 			<-ctx.Done()
 			run(t, db, "SELECT key FROM system.local")
 			err = db.Close()
