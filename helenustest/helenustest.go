@@ -25,7 +25,7 @@ import (
 // maxNodes is how many nodes a cluster may have.
 const maxNodes = 9
 
-// patience bounds the start of a node, on a machine that has much else to do.
+// patience bounds the start of a node, even on a busy machine.
 const patience = time.Minute
 
 // Option changes what Start starts.
@@ -40,7 +40,7 @@ type options struct {
 // sudo ifconfig lo0 alias 127.0.0.2 up.
 func Nodes(n int) Option { return func(o *options) { o.nodes = n } }
 
-// Setting gives all nodes a setting of cassandra.yaml with the value that it has there, as in Setting("authenticator", "PasswordAuthenticator").
+// Setting sets a cassandra.yaml setting on all nodes, as in Setting("authenticator", "PasswordAuthenticator").
 func Setting(name, value string) Option { return func(o *options) { o.settings[name] = value } }
 
 // fixed are the settings that Start chooses.
@@ -90,7 +90,7 @@ func Start(t testing.TB, with ...Option) *Cluster {
 	}
 	c := &Cluster{t: t}
 	t.Cleanup(func() {
-		out.end() // what follows is no matter of the test's
+		out.end() // do not log the shutdown
 		c.ended.Store(true)
 		if err := ring.Kill(); err != nil {
 			t.Errorf("helenustest: %v", err)
@@ -122,8 +122,8 @@ func (c *Cluster) Addresses() []string {
 // Node returns a node by its place in Addresses, from 0.
 func (c *Cluster) Node(i int) *Node { return c.nodes[i] }
 
-// Node is one node of a cluster. Its methods may be called from any goroutine. What goes wrong fails the test. They do nothing when the test has
-// ended.
+// Node is one node of a cluster. Its methods may be called from any goroutine. An error fails the test. They do nothing
+// when the test has ended.
 type Node struct {
 	node    *localring.Node
 	cluster *Cluster
@@ -146,7 +146,7 @@ func (n *Node) Revive() {
 // after some seconds.
 func (n *Node) CutOff() { n.node.CutOff() }
 
-// Slow delays all that clients and other nodes send to the node by d, from now on.
+// Slow delays everything that clients and other nodes send to the node by d, from now on.
 func (n *Node) Slow(d time.Duration) { n.node.Slow(d) }
 
 // Heal undoes CutOff and Slow.
@@ -174,7 +174,7 @@ func (o *output) end() {
 	o.to = nil
 }
 
-// leastLevel is from which level on the log is shown. That of benchmarks always is, between their results.
+// leastLevel returns the lowest level to log. It is higher for benchmarks, whose log is always printed.
 func leastLevel(t testing.TB) slog.Level {
 	if _, ok := t.(*testing.B); ok {
 		return slog.LevelWarn

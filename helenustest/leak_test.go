@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/helenustest"
 )
 
-// TestNothingLeaks starts and ends nodes that were used, and holds that goroutines, open files, memory and ports are what they were.
-// HELENUS_STARTS says how often, 20 times without it; each tenth time it is a ring of three.
+// TestNothingLeaks starts, uses and stops nodes, and checks for leaked goroutines, files, memory and ports.
+// HELENUS_STARTS sets the number of rounds (20). Every tenth round uses three nodes.
 func TestNothingLeaks(t *testing.T) {
 	rounds := 20
 	if s := os.Getenv("HELENUS_STARTS"); s != "" {
@@ -41,7 +41,7 @@ func TestNothingLeaks(t *testing.T) {
 			}
 		})
 	}
-	for i := range 10 { // what is made once for all is made now
+	for i := range 10 { // warm up, so that one-time allocations do not count
 		round(i)
 	}
 	before := take(t, nil)
@@ -87,7 +87,7 @@ type usage struct {
 	heap              uint64
 }
 
-// take returns what the process holds, once it is no more than before, or falls no more: what ends may take a moment.
+// take measures the process. Cleanup may take a moment, so it waits until usage is back at before or stops falling.
 func take(t *testing.T, before *usage) (u usage) {
 	t.Helper()
 	const period = 100 * time.Millisecond
@@ -113,7 +113,7 @@ func take(t *testing.T, before *usage) (u usage) {
 		if steady++; u.goroutines != last.goroutines || u.files != last.files || u.heap+fewBytes < last.heap {
 			steady = 0
 		}
-		if steady > int(2*time.Second/period) { // longer than timers hold what has ended
+		if steady > int(2*time.Second/period) { // longer than any timer keeps a stopped node alive
 			break
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/helenustest"
 )
 
-// TestReady holds that a node is ready in 20 ms. On a busy machine one of many tries shows it.
+// TestReady checks that a node is ready in 20 ms. The best of many tries counts, because the machine may be busy.
 func TestReady(t *testing.T) {
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the race detector takes more time than the node")
@@ -36,7 +36,7 @@ func TestReady(t *testing.T) {
 	t.Log(least)
 }
 
-// fake is a test that a test looks at.
+// fake is a testing.TB that records what happens to it.
 type fake struct {
 	testing.TB
 	mu    sync.Mutex // guards the rest
@@ -47,7 +47,7 @@ type fake struct {
 	after []func()
 }
 
-// during runs f as the fake's test, to the end of its cleanups.
+// during runs test and then its cleanups.
 func (f *fake) during(test func()) {
 	done := make(chan struct{})
 	go func() {
@@ -84,7 +84,7 @@ func (f *fake) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
-// TestLog holds that the nodes' log is in the test's while that runs, and not afterwards, whatever clients and the test's goroutines do.
+// TestLog checks that nodes write to the test's log while the test runs, and never afterwards.
 func TestLog(t *testing.T) {
 	f := &fake{TB: t}
 	var wg sync.WaitGroup
@@ -113,7 +113,7 @@ func TestLog(t *testing.T) {
 	}
 }
 
-// TestRefused holds that a test with options that cannot be meant fails and says why.
+// TestRefused checks that invalid options fail the test with a reason.
 func TestRefused(t *testing.T) {
 	for _, v := range []struct {
 		option helenustest.Option
