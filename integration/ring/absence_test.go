@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// one returns a session with one node alone, at ONE.
+// one returns a session that uses only node i, at ONE.
 func one(t *testing.T, r *start.Ring, i int) *gocql.Session {
 	t.Helper()
 	c := gocql.NewCluster(r.Host(i))
@@ -28,8 +28,8 @@ func one(t *testing.T, r *start.Ring, i int) *gocql.Session {
 // absenceRows is how many rows each worker writes again and again.
 const absenceRows = 2000
 
-// TestAbsence keeps a node away for RING_ABSENCE seconds (3) of writes, overwrites and deletions. Soon after it is back it has all that was
-// acknowledged, though nobody read: the others are ended, and it is asked alone.
+// TestAbsence keeps a node down for RING_ABSENCE seconds (3) of writes and deletions. Hints alone must bring it up to
+// date. To check that, the test stops the other nodes before it reads.
 func TestAbsence(t *testing.T) {
 	length := time.Duration(number(t, "RING_ABSENCE", 3)) * time.Second
 	r := newRing(t)

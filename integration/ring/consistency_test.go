@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// patience is how long a coordinator waits for nodes that are paused: what it says then does not depend on it.
+// patience is the coordinator's timeout. The error does not depend on its length.
 const patience = "1s"
 
 // askers is how many requests are under way at once: most of them wait for nodes that are paused.
@@ -30,8 +30,8 @@ var places = map[string][][2]string{
 	"2dc": {{"dc1", "r1"}, {"dc1", "r2"}, {"dc2", "r1"}},
 }
 
-// TestConsistency sends every kind of request at every level while the other nodes are there, paused, or gone: the answers, with each field of
-// each error and its text, are Cassandra's.
+// TestConsistency sends every kind of request at every level while other nodes are up, paused or stopped. The answers
+// must equal Cassandra's, including all error fields and texts.
 func TestConsistency(t *testing.T) {
 	situations := loadSituations(t)
 	deviations, err := oracle.LoadDeviationsUnder(filepath.Join(start.Root(), "docs", "compatibility.md"), "## Consistency levels")
@@ -59,7 +59,7 @@ func TestConsistency(t *testing.T) {
 	}
 }
 
-// field is a ring on which situations are played.
+// field is the ring on which the situations are replayed.
 type field struct {
 	*start.Ring
 	tokens []owned
@@ -117,7 +117,7 @@ func newField(t *testing.T, name string, situations []*situation) *field {
 	return f
 }
 
-// fill makes the keyspaces that situations speak of.
+// fill creates the keyspaces that the situations use.
 func (f *field) fill(t *testing.T, s *gocql.Session, situations []*situation) {
 	made := map[string]bool{}
 	for _, x := range situations {
@@ -139,7 +139,7 @@ func (a asked) keyspace() string {
 	return strings.ToLower(strings.NewReplacer(":", "_", ",", "_").Replace(a.replication))
 }
 
-// strategy returns a replication as CREATE KEYSPACE has it: of "S:3", "N:3", "N:dc1:2,dc2:1".
+// strategy converts "S:3", "N:3" or "N:dc1:2,dc2:1" to a replication map in CQL.
 func (a asked) strategy() string {
 	kind, factors, _ := strings.Cut(a.replication, ":")
 	if kind == "S" {
@@ -173,8 +173,8 @@ func tokenOf(key int) token.Token {
 	return token.Murmur3{}.Token(binary.BigEndian.AppendUint32(nil, uint32(key)))
 }
 
-// replicas returns the numbers of the nodes that hold a token: the next ones on the ring, as many as there are to be. No rack has two of a
-// data center that some copy passes by, so that racks do not matter.
+// replicas returns the numbers of the nodes that hold a token, by walking the ring. The test rings are laid out so that
+// racks do not affect the result.
 func (f *field) replicas(a asked, tok token.Token) string {
 	kind, factors, _ := strings.Cut(a.replication, ":")
 	left := map[string]int{}
@@ -202,7 +202,7 @@ func (f *field) replicas(a asked, tok token.Token) string {
 	return strings.Join(nodes, "")
 }
 
-// statement returns what is asked.
+// statement returns the CQL of a request.
 func (f *field) statement(a asked) string {
 	ks := a.keyspace()
 	insert := func() string { return fmt.Sprintf("INSERT INTO %s.t (k, v) VALUES (%d, 1)", ks, f.key(a)) }
@@ -223,7 +223,7 @@ func (f *field) statement(a asked) string {
 	return insert() + " IF NOT EXISTS"
 }
 
-// become has the nodes be as a situation says: "all up", "paused 2,3", "stopped 3".
+// become puts the nodes into a situation's state: "all up", "paused 2,3", "stopped 3".
 func (f *field) become(t *testing.T, nodes string, seenBy int) {
 	how, which, _ := strings.Cut(nodes, " ")
 	want := "ok"
@@ -286,7 +286,7 @@ func ask(r *oracle.Runner, s oracle.Step) string {
 	return "ok"
 }
 
-// judge asks for all rows of a situation.
+// judge sends all requests of a situation and checks the answers.
 func (f *field) judge(t *testing.T, s *situation) {
 	f.become(t, s.nodes, s.node)
 	answers, known := s.answers(), map[*oracle.Deviation]int{}

@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// record is what somebody was told, in order.
+// record lists the events that a client received, in order.
 type record struct {
 	mu   sync.Mutex
 	told []string
@@ -32,14 +32,14 @@ func (r *record) add(what ...any) {
 	r.told = append(r.told, strings.TrimSuffix(fmt.Sprintln(what...), "\n"))
 }
 
-// forget begins anew.
+// forget clears the record.
 func (r *record) forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.told = nil
 }
 
-// expect waits until all of want was told, and nothing else, and begins anew.
+// expect waits for exactly the events in want, then clears the record.
 func (r *record) expect(t *testing.T, who string, want ...string) {
 	t.Helper()
 	for end := time.Now().Add(15 * time.Second); ; time.Sleep(10 * time.Millisecond) {
@@ -47,7 +47,7 @@ func (r *record) expect(t *testing.T, who string, want ...string) {
 		told := slices.Clone(r.told)
 		r.mu.Unlock()
 		if len(told) >= len(want) {
-			time.Sleep(300 * time.Millisecond) // for what comes twice
+			time.Sleep(300 * time.Millisecond) // wait for duplicates
 			r.mu.Lock()
 			told, r.told = r.told, nil
 			r.mu.Unlock()
@@ -95,7 +95,7 @@ func greet(address string) (net.Conn, error) {
 	return c, c.SetDeadline(time.Time{})
 }
 
-// listenRaw notes all events that a node sends about others. Who is said to be up must take clients at that moment.
+// listenRaw records a node's events. A node announced as up must accept clients at that moment.
 func listenRaw(t *testing.T, address string, r *record) io.Closer {
 	c, err := greet(address)
 	if err != nil {
@@ -152,8 +152,8 @@ func askAll(t *testing.T, s *gocql.Session, n int) {
 	}
 }
 
-// runPython starts a script of the Python driver and notes the lines that it prints behind "ready"; end ends its input, and returns when it
-// has ended. It is nil when the driver is not installed.
+// runPython starts a Python driver script and records the lines that it prints after "ready". end closes its input and
+// waits for it. end is nil if the driver is not installed.
 func runPython(t *testing.T, r *record, script string, args ...string) (end func()) {
 	t.Helper()
 	python := filepath.Join(start.Root(), ".cache", "clients", "python", "bin", "python")
@@ -190,8 +190,8 @@ func runPython(t *testing.T, r *record, script string, args ...string) (end func
 	}
 }
 
-// TestEvents kills a node, stops it in peace, and adds a fourth: clients of another are told of each once, in Cassandra's order, and
-// drivers make of it what they should.
+// TestEvents kills a node, stops it cleanly, and adds a fourth. Clients of another node must get each event once, in
+// Cassandra's order, and drivers must react correctly.
 func TestEvents(t *testing.T) {
 	r := newRing(t)
 	var raw, python record
@@ -206,7 +206,7 @@ func TestEvents(t *testing.T) {
 	askAll(t, s, 3)
 	endPython := runPython(t, &python, "events.py", r.Host(0), "9042")
 	third, fourth := r.Host(2), r.Host(3)
-	time.Sleep(500 * time.Millisecond) // the others may have come after this client
+	time.Sleep(500 * time.Millisecond) // other nodes may have come up after this client connected
 	raw.forget()
 
 	for _, end := range []func() error{func() error { return r.Kill(2) }, func() error { return r.Nodes[2].Stop() }} {

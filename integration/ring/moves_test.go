@@ -25,7 +25,7 @@ type mixed struct {
 	mu      sync.Mutex
 	rows    map[int]int // acknowledged, by key
 	applied int         // conditional writes
-	raised  int         // acknowledged increments, and those of which nobody knows
+	raised  int         // acknowledged increments; unknown counts those that failed
 	unknown int
 	failed  []error
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/cassandra-gocql-driver/v2"
 )
 
-// TestPeers reads on each node what drivers learn the cluster from, and compares it with testdata/peers.txt, which three nodes of Cassandra
-// 5.0.6 have said: a line for each row, the nodes as N1 to N3.
+// TestPeers compares each node's topology tables with testdata/peers.txt, recorded from three Cassandra 5.0.6 nodes.
+// The file has one line per row and calls the nodes N1 to N3.
 func TestPeers(t *testing.T) {
 	r := newRing(t, "--dc", "dc1", "--rack", "r1")
 	names := map[string]string{} // of addresses and host ids
@@ -56,7 +56,7 @@ func TestPeers(t *testing.T) {
 	}
 }
 
-// peerRow prints a row by the names of its columns, and what is another in each cluster by what it is.
+// peerRow formats a row, sorted by column name. Values that differ between clusters become placeholders.
 func peerRow(row map[string]any, names map[string]string) string {
 	var cells []string
 	for _, column := range slices.Sorted(maps.Keys(row)) {
@@ -77,7 +77,7 @@ func peerRow(row map[string]any, names map[string]string) string {
 		case "schema_version":
 			text = "version"
 		case "preferred_port":
-			text = strings.Replace(text, "0", "null", 1) // the driver makes no difference
+			text = strings.Replace(text, "0", "null", 1) // the driver returns 0 for null
 		}
 		if name := names[text]; name != "" {
 			text = name

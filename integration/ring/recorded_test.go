@@ -23,13 +23,13 @@ type recorded struct {
 	op                             string
 	replication, replicas, version []string
 	levels, serials                []string
-	results                        []string // one of them
+	results                        []string // any one of these is right
 }
 
 // asked is one combination of a row.
 type asked struct {
 	*recorded
-	replication, replicas, version, level, serial string // serial is "" but for conditional writes
+	replication, replicas, version, level, serial string // serial is set only for conditional writes
 }
 
 func (a asked) String() string {
@@ -93,9 +93,9 @@ func (r *recorded) all() []asked {
 	return out
 }
 
-// answers returns what each request may be told, by chance. What Cassandra answers while nodes are paused depends on what it has measured
-// before, and on who leads a counter, which is drawn by lot; and of several data centers that fall short it names any. So what was said to a
-// request counts for those like it too: of the other version, of the other strategy with the same replicas.
+// answers returns the acceptable answers for each kind of request. With paused nodes, Cassandra's answer varies with
+// its latency history, the random counter leader, and which short data center it names. So a recorded answer also
+// counts for the other protocol version, and for the other strategy with the same replicas.
 func (s *situation) answers() map[string][]string {
 	out := map[string][]string{}
 	for i := range s.rows {
@@ -106,7 +106,7 @@ func (s *situation) answers() map[string][]string {
 	return out
 }
 
-// kind returns what requests have in common that may be told the same.
+// kind returns a key shared by requests with the same acceptable answers.
 func (s *situation) kind(a asked) string {
 	paused := strings.HasPrefix(s.nodes, "paused")
 	switch {
@@ -135,7 +135,7 @@ func (a asked) expected() []string {
 	return out
 }
 
-// answer prints a result: an error, its level, which may be one of the request's, and its further fields.
+// answer formats a recorded result: the error, its consistency level and its other fields.
 func (a asked) answer(result []string) []string {
 	switch result[0] {
 	case "ok":

@@ -11,8 +11,8 @@ import (
 // repairRows is how many rows are written before a node is away, and while it is.
 const repairRows = 1000
 
-// TestRepair keeps a node away from writes and deletions, and throws its hints away. When it is back a repair gives it all of them, so that each
-// node alone has the same; a second one finds nothing to do.
+// TestRepair lets a node miss writes and deletions, and drops its hints. A repair must make all nodes equal, and a
+// second one must find nothing.
 func TestRepair(t *testing.T) {
 	r := newRing(t)
 	s := connect(t, r)

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// hasty returns a session that sends nothing again, which is gocql's default.
+// hasty returns a session that never retries, which is gocql's default.
 func hasty(t *testing.T, r *start.Ring) *gocql.Session {
 	t.Helper()
 	c := gocql.NewCluster(r.Host(0), r.Host(1), r.Host(2))
@@ -25,9 +25,9 @@ func hasty(t *testing.T, r *start.Ring) *gocql.Session {
 	return s
 }
 
-// TestRollingRestart stops and starts one node after the other under load, RING_RESTARTS times (2). No operation at QUORUM fails with the
-// default policies of the Python driver. gocql's default is to give up at once: of its requests hardly any is lost, and when it is sent again
-// it succeeds.
+// TestRollingRestart stops and starts one node after the other under load, RING_RESTARTS times (2). No operation at
+// QUORUM fails with the default policies of the Python driver. gocql does not retry by default, so very few of its
+// requests may fail, and those must succeed on a retry.
 func TestRollingRestart(t *testing.T) {
 	rounds := number(t, "RING_RESTARTS", 2)
 	r := newRing(t)
@@ -40,8 +40,8 @@ func TestRollingRestart(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	var done, again atomic.Int64
-	// insist runs an operation, and once more when it fails: a little later, as the driver gives out a connection for some time that it knows to
-	// have ended.
+	// insist retries a failed operation once. It waits first, because the driver briefly keeps handing out closed
+	// connections.
 	insist := func(f func() error) {
 		done.Add(1)
 		first := f()

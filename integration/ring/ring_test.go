@@ -52,7 +52,7 @@ func connect(t *testing.T, r *start.Ring) *gocql.Session {
 	c.Consistency = gocql.Quorum
 	c.NumConns = 2
 	c.ReconnectInterval = 500 * time.Millisecond
-	c.MaxWaitSchemaAgreement = 5 * time.Second // which gocql waits to the end when the node that it asks is killed
+	c.MaxWaitSchemaAgreement = 5 * time.Second // gocql waits this out if the node that it polls is killed
 	c.PoolConfig.HostSelectionPolicy = gocql.TokenAwareHostPolicy(gocql.RoundRobinHostPolicy())
 	c.RetryPolicy = &gocql.SimpleRetryPolicy{NumRetries: 3}
 	s, err := c.CreateSession()
@@ -71,8 +71,8 @@ func exec(t *testing.T, s *gocql.Session, statements ...string) {
 	}
 }
 
-// persist runs an operation until it succeeds, for at most five seconds, and returns the last error. gocql gives out a connection for some
-// time after its node was killed, and when the operation is the first with its text it says "context canceled" then, which it never retries.
+// persist retries an operation for up to five seconds and returns the last error. gocql briefly keeps using the
+// connections of a killed node. Preparing a statement on one fails with "context canceled", which gocql never retries.
 func persist(f func() error) error {
 	err := f()
 	for begun := time.Now(); err != nil && time.Since(begun) < 5*time.Second; err = f() {

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// TestRoles grants and revokes on one node what a role does on another, which may remember for two seconds what it was allowed.
+// TestRoles grants and revokes permissions on one node and checks them on another, which may cache them for two
+// seconds.
 func TestRoles(t *testing.T) {
 	env := []string{"HELENUS_AUTHENTICATOR=PasswordAuthenticator", "HELENUS_AUTHORIZER=CassandraAuthorizer"}
 	r, err := start.NewRingOf([][]string{env, env, env})

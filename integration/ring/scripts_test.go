@@ -1,5 +1,5 @@
-// Package ring drives several nodes as one cluster: what a client sees must be what one Cassandra answers, whichever node it speaks with and
-// whatever becomes of the others.
+// Package ring tests clusters of real processes. Clients must get Cassandra's answers from every node, even while
+// others fail.
 package ring
 
 import (
@@ -12,12 +12,12 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// aboutSize are scripts whose answers tell how many nodes there are. Tombstones are counted, and told of, by the part of a read that one
-// replica was asked for at once.
+// aboutSize lists the scripts whose answers depend on the number of nodes. Tombstone warnings do, because tombstones
+// are counted per replica request.
 var aboutSize = map[string]bool{"consistency": true, "system_tables": true, "keyspaces": true, "tombstones": true}
 
-// TestScripts runs the recorded scripts against three nodes that each have a copy of everything: the answers are those of one Cassandra, at any
-// level and in pages of any size. Each script takes its turn with some of the variants; RING_SCRIPTS says with how many (2, of 10).
+// TestScripts runs the recorded scripts on three nodes with three replicas. The answers must equal those of a single
+// Cassandra. RING_SCRIPTS sets how many of the 10 combinations of level and page size each script gets (2).
 func TestScripts(t *testing.T) {
 	r := newRing(t)
 	root := start.Root()

@@ -20,8 +20,8 @@ type found struct {
 	vector []float32
 }
 
-// TestSearch asks storage-attached indexes for rows of which each node has a third, and compares with what the rows say: by a range, by a text in any
-// case, and for the nearest vectors. Then a node is killed and started again, and all is asked once more.
+// TestSearch spreads rows over three nodes and queries storage-attached indexes by range, by case-insensitive text and
+// by nearest vectors. It repeats the queries after a node was killed and restarted.
 func TestSearch(t *testing.T) {
 	r := newRing(t)
 	s := connect(t, r)

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// TestTruncateBeforeHints truncates a table while others still have hints for a node that has just come back: what was written before does not
-// come back with them.
+// TestTruncateBeforeHints truncates a table while hints for it are pending. The hints must not bring old rows back.
 func TestTruncateBeforeHints(t *testing.T) {
 	r := newRing(t)
 	s := connect(t, r)
@@ -32,7 +31,7 @@ func TestTruncateBeforeHints(t *testing.T) {
 	if err := persist(func() error { return s.Query("TRUNCATE tr.t").Exec() }); err != nil { // which needs all nodes to be seen as up
 		t.Fatal(err)
 	}
-	if err := r.Kill(2); err != nil { // it must know of it also when it has started again
+	if err := r.Kill(2); err != nil { // the truncation time must survive a restart
 		t.Fatal(err)
 	}
 	if err := r.Restart(2); err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// TestViews writes through five nodes to a table of three copies with a materialized view, while one node after the other is killed and started
-// again. In the end the view has what follows from the table, on every replica.
+// TestViews writes through five nodes to a table of three copies with a materialized view, while one node after the
+// other is killed and started again. In the end the view must match the table, on every replica.
 func TestViews(t *testing.T) {
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	r, err := start.NewRing(5)
@@ -93,7 +93,7 @@ func TestViews(t *testing.T) {
 	t.Fatal(wrong)
 }
 
-// difference lists some of what only one of two has.
+// difference lists some of the rows that are in only one of the lists.
 func difference(got, want []string) (out []string) {
 	for _, r := range got {
 		if !slices.Contains(want, r) {
