@@ -23,7 +23,8 @@ type entry struct {
 	owner int    // user and group
 }
 
-// archive writes the program with the texts that belong to it, as .zip for Windows and as .tar.gz with links of Cassandra's names else.
+// archive packs the program, README and licences. Windows gets a .zip. Other systems get a .tar.gz that also has the
+// links cassandra and nodetool.
 func (r *release) archive(goos, arch, binary string) error {
 	program, err := os.ReadFile(binary)
 	if err != nil {

@@ -20,9 +20,10 @@ import (
 // cassandraID is the user and group of the official image, to whom existing volumes belong.
 const cassandraID = 999
 
-// image writes a container image as an archive that `docker load`, podman, skopeo and containerd read: by the OCI image layout, and by the manifest of
-// older Dockers. Its root holds the program, certificates and what a user needs to have a name; there is no shell.
-// Source: opencontainers/image-spec, image-layout.md, config.md and layer.md; docker-library/cassandra, Dockerfile.
+// image writes a container image as an archive that `docker load`, podman, skopeo and containerd can read. It has the
+// OCI layout plus the manifest of older Docker versions. Its root holds the program, certificates and the passwd and
+// group files; there is no shell. Source: opencontainers/image-spec, image-layout.md, config.md and layer.md;
+// docker-library/cassandra, Dockerfile.
 func (r *release) image(arch, binary string) error {
 	root, err := r.imageRoot(binary)
 	if err != nil {
@@ -86,7 +87,7 @@ func (r *release) imageRoot(binary string) ([]entry, error) {
 	}
 	var roots bytes.Buffer
 	for c := range bundle.Roots() {
-		if c.Constraint == nil { // a file cannot say of which time alone they are trusted
+		if c.Constraint == nil { // a PEM file cannot express time-limited trust
 			if err := pem.Encode(&roots, &pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate}); err != nil {
 				return nil, err
 			}
@@ -127,7 +128,8 @@ func (r *release) imageRoot(binary string) ([]entry, error) {
 	}, nil
 }
 
-// imageConfig says how the image is run: as the official one, which has the same entry point, command, volume and ports, those of Thrift aside.
+// imageConfig returns the image's configuration. Entry point, command, volume and ports match the official image,
+// except for Thrift.
 func (r *release) imageConfig(arch, diff string) map[string]any {
 	created := r.time.Format(time.RFC3339)
 	return map[string]any{
@@ -157,7 +159,7 @@ type descriptor struct {
 	Platform    map[string]string `json:"platform,omitempty"`
 }
 
-// layout is an OCI image layout that grows.
+// layout is an OCI image layout under construction.
 type layout struct{ list []entry }
 
 func (l *layout) add(mediaType string, data []byte) descriptor {

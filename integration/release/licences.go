@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// licenceFile is what modules call the files with their terms.
+// licenceFile matches the names of licence files.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents|unlicen[cs]e)([.-].*)?$`)
 
-// collectLicences returns the texts of all modules that are in the program on some systems, Go's own among them. Folders in a module may have
-// terms of their own: those above a package that is used count too. A module without any is an error.
+// collectLicences returns the licences of Go and of all modules linked for the given systems. It includes licence files
+// in the parent folders of each used package. A module without a licence is an error.
 func (r *release) collectLicences(systems []string) ([]byte, error) {
 	files := map[string][]string{} // by "module version"
 	for _, t := range systems {
@@ -79,7 +79,7 @@ func (r *release) collectLicences(systems []string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// licencesIn returns the files with terms in a folder.
+// licencesIn returns the licence files in a folder.
 func licencesIn(dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {

@@ -2,8 +2,8 @@
 //
 //	go run . OUT [OS/ARCH ...]
 //
-// It is a module of its own, so that nobody else waits for its libraries. Everything is made from a clone of the commit that is checked out and bears its
-// time: what is not committed is not in it, and the same commit gives the same files.
+// It is a separate module, so that other builds do not need its dependencies. It builds from a clone of HEAD and uses
+// the commit's time. Uncommitted changes are left out, and the same commit gives the same files.
 package main
 
 import (
@@ -27,9 +27,9 @@ var targets = []string{
 	"linux/amd64", "linux/arm64", "darwin/amd64", "darwin/arm64", "windows/amd64", "windows/arm64", "freebsd/amd64", "freebsd/arm64",
 }
 
-// release is one that is being made.
+// release is a release under construction.
 type release struct {
-	root, out string // folders of the clone and of what is made
+	root, out string // the clone and the output folder
 	version   string
 	time      time.Time
 	licences  []byte // the texts of all modules in the program
@@ -79,7 +79,7 @@ func run(out string, chosen []string) error {
 
 var versionConst = regexp.MustCompile(`(?m)^const version = "(.+)"$`)
 
-// begin finds out what is released, and empties the folder for it.
+// begin clones the repository, reads the version and prepares the output folder.
 func begin(clone, out string) (*release, error) {
 	top, err := output("", nil, "git", "rev-parse", "--show-toplevel")
 	if err != nil {
@@ -135,7 +135,7 @@ func prepare(out string) error {
 	return nil
 }
 
-// make builds the program for one system, and all that carries it there.
+// make builds the program and all its packages for one system.
 func (r *release) make(goos, arch string) error {
 	work, err := os.MkdirTemp("", "helenus-release-")
 	if err != nil {
@@ -197,7 +197,7 @@ func (r *release) finish() error {
 	return os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), []byte(sums.String()), 0o644)
 }
 
-// output runs a command in a folder and returns what it prints. Errors hold what it says.
+// output runs a command in a folder and returns what it prints. An error includes its stderr.
 func output(dir string, env []string, name string, args ...string) (string, error) {
 	cmd := exec.Command(name, args...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)

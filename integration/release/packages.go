@@ -11,8 +11,8 @@ import (
 	_ "github.com/goreleaser/nfpm/v2/rpm"
 )
 
-// pack writes a deb or an rpm. Whoever had Cassandra's package finds everything where it was: the programs, the service, the user, the configuration
-// file and the folder of the data, which scripts, mounts and backups name.
+// pack writes a deb or an rpm. Programs, service, user, configuration file and data folder have the same names as in
+// Cassandra's package, so that scripts, mounts and backups keep working.
 func (r *release) pack(format, arch, binary string) error {
 	texts, err := os.MkdirTemp("", "helenus-licences-")
 	if err != nil {
@@ -52,7 +52,7 @@ func (r *release) pack(format, arch, binary string) error {
 			Deb:     nfpm.Deb{Compression: "xz"},
 		},
 	})
-	if format == "rpm" { // the service needs what makes the user
+	if format == "rpm" { // the install script needs useradd
 		info.Depends = []string{"/usr/sbin/useradd"}
 	} else {
 		info.Depends = []string{"passwd"}

@@ -18,7 +18,7 @@ type client struct {
 	run  func(port int, statements ...string) (string, error)
 }
 
-// findClient returns cqlsh: that of $CQLSH, the one that make clients installed, or one that it installs now. Without any it is gocql.
+// findClient returns cqlsh from $CQLSH or from make clients, or installs it. If that fails, it says so and uses gocql.
 func findClient() client {
 	cqlsh := os.Getenv("CQLSH")
 	if cqlsh == "" {
@@ -73,7 +73,7 @@ func (c client) converse(port int) error {
 	return err
 }
 
-// command runs a program that is to succeed.
+// command runs a program. An error includes its output.
 func command(name string, args ...string) error {
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", filepath.Base(name), err, out)

@@ -14,8 +14,8 @@ import (
 // maxImage is how large an image may be.
 const maxImage = 25e6
 
-// checkImage unpacks an image and starts it as a container engine does, first with an empty volume and a file for it, then with another address on the same
-// volume, and last with the volume of a real Cassandra.
+// checkImage unpacks an image and starts it three times: with an empty volume and an init file, with a new address on
+// the same volume, and with a Cassandra's volume.
 func checkImage(path string, c client) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -57,7 +57,7 @@ func checkImage(path string, c client) error {
 	if err := os.WriteFile(filepath.Join(root, "docker-entrypoint-initdb.d", "1.cql"), []byte(first), 0o644); err != nil {
 		return err
 	}
-	// Addresses are those of loopback alone; without these variables the entry point takes all.
+	// Stay on loopback. By default the entry point listens on all addresses.
 	env := append(config.Env, "CASSANDRA_CLUSTER_NAME=Of the image", "CASSANDRA_RPC_ADDRESS=127.0.0.1")
 	for i, address := range []string{"127.0.0.1", "127.0.0.2"} {
 		n, err := start(root, 0, append(env, "CASSANDRA_LISTEN_ADDRESS="+address), entry, run[1:]...)
@@ -78,7 +78,7 @@ func checkImage(path string, c client) error {
 	return leavesCassandra(root, env, entry, run[1:])
 }
 
-// leavesCassandra holds that a volume with the data of a Cassandra is named and left as it was.
+// leavesCassandra checks that a Cassandra's volume is refused with advice and left unchanged.
 func leavesCassandra(root string, env []string, entry string, args []string) error {
 	volume := filepath.Join(root, "var", "lib", "cassandra")
 	table := filepath.Join(volume, "data", "system", "local-7ad54392bcdd35a684174e047860b377")
@@ -102,7 +102,7 @@ func leavesCassandra(root string, env []string, entry string, args []string) err
 // imageConfig is how an image wants to be run.
 type imageConfig struct{ Env, Entrypoint, Cmd []string }
 
-// unpack puts the only image of an OCI archive into root, by way of a folder, and holds that every blob is what its name says.
+// unpack extracts the image of an OCI archive into root, using dir as scratch space. It verifies each blob's digest.
 func unpack(path, dir, root string) (*imageConfig, error) {
 	if err := errors.Join(os.Mkdir(root, 0o755), command("tar", "-xf", path, "-C", dir)); err != nil {
 		return nil, err

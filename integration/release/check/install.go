@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// module is where users get the program and the packages from. Git finds a clone in a folder under that address, so that no other machine is asked for it.
+// module is the public import path. The checks redirect it to a local clone, so that git needs no network.
 const module = "github.com/helenusdb/helenus"
 
 // user is somebody who has Go and no checkout.
@@ -105,7 +105,8 @@ func checkProgram(dir string, c client) error {
 	return n.stop()
 }
 
-// checkPackages makes another module of testdata/shop, which uses the packages that are offered to Go programs, runs its test and talks to its database.
+// checkPackages builds testdata/shop as a separate module that uses the public packages. It runs the module's test and
+// queries its database.
 func checkPackages(_ string, c client) error {
 	dir, remove, err := temporary()
 	if err != nil {

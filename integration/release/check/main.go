@@ -1,6 +1,6 @@
-// Command check installs a release in the ways that users do, and holds that each serves a CQL session: the deb by dpkg, the container image by its own
-// entry point, the module by go install, and its packages in another module. It needs Linux and root, and leaves the machine as it was: what is
-// installed goes into a layer over the root folder, or into a temporary one, and nodes listen on loopback alone.
+// Command check installs a release as users do: the deb, the rpm, the archive, the container image, go install, and the
+// Go packages in another module. Each must serve a CQL session. It needs Linux and root. It installs only into an
+// overlay or a temporary folder, and nodes listen only on loopback.
 //
 //	go run ./check OUT
 package main

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// patience bounds the start and the end of a node, on a machine that has much else to do.
+// patience bounds the start and the stop of a node, even on a busy machine.
 const patience = 90 * time.Second
 
 // node is a program that serves clients from a root folder of its own.
@@ -25,7 +25,8 @@ type node struct {
 	port, admin int
 }
 
-// start starts a program in a root folder, "" for the machine's, as a user. env is all of its environment. It returns when clients are served.
+// start runs a node as user, chrooted to root unless that is empty. env is its whole environment. It returns when
+// clients are served.
 func start(root string, user uint32, env []string, name string, args ...string) (*node, error) {
 	n := &node{done: make(chan error, 1)}
 	var internode int
@@ -57,7 +58,7 @@ func start(root string, user uint32, env []string, name string, args ...string) 
 	return nil, errors.Join(fmt.Errorf("no clients are served after %s", patience), n.stop())
 }
 
-// serves reports whether a node answers OPTIONS: until it is ready, it ends the connections that are made.
+// serves reports whether a node answers OPTIONS. A node that is not ready resets connections.
 func serves(port int) bool {
 	c, err := net.Dial("tcp", "127.0.0.1:"+strconv.Itoa(port))
 	if err != nil {
@@ -108,7 +109,7 @@ func freePort() (int, error) {
 	return l.Addr().(*net.TCPAddr).Port, l.Close()
 }
 
-// isCommitted holds that a program names the commit that is checked out.
+// isCommitted checks that a program names the commit that is checked out.
 func isCommitted(version string) error {
 	head, err := exec.Command("git", "rev-parse", "HEAD").Output()
 	if err == nil && !strings.Contains(version, string(head[:12])) {
@@ -117,7 +118,7 @@ func isCommitted(version string) error {
 	return err
 }
 
-// temporary makes a folder, and what removes it.
+// temporary creates a folder and returns a function that removes it.
 func temporary() (dir string, remove func(), err error) {
 	dir, err = os.MkdirTemp("", "helenus-check-")
 	return dir, func() {
