@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// connect returns a session that waits no longer than a test can.
+// connect returns a session with timeouts suited to tests.
 func connect(t testing.TB, addresses ...string) *gocql.Session {
 	t.Helper()
 	c := gocql.NewCluster(addresses...)
@@ -32,7 +32,7 @@ func connect(t testing.TB, addresses ...string) *gocql.Session {
 	return s
 }
 
-// prepare makes a table with so many copies of its rows.
+// prepare creates a table with the given replication factor.
 func prepare(t testing.TB, s *gocql.Session, copies int) {
 	t.Helper()
 	for _, text := range []string{
@@ -58,7 +58,7 @@ func read(s *gocql.Session, id int, level gocql.Consistency) error {
 	return err
 }
 
-// TestCloseUnderLoad closes a database under writes, and holds that the folder has each row that was acknowledged.
+// TestCloseUnderLoad closes a database under writes, and checks that the folder has each row that was acknowledged.
 func TestCloseUnderLoad(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	db, err := helenus.Open(t.Context(), helenus.Options{Dir: dir})
@@ -113,7 +113,8 @@ func TestCloseUnderLoad(t *testing.T) {
 	}
 }
 
-// TestRing kills a node of three, goes on at QUORUM, and holds that the node has its data and what it has missed when it is back.
+// TestRing kills one of three nodes and continues at QUORUM. After its return the node must have its old data and the
+// writes that it missed.
 func TestRing(t *testing.T) {
 	t.Parallel()
 	ring := helenustest.Start(t, helenustest.Nodes(3))
@@ -155,7 +156,7 @@ func TestRing(t *testing.T) {
 	}
 }
 
-// TestAllKilled kills all nodes, and holds that the ring is whole when they are back.
+// TestAllKilled kills all nodes, and checks that the ring is whole when they are back.
 func TestAllKilled(t *testing.T) {
 	t.Parallel()
 	ring := helenustest.Start(t, helenustest.Nodes(3))
@@ -186,7 +187,7 @@ func TestAllKilled(t *testing.T) {
 	}
 }
 
-// TestCommand holds that a program and helenus start can take turns on a folder.
+// TestCommand checks that a program and helenus start can take turns on a folder.
 func TestCommand(t *testing.T) {
 	dir := t.TempDir()
 	embed := func(use func(*gocql.Session)) {
@@ -226,7 +227,7 @@ func TestCommand(t *testing.T) {
 	})
 }
 
-// TestReviveAlone holds that a single node in memory keeps its data and its address when it is killed, and that a session lives through it.
+// TestReviveAlone checks that a single node in memory keeps its data and its address when it is killed, and that a session lives through it.
 func TestReviveAlone(t *testing.T) {
 	t.Parallel()
 	db := helenustest.Start(t)
@@ -258,7 +259,7 @@ func TestReviveAlone(t *testing.T) {
 	}
 }
 
-// TestCutOff holds that a node that is cut off serves what needs no other, and nothing else until it is healed.
+// TestCutOff checks that a cut-off node serves only requests that need no other node, until it is healed.
 func TestCutOff(t *testing.T) {
 	t.Parallel()
 	ring := helenustest.Start(t, helenustest.Nodes(3), helenustest.Setting("write_request_timeout", "500ms"))
@@ -290,7 +291,7 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// TestSlow holds that a slow node is slow for clients, until it is healed.
+// TestSlow checks that a slow node is slow for clients, until it is healed.
 func TestSlow(t *testing.T) {
 	t.Parallel()
 	db := helenustest.Start(t)
@@ -319,7 +320,7 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-// TestMany holds that tests can each have a node at the same time.
+// TestMany checks that tests can each have a node at the same time.
 func TestMany(t *testing.T) {
 	for range 20 {
 		t.Run("", func(t *testing.T) {
@@ -338,7 +339,7 @@ func TestMany(t *testing.T) {
 	}
 }
 
-// TestLogin holds that settings count: here clients have to log in.
+// TestLogin checks that settings take effect, using authentication.
 func TestLogin(t *testing.T) {
 	t.Parallel()
 	db := helenustest.Start(t, helenustest.Setting("authenticator", "PasswordAuthenticator"))
