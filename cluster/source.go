@@ -25,6 +25,8 @@ type PreparedFacts = system.Prepared
 // Facts supplies system tables with data from higher layers of the server. A nil function yields no rows.
 type Facts struct {
 	Settings map[string]string
+	// Changed returns the current values of settings that can change at run time.
+	Changed  func() map[string]string
 	Clients  func() []system.Client
 	Prepared func() []system.Prepared
 	Metrics  func() system.Metrics
@@ -85,6 +87,9 @@ func (s source) Settings() map[string]string {
 	all := maps.Clone(s.n.facts.Load().Settings)
 	if all == nil {
 		all = map[string]string{}
+	}
+	if f := s.n.facts.Load().Changed; f != nil {
+		maps.Copy(all, f())
 	}
 	for kind, name := range settingOfTimeout {
 		if d := *timeout(&now, kind); d != *timeout(&began, kind) {

@@ -46,7 +46,7 @@ func (s *scope) prepareAbsent(st *ast.Other) (p *Plan, ok bool, err error) {
 	}
 	if ifExists {
 		nothing := func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{NoOp: true}, nil }
-		return &Plan{Kind: KindOther, Body: &SchemaPlan{nothing}}, true, nil
+		return &Plan{Kind: KindOther, Body: &SchemaPlan{Change: nothing}}, true, nil
 	}
 	full := ks + "." + of
 	switch what {

@@ -11,6 +11,11 @@ import (
 // newest snapshot by the owner of the schema, so that checks and change are atomic.
 type SchemaPlan struct {
 	Change func(*schema.Snapshot, *schema.Env) (schema.Result, error)
+
+	// Guarded plans the statement again, because guardrails can remove properties from it.
+	statement ast.Statement
+	keyspace  string
+	env       PrepareEnv
 }
 
 // UsePlan is the body of USE.
@@ -221,7 +226,7 @@ func (s *scope) prepareOther(st ast.Statement) (*Plan, error) {
 	}
 	s.shapeSafe = false
 	if ok {
-		return &Plan{Kind: KindOther, Body: &SchemaPlan{d}}, nil
+		return &Plan{Kind: KindOther, Body: &SchemaPlan{d, st, s.keyspace, s.env}}, nil
 	}
 	if p, ok, err := s.prepareAccess(st); ok {
 		return &Plan{Kind: KindOther, Body: p}, err

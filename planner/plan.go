@@ -3,6 +3,7 @@ package planner
 import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -209,6 +210,8 @@ type Env struct {
 	Partitioner token.Partitioner
 	// Functions holds what functions need from the node. It must not be nil.
 	Functions *function.Env
+	// Guard checks the guardrails; nil allows everything.
+	Guard *guardrail.Guard
 }
 
 // Term is a value that does not depend on a row: a literal, a marker, or a call with such arguments. Eval returns the

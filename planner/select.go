@@ -40,6 +40,8 @@ type SelectPlan struct {
 	Limit, PerPartitionLimit Term
 	// StaticRow says that a partition without rows returns one row with its static columns.
 	StaticRow bool
+
+	allowFiltering, intersects bool // for guardrails
 }
 
 func (*SelectPlan) planBody() {}
@@ -92,6 +94,8 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 		return nil, err
 	}
 	p.StaticRow = !p.Where.HasClustering() && !p.Where.HasRegular() && near == nil
+	p.allowFiltering = st.AllowFiltering
+	p.intersects = !t.Virtual && p.Where.intersects() && schema.ReplicationFactor(s.snap.Keyspaces[t.Keyspace].Replication) > 1
 	if st.JSON {
 		p.Named = result
 		result = []Spec{s.named("[json]", types.TText)}

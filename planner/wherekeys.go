@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -126,6 +127,11 @@ func checkKeyValue(c *schema.Column, v []byte, unset bool) error {
 
 // manyKeys appends all combinations of the components' values.
 func (r *Restrictions) manyKeys(dst [][]byte, env *Env) ([][]byte, error) {
+	if env.Guard.On(guardrail.CartesianProduct) {
+		if err := guardProduct(r.partition, "partition key", env); err != nil {
+			return dst, err
+		}
+	}
 	product := [][][]byte{nil}
 	for _, x := range r.partition {
 		values, err := x.columnValues(env)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/row"
@@ -51,6 +52,11 @@ func (r *Restrictions) AppendClusterings(dst [][][]byte, env *Env) ([][][]byte, 
 // prefixes returns the combinations of values from equality and IN restrictions, in stored order, and the range
 // restriction that follows, if any.
 func (r *Restrictions) prefixes(env *Env) (list [][][]byte, last *restriction, err error) {
+	if env.Guard.On(guardrail.CartesianProduct) && r.FullClustering() && r.ClusteringIN() {
+		if err := guardProduct(r.slices, "clustering key", env); err != nil {
+			return nil, nil, err
+		}
+	}
 	list = [][][]byte{make([][]byte, 0, len(r.Table.Clustering))}
 	for _, x := range r.slices {
 		switch {

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/cache"
@@ -87,6 +88,8 @@ type Options struct {
 	SavedCaches  SavedCaches
 	// Tombstones limits how many tombstones a read may scan.
 	Tombstones TombstoneLimits
+	// Guardrails checks the partitions of new SSTables; nil checks nothing.
+	Guardrails *guardrail.Rails
 	// Archive, unless nil, copies a log segment, given by its path and file name. One goroutine calls it, and the
 	// segment stays until it returns nil. It must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error

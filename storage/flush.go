@@ -285,7 +285,7 @@ func (e *Engine) writeMemory(st *store, m *memory) (*File, error) {
 		Static: stats.Columns.Of(t.Static), Regular: stats.Columns.Of(t.Regular),
 		Table: t, Partitioner: e.opts.Partitioner.Class(), HostID: e.opts.HostID,
 		ExpectedKeys: int64(m.Partitions()), Compression: sstable.FastCompression, ColumnIndexSize: e.opts.ColumnIndexSize,
-		Encoding: encodingOf(stats),
+		Encoding: encodingOf(stats), Guard: e.opts.Guardrails.SSTable(),
 	})
 	if err != nil {
 		return nil, err

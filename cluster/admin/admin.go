@@ -86,6 +86,8 @@ type Options struct {
 	// Token is the secret that callers must send. If empty, only local callers are accepted.
 	Token string
 	Log   *slog.Logger
+	// Extra holds further verbs by name.
+	Extra map[string]Extra
 }
 
 // Server is the endpoint of one node.
@@ -160,10 +162,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if name == "" && r.Method == http.MethodGet {
-		s.answer(w, map[string]any{"verbs": Verbs()})
+		s.answer(w, map[string]any{"verbs": s.verbNames()})
 		return
 	}
-	v, ok := verbs[name]
+	v, ok := s.verb(name)
 	if !ok {
 		s.refuse(w, http.StatusNotFound, &Error{KindArgument, fmt.Sprintf("unknown verb %q", name)})
 		return

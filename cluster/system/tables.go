@@ -267,7 +267,9 @@ func set(all map[string]*string, name, value string) {
 		put(name+".parameters", "{}")
 		return
 	}
-	all[name] = &value
+	if all[name] = &value; value == "null" {
+		all[name] = nil
+	}
 	if base, ok := strings.CutSuffix(name, "_enabled"); ok {
 		put("enable_"+base, value)
 	}

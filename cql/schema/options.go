@@ -15,6 +15,9 @@ const tableOptions = " additional_write_policy allow_auto_snapshot bloom_filter_
 	"compression crc_check_chance default_time_to_live extensions gc_grace_seconds id incremental_backups max_index_interval " +
 	"memtable memtable_flush_period_in_ms min_index_interval read_repair speculative_retry "
 
+// IsTableOption reports whether name is a property of tables.
+func IsTableOption(name string) bool { return listed(tableOptions, name) }
+
 const (
 	maxTTL = 20 * 365 * 24 * 60 * 60 // seconds
 	// minBloomFilterFPChance is the lowest possible false positive rate. Source:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/parser"
@@ -33,6 +34,7 @@ type call struct {
 	out     sink
 	turn    *turn // set for a read that takes turns with others
 	trace   Trace
+	guard   guardrail.Guard
 }
 
 func newCall(h *Handler) *call {
@@ -43,12 +45,15 @@ func newCall(h *Handler) *call {
 
 func (k *call) begin(c *conn, r *server.Request) {
 	k.c, k.r, k.trace, k.turn = c, r, nil, nil
+	k.beginGuard()
 	k.out.reset(k)
 }
 
 // finish sends err, if there is one, and resets k.
 func (k *call) finish(err error) {
 	if err != nil {
+		err = planner.GuardAdvice(k.env.Guard, err)
+		k.sendViolations()
 		k.event("Request failed: " + err.Error())
 		k.endTrace()
 		k.r.Error(err)
@@ -111,6 +116,7 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 	err := k.answer(k.r.Context(), st, prepared, p)
 	if errors.Is(err, errTooLong) {
 		k.out.reset(k)
+		k.env.Guard.Rewind(0)
 	}
 	return err
 }
@@ -197,7 +203,7 @@ func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
 	if k.opts.Consistency == cql.NodeLocal {
 		return errNodeLocal
 	}
-	return nil
+	return plan.Guard(k.env.Guard)
 }
 
 // options sets the execution options from a request's parameters.
@@ -346,6 +352,9 @@ func (k *call) servePrepare() {
 		return
 	}
 	st, err := k.h.prepare(k.h.o.Backend.Schema(), ks, text)
+	if err == nil {
+		err = st.plan.Guard(k.env.Guard)
+	}
 	if err != nil {
 		k.finish(err)
 		return

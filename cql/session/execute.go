@@ -112,6 +112,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 
 // result completes a result with or without rows.
 func (k *call) result(res exec.Result, err error) error {
+	k.sendViolations()
 	for _, w := range res.Warnings {
 		k.r.AddWarning(w)
 	}
@@ -132,7 +133,8 @@ func (k *call) result(res exec.Result, err error) error {
 
 // schemaChange executes DDL. Schema events are sent before the answer.
 func (k *call) schemaChange(ctx context.Context, p *planner.SchemaPlan) error {
-	res, err := k.h.o.Backend.ApplySchema(ctx, p.Change)
+	res, err := k.h.o.Backend.ApplySchema(ctx, p.Guarded(k.env.Guard))
+	k.sendViolations()
 	if err == nil {
 		err = k.h.o.Access.SchemaChanged(ctx, k.c.c.User(), res.Events)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/token"
@@ -37,6 +38,8 @@ type Options struct {
 	PreparedBytes, PlanBytes int64
 	// Access checks permissions; nil disables authorization.
 	Access *access.Manager
+	// Guardrails limits the statements of roles that are not superusers; nil disables them.
+	Guardrails *guardrail.Rails
 	// Trace starts a trace; nil disables tracing.
 	Trace func(TraceStart) Trace
 }
@@ -91,7 +94,9 @@ func New(o Options) *Handler {
 }
 
 // NewConn implements server.Handler.
-func (h *Handler) NewConn(c *server.Conn) server.ConnHandler { return &conn{h: h, c: c} }
+func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
+	return &conn{h: h, c: c, user: c.User()}
+}
 
 // SchemaChanged removes the prepared statements that a schema change has invalidated. Source:
 // QueryProcessor.StatementInvalidatingListener.
@@ -131,8 +136,9 @@ func sameShape(a, b *schema.Table) bool {
 
 // conn is the session of one client.
 type conn struct {
-	h *Handler
-	c *server.Conn
+	h    *Handler
+	c    *server.Conn
+	user string // "" without a login
 
 	mu       sync.Mutex
 	keyspace string

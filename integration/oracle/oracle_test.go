@@ -34,7 +34,7 @@ var accessSettings = []string{
 	"materialized_views_enabled: true",
 }
 
-func judgeFolder(t *testing.T, folder string) {
+func judgeFolder(t *testing.T, folder string, nodetool ...string) {
 	node, err := start.Server()
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func judgeFolder(t *testing.T, folder string) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".cql"), func(t *testing.T) {
 			ran++
-			judgeFile(t, node.Address, file, deviations)
+			judgeFile(t, node.Address, file, deviations, nodetool)
 		})
 	}
 	if t.Failed() || ran < len(files) || !node.Started() {
@@ -69,7 +69,7 @@ func judgeFolder(t *testing.T, folder string) {
 	}
 }
 
-func judgeFile(t *testing.T, address, file string, deviations []*Deviation) {
+func judgeFile(t *testing.T, address, file string, deviations []*Deviation, nodetool []string) {
 	script, err := LoadScript(file)
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,9 @@ func judgeFile(t *testing.T, address, file string, deviations []*Deviation) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := NewRunner(address).Run(script)
+	r := NewRunner(address)
+	r.Nodetool = nodetool
+	got, err := r.Run(script)
 	if err != nil {
 		t.Error(err)
 	}

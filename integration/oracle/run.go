@@ -25,6 +25,9 @@ type Answer struct {
 
 // Runner sends scripts to one server. It is not safe for concurrent use.
 type Runner struct {
+	// Nodetool is the command that runs nodetool against the server, for scripts that use it.
+	Nodetool []string
+
 	address  string
 	conns    map[connKey]*conn
 	events   *conn
@@ -213,6 +216,15 @@ func (s *Step) mask(line string) string {
 
 // exchange sends a step as its directives demand.
 func (r *Runner) exchange(s *Step) ([]string, error) {
+	if s.Nodetool != nil {
+		return r.nodetool(s.Nodetool)
+	}
+	if s.Reconnect {
+		for _, c := range r.conns {
+			c.close()
+		}
+		clear(r.conns)
+	}
 	c, err := r.connection(byte(s.Protocol), s.As)
 	if refused, ok := errors.AsType[*refusedLogin](err); ok {
 		return []string{refused.line}, nil

@@ -41,4 +41,12 @@ trap 'JUDGE_HOST=127.0.8.4 oracle/cassandra stop; [ "${JUDGE_KEEP:-0}" = 1 ] || 
 with oracle/scripts/views 'materialized views' 'materialized_views_enabled: true'
 with oracle/scripts/auth 'roles' 'authenticator: PasswordAuthenticator' 'authorizer: CassandraAuthorizer' 'roles_validity: 0ms' \
   'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true'
+
+# The scripts that call nodetool have their settings in a file.
+JUDGE_YAML=$(cat oracle/scripts/policy/cassandra.yaml)
+oracle/cassandra clean
+address=$(oracle/cassandra start | tail -1)
+nodetool="oracle/cassandra java org.apache.cassandra.tools.NodeTool -p $(oracle/cassandra jmx)"
+../.cache/judge/judge -addr "$address" -nodetool "$nodetool" -record oracle/scripts/policy/*.cql
+go test -count=1 -run TestPolicy ./oracle || code=1
 exit $code

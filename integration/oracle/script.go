@@ -41,6 +41,8 @@ type Step struct {
 	Masks     []string       // parts of the answer that vary from run to run
 	Hide      *regexp.Regexp // matches parts of a message that vary
 	Batch     *batchStep
+	Nodetool  []string // arguments of nodetool, which runs instead of a statement
+	Reconnect bool     // log in again first
 }
 
 // batchStep is a BATCH message of the protocol.
@@ -98,10 +100,11 @@ type scriptParser struct {
 	step   Step
 	text   []string
 	batch  *Step
+	login  string // for all further steps
 }
 
 func (p *scriptParser) reset() {
-	p.step = Step{Level: levels["ONE"]}
+	p.step = Step{Level: levels["ONE"], As: p.login}
 	p.text = nil
 }
 
@@ -196,6 +199,13 @@ func (p *scriptParser) directive(text string) (err error) {
 	case "execute":
 		p.step.Execute, p.step.Line = arg, p.at
 		p.finish("")
+	case "nodetool":
+		p.step.Nodetool, p.step.Line = strings.Fields(arg), p.at
+		p.finish(text)
+	case "login":
+		p.login, p.step.As = arg, arg
+	case "reconnect":
+		p.step.Reconnect = true
 	case "skip-metadata":
 		p.step.SkipMeta = true
 	case "unordered":
@@ -265,7 +275,7 @@ func (s *Step) Title() string {
 	case s.Execute != "":
 		text = "EXECUTE " + s.Execute
 	}
-	if s.As != "" {
+	if s.As != "" && s.Nodetool == nil {
 		text = "AS " + s.As + ": " + text
 	}
 	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "?")), " ")

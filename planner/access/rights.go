@@ -204,3 +204,9 @@ func (r *rights) check(n auth.Need) error {
 func unreadable(err error) error {
 	return cql.Unauthorizedf("Unable to perform authorization of permissions: %s", err)
 }
+
+// Superuser reports whether a role is a superuser or a member of one. It is false if the role cannot be read.
+func (m *Manager) Superuser(ctx context.Context, user string) bool {
+	r, err := m.rightsOf(ctx, user)
+	return err == nil && r.superuser
+}

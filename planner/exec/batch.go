@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner"
@@ -37,7 +38,7 @@ func (m *Modifier) Batch(
 			return Result{}, cql.Invalidf("Invalid statement in batch: only UPDATE, INSERT and DELETE statements are allowed.")
 		}
 		it.Env.Now, it.Env.NowMillis, it.Env.Version = env.Now, env.NowMillis, env.Version
-		it.Env.Partitioner, it.Env.Functions = env.Partitioner, env.Functions
+		it.Env.Partitioner, it.Env.Functions, it.Env.Guard = env.Partitioner, env.Functions, env.Guard
 		list[i] = batchStatement{p, it.Env}
 	}
 	return m.batch(ctx, kind, list, nil, env, o, sink)
@@ -58,6 +59,9 @@ func (m *Modifier) batch(
 	sink Sink,
 ) (Result, error) {
 	if err := checkBatch(kind, list, timestamp != nil); err != nil || len(list) == 0 {
+		return Result{}, err
+	}
+	if err := env.Guard.Levels(guardrail.WriteLevels, o.Consistency, o.Serial); err != nil {
 		return Result{}, err
 	}
 	ts, err := timestampOf(timestamp, env, m.timestamp(o))
@@ -183,22 +187,5 @@ func tableNames(tables []*schema.Table) string {
 	for i, t := range tables {
 		names[i] = t.Keyspace + "." + t.Name
 	}
-	buckets := uint32(16)
-	for len(names) > int(buckets)*3/4 {
-		buckets *= 2
-	}
-	bucket := func(name string) uint32 {
-		h := javaHash(name)
-		return (h ^ h>>16) & (buckets - 1)
-	}
-	slices.SortStableFunc(names, func(a, b string) int { return int(bucket(a)) - int(bucket(b)) })
-	return "[" + strings.Join(names, ", ") + "]"
-}
-
-// javaHash is java.lang.String.hashCode for an ASCII text.
-func javaHash(s string) (h uint32) {
-	for i := range len(s) {
-		h = h*31 + uint32(s[i])
-	}
-	return h
+	return "[" + strings.Join(cql.HashSetOrder(names), ", ") + "]"
 }

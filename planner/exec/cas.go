@@ -36,7 +36,7 @@ func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink S
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
 	st.begin(ctx, c.env, o.Consistency, 0)
-	c.st = st
+	c.st, c.warned = st, c.env.Guard.Mark()
 	applied, err := m.w.CAS(ctx, c, o.Serial, o.Consistency)
 	res := Result{Warnings: st.warnings}
 	if err != nil {
@@ -96,6 +96,8 @@ type casRequest struct {
 	updatesRows, updatesStatic bool
 	// found holds the rows read in the last call of Decide.
 	found casRows
+	// warned is the number of guardrail warnings before the first call of Decide.
+	warned int
 }
 
 // casRows holds the rows that were read from a partition, in clustering order.
@@ -276,6 +278,7 @@ func (c *casRequest) Read() *request.Read {
 // Decide tests the conditions and computes the change.
 func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error) {
 	c.found = casRows{}
+	c.env.Guard.Rewind(c.warned)
 	st := c.st
 	ctx, level := st.ctx, st.level
 	st.end()

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner"
@@ -38,6 +39,9 @@ func (m *Modifier) Modify(
 	if _, err := timestampOf(p.Timestamp, env, 0); err != nil { // check this first; in a batch it comes later
 		return Result{}, err
 	}
+	if err := env.Guard.Levels(guardrail.WriteLevels, o.Consistency, o.Serial); err != nil {
+		return Result{}, err
+	}
 	if p.If.Any() {
 		return m.conditional(ctx, p, env, o, sink)
 	}
@@ -54,6 +58,9 @@ func (m *Modifier) Modify(
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
 	st.begin(ctx, env, o.Consistency, m.timestamp(o))
+	if err := guardTimestamp(p, env, st.timestamp); err != nil {
+		return Result{}, err
+	}
 	if err := st.statement(p, st.timestamp); err != nil {
 		return Result{}, err
 	}

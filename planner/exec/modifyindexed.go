@@ -20,17 +20,21 @@ func checkIndexes(t *schema.Table, c *schema.Column, path, v []byte) error {
 		if x.Column != c || x.Attached != nil {
 			continue
 		}
-		size := len(v)
-		switch {
-		case x.Target == schema.TargetKeys, x.Target == schema.TargetValues && c.Type.Kind == types.Set:
-			size = len(path)
-		case x.Target == schema.TargetEntries:
-			size += len(path) + entryBytes
-		}
-		if size >= maxIndexed {
+		if size := indexedSize(x, path, v); size >= maxIndexed {
 			return cql.Invalidf("Cannot index value of size %d for index %s on %s.%s(%s) (maximum allowed size=%d)",
 				size, x.Name, t.Keyspace, t.Name, c.Name, maxIndexed)
 		}
 	}
 	return nil
+}
+
+// indexedSize returns the size of the part of a cell that x indexes.
+func indexedSize(x *schema.Index, path, v []byte) int {
+	switch {
+	case x.Target == schema.TargetKeys, x.Target == schema.TargetValues && x.Column.Type.Kind == types.Set:
+		return len(path)
+	case x.Target == schema.TargetEntries:
+		return len(path) + len(v) + entryBytes
+	}
+	return len(v)
 }

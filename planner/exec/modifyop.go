@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/planner"
@@ -27,6 +28,9 @@ func (p *writeParams) cell(o *planner.Operation, b *request.Builder, path, v []b
 	if len(path)+len(v) >= maxIndexed-entryBytes && p.refused == nil {
 		p.refused = checkIndexes(p.table, o.Column, path, v)
 	}
+	if g := p.st.env.Guard; g != nil && p.refused == nil {
+		p.refused = guardCell(g, p.table, o.Column, path, v)
+	}
 	c := row.Cell{Column: o.Column.ID, Path: path, Value: v, Timestamp: p.timestamp, Local: row.NoLocal}
 	switch {
 	case v == nil:
@@ -42,6 +46,12 @@ var noValue = []byte{}
 
 // operation adds the cells of an operation. Source: Operation.execute of Constants, Lists, Sets, Maps, UserTypes.
 func (p *writeParams) operation(o *planner.Operation, b *request.Builder, key []byte, clustering [][]byte) error {
+	g := p.st.env.Guard
+	if g.On(guardrail.ListRead) {
+		if err := guardListRead(g, o); err != nil {
+			return err
+		}
+	}
 	switch o.Kind {
 	case planner.OpDelete:
 		if o.Column.Type.IsMultiCell() {
@@ -65,6 +75,11 @@ func (p *writeParams) operation(o *planner.Operation, b *request.Builder, key []
 	v, unset, err := o.Value.Eval(p.st.env)
 	if err != nil || unset {
 		return err
+	}
+	if g.On(guardrail.CollectionItems) || g.On(guardrail.CollectionSize) {
+		if err := guardCollection(g, o, v); err != nil {
+			return err
+		}
 	}
 	switch o.Kind {
 	case planner.OpSet:

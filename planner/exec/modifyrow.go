@@ -116,6 +116,9 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 	if t.refusal != nil {
 		return t.refusal
 	}
+	if err := st.env.Guard.Replicas(p.Table.Keyspace, key); err != nil {
+		return err
+	}
 	part := st.partition(p.Table, key)
 	params := &st.params
 	if p.Rows() {
@@ -135,6 +138,11 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 	if p.UpdatesRows && (p.Verb != planner.Delete || len(p.Regular) > 0) {
 		for _, c := range t.clusterings {
 			part.b.Row(c)
+			if g := st.env.Guard; g != nil && p.Verb != planner.Delete {
+				if err := guardKeyTerms(g, p.Table, key, c); err != nil {
+					return err
+				}
+			}
 			if p.Verb == planner.Insert {
 				part.b.Liveness(params.liveness())
 			}

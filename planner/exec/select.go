@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/planner"
@@ -95,6 +96,9 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	if cl == cql.Any {
 		return res, cql.Invalidf("ANY ConsistencyLevel is only supported for writes")
 	}
+	if err := s.env.Guard.Levels(guardrail.ReadLevels, cl); err != nil {
+		return res, err
+	}
 	if s.opts.PagingState != nil {
 		if s.resumed, err = decodePage(s.opts.PagingState, s.table); err != nil {
 			return res, err
@@ -111,9 +115,17 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 			return res, err
 		}
 	}
+	if err := s.plan.GuardRead(s.env.Guard, cl); err != nil {
+		return res, err
+	}
 	some, err := s.prepareRead()
 	if err != nil {
 		return res, err
+	}
+	if s.pageSize != noLimit && (some || s.plan.Group != nil) {
+		if err := s.env.Guard.Limit(guardrail.PageSize, int64(s.pageSize), s.table.Name); err != nil {
+			return res, err
+		}
 	}
 	res.Warnings = append(res.Warnings, s.plan.Warnings()...)
 	if s.plan.Sort != nil && s.plan.Nearest == nil && s.opts.PageSize > 0 && (some || s.plan.Group != nil) {
@@ -203,6 +215,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	rd.Filter = s.filters
 	if !w.KeyRange {
 		if s.keys, err = w.AppendKeys(s.keys[:0], s.env); err != nil || len(s.keys) == 0 {
+			return false, err
+		}
+		if err := s.env.Guard.Limit(guardrail.KeysInSelect, int64(len(s.keys)), s.table.Name); err != nil {
 			return false, err
 		}
 		rd.Keys = s.keys

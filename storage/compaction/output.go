@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -124,6 +125,9 @@ func (o *output) append(p *row.Partition) error {
 		}
 		opts := o.opts
 		opts.Level = int32(o.level)
+		if s, ok := o.store.(Guarded); ok {
+			opts.Guard = s.Guard()
+		}
 		w, err := sstable.NewWriter(o.fs, o.store.Dir(), o.desc, opts)
 		if err != nil {
 			return err
@@ -227,3 +231,6 @@ func removeFiles(fs vfs.FS, dir string, d sstable.Descriptor) error {
 	}
 	return errors.Join(append(errs, fs.SyncDir(dir))...)
 }
+
+// Guarded is a Store whose new SSTables are checked by guardrails.
+type Guarded interface{ Guard() *guardrail.Guard }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -42,6 +43,8 @@ type WriterOptions struct {
 	// Encoding holds the values that times are stored relative to; the zero value means DefaultEncodingStats.
 	Encoding EncodingStats
 	HostID   *schema.UUID // id of the node, or nil
+	// Guard logs partitions and collections that are too large; nil checks nothing.
+	Guard *guardrail.Guard
 }
 
 // describe sets the statistics that describe the table, and the parameters for encoding rows.

@@ -50,6 +50,9 @@ func (w *Writer) append(p *row.Partition) error {
 	if !p.Deletion.IsLive() {
 		w.seen.deletion(p.Deletion)
 	}
+	if w.tombstones = 0; w.opts.Guard != nil && p.Static != nil {
+		w.guardRow(p.Key, p.Static)
+	}
 	rows := w.seen.rows
 	if len(w.enc.static.list) > 0 {
 		static := p.Static
@@ -119,6 +122,11 @@ func (w *Writer) appendRows(p *row.Partition, start int64) (some bool, err error
 		if len(buf) == length {
 			continue
 		}
+		if u.Row == nil {
+			w.tombstones++
+		} else if w.opts.Guard != nil {
+			w.guardRow(p.Key, u.Row)
+		}
 		last, lastKind = buf[prefix[0]:prefix[1]], kind
 		w.blocks.add(kind, last, at-start, w.data.position()-start, open)
 		if previous = at; !some {
@@ -171,6 +179,9 @@ func (w *Writer) raise(kind BoundKind, prefix []byte) error {
 // end finishes a partition that has content.
 func (w *Writer) end(p *row.Partition, start int64) error {
 	w.seen.partition(p.Key, w.data.position()-start)
+	if w.opts.Guard != nil {
+		w.guardPartition(p, w.data.position()-start)
+	}
 	w.filter.add(hashKey(p.Key))
 	w.lastToken, w.lastKey = p.Token, append(w.lastKey[:0], p.Key...)
 	return w.index.add(p.Key, start, &w.blocks, p.Deletion)

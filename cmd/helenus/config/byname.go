@@ -46,7 +46,7 @@ func (c *Config) setByName(name, value string, fixed map[string]string) error {
 			return fmt.Errorf("there is no such setting; did you mean %s?", near)
 		}
 		return fmt.Errorf("there is no such setting")
-	case node.Tag == "!!null":
+	case node.Tag == "!!null" && !s.nullable:
 		return nil
 	case c.Given[s.name] != "":
 		return fmt.Errorf("%s is given too, which is the same by another name", s.name)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
 // Config holds all settings of a node, including defaults.
@@ -89,6 +91,7 @@ type Config struct {
 	AutoSnapshotTTL           time.Duration // 0 means never
 	IncrementalBackups        bool
 	Archiving                 Archiving
+	Guardrails                guardrail.Config
 	OlderProtocols            bool // support versions 3 and 4 of the native protocol
 	// Given holds the supported settings that were set, by their new names, with their original text.
 	Given map[string]string
@@ -114,7 +117,7 @@ func Default() *Config {
 		MaxFrameBytes: 16 << 20, MaxConnections: -1, MaxConnectionsPerIP: -1, DefaultKeyspaceRF: 1,
 		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
 		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour, KeyCacheKeysToSave: math.MaxInt32, RowCacheKeysToSave: math.MaxInt32,
-		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true,
+		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(),
 	}
 }
 
@@ -185,7 +188,7 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 			return nil, fmt.Errorf("%s: %s is the old name of %s, which line %d sets: keep one of the two", at, key.Value, s.name, last[s.name])
 		}
 		switch {
-		case value.Tag == "!!null":
+		case value.Tag == "!!null" && (s == nil || !s.nullable):
 		case s != nil:
 			if err := s.set(c, value, old); err != nil {
 				return nil, fmt.Errorf("%s: %s: %w", at, key.Value, err)
@@ -251,7 +254,7 @@ func (c *Config) Partly() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("storage_compatibility_mode: %s is treated as CASSANDRA_4: SSTables are written in the format nb, so "+
 			"that nothing can expire after 2038-01-19T03:14:06Z", c.StorageCompatibilityMode))
 	}
-	return warnings
+	return append(warnings, c.idleGuardrails()...)
 }
 
 // unsupported returns the warning for a setting of Cassandra that Helenus does not support. It returns "" if ignoring
@@ -355,5 +358,5 @@ func (c *Config) Check() error {
 	case c.MemtableCleanupThreshold != 0 && (c.MemtableCleanupThreshold < 0.01 || c.MemtableCleanupThreshold > 0.99):
 		return refuse("memtable_cleanup_threshold", "memtable_cleanup_threshold must be >= 0.01 and <= 0.99, but was %v", c.MemtableCleanupThreshold)
 	}
-	return nil
+	return c.Guardrails.Check(c.DefaultKeyspaceRF)
 }

@@ -16,7 +16,7 @@ var describedText string
 func WritePage(w io.Writer) error {
 	def := Default()
 	var page strings.Builder
-	for line := range strings.Lines(describedText) {
+	for line := range strings.Lines(describedText + describeGuardrails()) {
 		line = strings.TrimSuffix(line, "\n")
 		if title, ok := strings.CutPrefix(line, "# "); ok {
 			fmt.Fprintf(&page, "\n## %s\n\n| Setting | Default | What it does |\n|---|---|---|\n", title)

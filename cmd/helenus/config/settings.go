@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,6 +21,8 @@ type setting struct {
 	shown func(c *Config) string
 	// value returns the value as a configuration file has it, "" for what the node finds itself. It is nil where shown tells the same, and for blocks.
 	value func(c *Config) string
+	// nullable says that an empty value is passed to set. Otherwise it leaves the default.
+	nullable bool
 }
 
 // note records that a setting was set, and where.
@@ -153,12 +156,20 @@ var settings = slices.Concat([]setting{
 	duration("auto_snapshot_ttl", "", func(c *Config) *time.Duration { return &c.AutoSnapshotTTL }),
 	truth("incremental_backups", func(c *Config) *bool { return &c.IncrementalBackups }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
-}, internodeSettings,
+}, internodeSettings, guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
+// otherOldNames maps the third name of a setting to its old name.
+var otherOldNames = map[string]string{
+	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
+	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",
+	"internode_socket_receive_buffer_size_in_bytes": "internode_recv_buff_size_in_bytes",
+}
+
 // find returns the setting with a name, and whether that is the old name.
 func find(name string) (s *setting, old bool) {
+	name = cmp.Or(otherOldNames[name], name)
 	for i := range settings {
 		if settings[i].name == name {
 			return &settings[i], false

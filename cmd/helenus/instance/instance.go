@@ -137,6 +137,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err != nil {
 		return err
 	}
+	r.native.controls.rails = o.Storage.Guardrails
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {
 		if o.Peers != nil {
 			_ = o.Peers.Listener.Close() // the node may have closed it already
@@ -154,7 +155,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		return err
 	}
 	if !f.NoAdmin {
-		r.operator, err = startAdmin(f, r.Node, r.log)
+		r.operator, err = startAdmin(f, r.Node, r.native.controls.verbs(), r.log)
 	}
 	return err
 }

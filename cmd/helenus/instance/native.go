@@ -16,12 +16,13 @@ import (
 
 // nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
-	address netip.AddrPort
-	open    func(address string) (net.Listener, error)
-	options server.Options
-	certs   *clientCerts // nil when nothing is encrypted
-	log     *slog.Logger
-	failed  chan error // receives the error of an unexpected stop
+	address  netip.AddrPort
+	open     func(address string) (net.Listener, error)
+	options  server.Options
+	controls controls
+	certs    *clientCerts // nil when nothing is encrypted
+	log      *slog.Logger
+	failed   chan error // receives the error of an unexpected stop
 
 	mu       sync.Mutex   // held while it is turned on or off; guards the next three
 	listener net.Listener // refuses clients until the first start; nil afterwards

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/session"
@@ -63,6 +64,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 			CAS: cfg.CASTimeout, Truncate: cfg.TruncateTimeout, Misc: cfg.RequestTimeout,
 		},
 	}
+	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
 	hints := cfg.Internode.Hints
 	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
 	switch {
@@ -192,9 +194,13 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Backend: node, Partitioner: node.Partitioner(), Passwords: cfg.Authenticator == "PasswordAuthenticator",
 		Authorize: cfg.Authorizer == "CassandraAuthorizer", Validity: min(cfg.RolesValidity, cfg.PermissionsValidity), Datacenters: node.Datacenters,
 	})
+	rails := &guardrails{Rails: native.controls.rails, node: node}
+	rails.checkDisks()
+	tasks.Go(func() { rails.watchDisks(ctx) })
+	native.controls.parts = append(native.controls.parts, rails)
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
-		Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared,
+		Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
 		},
@@ -240,7 +246,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		native.broadcast(&e)
 	})
 	facts := cluster.Facts{
-		Settings: cfg.Given,
+		Settings: cfg.Given, Changed: native.controls.settings,
 		Clients:  func() []cluster.ClientFacts { return clientFacts(native.clients()) },
 		Prepared: func() []cluster.PreparedFacts { return preparedFacts(sessions) },
 		Metrics:  func() cluster.MetricFacts { return metricFacts(sessions) },

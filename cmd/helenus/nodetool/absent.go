@@ -23,10 +23,10 @@ var absent = reasons(map[string]string{
 	"there are no triggers":    `reloadtriggers`,
 	"it is set in cassandra.yaml, and read when a node starts": `disablebackup enablebackup statusbackup disableoldprotocolversions enableoldprotocolversions
 		getcolumnindexsize setcolumnindexsize getdefaultrf setdefaultrf setcachecapacity setcachekeystosave`,
-	"": `rebuild relocatesstables checktokenmetadata clientstats datapaths getauthcacheconfig getbatchlogreplaythrottle getconcurrency getconcurrentviewbuilders getguardrailsconfig getsnapshotthrottle
+	"": `rebuild relocatesstables checktokenmetadata clientstats datapaths getauthcacheconfig getbatchlogreplaythrottle getconcurrency getconcurrentviewbuilders getsnapshotthrottle
 		gettraceprobability profileload invalidatecountercache invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache
 		invalidaterolescache rangekeysample rebuild_index recompress_sstables refreshsizeestimates replaybatchlog setauthcacheconfig
-		setbatchlogreplaythrottle setcompactionthreshold setconcurrency setconcurrentviewbuilders setguardrailsconfig setsnapshotthrottle
+		setbatchlogreplaythrottle setcompactionthreshold setconcurrency setconcurrentviewbuilders setsnapshotthrottle
 		settraceprobability toppartitions viewbuildstatus`,
 })
 

@@ -56,7 +56,7 @@ func parse(options []option, args []string) (*parsed, error) {
 			return nil, err
 		case n > 0:
 			args = args[n:]
-		case strings.HasPrefix(args[0], "-") && len(args[0]) > 1:
+		case strings.HasPrefix(args[0], "-") && strings.Trim(args[0][1:], "0123456789.") != "": // not a negative number
 			return nil, wrongUse("Found unexpected parameters: [%s]", args[0])
 		default:
 			p.params = append(p.params, args[0])

@@ -289,6 +289,8 @@ func TestFormats(t *testing.T) {
 			args = append(args, "1")
 		case "removenode":
 			args = append(args, "status")
+		case "setguardrailsconfig":
+			args = append(args, "group_by_enabled", "true")
 		case "assassinate":
 			args = append(args, "127.0.0.9")
 		case "settimeout":

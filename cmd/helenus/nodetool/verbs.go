@@ -25,6 +25,8 @@ var verbs = map[string]verb{
 	"status": {summary: "Print cluster information (state, load, IDs, ...)", params: "[<keyspace>]", run: status, options: []option{
 		{names: []string{"-r", "--resolve-ip"}, help: "Show node domain names instead of IPs"},
 	}},
+	"getguardrailsconfig": getGuardrailsVerb,
+	"setguardrailsconfig": setGuardrailsVerb,
 	"ring": {summary: "Print information about the token ring", params: "[<keyspace>]", run: tokens, options: []option{
 		{names: []string{"-r", "--resolve-ip"}, help: "Show node domain names instead of IPs"},
 	}},

@@ -25,14 +25,15 @@ func main() {
 	show := flag.Int("n", 1000, "maximum number of differences to print")
 	ring := flag.Bool("ring", false, "run the scripts on three nodes, at QUORUM and ALL and with small pages")
 	causes := flag.Bool("causes", false, "print one difference for each cause instead of all")
+	nodetool := flag.String("nodetool", "", "command that runs nodetool against the server at -addr")
 	flag.Parse()
-	if err := run(*addr, *record, *ring, *causes, *show, flag.Args()); err != nil {
+	if err := run(*addr, *nodetool, *record, *ring, *causes, *show, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "judge:", err)
 		os.Exit(1)
 	}
 }
 
-func run(addr string, record, ring, causes bool, show int, files []string) error {
+func run(addr, nodetool string, record, ring, causes bool, show int, files []string) error {
 	folder := filepath.Join(start.Root(), "integration", "oracle", "scripts")
 	all := len(files) == 0
 	if all {
@@ -62,7 +63,7 @@ func run(addr string, record, ring, causes bool, show int, files []string) error
 	if err != nil {
 		return err
 	}
-	j := judge{addr: addr, nodes: nodes, record: record, causes: causes, show: show, deviations: deviations}
+	j := judge{addr: addr, nodetool: strings.Fields(nodetool), nodes: nodes, record: record, causes: causes, show: show, deviations: deviations}
 	for _, f := range files {
 		j.file(f)
 	}
@@ -72,6 +73,7 @@ func run(addr string, record, ring, causes bool, show int, files []string) error
 // judge adds up the results of all scripts.
 type judge struct {
 	addr       string
+	nodetool   []string
 	nodes      []*start.Node // of a ring, otherwise nil
 	record     bool
 	causes     bool
@@ -94,6 +96,7 @@ func (j *judge) file(path string) {
 		return
 	}
 	r := oracle.NewRunner(j.addr)
+	r.Nodetool = j.nodetool
 	defer r.Close()
 	got, err := r.Run(script)
 	j.statements += len(got)

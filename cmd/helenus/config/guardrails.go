@@ -1,0 +1,88 @@
+package config
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cql/guardrail"
+)
+
+// guardrailSettings returns the settings of the guardrails.
+func guardrailSettings() (list []setting) {
+	for _, g := range guardrail.Settings {
+		old := oldGuardrails[g.Name]
+		list = append(list, setting{name: g.Name, old: old.name, nullable: g.Category() != "flags",
+			set: func(c *Config, v *yaml.Node, isOld bool) error {
+				text, err := guardrailText(g, v)
+				if err != nil {
+					return err
+				}
+				if n, err := strconv.Atoi(text); isOld && err == nil {
+					text = strconv.Itoa(n-old.system) + old.unit
+				}
+				return c.Guardrails.Set(g, text)
+			},
+			shown: func(c *Config) string { return c.Guardrails.Get(g) },
+			value: func(c *Config) string { return strings.TrimPrefix(c.Guardrails.Get(g), "null") },
+		})
+	}
+	return list
+}
+
+// oldGuardrails holds the settings that guardrails have replaced. system is the number of system keyspaces or tables,
+// which the old settings included.
+var oldGuardrails = map[string]struct {
+	name, unit string
+	system     int
+}{
+	"keyspaces_warn_threshold":            {name: "keyspace_count_warn_threshold", system: 5},
+	"tables_warn_threshold":               {name: "table_count_warn_threshold", system: 48},
+	"partition_size_warn_threshold":       {name: "compaction_large_partition_warning_threshold_mb", unit: "MiB"},
+	"partition_tombstones_warn_threshold": {name: "compaction_tombstone_warning_threshold"},
+}
+
+// guardrailText converts a YAML value to the text that package guardrail parses.
+func guardrailText(g guardrail.Setting, v *yaml.Node) (string, error) {
+	switch {
+	case v.Tag == "!!null":
+		return "", nil
+	case g.Category() == "flags":
+		on, err := parseTruth(v)
+		return strconv.FormatBool(on), err
+	case g.Category() == "values":
+		list, err := words(v)
+		return strings.Join(list, ","), err
+	}
+	if n, err := parseWhole(v); err == nil {
+		return strconv.Itoa(n), nil
+	}
+	return scalar(v)
+}
+
+// idleGuardrails returns a warning for each guardrail that is set but cannot apply to a statement.
+func (c *Config) idleGuardrails() (warnings []string) {
+	standard := guardrail.Default()
+	for _, g := range guardrail.Settings {
+		switch {
+		case c.Guardrails.Get(g) == standard.Get(g) || g.LogsOnly():
+		case g.Rule == guardrail.SSTableIndexes:
+			warnings = append(warnings, g.Name+" has no effect: an index has no parts per SSTable")
+		case c.Authenticator == "AllowAllAuthenticator":
+			warnings = append(warnings, g.Name+" does not apply to statements: without an authenticator every client counts as a superuser")
+		}
+	}
+	return warnings
+}
+
+// describeGuardrails returns their section in the format of described.txt.
+func describeGuardrails() string {
+	var b strings.Builder
+	b.WriteString("\n# Guardrails\n")
+	for _, g := range guardrail.Settings {
+		fmt.Fprintf(&b, "%s: %s\n", g.Name, g.Help())
+	}
+	return b.String()
+}

@@ -1,0 +1,37 @@
+package instance
+
+import (
+	"maps"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/guardrail"
+)
+
+// control is a part of the server that nodetool can change.
+type control interface {
+	// settings returns the values in force, by their names in system_views.settings.
+	settings() map[string]string
+	verbs() map[string]admin.Extra
+}
+
+// controls holds all such parts above the cluster.Node. It is complete before clients are served.
+type controls struct {
+	rails *guardrail.Rails
+	parts []control
+}
+
+func (c *controls) settings() map[string]string {
+	all := map[string]string{}
+	for _, p := range c.parts {
+		maps.Copy(all, p.settings())
+	}
+	return all
+}
+
+func (c *controls) verbs() map[string]admin.Extra {
+	all := map[string]admin.Extra{}
+	for _, p := range c.parts {
+		maps.Copy(all, p.verbs())
+	}
+	return all
+}

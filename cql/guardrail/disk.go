@@ -1,0 +1,83 @@
+package guardrail
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+)
+
+// Disk says how full the disk of a node is. Source: org.apache.cassandra.service.disk.usage.DiskUsageState.
+type Disk uint8
+
+// The states: no threshold is set, or the usage is below both, above the one that warns, or above the one that fails.
+const (
+	DiskUnknown Disk = iota
+	DiskSpacious
+	DiskStuffed
+	DiskFull
+)
+
+var diskNames = []string{"NOT_AVAILABLE", "SPACIOUS", "STUFFED", "FULL"}
+
+// String returns the state's name in gossip.
+func (d Disk) String() string { return diskNames[d] }
+
+// ParseDisk is the reverse of String. Other texts are DiskUnknown.
+func ParseDisk(name string) Disk { return Disk(max(slices.Index(diskNames, name), 0)) }
+
+// Disks returns the state of the fullest replica of a partition.
+type Disks func(keyspace string, key []byte) Disk
+
+// diskNotice is the time between two warnings about disk usage.
+const diskNotice = 30 * time.Minute
+
+// LocalDisk returns the state of a disk with used of total bytes taken, and logs a violation.
+func (r *Rails) LocalDisk(used, total int64) Disk {
+	g := r.Request(nil)
+	if n := g.config.DiskSize(); n > 0 {
+		total = min(total, n)
+	}
+	percent := int64(math.Ceil(100 * float64(used) / float64(max(total, 1))))
+	if !g.Exceeds(DiskUsage, percent) {
+		return DiskSpacious
+	}
+	state, name := DiskStuffed, "Stuffed"
+	if f := g.config.values[DiskUsage][fail]; f.on && percent > f.n {
+		state, name = DiskFull, "Full"
+	}
+	_ = g.Limit(DiskUsage, percent, name) // without a client it only logs
+	return state
+}
+
+// SetDisks sets the states of the replicas. Nil says that no node is above a threshold.
+func (r *Rails) SetDisks(d Disks) { r.disks.Store(&d) }
+
+// Replicas checks the disk usage of the replicas of a partition that is written.
+func (g *Guard) Replicas(keyspace string, key []byte) error {
+	if g == nil {
+		return nil
+	}
+	disks := g.rails.disks.Load()
+	if disks == nil || *disks == nil {
+		return nil
+	}
+	state := (*disks)(keyspace, key)
+	if state < DiskStuffed || g.client.Exempt() {
+		return nil
+	}
+	const prefix = "Guardrail replica_disk_usage violated: "
+	var err error
+	text := prefix + "Replica disk usage exceeds warning threshold"
+	if state == DiskFull {
+		text = prefix + "Write request failed because disk usage exceeds failure threshold"
+		err = cql.Invalidf("%s", text)
+	}
+	g.rails.mu.Lock()
+	defer g.rails.mu.Unlock()
+	if g.rails.diskTold[state-DiskStuffed].allow(1, diskNotice) {
+		g.warnings = append(g.warnings, text)
+	}
+	return err
+}

@@ -1,0 +1,20 @@
+package session
+
+// beginGuard sets the guardrails of a request. As in Cassandra, they only apply to clients that have logged in.
+func (k *call) beginGuard() {
+	if k.env.Guard = nil; k.c.user != "" && k.h.o.Guardrails != nil {
+		k.guard = k.h.o.Guardrails.Request(k)
+		k.env.Guard = &k.guard
+	}
+}
+
+// Exempt implements guardrail.Client.
+func (k *call) Exempt() bool { return k.h.o.Access.Superuser(k.r.Context(), k.c.user) }
+
+// sendViolations adds the warnings of the guardrails to the answer and the trace.
+func (k *call) sendViolations() {
+	for _, w := range k.env.Guard.Take() {
+		k.r.AddWarning(w)
+		k.event(w)
+	}
+}

@@ -1,0 +1,34 @@
+--- Reading and changing guardrails.
+-- nodetool getguardrailsconfig
+-- nodetool getguardrailsconfig --expand
+-- nodetool getguardrailsconfig -c others
+-- nodetool getguardrailsconfig -c flags group_by_enabled
+-- nodetool getguardrailsconfig nothing
+-- nodetool getguardrailsconfig a b
+-- nodetool setguardrailsconfig tables_threshold 20 10
+-- nodetool getguardrailsconfig tables_threshold
+-- nodetool getguardrailsconfig --expand tables_threshold
+-- nodetool getguardrailsconfig tables_warn_threshold
+-- nodetool setguardrailsconfig tables_threshold 10 20
+-- nodetool setguardrailsconfig tables_threshold 0 0
+-- nodetool setguardrailsconfig -- tables_threshold -2 1
+-- nodetool setguardrailsconfig tables_threshold x 1
+-- nodetool setguardrailsconfig tables_threshold 1
+-- nodetool setguardrailsconfig tables_warn_threshold 1
+-- nodetool getguardrailsconfig tables_threshold
+-- nodetool setguardrailsconfig tables_threshold -1 -1
+-- nodetool setguardrailsconfig
+-- nodetool setguardrailsconfig group_by_enabled maybe
+-- nodetool setguardrailsconfig collection_size_threshold 1KiB 2KiB
+-- nodetool setguardrailsconfig collection_size_threshold 0B null
+-- nodetool setguardrailsconfig collection_size_threshold 1kb null
+-- nodetool setguardrailsconfig maximum_timestamp_threshold 1s 2s
+-- nodetool setguardrailsconfig maximum_timestamp_threshold 1 null
+-- nodetool setguardrailsconfig data_disk_usage_percentage_threshold 101 1
+-- nodetool setguardrailsconfig minimum_replication_factor_threshold 2 1
+-- nodetool setguardrailsconfig minimum_replication_factor_threshold 2 3
+-- nodetool setguardrailsconfig table_properties_warned comment,nothing
+-- nodetool setguardrailsconfig read_consistency_levels_warned MANY
+-- nodetool setguardrailsconfig read_consistency_levels_warned ALL QUORUM
+-- nodetool getguardrailsconfig -c values
+-- nodetool setguardrailsconfig read_consistency_levels_warned []
