@@ -241,6 +241,7 @@ func (n *Node) SetCompactionThroughput(mib int) error {
 		return err
 	}
 	m.SetThroughput(int64(mib) << 20)
+	n.noteSetting("compaction_throughput", mib, "MiB/s")
 	return nil
 }
 

@@ -99,6 +99,7 @@ func (n *Node) PauseHints(on bool) error {
 
 // ThrottleHints implements admin.Node.
 func (n *Node) ThrottleHints(kib int64) error {
+	n.noteSetting("hinted_handoff_throttle", kib, "KiB")
 	if kib == 0 {
 		kib = -1
 	}

@@ -75,7 +75,11 @@ type Options struct {
 	MaterializedViews bool
 	// DefaultIndex is the class of an index created without USING. Empty means a regular index.
 	DefaultIndex string
-	Log          *slog.Logger
+	// Tables holds the defaults for new tables.
+	Tables schema.Defaults
+	// TraceTTL is how long traces are kept; 0 means a day.
+	TraceTTL time.Duration
+	Log      *slog.Logger
 }
 
 func (o *Options) dirOption() string { return cmp.Or(o.DirOption, "--data-dir") }
@@ -95,6 +99,7 @@ type Node struct {
 	hints    *hint.Keeper
 	hintLoop *loop.Loop
 	noHints  sync.Map // the data centers that get no hints
+	changed  sync.Map // see noteSetting
 	lone     loneSwitches
 	times    proxyTimes
 	traces   sync.Map // trace id to *Trace, while other nodes may still send events

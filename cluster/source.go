@@ -91,6 +91,7 @@ func (s source) Settings() map[string]string {
 	if f := s.n.facts.Load().Changed; f != nil {
 		maps.Copy(all, f())
 	}
+	s.n.addLiveSettings(all)
 	for kind, name := range settingOfTimeout {
 		if d := *timeout(&now, kind); d != *timeout(&began, kind) {
 			all[name] = strconv.FormatInt(d.Milliseconds(), 10) + "ms"

@@ -138,6 +138,7 @@ func (n *Node) SetTimeout(kind string, ms int64) error {
 	n.coord.SetTimeouts(t)
 	if p != (messaging.Patience{}) {
 		others.SetPatience(p)
+		n.noteSetting("internode_tcp_"+strings.TrimPrefix(kind, "internode")+"_timeout", ms, "ms")
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/binary"
 	"log/slog"
 	"net/netip"
@@ -18,8 +19,6 @@ import (
 
 // Limits on the resources that tracing may use.
 const (
-	// traceTTL is how long traces are kept, in seconds. Source: Config.trace_type_query_ttl.
-	traceTTL = 86400
 	// maxTraceEvents and maxTraceText bound one trace.
 	maxTraceEvents = 1000
 	maxTraceText   = 16 << 10
@@ -168,25 +167,27 @@ func (t *Trace) eventRows(table *schema.Table, events []traceEvent) []request.Mu
 
 // traceWriter builds rows that expire.
 type traceWriter struct {
+	ttl        int32
 	b          request.Builder
 	table      *schema.Table
 	ts, expiry int64
 }
 
 func (t *Trace) writer(table *schema.Table) *traceWriter {
-	w := &traceWriter{table: table, ts: t.n.clock.next(), expiry: time.Now().Unix() + traceTTL}
+	ttl := int32(cmp.Or(t.n.opts.TraceTTL, 24*time.Hour).Seconds())
+	w := &traceWriter{table: table, ttl: ttl, ts: t.n.clock.next(), expiry: time.Now().Unix() + int64(ttl)}
 	w.b.Reset(table, t.id[:], t.n.opts.Partitioner.Token(t.id[:]))
 	return w
 }
 
 func (w *traceWriter) liveness() {
-	w.b.Liveness(row.Liveness{Timestamp: w.ts, TTL: traceTTL, Expiry: w.expiry})
+	w.b.Liveness(row.Liveness{Timestamp: w.ts, TTL: w.ttl, Expiry: w.expiry})
 }
 
 func (w *traceWriter) cell(column string, value []byte) { w.element(column, nil, value) }
 
 func (w *traceWriter) element(column string, path, value []byte) {
-	w.b.Cell(row.Cell{Column: w.table.ByName[column].ID, Path: path, Value: value, Timestamp: w.ts, TTL: traceTTL, Local: w.expiry})
+	w.b.Cell(row.Cell{Column: w.table.ByName[column].ID, Path: path, Value: value, Timestamp: w.ts, TTL: w.ttl, Local: w.expiry})
 }
 
 func int4(v int32) []byte { return types.AppendInt32(nil, v) }

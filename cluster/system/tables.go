@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -267,14 +266,9 @@ func set(all map[string]*string, name, value string) {
 		put(name+".parameters", "{}")
 		return
 	}
-	if all[name] = &value; value == "null" {
-		all[name] = nil
-	}
-	if base, ok := strings.CutSuffix(name, "_enabled"); ok {
-		put("enable_"+base, value)
-	}
-	if d, err := time.ParseDuration(value); err == nil {
-		put(name+"_in_ms", strconv.FormatInt(d.Milliseconds(), 10))
+	if all[name] = nil; value != "null" {
+		all[name] = &value
+		putOldNames(name, value, put)
 	}
 }
 

@@ -78,7 +78,7 @@ var floors = map[string]string{
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",
-	"cmd/helenus/config":    "cql cql/guardrail",
+	"cmd/helenus/config":    "cql cql/guardrail cql/schema",
 	"cmd/helenus/nodetool":  "cluster/admin cql/guardrail cql/types",
 	"cmd/helenus/backup":    "cluster/admin cluster/system cmd/helenus/nodetool cql/schema cql/token storage/sstable storage/vfs",
 	"cmd/helenus/bench":     "cql cql/types cql/wire",

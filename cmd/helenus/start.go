@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -157,7 +158,7 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 			return nil, err
 		}
 		if !known {
-			log.Warn("Unknown environment variable " + variable)
+			log.Warn(cmp.Or(config.Ignored(name), "Unknown environment variable "+variable))
 		}
 	}
 	for _, p := range f.properties {

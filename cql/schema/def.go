@@ -11,8 +11,7 @@ type Env struct {
 	Views bool
 	// DefaultIndex is the class of an index created without USING (default_secondary_index); "" means a regular index.
 	DefaultIndex string
-	// Memtables lists the names of the memtable configurations other than "default".
-	Memtables []string
+	Defaults
 	// NewID returns the id of a new table: a time-based UUID that was never used before.
 	NewID func() UUID
 	// Now is the time in Unix microseconds.

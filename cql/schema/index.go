@@ -32,6 +32,9 @@ func CreateIndex(s *Snapshot, e *Env, d IndexDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "ALTER", tableResource(d.Keyspace, d.Table)); err != nil {
 		return Result{}, err
 	}
+	if e.NoDefaultIndex && !d.HasUsing {
+		return Result{}, cql.Invalidf("Must specify index implementation via USING")
+	}
 	using := cmp.Or(e.DefaultIndex, legacyIndex)
 	if d.HasUsing {
 		using = d.Using

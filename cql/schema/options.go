@@ -87,6 +87,9 @@ func setOptions(env *Env, p properties, o *Options, created bool) error {
 	check(p.double("bloom_filter_fp_chance", &o.BloomFilterFPChance))
 	mapped("caching", &o.Caching, parseCaching)
 	text("comment", &o.Comment, asGiven)
+	if created && env.Compaction != nil {
+		o.Compaction = env.Compaction
+	}
 	mapped("compaction", &o.Compaction, parseCompaction)
 	if created && !p.has("bloom_filter_fp_chance") && o.Compaction["class"] == compactionPackage+"LeveledCompactionStrategy" {
 		o.BloomFilterFPChance = 0.1

@@ -52,6 +52,9 @@ type Conn struct {
 	// Coarse times for the janitor, 0 if there is nothing to check: since when a message has been arriving, a write has
 	// been blocked, and a read has been waiting with large buffers.
 	inFrame, inWrite, parked atomic.Int64
+	// Only the janitor uses these: when it last saw activity, and the number of requests then.
+	active       int64
+	activeServed uint64
 
 	// flying and flyingBytes count the requests that other goroutines handle, and their size. async waits for them at
 	// the end.

@@ -37,6 +37,9 @@ func (c *Conn) startup(e *wire.Envelope) bool {
 	}
 	c.faults = 0
 	c.throw = s.ThrowOnOverload
+	if _, set := s.Options["THROW_ON_OVERLOAD"]; !set {
+		c.throw = c.srv.limits.ThrowOnOverload
+	}
 	c.version.Store(uint32(e.Version))
 	c.identity.Store(&identity{options: s.Options})
 	c.dec.SetReady(e.Version, s.Compression)

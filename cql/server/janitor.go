@@ -36,9 +36,12 @@ func (s *Server) janitor() {
 func (c *Conn) check(now int64) {
 	l := &c.srv.limits
 	late := func(since int64, limit time.Duration) bool { return since != 0 && now-since > int64(limit) }
+	if n := c.served.Load(); n != c.activeServed || c.active == 0 || c.flying.Load() > 0 || c.inFrame.Load() != 0 || c.waiting.Load() {
+		c.active, c.activeServed = now, n
+	}
 	switch {
 	case stage(c.stage.Load()) != stageReady && late(c.born, l.HandshakeTimeout), late(c.inFrame.Load(), l.FrameTimeout),
-		late(c.inWrite.Load(), l.WriteTimeout):
+		late(c.inWrite.Load(), l.WriteTimeout), l.IdleTimeout > 0 && late(c.active, l.IdleTimeout):
 		c.Close()
 	case late(c.parked.Load(), idleTime):
 		_ = c.net.SetReadDeadline(past)

@@ -38,6 +38,12 @@ type Limits struct {
 	FrameTimeout time.Duration
 	// WriteTimeout is how long a client may not read its answers. Default 30 s.
 	WriteTimeout time.Duration
+	// IdleTimeout closes a connection without messages and running requests. Default never.
+	IdleTimeout time.Duration
+	// RequestsPerSecond limits all connections together, with bursts of as many requests. Default no limit.
+	RequestsPerSecond int
+	// ThrowOnOverload is the value of THROW_ON_OVERLOAD for clients that do not set it.
+	ThrowOnOverload bool
 }
 
 const (

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/crew"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -43,10 +45,11 @@ type Server struct {
 	limits  Limits
 	oldest  cql.Version
 	log     *slog.Logger
-	budget  budget    // for running requests and unread answers
-	large   budget    // for large incoming messages
-	draft   draft     // for large
-	crew    crew.Crew // runs requests outside of their connections' goroutines
+	rate    *rate.Limiter // nil without a limit
+	budget  budget        // for running requests and unread answers
+	large   budget        // for large incoming messages
+	draft   draft         // for large
+	crew    crew.Crew     // runs requests outside of their connections' goroutines
 
 	lastID    atomic.Uint32
 	coarse    atomic.Int64 // nanoseconds since the start, plus 1; advanced by the janitor
@@ -88,6 +91,9 @@ func New(o Options) *Server {
 		s.settle = func() error { return nil }
 	}
 	s.budget.limit, s.large.limit, s.draft = s.limits.MaxBytes, s.limits.MaxLargeBytes, newDraft()
+	if n := s.limits.RequestsPerSecond; n > 0 {
+		s.rate = rate.NewLimiter(rate.Limit(n), n)
+	}
 	s.coarse.Store(1)
 	return s
 }

@@ -25,6 +25,8 @@ type Options struct {
 	Partitioner token.Partitioner
 	// BatchLimits are the sizes from which batches cause a warning or an error.
 	BatchLimits exec.BatchLimits
+	// ReadLimits limits the size of results; nil means no limit.
+	ReadLimits *exec.ReadLimits
 	// Overflow says what to do with cells whose expiry is too late to be stored.
 	Overflow exec.OverflowPolicy
 	// Waits reports whether a read by key, or a write, may wait for other nodes or the disk. Such a request must not

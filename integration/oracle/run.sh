@@ -43,6 +43,7 @@ with oracle/scripts/auth 'roles' 'authenticator: PasswordAuthenticator' 'authori
   'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true'
 
 # The scripts that call nodetool have their settings in a file.
+export JUDGE_FLAGS=-Dcassandra.disk_usage.monitor_interval_ms=100
 JUDGE_YAML=$(cat oracle/scripts/policy/cassandra.yaml)
 oracle/cassandra clean
 address=$(oracle/cassandra start | tail -1)

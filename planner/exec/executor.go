@@ -28,6 +28,8 @@ type Options struct {
 	HasTimestamp bool
 	// Now is the time when the request arrived, in Unix microseconds.
 	Now int64
+	// ReadLimits is nil if there are none.
+	ReadLimits *ReadLimits
 }
 
 // Sink receives the rows of a result while they are computed.

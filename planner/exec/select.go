@@ -44,6 +44,7 @@ type selecting struct {
 	// emitted is the number of rows returned in this page, inPartition the number still allowed in this partition.
 	emitted, inPartition int
 	bytes                int
+	size                 int64 // for ReadLimits
 
 	in      planner.Input
 	cells   [][]byte
@@ -69,6 +70,9 @@ func Select(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, op
 	res, err := s.run(ctx, x)
 	if notes := s.read.Notes.Take(); len(notes) > 0 {
 		res.Warnings = slices.Concat(res.Warnings, notes)
+	}
+	if s.size > 0 {
+		res.Warnings = append(res.Warnings, s.sizeWarnings()...)
 	}
 	s.release()
 	return res, err
@@ -414,6 +418,11 @@ func (s *selecting) send(cells [][]byte) error {
 	}
 	for _, c := range cells {
 		s.bytes += len(c) + 4
+	}
+	if s.opts.ReadLimits != nil {
+		if err := s.countSize(cells); err != nil {
+			return err
+		}
 	}
 	return s.sink.Row(cells)
 }

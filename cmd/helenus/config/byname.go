@@ -19,6 +19,7 @@ func (c *Config) SetByName(settings, fixed map[string]string) error {
 	if err := c.Check(); err != nil {
 		return err
 	}
+	c.notices = append(c.notices, c.Partly()...)
 	return c.Locate("")
 }
 
@@ -37,9 +38,10 @@ func (c *Config) setByName(name, value string, fixed map[string]string) error {
 	}
 	switch {
 	case s == nil && known(name):
-		if w := unsupported(name, node); w != "" {
-			return fmt.Errorf("%q is not supported", value)
+		if g := groupOf(name); g.mark != markTuning && !asksForNothing(name, node) {
+			return fmt.Errorf("%q is not supported: %s", value, g.instead)
 		}
+		c.notices = append(c.notices, Ignored(name))
 		return nil
 	case s == nil:
 		if near := nearest(name); near != "" {
@@ -54,6 +56,6 @@ func (c *Config) setByName(name, value string, fixed map[string]string) error {
 	if err := s.set(c, node, old); err != nil {
 		return err
 	}
-	c.note(s, "", value)
+	c.note(s, "", value, old)
 	return nil
 }

@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Config holds all settings of a node, including defaults.
@@ -92,12 +94,16 @@ type Config struct {
 	IncrementalBackups        bool
 	Archiving                 Archiving
 	Guardrails                guardrail.Config
+	Clients                   Clients
+	Tables                    schema.Defaults
 	OlderProtocols            bool // support versions 3 and 4 of the native protocol
 	// Given holds the supported settings that were set, by their new names, with their original text.
 	Given map[string]string
 	// from says where each supported setting was set, by its new name: file and line, an environment variable, or a
 	// flag.
 	from map[string]string
+	// notices and unused, the names of settings, are for Notices.
+	notices, unused []string
 }
 
 // Default returns the settings of a node without configuration: those in Cassandra's default file, with loopback
@@ -117,7 +123,7 @@ func Default() *Config {
 		MaxFrameBytes: 16 << 20, MaxConnections: -1, MaxConnectionsPerIP: -1, DefaultKeyspaceRF: 1,
 		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
 		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour, KeyCacheKeysToSave: math.MaxInt32, RowCacheKeysToSave: math.MaxInt32,
-		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(),
+		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients,
 	}
 }
 
@@ -194,15 +200,17 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 				return nil, fmt.Errorf("%s: %s: %w", at, key.Value, err)
 			}
 			if c.from[s.name] = at; value.Kind == yaml.ScalarNode {
-				c.note(s, at, value.Value)
+				c.note(s, at, value.Value, old)
 			}
 		case known(key.Value):
-			if w := unsupported(key.Value, value); w != "" {
+			if w := c.ignore(key.Value, value); w != "" {
 				warnings = append(warnings, at+": "+w)
 			}
 		case isRemoved(key.Value):
 			if value.Value != removed[key.Value] {
 				warnings = append(warnings, fmt.Sprintf("%s: %s has no effect: Cassandra has removed it", at, key.Value))
+			} else {
+				c.unused = append(c.unused, key.Value)
 			}
 		default:
 			text := fmt.Sprintf("%s: unknown setting %q", at, key.Value)
@@ -224,73 +232,13 @@ func known(name string) bool {
 	return ok
 }
 
-// withoutEffect lists settings that only affect Cassandra's internal operation. Clients see no difference, whatever
-// their values are.
-var withoutEffect = wordSet(`concurrent_reads concurrent_writes concurrent_counter_writes concurrent_materialized_view_writes
-	memtable_allocation_type
-	disk_optimization_strategy file_cache_enabled buffer_pool_use_heap_if_exhausted trickle_fsync trickle_fsync_interval
-	index_summary_capacity index_summary_resize_interval counter_cache_size counter_cache_save_period counter_cache_keys_to_save
-	cache_load_timeout column_index_cache_size concurrent_validations windows_timer_interval crypto_provider
-	sstable_preemptive_open_interval stream_entire_sstables stream_throughput_outbound
-	inter_dc_stream_throughput_outbound native_transport_max_threads
-	inter_dc_tcp_nodelay gc_log_threshold gc_warn_threshold commitlog_disk_access_mode disk_access_mode
-	networking_cache_size repair_session_space dynamic_snitch_update_interval dynamic_snitch_reset_interval dynamic_snitch_badness_threshold
-	max_hints_delivery_threads batchlog_replay_throttle auto_hints_cleanup_enabled
-	roles_update_interval permissions_update_interval credentials_validity credentials_update_interval credentials_cache_max_entries
-	roles_cache_max_entries permissions_cache_max_entries auth_cache_warming_enabled traverse_auth_from_root
-	streaming_connections_per_host streaming_keep_alive_period request_timeout_on_timeout ideal_consistency_level transfer_hints_on_decommission`)
-
-func wordSet(words string) map[string]bool {
-	m := map[string]bool{}
-	for w := range strings.FieldsSeq(words) {
-		m[w] = true
-	}
-	return m
-}
-
 // Partly returns a warning for each setting that was set but only has a part of the effect that it has in Cassandra.
 func (c *Config) Partly() (warnings []string) {
 	if c.StorageCompatibilityMode != "CASSANDRA_4" {
 		warnings = append(warnings, fmt.Sprintf("storage_compatibility_mode: %s is treated as CASSANDRA_4: SSTables are written in the format nb, so "+
 			"that nothing can expire after 2038-01-19T03:14:06Z", c.StorageCompatibilityMode))
 	}
-	return append(warnings, c.idleGuardrails()...)
-}
-
-// unsupported returns the warning for a setting of Cassandra that Helenus does not support. It returns "" if ignoring
-// the setting makes no difference: it has Cassandra's default, or only affects Cassandra's internal operation.
-func unsupported(name string, value *yaml.Node) string {
-	switch name {
-	case "sstable":
-		if format := member(value, "selected_format"); format != nil && format.Value != "big" {
-			return fmt.Sprintf("sstable: selected_format %s has no effect: SSTables are written in the format big", format.Value)
-		}
-		return ""
-	case "memtable":
-		if all := member(value, "configurations"); all != nil && (len(all.Content) > 2 || member(all, "default") == nil) {
-			return "memtable: the configurations have no effect, and CREATE TABLE cannot use them"
-		}
-		return ""
-	}
-	def := knownDefaults[name]
-	if withoutEffect[name] || value.Kind == yaml.ScalarNode && (value.Value == def || def == "(empty)" && value.Value == "") {
-		return ""
-	}
-	if on := enabled(value); value.Kind == yaml.MappingNode && !on {
-		return ""
-	}
-	return fmt.Sprintf("%s is not supported yet and has no effect", name)
-}
-
-// enabled reports whether a nested block enables its feature, which is so unless it says otherwise.
-func enabled(n *yaml.Node) bool {
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		k, v := n.Content[i].Value, n.Content[i+1].Value
-		if k == "enabled" {
-			return v != "false"
-		}
-	}
-	return len(n.Content) > 0
+	return slices.Concat(warnings, c.idleGuardrails(), c.idleLimits())
 }
 
 // nearest returns a known name that differs from name by at most three edits, or "".
@@ -345,6 +293,8 @@ func (c *Config) Check() error {
 	switch {
 	case c.NumTokens < 1 || c.NumTokens > 1536:
 		return refuse("num_tokens", "num_tokens must be between 1 and 1536, not %d", c.NumTokens)
+	case c.Clients.TraceTTL < time.Second || c.Clients.TraceTTL > 365*24*time.Hour:
+		return refuse("trace_type_query_ttl", "trace_type_query_ttl must be between 1s and 365d")
 	case c.TokensForRF < 1:
 		return refuse("allocate_tokens_for_local_replication_factor", "allocate_tokens_for_local_replication_factor must be at least 1, not %d", c.TokensForRF)
 	case len(c.InitialToken) > 0 && c.Given["num_tokens"] != "" && len(c.InitialToken) != c.NumTokens:

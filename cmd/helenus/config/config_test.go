@@ -95,10 +95,10 @@ func TestExpiryDates(t *testing.T) {
 // TestWithoutEffect checks the warnings for settings that request other SSTable or memtable formats.
 func TestWithoutEffect(t *testing.T) {
 	for text, want := range map[string]string{
-		"uuid_sstable_identifiers_enabled: true":                                "uuid_sstable_identifiers_enabled is not supported yet and has no effect",
-		"sstable: {selected_format: bti}":                                       "sstable: selected_format bti has no effect",
+		"uuid_sstable_identifiers_enabled: true":                                "uuid_sstable_identifiers_enabled is not supported: SSTables are",
+		"sstable: {selected_format: bti}":                                       "SSTables are written in the format big",
 		"sstable: {selected_format: big}":                                       "",
-		"memtable: {configurations: {trie: {class_name: TrieMemtable}}}":        "memtable: the configurations have no effect",
+		"memtable: {configurations: {trie: {class_name: TrieMemtable}}}":        "",
 		"memtable: {configurations: {default: {class_name: SkipListMemtable}}}": "",
 	} {
 		_, w, err := load(t, text+"\n", true)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,37 +22,14 @@ type Encryption struct {
 
 // encryption returns a setting that is a block of encryption options.
 func encryption(name string, at func(*Config) *Encryption) setting {
-	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error { return at(c).set(name, c, v) }}
-}
-
-// set parses the block, which is text if it comes from an environment variable.
-func (e *Encryption) set(block string, c *Config, v *yaml.Node) error {
-	if v.Kind == yaml.ScalarNode {
-		doc, err := parseYAML(block, []byte(v.Value))
-		if err != nil {
-			return err
-		}
-		if len(doc.Content) == 0 {
-			return nil
-		}
-		v = doc.Content[0]
-	}
-	if v.Kind != yaml.MappingNode {
-		return fmt.Errorf("expected options of the form name: value")
-	}
-	for i := 0; i+1 < len(v.Content); i += 2 {
-		name, value := v.Content[i].Value, v.Content[i+1]
-		if value.Tag == "!!null" {
-			continue
-		}
-		if err := e.option(name, value); err != nil {
-			return fmt.Errorf("line %d: %s: %w", v.Content[i].Line, name, err)
-		}
-		if value.Kind == yaml.ScalarNode && !strings.Contains(name, "store") {
-			c.Given[block+"."+name] = value.Value
-		}
-	}
-	return nil
+	return block(name, func(c *Config, v *yaml.Node) error {
+		return eachOption(v, func(option string, value *yaml.Node) error {
+			if list, err := words(value); err == nil && !strings.Contains(option, "keystore") && !strings.Contains(option, "truststore") {
+				c.Given[name+"."+option] = cmp.Or(value.Value, "["+strings.Join(list, ", ")+"]")
+			}
+			return at(c).option(option, value)
+		})
+	})
 }
 
 // option sets an option of the block. Source: org.apache.cassandra.config.EncryptionOptions.
@@ -89,7 +67,7 @@ func (e *Encryption) option(name string, v *yaml.Node) (err error) {
 		"legacy_ssl_storage_port_enabled", "enable_legacy_ssl_storage_port", "max_certificate_validity_period", "certificate_validity_warn_threshold":
 		// Options for keystore formats other than PEM, or for a separate port.
 	default:
-		return fmt.Errorf("unknown option")
+		return errUnknownOption
 	}
 	return err
 }

@@ -37,18 +37,13 @@ func WritePage(w io.Writer) error {
 			}
 			text += "."
 		}
-		value := ""
-		switch {
-		case s.value != nil:
-			value = s.value(def)
-		case s.shown != nil:
-			value = s.shown(def)
-		}
+		value := s.current(def)
 		if value != "" {
 			value = "`" + value + "`"
 		}
 		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, value, text)
 	}
+	writeIgnored(&page)
 	_, err := io.WriteString(w, strings.TrimPrefix(page.String(), "\n"))
 	return err
 }

@@ -23,10 +23,15 @@ type setting struct {
 	value func(c *Config) string
 	// nullable says that an empty value is passed to set. Otherwise it leaves the default.
 	nullable bool
+	// nested says that the value is a block.
+	nested bool
 }
 
 // note records that a setting was set, and where.
-func (c *Config) note(s *setting, from, value string) {
+func (c *Config) note(s *setting, from, value string, old bool) {
+	if old {
+		value += s.unit
+	}
 	if s.shown != nil {
 		value = s.shown(c)
 	}
@@ -65,7 +70,6 @@ var settings = slices.Concat([]setting{
 		return err
 	}, value: func(c *Config) string { return c.DataDir }},
 	text("commitlog_directory", func(c *Config) *string { return &c.CommitlogDir }),
-	{name: "cdc_raw_directory", set: accept},
 	{name: "endpoint_snitch", set: func(c *Config, v *yaml.Node, _ bool) error {
 		c.Snitch = short(v.Value)
 		if !strings.HasSuffix(c.Snitch, "Snitch") {
@@ -156,7 +160,7 @@ var settings = slices.Concat([]setting{
 	duration("auto_snapshot_ttl", "", func(c *Config) *time.Duration { return &c.AutoSnapshotTTL }),
 	truth("incremental_backups", func(c *Config) *bool { return &c.IncrementalBackups }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
-}, internodeSettings, guardrailSettings(),
+}, internodeSettings, clientSettings, tableSettings, guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
@@ -198,7 +202,7 @@ func (c *Config) Set(from, name, value string) (ok bool, err error) {
 	if err := s.set(c, n, old); err != nil {
 		return true, fmt.Errorf("%s: %w", from, err)
 	}
-	c.note(s, from, value)
+	c.note(s, from, value, old)
 	return true, nil
 }
 
@@ -233,9 +237,6 @@ func only(v *yaml.Node) *yaml.Node {
 	}
 	return v
 }
-
-// accept accepts a setting without effect, for a folder that is not used.
-func accept(*Config, *yaml.Node, bool) error { return nil }
 
 // renamed returns a setting that had another name before.
 func renamed(old string, s setting) setting {
@@ -285,12 +286,10 @@ func choice(name string, at func(*Config) *string, prefix string, words ...strin
 // class returns a setting that is one of Cassandra's classes, given by name or as {class_name: ..., parameters: ...}.
 // Unsupported classes are an error, because it would be insecure to ignore, for example, a requested authenticator.
 func class(name string, at func(*Config) *string, supported ...string) setting {
-	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
-		s := v.Value
-		for i := 0; i+1 < len(v.Content); i += 2 {
-			if v.Content[i].Value == "class_name" {
-				s = v.Content[i+1].Value
-			}
+	x := block(name, func(c *Config, v *yaml.Node) error {
+		s, _, err := c.parameterized(name, v)
+		if err != nil {
+			return err
 		}
 		s = short(s)
 		if !slices.Contains(supported, s) {
@@ -300,12 +299,14 @@ func class(name string, at func(*Config) *string, supported ...string) setting {
 			*at(c) = s
 		}
 		return nil
-	}, value: func(c *Config) string {
+	})
+	x.value = func(c *Config) string {
 		if at == nil {
 			return supported[0]
 		}
 		return *at(c)
-	}}
+	}
+	return x
 }
 
 // short returns a class name without its package.
@@ -327,7 +328,7 @@ func duration(name, old string, at func(*Config) *time.Duration) setting {
 
 // seconds returns a duration setting that can also be a plain number of seconds.
 func seconds(name string, at func(*Config) *time.Duration) setting {
-	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
+	return setting{name: name, unit: "s", set: func(c *Config, v *yaml.Node, _ bool) error {
 		text := v.Value
 		if _, err := strconv.Atoi(text); err == nil {
 			text += "s"

@@ -2,6 +2,7 @@ package instance
 
 import (
 	"maps"
+	"net/netip"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -17,6 +18,7 @@ type control interface {
 // controls holds all such parts above the cluster.Node. It is complete before clients are served.
 type controls struct {
 	rails *guardrail.Rails
+	self  netip.AddrPort // the address for other nodes
 	parts []control
 }
 

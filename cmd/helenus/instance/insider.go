@@ -27,6 +27,7 @@ type Insider struct {
 // inside connects an insider. It ends with ctx.
 func (t *nativeTransport) inside(ctx context.Context) (*Insider, error) {
 	o := t.options
+	o.Limits.RequestsPerSecond, o.Limits.IdleTimeout = 0, 0
 	if o.Auth != nil {
 		o.Auth = superuser{}
 	}

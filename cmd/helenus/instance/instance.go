@@ -76,12 +76,16 @@ type Instance struct {
 	operator *adminEndpoint
 	log      *slog.Logger
 	memory   bool
+	closed   bool           // to clients, until nodetool enablebinary
 	tasks    sync.WaitGroup // background tasks; stop cancels them
 	stop     context.CancelFunc
 }
 
 // Launch brings up a node to the point where clients can be accepted.
 func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log *slog.Logger) (*Instance, error) {
+	for _, line := range cfg.Notices() {
+		log.Info(line)
+	}
 	native, err := Resolve(cfg.RPCAddress, cfg.NativePort)
 	if err != nil {
 		return nil, ConfigError{err}
@@ -107,7 +111,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 		t.welcome = TurnAway(t.listener.(*net.TCPListener))
 		t.address = netip.AddrPortFrom(native.Addr(), uint16(t.listener.Addr().(*net.TCPAddr).Port))
 	}
-	r := &Instance{log: log, native: t, memory: f.Memory, stop: func() {}}
+	r := &Instance{log: log, native: t, memory: f.Memory, closed: !cfg.Clients.Start, stop: func() {}}
 	if err := r.open(ctx, cfg, f, b); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -137,7 +141,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err != nil {
 		return err
 	}
-	r.native.controls.rails = o.Storage.Guardrails
+	r.native.controls.rails, r.native.controls.self = o.Storage.Guardrails, o.Internode
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {
 		if o.Peers != nil {
 			_ = o.Peers.Listener.Close() // the node may have closed it already
@@ -162,6 +166,10 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 
 // Accept begins to serve clients.
 func (r *Instance) Accept() error {
+	if r.closed {
+		r.log.Info("Not starting native transport as requested. Use nodetool enablebinary to start it")
+		return nil
+	}
 	if err := r.native.Start(); err != nil {
 		return err
 	}

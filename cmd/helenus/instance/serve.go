@@ -64,6 +64,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 			CAS: cfg.CASTimeout, Truncate: cfg.TruncateTimeout, Misc: cfg.RequestTimeout,
 		},
 	}
+	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
 	hints := cfg.Internode.Hints
 	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
@@ -201,6 +202,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
 		Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
+		ReadLimits: readLimits(&cfg.Clients, native.controls.self),
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
 		},
@@ -221,6 +223,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 			MaxConnections: max(cfg.MaxConnections, 0), MaxConnectionsPerAddress: max(cfg.MaxConnectionsPerIP, 0),
 		},
 	}
+	limitClients(&native.options.Limits, &cfg.Clients)
 	if cfg.Authenticator == "PasswordAuthenticator" {
 		done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure)
 		if err != nil {
@@ -246,7 +249,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		native.broadcast(&e)
 	})
 	facts := cluster.Facts{
-		Settings: cfg.Given, Changed: native.controls.settings,
+		Settings: settingsInForce(cfg, b), Changed: native.controls.settings,
 		Clients:  func() []cluster.ClientFacts { return clientFacts(native.clients()) },
 		Prepared: func() []cluster.PreparedFacts { return preparedFacts(sessions) },
 		Metrics:  func() cluster.MetricFacts { return metricFacts(sessions) },

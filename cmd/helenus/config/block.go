@@ -1,0 +1,70 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cql"
+)
+
+var errUnknownOption = errors.New("unknown option")
+
+// block returns a setting with nested values. An environment variable gives them as YAML text. set must add what
+// system_views.settings may show to Config.Given, as block.option.
+func block(name string, set func(*Config, *yaml.Node) error) setting {
+	return setting{name: name, nested: true, set: func(c *Config, v *yaml.Node, _ bool) error {
+		if v.Kind == yaml.ScalarNode {
+			doc, err := parseYAML(name, []byte(v.Value))
+			if err != nil || len(doc.Content) == 0 {
+				return err
+			}
+			v = doc.Content[0]
+		}
+		return set(c, v)
+	}}
+}
+
+// eachOption calls f for each entry of a block that has a value. A missing block has none.
+func eachOption(v *yaml.Node, f func(name string, value *yaml.Node) error) error {
+	if v == nil || v.Tag == "!!null" {
+		return nil
+	}
+	if v.Kind != yaml.MappingNode {
+		return errors.New("expected options of the form name: value")
+	}
+	for i := 0; i+1 < len(v.Content); i += 2 {
+		if key, value := v.Content[i], v.Content[i+1]; value.Tag != "!!null" {
+			if err := f(key.Value, value); err != nil {
+				return fmt.Errorf("line %d: %s: %w", key.Line, key.Value, err)
+			}
+		}
+	}
+	return nil
+}
+
+// parameterized parses the name of a class, or {class_name: ..., parameters: ...}.
+func (c *Config) parameterized(name string, v *yaml.Node) (class string, parameters map[string]string, err error) {
+	v, parameters = only(v), map[string]string{}
+	if class, err = scalar(cmp.Or(member(v, "class_name"), v)); err != nil {
+		return "", nil, errors.New("expected a class_name")
+	}
+	var names []string
+	err = eachOption(only(member(v, "parameters")), func(name string, value *yaml.Node) (err error) {
+		names = append(names, name)
+		parameters[name], err = scalar(value)
+		return err
+	})
+	names = cql.HashSetOrder(names)
+	for i, n := range names {
+		names[i] += "=" + parameters[n]
+		if strings.HasSuffix(n, "password") {
+			names[i] = n + "=<REDACTED>"
+		}
+	}
+	c.Given[name+".class_name"], c.Given[name+".parameters"] = class, "{"+strings.Join(names, ", ")+"}"
+	return class, parameters, err
+}

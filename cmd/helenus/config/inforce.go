@@ -1,0 +1,39 @@
+package config
+
+import (
+	"maps"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// InForce returns the values for system_views.settings: those that were set, and those whose default is not
+// Cassandra's. It contains no passwords or keys.
+func (c *Config) InForce() map[string]string {
+	all, cassandra := maps.Clone(c.Given), Default()
+	for i := range settings {
+		s := &settings[i]
+		standard := knownDefaults[s.name]
+		if s.nested {
+			delete(all, s.name)
+		}
+		if all[s.name] != "" || s.current(c) == "" || standard == "" || standard == "?" {
+			continue
+		}
+		if s.set(cassandra, &yaml.Node{Kind: yaml.ScalarNode, Value: standard}, false) != nil || s.current(cassandra) != s.current(c) {
+			all[s.name] = s.current(c)
+		}
+	}
+	all["data_file_directories"] = "[" + all["data_file_directories"] + "]"
+	return all
+}
+
+// current returns the value of a setting as a file would have it, or "" if the node chooses it.
+func (s *setting) current(c *Config) string {
+	switch {
+	case s.value != nil:
+		return s.value(c)
+	case s.shown != nil:
+		return s.shown(c)
+	}
+	return ""
+}

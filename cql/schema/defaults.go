@@ -1,0 +1,20 @@
+package schema
+
+// Defaults holds the settings of a node for new tables and indexes.
+type Defaults struct {
+	// Compaction is default_compaction as the function Compaction returns it; nil means size-tiered.
+	Compaction map[string]string
+	// Memtables lists the names of the memtable configurations. "default" always exists.
+	Memtables []string
+	// NoDefaultIndex says that CREATE INDEX needs USING.
+	NoDefaultIndex bool
+}
+
+// Compaction checks a compaction option and returns it as tables store it.
+func Compaction(given map[string]string) (map[string]string, error) {
+	m, err := parseCompaction(given)
+	if err != nil {
+		return nil, err
+	}
+	return m, checkCompaction(m)
+}
