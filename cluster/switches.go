@@ -167,3 +167,11 @@ func (n *Node) SetLogLevel(logger, level string) error {
 	}
 	return f(logger, level)
 }
+
+// ReloadCertificates reads the certificates for connections between nodes again.
+func (n *Node) ReloadCertificates() error {
+	if p, ok := n.net.(*peers); ok {
+		return p.ReloadCertificates()
+	}
+	return nil
+}

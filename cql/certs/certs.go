@@ -1,12 +1,12 @@
-// Package certs creates TLS configurations from PEM files, and reloads these when they change. Source:
+// Package certs creates TLS configurations from PEM, PKCS12 and JKS files, and reloads these when they change. Source:
 // org.apache.cassandra.security.SSLFactory, PEMBasedSslContextFactory.
 package certs
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -22,10 +22,12 @@ type Options struct {
 	// Block is the name of the settings block, for error messages.
 	Block string
 	// Keystore contains the node's certificate chain and private key, Truststore the root certificates that peers'
-	// certificates must lead to. Each is the path of a PEM file, or PEM text. Changed files are reloaded.
+	// certificates must lead to. Each is the path of a file, or PEM text. Changed files are reloaded.
 	Keystore, Truststore string
 	// OutboundKeystore is a separate Keystore for connections that this node opens; "" means the same one.
 	OutboundKeystore string
+	// The passwords are "" for stores that have none.
+	KeystorePassword, TruststorePassword, OutboundPassword string
 	// ClientAuth is "true" if connecting clients need a certificate, "optional" if they can have one, and "false" if
 	// none is requested.
 	ClientAuth string
@@ -115,16 +117,19 @@ func (t *Store) Reload() (changed bool, err error) {
 	if old := t.now.Load(); old != nil && slices.EqualFunc(old.texts[:], c.texts[:], bytes.Equal) {
 		return false, nil
 	}
-	if c.own, err = parseKey(c.texts[0]); err != nil {
+	if c.own, err = parseKey(t.o.Keystore, c.texts[0], t.o.KeystorePassword); err != nil {
 		return false, fmt.Errorf("%s.keystore: %w", t.o.Block, err)
 	}
 	if c.outbound = c.own; c.texts[2] != nil {
-		if c.outbound, err = parseKey(c.texts[2]); err != nil {
+		if c.outbound, err = parseKey(t.o.OutboundKeystore, c.texts[2], cmp.Or(t.o.OutboundPassword, t.o.KeystorePassword)); err != nil {
 			return false, fmt.Errorf("%s.outbound_keystore: %w", t.o.Block, err)
 		}
 	}
-	if c.roots = x509.NewCertPool(); !c.roots.AppendCertsFromPEM(c.texts[1]) && c.texts[1] != nil {
-		return false, fmt.Errorf("%s.truststore: no certificate found", t.o.Block)
+	if c.roots = x509.NewCertPool(); c.texts[1] != nil {
+		text, err := toPEM(t.o.Truststore, c.texts[1], t.o.TruststorePassword, false)
+		if err != nil || !c.roots.AppendCertsFromPEM(text) {
+			return false, fmt.Errorf("%s.truststore: %w", t.o.Block, cmp.Or(err, errors.New("no certificate found")))
+		}
 	}
 	t.now.Store(c)
 	return true, nil
@@ -133,13 +138,13 @@ func (t *Store) Reload() (changed bool, err error) {
 // maxStore is the maximum size of a keystore in bytes.
 const maxStore = 16 << 20
 
-// readStore returns the PEM text of a store, given as text or as a path.
+// readStore returns the content of a store, given as text or as a path.
 func readStore(value string) ([]byte, error) {
 	if strings.Contains(value, "-----BEGIN ") {
 		return []byte(value), nil
 	}
 	if value == "" {
-		return nil, errors.New("not set: give the path of a PEM file, or PEM text")
+		return nil, errors.New("not set: give the path of a PEM, PKCS12 or JKS file, or PEM text")
 	}
 	info, err := os.Stat(value)
 	if err != nil {
@@ -148,31 +153,14 @@ func readStore(value string) ([]byte, error) {
 	if info.Size() > maxStore {
 		return nil, fmt.Errorf("%s is too large for a file of certificates", value)
 	}
-	b, err := os.ReadFile(value)
-	switch {
-	case err != nil:
-		return nil, err
-	case bytes.HasPrefix(b, []byte{0xfe, 0xed, 0xfe, 0xed}), bytes.HasPrefix(b, []byte{0x30}):
-		return nil, fmt.Errorf("%s is a Java keystore; Helenus reads PEM. Convert it and name the new file: "+
-			"keytool -importkeystore -srckeystore %[1]s -destkeystore store.p12 -deststoretype PKCS12 && "+
-			"openssl pkcs12 -in store.p12 -nodes -out store.pem", value)
-	case !bytes.Contains(b, []byte("-----BEGIN ")):
-		return nil, fmt.Errorf("%s is not a PEM file", value)
-	}
-	return b, nil
+	return os.ReadFile(value)
 }
 
-// parseKey returns the certificates and the private key in a PEM text.
-func parseKey(text []byte) (tls.Certificate, error) {
-	for rest := text; ; {
-		var b *pem.Block
-		if b, rest = pem.Decode(rest); b == nil {
-			break
-		}
-		if b.Type == "ENCRYPTED PRIVATE KEY" || b.Headers["DEK-Info"] != "" {
-			return tls.Certificate{}, errors.New("the private key has a password. Remove it: openssl pkey -in old.pem -out new.pem, " +
-				"and make sure that nobody else can read the new file")
-		}
+// parseKey returns the certificates and the private key in a store.
+func parseKey(name string, data []byte, password string) (tls.Certificate, error) {
+	text, err := toPEM(name, data, password, true)
+	if err != nil {
+		return tls.Certificate{}, err
 	}
 	return tls.X509KeyPair(text, text)
 }

@@ -238,7 +238,7 @@ func (c *Config) Partly() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("storage_compatibility_mode: %s is treated as CASSANDRA_4: SSTables are written in the format nb, so "+
 			"that nothing can expire after 2038-01-19T03:14:06Z", c.StorageCompatibilityMode))
 	}
-	return slices.Concat(warnings, c.idleGuardrails(), c.idleLimits())
+	return slices.Concat(warnings, c.idleGuardrails(), c.idleLimits(), c.idleEncryption())
 }
 
 // nearest returns a known name that differs from name by at most three edits, or "".

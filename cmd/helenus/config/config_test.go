@@ -168,11 +168,11 @@ func TestEncryption(t *testing.T) {
 			"  require_client_auth: true\n",
 		"server_encryption_options:\n  internode_encryption: all\n  require_client_auth: true\n  ssl_context_factory:\n" +
 			"    class_name: org.apache.cassandra.security.PEMBasedSslContextFactory\n    parameters:\n" +
-			"      private_key: a.pem\n      trusted_certificates: b.pem\n",
-		"server_encryption_options: '{internode_encryption: all, keystore: a.pem, truststore: b.pem, require_client_auth: true}'\n",
+			"      private_key: a.pem\n      private_key_password: x\n      trusted_certificates: b.pem\n",
+		"server_encryption_options: '{internode_encryption: all, keystore: a.pem, keystore_password: x, truststore: b.pem, require_client_auth: true}'\n",
 	} {
 		c, w, err := load(t, text, true)
-		want := Encryption{InternodeEncryption: "all", Keystore: "a.pem", Truststore: "b.pem", RequireClientAuth: "true"}
+		want := Encryption{InternodeEncryption: "all", Keystore: "a.pem", KeystorePassword: "x", Truststore: "b.pem", RequireClientAuth: "true"}
 		if err != nil || len(w) > 0 || !reflect.DeepEqual(c.Internode.Encryption, want) {
 			t.Errorf("%+v, %q, %v", c.Internode.Encryption, w, err)
 		}

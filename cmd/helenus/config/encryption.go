@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,13 +12,14 @@ import (
 
 // Encryption is server_encryption_options or client_encryption_options.
 type Encryption struct {
-	Enabled                                bool   // for client connections
-	InternodeEncryption                    string // between nodes: none, dc, rack or all; "" means none
-	Optional                               bool
-	Keystore, OutboundKeystore, Truststore string // paths or PEM text
-	RequireClientAuth                      string // "" if not set
-	RequireEndpointVerification            bool
-	AcceptedProtocols, CipherSuites        []string
+	Enabled                                                bool   // for client connections
+	InternodeEncryption                                    string // between nodes: none, dc, rack or all; "" means none
+	Optional                                               bool
+	Keystore, OutboundKeystore, Truststore                 string // paths or PEM text
+	KeystorePassword, OutboundPassword, TruststorePassword string
+	RequireClientAuth                                      string // "" if not set
+	RequireEndpointVerification                            bool
+	AcceptedProtocols, CipherSuites                        []string
 }
 
 // encryption returns a setting that is a block of encryption options.
@@ -63,9 +65,15 @@ func (e *Encryption) option(name string, v *yaml.Node) (err error) {
 		e.CipherSuites, err = words(v)
 	case "ssl_context_factory":
 		return e.factory(v)
-	case "keystore_password", "outbound_keystore_password", "truststore_password", "algorithm", "store_type",
-		"legacy_ssl_storage_port_enabled", "enable_legacy_ssl_storage_port", "max_certificate_validity_period", "certificate_validity_warn_threshold":
-		// Options for keystore formats other than PEM, or for a separate port.
+	case "keystore_password":
+		e.KeystorePassword = v.Value
+	case "outbound_keystore_password":
+		e.OutboundPassword = v.Value
+	case "truststore_password":
+		e.TruststorePassword = v.Value
+	case "store_type": // the content of a store determines its format
+	case "algorithm", "legacy_ssl_storage_port_enabled", "enable_legacy_ssl_storage_port", "max_certificate_validity_period", "certificate_validity_warn_threshold":
+		// See idleEncryption.
 	default:
 		return errUnknownOption
 	}
@@ -83,10 +91,32 @@ func (e *Encryption) factory(v *yaml.Node) error {
 	}
 	for name, at := range map[string]*string{
 		"private_key": &e.Keystore, "outbound_private_key": &e.OutboundKeystore, "trusted_certificates": &e.Truststore,
+		"private_key_password": &e.KeystorePassword, "outbound_private_key_password": &e.OutboundPassword,
 	} {
 		if text := member(only(member(v, "parameters")), name); text != nil && text.Value != "" {
 			*at = text.Value
 		}
 	}
 	return nil
+}
+
+// idleEncryption returns a warning for each encryption option that is set and has no effect.
+func (c *Config) idleEncryption() (warnings []string) {
+	const onePort, anyPeriod = "encrypted connections use storage_port too", "certificates may be valid for any period"
+	instead := map[string]string{
+		"algorithm":                       "certificates are always checked as X.509 chains",
+		"legacy_ssl_storage_port_enabled": onePort, "enable_legacy_ssl_storage_port": onePort,
+		"max_certificate_validity_period": anyPeriod, "certificate_validity_warn_threshold": anyPeriod,
+		"client_encryption_options.require_endpoint_verification": "the address of a client is not compared with its certificate",
+	}
+	if !c.ClientEncryption.Enabled {
+		instead["client_encryption_options.optional"] = "without enabled: true no connection is encrypted"
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Given)) {
+		_, option, _ := strings.Cut(name, "_encryption_options.")
+		if text := cmp.Or(instead[name], instead[option]); text != "" && c.Given[name] != "false" {
+			warnings = append(warnings, name+" has no effect: "+text)
+		}
+	}
+	return warnings
 }

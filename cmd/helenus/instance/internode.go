@@ -36,6 +36,7 @@ func certificates(e *config.Encryption) certs.Options {
 	return certs.Options{
 		Keystore: e.Keystore, Truststore: e.Truststore, OutboundKeystore: e.OutboundKeystore, ClientAuth: e.RequireClientAuth,
 		AcceptedProtocols: e.AcceptedProtocols, CipherSuites: e.CipherSuites,
+		KeystorePassword: e.KeystorePassword, TruststorePassword: e.TruststorePassword, OutboundPassword: e.OutboundPassword,
 	}
 }
 

@@ -198,7 +198,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	rails := &guardrails{Rails: native.controls.rails, node: node}
 	rails.checkDisks()
 	tasks.Go(func() { rails.watchDisks(ctx) })
-	native.controls.parts = append(native.controls.parts, rails)
+	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, node})
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
 		Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,

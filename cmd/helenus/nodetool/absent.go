@@ -12,15 +12,14 @@ var absent = reasons(map[string]string{
 	"tokens of a node do not change while it is in the ring":                                   `move`,
 	"data are copied as fast as reads allow":                                                   `getinterdcstreamthroughput getstreamthroughput setinterdcstreamthroughput setstreamthroughput`,
 	"a node that is to end gets SIGTERM, which answers its clients and puts all on disk first": `stopdaemon`,
-	"files of certificates are read again by themselves when they change":                      `reloadssl`,
 	"seeds are read when a node starts":                                                        `getseeds reloadseeds`,
 	"schema changes are one log, in which no node can fall out of step":                        `reloadlocalschema resetlocalschema`,
 	"there is no audit log":                                                                    `disableauditlog enableauditlog getauditlog`,
 	"there is no log of full queries":                                                          `disablefullquerylog enablefullquerylog getfullquerylog resetfullquerylog`,
 	"addresses of clients are in no groups": `cidrfilteringstats dropcidrgroup getcidrgroupsofip invalidatecidrpermissionscache listcidrgroups
 		reloadcidrgroupscache updatecidrgroup`,
-	"there is no JVM": `gcstats sjk invalidatejmxpermissionscache`,
-	"there are no triggers":    `reloadtriggers`,
+	"there is no JVM":       `gcstats sjk invalidatejmxpermissionscache`,
+	"there are no triggers": `reloadtriggers`,
 	"it is set in cassandra.yaml, and read when a node starts": `disablebackup enablebackup statusbackup disableoldprotocolversions enableoldprotocolversions
 		getcolumnindexsize setcolumnindexsize getdefaultrf setdefaultrf setcachecapacity setcachekeystosave`,
 	"": `rebuild relocatesstables checktokenmetadata clientstats datapaths getauthcacheconfig getbatchlogreplaythrottle getconcurrency getconcurrentviewbuilders getsnapshotthrottle

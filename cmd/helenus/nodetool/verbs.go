@@ -27,6 +27,7 @@ var verbs = map[string]verb{
 	}},
 	"getguardrailsconfig": getGuardrailsVerb,
 	"setguardrailsconfig": setGuardrailsVerb,
+	"reloadssl":           {summary: "Signals Cassandra to reload SSL certificates", run: onNothing("reloadssl")},
 	"ring": {summary: "Print information about the token ring", params: "[<keyspace>]", run: tokens, options: []option{
 		{names: []string{"-r", "--resolve-ip"}, help: "Show node domain names instead of IPs"},
 	}},

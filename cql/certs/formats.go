@@ -1,0 +1,147 @@
+package certs
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pavlo-v-chernykh/keystore-go/v4"
+	"github.com/youmark/pkcs8"
+	"software.sslmate.com/src/go-pkcs12"
+)
+
+// The first bytes of the binary formats. Like Java, the node goes by the content and not by store_type.
+const (
+	magicJKS    = "\xfe\xed\xfe\xed"
+	magicJCEKS  = "\xce\xce\xce\xce"
+	magicPKCS12 = "\x30"
+)
+
+// toPEM converts a store to PEM text without a password. withKey selects the private key and its chain, instead of the
+// trusted certificates. name is the file, for errors.
+func toPEM(name string, data []byte, password string, withKey bool) (text []byte, err error) {
+	defer func() {
+		if recover() != nil { // the libraries trust some lengths
+			text, err = nil, errors.New("the store is damaged")
+		}
+	}()
+	switch {
+	case bytes.HasPrefix(data, []byte(magicJKS)):
+		text, err = fromJKS(data, password, withKey)
+	case bytes.HasPrefix(data, []byte(magicJCEKS)):
+		err = errors.New("the format JCEKS is not supported")
+	case bytes.Contains(data, []byte("-----BEGIN ")):
+		if !withKey {
+			return data, nil
+		}
+		return decryptPEM(data, password)
+	case bytes.HasPrefix(data, []byte(magicPKCS12)):
+		text, err = fromPKCS12(data, password, withKey)
+	default:
+		return nil, fmt.Errorf("%s is not a PEM, PKCS12 or JKS file", name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w. If the password is right, convert the store: "+
+			"keytool -importkeystore -srckeystore %[1]s -destkeystore store.p12 -deststoretype PKCS12", name, err)
+	}
+	return text, nil
+}
+
+func appendPEM(text []byte, kind string, der []byte) []byte {
+	return append(text, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})...)
+}
+
+func appendKey(text []byte, key any) ([]byte, error) {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return appendPEM(text, "PRIVATE KEY", der), err
+}
+
+// fromJKS uses the key with the first alias. Java trusts the certificate of a key entry too, but not its issuers.
+func fromJKS(data []byte, password string, withKey bool) (text []byte, err error) {
+	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
+	err = store.Load(bytes.NewReader(data), []byte(password))
+	// Without a password Java reads a truststore and skips its checksum.
+	if err != nil && (withKey || password != "" || !strings.Contains(err.Error(), "invalid digest")) {
+		return nil, err
+	}
+	for _, alias := range store.Aliases() {
+		chain, _ := store.GetPrivateKeyEntryCertificateChain(alias) // empty for other entries
+		switch {
+		case len(chain) > 0 && withKey:
+			for _, c := range chain {
+				text = appendPEM(text, "CERTIFICATE", c.Content)
+			}
+			entry, err := store.GetPrivateKeyEntry(alias, []byte(password))
+			return appendPEM(text, "PRIVATE KEY", entry.PrivateKey), err
+		case len(chain) > 0:
+			text = appendPEM(text, "CERTIFICATE", chain[0].Content)
+		case !withKey:
+			entry, err := store.GetTrustedCertificateEntry(alias)
+			if err != nil {
+				return nil, err
+			}
+			text = appendPEM(text, "CERTIFICATE", entry.Certificate.Content)
+		}
+	}
+	if withKey {
+		return nil, errors.New("the store has no private key")
+	}
+	return text, nil
+}
+
+// fromPKCS12 trusts all certificates of a store that also has a key.
+func fromPKCS12(data []byte, password string, withKey bool) (text []byte, err error) {
+	key, leaf, others, err := pkcs12.DecodeChain(data, password)
+	list := append([]*x509.Certificate{leaf}, others...)
+	switch {
+	case err != nil && !withKey:
+		list, err = pkcs12.DecodeTrustStore(data, password)
+	case err == nil && withKey:
+		list = chainOf(leaf, others)
+		text, err = appendKey(nil, key)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range list {
+		text = appendPEM(text, "CERTIFICATE", c.Raw)
+	}
+	return text, nil
+}
+
+// chainOf returns a certificate and its issuers in order. A store can also contain unrelated certificates.
+func chainOf(leaf *x509.Certificate, others []*x509.Certificate) []*x509.Certificate {
+	chain := []*x509.Certificate{leaf}
+	for {
+		i := slices.IndexFunc(others, func(c *x509.Certificate) bool {
+			return bytes.Equal(c.RawSubject, chain[len(chain)-1].RawIssuer) && !slices.ContainsFunc(chain, c.Equal)
+		})
+		if i < 0 {
+			return chain
+		}
+		chain = append(chain, others[i])
+	}
+}
+
+// decryptPEM removes the password from a key in PKCS #8.
+func decryptPEM(data []byte, password string) (text []byte, err error) {
+	for b, rest := pem.Decode(data); b != nil; b, rest = pem.Decode(rest) {
+		if b.Type != "ENCRYPTED PRIVATE KEY" && b.Headers["DEK-Info"] == "" {
+			text = appendPEM(text, b.Type, b.Bytes)
+			continue
+		}
+		key, err := pkcs8.ParsePKCS8PrivateKey(b.Bytes, []byte(password))
+		if err != nil || password == "" {
+			return nil, errors.New("the private key cannot be decrypted. If the password is right, convert the key: " +
+				"openssl pkey -aes256 -in old.pem -out new.pem")
+		}
+		if text, err = appendKey(text, key); err != nil {
+			return nil, err
+		}
+	}
+	return text, nil
+}
