@@ -8,7 +8,7 @@ BIN       := bin/helenus
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-storage restart wide model powercuts simulate planted oracle clients clients-ring suites temporal sstables abuse release release-test narrow lint golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-storage restart wide model powercuts simulate planted oracle clients clients-ring suites temporal dashboards sstables abuse release release-test narrow lint golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -78,6 +78,9 @@ suites: build ## the drivers' own test suites against Helenus, and those of gocq
 
 temporal: build ## a Temporal server with Helenus as its database, killed under its workflows; the first run compiles for minutes
 	cd integration/temporal && $(GO) run . $(CURDIR)/$(BIN)
+
+dashboards: build ## Prometheus checks /metrics and runs the queries of public Grafana dashboards (needs git; compiles for minutes)
+	cd integration/dashboards && HELENUS_BIN=$(CURDIR)/$(BIN) ./run.sh
 
 sstables: build ## random schemas: Cassandra judges and serves our tables, we read its (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./sstables/run.sh

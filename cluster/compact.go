@@ -64,10 +64,7 @@ func unlessDropped(err error) error {
 func (n *Node) compactRanges(c *admin.Compact, t *schema.Table) ([]token.Range, error) {
 	p := n.opts.Partitioner
 	if c.Partition != "" {
-		if len(t.PartitionKey) != 1 {
-			return nil, admin.Unsupported("compaction of one partition of a table with a composite partition key")
-		}
-		key, err := t.PartitionKey[0].Type.FromString(c.Partition)
+		key, err := parseKey(t, c.Partition)
 		if err != nil {
 			return nil, admin.Argument("%v", err)
 		}
@@ -132,9 +129,6 @@ func (n *Node) Rewrite(ctx context.Context, r admin.Rewrite, tables []*schema.Ta
 	if err != nil {
 		return err
 	}
-	if r.MaxTimestamp != 0 {
-		return admin.Unsupported("upgradesstables of tables up to a timestamp")
-	}
 	if r.Kind == "scrub" && !r.NoSnapshot {
 		tag := fmt.Sprintf("pre-scrub-%d", time.Now().UnixMilli())
 		if err := n.Snapshot(ctx, tag, false, 0, tables); err != nil {
@@ -144,7 +138,11 @@ func (n *Node) Rewrite(ctx context.Context, r admin.Rewrite, tables []*schema.Ta
 	for _, t := range tables {
 		switch r.Kind {
 		case "upgradesstables":
-			err = m.Upgrade(ctx, t.ID, r.All, r.Jobs)
+			err = m.Rewrite(ctx, t.ID, r.Jobs, func(x *compaction.Table) bool {
+				return (r.All || x.Outdated()) && (r.MaxTimestamp == 0 || x.CreationMs < r.MaxTimestamp)
+			})
+		case "recompress_sstables":
+			err = n.recompress(ctx, m, t, r.Jobs)
 		case "garbagecollect":
 			by := compaction.ProvideRow
 			if r.Cells {
@@ -252,7 +250,9 @@ func (n *Node) SetAutoCompaction(on bool, tables []*schema.Table) error {
 		return err
 	}
 	for _, t := range tables {
-		m.SetAuto(t.ID, on)
+		for _, x := range append(n.IndexTables(t), t) {
+			m.SetAuto(x.ID, on)
+		}
 	}
 	return nil
 }
@@ -304,6 +304,9 @@ func (n *Node) AutoCompaction(t *schema.Table) (bool, error) {
 // CompactionThresholds implements admin.Node.
 func (n *Node) CompactionThresholds(t *schema.Table) (low, high int, err error) {
 	low, high = compaction.Thresholds(t)
+	if m := n.engine.Compactions(); m != nil {
+		low, high = m.Thresholds(t)
+	}
 	return low, high, nil
 }
 
@@ -324,12 +327,9 @@ func (n *Node) ForceCompact(ctx context.Context, t *schema.Table, keys []string)
 	if err != nil {
 		return err
 	}
-	if len(t.PartitionKey) != 1 {
-		return admin.Unsupported("compaction of single partitions of a table with a composite partition key")
-	}
 	var list [][]byte
 	for _, k := range keys {
-		v, err := t.PartitionKey[0].Type.FromString(k)
+		v, err := parseKey(t, k)
 		if err != nil {
 			return admin.Argument("%v", err)
 		}

@@ -50,19 +50,19 @@ func (n *Node) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (
 	t := n.times.time(k, rd.Table, !n.HasPeers())
 	it, err := n.coordinatorOf(ctx, "").Read(ctx, p, rd, cl)
 	if err != nil {
-		t.end()
+		t.end(err)
 		return nil, err
 	}
 	return t.rows(row.LiveFilter(it, rd.Table, rd.Now)), nil
 }
 
 // Write implements exec.Writer: ms become one atomic change.
-func (n *Node) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error {
+func (n *Node) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (err error) {
 	if len(ms) == 0 {
 		return nil
 	}
 	t := n.times.time(writes, ms[0].Table, !n.HasPeers())
-	defer t.end()
+	defer func() { t.end(err) }()
 	c := n.coordinatorOf(ctx, "Determining replicas for mutation")
 	if kind == cql.WriteBatch && n.HasPeers() && severalPartitions(ms) {
 		return c.WriteLogged(ms, cl)
@@ -114,7 +114,7 @@ func (n *Node) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consisten
 		return false, cql.Invalidf("consistency level EACH_QUORUM not compatible with replication strategy (%s)", p.Strategy.Class)
 	}
 	t := n.times.time(casWrites, rd.Table, !n.HasPeers())
-	defer t.end()
+	defer func() { t.end(err) }()
 	w := coordinator.Conditional{Placement: p, Read: rd, Serial: serial, Commit: commit}
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		return c.Decide(row.LiveFilter(it, rd.Table, rd.Now), ballot)

@@ -102,7 +102,7 @@ func (n *Node) buildViews(s *schema.Snapshot) {
 func (n *Node) buildView(ctx context.Context, t *schema.Table) {
 	log := n.opts.Log.With(slog.String("view", t.Keyspace+"."+t.Name))
 	n.tellView(ctx, statusKey(t), "STARTED")
-	if err := n.engine.BuildView(ctx, t.ID); err != nil {
+	if err := n.tuning.viewBuilders.run(ctx, func() error { return n.engine.BuildView(ctx, t.ID) }); err != nil {
 		if ctx.Err() == nil {
 			log.Error("Cannot build the materialized view: the next start tries again", slog.Any("reason", err))
 		}

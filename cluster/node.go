@@ -35,6 +35,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/sampler"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -73,6 +74,8 @@ type Options struct {
 	DefaultKeyspaceRF int
 	// MaterializedViews allows clients to create materialized views.
 	MaterializedViews bool
+	// ViewBuilders is the number of views that are built at a time; 0 means 1.
+	ViewBuilders int
 	// DefaultIndex is the class of an index created without USING. Empty means a regular index.
 	DefaultIndex string
 	// Tables holds the defaults for new tables.
@@ -108,6 +111,10 @@ type Node struct {
 	clock    micros
 	uuids    *timeUUIDs
 	facts    atomic.Pointer[Facts]
+
+	tuning    tuning
+	measured  metricsCache
+	samplings samplings
 
 	state atomic.Pointer[state]
 	// following is held while a new metadata state is applied.
@@ -165,6 +172,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 	random := newRandom()
 	n.uuids = newTimeUUIDs(random)
 	n.facts.Store(&Facts{})
+	n.tuning.set(&o)
 	n.lone.handoff = o.Handoff
 	if o.Dir != "" {
 		if err := n.takeFolder(); errors.Is(err, fs.ErrPermission) {
@@ -300,6 +308,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: hints,
 		Self:  n.self, Replica: local, Net: n.net, Clock: wall{}, Token: token, Micros: n.clock.next, Random: rand.Int64N, NewID: n.uuids.next,
+		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
 		Timeouts:  n.opts.Timeouts,
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID[id] },
 		Placement: placement, TruncatedAt: n.truncatedAt, Fence: n.fence,

@@ -95,19 +95,25 @@ func (n *Node) Info() (admin.Info, error) {
 		}
 	}
 	i.PercentRepaired = percent(repaired, all)
-	c := n.engine.Stats().Cache
-	i.OffHeap = c.HeldBytes
-	i.KeyCache = admin.Cache{
+	stats := n.engine.Stats()
+	i.OffHeap = stats.Cache.HeldBytes
+	i.KeyCache, i.RowCache, i.ChunkCache = n.caches(&stats)
+	return i, nil
+}
+
+func (n *Node) caches(stats *storage.EngineStats) (key, row, chunk admin.Cache) {
+	c := stats.Cache
+	key = admin.Cache{
 		Entries: c.Keys, Size: c.KeyBytes, Capacity: c.Budget / cacheKeyShare, Hits: c.KeyHits, Requests: c.KeyHits + c.KeyMisses,
 	}
-	r := n.engine.Stats().RowCache
-	i.RowCache = admin.Cache{Entries: r.Entries, Size: r.Bytes, Capacity: r.Budget, Hits: r.Hits, Requests: r.Requests}
+	r := stats.RowCache
+	row = admin.Cache{Entries: r.Entries, Size: r.Bytes, Capacity: r.Budget, Hits: r.Hits, Requests: r.Requests}
 	saved := &n.opts.Storage.SavedCaches
-	i.KeyCache.SavePeriod, i.RowCache.SavePeriod = int(saved.KeyPeriod.Seconds()), int(saved.RowPeriod.Seconds())
-	i.ChunkCache = admin.Cache{
+	key.SavePeriod, row.SavePeriod = int(saved.KeyPeriod.Seconds()), int(saved.RowPeriod.Seconds())
+	chunk = admin.Cache{
 		Entries: c.Pages, Size: c.PageBytes, Capacity: max(c.Budget-c.Budget/cacheKeyShare-c.HeldBytes, c.PageBytes), Hits: c.PageHits, Requests: c.PageHits + c.PageMisses,
 	}
-	return i, nil
+	return key, row, chunk
 }
 
 // cacheKeyShare says that 1/cacheKeyShare of the SSTable cache holds keys.

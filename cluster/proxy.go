@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
@@ -14,9 +16,28 @@ import (
 // proxyTimes holds the latencies of client requests in nanoseconds, by kind and by table. Source:
 // org.apache.cassandra.metrics.ClientRequestsMetricsHolder, TableMetrics.coordinatorReadLatency.
 type proxyTimes struct {
-	alone  [kinds]atomic.Int64 // requests that involved no other node
+	counts [kinds]atomic.Int64
+	failed [kinds]failures
 	kinds  [kinds]latency.Histogram
 	tables sync.Map // by id: *tableTimes
+}
+
+// failures counts the errors of one kind of request.
+type failures struct{ timeouts, unavailables, failures atomic.Int64 }
+
+func (f *failures) count(err error) {
+	e, ok := errors.AsType[*cql.Error](err)
+	if !ok {
+		return
+	}
+	switch e.Code {
+	case cql.CodeReadTimeout, cql.CodeWriteTimeout:
+		f.timeouts.Add(1)
+	case cql.CodeUnavailable:
+		f.unavailables.Add(1)
+	case cql.CodeReadFailure, cql.CodeWriteFailure:
+		f.failures.Add(1)
+	}
 }
 
 // kind is a kind of request.
@@ -39,17 +60,18 @@ const timedShare = 32
 
 // timing measures one request. The zero value measures nothing.
 type timing struct {
-	begun time.Time
-	kind  *latency.Histogram
-	table *latency.Histogram // nil for kinds without a per-table histogram
+	begun  time.Time
+	failed *failures
+	kind   *latency.Histogram
+	table  *latency.Histogram // nil for kinds without a per-table histogram
 }
 
 // time starts timing a request.
 func (p *proxyTimes) time(k kind, t *schema.Table, alone bool) timing {
-	if alone && p.alone[k].Add(1)%timedShare != 1 {
-		return timing{}
+	if p.counts[k].Add(1)%timedShare != 1 && alone {
+		return timing{failed: &p.failed[k]}
 	}
-	x := timing{begun: time.Now(), kind: &p.kinds[k]}
+	x := timing{begun: time.Now(), kind: &p.kinds[k], failed: &p.failed[k]}
 	if k <= writes {
 		x.table = &p.of(t.ID)[k]
 	}
@@ -64,8 +86,11 @@ func (p *proxyTimes) of(table schema.UUID) *tableTimes {
 	return v.(*tableTimes)
 }
 
-// end records the request's latency.
-func (t timing) end() {
+// end records the request's latency and error.
+func (t timing) end(err error) {
+	if err != nil && t.failed != nil {
+		t.failed.count(err)
+	}
 	if t.begun.IsZero() {
 		return
 	}
@@ -92,8 +117,12 @@ type timedRows struct {
 
 // Close implements row.Iterator.
 func (r *timedRows) Close() {
+	var err error
+	if r.timing.failed != nil { // not closed before
+		err = r.Err()
+	}
 	r.Iterator.Close()
-	r.timing.end()
+	r.timing.end(err)
 	r.timing = timing{}
 }
 

@@ -12,6 +12,6 @@ func BenchmarkProxyTime(b *testing.B) {
 	t := &schema.Table{ID: schema.UUID{1}}
 	b.ReportAllocs()
 	for b.Loop() {
-		p.time(writes, t, true).end()
+		p.time(writes, t, true).end(nil)
 	}
 }

@@ -88,7 +88,7 @@ func (n *Node) catchUp(ctx context.Context) error {
 
 // schemaEnv returns the inputs of schema statements other than the schema itself.
 func (n *Node) schemaEnv(s *state) *schema.Env {
-	env := &schema.Env{DataCenters: map[string]int{}, DefaultKeyspaceRF: n.opts.DefaultKeyspaceRF, Views: n.opts.MaterializedViews, DefaultIndex: n.opts.DefaultIndex, NewID: n.TimeUUID, Now: n.clock.next()}
+	env := &schema.Env{DataCenters: map[string]int{}, DefaultKeyspaceRF: int(n.tuning.defaultRF.Load()), Views: n.opts.MaterializedViews, DefaultIndex: n.opts.DefaultIndex, NewID: n.TimeUUID, Now: n.clock.next()}
 	env.Defaults = n.opts.Tables
 	for _, x := range s.topology.Nodes() {
 		env.DataCenters[x.DC]++

@@ -41,14 +41,12 @@ func (n *Node) hooks(e *storage.Engine) storage.Hooks {
 			n.noteViewIn(e, v.ID, false)
 		}
 	}}
-	if o.Incremental {
-		h.Flushed = func(t *schema.Table, f *storage.File) {
-			if b := t.Options.IncrementalBackups; b != nil && !*b {
-				return
-			}
-			if err := e.Backup(f); err != nil {
-				n.opts.Log.Error("Incremental backup", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name), slog.String("error", err.Error()))
-			}
+	h.Flushed = func(t *schema.Table, f *storage.File) {
+		if b := t.Options.IncrementalBackups; b != nil && !*b || n.tuning.backups.Load() == 0 {
+			return
+		}
+		if err := e.Backup(f); err != nil {
+			n.opts.Log.Error("Incremental backup", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name), slog.String("error", err.Error()))
 		}
 	}
 	if o.Auto {

@@ -30,6 +30,8 @@ type Facts struct {
 	Clients  func() []system.Client
 	Prepared func() []system.Prepared
 	Metrics  func() system.Metrics
+	Queries  func() []system.Query
+	Log      func() []system.LogLine
 	// Requests returns the numbers of active and completed client requests.
 	Requests func() (active, completed int64)
 	// LogLevels returns the level of each logger. SetLogLevel sets one; two empty strings reset all.
@@ -92,6 +94,9 @@ func (s source) Settings() map[string]string {
 		maps.Copy(all, f())
 	}
 	s.n.addLiveSettings(all)
+	for name, text := range s.n.tuning.changed.Range {
+		all[name.(string)] = text.(string)
+	}
 	for kind, name := range settingOfTimeout {
 		if d := *timeout(&now, kind); d != *timeout(&began, kind) {
 			all[name] = strconv.FormatInt(d.Milliseconds(), 10) + "ms"

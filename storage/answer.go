@@ -17,9 +17,10 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	if st == nil {
 		return dst, unknownTable(r.Table)
 	}
-	if times := st.metrics.read(r); times != nil {
-		begun := time.Now()
-		defer func() { times.Add(int64(time.Since(begun))) }()
+	var m *measuredSource
+	if times, measured := e.measures(st, r); measured {
+		m = &measuredSource{measurement: measurement{e: e, r: r, into: &st.metrics, times: times, begun: time.Now()}}
+		defer m.end()
 	}
 	v := st.acquire()
 	defer v.release()
@@ -32,6 +33,9 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 		src = &lookedUp{heads: src, by: by}
 	} else {
 		by.Close()
+	}
+	if m != nil {
+		m.Source, src = src, m
 	}
 	return answer.Append(dst, v.layout, r, e.boundedSource(asked{src, ctx}, r), r.Now-int64(r.Table.Options.GCGraceSeconds))
 }

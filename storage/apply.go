@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sampler"
 )
 
 // scratch holds the buffers of one write. The engine pools them.
@@ -82,6 +83,10 @@ func (e *Engine) apply(ms []request.Mutation, seen []*readState) (commit Commit,
 				break
 			}
 			st.metrics.writes.Add(1)
+			if e.samplers.Active() {
+				e.samplers.Add(sampler.Writes, ms[i].Table, ms[i].Key, 1)
+				e.samplers.Add(sampler.WriteSize, ms[i].Table, ms[i].Key, int64(request.EncodedSize(ms[i:i+1])))
+			}
 		}
 	}
 	if cap(sc.record) <= keepRecord {
@@ -133,13 +138,7 @@ func (e *Engine) tooLarge(ms []request.Mutation, size int) error {
 		if i > 0 {
 			keys = append(keys, ", "...)
 		}
-		keys = append(keys, m.Table.Name+"."...)
-		for j, c := range m.Table.PartitionKey {
-			if j > 0 {
-				keys = append(keys, ':')
-			}
-			keys = c.Type.AppendText(keys, request.KeyComponent(m.Table, m.Key, j))
-		}
+		keys = append(keys, m.Table.Name+"."+request.KeyText(m.Table, m.Key)...)
 		if len(keys) > maxTopKeys {
 			keys = append(keys[:maxTopKeys], "..."...)
 			break

@@ -23,6 +23,7 @@ import (
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/sampler"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -80,6 +81,7 @@ type Options struct {
 	// long.
 	LogSpace        int64
 	ColumnIndexSize int // column_index_size, in bytes
+	SnapshotLinks   int // snapshot_links_per_second; 0 means no limit
 	// CacheSize limits the bytes of cached SSTable pages and key positions: file_cache_size plus key_cache_size. 0
 	// means a default, a negative value no cache.
 	CacheSize int64
@@ -218,6 +220,8 @@ type Engine struct {
 	// compactions is nil in memory. The only engine lock that may be held while calling it is change.
 	compactions *compaction.Manager
 	history     history
+	samplers    sampler.Set
+	tuning      Tuning
 }
 
 // grave holds files that are no longer live and no longer used, until they are deleted.
@@ -234,6 +238,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	e.wake, e.wakeTidier, e.stop = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{})
 	e.flushes.idle.L = &e.flushes.mu
 	e.hooks.Store(&Hooks{})
+	e.setTuning()
 	if err := e.opts.validate(); err != nil {
 		return nil, err
 	}

@@ -62,6 +62,14 @@ func (e *Engine) Dir(table schema.UUID) (string, error) {
 	return st.dir, nil
 }
 
+// Dirs returns the folders with the files of a table or of an index's table; none in memory.
+func (e *Engine) Dirs(table schema.UUID) []string {
+	if st := e.storeOrIndex(table); st != nil && e.dir != "" {
+		return []string{st.dir}
+	}
+	return nil
+}
+
 // Written is a complete SSTable that is not live yet, with its manifest entry.
 type Written struct {
 	Descriptor sstable.Descriptor

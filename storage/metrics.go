@@ -23,6 +23,7 @@ type Metrics struct {
 	readTime, scanTime, writeTime, tablesPerRead latency.Histogram
 	// liveRows and tombstones sample what reads scanned.
 	liveRows, tombstones recent
+	scanned              atomic.Pointer[scanCounts]
 }
 
 // read counts a read and returns the histogram for its duration, or nil if it is not sampled.
@@ -114,6 +115,7 @@ func (e *Engine) TableStats(table schema.UUID) (TableStats, error) {
 type EngineStats struct {
 	MemtableBytes, MemtableSpace int64
 	CommitLogBytes, LogSpace     int64
+	LogRecords                   int64
 	PendingFlushes               int
 	Cache                        cache.Stats
 	RowCache                     RowCacheStats
@@ -136,7 +138,7 @@ func (e *Engine) Stats() EngineStats {
 		}
 	}
 	if e.log != nil {
-		s.CommitLogBytes = e.log.Size()
+		s.CommitLogBytes, s.LogRecords = e.log.Size(), int64(e.log.LastSequence())
 	}
 	s.Cache = e.cache.Stats()
 	if c := e.rows; c != nil {

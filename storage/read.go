@@ -26,9 +26,9 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 	if st == nil {
 		return nil, unknownTable(r.Table)
 	}
-	times := st.metrics.read(r)
+	times, measured := e.measures(st, r)
 	var begun time.Time
-	if times != nil {
+	if measured {
 		begun = time.Now()
 	}
 	var it row.Iterator
@@ -40,8 +40,8 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 	} else if it = e.bounded(e.readStore(ctx, r, st), r); len(r.Filter) > 0 {
 		it = request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter)
 	}
-	if times != nil {
-		it = &sampled{Iterator: it, begun: begun, now: r.Now, times: times, into: &st.metrics}
+	if measured {
+		it = &measuredRows{it, measurement{e: e, r: r, into: &st.metrics, times: times, begun: begun}}
 	}
 	return it, nil
 }

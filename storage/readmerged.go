@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/rowcache"
+	"github.com/helenusdb/helenus/storage/sampler"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -217,6 +218,9 @@ func (s *lookups) lookup(tok token.Token, key []byte, slices []row.Slice) *row.P
 	s.asked = 0
 	p := s.merged(tok, key, slices)
 	s.store.metrics.tablesPerRead.Add(s.asked)
+	if x := &s.engine.samplers; x.Active() && !s.store.ofIndex {
+		x.Add(sampler.SSTables, s.state.layout.Table, key, s.asked)
+	}
 	return p
 }
 

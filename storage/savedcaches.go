@@ -119,7 +119,7 @@ func (e *Engine) saveKeys() error {
 		}
 		v.release() // only the names of the files are needed
 	}
-	left := atMost(e.opts.SavedCaches.Keys)
+	left := atMost(int(e.tuning.KeysToSave.Load()))
 	return e.save(savedKeys, func(w *savedWriter) {
 		e.cache.EachKey(numbers, func(file uint64, h1, h2 int64, x cache.Entry) bool {
 			w.add(file, func(b []byte) []byte {
@@ -143,7 +143,7 @@ func (e *Engine) saveRows() error {
 			tables[v.rows] = id
 		}
 	}
-	left := atMost(e.opts.SavedCaches.Rows)
+	left := atMost(int(e.tuning.RowsToSave.Load()))
 	return e.save(savedRows, func(w *savedWriter) {
 		e.rows.EachPage(func(number uint64, b []byte) bool {
 			id, ok := tables[number]

@@ -1,12 +1,8 @@
 package storage
 
 import (
-	"math"
 	"sync"
 	"time"
-
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/storage/row"
 )
 
 // sliceWindow is the period that recent covers. It discards data in two halves, see there.
@@ -56,52 +52,4 @@ func (r *recent) get(at time.Time) Recent {
 		return Recent{}
 	}
 	return Recent{Count: n, Max: max(r.now.most, r.before.most), Mean: float64(r.now.sum+r.before.sum) / float64(n)}
-}
-
-// sampled is a read whose duration, rows and tombstones are recorded when it is closed. Source:
-// org.apache.cassandra.db.ReadCommand.withMetricsRecording.
-type sampled struct {
-	row.Iterator
-	begun            time.Time
-	now              int64
-	times            *latency.Histogram
-	into             *Metrics // nil after Close
-	live, tombstones int64
-}
-
-// Static implements row.Iterator.
-func (s *sampled) Static() *row.Row {
-	r := s.Iterator.Static()
-	if r != nil {
-		s.count(r)
-	}
-	return r
-}
-
-// NextRow implements row.Iterator.
-func (s *sampled) NextRow() *row.Row {
-	r := s.Iterator.NextRow()
-	if r != nil && s.count(r) {
-		s.live++
-	}
-	return r
-}
-
-// count counts a row's tombstones and reports whether the row is live.
-func (s *sampled) count(r *row.Row) (live bool) {
-	live, dead := lifeOf(r, s.now, math.MinInt64)
-	s.tombstones += dead
-	return live
-}
-
-// Close implements row.Iterator.
-func (s *sampled) Close() {
-	s.Iterator.Close()
-	if m := s.into; m != nil {
-		at := time.Now()
-		s.times.Add(int64(at.Sub(s.begun)))
-		m.liveRows.add(s.live, at)
-		m.tombstones.add(s.tombstones, at)
-		s.into = nil
-	}
 }

@@ -38,6 +38,9 @@ type SnapshotOptions struct {
 	Now, Expires time.Time
 	// CQL returns the statements that recreate a table; nil writes no schema file.
 	CQL func(*schema.Table) string
+
+	// throttled is not set for the snapshot of a DROP or TRUNCATE, which others wait for.
+	throttled bool
 }
 
 // Snapshot is the snapshot of one table with one tag. Sizes are in bytes.
@@ -94,6 +97,7 @@ func (e *Engine) Snapshot(ctx context.Context, tag string, o SnapshotOptions, ta
 			return err
 		}
 	}
+	o.throttled = true
 	if !o.SkipFlush && len(tables) > 0 {
 		if err := e.Flush(ctx, tables...); err != nil {
 			return err
@@ -161,7 +165,11 @@ func (e *Engine) makeSnapshot(ctx context.Context, dir string, o SnapshotOptions
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := linkFiles(fsys, f, dir); err != nil {
+		links, err := linkFiles(fsys, f, dir)
+		if err == nil && o.throttled {
+			err = e.tuning.links.Wait(ctx, int64(links))
+		}
+		if err != nil {
 			return err
 		}
 		m.Files = append(m.Files, f.Descriptor().File(sstable.CompData))
@@ -192,19 +200,19 @@ func (e *Engine) makeSnapshot(ctx context.Context, dir string, o SnapshotOptions
 	return errors.Join(fsys.Rename(name+".tmp", name), fsys.SyncDir(dir))
 }
 
-// linkFiles hard-links the components of an SSTable into a folder.
-func linkFiles(fsys vfs.FS, f *File, dir string) error {
+// linkFiles hard-links the components of an SSTable into a folder, and returns their number.
+func linkFiles(fsys vfs.FS, f *File, dir string) (int, error) {
 	components, err := sstable.Components(fsys, f.dir, f.Descriptor())
 	if err != nil {
-		return err
+		return 0, err
 	}
 	for _, c := range components {
 		name := f.Descriptor().File(c)
 		if err := fsys.Link(path.Join(f.dir, name), path.Join(dir, name)); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	return nil
+	return len(components), nil
 }
 
 // writeFile writes and syncs a file.
@@ -247,7 +255,7 @@ func (e *Engine) Backup(f *File) error {
 	if err := fsys.MkdirAll(dir); err != nil {
 		return err
 	}
-	if err := linkFiles(fsys, f, dir); err != nil {
+	if _, err := linkFiles(fsys, f, dir); err != nil {
 		return err
 	}
 	return errors.Join(fsys.SyncDir(dir), fsys.SyncDir(f.dir))

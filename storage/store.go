@@ -177,6 +177,11 @@ func redefined(v *readState, t *schema.Table, indexes []*index.Index) func(*read
 
 // BuildIndex fills a new index from the table's data and returns when reads can use it.
 func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string) error {
+	return e.fillIndex(ctx, table, name, false)
+}
+
+// fillIndex implements BuildIndex. With again it also fills an index that is built.
+func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, again bool) error {
 	st := e.store(table)
 	if st == nil {
 		return ErrUnknownTable
@@ -190,7 +195,7 @@ func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string)
 	if x == nil {
 		return fmt.Errorf("index %s of table %s: %w", name, st.table.Load().Name, ErrUnknownTable)
 	}
-	if x.Built() {
+	if x.Built() && !again {
 		return nil
 	}
 	// Writes that began before the index existed are in the read state, because SetSchema waited for them at the gate.

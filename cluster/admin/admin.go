@@ -88,6 +88,8 @@ type Options struct {
 	Log   *slog.Logger
 	// Extra holds further verbs by name.
 	Extra map[string]Extra
+	// Monitor answers /metrics, /health and /ready. It may be nil.
+	Monitor http.Handler
 }
 
 // Server is the endpoint of one node.

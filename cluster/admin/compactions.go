@@ -68,6 +68,9 @@ func autoCompactions(_ context.Context, n Node, a Names) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, t := range tables {
+		tables = append(tables, n.IndexTables(t)...)
+	}
 	out := AutoCompactions{Tables: []AutoCompaction{}}
 	for _, t := range tables {
 		on, err := n.AutoCompaction(t)

@@ -16,6 +16,8 @@ type Node interface {
 	Ringer
 	Meter
 	Archiver
+	Maintainer
+	Sampler
 	Switches
 	HintKeeper
 	Mover

@@ -9,6 +9,15 @@ import (
 var routes = map[string]func(*Server, http.ResponseWriter, *http.Request) error{
 	"GET /files/snapshot": sendSnapshotFile,
 	"PUT /files/staged":   receiveStagedFile,
+
+	"GET /metrics": monitor,
+	"GET /health":  monitor,
+	"GET /ready":   monitor,
+
+	"GET /debug/pprof/profile":   sendProfile,
+	"GET /debug/pprof/heap":      sendProfile,
+	"GET /debug/pprof/allocs":    sendProfile,
+	"GET /debug/pprof/goroutine": sendProfile,
 }
 
 // route answers a request if it has a route, and reports whether it did.
@@ -29,4 +38,12 @@ func queryArguments[A any](r *http.Request) (a A, err error) {
 		return a, Argument("arguments: %v", err)
 	}
 	return a, nil
+}
+
+func monitor(s *Server, w http.ResponseWriter, r *http.Request) error {
+	if s.opts.Monitor == nil {
+		return Unsupported("this node has no metrics")
+	}
+	s.opts.Monitor.ServeHTTP(w, r)
+	return nil
 }

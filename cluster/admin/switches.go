@@ -38,8 +38,8 @@ func nativeRunning(_ context.Context, n Node, _ Nothing) (any, error) {
 	return Running{n.NativeRunning()}, nil
 }
 
-func switchNative(on bool) func(context.Context, Node, Nothing) (any, error) {
-	return func(ctx context.Context, n Node, _ Nothing) (any, error) { return nil, n.SwitchNative(ctx, on) }
+func enableNative(ctx context.Context, n Node, _ Nothing) (any, error) {
+	return nil, n.SwitchNative(ctx, true)
 }
 
 // TimeoutKinds are the names of timeouts. Source: org.apache.cassandra.tools.nodetool.GetTimeout.

@@ -103,6 +103,8 @@ type Options struct {
 	TruncatedAt func(table schema.UUID) int64
 	// Fence returns the oldest epoch whose requests the local replica accepts. Nil means 0.
 	Fence func() uint64
+	// Contended, unless nil, is told when a Paxos round has to be repeated.
+	Contended func(t *schema.Table, key []byte)
 	// Hints is nil when none are kept.
 	Hints    Hints
 	Timeouts Timeouts
@@ -134,6 +136,8 @@ type state struct {
 	paces    sync.Map // by table id: *pace
 	repairs  atomic.Int64
 	rounds   atomic.Uint32 // counts Paxos rounds; does not start at 0
+
+	contended func(*schema.Table, []byte)
 }
 
 // New returns the coordinator of a node.
@@ -154,6 +158,7 @@ func New(o Options) *Coordinator {
 	if o.Random != nil {
 		c.rounds.Store(uint32(o.Random(1 << 32)))
 	}
+	c.contended = o.Contended
 	c.SetTimeouts(o.Timeouts)
 	return c
 }

@@ -167,6 +167,9 @@ func (c *Coordinator) author() (id [8]byte) {
 // again retries after a backoff, because another proposer is competing for the partition.
 func (r *round) again() {
 	r.contentions++
+	if f := r.c.contended; f != nil {
+		f(r.rd.Table, r.rd.Keys[0])
+	}
 	wait := min(firstBackoff<<min(r.contentions, 10), lastBackoff)
 	r.c.clock.AfterFunc(time.Duration(r.c.random(int64(wait))), func() {
 		r.elect()

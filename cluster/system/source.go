@@ -23,6 +23,7 @@ type Source interface {
 	Tasks() []Task
 	BuiltViews() []BuiltView
 	Ring
+	Activity
 }
 
 // BuiltView is a row of system.built_views.

@@ -102,6 +102,18 @@ var makers = map[string]func(Source, func(record)){
 	"system_views.batch_metrics": batchMetrics,
 	"system_views.sstable_tasks": tasks,
 
+	"system_views.disk_usage":           perTable(func(t *TableFigures) record { return mebibytes(t.Disk) }),
+	"system_views.max_partition_size":   perTable(func(t *TableFigures) record { return mebibytes(t.MaxPartition) }),
+	"system_views.max_sstable_size":     perTable(func(t *TableFigures) record { return mebibytes(t.MaxSSTable) }),
+	"system_views.max_sstable_duration": perTable(func(t *TableFigures) record { return record{"max_sstable_duration": long(t.MaxDuration)} }),
+	"system_views.rows_per_read":        perTable(func(t *TableFigures) record { return t.Rows.record() }),
+	"system_views.tombstones_per_read":  perTable(func(t *TableFigures) record { return t.Tombstones.record() }),
+	"system_views.snapshots":            snapshots,
+	"system_views.sai_column_indexes":   attachedIndexes,
+	"system_views.queries":              queries,
+	"system_views.system_logs":          systemLogs,
+	"system_views.system_properties":    systemProperties,
+
 	"system_views.gossip_info":               gossipInfo,
 	"system_views.internode_inbound":         internode(Source.Inbound),
 	"system_views.internode_outbound":        internode(Source.Outbound),

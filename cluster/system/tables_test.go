@@ -79,6 +79,14 @@ func (node) Estimates() []Estimate {
 }
 func (node) Latencies() []TableLatencies { return []TableLatencies{{Keyspace: "ks", Table: "t"}} }
 
+func (node) TableFigures() []TableFigures { return []TableFigures{{Keyspace: "ks", Table: "t"}} }
+func (node) Snapshots() []Snapshot {
+	return []Snapshot{{Name: "s", Keyspace: "ks", Table: "t", Expires: 1}}
+}
+func (node) AttachedIndexes() []AttachedIndex { return []AttachedIndex{{Keyspace: "ks", Name: "i"}} }
+func (node) Queries() []Query                 { return []Query{{ID: "1"}} }
+func (node) Log() []LogLine                   { return []LogLine{{At: 1}, {At: 1}} }
+
 func newNode() (*Tables, *schema.Snapshot) {
 	s := schema.NewSnapshot(Keyspaces()...)
 	return New(node{s}, token.Murmur3{}), s
@@ -143,7 +151,7 @@ func TestEveryTable(t *testing.T) {
 			}
 		}
 	}
-	if filled != 31 {
+	if filled != 42 {
 		t.Errorf("%d tables have rows", filled)
 	}
 }

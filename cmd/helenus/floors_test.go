@@ -42,6 +42,7 @@ var floors = map[string]string{
 	"storage/format":       "storage/vfs",
 	"storage/commitlog":    "storage/format storage/vfs",
 	"storage/slab":         "",
+	"storage/sampler":      "cql/schema",
 	"storage/cache":        "",
 	"storage/sstable":      "cql/guardrail cql/schema cql/token cql/types storage/cache storage/row storage/vfs",
 	"storage/merge":        "cql/schema cql/token storage/row",
@@ -51,7 +52,7 @@ var floors = map[string]string{
 	"storage/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/index":        "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/answer":       "cql/schema cql/token storage/merge storage/request storage/row",
-	"storage": "cql cql/guardrail cql/latency cql/schema cql/token cql/types " +
+	"storage": "cql cql/guardrail cql/latency cql/schema cql/token cql/types storage/sampler " +
 		"storage/answer storage/cache storage/commitlog storage/compaction storage/format storage/index storage/materialized storage/memtable storage/merge storage/request " +
 		"storage/row storage/rowcache storage/sstable storage/vfs",
 	"cluster/ring":        "cql cql/schema cql/token",
@@ -68,13 +69,14 @@ var floors = map[string]string{
 	"cluster/coordinator": "cql cql/latency cql/schema cql/token cluster/messaging cluster/paxos cluster/ring storage/answer storage/merge storage/request storage/row",
 	"cluster/upkeep":      "cql/token",
 	"cluster/system":      "cql cql/schema cql/token cql/types storage/request storage/row",
+	"cluster/metrics":     "cluster/admin cluster/system cql/latency cql/schema storage storage/compaction",
 	"cluster/admin":       "cql cql/schema",
-	"cluster": "cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types " +
+	"cluster": "cluster/metrics cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/replica cluster/ring cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",
 	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/instance cmd/helenus/localring cmd/helenus/nodetool cql cql/schema parser planner storage/sstable storage/vfs",
-	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cmd/helenus/config cql cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/token cql/wire planner/access planner/exec storage storage/vfs",
+	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/system cmd/helenus/config cql cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/token cql/wire planner/access planner/exec storage storage/vfs",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -70,6 +71,8 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	fs.StringVar(&f.AdminAddress, "admin-address", "127.0.0.1", "address for nodetool; beyond loopback only with a token")
 	fs.IntVar(&f.AdminPort, "admin-port", admin.DefaultPort, "port for nodetool; 0 takes a free one")
 	fs.StringVar(&f.AdminTokenFile, "admin-token-file", "", "file with the token that nodetool must bring as its password")
+	fs.StringVar(&f.MetricsAddress, "metrics-address", "", "HOST:PORT for /metrics, /health and /ready without a token")
+	fs.StringVar(&f.MetricsNames, "metrics-names", "exporter", "names of the metrics: exporter or jmx")
 	fs.String("data-dir", def.DataDir, "folder of the data")
 	fs.String("listen-address", def.RPCAddress, "address for CQL clients")
 	fs.Int("port", def.NativePort, "port for CQL clients; 0 takes a free one")
@@ -87,6 +90,15 @@ func nodeCommand(f *startFlags) *cobra.Command {
 		f.AdminGiven = fs.Changed("admin-port")
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		f.Stop, f.Reconfigure = cancel, func() (*config.Config, error) {
+			given, err := environment(fs)
+			if err != nil {
+				return nil, err
+			}
+			return configure(f, fs, given, slog.New(slog.DiscardHandler))
+		}
 		return serve(ctx, cfg, f, log)
 	}
 	return cmd

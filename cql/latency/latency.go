@@ -14,6 +14,7 @@ type Histogram struct {
 	buckets  [496]atomic.Int64
 	sum, min atomic.Int64 // min is the lowest value plus one, 0 if there is none
 	max      atomic.Int64
+	window   atomic.Pointer[window] // nil until Summary needs it
 }
 
 // Each power of two has 2^subBits buckets.

@@ -50,6 +50,26 @@ func (x *Index) attached() *Attached {
 // Analyzes reports whether texts are normalised before they are compared.
 func (a *Attached) Analyzes() bool { return a != nil && (a.anyCase || a.normalize || a.ascii) }
 
+// Analyzer describes the analyzer of a storage-attached index, as system_views.sai_column_indexes does.
+func (x *Index) Analyzer() string {
+	if a := x.Attached; a.Analyzes() {
+		return fmt.Sprintf("NonTokenizingAnalyzer{caseSensitive=%t, normalized=%t, ascii=%t}", !a.anyCase, a.normalize, a.ascii)
+	}
+	return "NoOpAnalyzer"
+}
+
+// IsLiteral reports whether Cassandra would index the values as strings rather than as numbers.
+func (x *Index) IsLiteral() bool {
+	t := x.Column.Type
+	switch x.Target {
+	case TargetKeys:
+		t = t.Elems[0]
+	case TargetValues:
+		t = t.Elems[len(t.Elems)-1]
+	}
+	return t.Kind == types.Text || t.Kind == types.Ascii || t.Kind == types.Boolean || len(t.Elems) > 0 && t.Kind != types.Vector
+}
+
 // Term returns the normalised form of a text.
 func (a *Attached) Term(v []byte) []byte {
 	s := string(v)

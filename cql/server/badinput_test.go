@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -687,7 +688,9 @@ func TestGarbage(t *testing.T) {
 
 // TestOldest checks that a server with older versions disabled says so, and supports the remaining ones.
 func TestOldest(t *testing.T) {
-	_, addr := start(t, Options{Oldest: cql.V5})
+	var only atomic.Bool
+	_, addr := start(t, Options{OnlyV5: &only})
+	only.Store(true)
 	old := dial(t, addr, cql.V4)
 	old.send(3, wire.OpOptions, nil)
 	old.wantError(3, cql.CodeProtocol, "Rejecting Protocol Version 4/v4 < 5/v5.")

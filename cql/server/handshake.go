@@ -41,6 +41,7 @@ func (c *Conn) startup(e *wire.Envelope) bool {
 		c.throw = c.srv.limits.ThrowOnOverload
 	}
 	c.version.Store(uint32(e.Version))
+	c.srv.history.connected(e.Version, c.remote.Addr())
 	c.identity.Store(&identity{options: s.Options})
 	c.dec.SetReady(e.Version, s.Compression)
 	// All messages after this answer are compressed and, in v5, sent in segments. In v3 and v4 the answer itself is
@@ -81,10 +82,12 @@ func (c *Conn) login(e *wire.Envelope) bool {
 	user, err := c.srv.auth.Login(token)
 	if err != nil {
 		c.authFails++
+		c.srv.history.failedLogins.Add(1)
 		c.refuse(e, err)
 		return c.authFails < maxAuthFailures
 	}
 	c.identity.Store(&identity{options: c.identity.Load().options, user: user})
+	c.srv.history.logins.Add(1)
 	c.send(e.Version, e.Stream, wire.OpAuthSuccess, nullToken)
 	c.ready()
 	return true

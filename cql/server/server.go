@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"crypto/tls"
@@ -28,8 +29,10 @@ type Options struct {
 	Auth Authenticator
 	// Limits bounds what clients can do; its zero value means the defaults.
 	Limits Limits
-	// Oldest, unless 0, is the lowest accepted protocol version (native_transport_allow_older_protocols).
-	Oldest cql.Version
+	// OnlyV5, while it is true, refuses new connections with older versions (native_transport_allow_older_protocols). It may be nil.
+	OnlyV5 *atomic.Bool
+	// History records connections and logins. It may be nil.
+	History *History
 	// Settle, unless nil, is called before anything is sent. It must make sure that a kill of the process does not lose
 	// data that clients are told about. If it returns an error, the connection is closed instead.
 	Settle func() error
@@ -43,7 +46,8 @@ type Server struct {
 	auth    Authenticator
 	settle  func() error
 	limits  Limits
-	oldest  cql.Version
+	onlyV5  *atomic.Bool
+	history *History
 	log     *slog.Logger
 	rate    *rate.Limiter // nil without a limit
 	budget  budget        // for running requests and unread answers
@@ -80,10 +84,11 @@ var ErrClosed = errors.New("server closed")
 // New returns a server without listeners.
 func New(o Options) *Server {
 	s := &Server{
-		handler: o.Handler, auth: o.Auth, settle: o.Settle, limits: o.Limits.withDefaults(), oldest: o.Oldest, log: o.Logger,
+		handler: o.Handler, auth: o.Auth, settle: o.Settle, limits: o.Limits.withDefaults(), log: o.Logger,
 		listeners: make(map[net.Listener]struct{}), conns: make(map[*Conn]struct{}), places: make(map[*Conn]*list.Element),
 		addresses: make(map[netip.Addr]*address), done: make(chan struct{}), ended: make(chan struct{}),
 	}
+	s.onlyV5, s.history = cmp.Or(o.OnlyV5, new(atomic.Bool)), cmp.Or(o.History, new(History))
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -141,7 +146,10 @@ func (s *Server) Serve(l net.Listener) error {
 // start starts to serve an accepted connection, or rejects it.
 func (s *Server) start(nc net.Conn) {
 	c := &Conn{srv: s, net: nc, id: s.lastID.Add(1), remote: addrPort(nc.RemoteAddr()), room: make(chan struct{}, 1)}
-	c.dec = wire.Decoder{MaxFrame: s.limits.MaxFrame, Limited: true, Oldest: s.oldest, Channel: c.String(), Reserve: c.reserve}
+	c.dec = wire.Decoder{MaxFrame: s.limits.MaxFrame, Limited: true, Channel: c.String(), Reserve: c.reserve}
+	if s.onlyV5.Load() {
+		c.dec.Oldest = cql.V5
+	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.born = s.now()
 	var oldest *Conn

@@ -3,7 +3,9 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +18,8 @@ import (
 type Watch struct {
 	Limit time.Duration
 	Late  func() error
+	// Text describes the request to operators. It must not contain secrets.
+	Text string
 }
 
 // errLate ends the context of a request that was answered because of its timeout.
@@ -99,4 +103,22 @@ func (r *Request) answerLate(err error) {
 	c.enqueue(out)
 	c.srv.lost.Add(1)
 	c.left()
+}
+
+// Running is a request that was moved with Go and has not returned.
+type Running struct {
+	Task    string
+	Arrived time.Time
+}
+
+// Running returns those requests. It shortens long texts.
+func (s *Server) Running() (out []Running) {
+	for _, c := range s.all() {
+		c.watches.mu.Lock()
+		for w := c.watches.first; w != nil; w = w.next {
+			out = append(out, Running{strings.TrimSpace(fmt.Sprintf("%v %.1000s", w.request.Opcode, w.watch.Text)), w.request.Arrived})
+		}
+		c.watches.mu.Unlock()
+	}
+	return out
 }

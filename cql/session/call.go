@@ -30,6 +30,7 @@ type call struct {
 	lits    []parser.Literal
 	texts   []string // the texts of lits. Never the literals of a prepared statement, which are shared
 	key     []byte   // keyspace, a zero byte, shape
+	queried string   // the text of a QUERY
 	recent  recent
 	out     sink
 	turn    *turn // set for a read that takes turns with others
@@ -74,6 +75,7 @@ func (k *call) drop() {
 	clear(k.batch.Items)
 	clear(k.texts)
 	clear(k.lits)
+	k.queried = ""
 	k.env.Values, k.env.Literals, k.opts.PagingState = nil, nil, nil
 	k.out.st, k.out.have, k.out.rows = nil, nil, wire.RowsWriter{}
 }
@@ -91,9 +93,9 @@ func (k *call) endTrace() {
 func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	switch {
 	case k.h.heavy(st):
-		k.r.Go(k.h.late(st.plan, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
+		k.r.Go(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
 	case k.h.waits(st):
-		k.r.Go(k.h.late(st.plan, p.Consistency), func() {
+		k.r.Go(k.watch(st, p.Consistency), func() {
 			err := k.answerSmall(st, prepared, p)
 			if errors.Is(err, errTooLong) {
 				err = k.answerInTurn(st, prepared, p)
@@ -103,7 +105,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	default:
 		err := k.answerSmall(st, prepared, p)
 		if errors.Is(err, errTooLong) {
-			k.r.Go(k.h.late(st.plan, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
+			k.r.Go(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
 			return
 		}
 		k.finish(err)
@@ -262,6 +264,7 @@ func (k *call) serveQuery() {
 		return
 	}
 	text := string(k.query.Text)
+	k.queried = text
 	if k.r.Tracing() {
 		shown := withoutSecret(text)
 		k.begun("Execute CQL3 query", p, map[string]string{"query": shown})

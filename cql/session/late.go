@@ -1,12 +1,23 @@
 package session
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/planner"
 )
+
+// watch returns the timeout of a statement, with its text for system_views.queries.
+func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
+	w := k.h.late(st.plan, cl)
+	w.Text = cmp.Or(k.queried, st.text)
+	if _, ok := st.plan.Body.(*planner.AccessPlan); ok {
+		w.Text = withoutSecret(w.Text)
+	}
+	return w
+}
 
 // late returns the timeout after which the server answers for a statement that shows no progress. Silent replicas are
 // reported earlier and in detail, so this should never happen.

@@ -58,6 +58,16 @@ func (m *Manager) Pending(table schema.UUID) int {
 	return m.strategiesLocked(st).Pending(m.inventoryLocked(st))
 }
 
+// Written returns the bytes that the tasks of a table have written since the start.
+func (m *Manager) Written(table schema.UUID) int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if st := m.stores[table]; st != nil {
+		return st.written
+	}
+	return 0
+}
+
 // Running returns the running jobs, oldest first.
 func (m *Manager) Running() []Info {
 	m.mu.Lock()

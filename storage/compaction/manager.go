@@ -89,6 +89,8 @@ type member struct {
 	retry time.Time
 	// turn is the number of the store's last background task.
 	turn uint64
+	// written counts the bytes of outputs.
+	written int64
 }
 
 // NewManager returns a manager without stores. Start enables background compaction, and Close stops everything.
@@ -397,6 +399,9 @@ func (m *Manager) finished(s Store, e Entry) {
 	m.mu.Lock()
 	m.stats.Completed++
 	m.stats.Bytes += e.BytesIn
+	if st := m.stores[t.ID]; st != nil {
+		st.written += e.BytesOut
+	}
 	if len(m.history) == historySize {
 		m.history = slices.Delete(m.history, 0, 1)
 	}

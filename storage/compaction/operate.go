@@ -233,9 +233,16 @@ func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int
 // Upgrade rewrites the SSTables that do not have the current version, or with all set every one (nodetool
 // upgradesstables). It purges nothing.
 func (m *Manager) Upgrade(ctx context.Context, table schema.UUID, all bool, jobs int) error {
+	return m.Rewrite(ctx, table, jobs, func(t *Table) bool { return all || t.Outdated() })
+}
+
+// Outdated reports whether the SSTable's version is not the one that is written now.
+func (t *Table) Outdated() bool { return len(t.ID) < 2 || t.ID[:2] != currentVersion }
+
+// Rewrite writes the wanted SSTables again, one by one and without purging.
+func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want func(*Table) bool) error {
 	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
-		old := func(t *Table) bool { return all || len(t.ID) < 2 || t.ID[:2] != currentVersion }
-		return singles(v, s, Upgrade, bySize, old, func(t *Task) { t.NoPurge = true })
+		return singles(v, s, Upgrade, bySize, want, func(t *Task) { t.NoPurge = true })
 	})
 }
 

@@ -169,7 +169,7 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, inputs []Live, merged map[int]int64) (*output, error) {
 	table := inputs[0].Projection.Table()
 	layout := row.NewLayout(table)
-	out := newOutput(m.opts.FS, s, t, inputs, m.opts.Writer)
+	out := newOutput(m.opts.FS, s, t, inputs, m.writerOptions())
 	mt := &meter{ctx: ctx, job: job, limit: m.limit, merged: merged}
 	var sources []row.Source
 	for _, l := range inputs {

@@ -1,6 +1,10 @@
 package sstable
 
-import "github.com/helenusdb/helenus/cql/schema"
+import (
+	"maps"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
 
 // maxHashedKeys is the number of keys up to which a rewrite keeps their hashes in memory to size the Bloom filter exactly.
 const maxHashedKeys = 512 << 10
@@ -16,4 +20,14 @@ func (r *Reader) RewriteOptions(t *schema.Table) WriterOptions {
 		o.ExpectedKeys = keys
 	}
 	return o
+}
+
+// CompressedAs reports whether a rewrite with the options of t would use the SSTable's compression.
+func (r *Reader) CompressedAs(t *schema.Table) bool {
+	want, err := compressionOf(&t.Options, TableCompression)
+	have := r.Compression()
+	if want == nil || have == nil {
+		return err == nil && want == nil && have == nil
+	}
+	return have.Compressor == want.class && have.ChunkLength == want.chunk && have.MaxCompressed == want.maxCompressed && maps.Equal(have.Options, want.options)
 }

@@ -80,3 +80,14 @@ func (s *summary) entry(i int) (key []byte, pos int64) {
 	e := s.bytes[start:end]
 	return e[:len(e)-8], int64(binary.LittleEndian.Uint64(e[len(e)-8:]))
 }
+
+// SampleKeys returns the keys of the index summary; none for the bti format. The caller must not change them.
+func (r *Reader) SampleKeys() (keys [][]byte) {
+	if x, ok := r.index.(*bigIndex); ok {
+		for i := range x.summary.len() {
+			key, _ := x.summary.entry(i)
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}

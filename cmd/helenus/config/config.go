@@ -92,6 +92,8 @@ type Config struct {
 	AutoSnapshot              bool
 	AutoSnapshotTTL           time.Duration // 0 means never
 	IncrementalBackups        bool
+	SnapshotLinks             int
+	ViewBuilders              int
 	Archiving                 Archiving
 	Guardrails                guardrail.Config
 	Clients                   Clients

@@ -159,6 +159,8 @@ var settings = slices.Concat([]setting{
 	truth("auto_snapshot", func(c *Config) *bool { return &c.AutoSnapshot }),
 	duration("auto_snapshot_ttl", "", func(c *Config) *time.Duration { return &c.AutoSnapshotTTL }),
 	truth("incremental_backups", func(c *Config) *bool { return &c.IncrementalBackups }),
+	number("snapshot_links_per_second", func(c *Config) *int { return &c.SnapshotLinks }),
+	number("concurrent_materialized_view_builders", func(c *Config) *int { return &c.ViewBuilders }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
 }, internodeSettings, clientSettings, tableSettings, guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),

@@ -26,9 +26,9 @@ type adminEndpoint struct {
 }
 
 // startAdmin starts the admin endpoint of a node. If the default port is busy, the node runs without the endpoint.
-func startAdmin(f *Options, node *cluster.Node, extra map[string]admin.Extra, log *slog.Logger) (*adminEndpoint, error) {
+func startAdmin(f *Options, node *cluster.Node, o admin.Options) (*adminEndpoint, error) {
+	log := o.Log
 	a := &adminEndpoint{log: log}
-	o := admin.Options{Extra: extra, Log: log}
 	var err error
 	if o.Token, err = readToken(f.AdminTokenFile); err != nil {
 		return nil, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}

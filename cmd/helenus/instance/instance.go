@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -51,6 +52,12 @@ type Options struct {
 	AdminTokenFile string
 	// AdminGiven says that the port was set explicitly. A busy port is then an error.
 	AdminGiven bool
+
+	// MetricsAddress is the host:port for metrics and probes without a token; "" for none. MetricsNames is "exporter", "jmx" or "".
+	MetricsAddress, MetricsNames string
+	// Reconfigure reads the configuration again, and Stop has the process stop the node. Both may be nil.
+	Reconfigure func() (*config.Config, error)
+	Stop        func()
 }
 
 // name returns the user-facing name of a flag. See Options.Name.
@@ -74,6 +81,7 @@ type Instance struct {
 	Node     *cluster.Node
 	native   *nativeTransport
 	operator *adminEndpoint
+	monitor  monitor
 	log      *slog.Logger
 	memory   bool
 	closed   bool           // to clients, until nodetool enablebinary
@@ -102,6 +110,11 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 		return nil, ConfigError{err}
 	}
 	t := &nativeTransport{address: native, open: f.Listen, failed: make(chan error, 1), log: log, certs: encryption}
+	if h, ok := log.Handler().(*logHandler); ok {
+		t.levels = h.levels
+	}
+	log = t.recent.tap(log)
+	t.log = log
 	if t.open == nil {
 		// The listener comes first: a port that is taken must not leave a half-made folder, and system.local shows the port.
 		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
@@ -137,6 +150,9 @@ func (r *Instance) Inside(ctx context.Context) (*Insider, error) { return r.nati
 
 // open builds the node bottom-up; Close ends it top-down, also when open has failed.
 func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *Budget) error {
+	if err := r.monitor.start(f, r.native); err != nil {
+		return err
+	}
 	o, err := NodeOptions(cfg, f, b, r.native.address, r.log)
 	if err != nil {
 		return err
@@ -158,8 +174,10 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
+	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o.Internode))
+	r.monitor.watch(r.Node)
 	if !f.NoAdmin {
-		r.operator, err = startAdmin(f, r.Node, r.native.controls.verbs(), r.log)
+		r.operator, err = startAdmin(f, r.Node, admin.Options{Extra: r.native.controls.verbs(), Monitor: &r.monitor, Log: r.log})
 	}
 	return err
 }
@@ -198,6 +216,7 @@ func (r *Instance) Finish() error {
 func (r *Instance) Close() error {
 	r.stop()
 	r.tasks.Wait()
+	r.monitor.stop()
 	if r.operator != nil {
 		r.operator.stop()
 	}

@@ -15,6 +15,7 @@ import (
 // client can forge a line.
 type logHandler struct {
 	levels *logLevels
+	recent *recentLog // if set, it gets the lines instead of out
 	mu     *sync.Mutex
 	out    io.Writer
 	attrs  string
@@ -59,12 +60,18 @@ func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 		return nil
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%-5s %s %s", r.Level, r.Time.Format("2006-01-02 15:04:05,000"), escape(r.Message))
+	fmt.Fprintf(&b, "%-5s %s ", r.Level, r.Time.Format("2006-01-02 15:04:05,000"))
+	head := b.Len()
+	b.WriteString(escape(r.Message))
 	b.WriteString(h.attrs)
 	r.Attrs(func(a slog.Attr) bool {
 		appendAttr(&b, a)
 		return true
 	})
+	if h.recent != nil {
+		h.recent.add(&r, b.String()[head:])
+		return nil
+	}
 	b.WriteByte('\n')
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -79,7 +86,7 @@ func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	for _, a := range attrs {
 		appendAttr(&b, a)
 	}
-	return &logHandler{h.levels, h.mu, h.out, b.String()}
+	return &logHandler{h.levels, h.recent, h.mu, h.out, b.String()}
 }
 
 // WithGroup implements slog.Handler; groups are not shown.

@@ -20,6 +20,10 @@ type nativeTransport struct {
 	open     func(address string) (net.Listener, error)
 	options  server.Options
 	controls controls
+	history  server.History
+	onlyV5   atomic.Bool
+	recent   recentLog
+	levels   *logLevels   // nil if the log belongs to an embedding program
 	certs    *clientCerts // nil when nothing is encrypted
 	log      *slog.Logger
 	failed   chan error // receives the error of an unexpected stop

@@ -16,7 +16,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -66,6 +65,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	}
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
+	o.ViewBuilders, o.Storage.SnapshotLinks = cfg.ViewBuilders, cfg.SnapshotLinks
 	hints := cfg.Internode.Hints
 	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
 	switch {
@@ -211,12 +211,9 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		}[cfg.ExpirationOverflow],
 		Trace: func(s session.TraceStart) session.Trace { return node.NewTrace(s.Client, s.Request, s.Parameters) },
 	})
-	oldest := cql.V3
-	if !cfg.OlderProtocols {
-		oldest = cql.V5
-	}
+	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
-		Oldest:  oldest,
+		OnlyV5: &native.onlyV5, History: &native.history,
 		Handler: sessions, Settle: node.Settle, Logger: native.log,
 		Limits: server.Limits{
 			MaxFrame: int(cfg.MaxFrameBytes), MaxBytes: b.requests, MaxLargeBytes: b.large,
@@ -253,10 +250,10 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Clients:  func() []cluster.ClientFacts { return clientFacts(native.clients()) },
 		Prepared: func() []cluster.PreparedFacts { return preparedFacts(sessions) },
 		Metrics:  func() cluster.MetricFacts { return metricFacts(sessions) },
-		Requests: native.requests,
+		Requests: native.requests, Queries: native.queries, Log: native.recent.all,
 	}
-	if h, ok := native.log.Handler().(*logHandler); ok {
-		facts.LogLevels, facts.SetLogLevel = h.levels.all, h.levels.set
+	if l := native.levels; l != nil {
+		facts.LogLevels, facts.SetLogLevel = l.all, l.set
 	}
 	node.SetFacts(facts)
 	node.SetNative(native)

@@ -8,25 +8,22 @@ import (
 // absent maps the unsupported verbs of Cassandra's nodetool to the reason, so that users do not suspect a typo. Source:
 // nodetool help of Cassandra 5.0.6.
 var absent = reasons(map[string]string{
-	"a node joins, and goes on with it after a restart, by itself":                             `bootstrap join`,
-	"tokens of a node do not change while it is in the ring":                                   `move`,
-	"data are copied as fast as reads allow":                                                   `getinterdcstreamthroughput getstreamthroughput setinterdcstreamthroughput setstreamthroughput`,
-	"a node that is to end gets SIGTERM, which answers its clients and puts all on disk first": `stopdaemon`,
-	"seeds are read when a node starts":                                                        `getseeds reloadseeds`,
-	"schema changes are one log, in which no node can fall out of step":                        `reloadlocalschema resetlocalschema`,
-	"there is no audit log":                                                                    `disableauditlog enableauditlog getauditlog`,
-	"there is no log of full queries":                                                          `disablefullquerylog enablefullquerylog getfullquerylog resetfullquerylog`,
+	"a node joins, and goes on with it after a restart, by itself": `bootstrap join`,
+	"tokens of a node do not change while it is in the ring":       `move`,
+	"data are copied as fast as reads allow":                       `getinterdcstreamthroughput getstreamthroughput setinterdcstreamthroughput setstreamthroughput`,
+	"there is no audit log":                                        `disableauditlog enableauditlog getauditlog`,
+	"there is no log of full queries":                              `disablefullquerylog enablefullquerylog getfullquerylog resetfullquerylog`,
 	"addresses of clients are in no groups": `cidrfilteringstats dropcidrgroup getcidrgroupsofip invalidatecidrpermissionscache listcidrgroups
 		reloadcidrgroupscache updatecidrgroup`,
-	"there is no JVM":       `gcstats sjk invalidatejmxpermissionscache`,
+	"there is no JVM":       `sjk invalidatejmxpermissionscache`,
 	"there are no triggers": `reloadtriggers`,
-	"it is set in cassandra.yaml, and read when a node starts": `disablebackup enablebackup statusbackup disableoldprotocolversions enableoldprotocolversions
-		getcolumnindexsize setcolumnindexsize getdefaultrf setdefaultrf setcachecapacity setcachekeystosave`,
-	"": `rebuild relocatesstables checktokenmetadata clientstats datapaths getauthcacheconfig getbatchlogreplaythrottle getconcurrency getconcurrentviewbuilders getsnapshotthrottle
-		gettraceprobability profileload invalidatecountercache invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache
-		invalidaterolescache rangekeysample rebuild_index recompress_sstables refreshsizeestimates replaybatchlog setauthcacheconfig
-		setbatchlogreplaythrottle setcompactionthreshold setconcurrency setconcurrentviewbuilders setsnapshotthrottle
-		settraceprobability toppartitions viewbuildstatus`,
+	"":                      `rebuild getauthcacheconfig gettraceprobability invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache invalidaterolescache setauthcacheconfig settraceprobability`,
+
+	"schema changes are one log, in which no node can fall out of step":                                          `resetlocalschema`,
+	"the ring is one log on all nodes, and gossip has no copy of it that could differ":                           `checktokenmetadata`,
+	"requests run on goroutines, not in pools; native_transport_max_request_data_in_flight bounds them":          `getconcurrency setconcurrency`,
+	"logged batches are replayed without a limit of bytes per second":                                            `getbatchlogreplaythrottle setbatchlogreplaythrottle`,
+	"the caches get their share of memory_limit at the start: set key_cache_size or row_cache_size, and restart": `setcachecapacity`,
 })
 
 // reasons turns lists of verbs by reason into reasons by verb.

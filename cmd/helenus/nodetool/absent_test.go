@@ -2,6 +2,8 @@ package nodetool
 
 import (
 	"bytes"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -22,5 +24,28 @@ func TestAbsentVerbs(t *testing.T) {
 	}
 	if !strings.Contains(absence("move").Error(), "tokens of a node do not change") {
 		t.Error(absence("move"))
+	}
+}
+
+// TestCassandrasVerbs goes through the verbs and options that nodetool help of Cassandra 5.0.6 lists.
+func TestCassandrasVerbs(t *testing.T) {
+	text, err := os.ReadFile("testdata/options.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		words := strings.Fields(line)
+		v, ok := verbs[words[0]]
+		if !ok {
+			if absence(words[0]) == nil && words[0] != "help" {
+				t.Errorf("%s is missing, and nothing says why", words[0])
+			}
+			continue
+		}
+		for _, name := range words[1:] {
+			if !slices.ContainsFunc(append(v.options, format), func(o option) bool { return slices.Contains(o.names, name) }) {
+				t.Errorf("%s has no option %s", words[0], name)
+			}
+		}
 	}
 }

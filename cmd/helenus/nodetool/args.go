@@ -1,6 +1,7 @@
 package nodetool
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -10,6 +11,8 @@ type option struct {
 	names []string
 	value string // what its value is called, "" for an option without one
 	help  string
+	// absent says why an option of Cassandra's is refused; "" if it is supported.
+	absent string
 }
 
 // call returns the option's usage text.
@@ -94,6 +97,8 @@ func (p *parsed) option(options []option, args []string) (n int, err error) {
 	}
 	o := options[i]
 	switch {
+	case o.absent != "":
+		return 0, fmt.Errorf("%s is not supported: %s", name, o.absent)
 	case o.value == "" && joined:
 		return 0, wrongUse("Found unexpected parameters: [%s]", args[0])
 	case o.value == "" || joined:

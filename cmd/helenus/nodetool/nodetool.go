@@ -7,6 +7,7 @@
 package nodetool
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -154,6 +155,24 @@ func ask[A, R any](ctx context.Context, c *call, verb string, args A) (r R, done
 	return r, false, nil
 }
 
+// show calls a verb and prints its answer with print, unless -F asks for another format.
+func show[A, R any](ctx context.Context, c *call, verb string, args A, print func(R)) error {
+	r, done, err := ask[A, R](ctx, c, verb, args)
+	if err == nil && !done {
+		print(r)
+	}
+	return err
+}
+
+// joined returns the verbs of several lists.
+func joined(lists ...map[string]verb) map[string]verb {
+	all := map[string]verb{}
+	for _, list := range lists {
+		maps.Copy(all, list)
+	}
+	return all
+}
+
 // act calls a verb that answers nothing.
 func act[A any](ctx context.Context, c *call, verb string, args A) error {
 	_, _, err := ask[A, struct{}](ctx, c, verb, args)
@@ -227,7 +246,7 @@ func help(names []string, out io.Writer) error {
 	}
 	fmt.Fprint(out, "\n\nOPTIONS\n")
 	for _, o := range append(options, globals...) {
-		fmt.Fprintf(out, "        %s\n            %s\n", strings.Join(o.names, ", "), o.help)
+		fmt.Fprintf(out, "        %s\n            %s\n", strings.Join(o.names, ", "), cmp.Or(o.help, "Not supported: "+o.absent))
 	}
 	return nil
 }

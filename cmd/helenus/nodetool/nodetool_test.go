@@ -301,6 +301,16 @@ func TestFormats(t *testing.T) {
 			args = append(args, "ks", "t")
 		case "forcecompact":
 			args = append(args, "ks", "t", "1")
+		case "setdefaultrf", "setsnapshotthrottle", "setconcurrentviewbuilders", "setcolumnindexsize":
+			args = append(args, "1")
+		case "setcachekeystosave", "rebuild_index":
+			args = append(args, "1", "2", "3")
+		case "setcompactionthreshold":
+			args = append(args, "ks", "t", "2", "4")
+		case "viewbuildstatus":
+			args = append(args, "ks.v")
+		case "stopdaemon":
+			n.answers["version"] = &admin.Error{Message: "stopped"}
 		case "refresh":
 			args = append(args, "ks", "t")
 		case "import":

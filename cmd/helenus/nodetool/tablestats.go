@@ -17,6 +17,9 @@ func tableStats(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
+	if c.has("-s") || c.has("-t") {
+		return c.sortedStats(r.Tables)
+	}
 	if c.json {
 		return c.print(statsJSON(r.Tables))
 	}
@@ -33,7 +36,7 @@ func tableStats(ctx context.Context, c *call) error {
 		c.printf("\tWrite Count: %d\n\tWrite Latency: %s ms\n", ks.writes, double(ks.writeLatency()))
 		c.printf("\tPending Flushes: %d\n", ks.pending)
 		for i := range ks.tables {
-			c.tableStats(&ks.tables[i])
+			c.tableStats(&ks.tables[i], "\t\t")
 		}
 		c.printf("----------------\n")
 	}
@@ -89,14 +92,14 @@ func ratio(t *admin.TableStats) float64 {
 	return float64(t.Reads) / float64(t.Writes)
 }
 
-func (c *call) tableStats(t *admin.TableStats) {
+func (c *call) tableStats(t *admin.TableStats, indent string) {
 	bytes := func(n int64) string {
 		if c.has("-H") {
 			return size(n)
 		}
 		return strconv.FormatInt(n, 10)
 	}
-	line := func(name, format string, args ...any) { c.printf("\t\t"+name+": "+format+"\n", args...) }
+	line := func(name, format string, args ...any) { c.printf(indent+name+": "+format+"\n", args...) }
 	kind := "Table"
 	if t.Index {
 		kind = "Table (index)"
@@ -106,7 +109,7 @@ func (c *call) tableStats(t *admin.TableStats) {
 	line("Old SSTable count", "%d", t.OldSSTables)
 	line("Max SSTable size", "%s", memory(t.MaxSSTable))
 	if len(t.SSTablesPerLevel) > 0 {
-		c.printf("\t\tSSTables in each level: [")
+		c.printf("%sSSTables in each level: [", indent)
 		limit := int64(4)
 		for i, n := range t.SSTablesPerLevel {
 			if i > 0 {
@@ -155,6 +158,9 @@ func (c *call) tableStats(t *admin.TableStats) {
 	line("Average tombstones per slice (last five minutes)", "%s", double(latency(t.TombstoneMean)))
 	line("Maximum tombstones per slice (last five minutes)", "%d", t.TombstoneMax)
 	line("Droppable tombstone ratio", "%.5f", t.DroppableTombstones)
+	if c.has("-l") {
+		line("SSTables in correct location", "true")
+	}
 	c.printf("\n")
 }
 

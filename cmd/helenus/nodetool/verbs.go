@@ -15,12 +15,13 @@ import (
 const keyspaceTables = "[<keyspace> <tables>...]"
 
 // verbs are all commands, by name.
-var verbs = map[string]verb{
+var verbs = joined(tuningVerbs, maintenanceVerbs, map[string]verb{
 	"version": {summary: "Print cassandra version", run: version, options: []option{
 		{names: []string{"-v", "--verbose"}, help: "Include additional information"},
 	}},
 	"info": {summary: "Print node information (uptime, load, ...)", run: info, options: []option{
 		{names: []string{"-T", "--tokens"}, help: "Display all tokens"},
+		{names: []string{"-O", "--out-of-range-ops"}, absent: "replicas refuse requests that were made for an older ring, and do not count them"},
 	}},
 	"status": {summary: "Print cluster information (state, load, IDs, ...)", params: "[<keyspace>]", run: status, options: []option{
 		{names: []string{"-r", "--resolve-ip"}, help: "Show node domain names instead of IPs"},
@@ -50,7 +51,7 @@ var verbs = map[string]verb{
 	"disablegossip":    {summary: "Disable gossip (effectively marking the node down)", run: onNothing("disablegossip")},
 	"statusbinary":     {summary: "Status of native transport (binary protocol)", run: running("statusbinary")},
 	"enablebinary":     {summary: "Reenable native transport (binary protocol)", run: onNothing("enablebinary")},
-	"disablebinary":    {summary: "Disable native transport (binary protocol)", run: onNothing("disablebinary")},
+	"disablebinary":    {summary: "Disable native transport (binary protocol)", run: disableBinary, options: []option{forceStop}},
 	"gettimeout":       {summary: "Print the timeout of the given type in ms", params: "<timeout_type>", run: getTimeout},
 	"settimeout":       {summary: "Set the specified timeout in ms, or 0 to disable timeout", params: "<timeout_type> <timeout_in_ms>", run: setTimeout},
 	"getlogginglevels": {summary: "Get the runtime logging levels", run: getLevels},
@@ -102,6 +103,7 @@ var verbs = map[string]verb{
 		jobs,
 		{names: []string{"-n", "--no-validate"}, help: "Do not validate columns using column validator"},
 		{names: []string{"-ns", "--no-snapshot"}, help: "Make no snapshot of the tables first"},
+		{names: []string{"-r", "--reinsert-overflowed-ttl"}, absent: "only Cassandra before 3.11.2 wrote such rows: scrub them with Cassandra"},
 		{names: []string{"-s", "--skip-corrupted"}, help: "Skip corrupted partitions even when scrubbing counter tables"},
 	}},
 	"upgradesstables": {
@@ -167,6 +169,9 @@ var verbs = map[string]verb{
 	"tablestats": {summary: "Print statistics on tables", params: "[<keyspace.table>...]", run: tableStats, options: []option{
 		human,
 		{names: []string{"-i"}, help: "Ignore the list of tables and display the remaining tables"},
+		{names: []string{"-l", "--sstable-location-check"}, help: "Show whether the sstables are on the right disk, which any disk is"},
+		{names: []string{"-s", "--sort"}, value: "sort_key", help: "Sort the tables by a figure, named as with -F json"},
+		{names: []string{"-t", "--top"}, value: "top", help: "Show only the first tables of that order"},
 	}},
 	"tablehistograms": {
 		summary: "Print statistic histograms for a given table", params: "[<keyspace> <table> | <keyspace.table>]", run: tableHistograms,
@@ -205,13 +210,15 @@ var verbs = map[string]verb{
 		{names: []string{"-c", "--no-invalidate-caches"}, help: "Don't invalidate the row cache when importing"},
 		{names: []string{"-e", "--extended-verify"}, help: "Run an extended verify, verifying all values in the new sstables"},
 		{names: []string{"-l", "--keep-level"}, help: "Keep the level on the new sstables"},
+		{names: []string{"-niv", "--no-index-validation"}, help: "No effect: indexes are always built from the imported rows"},
+		{names: []string{"-ri", "--require-index-components"}, absent: "indexes are always built from the imported rows"},
 		{names: []string{"-p", "--copy-data"}, help: "Copy data from source directories instead of moving them"},
 		{names: []string{"-q", "--quick"}, help: "Do a quick import without verifying sstables, clearing row cache or checking tokens"},
 		{names: []string{"-r", "--keep-repaired"}, help: "Keep any repaired information from the sstables"},
 		{names: []string{"-t", "--no-tokens"}, help: "Don't verify that all tokens in the new sstable are owned by the current node"},
 		{names: []string{"-v", "--no-verify"}, help: "Don't verify new sstables"},
 	}},
-}
+})
 
 // Options that several verbs have.
 var (

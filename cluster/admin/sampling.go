@@ -1,0 +1,91 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Sampler is what profileload needs of a node.
+type Sampler interface {
+	Sample(ctx context.Context, s Sampling) (Samples, error)
+	// ScheduleSampling samples again and again, and logs the results.
+	ScheduleSampling(s Sampling) error
+	// StopSampling stops the schedules for the tables of s.
+	StopSampling(s Sampling) error
+	ScheduledSamplings() []Sampling
+}
+
+// Samplers are the names of what can be sampled, in the order of sampler.Kind.
+var Samplers = []string{"READS", "WRITES", "LOCAL_READ_TIME", "READ_ROW_COUNT", "READ_TOMBSTONE_COUNT", "READ_SSTABLE_COUNT", "WRITE_SIZE", "CAS_CONTENTIONS"}
+
+// Sampling is the arguments of profileload. An empty keyspace or table means all. Times are milliseconds.
+type Sampling struct {
+	Keyspace string   `json:"keyspace,omitempty"`
+	Table    string   `json:"table,omitempty"`
+	Samplers []string `json:"samplers"`
+	Capacity int      `json:"capacity"`
+	Top      int      `json:"top"`
+	Duration int64    `json:"duration"`
+	Interval int64    `json:"interval,omitempty"` // 0 for once
+}
+
+// Covers reports whether the sampling includes a table.
+func (s *Sampling) Covers(keyspace, table string) bool {
+	return (s.Keyspace == "" || s.Keyspace == keyspace) && (s.Table == "" || s.Table == table)
+}
+
+// Samples holds the result of each sampler.
+type Samples map[string][]Sample
+
+// Sample is a partition or a query. Count is at most Error too high.
+type Sample struct {
+	Table string `json:"table"`
+	Value string `json:"value"`
+	Count int64  `json:"count"`
+	Error int64  `json:"error"`
+}
+
+// Samplings is the answer to listsampling.
+type Samplings struct {
+	Scheduled []Sampling `json:"scheduled"`
+}
+
+const (
+	maxSampleCapacity = 1024
+	maxSampleTime     = 24 * time.Hour
+)
+
+func profileLoad(ctx context.Context, n Node, a Sampling) (any, error) {
+	switch {
+	case a.Top < 1:
+		return nil, Argument("TopK count (-k) option must have positive value")
+	case a.Top >= a.Capacity:
+		return nil, Argument("TopK count (-k) option must be smaller then the summary capacity (-s)")
+	case a.Capacity > maxSampleCapacity:
+		return nil, Argument("Capacity (-s) cannot exceed %d.", maxSampleCapacity)
+	case a.Duration < 1 || max(a.Duration, a.Interval) > maxSampleTime.Milliseconds():
+		return nil, Argument("duration and interval must be between 1 ms and a day")
+	case a.Interval != 0 && a.Interval < a.Duration:
+		return nil, Argument("the interval (%d ms) is shorter than the duration (%d ms)", a.Interval, a.Duration)
+	}
+	for i, name := range a.Samplers {
+		if a.Samplers[i] = strings.ToUpper(name); !slices.Contains(Samplers, a.Samplers[i]) {
+			return nil, Argument("'%s' sampler is not available from: [%s]", name, strings.Join(Samplers, ", "))
+		}
+	}
+	if _, err := (&Names{a.Keyspace, strings.Fields(a.Table)}).find(n.Schema(), Argument); err != nil {
+		return nil, err
+	}
+	if a.Interval != 0 {
+		return nil, n.ScheduleSampling(a)
+	}
+	return n.Sample(ctx, a)
+}
+
+func stopSampling(_ context.Context, n Node, a Sampling) (any, error) { return nil, n.StopSampling(a) }
+
+func listSampling(_ context.Context, n Node, _ Nothing) (any, error) {
+	return Samplings{n.ScheduledSamplings()}, nil
+}

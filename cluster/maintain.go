@@ -1,0 +1,94 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// SetCompactionThresholds implements admin.Node.
+func (n *Node) SetCompactionThresholds(t *schema.Table, low, high int) error {
+	m, err := n.compactions()
+	if err == nil {
+		m.SetThresholds(t.ID, low, high)
+	}
+	return err
+}
+
+// recompress rewrites the SSTables whose compression is not that of their table.
+func (n *Node) recompress(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) error {
+	differs := map[string]bool{}
+	if err := n.eachLive(t, func(f *storage.File) { differs[f.Descriptor().String()] = !f.Reader().CompressedAs(t) }); err != nil {
+		return err
+	}
+	return m.Rewrite(ctx, t.ID, jobs, func(x *compaction.Table) bool { return differs[x.ID] })
+}
+
+// RebuildIndex implements admin.Node.
+func (n *Node) RebuildIndex(ctx context.Context, t *schema.Table, name string) error {
+	return n.engine.RebuildIndex(ctx, t.ID, name)
+}
+
+// DataPaths implements admin.Node.
+func (n *Node) DataPaths(t *schema.Table) []string {
+	dirs := n.engine.Dirs(t.ID)
+	for i, dir := range dirs {
+		if abs, err := filepath.Abs(dir); err == nil {
+			dirs[i] = abs
+		}
+	}
+	return dirs
+}
+
+// KeySample implements admin.Node.
+func (n *Node) KeySample() (out []string) {
+	for _, t := range n.engine.Tables() {
+		p := n.state.Load().placements[t.Keyspace]
+		if p == nil || p.Strategy.Kind == ring.Local {
+			continue
+		}
+		_ = n.eachLive(t, func(f *storage.File) { // a dropped table has no keys
+			for _, key := range f.Reader().SampleKeys() {
+				at := n.opts.Partitioner.Token(key)
+				if replicas := p.Replicas(at); len(replicas) > 0 && replicas[0].ID == n.self.ID {
+					out = append(out, n.opts.Partitioner.Format(at))
+				}
+			}
+		})
+	}
+	return out
+}
+
+// ViewBuildStatus implements admin.Node.
+func (n *Node) ViewBuildStatus(ctx context.Context, keyspace, view string) (map[string]string, error) {
+	t := n.Schema().Table("system_distributed", "view_build_status")
+	rd := &request.Read{Table: t, Keys: [][]byte{statusKey(&schema.Table{Keyspace: keyspace, Name: view})}, Now: time.Now().Unix()}
+	it, err := n.Read(ctx, rd, cql.One)
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	byHost, out := map[string]string{}, map[string]string{}
+	for it.NextPartition() {
+		for r := it.NextRow(); r != nil; r = it.NextRow() {
+			for _, c := range r.CellsOf(t.ByName["status"].ID) {
+				byHost[string(r.Clustering[0])] = string(c.Value)
+			}
+		}
+	}
+	for _, x := range n.nodes() {
+		out[x.Internode.String()] = cmp.Or(byHost[string(x.ID[:])], "UNKNOWN")
+	}
+	return out, it.Err()
+}
+
+// ReplayBatches implements admin.Node.
+func (n *Node) ReplayBatches() error { return n.coord.ReplayBatches() }

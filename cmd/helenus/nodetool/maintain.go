@@ -1,0 +1,145 @@
+package nodetool
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// maintenanceVerbs look into a node or tidy it up.
+var maintenanceVerbs = map[string]verb{
+	"clientstats":     clientStatsVerb,
+	"profileload":     profileLoadVerb,
+	"toppartitions":   profileLoadVerb,
+	"gcstats":         {summary: "Print the pauses of the garbage collector since the last call", run: gcStats},
+	"datapaths":       {summary: "Print the folders of tables", params: "[<keyspace.table>...]", run: dataPaths},
+	"rangekeysample":  {summary: "Print the tokens of sampled keys in the node's primary ranges", run: keySample},
+	"viewbuildstatus": {summary: "Show the progress of a materialized view's build", params: "<keyspace> <view> | <keyspace.view>", run: viewBuildStatus},
+	"rebuild_index":   {summary: "Build secondary indexes of a table again", params: "<keyspace> <table> <index>...", run: rebuildIndex},
+	"replaybatchlog":  {summary: "Replay the logged batches whose coordinators have not finished them", run: onNothing("replaybatchlog")},
+	"stopdaemon":      {summary: "Stop the node", run: stopDaemon},
+	"recompress_sstables": {
+		summary: "Rewrite the sstables whose compression differs from that of their table", params: keyspaceTables, options: []option{jobs}, run: recompress,
+	},
+
+	// The goal of these is always met. They succeed, so that scripts keep working.
+	"relocatesstables": {
+		summary: "Nothing to do: no sstable belongs on a particular disk", params: keyspaceTables, options: []option{jobs}, run: onTables("checktables"),
+	},
+	"refreshsizeestimates":   {summary: "Nothing to do: system.size_estimates is computed when it is read", run: onTables("checktables")},
+	"invalidatecountercache": {summary: "Nothing to do: counters are not cached", run: onTables("checktables")},
+	"reloadlocalschema":      {summary: "Nothing to do: system_schema is computed from the schema in use", run: onTables("checktables")},
+}
+
+// gcStats prints bytes under "MB", and -1 for direct memory, as Cassandra does.
+func gcStats(ctx context.Context, c *call) error {
+	return show(ctx, c, "gcstats", admin.Nothing{}, func(s admin.GCStats) {
+		c.printf("%20s%20s%20s%20s%20s%20s%25s\n", "Interval (ms)", "Max GC Elapsed (ms)", "Total GC Elapsed (ms)", "Stdev GC Elapsed (ms)",
+			"GC Reclaimed (MB)", "Collections", "Direct Memory Bytes")
+		c.printf("%20.0f%20.0f%20.0f%20.0f%20d%20d%25d\n", s.Interval, s.Max, s.Total, s.Deviation, s.Reclaimed, s.Collections, -1)
+	})
+}
+
+func dataPaths(ctx context.Context, c *call) error {
+	return show(ctx, c, "datapaths", admin.StatsArguments{Names: c.params}, func(r admin.DataPaths) {
+		for _, keyspace := range slices.Sorted(maps.Keys(r)) {
+			c.printf("Keyspace: %s\n", keyspace)
+			for _, table := range slices.Sorted(maps.Keys(r[keyspace])) {
+				c.printf("\tTable: %s\n\tPaths:\n", table)
+				for _, dir := range r[keyspace][table] {
+					c.printf("\t\t%s\n", dir)
+				}
+				c.printf("\n")
+			}
+		}
+	})
+}
+
+func keySample(ctx context.Context, c *call) error {
+	return show(ctx, c, "rangekeysample", admin.Nothing{}, func(r admin.KeySample) {
+		c.printf("RangeKeySample: \n")
+		for _, t := range r.Tokens {
+			c.printf("\t%s\n", t)
+		}
+	})
+}
+
+func viewBuildStatus(ctx context.Context, c *call) error {
+	name := strings.Join(c.params, ".")
+	keyspace, view, ok := strings.Cut(name, ".")
+	if !ok || strings.Contains(view, ".") {
+		return wrongUse("viewbuildstatus requires keyspace and view name arguments")
+	}
+	r, done, err := ask[admin.TableArguments, map[string]string](ctx, c, "viewbuildstatus", admin.TableArguments{Keyspace: keyspace, Table: view})
+	if err != nil {
+		return err
+	}
+	var t columns
+	t.add("Host", "Info")
+	for _, address := range slices.Sorted(maps.Keys(r)) {
+		host := address
+		if !c.ports {
+			host, _, _ = net.SplitHostPort(address)
+		}
+		if t.add("/"+host, r[address]); r[address] != "SUCCESS" {
+			err = said(exitUsage)
+		}
+	}
+	switch {
+	case done:
+	case err == nil:
+		c.printf("%s has finished building\n", name)
+	default:
+		c.printf("%s has not finished building; node status is below.\n\n", name)
+		t.print(c)
+	}
+	return err
+}
+
+func rebuildIndex(ctx context.Context, c *call) error {
+	if len(c.params) < 3 {
+		return wrongUse("rebuild_index requires ks, cf and idx args")
+	}
+	var a admin.IndexArguments
+	a.Keyspace, a.Table, a.Indexes = c.params[0], c.params[1], strings.Split(strings.Join(c.params[2:], ","), ",")
+	return act(ctx, c, "rebuild_index", a)
+}
+
+func recompress(ctx context.Context, c *call) error {
+	n, err := c.number("-j", "jobs")
+	if err != nil {
+		return err
+	}
+	return act(ctx, c, "recompress_sstables", admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{Jobs: int(n)}})
+}
+
+var forceStop = option{names: []string{"-f", "--force"}, help: "Close connections without answering the requests in flight"}
+
+func disableBinary(ctx context.Context, c *call) error {
+	return act(ctx, c, "disablebinary", admin.DisableArguments{Force: c.has("-f")})
+}
+
+// stopTime is longer than a node takes to answer its clients and flush.
+const stopTime = time.Minute
+
+// stopDaemon returns when the admin endpoint has closed, which is after the flush.
+func stopDaemon(ctx context.Context, c *call) error {
+	if err := act(ctx, c, "stopdaemon", admin.Nothing{}); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, stopTime, errors.New("the node still answers"))
+	defer cancel()
+	for c.client.Call(ctx, "version", admin.Nothing{}, nil) == nil {
+		time.Sleep(20 * time.Millisecond)
+	}
+	if ctx.Err() == nil && !c.json {
+		c.printf("Cassandra has shutdown.\n")
+	}
+	return context.Cause(ctx)
+}

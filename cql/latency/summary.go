@@ -1,0 +1,116 @@
+package latency
+
+import (
+	"math"
+	"sync"
+	"time"
+)
+
+// windowStep is the least age of the older mark of a window, once the window is that old.
+const windowStep = time.Minute
+
+// Summary is a histogram as a monitoring system wants it: totals since the start, and the distribution of recent values.
+type Summary struct {
+	Count int64
+	Sum   float64
+	// Recent is the number of recent values that were measured.
+	Recent    int64
+	recentSum int64
+	recent    counts
+}
+
+// counts holds the buckets from first on.
+type counts struct {
+	first int
+	of    []int64
+}
+
+func (c counts) at(bucket int) int64 {
+	if i := bucket - c.first; i >= 0 && i < len(c.of) {
+		return c.of[i]
+	}
+	return 0
+}
+
+// mark is the state of a histogram at one time.
+type mark struct {
+	counts
+	n, sum int64
+}
+
+// window is what Summary remembers between calls.
+type window struct {
+	mu                 sync.Mutex
+	older, newer, last mark
+	turned             time.Time
+	count              int64
+	sum                float64
+}
+
+func (h *Histogram) mark() mark {
+	m := mark{counts: counts{first: bucketOf(h.min.Load() - 1)}, sum: h.sum.Load()}
+	m.of = make([]int64, max(bucketOf(h.max.Load())-m.first+1, 0))
+	for i := range m.of {
+		m.of[i] = h.buckets[m.first+i].Load()
+		m.n += m.of[i]
+	}
+	return m
+}
+
+// Summary summarises the histogram. If it only holds a sample, events is the number of all events, and Sum is an
+// estimate for all of them; otherwise events is 0. Count and Sum never fall. With a call at least once a minute, the
+// recent values are those of the last one to three minutes.
+func (h *Histogram) Summary(now time.Time, events int64) Summary {
+	if h.min.Load() == 0 {
+		return Summary{Count: events}
+	}
+	if h.window.Load() == nil {
+		h.window.CompareAndSwap(nil, new(window))
+	}
+	w := h.window.Load()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	m := h.mark()
+	if more := max(events, m.n) - w.count; more > 0 {
+		n, sum := m.n-w.last.n, m.sum-w.last.sum
+		if n == 0 {
+			n, sum = max(m.n, 1), m.sum
+		}
+		w.count, w.sum, w.last = w.count+more, w.sum+float64(more)*float64(sum)/float64(n), mark{n: m.n, sum: m.sum}
+	}
+	s := Summary{Count: w.count, Sum: w.sum, recent: m.counts}
+	if now.Sub(w.turned) >= windowStep {
+		w.older, w.newer, w.turned = w.newer, m, now
+		s.recent.of = make([]int64, len(m.of))
+	}
+	s.Recent, s.recentSum = m.n-w.older.n, m.sum-w.older.sum
+	for i, n := range m.of {
+		s.recent.of[i] = n - w.older.at(m.first+i)
+	}
+	return s
+}
+
+// Quantile returns the upper bound of the bucket with the quantile q of the recent values; 0 if there are none.
+func (s *Summary) Quantile(q float64) float64 {
+	left := max(int64(math.Ceil(q*float64(s.Recent))), 1)
+	for i, n := range s.recent.of {
+		if left -= n; left <= 0 {
+			return float64(ceiling(s.recent.first + i))
+		}
+	}
+	return 0
+}
+
+// Mean returns the mean of the recent values; NaN if there are none.
+func (s *Summary) Mean() float64 { return float64(s.recentSum) / float64(s.Recent) }
+
+// Merge adds another summary to one that began as the zero value.
+func (s *Summary) Merge(o *Summary) {
+	s.Count, s.Sum, s.Recent, s.recentSum = s.Count+o.Count, s.Sum+o.Sum, s.Recent+o.Recent, s.recentSum+o.recentSum
+	if more := o.recent.first + len(o.recent.of) - len(s.recent.of); more > 0 {
+		s.recent.of = append(s.recent.of, make([]int64, more)...)
+	}
+	for i, n := range o.recent.of {
+		s.recent.of[o.recent.first+i] += n
+	}
+}

@@ -1,0 +1,175 @@
+package storage
+
+import (
+	"math"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sampler"
+)
+
+// Samplers returns the set that is told of all reads and writes.
+func (e *Engine) Samplers() *sampler.Set { return &e.samplers }
+
+// scanCounts holds the live rows and tombstones of measured reads. A table gets it with the first of them.
+type scanCounts struct{ live, tombstones latency.Histogram }
+
+// measurement records the duration, rows and tombstones of one read. Source:
+// org.apache.cassandra.db.ReadCommand.withMetricsRecording.
+type measurement struct {
+	e     *Engine
+	r     *request.Read
+	into  *Metrics           // nil after end
+	times *latency.Histogram // nil if the read is only measured for the samplers
+	begun time.Time
+	key   []byte // of the current partition, for the samplers
+	// live and tombstones count in the current partition, the others in those before it.
+	live, tombstones, allLive, allTombstones int64
+}
+
+// measures counts a read, and reports whether and where its time is to be recorded.
+func (e *Engine) measures(st *store, r *request.Read) (*latency.Histogram, bool) {
+	times := st.metrics.read(r)
+	return times, times != nil || e.samplers.Active()
+}
+
+// partition ends the current partition and begins the next.
+func (m *measurement) partition(key []byte) {
+	if s := &m.e.samplers; s.Active() {
+		if len(m.key) > 0 {
+			s.Add(sampler.Rows, m.r.Table, m.key, m.live)
+			s.Add(sampler.Tombstones, m.r.Table, m.key, m.tombstones)
+		}
+		m.key = append(m.key[:0], key...)
+	}
+	m.allLive, m.allTombstones, m.live, m.tombstones = m.allLive+m.live, m.allTombstones+m.tombstones, 0, 0
+}
+
+// count counts a row, which may be nil.
+func (m *measurement) count(r *row.Row, static bool) *row.Row {
+	if r != nil {
+		live, dead := lifeOf(r, m.r.Now, math.MinInt64)
+		if m.tombstones += dead; live && !static {
+			m.live++
+		}
+	}
+	return r
+}
+
+// maxSampledQuery limits the text of a slow read that a sampler keeps, in bytes.
+const maxSampledQuery = 1024
+
+func (m *measurement) end() {
+	into, at := m.into, time.Now()
+	if into == nil {
+		return
+	}
+	m.into = nil
+	m.partition(nil)
+	if s := &m.e.samplers; s.Active() {
+		var key []byte
+		for _, key = range m.r.Keys {
+			s.Add(sampler.Reads, m.r.Table, key, 1)
+		}
+		if key != nil || m.r.Keys == nil {
+			text := m.r.CQL(key, m.e.opts.Partitioner.Format)
+			s.Add(sampler.ReadTime, m.r.Table, []byte(text[:min(len(text), maxSampledQuery)]), max(at.Sub(m.begun).Microseconds(), 1))
+		}
+	}
+	if m.times == nil {
+		return
+	}
+	m.times.Add(int64(at.Sub(m.begun)))
+	into.liveRows.add(m.allLive, at)
+	into.tombstones.add(m.allTombstones, at)
+	if into.scanned.Load() == nil {
+		into.scanned.CompareAndSwap(nil, new(scanCounts))
+	}
+	into.scanned.Load().live.Add(m.allLive)
+	into.scanned.Load().tombstones.Add(m.allTombstones)
+}
+
+// measuredRows is an iterator whose measurement ends when it is closed.
+type measuredRows struct {
+	row.Iterator
+	measurement
+}
+
+// NextPartition implements row.Iterator.
+func (m *measuredRows) NextPartition() bool {
+	ok := m.Iterator.NextPartition()
+	if ok {
+		m.partition(m.Key())
+	}
+	return ok
+}
+
+// Static implements row.Iterator.
+func (m *measuredRows) Static() *row.Row { return m.count(m.Iterator.Static(), true) }
+
+// NextRow implements row.Iterator.
+func (m *measuredRows) NextRow() *row.Row { return m.count(m.Iterator.NextRow(), false) }
+
+// Close implements row.Iterator.
+func (m *measuredRows) Close() {
+	m.Iterator.Close()
+	m.end()
+}
+
+// measuredSource counts the rows of a source.
+type measuredSource struct {
+	row.Source
+	measurement
+	p    row.Partition
+	rows measuredUnfiltereds
+}
+
+// Next implements row.Source.
+func (m *measuredSource) Next() *row.Partition {
+	p := m.Source.Next()
+	if p == nil {
+		return nil
+	}
+	m.partition(p.Key)
+	m.count(p.Static, true)
+	m.p, m.rows = *p, measuredUnfiltereds{p.Rows, &m.measurement}
+	m.p.Rows = &m.rows
+	return &m.p
+}
+
+type measuredUnfiltereds struct {
+	row.Unfiltereds
+	m *measurement
+}
+
+// Next implements row.Unfiltereds.
+func (m *measuredUnfiltereds) Next() *row.Unfiltered {
+	u := m.Unfiltereds.Next()
+	if u != nil && m.m.count(u.Row, false) == nil {
+		m.m.tombstones++
+	}
+	return u
+}
+
+// Summaries are a table's histograms for monitoring: nanoseconds of requests, and what each read has touched.
+type Summaries struct{ Read, Scan, Write, SSTables, Rows, Tombstones latency.Summary }
+
+// Summaries returns those of a table or of an index's table. They are empty for an unknown one.
+func (e *Engine) Summaries(table schema.UUID, now time.Time) (s Summaries) {
+	st := e.storeOrIndex(table)
+	if st == nil {
+		return s
+	}
+	m := &st.metrics
+	s.Read, s.Scan, s.Write = m.readTime.Summary(now, m.reads.Load()), m.scanTime.Summary(now, m.scans.Load()), m.writeTime.Summary(now, m.writes.Load())
+	s.SSTables = m.tablesPerRead.Summary(now, 0)
+	reads := s.Read.Count + s.Scan.Count
+	s.Rows.Count, s.Tombstones.Count = reads, reads
+	if c := m.scanned.Load(); c != nil {
+		s.Rows, s.Tombstones = c.live.Summary(now, reads), c.tombstones.Summary(now, reads)
+	}
+	return s
+}
