@@ -39,12 +39,22 @@ func (x *callSelectable) name() string {
 	case x.op != 0 && len(x.args) == 1:
 		return string(x.op) + x.args[0].name()
 	case x.op != 0:
-		return x.args[0].name() + " " + string(x.op) + " " + x.args[1].name()
+		return string(x.appendOperation(nil))
 	}
 	if t, ok := strings.CutPrefix(x.fn.Name, "cast_as_"); ok {
 		return "cast(" + namesOf(x.args) + " as " + t + ")"
 	}
 	return x.functionName() + "(" + namesOf(x.args) + ")"
+}
+
+// appendOperation appends the name of a binary operation. A chain of operations shares one buffer.
+func (x *callSelectable) appendOperation(dst []byte) []byte {
+	if left, ok := x.args[0].(*callSelectable); ok && left.op != 0 && len(left.args) == 2 {
+		dst = left.appendOperation(dst)
+	} else {
+		dst = append(dst, x.args[0].name()...)
+	}
+	return append(append(dst, ' ', x.op, ' '), x.args[1].name()...)
 }
 
 func (x *callSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, error) {
@@ -136,11 +146,11 @@ func (s *scope) functionArg(x selectable, refused *error) function.Arg {
 		items = len(list.items)
 	}
 	return function.Arg{
-		Text: x.name(), Type: compatibleType(x), Marker: isMarker(x), List: isList, Items: items,
+		Text: x.name, Type: compatibleType(x), Marker: isMarker(x), List: isList, Items: items,
 		Assignable: func(t *types.Type) types.Assignability {
-			m, err := x.assignable(s.named(x.name(), t))
+			m, err := x.assignable(s.named("", t))
 			if err != nil && *refused == nil {
-				*refused = err
+				_, *refused = x.assignable(s.named(x.name(), t)) // only an error needs the name, which is slow to print
 			}
 			return m
 		},
@@ -251,7 +261,9 @@ func (x *castSelectable) assignable(recv Spec) (types.Assignability, error) {
 }
 
 func (x *castSelectable) name() string {
-	if t := x.of.exactType(); t != nil && t.Equal(x.typ) {
+	// Cassandra omits a cast that changes nothing. A descending column has a type of its own there.
+	c, isColumn := x.of.(*columnSelectable)
+	if t := x.of.exactType(); t != nil && t.Equal(x.typ) && (!isColumn || !c.column.Desc) {
 		return x.of.name()
 	}
 	return "cast(" + x.of.name() + " as " + x.typ.String() + ")"

@@ -180,7 +180,12 @@ func (x *mapSelectable) assignable(recv Spec) (types.Assignability, error) {
 	return types.NotAssignable, err
 }
 
-func (x *mapSelectable) columns(f func(*schema.Column)) { columnsOf(f, x.keys, x.values) }
+// columns also reports a regular column, because Cassandra lets a selection of static columns restrict clustering
+// columns if it has such a literal. Source: Selectable.WithMapOrUdt.selectColumns.
+func (x *mapSelectable) columns(f func(*schema.Column)) {
+	f(&schema.Column{Kind: schema.Regular})
+	columnsOf(f, x.keys, x.values)
+}
 
 func (x *mapSelectable) name() string {
 	parts := make([]string, len(x.values))

@@ -206,7 +206,7 @@ func (s *scope) timeSelectable(word string, arg ast.Expr) (selectable, error) {
 		return nil, err
 	}
 	x.of.columns(func(c *schema.Column) { x.column = c })
-	if x.column == nil {
+	if x.column == nil || x.column.Type == nil { // a map literal reports a column without a type
 		return nil, cql.Invalidf("Cannot use selection function %s on %s", word, x.of.name())
 	}
 	return x, nil

@@ -87,14 +87,14 @@ type resolutionKey struct {
 
 // resolve returns the function for a call whose receiver has type recv, or nil if unknown. It returns nil without an
 // error if no function has the name. Results are cached by type, because otherwise deeply nested calls would take
-// exponential time.
+// exponential time. Most calls only probe a type, so errors leave out the arguments, which are slow to print.
 func (s *scope) resolve(e ast.Expr, recv *types.Type) (*function.Function, error) {
 	key := resolutionKey{e, recv}
 	if r, ok := s.resolved[key]; ok {
 		return r.f, r.err
 	}
 	var r resolution
-	r.f, r.err = s.resolveCall(e, recv)
+	r.f, r.err = s.resolveCall(e, recv, func(ast.Expr) string { return "" })
 	if s.resolved == nil {
 		s.resolved = make(map[resolutionKey]resolution)
 	}
@@ -102,7 +102,8 @@ func (s *scope) resolve(e ast.Expr, recv *types.Type) (*function.Function, error
 	return r.f, r.err
 }
 
-func (s *scope) resolveCall(e ast.Expr, recv *types.Type) (*function.Function, error) {
+// resolveCall is resolve without the cache. text prints an argument for an error.
+func (s *scope) resolveCall(e ast.Expr, recv *types.Type, text func(ast.Expr) string) (*function.Function, error) {
 	c, err := s.callOf(e)
 	if err != nil {
 		return nil, err
@@ -110,7 +111,7 @@ func (s *scope) resolveCall(e ast.Expr, recv *types.Type) (*function.Function, e
 	var refused error
 	args := make([]function.Arg, len(c.args))
 	for i, a := range c.args {
-		args[i] = function.Arg{Text: termText(a), Type: s.compatibleType(a), Marker: isMarkerExpr(a)}
+		args[i] = function.Arg{Text: func() string { return text(a) }, Type: s.compatibleType(a), Marker: isMarkerExpr(a)}
 		if l, ok := a.(*ast.List); ok {
 			args[i].List, args[i].Items = true, len(l.Items)
 		}
@@ -154,7 +155,7 @@ func (s *scope) tokenFunction(args []function.Arg) (*function.Function, error) {
 	for i, a := range args {
 		if a.Assignable(f.Args[i]) == types.NotAssignable {
 			return nil, cql.Invalidf("Type error: %s cannot be passed as argument %d of function system.token of type %s",
-				a.Text, i, f.Args[i])
+				a.Text(), i, f.Args[i])
 		}
 	}
 	f.Call = func(_ *function.Env, values [][]byte) ([]byte, error) {
@@ -253,6 +254,7 @@ func (s *scope) call(e ast.Expr, recv Spec) (Term, error) {
 	}
 	f, err := s.resolve(e, recv.Type)
 	if err != nil {
+		_, err = s.resolveCall(e, recv.Type, termText)
 		return nil, err
 	}
 	switch {
@@ -315,7 +317,7 @@ func (s *scope) callMatch(e ast.Expr, recv Spec) types.Assignability {
 // adder returns the function of the operator + for two values of type t.
 func adder(t *types.Type) (func(a, b []byte) ([]byte, error), error) {
 	suits := func(param *types.Type) types.Assignability { return param.AssignableFrom(t) }
-	arg := function.Arg{Text: t.String(), Type: t, Assignable: suits}
+	arg := function.Arg{Text: t.String, Type: t, Assignable: suits}
 	f, err := function.Resolve("system", function.OperatorName('+'), []function.Arg{arg, arg}, t)
 	if err != nil || f == nil {
 		return nil, err

@@ -56,7 +56,7 @@ func parseValues(t *testing.T, s string) [][]byte {
 
 // typed returns an argument with a known type.
 func typed(t *types.Type) Arg {
-	return Arg{Text: t.String(), Type: t, Assignable: func(to *types.Type) types.Assignability { return to.AssignableFrom(t) }}
+	return Arg{Text: t.String, Type: t, Assignable: func(to *types.Type) types.Assignability { return to.AssignableFrom(t) }}
 }
 
 // exact returns the function with a name and exactly these argument types.

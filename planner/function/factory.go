@@ -82,11 +82,11 @@ func (f *factory) create(name string, args []Arg, receiver *types.Type) (*Functi
 		}
 		if found[i] == nil {
 			return nil, cql.Invalidf("Cannot infer type of argument %s in call to function %s: use type casts to disambiguate",
-				a.Text, f.signature(name))
+				a.Text(), f.signature(name))
 		}
 		if p.accepts != nil && !p.accepts(found[i]) {
 			return nil, cql.Invalidf("Function system.%s requires %s, but found argument %s of type %s",
-				types.QuoteIdent(name), p.want, a.Text, found[i])
+				types.QuoteIdent(name), p.want, a.Text(), found[i])
 		}
 		if p.fixed != nil {
 			found[i] = p.fixed

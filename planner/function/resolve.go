@@ -9,8 +9,9 @@ import (
 
 // Arg describes an argument of a call whose value is not known yet.
 type Arg struct {
-	// Text is the argument as printed in error messages.
-	Text string
+	// Text prints the argument for error messages. It is a function because printing every operand of a long chain of
+	// operations would take quadratic time.
+	Text func() string
 	// Type is the argument's own type: that of a column or call, or that of a constant according to its text. It is nil
 	// for a bind marker, for null, and if it depends on the receiver. Source:
 	// AssignmentTestable.getCompatibleTypeIfKnown.
@@ -80,7 +81,7 @@ func checkArgs(f *Function, args []Arg) error {
 	for i, a := range args {
 		if a.Assignable(f.Args[i]) == types.NotAssignable {
 			return cql.Invalidf("Type error: %s cannot be passed as argument %d of function %s of type %s",
-				a.Text, i, f.FullName(), f.Args[i])
+				a.Text(), i, f.FullName(), f.Args[i])
 		}
 	}
 	return nil
@@ -126,7 +127,7 @@ func bestMatch(ks, name string, candidates []*Function, args []Arg, receiver *ty
 	case len(fitting) == 1:
 		return fitting[0], nil
 	case len(fitting) == 0 && sign != "":
-		return nil, cql.Invalidf("the '%s' operation is not supported between %s and %s", sign, args[0].Text, args[1].Text)
+		return nil, cql.Invalidf("the '%s' operation is not supported between %s and %s", sign, args[0].Text(), args[1].Text())
 	case len(fitting) == 0:
 		return nil, cql.Invalidf("Invalid call to function %s, none of its type signatures match (known type signatures: %s)",
 			full, signatures(candidates))
@@ -135,7 +136,7 @@ func bestMatch(ks, name string, candidates []*Function, args []Arg, receiver *ty
 			return f, nil
 		}
 		return nil, cql.Invalidf("Ambiguous '%s' operation with args %s and %s: use type hint to disambiguate, example '(int) ?'",
-			sign, args[0].Text, args[1].Text)
+			sign, args[0].Text(), args[1].Text())
 	case ks == "system" && name == Negation:
 		return nil, cql.Invalidf("Ambiguous negation: use type casts to disambiguate")
 	}

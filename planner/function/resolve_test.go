@@ -13,7 +13,7 @@ import (
 func term(t *testing.T, text string) Arg {
 	t.Helper()
 	constant := func(kind types.ConstKind, own *types.Type) Arg {
-		return Arg{Text: text, Type: own, Assignable: func(to *types.Type) types.Assignability {
+		return Arg{Text: func() string { return text }, Type: own, Assignable: func(to *types.Type) types.Assignability {
 			switch {
 			case to.Equal(own):
 				return types.ExactMatch
@@ -24,7 +24,7 @@ func term(t *testing.T, text string) Arg {
 		}}
 	}
 	literal := func(own *types.Type, fits func(to *types.Type) bool) Arg {
-		return Arg{Text: text, Type: own, Assignable: func(to *types.Type) types.Assignability {
+		return Arg{Text: func() string { return text }, Type: own, Assignable: func(to *types.Type) types.Assignability {
 			if fits(to) {
 				return types.WeaklyAssignable
 			}
@@ -38,13 +38,13 @@ func term(t *testing.T, text string) Arg {
 			t.Fatal(err)
 		}
 		a := typed(typ)
-		a.Text = typ.JavaName()
+		a.Text = func() string { return typ.JavaName() }
 		return a
 	case text == "?":
-		return Arg{Text: text, Marker: true, Assignable: func(*types.Type) types.Assignability { return types.WeaklyAssignable }}
+		return Arg{Text: func() string { return text }, Marker: true, Assignable: func(*types.Type) types.Assignability { return types.WeaklyAssignable }}
 	case text == "null":
 		a := constant(types.ConstNull, nil)
-		a.Text, a.Type = "NULL", nil
+		a.Text, a.Type = func() string { return "NULL" }, nil
 		return a
 	case text[0] == '\'':
 		return constant(types.ConstString, types.TAscii)
