@@ -12,7 +12,7 @@ import (
 func nodetoolCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:                "nodetool [-h HOST] [-p PORT] [-u USER] [-pw TOKEN | -pwf FILE] VERB",
-		Short:              "Ask or tell a running node",
+		Short:              "Inspect and manage a running node",
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)

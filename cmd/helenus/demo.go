@@ -35,7 +35,7 @@ func demoCommand() *cobra.Command {
 	var f demoFlags
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Run a cluster of several nodes in one process, with sample data, to see it live through failures",
+		Short: "Run a cluster of several nodes in one process, with sample data, and make nodes fail",
 		Long: "Run a cluster of several nodes in one process, at 127.0.0.1, 127.0.0.2 and so on, with sample data. At its prompt nodes are\n" +
 			"killed and revived, and cut off from the others. It ends on Ctrl-C, and at the end of its input.",
 		Args: cobra.NoArgs,

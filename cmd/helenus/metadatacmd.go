@@ -21,7 +21,7 @@ func metadataCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "metadata",
-		Short: "Look into what a stopped node knows of its cluster, or begin that anew",
+		Short: "Inspect or recover the cluster metadata of a stopped node",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return usageError{fmt.Errorf("say what to do"), cmd}
@@ -47,8 +47,8 @@ func metadataCommand() *cobra.Command {
 		return printMetadataLog(cmd.OutOrStdout(), l)
 	})
 	var sure bool
-	recovery := add("recover", "Let this node decide on the schema alone, when most of those that did are lost for good",
-		"Let this node decide on the schema alone, when most of those that did are lost for good.\n\nNodes that can be started again are not lost: start "+
+	recovery := add("recover", "Make this node the only metadata voter, after a majority of voters is lost for good",
+		"Make this node the only metadata voter, after a majority of voters is lost for good.\n\nNodes that can be started again are not lost: start "+
 			"them instead. Do this on one node only, the one with the\ngreatest epoch (helenus metadata dump); the others follow it once they reach it. Data "+
 			"are not touched.",
 		func(cmd *cobra.Command, l *cluster.MetadataLog) error {

@@ -21,8 +21,8 @@ import (
 func sstableCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sstable",
-		Short: "Look into Cassandra's tables on disk",
-		Long: "Look into Cassandra's tables on disk, versions ma to nb, oa and da. A FILE is a table's Data.db, another\nof its files, or a " +
+		Short: "Inspect SSTables",
+		Long: "Inspect SSTables, versions ma to nb, oa and da. A FILE is a table's Data.db, another\nof its files, or a " +
 			"folder, which stands for all tables in it.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,7 +61,7 @@ func sstableMetaCommand() *cobra.Command {
 	var unit string
 	cmd := &cobra.Command{
 		Use:   "meta FILE...",
-		Short: "Print what tables say about themselves, as sstablemetadata does",
+		Short: "Print the metadata of SSTables, as sstablemetadata does",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o := sstable.DescribeOptions{DropBefore: time.Now().Unix() - grace, Location: time.Local}

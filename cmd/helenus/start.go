@@ -70,7 +70,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	fs.StringVar(&f.rack, "rack", def.Rack, "rack")
 	fs.StringVar(&f.AdminAddress, "admin-address", "127.0.0.1", "address for nodetool; beyond loopback only with a token")
 	fs.IntVar(&f.AdminPort, "admin-port", admin.DefaultPort, "port for nodetool; 0 takes a free one")
-	fs.StringVar(&f.AdminTokenFile, "admin-token-file", "", "file with the token that nodetool must bring as its password")
+	fs.StringVar(&f.AdminTokenFile, "admin-token-file", "", "file with the token that nodetool must send as its password")
 	fs.StringVar(&f.MetricsAddress, "metrics-address", "", "HOST:PORT for /metrics, /health and /ready without a token")
 	fs.StringVar(&f.MetricsNames, "metrics-names", "exporter", "names of the metrics: exporter or jmx")
 	fs.String("data-dir", def.DataDir, "folder of the data")
