@@ -47,9 +47,12 @@ func (n *noting) written(ms []request.Mutation) {
 
 // reading emits the trace event for a read.
 func (n *noting) reading(rd *request.Read) {
-	if rd.Keys != nil {
+	switch {
+	case rd.Index != nil:
+		n.note(fmt.Sprintf("Executing read on %s.%s using index %s", rd.Table.Keyspace, rd.Table.Name, rd.Index.Name))
+	case rd.Keys != nil:
 		n.note("Executing single-partition query on " + rd.Table.Name)
-	} else {
+	default:
 		n.note("Executing seq scan on " + rd.Table.Name)
 	}
 }
