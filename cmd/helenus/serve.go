@@ -80,9 +80,14 @@ func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator s
 		data = cfg.DataDir
 	}
 	login := "none"
-	if cfg.Authenticator == "PasswordAuthenticator" {
+	switch password, certificate := cfg.Logins(); {
+	case password && certificate:
+		login = "certificate or password"
+	case certificate:
+		login = "certificate"
+	case password:
 		login = "password"
-	} else if native.Addr().IsLoopback() {
+	case native.Addr().IsLoopback():
 		login = "none (this machine only)"
 	}
 	fmt.Printf("Helenus %s (Cassandra %s compatible, CQL %s, protocol v3-v5)   ready in %d ms\n", version, cql.ReleaseVersion, cql.LanguageVersion,

@@ -4,7 +4,10 @@ package auth
 
 import (
 	"bytes"
+	"crypto/rand"
+	"crypto/sha256"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"golang.org/x/crypto/bcrypt"
@@ -23,25 +26,34 @@ type Role struct {
 // Password implements Cassandra's PasswordAuthenticator: SASL PLAIN with bcrypt hashes. It is safe for concurrent use.
 type Password struct {
 	// Lookup returns the role with a name; ok is false if there is none. If it returns an error, the login fails.
-	Lookup func(name string) (role Role, ok bool, err error)
-	dummy  []byte
+	Lookup  func(name string) (role Role, ok bool, err error)
+	dummy   []byte
+	compare func(hash, password []byte) error
+	slots   chan struct{} // limits the concurrent calls of compare
+
+	key      []byte // for the digests in verified
+	mu       sync.Mutex
+	verified map[[sha256.Size]byte]bool
 }
 
-// slots limits the number of hashes computed concurrently, because each deliberately takes tens of milliseconds of
-// processor time. With two, most processors remain free for requests while a thousand clients reconnect, or while
-// somebody changes a password repeatedly (CVE-2026-32588).
+// slots limits the new hashes computed concurrently, because each deliberately takes tens of milliseconds of
+// processor time. With two, most processors remain free for requests while somebody changes a password repeatedly
+// (CVE-2026-32588).
 var slots = make(chan struct{}, 2)
 
 // maxPasswordBytes is the number of bytes that bcrypt uses. It would silently ignore the rest of a longer password.
 const maxPasswordBytes = 72
 
-// NewPassword returns an authenticator that reads roles with lookup.
-func NewPassword(lookup func(name string) (Role, bool, error)) (*Password, error) {
-	dummy, err := bcrypt.GenerateFromPassword([]byte("no role has this password"), bcrypt.DefaultCost)
+// NewPassword returns an authenticator that reads roles with lookup, and checks up to parallel passwords at once.
+func NewPassword(lookup func(name string) (Role, bool, error), parallel int) (*Password, error) {
+	dummy, err := bcrypt.GenerateFromPassword([]byte(rand.Text()), bcrypt.DefaultCost)
 	if err != nil {
 		return nil, err
 	}
-	return &Password{Lookup: lookup, dummy: dummy}, nil
+	return &Password{
+		Lookup: lookup, dummy: dummy, compare: bcrypt.CompareHashAndPassword, slots: make(chan struct{}, max(parallel, 1)),
+		key: []byte(rand.Text()), verified: map[[sha256.Size]byte]bool{},
+	}, nil
 }
 
 // Hash returns the bcrypt hash of a password, as stored in system_auth.roles. The error is a *cql.Error.
@@ -71,9 +83,6 @@ func CheckHash(hash string) error {
 	return nil
 }
 
-// Class returns the class name for the AUTHENTICATE message. Old drivers only accept Cassandra's own.
-func (p *Password) Class() string { return "org.apache.cassandra.auth.PasswordAuthenticator" }
-
 // Login checks a SASL PLAIN token, [authzid] NUL user NUL password, and returns the role's name. It ignores the
 // authorization id. An unknown role takes as much time as a wrong password. Source:
 // PasswordAuthenticator.PlainTextSaslAuthenticator.
@@ -90,9 +99,7 @@ func (p *Password) Login(token []byte) (name string, err error) {
 	if !ok || len(hash) == 0 {
 		ok, hash = false, p.dummy
 	}
-	slots <- struct{}{}
-	match := bcrypt.CompareHashAndPassword(hash, []byte(password)) == nil
-	<-slots
+	match := p.matches(hash, password)
 	switch {
 	case !ok || !match:
 		return "", credentials("Provided username " + user + " and/or password are incorrect")

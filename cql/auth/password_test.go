@@ -26,7 +26,7 @@ func TestLogin(t *testing.T) {
 			return Role{}, false, errors.New("no answer")
 		}
 		return Role{}, false, nil
-	})
+	}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

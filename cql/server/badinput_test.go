@@ -405,7 +405,7 @@ type loginer struct{}
 
 func (loginer) Class() string { return "org.apache.cassandra.auth.PasswordAuthenticator" }
 
-func (loginer) Login(token []byte) (string, error) {
+func (loginer) Login(_ *Conn, token []byte) (string, error) {
 	if string(token) == "\x00a\x00b" || string(token) == "other\x00a\x00b" {
 		return "a", nil
 	}

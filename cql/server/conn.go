@@ -3,6 +3,8 @@ package server
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -127,6 +129,14 @@ func (c *Conn) User() string {
 		return id.user
 	}
 	return ""
+}
+
+// Certificates returns the chain that the client showed in the TLS handshake, if any.
+func (c *Conn) Certificates() []*x509.Certificate {
+	if t, ok := c.net.(interface{ ConnectionState() tls.ConnectionState }); ok {
+		return t.ConnectionState().PeerCertificates
+	}
+	return nil
 }
 
 // Options returns the STARTUP options with upper-case names. The caller must not change them.

@@ -23,5 +23,5 @@ type Authenticator interface {
 	Class() string
 	// Login checks a SASL response, nil for a null token, and returns the role's name. The error is a *cql.Error for
 	// the client, who can try again.
-	Login(token []byte) (user string, err error)
+	Login(c *Conn, token []byte) (user string, err error)
 }

@@ -79,7 +79,7 @@ func (c *Conn) login(e *wire.Envelope) bool {
 		answer, _ := wire.AsError(err)
 		return c.fault(&wire.Fault{Err: answer, Stream: e.Stream, Version: e.Version})
 	}
-	user, err := c.srv.auth.Login(token)
+	user, err := c.srv.auth.Login(c, token)
 	if err != nil {
 		c.authFails++
 		c.srv.history.failedLogins.Add(1)

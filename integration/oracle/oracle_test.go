@@ -31,7 +31,7 @@ func TestAccess(t *testing.T) {
 // Permissions are not cached, so that each statement sees the effect of the one before it.
 var accessSettings = []string{
 	"authenticator: PasswordAuthenticator", "authorizer: CassandraAuthorizer", "roles_validity: 0ms", "permissions_validity: 0ms",
-	"materialized_views_enabled: true",
+	"credentials_validity: 0ms", "materialized_views_enabled: true",
 }
 
 func judgeFolder(t *testing.T, folder string, nodetool ...string) {

@@ -4,12 +4,10 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"sync"
-	"time"
-
-	"golang.org/x/sync/singleflight"
+	"log/slog"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -23,14 +21,15 @@ import (
 type Options struct {
 	Backend     exec.Writer
 	Partitioner token.Partitioner
-	// Passwords enables logins (PasswordAuthenticator). Without it, all clients are anonymous, and statements about
-	// roles are not possible.
+	// Passwords says that roles can have passwords.
 	Passwords bool
 	// Authorize enables permission checks (CassandraAuthorizer). Without it, everybody is allowed everything.
 	Authorize bool
-	// Validity is how long cached permissions of a role are used; 0 disables the cache. Settings: roles_validity,
-	// permissions_validity.
-	Validity time.Duration
+	auth.Settings
+	// Datacenter is that of this node.
+	Datacenter string
+	// Log is required with CheckCIDRs.
+	Log *slog.Logger
 	// Datacenters returns the names of the existing data centers.
 	Datacenters func() []string
 }
@@ -40,16 +39,26 @@ type Manager struct {
 	o   Options
 	own own
 
-	reading singleflight.Group // of rights, by role, so that concurrent requests share one read
-	mu      sync.Mutex         // guards the fields below
-	rights  map[string]*rights
-	changes int // number of changes of roles and permissions on this node
+	profiles    *cache[profile]
+	permissions *cache[grantSet]
+	credentials *cache[auth.Role]
+	identities  *cache[string]   // their roles
+	networks    *cache[networks] // one entry
+	wake        chan struct{}    // for Refresh
+	cidr        cidrStats
 }
 
 // New returns a Manager.
 func New(o Options) *Manager {
-	m := &Manager{o: o, rights: map[string]*rights{}}
+	o.Settings = cmp.Or(o.Settings, auth.DefaultSettings())
+	m := &Manager{o: o, wake: make(chan struct{}, 1)}
+	m.profiles = newCache(o.Caches[auth.RolesCache], m.wake, m.readProfile)
+	m.permissions = newCache(o.Caches[auth.PermissionsCache], m.wake, m.readGranted)
+	m.credentials = newCache(o.Caches[auth.CredentialsCache], m.wake, m.readCredentials)
+	m.identities = newCache(o.Caches[auth.CredentialsCache], m.wake, m.readIdentity)
+	m.networks = newCache(auth.CachePolicy{Validity: 2 * o.CIDRRefresh, UpdateInterval: o.CIDRRefresh, MaxEntries: 1, ActiveUpdate: true}, m.wake, m.readNetworks)
 	m.own = own{
+		readLevel: o.ReadLevel, writeLevel: o.WriteLevel,
 		w: o.Backend, modifier: exec.NewModifier(o.Backend, exec.BatchLimits{}, exec.OverflowReject), plans: map[string]*ownPlan{},
 		env: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend), Version: cql.V5},
 	}
@@ -58,8 +67,37 @@ func New(o Options) *Manager {
 
 // Login returns a role for checking a password; ok is false if there is none.
 func (m *Manager) Login(name string) (r auth.Role, ok bool, err error) {
-	x, ok, err := m.role(context.Background(), name)
-	return x.Role, ok, err
+	x, err := m.credentials.get(context.Background(), name)
+	if err != nil || x == nil {
+		return r, false, err
+	}
+	return *x, true, nil
+}
+
+func (m *Manager) readCredentials(ctx context.Context, name string) (*auth.Role, error) {
+	r, ok, err := m.role(ctx, name)
+	if !ok {
+		return nil, err
+	}
+	return &r.Role, err
+}
+
+// Identity returns the role of the identity in a certificate; name is "" if it has none.
+func (m *Manager) Identity(identity string) (name string, r auth.Role, err error) {
+	found, err := m.identities.get(context.Background(), identity)
+	if err != nil || found == nil {
+		return "", r, err
+	}
+	r, _, err = m.Login(*found)
+	return *found, r, err
+}
+
+func (m *Manager) readIdentity(ctx context.Context, identity string) (*string, error) {
+	rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.identity_to_role WHERE identity = ?", []byte(identity))
+	if len(rows) == 0 {
+		return nil, err
+	}
+	return new(string(rows[0][0])), err
 }
 
 // The account that Cassandra creates when authentication is enabled.

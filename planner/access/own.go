@@ -18,6 +18,8 @@ type own struct {
 	modifier *exec.Modifier
 	env      planner.Env
 
+	readLevel, writeLevel cql.Consistency
+
 	mu    sync.Mutex // guards plans
 	plans map[string]*ownPlan
 }
@@ -30,12 +32,6 @@ type ownPlan struct {
 // unset is passed as a value to leave a column unchanged.
 var unset = []byte("unset")
 
-// Consistency levels. Cassandra has settings for them: auth_read_consistency_level, auth_write_consistency_level.
-const (
-	readLevel  = cql.LocalQuorum
-	writeLevel = cql.EachQuorum
-)
-
 // ask executes a statement and returns its rows, if any.
 func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byte, error) {
 	p, err := o.prepare(text)
@@ -43,7 +39,7 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 		return nil, err
 	}
 	now := time.Now()
-	env, opts := o.env, exec.Options{Consistency: writeLevel, Now: now.UnixMicro()}
+	env, opts := o.env, exec.Options{Consistency: o.writeLevel, Now: now.UnixMicro()}
 	env.Literals, env.Now, env.NowMillis = p.literals, now.Unix(), now.UnixMilli()
 	for _, v := range values {
 		env.Values = append(env.Values, planner.Value{Bytes: v, Unset: len(v) > 0 && &v[0] == &unset[0]})
@@ -52,7 +48,7 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 		_, err := o.modifier.Modify(ctx, m, &env, &opts, nil)
 		return nil, err
 	}
-	opts.Consistency = readLevel
+	opts.Consistency = o.readLevel
 	var rows collector
 	_, err = exec.Select(ctx, o.w, p.plan, &env, &opts, &rows)
 	return rows, err

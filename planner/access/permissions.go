@@ -61,7 +61,7 @@ func names(p auth.Permissions) []byte {
 }
 
 func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
-	defer m.forget()
+	defer m.Forget()
 	_, err := m.own.ask(ctx, "INSERT INTO system_auth.resource_role_permissons_index (resource, role) VALUES (?, ?)", []byte(on), []byte(role))
 	if err == nil {
 		_, err = m.own.ask(ctx, "UPDATE system_auth.role_permissions SET permissions = permissions + ? WHERE role = ? AND resource = ?",
@@ -71,7 +71,7 @@ func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p au
 }
 
 func (m *Manager) revoke(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
-	defer m.forget()
+	defer m.Forget()
 	_, err := m.own.ask(ctx, "UPDATE system_auth.role_permissions SET permissions = permissions - ? WHERE role = ? AND resource = ?",
 		names(p), []byte(role), []byte(on))
 	if err != nil {
@@ -86,7 +86,7 @@ func (m *Manager) revoke(ctx context.Context, role string, on auth.Resource, p a
 
 // revokeAllOn removes all permissions on a dropped resource.
 func (m *Manager) revokeAllOn(ctx context.Context, on auth.Resource) error {
-	defer m.forget()
+	defer m.Forget()
 	rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.resource_role_permissons_index WHERE resource = ?", []byte(on))
 	for _, x := range rows {
 		if err == nil {
@@ -101,7 +101,7 @@ func (m *Manager) revokeAllOn(ctx context.Context, on auth.Resource) error {
 
 // revokeAllFrom removes all permissions of a dropped role.
 func (m *Manager) revokeAllFrom(ctx context.Context, role string) error {
-	defer m.forget()
+	defer m.Forget()
 	list, err := m.grants(ctx, role)
 	if err == nil && len(list) > 0 {
 		_, err = m.own.ask(ctx, "DELETE FROM system_auth.role_permissions WHERE role = ?", []byte(role))

@@ -3,8 +3,6 @@ package access
 import (
 	"context"
 	"slices"
-	"strconv"
-	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -62,77 +60,64 @@ func (m *Manager) rolesOf(ctx context.Context, name string, all bool) ([]role, e
 	return out, nil
 }
 
-// rights holds the properties and permissions of a role, including those from the roles that it is a member of.
+// profile holds the properties of a role, including those from the roles that it is a member of.
+type profile struct {
+	name                string
+	superuser, canLogin bool
+	roles               []string
+	// datacenters and cidrGroups are empty if the role is not restricted.
+	datacenters, cidrGroups []string
+}
+
+// grantSet holds the permissions of a role, including inherited ones.
+type grantSet map[auth.Resource]auth.Permissions
+
+// rights says what a role may do.
 type rights struct {
-	read      time.Time
-	name      string
-	superuser bool
-	roles     []string
-	granted   map[auth.Resource]auth.Permissions
+	*profile
+	granted grantSet
 }
 
 // rightsOf returns the rights of the logged-in role; "" means nobody.
-func (m *Manager) rightsOf(ctx context.Context, name string) (*rights, error) {
-	m.mu.Lock()
-	r, changes := m.rights[name], m.changes
-	m.mu.Unlock()
-	if r != nil && time.Since(r.read) < m.o.Validity {
-		return r, nil
+func (m *Manager) rightsOf(ctx context.Context, name string) (rights, error) {
+	p, err := m.profiles.get(ctx, name)
+	if err != nil || p.superuser || !m.o.Authorize {
+		return rights{profile: p}, err
 	}
-	if m.o.Validity == 0 {
-		return m.readRights(ctx, name)
-	}
-	got, err, _ := m.reading.Do(name+"/"+strconv.Itoa(changes), func() (any, error) {
-		r, err := m.readRights(context.WithoutCancel(ctx), name)
-		if err != nil {
-			return nil, err
-		}
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.changes == changes {
-			m.rights[name] = r
-		}
-		return r, nil
-	})
+	g, err := m.permissions.get(ctx, name)
 	if err != nil {
-		return nil, err
+		return rights{}, err
 	}
-	return got.(*rights), nil
+	return rights{p, *g}, nil
 }
 
-func (m *Manager) readRights(ctx context.Context, name string) (*rights, error) {
-	r := &rights{read: time.Now(), name: name, granted: map[auth.Resource]auth.Permissions{}}
+func (m *Manager) readProfile(ctx context.Context, name string) (*profile, error) {
+	p := &profile{name: name}
 	list, err := m.rolesOf(ctx, name, true)
-	if err != nil {
-		return nil, err
+	if err != nil || len(list) == 0 {
+		return p, err
 	}
+	p.canLogin = list[0].CanLogin
 	for _, x := range list {
-		r.superuser = r.superuser || x.Superuser
-		r.roles = append(r.roles, x.name)
-		if !m.o.Authorize {
-			continue
-		}
+		p.superuser = p.superuser || x.Superuser
+		p.roles = append(p.roles, x.name)
+	}
+	return p, m.readPlaces(ctx, p)
+}
+
+func (m *Manager) readGranted(ctx context.Context, name string) (*grantSet, error) {
+	all := grantSet{}
+	list, err := m.rolesOf(ctx, name, true)
+	for _, x := range list {
 		grants, err := m.grants(ctx, x.name)
 		if err != nil {
 			return nil, err
 		}
 		for _, g := range grants {
-			r.granted[g.on] |= g.permissions
+			all[g.on] |= g.permissions
 		}
 	}
-	return r, nil
-}
-
-// Forget clears the cache of permissions, on request of an operator who has changed them on another node.
-func (m *Manager) Forget() { m.forget() }
-
-// forget clears the cache of permissions after a change on this node. Other nodes see the change when their cached
-// permissions expire.
-func (m *Manager) forget() {
-	m.mu.Lock()
-	m.changes++
-	clear(m.rights)
-	m.mu.Unlock()
+	return &all, err
 }
 
 // readable reports whether every role may read a table, because drivers need it. Source:
@@ -207,6 +192,6 @@ func unreadable(err error) error {
 
 // Superuser reports whether a role is a superuser or a member of one. It is false if the role cannot be read.
 func (m *Manager) Superuser(ctx context.Context, user string) bool {
-	r, err := m.rightsOf(ctx, user)
+	r, err := m.profiles.get(ctx, user)
 	return err == nil && r.superuser
 }

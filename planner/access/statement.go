@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -22,7 +21,7 @@ type call struct {
 	*Manager
 	ctx    context.Context
 	user   string // "" for an anonymous client
-	rights *rights
+	rights rights
 }
 
 // Run executes a statement about roles, permissions or identities. user is the logged-in role, or "". The checks are in
@@ -97,7 +96,10 @@ func (c *call) createRole(st *ast.Role) error {
 	if err != nil {
 		return err
 	}
-	defer c.forget()
+	defer c.Forget()
+	if err := c.storePlaces(st); err != nil { // first, so that the role never exists without them
+		return err
+	}
 	_, err = c.own.ask(c.ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, ?, ?, ?)", []byte(st.Name),
 		types.AppendBool(nil, o.Superuser != nil && *o.Superuser), types.AppendBool(nil, o.Login != nil && *o.Login), hash)
 	if err == nil && c.o.Authorize {
@@ -124,20 +126,6 @@ func (c *call) checkOptions(o *ast.RoleOptions) error {
 		return nil
 	}
 	return cql.Invalidf("org.apache.cassandra.auth.CassandraRoleManager doesn't support %s", name)
-}
-
-// checkPlaces returns an error for data centers and CIDR groups that do not exist. Source: DCPermissions.validate,
-// CIDRPermissions.validate.
-func (c *call) checkPlaces(o *ast.RoleOptions) error {
-	known := c.o.Datacenters()
-	unknown := slices.DeleteFunc(slices.Clone(o.Datacenters), func(dc string) bool { return slices.Contains(known, dc) })
-	if len(unknown) > 0 {
-		return cql.Invalidf("Invalid value(s) for DATACENTERS '[%s]',All values must be valid datacenters", strings.Join(unknown, ", "))
-	}
-	if len(o.CIDRs) > 0 {
-		return cql.Invalidf("Invalid CIDR group(s): [%s]. Available CIDR Groups are: []", strings.Join(o.CIDRs, ", "))
-	}
-	return nil
 }
 
 // alterRole executes ALTER ROLE. Source: AlterRoleStatement.
@@ -176,16 +164,13 @@ func (c *call) alterRole(st *ast.Role) error {
 				values[i] = types.AppendBool(nil, *v)
 			}
 		}
-		defer c.forget()
+		defer c.Forget()
 		_, err = c.own.ask(c.ctx, "UPDATE system_auth.roles SET is_superuser = ?, can_login = ?, salted_hash = ? WHERE role = ?", values...)
 		if err != nil {
 			return err
 		}
 	}
-	if o.Datacenters != nil {
-		return cql.Invalidf("ACCESS TO DATACENTERS operations not supported by AllowAllNetworkAuthorizer")
-	}
-	return nil
+	return c.storePlaces(st)
 }
 
 // hashOf returns the hash of the password in a statement, or unset if it has none.
@@ -273,8 +258,11 @@ func (c *call) dropRole(st *ast.Role) error {
 	if err := cmp.Or(c.revokeAllFrom(c.ctx, st.Name), c.revokeAllOn(c.ctx, auth.RoleNamed(st.Name))); err != nil {
 		return err
 	}
-	_, err = c.own.ask(c.ctx, "DELETE FROM system_auth.roles WHERE role = ?", []byte(st.Name))
-	return err
+	defer c.Forget()
+	if _, err := c.own.ask(c.ctx, "DELETE FROM system_auth.roles WHERE role = ?", []byte(st.Name)); err != nil {
+		return err
+	}
+	return c.dropPlaces(st.Name)
 }
 
 // changeMember executes GRANT role and REVOKE role. Source: RoleManagementStatement, CassandraRoleManager.grantRole,
@@ -309,7 +297,7 @@ func (c *call) changeMember(st *ast.Member) error {
 
 // setMember stores whether a role has a member.
 func (c *call) setMember(role, member string, is bool) error {
-	defer c.forget()
+	defer c.Forget()
 	list, add := "INSERT INTO system_auth.role_members (role, member) VALUES (?, ?)", "+"
 	if !is {
 		list, add = "DELETE FROM system_auth.role_members WHERE role = ? AND member = ?", "-"
@@ -337,6 +325,7 @@ func (c *call) changeIdentity(st *ast.Identity) error {
 	if c.user == "" {
 		return errAnonymous
 	}
+	defer c.identities.invalidate(st.Identity)
 	rows, err := c.own.ask(c.ctx, "SELECT role FROM system_auth.identity_to_role WHERE identity = ?", []byte(st.Identity))
 	switch {
 	case err != nil:
@@ -408,7 +397,11 @@ func (c *call) listRoles(st *ast.ListRoles, sink exec.Sink) error {
 		return err
 	}
 	for _, r := range list {
-		cells := [][]byte{[]byte(r.name), types.AppendBool(nil, r.Superuser), types.AppendBool(nil, r.CanLogin), types.AppendTexts(nil, nil), []byte("ALL")}
+		dcs, err := c.datacentersText(r.name)
+		if err != nil {
+			return err
+		}
+		cells := [][]byte{[]byte(r.name), types.AppendBool(nil, r.Superuser), types.AppendBool(nil, r.CanLogin), types.AppendTexts(nil, nil), []byte(dcs)}
 		if st.Users {
 			cells = slices.Delete(cells, 2, 4)
 		}

@@ -19,10 +19,12 @@ func block(name string, set func(*Config, *yaml.Node) error) setting {
 	return setting{name: name, nested: true, set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.ScalarNode {
 			doc, err := parseYAML(name, []byte(v.Value))
-			if err != nil || len(doc.Content) == 0 {
+			if err != nil {
 				return err
 			}
-			v = doc.Content[0]
+			if v = (&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}); len(doc.Content) > 0 {
+				v = doc.Content[0]
+			}
 		}
 		return set(c, v)
 	}}

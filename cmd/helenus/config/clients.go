@@ -13,13 +13,14 @@ type Clients struct {
 	IdleTimeout                  time.Duration // 0 means none
 	RateLimited, ThrowOnOverload bool
 	RequestsPerSecond            int
+	ParallelLogins               int
 	QueueBytes                   int64 // of one connection
 	ReadThresholds               bool
 	ReadWarnBytes, ReadFailBytes int64 // 0 means no limit
 	TraceTTL                     time.Duration
 }
 
-var defaultClients = Clients{Start: true, RequestsPerSecond: 1_000_000, QueueBytes: 1 << 20, TraceTTL: 24 * time.Hour}
+var defaultClients = Clients{Start: true, ParallelLogins: 2, RequestsPerSecond: 1_000_000, QueueBytes: 1 << 20, TraceTTL: 24 * time.Hour}
 
 var clientSettings = []setting{
 	truth("start_native_transport", func(c *Config) *bool { return &c.Clients.Start }),

@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -42,9 +43,8 @@ type Config struct {
 	Authenticator             string // class name without package
 	Authorizer                string
 	ClientEncryption          Encryption
-	RolesValidity             time.Duration // how long cached roles are used before they are read again
-	PermissionsValidity       time.Duration // the same for permissions
-	CommitlogSync             string        // periodic, batch or group
+	Access                    auth.Settings
+	CommitlogSync             string // periodic, batch or group
 	CommitlogSyncPeriod       time.Duration
 	CommitlogGroupWindow      time.Duration
 	CommitlogSegmentBytes     int64
@@ -116,7 +116,7 @@ func Default() *Config {
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
 		Internode: Internode{Compression: "dc", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true},
 		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1",
-		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", RolesValidity: 2 * time.Second, PermissionsValidity: 2 * time.Second,
+		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(),
 		CommitlogSync: "periodic", CommitlogSyncPeriod: 10 * time.Second, CommitlogGroupWindow: 10 * time.Millisecond,
 		CommitlogSegmentBytes: 32 << 20, MemtableFlushWriters: 2, CompactionBytes: 64 << 20, AutoCompaction: true,
 		ReadTimeout: 5 * time.Second, RangeTimeout: 10 * time.Second, WriteTimeout: 2 * time.Second, CounterTimeout: 5 * time.Second,

@@ -77,15 +77,7 @@ var settings = slices.Concat([]setting{
 		}
 		return nil
 	}, value: func(c *Config) string { return c.Snitch }},
-	class("authenticator", func(c *Config) *string { return &c.Authenticator }, "AllowAllAuthenticator", "PasswordAuthenticator"),
-	class("authorizer", func(c *Config) *string { return &c.Authorizer }, "AllowAllAuthorizer", "CassandraAuthorizer"),
-	duration("roles_validity", "roles_validity_in_ms", func(c *Config) *time.Duration { return &c.RolesValidity }),
-	duration("permissions_validity", "permissions_validity_in_ms", func(c *Config) *time.Duration { return &c.PermissionsValidity }),
 	encryption("client_encryption_options", func(c *Config) *Encryption { return &c.ClientEncryption }),
-	class("role_manager", nil, "CassandraRoleManager"),
-	class("network_authorizer", nil, "AllowAllNetworkAuthorizer"),
-	class("cidr_authorizer", nil, "AllowAllCIDRAuthorizer"),
-	class("internode_authenticator", nil, "AllowAllInternodeAuthenticator"),
 	{name: "seed_provider", set: setSeeds},
 	// In Cassandra this is a system property, for starting a node that replaces a dead one.
 	text("replace_address_first_boot", func(c *Config) *string { return &c.ReplaceAddress }),
@@ -162,7 +154,7 @@ var settings = slices.Concat([]setting{
 	number("snapshot_links_per_second", func(c *Config) *int { return &c.SnapshotLinks }),
 	number("concurrent_materialized_view_builders", func(c *Config) *int { return &c.ViewBuilders }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
-}, internodeSettings, clientSettings, tableSettings, guardrailSettings(),
+}, internodeSettings, clientSettings, tableSettings, accessSettings(), guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
@@ -283,32 +275,6 @@ func choice(name string, at func(*Config) *string, prefix string, words ...strin
 		*at(c) = prefix + w
 		return nil
 	}, value: func(c *Config) string { return strings.TrimPrefix(*at(c), prefix) }}
-}
-
-// class returns a setting that is one of Cassandra's classes, given by name or as {class_name: ..., parameters: ...}.
-// Unsupported classes are an error, because it would be insecure to ignore, for example, a requested authenticator.
-func class(name string, at func(*Config) *string, supported ...string) setting {
-	x := block(name, func(c *Config, v *yaml.Node) error {
-		s, _, err := c.parameterized(name, v)
-		if err != nil {
-			return err
-		}
-		s = short(s)
-		if !slices.Contains(supported, s) {
-			return fmt.Errorf("%q is not supported; supported: %s", s, strings.Join(supported, ", "))
-		}
-		if at != nil {
-			*at(c) = s
-		}
-		return nil
-	})
-	x.value = func(c *Config) string {
-		if at == nil {
-			return supported[0]
-		}
-		return *at(c)
-	}
-	return x
 }
 
 // short returns a class name without its package.

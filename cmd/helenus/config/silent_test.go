@@ -55,7 +55,7 @@ func checkChanges(t *testing.T, name string) {
 		}
 	}
 	// These accept only their default.
-	if accepted || !slices.Contains([]string{"role_manager", "internode_authenticator", "network_authorizer", "cidr_authorizer"}, name) {
+	if accepted || !slices.Contains([]string{"role_manager", "internode_authenticator"}, name) {
 		t.Errorf("no value of %s changes the configuration", name)
 	}
 }

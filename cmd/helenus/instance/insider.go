@@ -98,7 +98,7 @@ type superuser struct{}
 func (superuser) Class() string { return "org.apache.cassandra.auth.PasswordAuthenticator" }
 
 // Login implements server.Authenticator.
-func (superuser) Login([]byte) (string, error) { return "cassandra", nil }
+func (superuser) Login(*server.Conn, []byte) (string, error) { return "cassandra", nil }
 
 // pipeListener accepts one prepared connection and then blocks until it is closed.
 type pipeListener struct {

@@ -105,6 +105,9 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	if cfg.Authorizer != "AllowAllAuthorizer" && cfg.Authenticator == "AllowAllAuthenticator" {
 		return nil, ConfigError{fmt.Errorf("%s has authorization enabled which requires AllowAllAuthenticator to enable authentication", cfg.Authorizer)}
 	}
+	if err := cfg.CheckLogins(); err != nil {
+		return nil, ConfigError{err}
+	}
 	encryption, err := newClientCerts(&cfg.ClientEncryption, log)
 	if err != nil {
 		return nil, ConfigError{err}

@@ -16,7 +16,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
@@ -191,14 +190,16 @@ func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
 // serveCQL creates the session handler that the transport serves. Its background tasks end with ctx.
 func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, b *Budget, node *cluster.Node, native *nativeTransport) error {
 	synced := cfg.CommitlogSync != "periodic" && !f.Memory
+	passwords, _ := cfg.Logins()
 	roles := access.New(access.Options{
-		Backend: node, Partitioner: node.Partitioner(), Passwords: cfg.Authenticator == "PasswordAuthenticator",
-		Authorize: cfg.Authorizer == "CassandraAuthorizer", Validity: min(cfg.RolesValidity, cfg.PermissionsValidity), Datacenters: node.Datacenters,
+		Backend: node, Partitioner: node.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
+		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access, Datacenters: node.Datacenters,
 	})
 	rails := &guardrails{Rails: native.controls.rails, node: node}
 	rails.checkDisks()
 	tasks.Go(func() { rails.watchDisks(ctx) })
-	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, node})
+	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, node},
+		cidrGroups{roles}, &authCaches{roles: roles, changed: map[string]string{}})
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
 		Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
@@ -221,20 +222,8 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		},
 	}
 	limitClients(&native.options.Limits, &cfg.Clients)
-	if cfg.Authenticator == "PasswordAuthenticator" {
-		done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure)
-		if err != nil {
-			return err
-		}
-		if !done {
-			native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
-			tasks.Go(func() { ensureLater(ctx, roles, native.log) })
-		}
-		password, err := auth.NewPassword(roles.Login)
-		if err != nil {
-			return err
-		}
-		native.options.Auth = password
+	if err := startLogins(ctx, tasks, cfg, f, roles, native); err != nil {
+		return err
 	}
 	node.OnSchemaEvent(func(e schema.Event) {
 		sessions.SchemaChanged(node.Schema())

@@ -13,11 +13,9 @@ var absent = reasons(map[string]string{
 	"data are copied as fast as reads allow":                       `getinterdcstreamthroughput getstreamthroughput setinterdcstreamthroughput setstreamthroughput`,
 	"there is no audit log":                                        `disableauditlog enableauditlog getauditlog`,
 	"there is no log of full queries":                              `disablefullquerylog enablefullquerylog getfullquerylog resetfullquerylog`,
-	"addresses of clients are in no groups": `cidrfilteringstats dropcidrgroup getcidrgroupsofip invalidatecidrpermissionscache listcidrgroups
-		reloadcidrgroupscache updatecidrgroup`,
-	"there is no JVM":       `sjk invalidatejmxpermissionscache`,
-	"there are no triggers": `reloadtriggers`,
-	"":                      `rebuild getauthcacheconfig gettraceprobability invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache invalidaterolescache setauthcacheconfig settraceprobability`,
+	"there is no JVM":                                              `sjk invalidatejmxpermissionscache`,
+	"there are no triggers":                                        `reloadtriggers`,
+	"":                                                             `rebuild gettraceprobability settraceprobability`,
 
 	"schema changes are one log, in which no node can fall out of step":                                          `resetlocalschema`,
 	"the ring is one log on all nodes, and gossip has no copy of it that could differ":                           `checktokenmetadata`,

@@ -291,6 +291,14 @@ func TestFormats(t *testing.T) {
 			args = append(args, "status")
 		case "setguardrailsconfig":
 			args = append(args, "group_by_enabled", "true")
+		case "getauthcacheconfig":
+			args = append(args, "--cache-name", "RolesCache")
+		case "setauthcacheconfig":
+			args = append(args, "--cache-name", "RolesCache", "--max-entries", "1")
+		case "updatecidrgroup":
+			args = append(args, "office", "10.0.0.0/8")
+		case "dropcidrgroup", "getcidrgroupsofip":
+			args = append(args, "1")
 		case "assassinate":
 			args = append(args, "127.0.0.9")
 		case "settimeout":

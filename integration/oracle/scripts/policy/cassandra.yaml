@@ -12,3 +12,5 @@ coordinator_read_size_fail_threshold: 200KiB
 range_request_timeout_in_ms: 20000
 batch_size_fail_threshold: 1MiB
 tracetype_query_ttl: 600
+network_authorizer: CassandraNetworkAuthorizer
+cidr_authorizer: {class_name: CassandraCIDRAuthorizer, parameters: {cidr_authorizer_mode: ENFORCE}}

@@ -1,0 +1,65 @@
+package instance
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/planner/access"
+)
+
+// cidrGroups lets nodetool manage the CIDR groups. It also works before the authorizer is enabled.
+type cidrGroups struct{ roles *access.Manager }
+
+func (cidrGroups) settings() map[string]string { return nil }
+
+func (g cidrGroups) verbs() map[string]admin.Extra {
+	return map[string]admin.Extra{
+		"listcidrgroups":                 admin.Query(g.list),
+		"getcidrgroupsofip":              admin.Query(g.ofAddress),
+		"invalidatecidrpermissionscache": admin.Query(g.invalidate),
+		"cidrfilteringstats":             admin.Query(func(context.Context, admin.Nothing) (admin.CIDRStats, error) { return g.stats(), nil }),
+		"updatecidrgroup":                admin.Command(func(ctx context.Context, a admin.CIDRGroup) error { return g.roles.SetCIDRGroup(ctx, a.Name, a.CIDRs) }),
+		"dropcidrgroup":                  admin.Command(func(ctx context.Context, a admin.CIDRGroup) error { return g.roles.DropCIDRGroup(ctx, a.Name) }),
+		"reloadcidrgroupscache":          admin.Command(func(ctx context.Context, _ admin.Nothing) error { return g.roles.ReloadCIDRGroups(ctx) }),
+	}
+}
+
+func (g cidrGroups) list(ctx context.Context, a admin.CIDRGroup) (r admin.CIDRList, err error) {
+	groups, err := g.roles.CIDRGroups(ctx)
+	if a.Name == "" {
+		r.Items = slices.Sorted(maps.Keys(groups))
+	}
+	for _, p := range groups[a.Name] {
+		r.Items = append(r.Items, access.PrefixText(p))
+	}
+	return r, err
+}
+
+func (g cidrGroups) ofAddress(ctx context.Context, a admin.AddressArguments) (r admin.CIDRList, err error) {
+	address, err := netip.ParseAddr(a.Address)
+	if err != nil {
+		return r, admin.Argument("Invalid IP %s", a.Address)
+	}
+	groups, err := g.roles.GroupsOf(ctx, address)
+	return admin.CIDRList{Items: slices.Sorted(slices.Values(groups))}, err
+}
+
+// invalidate returns the roles that were cached before.
+func (g cidrGroups) invalidate(_ context.Context, a admin.Roles) (admin.Roles, error) {
+	cached := g.roles.Cached(auth.RolesCache)
+	g.roles.Invalidate(auth.RolesCache, a.Roles...)
+	return admin.Roles{Roles: cached}, nil
+}
+
+func (g cidrGroups) stats() admin.CIDRStats {
+	counts, latencies := g.roles.CIDRStats()
+	s := admin.CIDRStats{Counts: counts, Latencies: map[string][5]int64{}}
+	for name, d := range latencies {
+		s.Latencies[name] = [...]int64{d.P50, d.P95, d.P99, d.P999, d.Max}
+	}
+	return s
+}

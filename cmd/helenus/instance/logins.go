@@ -1,0 +1,55 @@
+package instance
+
+import (
+	"context"
+	"sync"
+
+	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/planner/access"
+)
+
+// logins authenticates clients by password, by certificate, or by either.
+type logins struct {
+	class        string
+	roles        *access.Manager
+	password     *auth.Password // nil if only certificates count
+	certificates bool
+}
+
+// startLogins creates the default role and makes clients log in, if the settings ask for it.
+func startLogins(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, roles *access.Manager, native *nativeTransport) error {
+	password, certificate := cfg.Logins()
+	if !password && !certificate {
+		return nil
+	}
+	done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure || !password)
+	if err != nil {
+		return err
+	}
+	if !done {
+		native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
+		tasks.Go(func() { ensureLater(ctx, roles, native.log) })
+	}
+	tasks.Go(func() { roles.Refresh(ctx) })
+	l := &logins{class: cfg.Authenticator, roles: roles, certificates: certificate}
+	if password {
+		l.password, err = auth.NewPassword(roles.Login, cfg.Clients.ParallelLogins)
+	}
+	native.options.Auth = l
+	return err
+}
+
+// Class implements server.Authenticator.
+func (l *logins) Class() string { return "org.apache.cassandra.auth." + l.class }
+
+// Login implements server.Authenticator. A client that shows a certificate cannot fall back to a password.
+func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
+	if chain := c.Certificates(); l.password == nil || l.certificates && len(chain) > 0 {
+		user, err = auth.CertificateLogin(chain, l.roles.Identity)
+	} else {
+		user, err = l.password.Login(token)
+	}
+	return user, err
+}

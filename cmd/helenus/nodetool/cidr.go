@@ -1,0 +1,112 @@
+package nodetool
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+var cidrVerbs = map[string]verb{
+	"listcidrgroups":                 {summary: "List existing cidr groups", params: "[<cidrGroup>]", run: listCIDRGroups},
+	"updatecidrgroup":                {summary: "Insert/Update a cidr group", params: "<cidrGroup> <cidr>...", run: updateCIDRGroup},
+	"dropcidrgroup":                  {summary: "Drop an existing cidr group", params: "<cidrGroup>", run: dropCIDRGroup},
+	"getcidrgroupsofip":              {summary: "Print CIDR groups associated with given IP", params: "<IP address>", run: cidrGroupsOf},
+	"invalidatecidrpermissionscache": {summary: "Invalidate the cidr permissions cache", params: "[<role>...]", run: invalidateCIDRs},
+	"cidrfilteringstats":             {summary: "Print statistics on CIDR filtering", run: cidrStats},
+	"reloadcidrgroupscache": {summary: "Read the CIDR groups again", run: func(ctx context.Context, c *call) error {
+		return c.confirm(act(ctx, c, "reloadcidrgroupscache", admin.Nothing{}), "Reloaded CIDR groups cache")
+	}},
+}
+
+// confirm prints a line unless there is an error, which it returns.
+func (c *call) confirm(err error, line string) error {
+	if err == nil && !c.json {
+		c.printf("%s\n", line)
+	}
+	return err
+}
+
+func printCIDRList[A any](ctx context.Context, c *call, verb, title string, args A) error {
+	r, done, err := ask[A, admin.CIDRList](ctx, c, verb, args)
+	if err != nil || done || len(r.Items) == 0 {
+		return err
+	}
+	var t columns
+	for _, line := range append([]string{title + ": "}, r.Items...) {
+		t.add(line)
+	}
+	t.print(c)
+	return nil
+}
+
+func listCIDRGroups(ctx context.Context, c *call) error {
+	if len(c.params) == 0 {
+		return printCIDRList(ctx, c, "listcidrgroups", "CIDR Groups", admin.CIDRGroup{})
+	}
+	return printCIDRList(ctx, c, "listcidrgroups", "CIDRs", admin.CIDRGroup{Name: c.params[0]})
+}
+
+func cidrGroupsOf(ctx context.Context, c *call) error {
+	if len(c.params) != 1 {
+		return wrongUse("Requires IP address as input")
+	}
+	return printCIDRList(ctx, c, "getcidrgroupsofip", "CIDR Groups", admin.AddressArguments{Address: c.params[0]})
+}
+
+func updateCIDRGroup(ctx context.Context, c *call) error {
+	if len(c.params) < 2 {
+		return wrongUse("updatecidrgroup command requires a cidr group name and atleast one CIDR") //nolint:misspell // Cassandra's text
+	}
+	return act(ctx, c, "updatecidrgroup", admin.CIDRGroup{Name: c.params[0], CIDRs: c.params[1:]})
+}
+
+func dropCIDRGroup(ctx context.Context, c *call) error {
+	if len(c.params) != 1 {
+		return wrongUse("dropcidrgroup command requires a cidr group name")
+	}
+	return c.confirm(act(ctx, c, "dropcidrgroup", admin.CIDRGroup{Name: c.params[0]}), "Deleted CIDR group "+c.params[0])
+}
+
+func invalidateCIDRs(ctx context.Context, c *call) error {
+	r, done, err := ask[admin.Roles, admin.Roles](ctx, c, "invalidatecidrpermissionscache", admin.Roles{Roles: c.params})
+	if err != nil || done || len(c.params) == 0 {
+		return c.confirm(err, "Invalidated CIDR permissions cache")
+	}
+	for _, role := range c.params {
+		if slices.Contains(r.Roles, role) {
+			c.printf("Invalidated the role %s from CIDR permissions cache\n", role)
+		} else {
+			c.printf("Not found role %s in CIDR permissions cache, nothing to invalidate\n", role)
+		}
+	}
+	return nil
+}
+
+func cidrStats(ctx context.Context, c *call) error {
+	r, done, err := ask[admin.Nothing, admin.CIDRStats](ctx, c, "cidrfilteringstats", admin.Nothing{})
+	if err != nil || done {
+		return err
+	}
+	var counts, latencies columns
+	counts.add("name", "value")
+	for _, name := range slices.Sorted(maps.Keys(r.Counts)) {
+		counts.add(name, fmt.Sprint(r.Counts[name]))
+	}
+	latencies.add("name", "p50th", "p95th", "p99th", "p999th", "max")
+	for _, name := range slices.Sorted(maps.Keys(r.Latencies)) {
+		cells := []string{name}
+		for _, n := range r.Latencies[name] {
+			cells = append(cells, double(float64(n)))
+		}
+		latencies.add(cells...)
+	}
+	c.printf("cidr_filtering_metrics_counts: \n")
+	counts.print(c)
+	c.printf("\ncidr_filtering_metrics_latencies: \n")
+	latencies.print(c)
+	c.printf("\n")
+	return nil
+}

@@ -1,0 +1,27 @@
+package auth
+
+import "crypto/x509"
+
+// CertificateLogin returns the role of a client by the SPIFFE id in its certificate, which TLS must have verified.
+// lookup returns the role of an identity, or "". Source: org.apache.cassandra.auth.MutualTlsAuthenticator.
+func CertificateLogin(chain []*x509.Certificate, lookup func(identity string) (name string, r Role, err error)) (string, error) {
+	if len(chain) == 0 {
+		return "", credentials("No certificate present on connection")
+	}
+	for _, uri := range chain[0].URIs {
+		if uri.Scheme != "spiffe" {
+			continue
+		}
+		name, role, err := lookup(uri.String())
+		switch {
+		case err != nil:
+			return "", credentials("Unable to perform authentication: " + err.Error())
+		case name == "":
+			return "", credentials("Certificate identity '" + uri.String() + "' not authorized")
+		case !role.CanLogin:
+			return "", credentials(name + " is not permitted to log in")
+		}
+		return name, nil
+	}
+	return "", credentials("Unable to extract Spiffe from the certificate")
+}

@@ -1,0 +1,51 @@
+package auth
+
+import (
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+)
+
+// CachePolicy says how long roles, permissions or credentials are cached.
+type CachePolicy struct {
+	// Validity is the age at which an entry is not used any more; 0 disables the cache.
+	Validity time.Duration
+	// UpdateInterval is the age from which using an entry reloads it in the background; 0 means Validity.
+	UpdateInterval time.Duration
+	MaxEntries     int
+	// ActiveUpdate also reloads the entries that nobody uses.
+	ActiveUpdate bool
+}
+
+// Cache identifies a cache.
+type Cache uint8
+
+// The caches. RolesCache also holds the data centers and CIDR groups of the roles.
+const (
+	RolesCache Cache = iota
+	PermissionsCache
+	CredentialsCache
+	CacheCount
+)
+
+// String returns the word with which the cache's settings begin.
+func (c Cache) String() string { return [...]string{"roles", "permissions", "credentials"}[c] }
+
+// Settings holds the settings for reading and checking roles.
+type Settings struct {
+	Caches [CacheCount]CachePolicy
+	// ReadLevel and WriteLevel are the consistency levels for system_auth.
+	ReadLevel, WriteLevel cql.Consistency
+	// CheckDatacenters enables CassandraNetworkAuthorizer, and CheckCIDRs CassandraCIDRAuthorizer.
+	CheckDatacenters, CheckCIDRs bool
+	// EnforceCIDRs refuses other addresses instead of logging them. SuperuserCIDRs also checks superusers.
+	EnforceCIDRs, SuperuserCIDRs bool
+	// CIDRRefresh is how often the CIDR groups are read.
+	CIDRRefresh time.Duration
+}
+
+// DefaultSettings returns Cassandra's defaults.
+func DefaultSettings() Settings {
+	p := CachePolicy{Validity: 2 * time.Second, MaxEntries: 1000}
+	return Settings{Caches: [...]CachePolicy{p, p, p}, ReadLevel: cql.LocalQuorum, WriteLevel: cql.EachQuorum, CIDRRefresh: 5 * time.Minute}
+}

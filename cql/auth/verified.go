@@ -1,0 +1,41 @@
+package auth
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"slices"
+)
+
+// maxVerified limits the passwords that are remembered.
+const maxVerified = 10_000
+
+// matches reports whether a password has a bcrypt hash. It remembers a keyed digest of each pair that matches, so only
+// the first login pays for bcrypt. A wrong password always does. A changed password has another hash.
+func (p *Password) matches(hash []byte, password string) bool {
+	mac := hmac.New(sha256.New, p.key)
+	_, _ = mac.Write(slices.Concat(hash, []byte{0}, []byte(password))) // a hash cannot fail
+	digest := [sha256.Size]byte(mac.Sum(nil))
+	known := func() bool {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return p.verified[digest]
+	}
+	if known() {
+		return true
+	}
+	p.slots <- struct{}{}
+	defer func() { <-p.slots }()
+	if known() { // many connections of a client log in at once
+		return true
+	}
+	if p.compare(hash, []byte(password)) != nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.verified) >= maxVerified {
+		clear(p.verified)
+	}
+	p.verified[digest] = true
+	return true
+}

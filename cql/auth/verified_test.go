@@ -1,0 +1,49 @@
+package auth
+
+import (
+	"bytes"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestBcryptIsPaidOnceAndBounded(t *testing.T) {
+	stored := "first"
+	p, err := NewPassword(func(string) (Role, bool, error) { return Role{SaltedHash: stored, CanLogin: true}, true, nil }, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var calls, running atomic.Int32
+	p.compare = func(hash, password []byte) error {
+		calls.Add(1)
+		if running.Add(1) > 3 {
+			t.Error("more than three hashes at once")
+		}
+		defer running.Add(-1)
+		time.Sleep(time.Millisecond)
+		if !bytes.Equal(hash, password) {
+			return errors.New("mismatch")
+		}
+		return nil
+	}
+	storm := func(password string, want bool) int32 {
+		var all sync.WaitGroup
+		for range 50 {
+			all.Go(func() {
+				if _, err := p.Login([]byte("\x00a\x00" + password)); (err == nil) != want {
+					t.Errorf("%s: %v", password, err)
+				}
+			})
+		}
+		all.Wait()
+		return calls.Swap(0)
+	}
+	if right, wrong := storm("first", true), storm("wrong", false); right > 3 || wrong != 50 {
+		t.Errorf("%d hashes for the right password, %d for a wrong one", right, wrong)
+	}
+	stored = "second"
+	storm("first", false)
+	storm("second", true)
+}

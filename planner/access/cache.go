@@ -1,0 +1,150 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/helenusdb/helenus/cql/auth"
+)
+
+// cache keeps what was read from system_auth, by name. A hit takes no lock. It is safe for concurrent use. Source:
+// org.apache.cassandra.auth.AuthCache.
+type cache[V any] struct {
+	// load returns nil for what does not exist. That is not cached, because anybody can try names.
+	load   func(ctx context.Context, name string) (*V, error)
+	policy atomic.Pointer[auth.CachePolicy]
+	// wake asks for a call of refresh.
+	wake chan<- struct{}
+
+	entries sync.Map // of *entry[V]
+	loading singleflight.Group
+	mu      sync.Mutex // serialises changes of entries, and guards size
+	size    int
+	// epoch counts invalidations. A read that began before one is not cached.
+	epoch atomic.Int64
+}
+
+type entry[V any] struct {
+	value  *V
+	read   time.Time
+	wanted atomic.Bool // it was used after the update interval
+}
+
+func newCache[V any](p auth.CachePolicy, wake chan<- struct{}, load func(context.Context, string) (*V, error)) *cache[V] {
+	c := &cache[V]{load: load, wake: wake}
+	c.policy.Store(&p)
+	return c
+}
+
+func (c *cache[V]) get(ctx context.Context, name string) (*V, error) {
+	p := c.policy.Load()
+	if p.Validity == 0 || p.MaxEntries == 0 {
+		return c.load(ctx, name)
+	}
+	if found, ok := c.entries.Load(name); ok {
+		e := found.(*entry[V])
+		if age := time.Since(e.read); age < p.Validity {
+			if p.UpdateInterval > 0 && age >= p.UpdateInterval && !e.wanted.Swap(true) {
+				c.signal()
+			}
+			return e.value, nil
+		}
+	}
+	return c.reload(context.WithoutCancel(ctx), name)
+}
+
+func (c *cache[V]) signal() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+// reload reads an entry. Concurrent callers share the read.
+func (c *cache[V]) reload(ctx context.Context, name string) (*V, error) {
+	epoch := c.epoch.Load()
+	v, err, _ := c.loading.Do(fmt.Sprint(epoch, "/", name), func() (any, error) {
+		began := time.Now()
+		v, err := c.load(ctx, name)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if err != nil || c.epoch.Load() != epoch {
+			return v, err
+		}
+		if v == nil {
+			c.remove(name)
+		} else if _, replaced := c.entries.Swap(name, &entry[V]{value: v, read: began}); !replaced {
+			c.size++
+		}
+		for other := range c.entries.Range {
+			if c.size <= c.policy.Load().MaxEntries {
+				break
+			}
+			if other != name {
+				c.remove(other)
+			}
+		}
+		return v, nil
+	})
+	return v.(*V), err
+}
+
+func (c *cache[V]) remove(name any) {
+	if _, ok := c.entries.LoadAndDelete(name); ok {
+		c.size--
+	}
+}
+
+// refresh reloads the entries that are due. It returns the time after which to call it again, 0 for when asked. An
+// entry that cannot be read stays until it expires.
+func (c *cache[V]) refresh(ctx context.Context) time.Duration {
+	p := c.policy.Load()
+	interval := cmp.Or(p.UpdateInterval, p.Validity)
+	for name, found := range c.entries.Range {
+		e := found.(*entry[V])
+		if ctx.Err() == nil && (e.wanted.Load() || p.ActiveUpdate && time.Since(e.read) >= interval/2) {
+			_, _ = c.reload(ctx, name.(string))
+		}
+	}
+	if !p.ActiveUpdate {
+		return 0
+	}
+	return interval / 4
+}
+
+// invalidate removes some entries, or all without names.
+func (c *cache[V]) invalidate(names ...string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.epoch.Add(1)
+	for name := range c.entries.Range {
+		if len(names) == 0 || slices.Contains(names, name.(string)) {
+			c.remove(name)
+		}
+	}
+}
+
+// keys returns the names of the valid entries.
+func (c *cache[V]) keys() (names []string) {
+	for name, e := range c.entries.Range {
+		if time.Since(e.(*entry[V]).read) < c.policy.Load().Validity {
+			names = append(names, name.(string))
+		}
+	}
+	return names
+}
+
+func (c *cache[V]) currentPolicy() auth.CachePolicy { return *c.policy.Load() }
+
+func (c *cache[V]) setPolicy(p auth.CachePolicy) {
+	c.policy.Store(&p)
+	c.invalidate()
+	c.signal()
+}
