@@ -1,7 +1,7 @@
 // Command judge runs CQL scripts against a CQL server and compares the answers with Cassandra's recorded ones, or
 // records new ones.
 //
-//	judge [-addr host:port] [-record] [-ring] [-causes] [-n 20] [script.cql ...]
+//	judge [-addr host:port] [-record] [-ring [-quorum]] [-causes] [-n 20] [script.cql ...]
 //
 // Without -addr it starts a Helenus. With -ring it starts three nodes that each hold a replica of everything, and runs
 // each script at another consistency level and page size than the one before. Without scripts it runs all those in
@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/integration/oracle"
@@ -26,14 +27,20 @@ func main() {
 	ring := flag.Bool("ring", false, "run the scripts on three nodes, at QUORUM and ALL and with small pages")
 	causes := flag.Bool("causes", false, "print one difference for each cause instead of all")
 	nodetool := flag.String("nodetool", "", "command that runs nodetool against the server at -addr")
+	quorum := flag.Bool("quorum", false, "with -ring: run every script at QUORUM and with small pages")
 	flag.Parse()
-	if err := run(*addr, *nodetool, *record, *ring, *causes, *show, flag.Args()); err != nil {
+	variants := slices.DeleteFunc(slices.Clone(oracle.Rings), func(v oracle.Ring) bool {
+		return !*ring || *quorum && (v.Level != "QUORUM" || v.Page == 0)
+	})
+	if err := run(*addr, *nodetool, *record, *causes, variants, *show, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "judge:", err)
 		os.Exit(1)
 	}
 }
 
-func run(addr, nodetool string, record, ring, causes bool, show int, files []string) error {
+// run judges the files. With variants it runs them on a ring.
+func run(addr, nodetool string, record, causes bool, variants []oracle.Ring, show int, files []string) error {
+	ring := len(variants) > 0
 	folder := filepath.Join(start.Root(), "integration", "oracle", "scripts")
 	all := len(files) == 0
 	if all {
@@ -63,7 +70,7 @@ func run(addr, nodetool string, record, ring, causes bool, show int, files []str
 	if err != nil {
 		return err
 	}
-	j := judge{addr: addr, nodetool: strings.Fields(nodetool), nodes: nodes, record: record, causes: causes, show: show, deviations: deviations}
+	j := judge{addr: addr, nodetool: strings.Fields(nodetool), nodes: nodes, variants: variants, record: record, causes: causes, show: show, deviations: deviations}
 	for _, f := range files {
 		j.file(f)
 	}
@@ -75,6 +82,7 @@ type judge struct {
 	addr       string
 	nodetool   []string
 	nodes      []*start.Node // of a ring, otherwise nil
+	variants   []oracle.Ring
 	record     bool
 	causes     bool
 	show       int
@@ -133,7 +141,7 @@ func (j *judge) onRing(path string, script *oracle.Script) {
 		j.fail(err)
 		return
 	}
-	v := oracle.Rings[j.turn%len(oracle.Rings)]
+	v := j.variants[j.turn%len(j.variants)]
 	j.turn++
 	diffs, err := v.Run(j.nodes[j.turn%len(j.nodes)].Address, script, want, j.deviations)
 	if err != nil {
