@@ -73,7 +73,7 @@ func electorate(t *testing.T, seed uint64) (got tally) {
 }
 
 // TestFirstNode runs conditional writes on a single node, then also through nodes that join. These must build on its
-// decisions, although their clocks are behind.
+// decisions, whether their clocks are behind or ahead. Some of its requests still use the placement from before the join.
 func TestFirstNode(t *testing.T) { many(t, 8, firstNode) }
 
 func firstNode(t *testing.T, seed uint64) (got tally) {
@@ -87,16 +87,27 @@ func firstNode(t *testing.T, seed uint64) (got tally) {
 		}
 	}
 	for _, n := range r.nodes[1:] {
-		n.host.Skew(-time.Duration(w.Rand().IntN(3000)) * time.Millisecond)
+		n.host.Skew(time.Duration(w.Rand().IntN(6000)-3000) * time.Millisecond)
 		n.away = true
 	}
-	first.stale = r.place(ring.New([]*ring.Node{first.self}), 1)
+	alone := r.place(ring.New([]*ring.Node{first.self}), 1)
+	first.stale = alone
+	w.Faults.MaxDelay = 30 * time.Millisecond // so that rounds overlap with other requests
 	w.After(competing/2, func() {
 		for _, n := range r.nodes[1:] {
 			n.away = false // the first node learns of the others from their first request
 		}
 	})
-	history := r.compete(registers, &got)
+	history := r.competeBy(registers, &got, func(n *node, in linear.Step, done func(linear.Result, error)) {
+		if n == first && (n.stale != nil || w.Rand().IntN(2) == 0) {
+			defer func(known *ring.Placement) { n.stale = known }(n.stale)
+			n.stale = alone
+			if in.Read { // a single node reads without a round; a false condition does that here
+				in.Read, in.From = false, -1
+			}
+		}
+		n.step(in, done)
+	})
 	w.Run(competing + 20*time.Second)
 	got.trace = w.Trace()
 	if err := history.Check(30 * time.Second); err != nil {
@@ -110,6 +121,11 @@ const competing = 20 * time.Second
 
 // compete lets clients of all nodes change and read some registers, and returns what they see.
 func (r *testRing) compete(registers [][]byte, got *tally) *linear.History {
+	return r.competeBy(registers, got, (*node).step)
+}
+
+// competeBy is compete with another way to run an operation.
+func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, linear.Step, func(linear.Result, error))) *linear.History {
 	w := r.world
 	random := w.Rand()
 	history := new(linear.History)
@@ -125,7 +141,7 @@ func (r *testRing) compete(registers [][]byte, got *tally) *linear.History {
 			in := linear.Step{Key: string(registers[random.IntN(len(registers))]), Read: random.IntN(3) == 0, To: next}
 			in.From = last[in.Key]
 			end := history.Begin(in, w.Now().UnixNano())
-			n.step(in, func(out linear.Result, err error) {
+			step(n, in, func(out linear.Result, err error) {
 				w.Note("%+v: %+v, %v", in, out, err)
 				if err != nil {
 					got.failed++
