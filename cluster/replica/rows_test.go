@@ -1,10 +1,12 @@
 package replica
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -82,6 +84,8 @@ func rows(t *testing.T, seed uint64) (got tally) {
 	}
 	r.trouble(length)
 	r.run(length + 20*time.Second)
+	w.Faults.Drop = 0
+	r.run(stuckAfter)
 	r.close()
 	synctest.Wait()
 	got.trace = w.Trace()
@@ -238,14 +242,44 @@ func possible(changes []*change, may func(content) bool, began time.Duration, fr
 	return may(content{})
 }
 
+// fuse is a context that fails a read which polls it without end. Such a loop may never let virtual time pass.
+type fuse struct {
+	context.Context
+	t     testing.TB
+	polls atomic.Int64
+}
+
+func (f *fuse) Err() error {
+	const limit = 5000
+	polls := f.polls.Add(1)
+	if polls == limit {
+		f.t.Error("a read loops without end")
+	}
+	if polls >= limit {
+		return context.Canceled
+	}
+	return f.Context.Err()
+}
+
+// stuckAfter is the time after which a read counts as stuck. It is well beyond the last fault.
+const stuckAfter = time.Minute
+
 // pages reads all that rd asks for, limit rows at a time.
 func (n *node) pages(rd request.Read, limit int) (map[[2]int]content, error) {
 	found := map[[2]int]content{}
 	inPartition := map[int]int{} // how many rows were found
+	ctx := &fuse{Context: n.life, t: n.ring.t}
+	var ended atomic.Bool
+	defer ended.Store(true)
+	n.host.AfterFunc(stuckAfter, func() {
+		if !ended.Load() {
+			n.ring.t.Errorf("a read has not ended after %v", stuckAfter)
+		}
+	})
 	for {
 		one := rd
 		one.RowLimit, one.Now = limit, n.host.Now().Unix()
-		it, err := n.coord.Read(n.life, n.ring.placement, &one, cql.Quorum)
+		it, err := n.coord.Read(ctx, n.ring.placement, &one, cql.Quorum)
 		if err != nil {
 			return nil, err
 		}
@@ -263,6 +297,8 @@ func (n *node) pages(rd request.Read, limit int) (map[[2]int]content, error) {
 				c := int(binary.BigEndian.Uint32(r.Clustering[0]))
 				if _, twice := found[[2]int{k, c}]; twice {
 					n.ring.t.Errorf("row %d %d was given twice", k, c)
+					it.Close()
+					return nil, errors.New("a row came twice") // the read might never end
 				}
 				cell := &r.Cells[0]
 				v := content{value: int(binary.BigEndian.Uint32(cell.Value))}
