@@ -19,6 +19,9 @@ type MetricFacts = system.Metrics
 // BatchFacts is a row of system_views.batch_metrics.
 type BatchFacts = system.BatchSizes
 
+// AccessFacts are the rows of the tables about the caches of roles and about CIDR filtering.
+type AccessFacts = system.Access
+
 // PreparedFacts is a row of system.prepared_statements.
 type PreparedFacts = system.Prepared
 
@@ -32,6 +35,7 @@ type Facts struct {
 	Metrics  func() system.Metrics
 	Queries  func() []system.Query
 	Log      func() []system.LogLine
+	Access   func() AccessFacts
 	// Requests returns the numbers of active and completed client requests.
 	Requests func() (active, completed int64)
 	// LogLevels returns the level of each logger. SetLogLevel sets one; two empty strings reset all.
@@ -103,6 +107,13 @@ func (s source) Settings() map[string]string {
 		}
 	}
 	return all
+}
+
+func (s source) Access() AccessFacts {
+	if f := s.n.facts.Load().Access; f != nil {
+		return f()
+	}
+	return AccessFacts{}
 }
 
 func (s source) Clients() []system.Client {

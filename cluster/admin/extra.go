@@ -37,3 +37,8 @@ func (s *Server) verbNames() []string {
 type Guardrails struct {
 	Settings map[string]string `json:"settings"`
 }
+
+// Probability is the share of requests that are traced.
+type Probability struct {
+	Value float64 `json:"probability"`
+}

@@ -14,6 +14,7 @@ type Activity interface {
 	AttachedIndexes() []AttachedIndex
 	Queries() []Query
 	Log() []LogLine
+	Access() Access
 }
 
 // TableFigures holds one table's rows of disk_usage, rows_per_read and the like. Sizes are bytes.

@@ -114,6 +114,13 @@ var makers = map[string]func(Source, func(record)){
 	"system_views.system_logs":          systemLogs,
 	"system_views.system_properties":    systemProperties,
 
+	"system_views.roles_cache_keys":                 cachedRoles(func(a Access) []string { return a.Roles }),
+	"system_views.credentials_cache_keys":           cachedRoles(func(a Access) []string { return a.Credentials }),
+	"system_views.network_permissions_cache_keys":   cachedRoles(func(a Access) []string { return a.Networks }),
+	"system_views.permissions_cache_keys":           cachedPermissions,
+	"system_views.cidr_filtering_metrics_counts":    cidrCounts,
+	"system_views.cidr_filtering_metrics_latencies": cidrLatencies,
+
 	"system_views.gossip_info":               gossipInfo,
 	"system_views.internode_inbound":         internode(Source.Inbound),
 	"system_views.internode_outbound":        internode(Source.Outbound),

@@ -87,6 +87,11 @@ func (node) AttachedIndexes() []AttachedIndex { return []AttachedIndex{{Keyspace
 func (node) Queries() []Query                 { return []Query{{ID: "1"}} }
 func (node) Log() []LogLine                   { return []LogLine{{At: 1}, {At: 1}} }
 
+func (node) Access() Access {
+	a := []string{"a"}
+	return Access{a, a, a, map[string][]string{"a": {"data"}}, map[string]int64{"n": 1}, map[string][5]int64{"n": {}}}
+}
+
 func newNode() (*Tables, *schema.Snapshot) {
 	s := schema.NewSnapshot(Keyspaces()...)
 	return New(node{s}, token.Murmur3{}), s
@@ -151,7 +156,7 @@ func TestEveryTable(t *testing.T) {
 			}
 		}
 	}
-	if filled != 42 {
+	if filled != 48 {
 		t.Errorf("%d tables have rows", filled)
 	}
 }

@@ -13,7 +13,7 @@ func (k *call) serveBatch() {
 		k.finish(err)
 		return
 	}
-	if k.r.Tracing() {
+	if k.traced {
 		k.begun("Execute batch of CQL3 queries", p, map[string]string{})
 	}
 	items, waits, err := k.batchItems()
@@ -67,6 +67,7 @@ func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 		if len(it.Values) != len(st.plan.Markers) {
 			return nil, false, cql.Invalidf("There were %d markers(?) in CQL but %d bound variables", len(st.plan.Markers), len(it.Values))
 		}
+		k.parts = append(k.parts, st)
 		env.Values = appendValues(nil, it.Values)
 		items[i] = exec.BatchItem{Plan: st.plan, Env: env}
 		waits = waits || k.h.heavy(st) || k.h.waits(st)

@@ -30,12 +30,18 @@ type call struct {
 	lits    []parser.Literal
 	texts   []string // the texts of lits. Never the literals of a prepared statement, which are shared
 	key     []byte   // keyspace, a zero byte, shape
-	queried string   // the text of a QUERY
+	queried string   // the text of a QUERY or PREPARE
 	recent  recent
 	out     sink
 	turn    *turn // set for a read that takes turns with others
 	trace   Trace
 	guard   guardrail.Guard
+	traced  bool
+
+	// For the logs: the statement once it is known, those of a BATCH, and the keyspace in use.
+	st    *statement
+	parts []*statement
+	space string
 }
 
 func newCall(h *Handler) *call {
@@ -47,6 +53,7 @@ func newCall(h *Handler) *call {
 func (k *call) begin(c *conn, r *server.Request) {
 	k.c, k.r, k.trace, k.turn = c, r, nil, nil
 	k.beginGuard()
+	k.traced = r.Tracing() || k.h.sampled()
 	k.out.reset(k)
 }
 
@@ -57,6 +64,9 @@ func (k *call) finish(err error) {
 		k.sendViolations()
 		k.event("Request failed: " + err.Error())
 		k.endTrace()
+		if l := k.h.recording.Load().Audit; l != nil {
+			k.auditFailure(l, err)
+		}
 		k.r.Error(err)
 	}
 	k.endTrace()
@@ -75,7 +85,8 @@ func (k *call) drop() {
 	clear(k.batch.Items)
 	clear(k.texts)
 	clear(k.lits)
-	k.queried = ""
+	clear(k.parts)
+	k.queried, k.st, k.parts = "", nil, k.parts[:0]
 	k.env.Values, k.env.Literals, k.opts.PagingState = nil, nil, nil
 	k.out.st, k.out.have, k.out.rows = nil, nil, wire.RowsWriter{}
 }
@@ -227,17 +238,19 @@ func (k *call) options(p *wire.QueryParams) {
 // keyspace returns the keyspace for unqualified names in a request.
 func (k *call) keyspace(p *wire.QueryParams) (string, error) {
 	if p.Keyspace == "" {
-		return k.c.current(), nil
+		k.space = k.c.current()
+		return k.space, nil
 	}
 	if k.h.o.Backend.Schema().Keyspaces[p.Keyspace] == nil {
 		return "", cql.Invalidf("Keyspace '%s' does not exist", p.Keyspace)
 	}
-	return p.Keyspace, nil
+	k.space = p.Keyspace
+	return k.space, nil
 }
 
-// begun starts a trace if the client requested one.
+// begun starts a trace if the request is traced.
 func (k *call) begun(request string, p *wire.QueryParams, parameters map[string]string) {
-	if !k.r.Tracing() || k.h.o.Trace == nil {
+	if !k.traced || k.h.o.Trace == nil {
 		return
 	}
 	if p != nil {
@@ -248,7 +261,9 @@ func (k *call) begun(request string, p *wire.QueryParams, parameters map[string]
 		}
 	}
 	k.trace = k.h.o.Trace(TraceStart{Client: k.c.c.RemoteAddr().Addr().String(), Request: request, Parameters: parameters})
-	k.r.SetTracingID(k.trace.ID())
+	if k.r.Tracing() {
+		k.r.SetTracingID(k.trace.ID())
+	}
 }
 
 // event adds a line to the trace, if there is one.
@@ -268,13 +283,13 @@ func (k *call) serveQuery() {
 	}
 	text := string(k.query.Text)
 	k.queried = text
-	if k.r.Tracing() {
+	if k.traced {
 		shown := withoutSecret(text)
 		k.begun("Execute CQL3 query", p, map[string]string{"query": shown})
 		k.event("Parsing " + shown)
 	}
 	st, err := k.plan(p, text)
-	if err == nil {
+	if k.st = st; err == nil {
 		err = k.bind(st, p, func(int, int) *cql.Error { return cql.Invalidf("Invalid amount of bind variables") })
 	}
 	if err != nil {
@@ -303,7 +318,7 @@ func (k *call) serveExecute() {
 		return
 	}
 	st, err := k.byID(k.execute.ID)
-	if err == nil {
+	if k.st = st; err == nil {
 		err = k.bind(st, p, func(markers, values int) *cql.Error {
 			return cql.Invalidf("there were %d markers(?) in CQL but %d bound variables", markers, values)
 		})
@@ -313,7 +328,7 @@ func (k *call) serveExecute() {
 		return
 	}
 	k.options(p)
-	if k.r.Tracing() {
+	if k.traced {
 		k.begun("Execute CQL3 prepared query", p, k.traceBound(st))
 	}
 	if st.ambiguous() {
@@ -349,7 +364,8 @@ func (k *call) servePrepare() {
 		return
 	}
 	text := string(p.Text)
-	if k.r.Tracing() {
+	k.queried = text
+	if k.traced {
 		k.begun("Preparing CQL3 query", nil, map[string]string{"query": withoutSecret(text)})
 	}
 	ks, err := k.keyspace(&wire.QueryParams{Keyspace: p.Keyspace})
@@ -358,7 +374,7 @@ func (k *call) servePrepare() {
 		return
 	}
 	st, err := k.h.prepare(k.h.o.Backend.Schema(), ks, text)
-	if err == nil {
+	if k.st = st; err == nil {
 		err = st.plan.Guard(k.env.Guard)
 	}
 	if err != nil {
@@ -372,7 +388,7 @@ func (k *call) servePrepare() {
 	answer := wire.Prepared{
 		ID: st.id[:], ResultMetadataID: st.resultID, Variables: st.variables, PartitionKey: st.plan.PKIndexes, Result: st.result,
 	}
-	k.r.Reply(wire.OpResult, wire.AppendPrepared(k.r.Begin(), k.r.Version, &answer))
+	k.reply(wire.AppendPrepared(k.r.Begin(), k.r.Version, &answer))
 	k.finish(nil)
 }
 

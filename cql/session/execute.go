@@ -81,6 +81,9 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		if tooLong {
 			return err
 		}
+		if k.h.o.SlowQuery > 0 {
+			k.logIfSlow(body, err)
+		}
 		return k.result(res, err)
 	case *planner.ModificationPlan:
 		return k.result(k.h.modifier.Modify(ctx, body, &k.env, &k.opts, &k.out))
@@ -100,7 +103,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		if err := k.h.o.Backend.Truncate(ctx, body.Table); err != nil {
 			return err
 		}
-		k.r.Void()
+		k.void()
 		return nil
 	case *planner.AccessPlan:
 		return k.result(k.h.o.Access.Run(ctx, k.c.c.User(), body, &k.out))
@@ -124,10 +127,10 @@ func (k *call) result(res exec.Result, err error) error {
 	}
 	k.endTrace()
 	if !k.out.begun {
-		k.r.Void()
+		k.void()
 		return nil
 	}
-	k.r.Reply(wire.OpResult, k.out.rows.Finish(res.PagingState))
+	k.reply(k.out.rows.Finish(res.PagingState))
 	return nil
 }
 
@@ -145,12 +148,12 @@ func (k *call) schemaChange(ctx context.Context, p *planner.SchemaPlan) error {
 	case err != nil:
 		return err
 	case res.NoOp:
-		k.r.Void()
+		k.void()
 		return nil
 	}
 	a := res.Answer
 	e := wire.Event{Type: wire.SchemaChange, Change: a.Change, Target: a.Target, Keyspace: a.Keyspace, Name: a.Name}
-	k.r.Reply(wire.OpResult, wire.AppendSchemaChange(k.r.Begin(), k.r.Version, &e))
+	k.reply(wire.AppendSchemaChange(k.r.Begin(), k.r.Version, &e))
 	return nil
 }
 
@@ -164,7 +167,7 @@ func (k *call) use(keyspace string) error {
 	}
 	k.c.use(keyspace)
 	k.c.c.SetKeyspace(keyspace)
-	k.r.Reply(wire.OpResult, wire.AppendSetKeyspace(k.r.Begin(), keyspace))
+	k.reply(wire.AppendSetKeyspace(k.r.Begin(), keyspace))
 	return nil
 }
 

@@ -6,9 +6,17 @@ import "strings"
 // ALTER sets a role's password, it removes the password and everything after it. Source:
 // org.apache.cassandra.cql3.PasswordObfuscator.
 func withoutSecret(text string) string {
+	if indexFold(text, "create") < 0 && indexFold(text, "alter") < 0 {
+		return text
+	}
+	return cutAtPassword(text)
+}
+
+// cutAtPassword removes everything after the word password.
+func cutAtPassword(text string) string {
 	const password = "password"
 	i := indexFold(text, password)
-	if i < 0 || indexFold(text, "create") < 0 && indexFold(text, "alter") < 0 {
+	if i < 0 {
 		return text
 	}
 	return text[:i+len(password)] + " *******"

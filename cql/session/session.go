@@ -5,9 +5,15 @@ package session
 
 import (
 	"context"
+	"log/slog"
 	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
@@ -44,6 +50,9 @@ type Options struct {
 	Guardrails *guardrail.Rails
 	// Trace starts a trace; nil disables tracing.
 	Trace func(TraceStart) Trace
+	// SlowQuery is the duration from which a SELECT goes to Log; 0 logs none.
+	SlowQuery time.Duration
+	Log       *slog.Logger
 }
 
 // TraceStart describes the request to be traced. Client is an address without a port.
@@ -64,15 +73,17 @@ type Trace interface {
 
 // Handler creates the sessions of a server. It is safe for concurrent use.
 type Handler struct {
-	o        Options
-	env      planner.PrepareEnv
-	modifier *exec.Modifier
+	o         Options
+	env       planner.PrepareEnv
+	recording atomic.Pointer[Recording]
+	modifier  *exec.Modifier
 	// node holds the fields of Env that are the same for every execution.
 	node     planner.Env
 	prepared *cache[[16]byte]
 	plans    *cache[string]
 	scans    *scans
 	counters counters
+	slow     slowLog
 }
 
 const defaultCacheBytes = 10 << 20
@@ -92,6 +103,8 @@ func New(o Options) *Handler {
 		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), scans: newScans(),
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
+	h.slow.lines = rate.NewLimiter(slowPerSecond, slowBurst)
+	h.SetRecording(Recording{})
 	return h
 }
 
@@ -141,6 +154,8 @@ type conn struct {
 	h    *Handler
 	c    *server.Conn
 	user string // "" without a login
+	// audited caches the client's part of audit records.
+	audited atomic.Pointer[audit.Part]
 
 	mu       sync.Mutex
 	keyspace string
@@ -207,6 +222,7 @@ func (h *Handler) statementOf(keyspace, text string, k *call) (*statement, error
 		return nil, err
 	}
 	st := newStatement(plan)
+	st.event = eventOf(p.Statement, plan, keyspace)
 	st.qualified = isQualified(p.Statement)
 	k.literals(p.Literals)
 	if shapeErr == nil && p.Shaped && plan.ShapeSafe && plan.Kind != planner.KindOther {
@@ -226,6 +242,7 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string) (*statem
 		return nil, err
 	}
 	st := newStatement(plan)
+	st.event = eventOf(p.Statement, plan, keyspace)
 	st.text, st.qualified = text, isQualified(p.Statement)
 	if !st.qualified {
 		st.keyspace = keyspace

@@ -4,12 +4,13 @@ import (
 	"crypto/md5"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner"
 )
 
-// statement is a plan with its encoded protocol metadata. All connections share it. Except for heavy, it is immutable.
+// statement is a plan with its encoded protocol metadata. All connections share it. Only its atomic fields change.
 type statement struct {
 	plan *planner.Plan
 	// result describes the columns of the rows; it is nil if there are none, or if only the execution determines them.
@@ -26,6 +27,9 @@ type statement struct {
 	qualified bool
 	// heavy is set after an execution returned many rows.
 	heavy atomic.Bool
+	// event classifies the statement. audited caches the record of its executions.
+	event   audit.Event
+	audited atomic.Pointer[audit.Part]
 }
 
 // newStatement creates the statement of a plan.

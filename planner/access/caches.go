@@ -56,6 +56,19 @@ func (m *Manager) Invalidate(c auth.Cache, roles ...string) {
 // Cached returns the roles in a cache.
 func (m *Manager) Cached(c auth.Cache) []string { return m.caches()[c].keys() }
 
+// CachedResources returns the resources on which each role in the cache of permissions has any.
+func (m *Manager) CachedResources() map[string][]string {
+	all := map[string][]string{}
+	for _, name := range m.permissions.keys() {
+		if e, ok := m.permissions.entries.Load(name); ok {
+			for r := range *e.(*entry[grantSet]).value {
+				all[name] = append(all[name], string(r))
+			}
+		}
+	}
+	return all
+}
+
 // Policy returns the policy of a cache.
 func (m *Manager) Policy(c auth.Cache) auth.CachePolicy { return m.caches()[c].currentPolicy() }
 

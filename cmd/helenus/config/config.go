@@ -98,6 +98,7 @@ type Config struct {
 	Guardrails                guardrail.Config
 	Clients                   Clients
 	Tables                    schema.Defaults
+	Logs                      Logs
 	OlderProtocols            bool // support versions 3 and 4 of the native protocol
 	// Given holds the supported settings that were set, by their new names, with their original text.
 	Given map[string]string
@@ -125,7 +126,7 @@ func Default() *Config {
 		MaxFrameBytes: 16 << 20, MaxConnections: -1, MaxConnectionsPerIP: -1, DefaultKeyspaceRF: 1,
 		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
 		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour, KeyCacheKeysToSave: math.MaxInt32, RowCacheKeysToSave: math.MaxInt32,
-		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients,
+		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
 	}
 }
 

@@ -5,9 +5,11 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/session"
+	"github.com/helenusdb/helenus/planner/access"
 )
 
 // clientFacts are the rows of system_views.clients.
@@ -55,6 +57,19 @@ func metricFacts(h *session.Handler) cluster.MetricFacts {
 	}{{"counter", m.CounterBatches}, {"logged", m.LoggedBatches}, {"unlogged", m.UnloggedBatches}} {
 		d := b.sizes
 		f.Batches = append(f.Batches, cluster.BatchFacts{Kind: b.kind, Max: d.Max, P50: float64(d.P50), P99: float64(d.P99), P999: float64(d.P999)})
+	}
+	return f
+}
+
+// accessFacts are the rows of system_views.*_cache_keys and cidr_filtering_metrics_*.
+func accessFacts(roles *access.Manager, s *auth.Settings) cluster.AccessFacts {
+	f := cluster.AccessFacts{Roles: roles.Cached(auth.RolesCache), Credentials: roles.Cached(auth.CredentialsCache), Permissions: roles.CachedResources()}
+	if s.CheckDatacenters {
+		f.Networks = f.Roles
+	}
+	if s.CheckCIDRs {
+		stats := cidrGroups{roles}.stats()
+		f.Counts, f.Latencies = stats.Counts, stats.Latencies
 	}
 	return f
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/session"
 	"github.com/helenusdb/helenus/planner/access"
 )
 
@@ -14,12 +15,15 @@ import (
 type logins struct {
 	class        string
 	roles        *access.Manager
+	sessions     *session.Handler
 	password     *auth.Password // nil if only certificates count
 	certificates bool
 }
 
 // startLogins creates the default role and makes clients log in, if the settings ask for it.
-func startLogins(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, roles *access.Manager, native *nativeTransport) error {
+func startLogins(
+	ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, roles *access.Manager, sessions *session.Handler, native *nativeTransport,
+) error {
 	password, certificate := cfg.Logins()
 	if !password && !certificate {
 		return nil
@@ -33,7 +37,7 @@ func startLogins(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config,
 		tasks.Go(func() { ensureLater(ctx, roles, native.log) })
 	}
 	tasks.Go(func() { roles.Refresh(ctx) })
-	l := &logins{class: cfg.Authenticator, roles: roles, certificates: certificate}
+	l := &logins{class: cfg.Authenticator, roles: roles, sessions: sessions, certificates: certificate}
 	if password {
 		l.password, err = auth.NewPassword(roles.Login, cfg.Clients.ParallelLogins)
 	}
@@ -51,5 +55,6 @@ func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
 	} else {
 		user, err = l.password.Login(token)
 	}
+	l.sessions.AuditLogin(c, user, err)
 	return user, err
 }

@@ -77,3 +77,18 @@ func TestCIDRMonitor(t *testing.T) {
 	}
 	contains(t, s.tool(0, "cidrfilteringstats"), "accepted from CIDR group - undefined 3")
 }
+
+func TestCachedPermissions(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, 1, withLogins+"authorizer: CassandraAuthorizer\npermissions_validity: 1h\n")
+	root := s.login("cassandra")
+	s.run(root, createKeyspace, createTable, createAlice, "GRANT SELECT ON ks.t TO alice")
+	alice := s.login("alice")
+	s.run(alice, "SELECT * FROM ks.t")
+	cached := s.run(root, "DELETE FROM system_auth.role_permissions WHERE role = 'alice'", "SELECT * FROM system_views.permissions_cache_keys")
+	contains(t, fmt.Sprintf("%s", cached.Rows), "[[alice data/ks/t]]")
+	s.run(alice, "SELECT * FROM ks.t")
+	s.tool(0, "invalidatepermissionscache")
+	_, err := alice.Query("SELECT * FROM ks.t")
+	contains(t, err, "no SELECT permission")
+}

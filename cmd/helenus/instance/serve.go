@@ -203,7 +203,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
 		Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
-		ReadLimits: readLimits(&cfg.Clients, native.controls.self),
+		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
 		},
@@ -222,7 +222,10 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		},
 	}
 	limitClients(&native.options.Limits, &cfg.Clients)
-	if err := startLogins(ctx, tasks, cfg, f, roles, native); err != nil {
+	if err := startRecorders(ctx, tasks, cfg, f, sessions, native); err != nil {
+		return err
+	}
+	if err := startLogins(ctx, tasks, cfg, f, roles, sessions, native); err != nil {
 		return err
 	}
 	node.OnSchemaEvent(func(e schema.Event) {
@@ -236,6 +239,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	})
 	facts := cluster.Facts{
 		Settings: settingsInForce(cfg, b), Changed: native.controls.settings,
+		Access:   func() cluster.AccessFacts { return accessFacts(roles, &cfg.Access) },
 		Clients:  func() []cluster.ClientFacts { return clientFacts(native.clients()) },
 		Prepared: func() []cluster.PreparedFacts { return preparedFacts(sessions) },
 		Metrics:  func() cluster.MetricFacts { return metricFacts(sessions) },

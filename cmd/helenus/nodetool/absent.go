@@ -11,11 +11,9 @@ var absent = reasons(map[string]string{
 	"a node joins, and goes on with it after a restart, by itself": `bootstrap join`,
 	"tokens of a node do not change while it is in the ring":       `move`,
 	"data are copied as fast as reads allow":                       `getinterdcstreamthroughput getstreamthroughput setinterdcstreamthroughput setstreamthroughput`,
-	"there is no audit log":                                        `disableauditlog enableauditlog getauditlog`,
-	"there is no log of full queries":                              `disablefullquerylog enablefullquerylog getfullquerylog resetfullquerylog`,
 	"there is no JVM":                                              `sjk invalidatejmxpermissionscache`,
 	"there are no triggers":                                        `reloadtriggers`,
-	"":                                                             `rebuild gettraceprobability settraceprobability`,
+	"":                                                             `rebuild`,
 
 	"schema changes are one log, in which no node can fall out of step":                                          `resetlocalschema`,
 	"the ring is one log on all nodes, and gossip has no copy of it that could differ":                           `checktokenmetadata`,

@@ -15,7 +15,7 @@ import (
 const keyspaceTables = "[<keyspace> <tables>...]"
 
 // verbs are all commands, by name.
-var verbs = joined(tuningVerbs, maintenanceVerbs, authCacheVerbs, cidrVerbs, map[string]verb{
+var verbs = joined(tuningVerbs, maintenanceVerbs, authCacheVerbs, cidrVerbs, recorderVerbs, map[string]verb{
 	"version": {summary: "Print cassandra version", run: version, options: []option{
 		{names: []string{"-v", "--verbose"}, help: "Include additional information"},
 	}},

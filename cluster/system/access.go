@@ -1,0 +1,46 @@
+package system
+
+// Access holds the rows of the tables about the caches of roles and about CIDR filtering.
+type Access struct {
+	// The roles in each cache.
+	Roles, Credentials, Networks []string
+	// Permissions holds the resources on which each cached role has permissions.
+	Permissions map[string][]string
+	Counts      map[string]int64
+	// Latencies holds the percentiles 50, 95, 99, 99.9 and 100.
+	Latencies map[string][5]int64
+}
+
+func cachedRoles(of func(Access) []string) func(Source, func(record)) {
+	return func(s Source, yield func(record)) {
+		for _, role := range of(s.Access()) {
+			if role != "" { // an anonymous client
+				yield(record{"role": text(role)})
+			}
+		}
+	}
+}
+
+func cachedPermissions(s Source, yield func(record)) {
+	for role, resources := range s.Access().Permissions {
+		for _, r := range resources {
+			yield(record{"role": text(role), "resource": text(r)})
+		}
+	}
+}
+
+func cidrCounts(s Source, yield func(record)) {
+	for name, n := range s.Access().Counts {
+		yield(record{"name": text(name), "value": long(n)})
+	}
+}
+
+func cidrLatencies(s Source, yield func(record)) {
+	for name, values := range s.Access().Latencies {
+		r := record{"name": text(name)}
+		for i, column := range [...]string{"p50th", "p95th", "p99th", "p999th", "max"} {
+			r[column] = double(float64(values[i]))
+		}
+		yield(r)
+	}
+}

@@ -1,0 +1,52 @@
+package config
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cql/audit"
+)
+
+// Logs holds the settings for recording requests.
+type Logs struct {
+	Audit, Queries audit.Options
+	SlowQuery      time.Duration // 0 logs none
+}
+
+var defaultLogs = Logs{audit.Defaults(audit.LogOptions), audit.Defaults(audit.QueryLogOptions), 500 * time.Millisecond}
+
+var logSettings = []setting{
+	logOptions("audit_logging_options", func(c *Config) *audit.Options { return &c.Logs.Audit }),
+	logOptions("full_query_logging_options", func(c *Config) *audit.Options { return &c.Logs.Queries }),
+	duration("slow_query_log_timeout", "slow_query_log_timeout_in_ms", func(c *Config) *time.Duration { return &c.Logs.SlowQuery }),
+}
+
+func logOptions(name string, at func(*Config) *audit.Options) setting {
+	return block(name, func(c *Config, v *yaml.Node) error {
+		return eachOption(v, func(option string, v *yaml.Node) error {
+			text, err := scalar(v)
+			switch {
+			case option == "logger":
+				var parameters map[string]string
+				if text, parameters, err = c.parameterized(name+".logger", v); len(parameters) > 0 {
+					c.notices = append(c.notices, name+": the parameters of the logger have no effect: its format is fixed")
+				}
+			case option == "enabled" || option == "block" || option == audit.AllowCommand:
+				var on bool
+				on, err = parseTruth(v)
+				text = strconv.FormatBool(on)
+			case v.Kind == yaml.SequenceNode:
+				var list []string
+				list, err = words(v)
+				text = strings.Join(list, ",")
+			}
+			if err == nil {
+				*at(c), err = at(c).With(option, text)
+			}
+			return err
+		})
+	})
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/helenusdb/helenus/cmd/helenus/fql"
+)
+
+func fqlCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "fql", Short: "Print or replay a full query log", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return usageError{errors.New("a verb is missing"), cmd} },
+	}
+	cmd.AddCommand(&cobra.Command{
+		Use: "dump LOG...", Short: "Print the requests in folders or files of a log, as JSON lines", Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return fql.Dump(args, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}, replayCommand(), &cobra.Command{
+		Use: "compare RESULTS RESULTS...", Short: "Compare the files that replay --results wrote", Args: cobra.MinimumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error { return fql.Compare(args, cmd.OutOrStdout()) },
+	})
+	return cmd
+}
+
+func replayCommand() *cobra.Command {
+	var o fql.Options
+	var roots string
+	cmd := &cobra.Command{
+		Use: "replay LOG...", Short: "Send the requests of logs to CQL servers, writes included", Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(o.Targets) == 0 {
+				return usageError{errors.New("--target is missing"), cmd}
+			}
+			if roots != "" {
+				o.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
+				if text, err := os.ReadFile(roots); !o.TLS.RootCAs.AppendCertsFromPEM(text) {
+					return cmp.Or(err, fmt.Errorf("%s has no certificate in PEM", roots))
+				}
+			}
+			return fql.Replay(cmd.Context(), args, o, cmd.OutOrStdout())
+		},
+	}
+	f := cmd.Flags()
+	f.StringArrayVar(&o.Targets, "target", nil, "server as [user:password@]host[:port]; the results of several are compared")
+	f.StringVar(&o.Results, "results", "", "folder for the results of each target")
+	f.StringVar(&o.Keyspace, "keyspace", "", "skip the requests that had another keyspace in use")
+	f.BoolVar(&o.DDL, "replay-ddl-statements", false, "also replay schema changes and TRUNCATE")
+	f.StringVar(&roots, "tls-ca", "", "use TLS and trust the certificates in this PEM file")
+	return cmd
+}

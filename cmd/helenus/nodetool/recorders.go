@@ -1,0 +1,67 @@
+package nodetool
+
+import (
+	"context"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/audit"
+)
+
+var recorderVerbs = map[string]verb{
+	"enableauditlog":      enableLog("enableauditlog", "Enable the audit log", audit.LogOptions),
+	"disableauditlog":     {summary: "Disable the audit log", run: onNothing("disableauditlog")},
+	"getauditlog":         getLog("getauditlog", "Print configuration of audit log", audit.LogOptions),
+	"enablefullquerylog":  enableLog("enablefullquerylog", "Enable full query logging", audit.QueryLogOptions),
+	"disablefullquerylog": {summary: "Disable the full query log", run: onNothing("disablefullquerylog")},
+	"getfullquerylog":     getLog("getfullquerylog", "Print configuration of full query log", audit.QueryLogOptions),
+	"resetfullquerylog":   {summary: "Stop the full query log and delete its files", run: onNothing("resetfullquerylog")},
+	"gettraceprobability": {summary: "Print the current trace probability value", run: getTraceProbability},
+	"settraceprobability": {summary: "Set the share of requests that are traced, from 0 to 1", params: "<value>", run: setTraceProbability},
+}
+
+// enableLog returns a verb with a flag for each option that can be set at run time.
+func enableLog(name, summary string, settings []string) verb {
+	var options []option
+	for _, s := range settings {
+		if s != "enabled" && s != "audit_logs_dir" {
+			flag := strings.NewReplacer("log_dir", "path", "block", "blocking", "_", "-").Replace(s)
+			options = append(options, option{names: []string{"--" + flag}, value: s, help: "Overrides " + s + " of cassandra.yaml"})
+		}
+	}
+	return verb{summary: summary, options: options, run: func(ctx context.Context, c *call) error {
+		given := map[string]string{}
+		for _, o := range options {
+			if c.has(o.names[0]) {
+				given[o.value] = c.value(o.names[0])
+			}
+		}
+		return act(ctx, c, name, given)
+	}}
+}
+
+func getLog(name, summary string, settings []string) verb {
+	return verb{summary: summary, run: func(ctx context.Context, c *call) error {
+		return show(ctx, c, name, admin.Nothing{}, func(o audit.Options) {
+			var t columns
+			for _, s := range settings {
+				t.add(s, o[s])
+			}
+			t.print(c)
+		})
+	}}
+}
+
+func getTraceProbability(ctx context.Context, c *call) error {
+	return show(ctx, c, "gettraceprobability", admin.Nothing{}, func(p admin.Probability) { c.printf("Current trace probability: %s\n", double(p.Value)) })
+}
+
+func setTraceProbability(ctx context.Context, c *call) error {
+	p, err := strconv.ParseFloat(strings.Join(c.params, " "), 64)
+	if err != nil || math.IsNaN(p) || math.IsInf(p, 0) {
+		return wrongUse("Trace probability must be between 0 and 1")
+	}
+	return act(ctx, c, "settraceprobability", admin.Probability{Value: p})
+}

@@ -1,0 +1,199 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"math"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Env is what a log needs from its node.
+type Env struct {
+	Log *slog.Logger
+	// Host is the node's address for other nodes.
+	Host netip.AddrPort
+	// Archive runs archive_command for a file.
+	Archive func(ctx context.Context, command, path string) error
+}
+
+// A file is named by the kind of its log and the time of its creation.
+const (
+	auditPrefix = "audit-"
+	queryPrefix = "queries-"
+	nameTime    = "20060102T150405.000000000"
+)
+
+// archiveRetry is the time between two attempts to archive a file.
+const archiveRetry = 5 * time.Minute
+
+// files writes a log to a series of files. Write and Close are for one goroutine.
+type files struct {
+	env                       Env
+	o                         Options
+	dir, prefix, suffix, head string
+
+	size   int64
+	began  time.Time
+	rolled chan struct{}
+	stop   context.CancelFunc
+	keeper sync.WaitGroup
+
+	mu   sync.Mutex // held while file changes, and while the keeper reads it
+	file *os.File
+}
+
+// start creates the first file, so that an unusable folder is an error at once.
+func (f *files) start() (*queue, error) {
+	if err := f.create(); err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	f.rolled, f.stop = make(chan struct{}, 1), stop
+	f.keeper.Go(func() { f.keep(ctx) })
+	return newQueue(f, f.o, f.env.Log.With(slog.String("folder", f.dir))), nil
+}
+
+func (f *files) create() error {
+	if err := os.MkdirAll(f.dir, 0o750); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.began, f.size = time.Now(), 0
+	for at := f.began.UTC(); ; at = at.Add(1) { // a clock can be coarse
+		var err error
+		f.file, err = os.OpenFile(filepath.Join(f.dir, f.prefix+at.Format(nameTime)+f.suffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+		if !errors.Is(err, os.ErrExist) {
+			return err
+		}
+	}
+}
+
+// Write appends whole records. Without any, it only ends a file that is due. After an error it begins a new file, so
+// that no record follows a partial one.
+func (f *files) Write(records []byte) (int, error) {
+	cycle := cycles[f.o["roll_cycle"]]
+	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) {
+		if err := f.finish(); err != nil {
+			f.env.Log.Error("A log file may be incomplete", slog.Any("reason", err))
+		}
+	}
+	if len(records) == 0 {
+		return 0, nil
+	}
+	if f.file == nil {
+		if err := f.create(); err != nil {
+			return 0, err
+		}
+	}
+	data := records
+	if f.size == 0 {
+		data = append([]byte(f.head), records...)
+	}
+	n, err := f.file.Write(data)
+	if f.size += int64(n); err != nil {
+		return 0, errors.Join(err, f.finish())
+	}
+	return len(records), nil
+}
+
+// finish closes the current file, and removes it if it is empty.
+func (f *files) finish() error {
+	if f.file == nil {
+		return nil
+	}
+	err := errors.Join(f.file.Sync(), f.file.Close())
+	if f.size == 0 {
+		err = os.Remove(f.file.Name())
+	}
+	f.mu.Lock()
+	f.file = nil
+	f.mu.Unlock()
+	select {
+	case f.rolled <- struct{}{}:
+	default:
+	}
+	return err
+}
+
+// Close ends a running archive_command. The next start archives what is left.
+func (f *files) Close() error {
+	f.stop()
+	f.keeper.Wait()
+	return f.finish()
+}
+
+// list returns the files of a log, oldest first.
+func list(dir, prefix string) (paths []string, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		stamp, ok := strings.CutPrefix(strings.TrimSuffix(e.Name(), filepath.Ext(e.Name())), prefix)
+		if _, err := time.Parse(nameTime, stamp); ok && err == nil {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
+	}
+	return paths, err
+}
+
+// keep archives or removes finished files until ctx ends.
+func (f *files) keep(ctx context.Context) {
+	attempts := map[string]int64{}
+	for {
+		f.mu.Lock()
+		paths, err := list(f.dir, f.prefix)
+		paths = slices.DeleteFunc(paths, func(p string) bool { return f.file != nil && p == f.file.Name() })
+		f.mu.Unlock()
+		if strings.TrimSpace(f.o["archive_command"]) == "" {
+			err = errors.Join(err, f.prune(paths))
+		} else {
+			err = errors.Join(err, f.archive(ctx, paths, attempts))
+		}
+		if err != nil && ctx.Err() == nil {
+			f.env.Log.Error("Old log files could not be archived or removed", slog.Any("reason", err))
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-f.rolled:
+		case <-time.After(archiveRetry):
+		}
+	}
+}
+
+// prune removes the oldest files, so that the others and the current one fit into max_log_size. The newest stays.
+func (f *files) prune(paths []string) (err error) {
+	room := f.o.number("max_log_size") / 8 * 7
+	for i, p := range slices.Backward(paths) {
+		if info, gone := os.Stat(p); gone == nil {
+			if room -= info.Size(); room < 0 && i < len(paths)-1 {
+				err = errors.Join(err, os.Remove(p))
+			}
+		}
+	}
+	return err
+}
+
+// archive runs archive_command for each file until it succeeds or has failed too often. The command must remove it.
+func (f *files) archive(ctx context.Context, paths []string, attempts map[string]int64) (err error) {
+	maps.DeleteFunc(attempts, func(p string, _ int64) bool { _, found := slices.BinarySearch(paths, p); return !found })
+	for _, p := range paths {
+		if attempts[p] > f.o.number("max_archive_retries") {
+			continue
+		}
+		attempts[p]++
+		if failed := f.env.Archive(ctx, f.o["archive_command"], p); failed != nil {
+			err = failed
+		} else {
+			attempts[p] = math.MaxInt64
+		}
+	}
+	return err
+}

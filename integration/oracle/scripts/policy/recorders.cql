@@ -1,0 +1,14 @@
+--- The verbs for the audit log, the full query log and sampled traces.
+-- hide audit_logs_dir.*
+-- nodetool getauditlog
+-- nodetool disableauditlog
+-- nodetool getfullquerylog
+-- nodetool enablefullquerylog
+-- nodetool disablefullquerylog
+-- nodetool gettraceprobability
+-- nodetool settraceprobability 2
+-- nodetool settraceprobability 0.0001
+-- nodetool gettraceprobability
+-- nodetool settraceprobability 1
+SELECT key FROM system.local;
+-- nodetool settraceprobability 0
