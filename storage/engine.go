@@ -282,7 +282,7 @@ func (e *Engine) open(dir string) error {
 			return err
 		}
 	}
-	name := path.Join(dir, "manifest.journal")
+	name := path.Join(dir, manifestName)
 	if info, err := fs.Stat(name); err == nil {
 		e.ended = info.ModTime
 	}

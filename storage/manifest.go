@@ -17,6 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
+const manifestName = "manifest.journal"
+
 // manifest records what must be durable besides the log and the SSTables: which SSTables are live, and up to which log
 // record each table is flushed or truncated. It is a journal of edits; after a crash each edit holds in full or not at
 // all. If writing the file fails, memory is ahead of it, and the next edit or settle rewrites the whole file.

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-const manifestName = "/m/manifest.journal"
+const testManifest = "/m/manifest.journal"
 
 func newManifestFS(t testing.TB) *vfs.Mem {
 	fs := vfs.NewMem()
@@ -30,7 +30,7 @@ func tableNumber(n uint64) sstable.Descriptor {
 // TestManifestOld opens a manifest of an early version, which holds only truncations.
 func TestManifestOld(t *testing.T) {
 	fs := newManifestFS(t)
-	j, _, err := commitlog.OpenJournal(fs, manifestName)
+	j, _, err := commitlog.OpenJournal(fs, testManifest)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestManifestOld(t *testing.T) {
 		t.Fatal(err)
 	}
 	j.Close()
-	m, err := openManifest(fs, manifestName, nil)
+	m, err := openManifest(fs, testManifest, nil)
 	if err != nil || m.state.tables[id].truncated != 77 || m.state.reached != 77 || m.state.released != 0 {
 		t.Errorf("%+v, %v", m, err)
 	}
@@ -59,7 +59,7 @@ func TestManifest(t *testing.T) {
 			}
 			return nil
 		}}
-		m, err := openManifest(fs, manifestName, nil)
+		m, err := openManifest(fs, testManifest, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +103,7 @@ func TestManifest(t *testing.T) {
 			if r.IntN(10) > 0 {
 				continue
 			}
-			crashed, err := openManifest(mem.CrashClone(r), manifestName, nil)
+			crashed, err := openManifest(mem.CrashClone(r), testManifest, nil)
 			if err != nil {
 				t.Fatalf("seed %d, step %d: %v", seed, step, err)
 			}
@@ -121,7 +121,7 @@ func TestManifest(t *testing.T) {
 		}
 		want := snapshot(m)
 		m.close()
-		if m, err = openManifest(mem, manifestName, nil); err != nil || snapshot(m) != want {
+		if m, err = openManifest(mem, testManifest, nil); err != nil || snapshot(m) != want {
 			t.Fatalf("seed %d: after all %v", seed, err)
 		}
 	}
@@ -141,7 +141,7 @@ func showState(s *manifestState) string {
 // TestManifestRewritten checks that the file stays within a few times the size of its content.
 func TestManifestRewritten(t *testing.T) {
 	fs := newManifestFS(t)
-	m, err := openManifest(fs, manifestName, nil)
+	m, err := openManifest(fs, testManifest, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,11 +155,11 @@ func TestManifestRewritten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if info, err := fs.Stat(manifestName); err != nil || info.Size > rewriteSize+1000 {
+	if info, err := fs.Stat(testManifest); err != nil || info.Size > rewriteSize+1000 {
 		t.Errorf("%d bytes, %v", info.Size, err)
 	}
 	m.close()
-	m, err = openManifest(fs, manifestName, nil)
+	m, err = openManifest(fs, testManifest, nil)
 	if err != nil || len(m.state.tables[id].live) != 1 || m.next(id) != 5001 {
 		t.Errorf("%+v, %v", m.state.tables[id], err)
 	}

@@ -185,6 +185,11 @@ func (e *Engine) makeSnapshot(ctx context.Context, dir string, o SnapshotOptions
 		expires := o.Expires.UTC().Truncate(time.Millisecond)
 		m.Expires = &expires
 	}
+	return m.write(fsys, dir)
+}
+
+// write completes the snapshot in a folder.
+func (m *manifestFile) write(fsys vfs.FS, dir string) error {
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err

@@ -45,6 +45,7 @@ var floors = map[string]string{
 	"storage/commitlog":    "storage/format storage/vfs",
 	"storage/slab":         "",
 	"storage/sampler":      "cql/schema",
+	"storage/cdc":          "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/cache":        "",
 	"storage/sstable":      "cql/guardrail cql/schema cql/token cql/types storage/cache storage/row storage/vfs",
 	"storage/merge":        "cql/schema cql/token storage/row",
@@ -54,7 +55,7 @@ var floors = map[string]string{
 	"storage/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/index":        "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/answer":       "cql/schema cql/token storage/merge storage/request storage/row",
-	"storage": "cql cql/guardrail cql/latency cql/schema cql/token cql/types storage/sampler " +
+	"storage": "cql cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/sampler " +
 		"storage/answer storage/cache storage/commitlog storage/compaction storage/format storage/index storage/materialized storage/memtable storage/merge storage/request " +
 		"storage/row storage/rowcache storage/sstable storage/vfs",
 	"cluster/ring":        "cql cql/schema cql/token",
@@ -71,20 +72,21 @@ var floors = map[string]string{
 	"cluster/coordinator": "cql cql/latency cql/schema cql/token cluster/messaging cluster/paxos cluster/ring storage/answer storage/merge storage/request storage/row",
 	"cluster/upkeep":      "cql/token",
 	"cluster/system":      "cql cql/schema cql/token cql/types storage/request storage/row",
-	"cluster/metrics":     "cluster/admin cluster/system cql/latency cql/schema storage storage/compaction",
-	"cluster/admin":       "cql cql/schema",
-	"cluster": "cluster/metrics cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/sampler " +
+	"cluster/metrics":     "cluster/admin cluster/system cql/latency cql/schema storage storage/cdc storage/compaction",
+	"cluster/admin":       "cql cql/schema storage/cdc",
+	"cluster": "cluster/metrics cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/replica cluster/ring cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",
-	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/fql cmd/helenus/instance cmd/helenus/localring cmd/helenus/nodetool cql cql/schema parser planner storage/sstable storage/vfs",
-	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/system cmd/helenus/config cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/token cql/wire planner/access planner/exec storage storage/vfs",
+	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/nodetool cql cql/auth cql/schema cql/token parser planner storage storage/request storage/sstable storage/vfs",
+	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/system cmd/helenus/config cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/token cql/wire planner/access planner/exec storage storage/cdc storage/vfs",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"cmd/helenus/config":    "cql cql/audit cql/auth cql/guardrail cql/schema",
 	"cmd/helenus/nodetool":  "cluster/admin cql/audit cql/guardrail cql/types",
 	"cmd/helenus/backup":    "cluster/admin cluster/system cmd/helenus/nodetool cql/schema cql/token storage/sstable storage/vfs",
+	"cmd/helenus/loader":    "cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable",
 	"cmd/helenus/bench":     "cql cql/types cql/wire",
 }
 

@@ -17,11 +17,11 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// sstableCommand holds the SSTable tools. They need no node or schema.
+// sstableCommand holds the tools for SSTables.
 func sstableCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sstable",
-		Short: "Inspect SSTables",
+		Short: "Inspect, load and repair SSTables",
 		Long: "Inspect SSTables, versions ma to nb, oa and da. A FILE is a table's Data.db, another\nof its files, or a " +
 			"folder, which stands for all tables in it.",
 		Args: cobra.NoArgs,
@@ -30,6 +30,8 @@ func sstableCommand() *cobra.Command {
 		},
 	}
 	cmd.AddCommand(sstableDumpCommand(), sstableMetaCommand(), sstableVerifyCommand())
+	cmd.AddCommand(partitionsCommand(), loadCommand(), scrubCommand(), splitCommand(), levelResetCommand(), repairedSetCommand(), utilCommand(),
+		offlineCommand("expiredblockers", "List the SSTables that keep expired ones from being dropped", expiredBlockers))
 	return cmd
 }
 

@@ -70,14 +70,14 @@ func Hash(password string) (string, error) {
 	return string(h), nil
 }
 
-// maxCost is the highest accepted cost of a hash. With the next one, a login would take more than two seconds of
+// MaxCost is the highest accepted cost of a hash. With the next one, a login would take more than two seconds of
 // processor time.
-const maxCost = 14
+const MaxCost = 14
 
 // CheckHash returns an error unless hash is a bcrypt hash as Cassandra creates them, with an acceptable cost.
 func CheckHash(hash string) error {
 	cost, err := bcrypt.Cost([]byte(hash))
-	if err != nil || len(hash) != 60 || !strings.HasPrefix(hash, "$2a$") || cost > maxCost {
+	if err != nil || len(hash) != 60 || !strings.HasPrefix(hash, "$2a$") || cost > MaxCost {
 		return cql.Invalidf("Invalid hashed password value. Please use jBcrypt.")
 	}
 	return nil

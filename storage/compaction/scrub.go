@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // Scrub rewrites each SSTable, including damaged ones, without its damaged partitions, and returns what was lost
@@ -38,12 +39,21 @@ func (m *Manager) Scrub(ctx context.Context, table schema.UUID, jobs int) ([]Dam
 
 // probe reads an SSTable and returns the positions of its damaged partitions.
 func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]bool, error) {
-	src := t.Projection.Salvage(nil)
+	read, ratio := int64(0), float64(t.Reader.DataSize())/float64(max(t.Reader.DataLength(), 1))
+	return FindDamage(l, t.Projection, func(position int64) error {
+		before := read
+		read = int64(float64(position) * ratio)
+		return m.limit.Wait(ctx, read-before)
+	})
+}
+
+// FindDamage is the first pass of a scrub. It calls progress after each partition with the position in the uncompressed
+// data, and ends with its error.
+func FindDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (map[int64]bool, error) {
+	src := table.Salvage(nil)
 	defer src.Close()
 	var order merge.CheckedRows
 	disorder := map[int64]bool{}
-	read := int64(0)
-	ratio := inputOf(t, src).ratio
 	for p := src.Next(); p != nil; p = src.Next() {
 		at := src.Start()
 		order.Reset(l, p.Rows, false)
@@ -52,11 +62,9 @@ func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]b
 		if order.Err() != nil {
 			disorder[at] = true
 		}
-		now := int64(float64(src.Position()) * ratio)
-		if err := m.limit.Wait(ctx, now-read); err != nil {
+		if err := progress(src.Position()); err != nil {
 			return nil, err
 		}
-		read = now
 	}
 	if err := src.Err(); err != nil {
 		return nil, err

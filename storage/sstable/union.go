@@ -23,11 +23,13 @@ func Union(readers ...*Reader) (*schema.Table, error) {
 	return h.table()
 }
 
-// unite adds to a the columns that only b has.
+// unite adds to a the columns that only b has. Of two versions of a user type it takes the one with more fields.
 func unite(a, b []HeaderColumn) []HeaderColumn {
 	for _, c := range b {
-		if !slices.ContainsFunc(a, func(x HeaderColumn) bool { return x.Name == c.Name }) {
+		if i := slices.IndexFunc(a, func(x HeaderColumn) bool { return x.Name == c.Name }); i < 0 {
 			a = append(a, c)
+		} else if len(c.typ.Fields) > len(a[i].typ.Fields) {
+			a[i] = c
 		}
 	}
 	sort.SliceStable(a, func(i, j int) bool { return columnBefore(&a[i], &a[j]) })

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/helenusdb/helenus/cql/auth"
+)
+
+// maxPasswordFile is more than bcrypt takes, in bytes.
+const maxPasswordFile = 1 << 10
+
+func hashPasswordCommand() *cobra.Command {
+	var plain, variable, file string
+	var rounds int
+	cmd := &cobra.Command{Use: "hash-password", Short: "Print a hash for CREATE ROLE ... WITH HASHED PASSWORD", Args: cobra.NoArgs}
+	f := cmd.Flags()
+	f.StringVarP(&plain, "plain", "p", "", "the password")
+	f.StringVarP(&variable, "environment-var", "e", "", "variable with the password")
+	f.StringVarP(&file, "input", "i", "", "file with the password, or - for the standard input; a newline at its end counts")
+	f.IntVarP(&rounds, "logrounds", "r", bcrypt.DefaultCost, "logarithm of the rounds of bcrypt")
+	cmd.MarkFlagsMutuallyExclusive("plain", "environment-var", "input")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
+		password := []byte(plain + os.Getenv(variable))
+		if in := os.Stdin; file != "" {
+			if file != "-" {
+				if in, err = os.Open(file); err != nil {
+					return err
+				}
+				defer in.Close()
+			}
+			if password, err = io.ReadAll(io.LimitReader(in, maxPasswordFile)); err != nil {
+				return err
+			}
+		}
+		switch {
+		case len(password) == 0:
+			return usageError{errors.New("give a password that is not empty with -p, -e or -i"), cmd}
+		case rounds < bcrypt.MinCost || rounds > auth.MaxCost:
+			return usageError{fmt.Errorf("--logrounds must be between %d and %d", bcrypt.MinCost, auth.MaxCost), cmd}
+		}
+		hash, err := bcrypt.GenerateFromPassword(password, rounds)
+		if err == nil {
+			fmt.Fprintf(cmd.OutOrStdout(), "%s\n", hash)
+		}
+		return err
+	}
+	return cmd
+}

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/helenusdb/helenus/cmd/helenus/loader"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+const maxLoadConnections = 1024
+
+func loadCommand() *cobra.Command {
+	var o loader.Options
+	var level, ca, certificate string
+	var port int
+	cmd := &cobra.Command{
+		Use: "load FILE...", Short: "Write SSTables into any CQL cluster, in place of sstableloader", Args: cobra.MinimumNArgs(1),
+		Long: "Write the SSTables of one table into any CQL cluster, with their timestamps, TTLs and tombstones. The table must\n" +
+			"exist. Its name comes from the path, KEYSPACE/TABLE. Name the folders of all replicas in one call.",
+	}
+	f := cmd.Flags()
+	f.StringSliceVarP(&o.Nodes, "nodes", "d", []string{"127.0.0.1"}, "nodes to connect to, HOST[:PORT],...")
+	f.IntVarP(&port, "port", "p", 9042, "CQL port")
+	f.StringVarP(&o.Client.User, "username", "u", "", "role to log in as")
+	f.StringVar(&o.Client.Password, "password", "", "its password (default: HELENUS_PASSWORD)")
+	f.StringVar(&ca, "tls-ca", "", "use TLS, and trust the certificates in this PEM file")
+	f.StringVar(&certificate, "tls-cert", "", "use TLS, with the client's certificate and key in this PEM file")
+	f.StringVarP(&o.Keyspace, "target-keyspace", "k", "", "keyspace to load into")
+	f.StringVar(&o.Table, "target-table", "", "table to load into")
+	f.StringVar(&level, "consistency", "LOCAL_QUORUM", "consistency level")
+	f.IntVar(&o.Connections, "connections", 16, "statements at a time")
+	f.IntVar(&o.Rate, "rate", 0, "rows per second; 0 is no limit")
+	f.BoolVar(&o.SkipMissing, "skip-missing-columns", false, "leave out the columns that the table lacks")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		var ok bool
+		if o.Consistency, ok = cql.ParseConsistency(level); !ok {
+			return usageError{fmt.Errorf("%q is no consistency level", level), cmd}
+		}
+		if len(o.Nodes) == 0 || o.Connections < 1 || o.Connections > maxLoadConnections || o.Rate < 0 {
+			return usageError{fmt.Errorf("expected a node, 1 to %d connections, and a rate from 0", maxLoadConnections), cmd}
+		}
+		for i, host := range o.Nodes {
+			if _, _, err := net.SplitHostPort(host); err != nil {
+				o.Nodes[i] = net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(port))
+			}
+		}
+		o.Client.Password = cmp.Or(o.Client.Password, os.Getenv("HELENUS_PASSWORD"))
+		if o.Client.TLS, err = loaderTLS(ca, certificate); err != nil {
+			return err
+		}
+		return load(cmd, args, o)
+	}
+	return cmd
+}
+
+// loaderTLS returns nil if no file is named.
+func loaderTLS(ca, certificate string) (*tls.Config, error) {
+	if ca+certificate == "" {
+		return nil, nil
+	}
+	c := &tls.Config{}
+	if ca != "" {
+		text, err := os.ReadFile(ca)
+		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(text) {
+			return nil, cmp.Or(err, fmt.Errorf("%s has no certificate in PEM format", ca))
+		}
+	}
+	if certificate == "" {
+		return c, nil
+	}
+	pair, err := tls.LoadX509KeyPair(certificate, certificate)
+	c.Certificates = append(c.Certificates, pair)
+	return c, err
+}
+
+func load(cmd *cobra.Command, args []string, o loader.Options) error {
+	tables, err := findTables(args)
+	if err != nil {
+		return err
+	}
+	var readers []*sstable.Reader
+	first := placeOf(tables[0].dir)
+	for i, t := range tables {
+		if at := placeOf(t.dir); o.Table == "" && (at.table != first.table || at.keyspace != first.keyspace) {
+			return fmt.Errorf("%s and %s are folders of different tables: load them one by one, or give --target-table", first.dir, at.dir)
+		}
+		void, err := sstable.Void(vfs.OS{}, t.dir)
+		if err != nil {
+			return err
+		}
+		if void[t.desc] || slices.Contains(tables[:i], t) {
+			continue
+		}
+		r, err := sstable.Open(vfs.OS{}, t.dir, t.desc)
+		if err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
+		defer r.Close()
+		readers = append(readers, r)
+	}
+	if len(readers) == 0 {
+		return errors.New("a transaction log marks all of these SSTables as obsolete")
+	}
+	o.Keyspace, o.Table = cmp.Or(o.Keyspace, first.keyspace), cmp.Or(o.Table, first.table)
+	o.Progress = func(c loader.Counts) {
+		fmt.Fprintf(cmd.OutOrStdout(), "%d partitions, %d rows\n", c.Partitions, c.Rows)
+	}
+	ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
+	defer stop()
+	c, err := loader.Load(ctx, readers, o)
+	if err == nil {
+		fmt.Fprintf(cmd.OutOrStdout(), "Loaded %d partitions with %d rows from %d SSTables into %s.%s\n", c.Partitions, c.Rows, len(readers), o.Keyspace, o.Table)
+	}
+	return err
+}

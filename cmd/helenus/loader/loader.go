@@ -1,0 +1,159 @@
+// Package loader writes the content of SSTables into a table of any CQL cluster, as statements with the original
+// timestamps. Loading the same files again changes nothing.
+package loader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Options say where to load.
+type Options struct {
+	// Nodes are addresses with ports. The Connections are spread over them.
+	Nodes           []string
+	Connections     int
+	Client          client.Options
+	Keyspace, Table string
+	Consistency     cql.Consistency
+	// SkipMissing leaves out the columns that the table lacks.
+	SkipMissing bool
+	// Rate limits the rows per second; 0 means no limit.
+	Rate int
+	// Progress is called every few seconds.
+	Progress func(Counts)
+}
+
+// Counts is what was read from the SSTables.
+type Counts struct{ Partitions, Rows int64 }
+
+const (
+	readAhead     = 64 << 10 // bytes for each SSTable
+	progressEvery = 5 * time.Second
+)
+
+// Load merges SSTables of one table and writes the result.
+func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, error) {
+	sessions := make([]*session, o.Connections)
+	for i := range sessions {
+		c, err := client.Dial(ctx, o.Nodes[i%len(o.Nodes)], o.Client)
+		if err != nil {
+			return Counts{}, err
+		}
+		defer c.Close()
+		defer context.AfterFunc(ctx, c.Close)()
+		sessions[i] = &session{conn: c, level: o.Consistency, prepared: map[string][]byte{}}
+	}
+	t, err := sstable.Union(readers...)
+	if err != nil {
+		return Counts{}, err
+	}
+	to, err := matchTable(sessions[0], t, &o)
+	if err != nil {
+		return Counts{}, err
+	}
+	var sources []row.Source
+	for _, r := range readers {
+		p, err := r.Project(t)
+		if err == nil && r.Statistics().Partitioner != readers[0].Statistics().Partitioner {
+			err = errors.New("the SSTables have different partitioners")
+		}
+		if err != nil {
+			return Counts{}, fmt.Errorf("%s: %w", r.Descriptor(), err)
+		}
+		sources = append(sources, p.StreamAhead(sstable.All(), readAhead))
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	f := &feeder{target: to, options: &o, jobs: make(chan []step, len(sessions)), began: time.Now(), told: time.Now()}
+	for _, s := range sessions {
+		g.Go(func() error { return s.work(f.jobs) })
+	}
+	g.Go(func() error {
+		defer close(f.jobs)
+		layout := row.NewLayout(t)
+		source := merge.Sources(layout, sources)
+		if t.Counter {
+			return f.counters(ctx, row.LiveFilter(merge.Rows(ctx, layout, source), t, time.Now().Unix()))
+		}
+		return f.partitions(ctx, source)
+	})
+	err = g.Wait()
+	return f.Counts, err
+}
+
+// feeder turns rows into jobs. Their order does not matter, because timestamps decide.
+type feeder struct {
+	*target
+	Counts
+	options     *Options
+	jobs        chan []step
+	began, told time.Time
+}
+
+// send queues a job, unless ctx ends.
+func (f *feeder) send(ctx context.Context, job []step) {
+	if len(job) == 0 {
+		return
+	}
+	if rate := f.options.Rate; rate > 0 {
+		time.Sleep(time.Duration(f.Rows)*(time.Second/time.Duration(rate)) - time.Since(f.began))
+	}
+	if time.Since(f.told) > progressEvery {
+		f.told = time.Now()
+		f.options.Progress(f.Counts)
+	}
+	select {
+	case f.jobs <- job:
+	case <-ctx.Done():
+	}
+}
+
+func (f *feeder) partitions(ctx context.Context, source row.Source) error {
+	defer source.Close()
+	for p := source.Next(); p != nil; p = source.Next() {
+		f.Partitions++
+		f.send(ctx, f.deletion(f.where(p.Key, nil), "", p.Deletion))
+		f.send(ctx, f.row(p.Key, p.Static))
+		var open row.Cut
+		for u := p.Rows.Next(); u != nil && ctx.Err() == nil; u = p.Rows.Next() {
+			if u.Row != nil {
+				f.Rows++
+				f.send(ctx, f.row(p.Key, u.Row))
+				continue
+			}
+			if !u.Marker.Closed.IsLive() {
+				for _, w := range f.between(p.Key, open, u.Marker.Cut) {
+					f.send(ctx, f.deletion(w, "", u.Marker.Closed))
+				}
+			}
+			open = row.Cut{Values: cloned(u.Marker.Values), After: u.Marker.After}
+		}
+		if err := errors.Join(p.Rows.Err(), ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return source.Err()
+}
+
+// counters sends only live counters: the deletion of a counter cannot carry its timestamp.
+func (f *feeder) counters(ctx context.Context, it row.Iterator) error {
+	defer it.Close()
+	for ctx.Err() == nil && it.NextPartition() {
+		f.Partitions++
+		f.send(ctx, f.counterRow(it.Key(), it.Static()))
+		for r := it.NextRow(); r != nil && ctx.Err() == nil; r = it.NextRow() {
+			f.Rows++
+			f.send(ctx, f.counterRow(it.Key(), r))
+		}
+	}
+	return errors.Join(it.Err(), ctx.Err())
+}

@@ -1,0 +1,189 @@
+package loader
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// maxTerms limits the assignments of one statement.
+const maxTerms = 100
+
+// stamp is the timestamp of a write and its remaining TTL, or 0.
+type stamp struct {
+	at  int64
+	ttl int32
+}
+
+func stampOf(at, expiry, now int64) stamp {
+	if expiry == row.NoLocal || expiry <= now {
+		return stamp{at: at}
+	}
+	return stamp{at, int32(expiry - now)}
+}
+
+func cellStamp(c *row.Cell, now int64) stamp {
+	if c.IsTombstone() {
+		return stamp{at: c.Timestamp}
+	}
+	return stampOf(c.Timestamp, c.Local, now)
+}
+
+func (s stamp) values() [][]byte { return [][]byte{types.AppendInt32(nil, s.ttl)} }
+
+func write(text string, values [][]byte, at int64, idempotent bool) step {
+	return func(s *session) error {
+		_, err := s.run(text, values, at, idempotent)
+		return err
+	}
+}
+
+// deletion deletes rows, or one column of a row.
+func (t *target) deletion(w clause, column string, d row.Deletion) []step {
+	if d.IsLive() {
+		return nil
+	}
+	return []step{write("DELETE "+column+" FROM "+t.name+w.asWhere(), w.values, d.Timestamp, true)}
+}
+
+func (t *target) update(w, set clause, s stamp, idempotent bool) step {
+	text := "UPDATE " + t.name + " USING TTL ? SET " + strings.Join(set.terms, ", ") + w.asWhere()
+	return write(text, slices.Concat(s.values(), set.values, w.values), s.at, idempotent)
+}
+
+// row returns the steps for a row, which may be nil: an INSERT for its marker, and an UPDATE for each other stamp. An
+// expired cell becomes a tombstone.
+func (t *target) row(key []byte, r *row.Row) []step {
+	if r == nil {
+		return nil
+	}
+	w, now := t.where(key, r.Clustering), time.Now().Unix()
+	steps := t.deletion(w, "", r.Deletion)
+	for _, d := range r.Complex {
+		if name := t.names[d.Column]; name != "" {
+			steps = append(steps, t.deletion(w, name, d.Deletion)...)
+		}
+	}
+	marker, marked := stampOf(r.Liveness.Timestamp, r.Liveness.Expiry, now), r.Liveness.IsLive(now)
+	insert, updates := clause{slices.Clip(t.keys), slices.Clip(w.values)}, map[stamp]clause{}
+	for i := range r.Cells {
+		c := &r.Cells[i]
+		name, typ, s := t.names[c.Column], t.table.ByID[c.Column].Type, cellStamp(c, now)
+		switch {
+		case name == "":
+		case typ.Kind == types.List && c.Path != nil:
+			if i == 0 || r.Cells[i-1].Column != c.Column {
+				steps = append(steps, t.list(w, name, r.CellsOf(c.Column), now))
+			}
+		case marked && s == marker && c.Path == nil && c.IsLive(now):
+			insert = insert.with(name, c.Value)
+		default:
+			if updates[s] = updates[s].with(assignment(name, typ, c, c.IsLive(now))); len(updates[s].terms) == maxTerms {
+				steps = append(steps, t.update(w, updates[s], s, true))
+				delete(updates, s)
+			}
+		}
+	}
+	for s, set := range updates {
+		steps = append(steps, t.update(w, set, s, true))
+	}
+	if marked {
+		text := fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s) USING TTL ?", t.name, strings.Join(insert.terms, ", "), strings.Repeat(", ?", len(insert.terms)-1))
+		steps = append(steps, write(text, slices.Concat(insert.values, marker.values()), marker.at, true))
+	}
+	return steps
+}
+
+// single returns a list or set of one element.
+func single(element []byte) []byte { return types.AppendElement(types.AppendCount(nil, 1), element) }
+
+// assignment writes or deletes a cell that is no element of a list.
+func assignment(name string, typ *types.Type, c *row.Cell, live bool) (term string, value []byte) {
+	if live {
+		value = c.Value
+	}
+	switch {
+	case c.Path == nil:
+		return name + " = ?", value
+	case typ.Kind == types.UDT:
+		field := "unknown field" // the cluster refuses it
+		if len(c.Path) == 2 && int(binary.BigEndian.Uint16(c.Path)) < len(typ.Fields) {
+			field = typ.Fields[binary.BigEndian.Uint16(c.Path)]
+		}
+		return name + "." + cql.QuoteIdent(field) + " = ?", value
+	case !live:
+		return name + " = " + name + " - ?", single(c.Path)
+	case typ.Kind == types.Map:
+		return name + " = " + name + " + ?", types.AppendElement(single(c.Path), value)
+	}
+	return name + " = " + name + " + ?", single(c.Path)
+}
+
+// current reads a column of a row.
+func (t *target) current(s *session, w clause, name string) ([]byte, error) {
+	res, err := s.run("SELECT "+name+" FROM "+t.name+w.asWhere()+" LIMIT 1", w.values, row.NoTimestamp, true)
+	if err != nil || len(res.Rows) == 0 {
+		return nil, err
+	}
+	return res.Rows[0][0], nil
+}
+
+// list appends the elements that a list does not have yet. CQL cannot write an element under its own id.
+func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
+	cells = slices.DeleteFunc(slices.Clone(cells), func(c row.Cell) bool { return !c.IsLive(now) })
+	for i := range cells {
+		cells[i].Value = bytes.Clone(cells[i].Value)
+	}
+	return func(s *session) error {
+		list, err := t.current(s, w, name)
+		present := map[string]int{}
+		if len(list) > 0 {
+			var elements []string
+			elements, err = types.Texts(list)
+			for _, e := range elements {
+				present[e]++
+			}
+		}
+		var missing [][]byte
+		for i := 0; i < len(cells) && err == nil; i++ {
+			c := &cells[i]
+			if present[string(c.Value)]--; present[string(c.Value)] < 0 {
+				missing = append(missing, c.Value)
+			}
+			if at := cellStamp(c, now); len(missing) == maxTerms || len(missing) > 0 && (i == len(cells)-1 || cellStamp(&cells[i+1], now) != at) {
+				set := clause{}.with(name+" = "+name+" + ?", t.table.ByID[c.Column].Type.AppendCollection(nil, missing))
+				err, missing = t.update(w, set, at, false)(s), nil
+			}
+		}
+		return err
+	}
+}
+
+// counterRow adds to each counter of a live row what it lacks. r may be nil.
+func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
+	for i := 0; r != nil && i < len(r.Cells); i++ {
+		w, name, lacks := t.where(key, r.Clustering), t.names[r.Cells[i].Column], row.CounterTotal(r.Cells[i].Value)
+		if name == "" {
+			continue
+		}
+		steps = append(steps, func(s *session) error {
+			have, err := t.current(s, w, name)
+			if err != nil {
+				return err
+			}
+			if len(have) == 8 {
+				lacks -= int64(binary.BigEndian.Uint64(have))
+			}
+			values := append([][]byte{types.AppendInt64(nil, lacks)}, w.values...)
+			return write("UPDATE "+t.name+" SET "+name+" = "+name+" + ?"+w.asWhere(), values, row.NoTimestamp, false)(s)
+		})
+	}
+	return steps
+}

@@ -1,0 +1,134 @@
+package loader
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// target maps the columns of the SSTables to those of the cluster's table. Names are quoted.
+type target struct {
+	table *schema.Table // of the SSTables
+	name  string
+	keys  []string                   // the primary key
+	names map[schema.ColumnID]string // without the columns that are left out
+}
+
+// plainType removes what the header of an SSTable and system_schema spell differently.
+var plainType = strings.NewReplacer("frozen<", "", ">", "", " ", "", `"`, "")
+
+// matchTable reads the cluster's table, and checks that it can take the rows.
+func matchTable(s *session, t *schema.Table, o *Options) (*target, error) {
+	to := &target{table: t, name: cql.QuoteIdent(o.Keyspace) + "." + cql.QuoteIdent(o.Table), names: map[schema.ColumnID]string{}}
+	local := session{conn: s.conn, level: cql.One, prepared: s.prepared}
+	res, err := local.execute("SELECT column_name, kind, position, type FROM system_schema.columns WHERE keyspace_name = ? AND table_name = ?",
+		[][]byte{[]byte(o.Keyspace), []byte(o.Table)}, row.NoTimestamp)
+	if err != nil {
+		return nil, err
+	}
+	if len(res.Rows) == 0 || len(res.Columns) != 4 {
+		return nil, fmt.Errorf("the cluster has no table %s: create it, or give --target-keyspace and --target-table", to.name)
+	}
+	for _, r := range res.Rows {
+		name, kind, typ := string(r[0]), string(r[1]), string(r[3])
+		c := t.ByName[name]
+		if keys, ok := map[string][]*schema.Column{"partition_key": t.PartitionKey, "clustering": t.Clustering}[kind]; ok {
+			if len(r[2]) != 4 || binary.BigEndian.Uint32(r[2]) >= uint32(len(keys)) {
+				return nil, fmt.Errorf("the primary key of %s has a column %s, which the SSTables lack", to.name, name)
+			}
+			c = keys[binary.BigEndian.Uint32(r[2])]
+		}
+		if c == nil {
+			continue
+		}
+		if c.Kind.String() != kind || plainType.Replace(c.Type.String()) != plainType.Replace(typ) && typ != "blob" {
+			return nil, fmt.Errorf("column %s is %s %s in %s, but %v %v in the SSTables", name, kind, typ, to.name, c.Kind, c.Type)
+		}
+		to.names[c.ID] = cql.QuoteIdent(name)
+	}
+	for _, c := range t.AllColumns() {
+		switch name := to.names[c.ID]; {
+		case c.IsPrimaryKey() && name == "":
+			return nil, fmt.Errorf("the primary key of %s has fewer columns than that of the SSTables", to.name)
+		case c.IsPrimaryKey():
+			to.keys = append(to.keys, name)
+		case name == "" && !o.SkipMissing:
+			return nil, fmt.Errorf("%s has no column %q: add it, or give --skip-missing-columns", to.name, c.Name)
+		}
+	}
+	return to, nil
+}
+
+// clause is a list of relations or assignments with their values.
+type clause struct {
+	terms  []string
+	values [][]byte
+}
+
+// with returns the clause with one more term. It copies the value.
+func (c clause) with(term string, value []byte) clause {
+	return clause{append(c.terms, term), append(c.values, bytes.Clone(value))}
+}
+
+func (c clause) asWhere() string { return " WHERE " + strings.Join(c.terms, " AND ") }
+
+func cloned(values [][]byte) [][]byte {
+	out := slices.Clone(values)
+	for i, v := range out {
+		out[i] = bytes.Clone(v)
+	}
+	return out
+}
+
+// where selects a partition, and in it the rows that begin with some clustering values.
+func (t *target) where(key []byte, prefix [][]byte) (w clause) {
+	for i := range t.table.PartitionKey {
+		w = w.with(t.keys[i]+" = ?", request.KeyComponent(t.table, key, i))
+	}
+	for _, v := range prefix {
+		w = w.with(t.keys[len(w.terms)]+" = ?", v)
+	}
+	return w
+}
+
+// bound restricts clustering column i to one side of a cut, in stored order.
+func (t *target) bound(w clause, c row.Cut, i int, start bool) clause {
+	if i >= len(c.Values) {
+		return w
+	}
+	column, op := t.table.Clustering[i], " <"
+	if start != column.Desc {
+		op = " >"
+	}
+	if i == len(c.Values)-1 && c.After != start {
+		op += "="
+	}
+	return w.with(t.names[column.ID]+op+" ?", c.Values[i])
+}
+
+// between returns clauses that together select the rows between two cuts. Each has a range of only one column, because
+// a relation on a tuple does not follow the stored order if some columns descend.
+func (t *target) between(key []byte, start, end row.Cut) (out []clause) {
+	if len(start.Values)+len(end.Values) == 0 { // the key alone would also select the static row
+		middle := row.Cut{Values: [][]byte{{}}}
+		return append(t.between(key, start, middle), t.between(key, middle, end)...)
+	}
+	same := 0
+	for same < min(len(start.Values), len(end.Values)) && t.table.Clustering[same].Compare(start.Values[same], end.Values[same]) == 0 {
+		same++
+	}
+	for i := same + 1; i < len(start.Values); i++ {
+		out = append(out, t.bound(t.where(key, start.Values[:i]), start, i, true))
+	}
+	for i := same + 1; i < len(end.Values); i++ {
+		out = append(out, t.bound(t.where(key, end.Values[:i]), end, i, false))
+	}
+	return append(out, t.bound(t.bound(t.where(key, start.Values[:same]), start, same, true), end, same, false))
+}

@@ -1,0 +1,65 @@
+package sstable
+
+import "github.com/helenusdb/helenus/storage/row"
+
+// Census counts the content of one partition. Source: org.apache.cassandra.tools.SSTablePartitions.
+type Census struct {
+	Key  []byte
+	Live bool // the partition has no deletion
+	// Offset and Size are in the uncompressed data.
+	Offset, Size int64
+	Rows, Cells  int64
+	// Tombstones are the deleted rows, range markers, deleted collections, deleted cells, expired rows and expired cells.
+	Tombstones [6]int64
+}
+
+// AllTombstones returns their sum.
+func (c *Census) AllTombstones() (n int64) {
+	for _, x := range c.Tombstones {
+		n += x
+	}
+	return n
+}
+
+func (c *Census) count(r *row.Row, now int64) {
+	const deletedRows, markers, collections, deletedCells, expiredRows, expiredCells = 0, 1, 2, 3, 4, 5
+	if r == nil {
+		c.Tombstones[markers]++
+		return
+	}
+	c.Rows, c.Cells = c.Rows+1, c.Cells+int64(len(r.Cells))
+	c.Tombstones[collections] += int64(len(r.Complex))
+	if !r.Deletion.IsLive() {
+		c.Tombstones[deletedRows]++
+	}
+	if r.Liveness.TTL != 0 && !r.Liveness.IsLive(now) {
+		c.Tombstones[expiredRows]++
+	}
+	for i := range r.Cells {
+		if x := &r.Cells[i]; x.IsTombstone() {
+			c.Tombstones[deletedCells]++
+		} else if !x.IsLive(now) && (x.TTL != r.Liveness.TTL || x.Local != r.Liveness.Expiry) { // not together with its row
+			c.Tombstones[expiredCells]++
+		}
+	}
+}
+
+// TakeCensus calls f for each partition. now, in Unix seconds, decides what has expired. As in Cassandra, the static
+// row only counts for the size.
+func (r *Reader) TakeCensus(now int64, f func(*Census)) error {
+	s := r.Self().scan(All())
+	s.hold()
+	defer s.Close()
+	for p := s.next(); p != nil; p = s.next() {
+		c := Census{Key: p.Key, Live: p.Deletion.IsLive(), Offset: p.start}
+		for u := p.Rows.Next(); u != nil; u = p.Rows.Next() {
+			c.count(u.Row, now)
+		}
+		if err := p.Rows.Err(); err != nil {
+			return err
+		}
+		c.Size = s.Position() - c.Offset
+		f(&c)
+	}
+	return s.Err()
+}
