@@ -112,7 +112,7 @@ func TestRefusedOptions(t *testing.T) {
 		{with("num_tokens", "[1"), "not YAML"},
 		{helenus.Options{Memory: true, Settings: map[string]string{"read_request_timeout": "2s", "read_request_timeout_in_ms": "1000"}}, "by another name"},
 		{with("num_tokens", "0"), "num_tokens must be between"},
-		{with("cdc_enabled", "true"), "not supported"},
+		{with("cdc_on_repair_enabled", "false"), "not supported"},
 		{with("memory_limit", "1MiB"), "at least 64MiB"},
 	} {
 		db, err := helenus.Open(t.Context(), v.options)

@@ -128,6 +128,9 @@ func (o *Options) beside() []besideFolder {
 		{"commitlog_directory", o.Storage.CommitLogDir, regexp.MustCompile(`^(commitlog-[0-9a-f]{16}\.log|archived\.journal(\.new)?)$`)},
 		{"saved_caches_directory", o.Storage.SavedCaches.Dir, regexp.MustCompile(`^(keys|rows)\.cache(\.new)?$`)},
 	}
+	if c := o.Storage.CDC; c != nil {
+		list = append(list, besideFolder{"cdc_raw_directory", c.Dir, regexp.MustCompile(`^(changes-[0-9]+\.log|checkpoint\.journal(\.new)?)$`)})
+	}
 	if o.Peers != nil {
 		list = append(list, besideFolder{"hints_directory", o.Peers.Hints.Dir, regexp.MustCompile(`^[0-9a-f-]{36}-[0-9]+\.hints$`)})
 	}

@@ -6,10 +6,12 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -92,3 +94,11 @@ func (n *Node) ViewBuildStatus(ctx context.Context, keyspace, view string) (map[
 
 // ReplayBatches implements admin.Node.
 func (n *Node) ReplayBatches() error { return n.coord.ReplayBatches() }
+
+// Changes implements admin.Node.
+func (n *Node) Changes() (*cdc.Log, error) {
+	if log := n.engine.Changes(); log != nil {
+		return log, nil
+	}
+	return nil, admin.Unsupported("change data capture is off: it needs cdc_enabled and a data folder")
+}

@@ -69,6 +69,9 @@ func (n *Node) Metrics() *metrics.Node {
 			m.Disks = append(m.Disks, metrics.Disk{Dir: dir, Free: free, Total: total})
 		}
 	}
+	if log := n.engine.Changes(); log != nil {
+		m.Changes = log.Status()
+	}
 	n.peerMetrics(m)
 	return m
 }

@@ -51,6 +51,12 @@ func (e *Engine) apply(ms []request.Mutation, seen []*readState) (commit Commit,
 			return Commit{}, false, err
 		}
 	}
+	var captured []byte
+	if e.changes != nil {
+		if captured, err = e.capture(ms); err != nil {
+			return Commit{}, false, err
+		}
+	}
 	e.gate.RLock()
 	defer e.gate.RUnlock()
 	stores := *e.stores.Load()
@@ -75,7 +81,12 @@ func (e *Engine) apply(ms []request.Mutation, seen []*readState) (commit Commit,
 		}
 	}
 	sc := e.pool.Get().(*scratch)
-	seq, commit, err := e.append(ms, sc)
+	var seq uint64
+	if captured == nil {
+		seq, commit, err = e.append(ms, sc)
+	} else {
+		seq, commit, err = e.appendCaptured(ms, sc, captured)
+	}
 	if err == nil {
 		for i := range ms {
 			st := stores[ms[i].Table.ID]

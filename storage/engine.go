@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/format"
@@ -95,6 +96,8 @@ type Options struct {
 	// Archive, unless nil, copies a log segment, given by its path and file name. One goroutine calls it, and the
 	// segment stays until it returns nil. It must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error
+	// CDC configures change data capture; nil turns it off. Its folder "" means cdc_raw within the engine's folder.
+	CDC *cdc.Options
 	// Folder is the format version of the engine's folder; if nil, the engine opens it itself.
 	Folder *format.Folder
 	// HostID is written into SSTable statistics; nil leaves it out.
@@ -221,6 +224,7 @@ type Engine struct {
 	compactions *compaction.Manager
 	history     history
 	samplers    sampler.Set
+	changes     *cdc.Log // nil without change data capture
 	tuning      Tuning
 }
 
@@ -310,7 +314,7 @@ func (e *Engine) open(dir string) error {
 		}
 	}
 	e.opts.LogSpace = max(e.opts.LogSpace, int64(e.opts.SegmentSize))
-	return nil
+	return e.openChanges()
 }
 
 // now returns the time that decides what has expired.

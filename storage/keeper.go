@@ -376,6 +376,11 @@ func (e *Engine) releaseLog() error {
 	if !ok {
 		return nil
 	}
+	if e.changes != nil {
+		if err := e.changes.Checkpoint(seq); err != nil {
+			return err
+		}
+	}
 	if err := e.manifest.commit(edit(nil).released(seq)); err != nil {
 		return err
 	}

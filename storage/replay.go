@@ -46,6 +46,12 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		}
 		e.log.Start()
 		e.replayed.Store(0)
+		if e.changes != nil {
+			if err := e.changes.Start(e.log.LastSequence()); err != nil {
+				return stats, err
+			}
+			e.kept.Go(e.publishChanges)
+		}
 		e.kept.Go(e.keep)
 		e.kept.Go(e.tidy)
 		if e.savesKeys() || e.savesRows() {
@@ -105,6 +111,8 @@ type replay struct {
 
 	// memory holds the segment buffers; the last is being filled.
 	memory []*segmentMemory
+	// synced is the last segment that recapture has synced.
+	synced string
 
 	unknown, truncated int
 	mutations          atomic.Int64
@@ -216,6 +224,11 @@ func (r *replay) record(rec commitlog.Record) error {
 	})
 	if err != nil {
 		return fmt.Errorf("segment %s, offset %d: %w: %w", rec.Segment, rec.Offset, err, ErrCorrupt)
+	}
+	if c := r.engine.changes; c != nil && c.Lacks(rec.Sequence) {
+		if err := r.recapture(rec); err != nil {
+			return fmt.Errorf("change data capture: %w", err)
+		}
 	}
 	if r.bytes += len(rec.Body); r.bytes >= r.most {
 		r.give()

@@ -99,6 +99,7 @@ func (e *Engine) IndexTables(table schema.UUID) []*schema.Table {
 func (e *Engine) SetSchema(s *schema.Snapshot) {
 	e.change.Lock()
 	defer e.change.Unlock()
+	e.checkpointChanges(s)
 	old := *e.stores.Load()
 	next := make(map[schema.UUID]*store, len(s.ByID))
 	changed := map[*store]*schema.Table{}

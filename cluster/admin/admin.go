@@ -23,6 +23,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -100,6 +101,9 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
+	// closing ends when Close begins.
+	closing   context.Context
+	consumers atomic.Int32
 }
 
 // New returns a server that is not serving yet.
@@ -110,6 +114,9 @@ func New(node Node, o Options) *Server {
 		Handler: s, MaxHeaderBytes: maxHead, ReadHeaderTimeout: arriveTime, ReadTimeout: arriveTime, IdleTimeout: idleTime,
 		ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
 	}
+	closing, cancel := context.WithCancel(s.base)
+	s.closing = closing
+	s.http.RegisterOnShutdown(cancel)
 	return s
 }
 

@@ -16,6 +16,7 @@ type Node interface {
 	Ringer
 	Meter
 	Archiver
+	Capturer
 	Maintainer
 	Sampler
 	Switches

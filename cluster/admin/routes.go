@@ -9,6 +9,7 @@ import (
 var routes = map[string]func(*Server, http.ResponseWriter, *http.Request) error{
 	"GET /files/snapshot": sendSnapshotFile,
 	"PUT /files/staged":   receiveStagedFile,
+	"GET /cdc/changes":    sendChanges,
 
 	"GET /metrics": monitor,
 	"GET /health":  monitor,

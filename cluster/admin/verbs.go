@@ -112,6 +112,8 @@ var verbs = map[string]verb{
 	"rangekeysample":             {call: with(keySample)},
 	"viewbuildstatus":            {call: with(viewBuildStatus)},
 	"replaybatchlog":             {call: with(replayBatches), changes: true},
+	"cdcstatus":                  {call: with(cdcStatus)},
+	"cdcrelease":                 {call: with(cdcRelease)},
 	"import":                     {call: with(importTables), changes: true, detached: true},
 }
 

@@ -73,6 +73,8 @@ func (w *writer) node(n *Node) {
 		func(x *Node) int64 { return one(x.Engine.WritesRefused != nil) })
 	g.gauge("metadata_epoch", "metadata_epoch", "Changes of schema and ring that the node knows.", func(x *Node) int64 { return int64(x.Epoch) })
 	g.gauge("memtable_limit_bytes", "memtable_limit_bytes", "Memory for all memtables.", func(x *Node) int64 { return x.Engine.MemtableSpace })
+	g.gauge("cdc_used_bytes", "cdc_used_bytes", "Captured changes that are not released.", func(x *Node) int64 { return x.Changes.Used })
+	g.gauge("cdc_limit_bytes", "cdc_limit_bytes", "Space for captured changes; 0 if that is off.", func(x *Node) int64 { return x.Changes.Space })
 	g.counter("read_repairs_total", "read_repairs_total", "Reads whose replicas differed.", func(x *Node) int64 { return x.ReadRepairs })
 
 	disks := groupOf(w, "cassandra_storage_filesystem_", n.Disks, func(d *Disk) string { return label("spec", d.Dir) })

@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/compaction"
 )
 
@@ -21,6 +22,7 @@ type Node struct {
 	Engine      storage.EngineStats
 	Compactions compaction.Stats
 	Statements  system.Metrics
+	Changes     cdc.Status
 	Server
 	Load, Hints, ReadRepairs int64
 

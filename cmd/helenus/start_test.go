@@ -213,7 +213,7 @@ func TestStarting(t *testing.T) {
 // TestConfigLayers checks that flags win over the environment, and the environment over the file.
 func TestConfigLayers(t *testing.T) {
 	cmd := command(t, "start", "--config", "cassandra.yaml", "--port", "0", "--dc", "flagdc")
-	yaml := "cluster_name: FromFile\nnative_transport_port: 1\nendpoint_snitch: GossipingPropertyFileSnitch\nrole_managr: x\ncdc_enabled: true\n" +
+	yaml := "cluster_name: FromFile\nnative_transport_port: 1\nendpoint_snitch: GossipingPropertyFileSnitch\nrole_managr: x\ncdc_on_repair_enabled: false\n" +
 		"data_file_directories: [data]\nrpc_address: localhost\n"
 	if err := os.WriteFile(filepath.Join(cmd.Dir, "cassandra.yaml"), []byte(yaml), 0o644); err != nil {
 		t.Fatal(err)
@@ -222,7 +222,7 @@ func TestConfigLayers(t *testing.T) {
 	n := start(t, cmd)
 	out := n.stop(t)
 	for _, want := range []string{
-		`"flagdc"`, `unknown setting "role_managr"; did you mean "role_manager"?`, "cdc_enabled is not supported", "HELENUS_NO_SUCH",
+		`"flagdc"`, `unknown setting "role_managr"; did you mean "role_manager"?`, "cdc_on_repair_enabled is not supported", "HELENUS_NO_SUCH",
 	} {
 		if !strings.Contains(strings.ReplaceAll(out, `\"`, `"`), want) {
 			t.Errorf("%q is not in\n%s", want, out)

@@ -81,6 +81,14 @@ func CounterTotal(value []byte) int64 {
 	return total
 }
 
+// EachShard calls f for each host's part of a counter.
+func EachShard(value []byte, f func(host schema.UUID, clock, count int64)) {
+	c := parseCounter(value)
+	for i := range c.len() {
+		f(schema.UUID(c.shard(i)), shardClock(c.shard(i)), shardCount(c.shard(i)))
+	}
+}
+
 // CounterShard returns the clock and count of a host's shard, or zeros.
 func CounterShard(value []byte, host schema.UUID) (clock, count int64) {
 	c := parseCounter(value)

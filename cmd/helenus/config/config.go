@@ -94,6 +94,7 @@ type Config struct {
 	IncrementalBackups        bool
 	SnapshotLinks             int
 	ViewBuilders              int
+	CDC                       CDC
 	Archiving                 Archiving
 	Guardrails                guardrail.Config
 	Clients                   Clients
@@ -116,7 +117,7 @@ func Default() *Config {
 		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: 3, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
 		Internode: Internode{Compression: "dc", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true},
-		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1",
+		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1", CDC: CDC{BlockWrites: true},
 		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(),
 		CommitlogSync: "periodic", CommitlogSyncPeriod: 10 * time.Second, CommitlogGroupWindow: 10 * time.Millisecond,
 		CommitlogSegmentBytes: 32 << 20, MemtableFlushWriters: 2, CompactionBytes: 64 << 20, AutoCompaction: true,

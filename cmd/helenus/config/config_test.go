@@ -56,7 +56,7 @@ seed_provider:
 listen_address: localhost
 endpoint_snitch: SimpleSnitch
 compaction_throughput: 64MiB/s
-cdc_enabled: true
+cdc_on_repair_enabled: false
 server_encryption_options:
   internode_encryption: none
   keystore: conf/.keystore
@@ -70,7 +70,7 @@ initial_token:
 	if c.ClusterName != "Prod" || c.NumTokens != 8 || c.Authenticator != "PasswordAuthenticator" || c.DataDir != "/var/lib/cassandra/data" {
 		t.Errorf("%+v", c)
 	}
-	if len(w) != 1 || !strings.Contains(w[0], "cdc_enabled is not supported") || !c.ClientEncryption.Enabled {
+	if len(w) != 1 || !strings.Contains(w[0], "cdc_on_repair_enabled is not supported") || !c.ClientEncryption.Enabled {
 		t.Errorf("warnings %q", w)
 	}
 }

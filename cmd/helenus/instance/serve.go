@@ -25,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -72,6 +73,11 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 		o.FS, o.Dir = f.FS, "data"
 	case f.Memory:
 		o.FS, o.Dir = vfs.NewMem(), "" // without a log, as nobody will read it
+	}
+	if c := cfg.CDC; c.Enabled && o.Dir == "" {
+		log.Warn("cdc_enabled has no effect: a node in memory captures no changes")
+	} else if c.Enabled {
+		o.Storage.CDC = &cdc.Options{Dir: c.Dir, Space: c.Bytes, Overwrite: !c.BlockWrites}
 	}
 	if len(cfg.Seeds) > 0 {
 		if o.Peers, err = f.listenForPeers(cfg); err != nil {

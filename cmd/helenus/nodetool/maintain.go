@@ -24,6 +24,8 @@ var maintenanceVerbs = map[string]verb{
 	"rebuild_index":   {summary: "Build secondary indexes of a table again", params: "<keyspace> <table> <index>...", run: rebuildIndex},
 	"replaybatchlog":  {summary: "Replay the logged batches whose coordinators have not finished them", run: onNothing("replaybatchlog")},
 	"stopdaemon":      {summary: "Stop the node", run: stopDaemon},
+	"cdcstatus":       {summary: "Print the positions and the size of the captured changes", run: cdcStatus},
+	"cdcrelease":      {summary: "Free the captured changes up to a position", params: "<position>", run: cdcRelease},
 	"recompress_sstables": {
 		summary: "Rewrite the sstables whose compression differs from that of their table", params: keyspaceTables, options: []option{jobs}, run: recompress,
 	},

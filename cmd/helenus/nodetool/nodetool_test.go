@@ -309,7 +309,7 @@ func TestFormats(t *testing.T) {
 			args = append(args, "ks", "t")
 		case "forcecompact":
 			args = append(args, "ks", "t", "1")
-		case "setdefaultrf", "setsnapshotthrottle", "setconcurrentviewbuilders", "setcolumnindexsize":
+		case "cdcrelease", "setdefaultrf", "setsnapshotthrottle", "setconcurrentviewbuilders", "setcolumnindexsize":
 			args = append(args, "1")
 		case "setcachekeystosave", "rebuild_index":
 			args = append(args, "1", "2", "3")

@@ -1,0 +1,109 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/cdc"
+)
+
+// Capturer is what change data capture needs of a node.
+type Capturer interface {
+	// Changes returns the log of changes, or an error if there is none.
+	Changes() (*cdc.Log, error)
+}
+
+// CDCStatus is the answer to cdcstatus: the node has the changes after Released, up to Last.
+type CDCStatus struct {
+	Released uint64 `json:"released"`
+	Last     uint64 `json:"last"`
+	Used     int64  `json:"used_bytes"`
+	Space    int64  `json:"total_bytes"`
+}
+
+// Position is the arguments of cdcrelease.
+type Position struct {
+	Position uint64 `json:"position"`
+}
+
+func cdcStatus(_ context.Context, n Node, _ Nothing) (any, error) {
+	log, err := n.Changes()
+	if err != nil {
+		return nil, err
+	}
+	return CDCStatus(log.Status()), nil
+}
+
+func cdcRelease(_ context.Context, n Node, a Position) (any, error) {
+	log, err := n.Changes()
+	if err == nil {
+		err = log.Release(a.Position)
+	}
+	if errors.Is(err, cdc.ErrAhead) {
+		err = Argument("%v", err)
+	}
+	return nil, err
+}
+
+// maxConsumers leaves most of the endpoint's requests to nodetool.
+const maxConsumers = maxRequests / 4
+
+// sendChanges streams changes as lines of JSON.
+func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
+	after, badAfter := strconv.ParseUint(cmp.Or(r.FormValue("after"), "0"), 10, 64)
+	follow, badFollow := strconv.ParseBool(cmp.Or(r.FormValue("follow"), "false"))
+	if badAfter != nil || badFollow != nil {
+		return Argument("after is a position, and follow is true or false")
+	}
+	log, err := s.node.Changes()
+	if err != nil {
+		return err
+	}
+	defer s.consumers.Add(-1)
+	if s.consumers.Add(1) > maxConsumers {
+		s.refuse(w, http.StatusServiceUnavailable, &Error{KindFailed, "too many consumers at a time"})
+		return nil
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	switch begun, err := s.streamChanges(r.Context(), w, log.Cursor(after), follow); {
+	case err != nil && begun:
+		panic(http.ErrAbortHandler) // the consumer must not take this for the end; its next request gets the reason
+	case errors.Is(err, cdc.ErrGone):
+		s.refuse(w, http.StatusGone, &Error{KindRefused, err.Error()})
+		return nil
+	case errors.Is(err, cdc.ErrAhead):
+		return Argument("%v", err)
+	default:
+		return err
+	}
+}
+
+func (s *Server) streamChanges(ctx context.Context, w http.ResponseWriter, c *cdc.Cursor, follow bool) (begun bool, err error) {
+	control := http.NewResponseController(w)
+	for {
+		more, err := c.Read(func(position uint64, body []byte) error {
+			begun = true
+			late := control.SetWriteDeadline(time.Now().Add(stallTime))
+			_, err := fmt.Fprintf(w, "{\"position\":%d,\"changes\":%s}\n", position, body)
+			return cmp.Or(err, late, s.closing.Err())
+		})
+		if begun = begun || err == nil; begun {
+			err = cmp.Or(err, control.Flush())
+		}
+		if err != nil || !follow {
+			return begun, err
+		}
+		select {
+		case <-more:
+		case <-ctx.Done():
+			return true, nil
+		case <-s.closing.Done():
+			return true, nil
+		}
+	}
+}
