@@ -24,6 +24,7 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	}
 	v := st.acquire()
 	defer v.release()
+	v = v.only(r.Only)
 	var src row.Source
 	by := e.lookups(r, st, v)
 	by.whole = true
@@ -37,7 +38,7 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	if m != nil {
 		m.Source, src = src, m
 	}
-	return answer.Append(dst, v.layout, r, e.boundedSource(asked{src, ctx}, r), r.Now-int64(r.Table.Options.GCGraceSeconds))
+	return answer.Append(dst, v.layout, r, e.boundedSource(asked{src, ctx}, r), e.opts.Compaction.PurgeLimit.GCBefore(r.Table, r.Now))
 }
 
 // asked is a source that stops when its context is cancelled.

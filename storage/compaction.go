@@ -25,6 +25,8 @@ type CompactionOptions struct {
 	Paused bool
 	// Bootstrapping reports whether the node is still receiving the data of its token ranges; nil means never.
 	Bootstrapping func() bool
+	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.
+	PurgeLimit compaction.PurgeLimit
 	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
 	Now func() time.Time
 }
@@ -50,7 +52,7 @@ func (e *Engine) newCompactions() *compaction.Manager {
 	e.history = history{now: o.Now, fs: e.opts.FS, name: path.Join(e.dir, "compactions.journal"), report: e.report}
 	return compaction.NewManager(compaction.Options{
 		Completed: e.history.add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
-		Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes,
+		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes,
 		Writer: sstable.WriterOptions{
 			Partitioner: e.opts.Partitioner.Class(), ColumnIndexSize: e.opts.ColumnIndexSize, HostID: e.opts.HostID,
 		},

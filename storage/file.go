@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"path"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -21,6 +22,7 @@ type File struct {
 	dir    string
 	reader *sstable.Reader
 	size   int64
+	opened time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
 	// refs counts the read states that use the file.
@@ -46,7 +48,7 @@ func (e *Engine) openTable(st *store, d sstable.Descriptor, l liveTable) (*File,
 	if err := r.Spoilt(); err != nil {
 		e.opts.Log.Warn("An SSTable is read without a damaged optional component", slog.String("dir", dir), slog.Any("error", err))
 	}
-	f := &File{fs: fsys, store: st, dir: dir, reader: r}
+	f := &File{fs: fsys, store: st, dir: dir, reader: r, opened: e.now()}
 	if f.size, err = r.Size(); err != nil {
 		r.Close()
 		return nil, err

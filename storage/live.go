@@ -222,36 +222,57 @@ func (e *Engine) importTables(ctx context.Context, st *store, from string, table
 		return err
 	}
 	var added []Written
-	fail := func(err error) error {
-		for _, a := range added {
-			one := removeTable(e.opts.FS, st.dir, a.Descriptor)
-			if one == nil {
-				e.manifest.forget(st.id, a.Descriptor)
-			}
-			err = errors.Join(err, one)
-		}
-		return err
-	}
 	for _, w := range tables {
 		to := w
 		to.Descriptor = e.reserve(st, w.Descriptor)
 		added = append(added, to)
 		if err := e.linkTable(st.dir, from, w.Descriptor, to.Descriptor); err != nil {
-			return fail(err)
+			return errors.Join(err, e.removeUnused(st, added))
 		}
 	}
+	return e.makeLive(ctx, st, added, func() error { return e.exchange(st, nil, added, void) })
+}
+
+// makeLive calls publish, which makes SSTables in the store's folder live, and adds their rows to the indexes. If they do
+// not become live, it removes them.
+func (e *Engine) makeLive(ctx context.Context, st *store, added []Written, publish func() error) error {
+	// These readers stay usable if a compaction replaces the SSTables before they are indexed.
+	var readers []*sstable.Reader
+	for _, w := range added {
+		r, err := sstable.Open(e.opts.FS, st.dir, w.Descriptor, sstable.OpenOptions{Table: st.table.Load()})
+		if err != nil {
+			return errors.Join(err, e.removeUnused(st, added))
+		}
+		defer r.Close()
+		readers = append(readers, r)
+	}
+	st.adopting.Lock()
+	defer st.adopting.Unlock()
 	// If the engine stops before the new index entries are on disk, the next start must build them again.
 	indexes := slices.DeleteFunc(slices.Clone(st.state.Load().indexes), func(x *index.Index) bool { return !x.Built() })
-	if err := e.noteBuilt(indexes, false); err != nil {
-		return fail(err)
+	err := e.noteBuilt(indexes, false)
+	if err == nil {
+		err = publish()
 	}
-	if err := e.exchange(st, nil, added, void); err != nil {
-		return fail(err)
+	if err != nil {
+		return errors.Join(err, e.removeUnused(st, added))
 	}
-	if err := e.indexTables(ctx, st, added); err != nil {
+	if err := e.indexTables(ctx, st, readers); err != nil {
 		return err
 	}
 	return e.keepBuilt(ctx, st, indexes)
+}
+
+// removeUnused removes SSTables that never became live.
+func (e *Engine) removeUnused(st *store, list []Written) (err error) {
+	for _, w := range list {
+		one := removeTable(e.opts.FS, st.dir, w.Descriptor)
+		if one == nil {
+			e.manifest.forget(st.id, w.Descriptor)
+		}
+		err = errors.Join(err, one)
+	}
+	return err
 }
 
 // linkTable hard-links the files of an SSTable under a new name. It writes TOC.txt if that is missing or unusable.
@@ -275,21 +296,18 @@ func (e *Engine) linkTable(dir, from string, old, d sstable.Descriptor) error {
 }
 
 // indexTables adds the rows of live SSTables to the indexes.
-func (e *Engine) indexTables(ctx context.Context, st *store, tables []Written) error {
+func (e *Engine) indexTables(ctx context.Context, st *store, readers []*sstable.Reader) error {
 	v := st.acquire()
 	defer v.release()
 	if len(v.indexes) == 0 {
 		return nil
 	}
-	for i := range v.tables {
-		t := &v.tables[i]
-		if !slices.ContainsFunc(tables, func(w Written) bool { return w.Descriptor == t.Descriptor() }) {
-			continue
+	for _, r := range readers {
+		projection, err := r.Project(v.layout.Table)
+		if err != nil {
+			return err
 		}
-		if t.err != nil {
-			return t.err
-		}
-		src := t.projection.Stream(sstable.All())
+		src := projection.Stream(sstable.All())
 		for p := src.Next(); p != nil && ctx.Err() == nil; p = src.Next() {
 			e.addIndexed(func() {
 				for _, x := range v.indexes {

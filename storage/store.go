@@ -35,6 +35,10 @@ type store struct {
 	// ofIndex marks the store of an index's hidden table. It is flushed, truncated and dropped with the store of the
 	// base table.
 	ofIndex bool
+	// truncations counts how often the store was emptied since the start.
+	truncations atomic.Int64
+	// adopting is held while SSTables from elsewhere become live and are indexed. It comes before all other locks.
+	adopting sync.Mutex
 }
 
 func (e *Engine) newStore(t *schema.Table) *store {
@@ -306,6 +310,7 @@ func (e *Engine) empty(list []*store, gone bool) error {
 	}
 	for i, s := range all {
 		old[i] = s.clear(fresh[i])
+		s.truncations.Add(1)
 	}
 	e.gate.Unlock()
 	err := e.voidUpTo(all, seq)

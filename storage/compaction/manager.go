@@ -30,6 +30,8 @@ type Options struct {
 	Now func() time.Time
 	// Bootstrapping reports whether the node is still receiving the data of its token ranges; nil means never.
 	Bootstrapping func() bool
+	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.
+	PurgeLimit PurgeLimit
 	// Owed, unless nil, returns the bytes of disk space that tasks must leave for flushes.
 	Owed func() int64
 	// Log receives messages for operators; nil means the default logger.
@@ -183,7 +185,20 @@ func (m *Manager) now() time.Time { return m.opts.Now() }
 
 // gcBefore returns the time, in seconds, before which tombstones of t can be purged.
 func (m *Manager) gcBefore(t *schema.Table) int64 {
-	return m.now().Unix() - int64(t.Options.GCGraceSeconds)
+	return m.opts.PurgeLimit.GCBefore(t, m.now().Unix())
+}
+
+// PurgeLimit returns the time, in Unix seconds, from which a table's tombstones must stay whatever their age, because
+// other nodes may still have data that they hide. Nil means no such limit.
+type PurgeLimit func(t *schema.Table) int64
+
+// GCBefore returns the time before which tombstones of t can be purged. Times are Unix seconds.
+func (limit PurgeLimit) GCBefore(t *schema.Table, now int64) int64 {
+	before := now - int64(t.Options.GCGraceSeconds)
+	if limit != nil {
+		return min(before, limit(t))
+	}
+	return before
 }
 
 // loop starts background tasks while slots are free.

@@ -254,9 +254,30 @@ func (m *Manager) Cleanup(ctx context.Context, table schema.UUID, ranges []token
 	if len(ranges) == 0 {
 		return errors.New("cleanup needs the ranges of the node")
 	}
-	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
+	var skipped error
+	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
+		for _, t := range without(v.Tables, v.free()) {
+			if !inside(t, ranges) {
+				skipped = fmt.Errorf("%s is damaged, or in use by another operation", t.ID)
+			}
+		}
 		// Small SSTables first, because they free disk space soonest.
 		return singles(v, s, Cleanup, bySize, func(t *Table) bool { return !inside(t, ranges) }, func(t *Task) { t.Ranges = ranges })
+	})
+	return errors.Join(err, skipped)
+}
+
+// Anticompact marks the data in the ranges of some SSTables as repaired at a time in Unix milliseconds. whole has their
+// ids, and says of each whether it has no other data. Those that have are split. Source:
+// CompactionManager.performAnticompaction.
+func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[string]bool, ranges []token.Range, at int64) error {
+	return m.operate(ctx, table, false, 0, func(v *Inventory, _ *Strategies) (tasks []*Task) {
+		for _, t := range v.free() {
+			if all, ok := whole[t.ID]; ok {
+				tasks = append(tasks, &Task{Kind: Anticompaction, Inputs: []*Table{t}, Level: t.Level, Relabel: all, NoPurge: true, Ranges: ranges, RepairedAt: at})
+			}
+		}
+		return tasks
 	})
 }
 

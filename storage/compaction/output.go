@@ -24,6 +24,8 @@ type output struct {
 	w    *sstable.Writer
 	desc sstable.Descriptor
 	done []written
+	// unrepaired takes the partitions that an anticompaction does not mark. It is nil for other tasks.
+	unrepaired *output
 
 	level   int
 	onLevel int64 // bytes written to the current level
@@ -62,6 +64,10 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 	}
 	if keys > exactKeys {
 		o.opts.ExpectedKeys = keys
+	}
+	if t.RepairedAt != 0 {
+		rest := *o
+		o.unrepaired, o.opts.RepairedAt = &rest, t.RepairedAt
 	}
 	return o
 }
@@ -172,6 +178,17 @@ func (o *output) finish() error {
 	return nil
 }
 
+// finishAll completes the last SSTables.
+func (o *output) finishAll() error {
+	if rest := o.unrepaired; rest != nil {
+		if err := rest.finish(); err != nil {
+			return err
+		}
+		o.done, o.unrepaired = append(o.done, rest.done...), nil
+	}
+	return o.finish()
+}
+
 // outputs returns the SSTables written.
 func (o *output) outputs() []Output {
 	out := make([]Output, len(o.done))
@@ -196,6 +213,9 @@ func (o *output) abort() error {
 		if errs = append(errs, err); err == nil {
 			o.store.Forget(d)
 		}
+	}
+	if o.unrepaired != nil {
+		errs = append(errs, o.unrepaired.abort())
 	}
 	if o.w != nil {
 		gone(o.desc, o.w.Abort())

@@ -34,7 +34,7 @@ func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) error {
 	dropped := setOf(expired)
 	read := slices.DeleteFunc(slices.Clone(live), func(l Live) bool { return dropped[l.ID] })
 	if t.Relabel && len(read) == 1 && len(expired) == 0 {
-		return s.Relabel([]Output{{read[0].Reader.Descriptor(), t.Level, read[0].RepairedAt}})
+		return s.Relabel([]Output{{read[0].Reader.Descriptor(), t.Level, max(read[0].RepairedAt, t.RepairedAt)}})
 	}
 	kept, err := m.fit(job, t, read)
 	if err != nil {
@@ -204,10 +204,13 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 		src = merge.Purge(src, m.purger(t, table, tables, bounds))
 	}
 	for p := src.Next(); p != nil; p = src.Next() {
+		to := out
 		if len(t.Ranges) > 0 && !inRanges(t.Ranges, p.Token) {
-			continue
+			if to = out.unrepaired; to == nil {
+				continue
+			}
 		}
-		if err := out.append(p); err != nil {
+		if err := to.append(p); err != nil {
 			return out, err
 		}
 	}
@@ -217,7 +220,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	if err := mt.tick(); err != nil {
 		return out, err
 	}
-	return out, out.finish()
+	return out, out.finishAll()
 }
 
 // purger returns the purge rules of a task.

@@ -24,6 +24,7 @@ const (
 	Upgrade
 	Verify
 	Relevel
+	Anticompaction
 )
 
 // kindNames holds the names for nodetool stop and the texts in compactionstats.
@@ -32,6 +33,7 @@ var kindNames = [...][2]string{
 	Tombstones:     {"TOMBSTONE_COMPACTION", "Tombstone Compaction"},
 	GarbageCollect: {"GARBAGE_COLLECT", "Remove deleted data"}, Cleanup: {"CLEANUP", "Cleanup"}, Scrub: {"SCRUB", "Scrub"},
 	Upgrade: {"UPGRADE_SSTABLES", "Upgrade sstables"}, Verify: {"VERIFY", "Verify"}, Relevel: {"RELEVEL", "Relevel"},
+	Anticompaction: {"ANTICOMPACTION", "Anticompaction after repair"},
 }
 
 // String returns the text shown by compactionstats and compactionhistory.
@@ -107,6 +109,9 @@ type Task struct {
 	Relabel bool
 	// Ranges, unless nil, are the node's token ranges. Data outside of them is dropped.
 	Ranges []token.Range
+	// RepairedAt, unless 0, marks the data in Ranges as repaired. The other data are not dropped then, but go to
+	// unrepaired SSTables.
+	RepairedAt int64
 
 	// lost is the number of damaged partitions that a scrub dropped, set while the task runs.
 	lost int

@@ -77,7 +77,19 @@ type Read struct {
 	Notes Notebook
 	// Distinct says that only keys and static rows are needed, so one row per partition is enough.
 	Distinct bool
+	// Only restricts the answer of a replica during a repair. AppendRead does not encode it.
+	Only RepairState
 }
+
+// RepairState selects data by whether a repair has marked them as present on all replicas.
+type RepairState uint8
+
+// The selections. Memtables count as unrepaired.
+const (
+	AllData RepairState = iota
+	Unrepaired
+	Repaired
+)
 
 // Narrow reports whether a read selects only single rows of simple columns in a partition, so it scans little data.
 func (r *Read) Narrow() bool {

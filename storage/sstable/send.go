@@ -1,0 +1,129 @@
+package sstable
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Sink takes a piece of an SSTable: bytes at an offset of a component. It must not keep b.
+type Sink func(component string, offset int64, b []byte) error
+
+// IsComponent reports whether name is a component that Helenus reads.
+func IsComponent(name string) bool { return slices.Contains(components[:], name) }
+
+// sendStep is the size of the pieces of a whole table. They fit into a processor's cache.
+const sendStep = 256 << 10
+
+// Send gives the table's files to sink unchanged, without TOC.txt.
+func (r *Reader) Send(sink Sink) error {
+	list, err := Components(r.fs, r.dir, r.desc)
+	if err != nil {
+		return err
+	}
+	buf := make([]byte, min(max(r.data.size, indexPage), sendStep))
+	for _, c := range list {
+		if c == CompTOC || !IsComponent(c) {
+			continue
+		}
+		if err := r.sendComponent(c, buf, sink); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Reader) sendComponent(c string, buf []byte, sink Sink) error {
+	f, err := r.fs.Open(path.Join(r.dir, r.desc.File(c)))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // only read
+	size, err := f.Size()
+	// An empty file is sent too, as one empty piece.
+	for at := int64(0); err == nil && (at < size || at == 0); at += int64(len(buf)) {
+		b := buf[:min(int64(len(buf)), size-at)]
+		if err = readFull(f, r.desc.File(c), b, at); err == nil {
+			err = sink(c, at, b)
+		}
+	}
+	return err
+}
+
+// after returns the start of a range. One that starts at the lowest token includes it: an empty key has that token.
+func after(t token.Token) KeyBound { return KeyBound{Token: t, Open: t == token.Token{}} }
+
+// Share returns the fraction of the table's data that is in the ranges. It is exactly 0 or 1 for nothing and all.
+func (r *Reader) Share(ranges token.Ranges) (float64, error) {
+	var bytes int64
+	for _, x := range ranges {
+		var at [2]int64
+		for i, t := range []token.Token{x.Start, x.End} {
+			if after(t).Open {
+				continue
+			}
+			pos, ok, err := r.index.seek(&Range{Start: after(t)})
+			if err != nil {
+				return 0, r.note(err)
+			}
+			if at[i] = pos; !ok {
+				at[i] = r.data.length
+			}
+		}
+		bytes += at[1] - at[0]
+	}
+	return float64(bytes) / float64(max(r.data.length, 1)), nil
+}
+
+// SendPart gives sink a new table of version nb, without TOC.txt, that has the partitions in the ranges. Nothing is
+// written to disk.
+func (v *Projection) SendPart(ranges token.Ranges, o WriterOptions, sink Sink) error {
+	h := &v.r.stats.Header
+	o.Table, o.Partitioner = v.table, v.r.stats.Partitioner
+	o.Encoding = EncodingStats{MinTimestamp: h.MinTimestamp, MinLocal: h.MinLocal, MinTTL: int32(h.MinTTL)}
+	w, err := NewWriter(sinkFS{sink: sink}, "", Descriptor{Version: "nb", ID: "0", Format: "big"}, o)
+	if err != nil {
+		return err
+	}
+	for _, r := range ranges {
+		src := v.Stream(Range{after(r.Start), KeyBound{Token: r.End, Inclusive: true}})
+		for p := src.Next(); p != nil && w.Append(p) == nil; p = src.Next() {
+		}
+		src.Close()
+		if err := src.Err(); err != nil {
+			return err
+		}
+	}
+	return w.Finish() // it returns the first error of Append too
+}
+
+// sinkFS is as much of a file system as a Writer uses. Its files pass their bytes to a Sink.
+type sinkFS struct {
+	vfs.FS
+	sink Sink
+}
+
+type sinkFile struct {
+	vfs.File
+	component string
+	sink      Sink
+}
+
+func (s sinkFS) Create(name string) (vfs.File, error) {
+	return sinkFile{component: name[strings.LastIndexByte(name, '-')+1:], sink: s.sink}, nil
+}
+
+func (sinkFS) Remove(string) error  { return nil }
+func (sinkFS) SyncDir(string) error { return nil }
+func (sinkFile) Sync() error        { return nil }
+func (sinkFile) Close() error       { return nil }
+
+func (f sinkFile) WriteAt(b []byte, offset int64) (int, error) {
+	if f.component == CompTOC {
+		return len(b), nil
+	}
+	return len(b), f.sink(f.component, offset, b)
+}
