@@ -8,7 +8,7 @@ BIN       := bin/helenus
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-storage restart wide model powercuts simulate planted oracle clients clients-ring suites temporal dashboards sstables abuse release release-test narrow lint golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-grow bench-storage restart wide model powercuts simulate planted oracle clients clients-ring suites temporal dashboards sstables abuse release release-test narrow lint golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -41,6 +41,10 @@ bench: build ## Helenus, Cassandra and the floor in one run, as ratios
 
 bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, as ratios
 	cd integration && $(GO) run ./bench -ring $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and the speed of a stream
+	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)
+	$(GO) test ./cluster/stream -run '^$$' -bench Pull -benchtime 3x
 
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)

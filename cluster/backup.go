@@ -20,7 +20,7 @@ func (n *Node) Layout() admin.Layout {
 	s := n.state.Load()
 	l := admin.Layout{
 		Host: n.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
-		Moving: n.meta.State().Move != nil, Spans: map[string][]admin.Span{},
+		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{},
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {
@@ -160,7 +160,7 @@ func (n *Node) staging(r admin.RestoreTarget) (*schema.Table, *storage.Staging, 
 	if t == nil {
 		return nil, nil, admin.Refused("table %s does not exist", r.TableID)
 	}
-	if n.meta.State().Move != nil || r.Spans != admin.HashSpans(n.ownSpans(s.placements[t.Keyspace])) {
+	if !s.meta.AtRest() || r.Spans != admin.HashSpans(n.ownSpans(s.placements[t.Keyspace])) {
 		return nil, nil, admin.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
 	area, err := n.engine.Staging(t.ID, r.Backup, fmt.Sprintf("%s_%d", r.Spans, n.truncatedAt(t.ID)))

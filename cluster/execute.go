@@ -137,6 +137,15 @@ func (n *Node) Describe() exec.ClusterInfo {
 // Truncate implements exec.Writer. All nodes must be up, because one that missed it would bring the rows back. Source:
 // StorageProxy.truncateBlocking.
 func (n *Node) Truncate(_ context.Context, t *schema.Table) error {
+	before := n.metadata()
+	if err := n.truncateAll(t); err != nil || !n.movedSince(before) {
+		return err
+	}
+	// A node may have copied rows, after its own truncation, from one that had not truncated yet.
+	return n.truncateAll(t)
+}
+
+func (n *Node) truncateAll(t *schema.Table) error {
 	nodes := n.state.Load().topology.Nodes()
 	live := n.livePeers()
 	if len(live)+1 < len(nodes) {

@@ -34,18 +34,25 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 		HasData: n.hasData, Log: o.Log,
 	}
 	if p := o.Peers; p != nil {
-		m.Seeds, m.JoinWithoutData, m.Replace = p.Seeds, p.JoinWithoutData, p.Replace
+		m.Seeds, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.JoinWithoutData, p.Replace, p.StayOutside
 		m.Joining = func(id schema.UUID) { n.net.(*peers).Join(id) }
 	}
 	return metadata.Open(m, n.net, random)
 }
 
-// hasData reports whether this node holds rows outside the system keyspaces.
+// hasData reports whether a new node must copy its share: there are roles, or a table that clients can write at any
+// moment.
 func (n *Node) hasData() bool {
-	n.following.Lock()
-	e := n.engine
-	n.following.Unlock()
-	return e != nil && slices.ContainsFunc(e.Tables(), func(t *schema.Table) bool { return !schema.IsSystem(t.Keyspace) && e.Holds(t.ID) })
+	s, e := n.state.Load(), n.opened.Load()
+	if s == nil {
+		return false
+	}
+	for _, t := range s.snapshot.ByID {
+		if !t.Virtual && !schema.IsSystem(t.Keyspace) || t.Keyspace == "system_auth" && e != nil && e.Holds(t.ID) {
+			return true
+		}
+	}
+	return false
 }
 
 // findSelf returns this node's record with its current addresses. It fails if the options contradict the stored data.
@@ -76,12 +83,12 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 		return fmt.Errorf("cannot start the node in data center %s: it was in %s before", o.DC, known.DC)
 	case known.Rack != o.Rack:
 		return fmt.Errorf("cannot start the node in rack %s: it was in %s before", o.Rack, known.Rack)
-	case len(known.Tokens) == 0 || s.Move != nil && s.Move.Node == known.ID: // the node gets its tokens when it enters the ring
+	case len(known.Tokens) == 0 || s.MoveOf(known.ID) != nil: // the node gets its tokens when it enters the ring
 		return nil
 	case len(known.Tokens) != o.NumTokens:
 		return fmt.Errorf("cannot change the number of tokens from %d to %d", len(known.Tokens), o.NumTokens)
 	}
-	if saved := tokenTexts(o.Partitioner, known); len(o.InitialTokens) > 0 {
+	if saved := tokenTexts(o.Partitioner, known); len(o.InitialTokens) > 0 && s.LastMove == 0 { // nodetool move changes tokens
 		given := slices.Clone(o.InitialTokens)
 		slices.Sort(given)
 		slices.Sort(saved)

@@ -10,7 +10,7 @@ import (
 
 // NetStats implements admin.Node.
 func (n *Node) NetStats() admin.NetStats {
-	s := admin.NetStats{Mode: n.mode()}
+	s := admin.NetStats{Mode: n.mode(), Streams: n.runningStreams()}
 	if n.drained.Load() {
 		s.Mode = "DRAINED"
 	}

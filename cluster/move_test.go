@@ -32,6 +32,7 @@ import (
 type growing struct {
 	t       testing.TB
 	replace netip.AddrPort // for the next node
+	adjust  func(*Options) // may be nil
 	mu      sync.Mutex
 	nodes   []*Node
 	// machines are what nodes run on, by their addresses.
@@ -77,11 +78,15 @@ func (g *growing) start(ctx context.Context, at netip.AddrPort, fs *vfs.Mem) (*N
 	if os.Getenv("HELENUS_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(os.Stderr, nil)).With(slog.Any("node", addr))
 	}
-	n, err := Open(ctx, Options{
+	o := Options{
 		FS: fs, Dir: "data", ClusterName: "c", DC: "datacenter1", Rack: "rack1", NumTokens: 16, Partitioner: token.Murmur3{},
 		Internode: addr, Native: netip.AddrPortFrom(addr.Addr(), addr.Port()-1), Log: log,
 		Peers: &PeerOptions{Listener: m.cable.Listener(l), Dial: m.cable.Dial, Seeds: []netip.AddrPort{seed}, Replace: g.replace},
-	})
+	}
+	if g.adjust != nil {
+		g.adjust(&o)
+	}
+	n, err := Open(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +176,7 @@ func (m *moving) check() {
 	t.Helper()
 	await(t, "all nodes have removed what is not theirs", func() bool {
 		s := m.nodes[0].meta.State()
-		return s.Move == nil && len(s.Unclean) == 0
+		return s.AtRest() && len(s.Unclean) == 0
 	})
 	wrong := 0
 	for k := range movingKeys {

@@ -27,9 +27,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/mover"
 	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/crew"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -68,6 +71,9 @@ type Options struct {
 	Peers *PeerOptions
 	// Handoff holds the initial hint settings that a node without peers reports.
 	Handoff admin.Handoff
+	Streams stream.Settings
+	// PurgeByTime is tombstone_gc: timeout. Tombstones then go after gc_grace_seconds without waiting for a repair.
+	PurgeByTime bool
 
 	Snapshots         SnapshotOptions
 	Timeouts          Timeouts
@@ -115,6 +121,12 @@ type Node struct {
 	tuning    tuning
 	measured  metricsCache
 	samplings samplings
+	replica   *replica.Replica
+	data      *mover.Data
+	moves     atomic.Pointer[moves] // nil without peers
+	ledger    *upkeep.Ledger
+	// outside says that the node waits for nodetool join. decommissioned says that it has left.
+	outside, decommissioned atomic.Bool
 
 	state atomic.Pointer[state]
 	// following is held while a new metadata state is applied.
@@ -126,7 +138,6 @@ type Node struct {
 	listeners []func(schema.Event)     // guarded by following
 	herald    atomic.Pointer[herald]
 
-	mover atomic.Pointer[mover] // nil for a node without others
 	// life is the context of background work. end cancels it, and background waits for that work.
 	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
@@ -143,7 +154,8 @@ type Node struct {
 // state holds everything derived from the cluster metadata. It is published atomically.
 type state struct {
 	epoch      uint64
-	fence      uint64 // see metadata.State
+	meta       *metadata.State
+	replaced   chan struct{} // closed when there is a newer state
 	cluster    metadata.Cluster
 	snapshot   *schema.Snapshot
 	topology   *ring.Topology
@@ -257,18 +269,30 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 	if err := n.publish(s); err != nil {
 		return err
 	}
+	n.ledger = n.newLedger()
+	if err := n.checkAbsence(); err != nil {
+		return err
+	}
 	if err := n.openEngine(s.Schema); err != nil || others == nil {
 		return err
 	}
 	if err := n.catchUp(ctx); err != nil {
 		return err
 	}
-	return n.awaitShare(ctx)
+	switch p := n.opts.Peers; {
+	case p.StayOutside && !n.Joining():
+		return errors.New("join_ring: false is only for a new node of an existing cluster, and this node is in the ring")
+	case p.StayOutside || p.EnterLater:
+		n.outside.Store(p.StayOutside)
+		return nil
+	}
+	return n.EnterRing(ctx)
 }
 
 func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	o := n.opts.Storage
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
+	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.purgeLimit, n.Joining
 	if n.folder != nil {
 		if err := n.markBeside(); err != nil {
 			return err
@@ -315,9 +339,10 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	})
 	n.tables = system.New(source{n}, n.opts.Partitioner)
 	n.following.Lock()
-	n.engine = engine
+	n.engine, n.replica = engine, local
+	n.data = n.newData()
 	n.opened.Store(engine)
-	err = errors.Join(n.loadViews(), n.loadTruncations())
+	err = errors.Join(n.loadViews(), n.loadTruncations(), n.loadRepaired())
 	n.following.Unlock()
 	if err != nil {
 		return err
@@ -391,6 +416,9 @@ func (n *Node) Close() error {
 	n.end()
 	if s := n.schedule.Load(); s != nil {
 		s.loop.Close()
+	}
+	if m := n.moves.Load(); m != nil {
+		m.loop.Close()
 	}
 	n.background.Wait()
 	n.closeHints()

@@ -34,6 +34,10 @@ type PeerOptions struct {
 	Seeds []netip.AddrPort
 	// JoinWithoutData is auto_bootstrap: false.
 	JoinWithoutData bool
+	// StayOutside is join_ring: false. A new node then takes no tokens until nodetool join.
+	StayOutside bool
+	// EnterLater lets Open return before a new node has its data. The caller then calls EnterRing.
+	EnterLater bool
 	// Replace is the address of the dead node that this one replaces at its first start, or the zero value.
 	Replace netip.AddrPort
 	// Hints configures hinted handoff. The node fills in FS, Dir, Find and Log.
@@ -74,7 +78,7 @@ type peers struct {
 // dataVerbs are answered once the storage engine is open.
 var dataVerbs = [...]messaging.Verb{
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
-	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare,
+	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
 }
 
 // errStarting is what a node answers before its storage engine is open.
@@ -114,6 +118,7 @@ func (n *Node) newPeers() *peers {
 		})
 	}
 	p.Messenger.Handle(messaging.TraceEvents, n.takeTrace)
+	p.HandleStreams(n.serveStream)
 	p.Messenger.Handle(messaging.Hush, n.takeHush)
 	p.Messenger.Handle(messaging.Sees, func(r *messaging.Request, reply func([]byte, error)) {
 		if reply != nil && p.gossip.Alive(r.From) {
@@ -152,27 +157,20 @@ func (p *peers) start(ctx context.Context, n *Node) error {
 // Close announces the shutdown and closes the network.
 func (p *peers) Close() error { return errors.Join(p.gossip.Close(), p.Messenger.Close()) }
 
-// fence returns the oldest epoch that a data request may carry.
-func (n *Node) fence() uint64 {
-	least := n.state.Load().fence
-	if m := n.mover.Load(); m != nil {
-		least = max(least, m.fence.Load())
-	}
-	return least
-}
-
 // serve answers the requests of other nodes for data.
 func (n *Node) serve(p *peers, r *replica.Replica) {
 	spawn := n.crew.Go
 	late := lateNetwork{p}
-	m := &mover{n: n, replica: r, changed: make(chan struct{}, 1)}
-	n.mover.Store(m)
 	r.Serve(replica.Peers{
 		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.fence,
 		Context: func(d time.Time) (context.Context, context.CancelFunc) { return context.WithDeadline(n.life, d) },
 	})
 	n.coord.Serve(late, spawn)
-	n.background.Go(m.run)
+	late.Handle(messaging.RepairNote, n.serveRepairNote)
+	n.startMover(p)
+	if n.opts.PurgeByTime && n.opts.Dir != "" {
+		n.background.Go(n.beat)
+	}
 	n.tellStates(p)
 	n.background.Go(func() { n.tellLoad(p) })
 	defer p.gossip.Return()

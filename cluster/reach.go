@@ -22,6 +22,7 @@ const (
 	NodeUp
 	NodeDown
 	RemovedNode
+	MovedNode
 )
 
 // acquaintance is what clients were told of a node.
@@ -65,6 +66,9 @@ func (a *acquaintances) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 		if x == nil {
 			x = new(acquaintance)
 			a.all = append(a.all, x)
+		}
+		if x.old && len(x.node.Tokens) > 0 && len(n.Tokens) > 0 && !slices.Equal(x.node.Tokens, n.Tokens) {
+			a.tell(n, MovedNode)
 		}
 		x.node = n
 		switch up := serves(n); {
@@ -127,7 +131,7 @@ func (n *Node) OnReach(f func(native netip.AddrPort, r Reach)) {
 	n.herald.Store(h)
 	for _, x := range n.nodes() {
 		if x.ID != n.self.ID {
-			h.known.all = append(h.known.all, &acquaintance{node: x, old: true})
+			h.known.all = append(h.known.all, &acquaintance{node: x, old: len(x.Tokens) > 0})
 			h.Post(func() { h.reached(x.Internode) })
 		}
 	}
@@ -201,7 +205,8 @@ func (n *Node) lookAround() {
 func (h *herald) look() {
 	h.known.look(h.n.nodes(), func(x *ring.Node) bool {
 		said := h.asked[x.Internode]
-		return said != nil && *said && h.peers.Alive(x) && h.peers.gossip.Value(x.Internode, gossip.RPCReady) == "true"
+		outside := len(x.Tokens) == 0 && stateOf(h.n.metadata(), x.ID) == "JOINING"
+		return !outside && said != nil && *said && h.peers.Alive(x) && h.peers.gossip.Value(x.Internode, gossip.RPCReady) == "true"
 	})
 }
 

@@ -39,6 +39,8 @@ type repairs struct {
 	ids      int
 	commands int // one per keyspace
 	list     []*repairRun
+	// pending holds the incremental repairs that this node takes part in: id to *repairNote.
+	pending sync.Map
 }
 
 // repairRun is one call of nodetool repair. It runs one command per keyspace, in sequence.
@@ -89,13 +91,19 @@ func (n *Node) Repair(o admin.RepairOptions, tables []*schema.Table) (int, error
 		return 0, admin.Failed("Primary range repair should be performed on all nodes in the cluster.")
 	}
 	if o.Start != "" || o.End != "" {
-		for _, text := range []string{o.Start, o.End} {
-			if _, err := n.opts.Partitioner.Parse(text); err != nil {
-				_, name, _ := strings.Cut(n.opts.Partitioner.Class(), "dht.")
-				return 0, admin.Failed("Invalid token for %s. Got %s", name, text)
-			}
+		if _, err := n.parseRange(o.Start, o.End); err != nil {
+			return 0, err
 		}
 	}
+	switch {
+	case o.Pull && len(o.Hosts) != 2:
+		return 0, admin.Failed("Pull repair can only be performed between two hosts. Please specify two hosts, one of which must be this host.")
+	case o.Pull && o.Start == "":
+		return 0, admin.Failed("Token ranges must be specified when performing pull repair. Please specify at least one token range which both hosts have in common.")
+	case o.PaxosOnly && (o.Preview || o.Validate):
+		return 0, admin.Failed("paxosOnly must be set to false for preview repairs")
+	}
+	o.Preview = o.Preview || o.Validate
 	run := n.repairs.add(false)
 	n.background.Go(func() { n.repairAll(run, &o, tables) })
 	return run.id, nil
@@ -151,6 +159,12 @@ func (n *Node) tell(run *repairRun, format string, args ...any) {
 }
 
 func (n *Node) repairKeyspace(run *repairRun, o *admin.RepairOptions, ks string, tables []*schema.Table) error {
+	if n.metadata().Placed[ks] != nil {
+		n.tell(run, "Waiting until the data of keyspace '%s' have moved to their new replicas", ks)
+	}
+	if err := n.awaitReplication(n.life, ks); err != nil {
+		return err
+	}
 	s := n.state.Load()
 	p := s.placements[ks]
 	switch {
@@ -163,7 +177,7 @@ func (n *Node) repairKeyspace(run *repairRun, o *admin.RepairOptions, ks string,
 		return nil
 	}
 	c := &repairCommand{n: n, run: run, o: o, ks: ks, tables: tables, id: n.TimeUUID(), started: time.Now()}
-	result, err := c.begin(n.life, s.topology, p)
+	result, err := c.begin(n.life, s)
 	if err != nil {
 		err = admin.Failed("Repair command #%d failed with error %v", c.number, err)
 		n.tell(run, "%v", err)
@@ -179,17 +193,17 @@ func (n *Node) repairKeyspace(run *repairRun, o *admin.RepairOptions, ks string,
 }
 
 // begin runs the command and reports its result.
-func (c *repairCommand) begin(ctx context.Context, t *ring.Topology, p *ring.Placement) (result string, err error) {
+func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err error) {
 	c.n.repairs.mu.Lock()
 	c.n.repairs.commands++
 	c.number = c.n.repairs.commands
 	c.n.repairs.mu.Unlock()
-	local, err := c.own(t, p)
+	local, err := c.own(s.topology, s.placements[c.ks])
 	if err != nil {
 		return "", err
 	}
 	c.n.tell(c.run, "Starting repair command #%d (%s), repairing keyspace %s with repair options (%s)", c.number, uuidText(c.id), c.ks, c.options())
-	return c.carryOut(ctx, p, local)
+	return c.carryOut(ctx, s, local)
 }
 
 // inWords formats a duration as Java's DurationFormatUtils.formatDurationWords does, without leading and trailing zero
@@ -239,12 +253,8 @@ func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.
 	if c.o.Start == "" {
 		return local, nil
 	}
-	start, err := c.n.opts.Partitioner.Parse(c.o.Start)
-	if err != nil {
-		return nil, err
-	}
-	end, err := c.n.opts.Partitioner.Parse(c.o.End)
-	c.ranges = []token.Range{{Start: start, End: end}}
+	r, err := c.n.parseRange(c.o.Start, c.o.End)
+	c.ranges = []token.Range{r}
 	return local, err
 }
 
@@ -253,14 +263,10 @@ func contains(x, y token.Range) bool {
 	return x.Contains(y.End) && (x.Start == y.Start || x.Contains(y.Start)) && (x.End == y.End || !y.Contains(x.End))
 }
 
-func (c *repairCommand) text(r token.Range) string {
-	return "(" + c.n.opts.Partitioner.Format(r.Start) + "," + c.n.opts.Partitioner.Format(r.End) + "]"
-}
-
 func (c *repairCommand) texts(ranges []token.Range) []string {
 	out := make([]string, len(ranges))
 	for i, r := range ranges {
-		out[i] = c.text(r)
+		out[i] = c.n.rangeText(r)
 	}
 	return out
 }
@@ -269,12 +275,23 @@ func (c *repairCommand) texts(ranges []token.Range) []string {
 func (c *repairCommand) options() string {
 	preview := "NONE"
 	if c.o.Preview {
-		preview = "ALL"
+		preview = [...]string{"ALL", "UNREPAIRED", "REPAIRED"}[c.only()]
 	}
-	return fmt.Sprintf("parallelism: %s, primary range: %t, incremental: false, job threads: %d, ColumnFamilies: [%s], dataCenters: [%s], hosts: [%s], "+
-		"previewKind: %s, # of ranges: %d, pull repair: false, force repair: %t, optimise streams: true, ignore unreplicated keyspaces: %t, "+
-		"repairPaxos: false, paxosOnly: false", cmp.Or(c.o.Parallelism, "parallel"), c.o.PrimaryRange, c.o.JobThreads, strings.Join(c.o.Tables, ", "),
-		strings.Join(c.o.DataCenters, ", "), strings.Join(c.o.Hosts, ", "), preview, len(c.ranges), c.o.Force, c.o.IgnoreUnreplicated)
+	return fmt.Sprintf("parallelism: %s, primary range: %t, incremental: %t, job threads: %d, ColumnFamilies: [%s], dataCenters: [%s], hosts: [%s], "+
+		"previewKind: %s, # of ranges: %d, pull repair: %t, force repair: %t, optimise streams: true, ignore unreplicated keyspaces: %t, "+
+		"repairPaxos: %t, paxosOnly: %t", cmp.Or(c.o.Parallelism, "parallel"), c.o.PrimaryRange, !c.o.Full, c.o.JobThreads, strings.Join(c.o.Tables, ", "),
+		strings.Join(c.o.DataCenters, ", "), strings.Join(c.o.Hosts, ", "), preview, len(c.ranges), c.o.Pull, c.o.Force, c.o.IgnoreUnreplicated, c.o.PaxosOnly, c.o.PaxosOnly)
+}
+
+// only returns the data in which the command looks for differences.
+func (c *repairCommand) only() request.RepairState {
+	switch {
+	case c.o.Validate:
+		return request.Repaired
+	case c.o.Full:
+		return request.AllData
+	}
+	return request.Unrepaired
 }
 
 // among returns the replicas that take part.
@@ -326,6 +343,8 @@ type repairSession struct {
 	id     schema.UUID
 	nodes  []*ring.Node // without this one
 	ranges []token.Range
+	// partial says that the session does not make all replicas equal.
+	partial bool
 }
 
 // sessions groups the ranges. Source: RepairCoordinator.getNeighborsAndRanges, ActiveRepairService.getNeighbors.
@@ -339,16 +358,16 @@ func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*rep
 		if in < 0 {
 			if i := slices.IndexFunc(local, func(x token.Range) bool { return x.Contains(r.End) || r.Contains(x.End) }); i >= 0 {
 				return nil, admin.Failed("Requested range %s intersects a local range (%s) but is not fully contained in one; this would lead to "+
-					"imprecise repair. keyspace: %s", c.text(r), c.text(local[i]), c.ks)
+					"imprecise repair. keyspace: %s", c.n.rangeText(r), c.n.rangeText(local[i]), c.ks)
 			}
-			return nil, admin.Failed("Nothing to repair for %s in %s - aborting", c.text(r), c.ks)
+			return nil, admin.Failed("Nothing to repair for %s in %s - aborting", c.n.rangeText(r), c.ks)
 		}
 		chosen := c.chosen(p.Replicas(r.End))
 		if len(chosen) == 1 {
 			if c.o.IgnoreUnreplicated {
 				continue
 			}
-			return nil, admin.Failed("Nothing to repair for %s in %s - aborting", c.text(r), c.ks)
+			return nil, admin.Failed("Nothing to repair for %s in %s - aborting", c.n.rangeText(r), c.ks)
 		}
 		nodes, err := c.living(chosen)
 		if err != nil {
@@ -363,15 +382,16 @@ func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*rep
 			i, out = len(out), append(out, &repairSession{id: c.n.TimeUUID(), nodes: nodes})
 		}
 		out[i].ranges = append(out[i].ranges, r)
+		out[i].partial = out[i].partial || len(nodes)+1 < len(p.Replicas(r.End)) || c.o.Force || c.o.Preview || c.o.Pull || c.o.PaxosOnly
 	}
 	return out, nil
 }
 
 // carryOut runs the sessions in order.
-func (c *repairCommand) carryOut(ctx context.Context, p *ring.Placement, local []token.Range) (result string, err error) {
+func (c *repairCommand) carryOut(ctx context.Context, before *state, local []token.Range) (result string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	sessions, err := c.sessions(p, local)
+	sessions, err := c.sessions(before.placements[c.ks], local)
 	if err == nil && len(sessions) == 0 {
 		return c.skipped(), nil
 	}
@@ -384,12 +404,8 @@ func (c *repairCommand) carryOut(ctx context.Context, p *ring.Placement, local [
 	var tally coordinator.Tally
 	if err == nil {
 		defer c.leave()
-		for i, s := range sessions {
-			if err = c.session(ctx, s, &tally); err != nil {
-				break
-			}
-			c.n.tell(c.run, "Repair session %s for range [%s] finished (progress: %d%%)", uuidText(s.id), strings.Join(c.texts(s.ranges), ", "), 100*(i+1)/len(sessions))
-		}
+		err = c.runSessions(ctx, sessions, &tally)
+		c.conclude(ctx, sessions, before, err == nil)
 	}
 	if ctx.Err() != nil && c.n.life.Err() == nil {
 		err = errors.New("it was cancelled")
@@ -407,6 +423,10 @@ func (c *repairCommand) carryOut(ctx context.Context, p *ring.Placement, local [
 	switch {
 	case !c.o.Preview:
 		return "Repair completed successfully", nil
+	case c.o.Validate && differ == 0:
+		return "Repaired data is in sync", nil
+	case c.o.Validate:
+		return fmt.Sprintf("Repaired data is inconsistent\n%s: %d rows or deletions are not on all replicas; nodetool repair --full brings them", c.ks, differ), nil
 	case differ == 0:
 		return "Previewed data was in sync", nil
 	}
@@ -467,6 +487,21 @@ func (c *repairCommand) leave() {
 	close(c.run.over)
 }
 
+func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally) error {
+	if !c.o.Full {
+		if err := c.notify(ctx, sessions, preparing); err != nil {
+			return err
+		}
+	}
+	for i, s := range sessions {
+		if err := c.session(ctx, s, tally); err != nil {
+			return err
+		}
+		c.n.tell(c.run, "Repair session %s for range [%s] finished (progress: %d%%)", uuidText(s.id), strings.Join(c.texts(s.ranges), ", "), 100*(i+1)/len(sessions))
+	}
+	return nil
+}
+
 // session repairs the tables in the ranges of a session, some at a time.
 func (c *repairCommand) session(ctx context.Context, s *repairSession, tally *coordinator.Tally) error {
 	group, ctx := errgroup.WithContext(ctx)
@@ -483,7 +518,7 @@ func (c *repairCommand) session(ctx context.Context, s *repairSession, tally *co
 }
 
 func (c *repairCommand) table(ctx context.Context, s *repairSession, t *schema.Table, tally *coordinator.Tally) error {
-	what := coordinator.Repair{Table: t, Among: c.among, Rest: c.rest, Preview: c.o.Preview, Tally: tally}
+	what := coordinator.Repair{Table: t, Among: c.among, Rest: c.rest, Preview: c.o.Preview, Pull: c.o.Pull, Only: c.only(), Tally: tally}
 	if c.rest != nil {
 		what.Rows = scheduledRows
 	}
@@ -493,25 +528,20 @@ func (c *repairCommand) table(ctx context.Context, s *repairSession, t *schema.T
 	case "dc_parallel":
 		what.Lane = func(x *ring.Node) string { return x.DC }
 	}
-	for _, r := range s.ranges {
-		for _, part := range c.parts(r) {
-			what.Range = part
-			if err := c.n.coord.Repair(ctx, &what); err != nil {
-				return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
+	for _, r := range token.Union(c.n.opts.Partitioner, s.ranges...) {
+		var err error
+		if what.Range = request.Between(r); c.o.PaxosOnly {
+			for _, x := range append(slices.Clip(s.nodes), c.n.self) {
+				err = errors.Join(err, c.n.replica.FinishRounds(ctx, c.n.coord, x, t, r))
 			}
+		} else {
+			err = c.n.coord.Repair(ctx, &what)
+		}
+		if err != nil {
+			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
 		}
 	}
 	return nil
-}
-
-// parts splits a token range into key ranges that do not wrap around.
-func (c *repairCommand) parts(r token.Range) []request.KeyRange {
-	start, end := request.KeyBound{Token: r.Start}, request.KeyBound{Token: r.End, Inclusive: true}
-	if r.Start.Less(r.End) {
-		return []request.KeyRange{{Start: start, End: end}}
-	}
-	open := request.KeyBound{Open: true}
-	return []request.KeyRange{{Start: start, End: open}, {Start: open, End: end}}
 }
 
 // RepairProgress implements admin.Node.

@@ -58,15 +58,15 @@ func TestRepairOptions(t *testing.T) {
 		err  string // a pattern that the error must match
 	}{
 		{admin.RepairOptions{}, `Starting repair command #\d+ \(\S+\), repairing keyspace k with repair options \(parallelism: parallel, primary range: false, ` +
-			`incremental: false, job threads: 1, ColumnFamilies: \[\], dataCenters: \[\], hosts: \[\], previewKind: NONE, # of ranges: 48, `, ""},
+			`incremental: true, job threads: 1, ColumnFamilies: \[\], dataCenters: \[\], hosts: \[\], previewKind: NONE, # of ranges: 48, `, ""},
 		{admin.RepairOptions{}, `\nRepair session \S+ for range \[\(-?\d+,-?\d+\].*\] finished \(progress: 100%\)\n` +
-			`Repair completed successfully\nRepair command #\d+ finished in 0 seconds\n` +
+			`Repair completed successfully\nRepair command #\d+ finished in \d+ seconds?\n` +
 			`condition satisfied queried for parent session status and discovered repair completed.\nRepair completed successfully$`, ""},
 		{admin.RepairOptions{PrimaryRange: true}, `# of ranges: 16, `, ""},
 		{admin.RepairOptions{PrimaryRange: true, LocalDC: true}, `dataCenters: \[datacenter1\], hosts: \[\], previewKind: NONE, # of ranges: 16, `, ""},
 		{admin.RepairOptions{Parallelism: "sequential"}, `parallelism: sequential, (.|\n)*successfully$`, ""},
 		{admin.RepairOptions{Parallelism: "dc_parallel", JobThreads: 4}, `parallelism: dc_parallel, .*job threads: 4(.|\n)*successfully$`, ""},
-		{admin.RepairOptions{Preview: true}, `previewKind: ALL(.|\n)*Previewed data was in sync$`, ""},
+		{admin.RepairOptions{Preview: true}, `previewKind: UNREPAIRED(.|\n)*Previewed data was in sync$`, ""},
 		{admin.RepairOptions{Start: least, End: greatest}, `# of ranges: 1, (.|\n)*successfully$`, ""},
 		{admin.RepairOptions{Start: "10", End: "5"}, `failed with error Requested range \(10,5\] intersects a local range \(\(.*\]\) but is not fully contained in one; ` +
 			`this would lead to imprecise repair. keyspace: k\nRepair command #\d+ finished with error$`, `^Repair job has failed with the error message: Repair command #`},

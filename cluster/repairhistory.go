@@ -27,10 +27,10 @@ func (c *repairCommand) tellStart(ctx context.Context) {
 	}
 	c.n.record(ctx, "parent_repair_history", [][]byte{c.id[:]}, nil, map[string]any{
 		"keyspace_name": c.ks, "columnfamily_names": names, "requested_ranges": c.texts(c.ranges), "started_at": c.started, "options": map[string]string{
-			"parallelism": cmp.Or(c.o.Parallelism, "parallel"), "primaryRange": strconv.FormatBool(c.o.PrimaryRange), "incremental": "false",
+			"parallelism": cmp.Or(c.o.Parallelism, "parallel"), "primaryRange": strconv.FormatBool(c.o.PrimaryRange), "incremental": strconv.FormatBool(!c.o.Full),
 			"jobThreads": strconv.Itoa(c.o.JobThreads), "dataCenters": strings.Join(c.o.DataCenters, ","), "hosts": strings.Join(c.o.Hosts, ","),
-			"sub_range_repair": strconv.FormatBool(c.o.Start != ""), "trace": "false", "pullRepair": "false", "forceRepair": strconv.FormatBool(c.o.Force),
-			"previewKind": "NONE", "optimiseStreams": "true", "repairPaxos": "false", "paxosOnly": "false",
+			"sub_range_repair": strconv.FormatBool(c.o.Start != ""), "trace": "false", "pullRepair": strconv.FormatBool(c.o.Pull), "forceRepair": strconv.FormatBool(c.o.Force),
+			"previewKind": "NONE", "optimiseStreams": "true", "repairPaxos": strconv.FormatBool(c.o.PaxosOnly), "paxosOnly": strconv.FormatBool(c.o.PaxosOnly),
 		},
 	})
 }

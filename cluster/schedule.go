@@ -3,11 +3,8 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"io/fs"
-	"log/slog"
-	"net/netip"
 	"path"
 	"slices"
 	"time"
@@ -18,8 +15,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/row"
 )
 
 // schedule holds this node's repair schedule and the goroutine that runs it.
@@ -39,8 +34,6 @@ const (
 	restShare = 9
 	// usualGrace stands in for gc_grace_seconds where that is 0.
 	usualGrace = 864000
-	// finalized is the state of a repair that has succeeded. Source: org.apache.cassandra.repair.consistent.ConsistentSession.State.
-	finalized int32 = 4
 )
 
 // unscheduled lists the keyspaces that the schedule skips. They hold histories and traces, which expire.
@@ -48,10 +41,6 @@ var unscheduled = []string{onlyWhenNamed, "system_traces"}
 
 // openSchedule starts this node's scheduled repairs.
 func (n *Node) openSchedule() error {
-	known, err := n.loadRepaired()
-	if err != nil {
-		return err
-	}
 	paused, err := n.pausedBefore()
 	if err != nil {
 		return err
@@ -61,14 +50,14 @@ func (n *Node) openSchedule() error {
 	}
 	l := loop.New(nil, newRandom())
 	s := &schedule{loop: l, Scheduler: upkeep.New(l, upkeep.Options{
-		Parts: n.turns, Ready: n.partReady, Keep: n.keepRepaired, Log: n.opts.Log,
+		Parts: n.turns, Ready: n.partReady, Log: n.opts.Log,
 		Repair: func(ctx context.Context, p upkeep.Part, late bool, done func(error)) {
 			n.background.Go(func() {
 				err := n.repairPart(ctx, p, late)
 				l.Post(func() { done(err) })
 			})
 		},
-	}, known, paused)}
+	}, n.lastRepairs(), paused)}
 	n.schedule.Store(s)
 	go l.Run()
 	l.Post(s.Start)
@@ -79,7 +68,7 @@ func (n *Node) openSchedule() error {
 // move there are none, because two nodes could claim the same range.
 func (n *Node) turns() map[upkeep.Part]time.Duration {
 	s, m := n.state.Load(), n.meta.State()
-	if m.Move != nil || len(m.Unclean) > 0 || s.topology.Size() < 2 {
+	if !m.AtRest() || len(m.Unclean) > 0 || s.topology.Size() < 2 {
 		return nil
 	}
 	out := map[upkeep.Part]time.Duration{}
@@ -95,6 +84,19 @@ func (n *Node) turns() map[upkeep.Part]time.Duration {
 		for _, r := range s.topology.Ranges() {
 			if replicas := p.Replicas(r.End); len(replicas) > 1 && replicas[0].ID == n.self.ID {
 				out[upkeep.Part{Keyspace: name, Range: r.Range}] = time.Duration(grace) * time.Second / 2
+			}
+		}
+	}
+	return out
+}
+
+// lastRepairs returns when all tables of each part of this node were last repaired.
+func (n *Node) lastRepairs() map[upkeep.Part]time.Time {
+	out := map[upkeep.Part]time.Time{}
+	for p := range n.turns() {
+		for i, t := range tablesOf(n.Schema(), p.Keyspace) {
+			if at, _ := n.ledger.Times(t.ID, token.Union(n.opts.Partitioner, p.Range)); i == 0 || at.Before(out[p]) {
+				out[p] = at
 			}
 		}
 	}
@@ -130,100 +132,11 @@ func (n *Node) repairPart(ctx context.Context, p upkeep.Part, late bool) error {
 	c := &repairCommand{
 		n: n, run: run, ks: p.Keyspace, tables: tables, id: n.TimeUUID(), started: time.Now(), rest: func(took time.Duration) time.Duration { return time.Duration(took.Nanoseconds() * share) },
 		o: &admin.RepairOptions{
-			Names: admin.Names{Keyspace: p.Keyspace}, Start: n.opts.Partitioner.Format(p.Range.Start), End: n.opts.Partitioner.Format(p.Range.End), JobThreads: 1,
+			Names: admin.Names{Keyspace: p.Keyspace}, Start: n.opts.Partitioner.Format(p.Range.Start), End: n.opts.Partitioner.Format(p.Range.End), JobThreads: 1, Full: true,
 		},
 	}
-	_, err := c.begin(ctx, s.topology, placement)
+	_, err := c.begin(ctx, s)
 	return err
-}
-
-// keepRepaired records a part's repair in system.repairs. The row expires after the next round must have ended.
-func (n *Node) keepRepaired(p upkeep.Part, begun time.Time, every time.Duration) {
-	s := n.state.Load()
-	id := n.TimeUUID()
-	var tables [][]byte
-	for _, t := range tablesOf(s.snapshot, p.Keyspace) {
-		tables = append(tables, t.ID[:])
-	}
-	var nodes []netip.Addr
-	var names []string
-	if x := s.placements[p.Keyspace]; x != nil {
-		for _, r := range x.Replicas(p.Range.End) {
-			nodes, names = append(nodes, r.Internode.Addr()), append(names, r.Internode.String())
-		}
-	}
-	m := n.rowOf(n.Schema().Table("system", "repairs"), [][]byte{id[:]}, nil, map[string]any{
-		"started_at": begun, "repaired_at": begun, "last_update": time.Now(), "state": finalized, "coordinator": n.self.Internode.Addr(),
-		"coordinator_port": int32(n.self.Internode.Port()), "participants": nodes, "participants_wp": names, "cfids": tables,
-		"ranges": [][]byte{n.appendRange(nil, p.Range)},
-	}, int32(4*every/time.Second))
-	if _, err := n.engine.Apply([]request.Mutation{m}); err != nil {
-		n.opts.Log.Warn("Cannot record a finished repair: the range is repaired again after the next start", slog.Any("reason", err))
-	}
-}
-
-// loadRepaired reads the start time of each part's last repair.
-func (n *Node) loadRepaired() (map[upkeep.Part]time.Time, error) {
-	t := n.Schema().Table("system", "repairs")
-	now := time.Now().Unix()
-	open := request.KeyBound{Open: true}
-	it, err := n.engine.Read(n.life, &request.Read{Table: t, Range: request.KeyRange{Start: open, End: open}, Now: now})
-	if err != nil {
-		return nil, err
-	}
-	it = row.LiveFilter(it, t, now)
-	defer it.Close()
-	out := map[upkeep.Part]time.Time{}
-	for it.NextPartition() {
-		for x := it.NextRow(); x != nil; x = it.NextRow() {
-			at, ids := x.CellsOf(t.ByName["repaired_at"].ID), x.CellsOf(t.ByName["cfids"].ID)
-			if len(at) == 0 || len(at[0].Value) != 8 {
-				continue
-			}
-			begun := time.UnixMilli(int64(binary.BigEndian.Uint64(at[0].Value)))
-			for _, id := range ids { // any remaining table identifies the keyspace
-				if len(id.Path) != len(schema.UUID{}) {
-					continue
-				}
-				table := n.Schema().ByID[schema.UUID(id.Path)]
-				if table == nil {
-					continue
-				}
-				for _, c := range x.CellsOf(t.ByName["ranges"].ID) {
-					if r, ok := n.decodeRange(c.Path); ok {
-						if p := (upkeep.Part{Keyspace: table.Keyspace, Range: r}); out[p].Before(begun) {
-							out[p] = begun
-						}
-					}
-				}
-				break
-			}
-		}
-	}
-	return out, it.Err()
-}
-
-// appendRange appends a range as system.repairs has it: both tokens with their lengths. Source: LocalSessions.serializeRange.
-func (n *Node) appendRange(dst []byte, r token.Range) []byte {
-	for _, t := range []token.Token{r.Start, r.End} {
-		b := n.opts.Partitioner.Append(nil, t)
-		dst = append(binary.BigEndian.AppendUint32(dst, uint32(len(b))), b...)
-	}
-	return dst
-}
-
-func (n *Node) decodeRange(b []byte) (r token.Range, ok bool) {
-	for _, t := range []*token.Token{&r.Start, &r.End} {
-		if len(b) < 4 || uint64(len(b)-4) < uint64(binary.BigEndian.Uint32(b)) {
-			return r, false
-		}
-		size := int(binary.BigEndian.Uint32(b))
-		if *t, ok = n.opts.Partitioner.Decode(b[4 : 4+size]); !ok {
-			return r, false
-		}
-		b = b[4+size:]
-	}
-	return r, len(b) == 0
 }
 
 // pausedBefore reports whether the schedule was paused when the node ended.

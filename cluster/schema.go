@@ -42,18 +42,20 @@ func (n *Node) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *sch
 		if err != nil || res.NoOp {
 			return res, err
 		}
+		spread, warnings := n.spreads(res.Change)
+		res.Warnings = append(res.Warnings, warnings...)
 		c := &metadata.Command{ID: n.TimeUUID(), Schema: &metadata.SchemaChange{
 			Base: old.snapshot.Epoch, Change: schema.AppendChange(nil, res.Change), Events: res.Events,
-		}, Spread: n.spreads(res.Change)}
+		}, Spread: spread}
 		o, err := n.meta.Propose(ctx, c)
 		switch {
 		case err != nil && moving:
-			return schema.Result{}, cql.Configf("%v", metadata.ErrSpreading)
+			return schema.Result{}, cql.Configf("%v", metadata.ErrMoving)
 		case err != nil:
 			return schema.Result{}, cql.Serverf("The schema change was not decided: no majority of the nodes that keep the cluster's metadata answered " +
 				"in time. It may still be made")
 		case o.Stale:
-			moving = o.Refused == metadata.ErrSpreading.Error()
+			moving = o.Refused == metadata.ErrMoving.Error()
 			select {
 			case <-ctx.Done():
 			case <-time.After(rand.N(changeAgain)):
@@ -132,9 +134,10 @@ func (n *Node) applied(_, next *metadata.State, events []schema.Event) {
 	if p, ok := n.net.(*peers); ok && old != next.Schema {
 		p.gossip.Set(gossip.Schema, next.Schema.Version.String())
 	}
+	n.ledger.Forget(func(id schema.UUID) bool { return next.Schema.ByID[id] != nil })
 	n.lookAround()
-	if m := n.mover.Load(); m != nil {
-		m.poke()
+	if m := n.moves.Load(); m != nil {
+		m.loop.Post(m.Look)
 	}
 	if x := n.schedule.Load(); x != nil {
 		x.loop.Post(x.Look)
@@ -148,18 +151,16 @@ func (n *Node) applied(_, next *metadata.State, events []schema.Event) {
 
 // publish installs a metadata state together with the placements of its keyspaces.
 func (n *Node) publish(s *metadata.State) error {
-	st := &state{epoch: s.Epoch, fence: s.Fence, cluster: s.Cluster, snapshot: s.Schema, topology: s.Topology, placements: make(map[string]*ring.Placement, len(s.Schema.Keyspaces))}
+	st := &state{epoch: s.Epoch, meta: s, replaced: make(chan struct{}), cluster: s.Cluster, snapshot: s.Schema, topology: s.Topology, placements: make(map[string]*ring.Placement, len(s.Schema.Keyspaces))}
 	for name, ks := range s.Schema.Keyspaces {
-		strategy := &ring.Strategy{Kind: ring.Local}
-		if !ks.Virtual {
-			var err error
-			if strategy, err = ring.ParseStrategy(ks.Replication); err != nil {
-				return fmt.Errorf("keyspace %s: %w", name, err)
-			}
+		var err error
+		if st.placements[name], err = s.Placement(ks, n.self); err != nil {
+			return fmt.Errorf("keyspace %s: %w", name, err)
 		}
-		st.placements[name] = s.PlacementOf(name, strategy, n.self)
 	}
-	n.state.Store(st)
+	if old := n.state.Swap(st); old != nil {
+		close(old.replaced)
+	}
 	return nil
 }
 

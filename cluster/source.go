@@ -58,8 +58,12 @@ func (s source) Local() system.Local {
 	if !listen.IsValid() || listen.Addr().IsUnspecified() {
 		listen = n.self.Internode
 	}
+	bootstrapped := "COMPLETED"
+	if n.Joining() {
+		bootstrapped = "IN_PROGRESS"
+	}
 	return system.Local{
-		Bootstrapped: "COMPLETED", Broadcast: n.self.Internode, Listen: listen, RPC: n.self.Native,
+		Bootstrapped: bootstrapped, Broadcast: n.self.Internode, Listen: listen, RPC: n.self.Native,
 		ClusterName: c.Name, DataCenter: n.self.DC, Rack: n.self.Rack, GossipGeneration: int32(n.started.Unix()),
 		HostID: n.self.ID, Partitioner: c.Partitioner, Tokens: tokenTexts(n.opts.Partitioner, n.inRing()), TruncatedAt: n.truncations(),
 	}
@@ -101,6 +105,7 @@ func (s source) Settings() map[string]string {
 	for name, text := range s.n.tuning.changed.Range {
 		all[name.(string)] = text.(string)
 	}
+	s.n.addStreamSettings(all)
 	for kind, name := range settingOfTimeout {
 		if d := *timeout(&now, kind); d != *timeout(&began, kind) {
 			all[name] = strconv.FormatInt(d.Milliseconds(), 10) + "ms"

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -47,16 +47,16 @@ func TestSpread(t *testing.T) {
 			}
 		})
 	}
-	for _, copies := range []int{2, 3} {
+	for _, copies := range []int{3, 1, 2} {
 		time.Sleep(500 * time.Millisecond)
 		if err := replicate(t, g.any(), copies); err != nil {
 			t.Fatal(err)
 		}
-		if g.nodes[0].meta.State().Move == nil {
+		if g.nodes[0].metadata().AtRest() {
 			t.Errorf("no rows are copied for %d copies", copies)
 		}
+		await(t, "the rows are copied", func() bool { return g.nodes[0].metadata().AtRest() })
 	}
-	await(t, "the rows are copied", func() bool { return g.nodes[0].meta.State().Move == nil })
 	cancel()
 	readers.Wait()
 	end()
@@ -80,38 +80,25 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// TestSpreadWithoutNode raises a replication factor while a node is down, and kills a node that is receiving rows.
-// Writes must continue.
+// TestSpreadWithoutNode changes the replication while a node is down. Fewer copies take effect at once. More copies wait
+// for the node, or for its removal, and reads stay with the replicas that have the rows.
 func TestSpreadWithoutNode(t *testing.T) {
-	g := &growing{t: t}
-	for range 3 {
-		g.add()
+	d := newDiverging(t, nil)
+	n, victim := d.nodes[0], d.nodes[2]
+	d.put(0, 100, 1, d.nodes...)
+	d.kill(victim)
+	d.awaitUp()
+	copies := func() int { return n.state.Load().placements["k"].Strategy.Factor }
+	if d.must(replicate(t, n, 2)); copies() != 2 {
+		t.Errorf("%d copies after the reduction", copies())
 	}
-	await(t, "the nodes see each other", func() bool { return all(g.nodes, func(x *Node) bool { return len(x.livePeers()) == 2 }) })
-	n, victim := g.nodes[0], g.nodes[2]
-	table := testKeyspace(t, n, 1)
-	if err := replicate(t, n, 2); err != nil {
-		t.Fatal(err)
-	}
-	g.kill(victim)
-	writes := func() bool {
-		for k := range 50 {
-			if err := write(t.Context(), n, table, keyOf(k), []byte{1}, cql.One); err != nil && !strings.Contains(err.Error(), "Cannot achieve") {
-				t.Log(err)
-				return false
-			} else if err != nil {
-				return false
-			}
+	d.must(replicate(t, n, 3))
+	await(t, "the move waits", func() bool { return n.metadata().Moves[0].Phase == metadata.Moving })
+	for k := range 100 {
+		if d.must(write(t.Context(), n, d.table, keyOf(100+k), []byte{1}, cql.One)); copies() != 2 || valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
+			t.Fatalf("key %d with %d copies", k, copies())
 		}
-		return true
 	}
-	await(t, "the ring gives up waiting for the node", func() bool { return n.meta.State().Move == nil })
-	await(t, "the node is seen as down", func() bool { return len(n.livePeers()) == 1 })
-	if err := replicate(t, n, 3); err != nil {
-		t.Fatal(err)
-	}
-	if move := n.meta.State().Move; move != nil {
-		t.Errorf("rows are to go to a node that is down: %+v", move)
-	}
-	await(t, "writes go on", writes)
+	d.must(n.Assassinate(t.Context(), victim.self.Internode.String()))
+	await(t, "the keyspace follows", func() bool { return n.metadata().AtRest() && copies() == 3 })
 }

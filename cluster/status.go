@@ -83,11 +83,10 @@ func (n *Node) Status(keyspace string) (admin.Status, error) {
 		out.Effective = true
 		shares = p.Shares(n.opts.Partitioner)
 	}
-	move := n.meta.State().Move
 	for _, x := range s.topology.Nodes() {
 		out.Members = append(out.Members, admin.Member{
 			Address: x.Internode.Addr().String(), Port: int(x.Internode.Port()), HostID: uuidText(x.ID), DataCenter: x.DC, Rack: x.Rack,
-			Up: n.alive(x), State: stateOf(x, move), Load: n.loadOf(x), Tokens: len(x.Tokens), Owns: shares[x],
+			Up: n.alive(x), State: stateOf(s.meta, x.ID), Load: n.loadOf(x), Tokens: tokenCount(s.meta, x), Owns: shares[x],
 		})
 	}
 	slices.SortFunc(out.Members, func(a, b admin.Member) int { return compareAddresses(a.Address, b.Address) })

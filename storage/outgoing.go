@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -44,8 +46,12 @@ func (e *Engine) Outgoing(ctx context.Context, id schema.UUID, ranges token.Rang
 		return nil, err
 	}
 	o := &Outgoing{engine: e, state: st.acquire(), ranges: ranges}
-	for i := range o.state.tables {
-		t := &o.state.tables[i]
+	// The largest go first, so that several connections finish together.
+	tables := slices.SortedFunc(slices.Values(o.state.tables), func(a, b table) int {
+		return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.Descriptor().ID, b.Descriptor().ID))
+	})
+	for i := range tables {
+		t := &tables[i]
 		share, err := t.reader.Share(ranges)
 		if err != nil {
 			o.Release()

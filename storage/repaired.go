@@ -20,7 +20,7 @@ func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.
 	}
 	whole := map[string]bool{}
 	for _, f := range live.Files {
-		if f.RepairedAt() != 0 || f.opened.After(at) {
+		if !f.UnrepairedAt(at) {
 			continue
 		}
 		// An SSTable whose index is unreadable stays unrepaired.
@@ -34,6 +34,9 @@ func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.
 	}
 	return e.compactions.Anticompact(ctx, id, whole, ranges, at.UnixMilli())
 }
+
+// UnrepairedAt reports whether the SSTable is unrepaired and was live at a time.
+func (f *File) UnrepairedAt(t time.Time) bool { return f.RepairedAt() == 0 && !f.opened.After(t) }
 
 // only returns the repaired or the unrepaired data of v, bypassing the row cache. It is valid as long as v.
 func (v *readState) only(which request.RepairState) *readState {

@@ -35,6 +35,9 @@ type scanned struct {
 
 // scans returns the counter for a read, or nil if it is not counted.
 func (e *Engine) scans(r *request.Read) bool {
+	if r.ForRepair {
+		return false
+	}
 	return e.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()
 }
 

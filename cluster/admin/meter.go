@@ -11,7 +11,8 @@ type Meter interface {
 
 // NetStats is the answer to netstats.
 type NetStats struct {
-	Mode string `json:"mode"` // NORMAL, DRAINED
+	Streams []Stream `json:"streams,omitempty"`
+	Mode    string   `json:"mode"` // NORMAL, DRAINED
 	// Repairs count reads whose replicas did not agree.
 	Repairs  ReadRepairs `json:"read_repair"`
 	Messages []Messages  `json:"messages"`

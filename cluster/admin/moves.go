@@ -14,6 +14,17 @@ type Mover interface {
 	ForceRemoval(ctx context.Context) error
 	// Assassinate forgets a dead node without copying anything.
 	Assassinate(ctx context.Context, address string) error
+	// Join brings a node with join_ring: false into the ring.
+	Join(ctx context.Context) error
+	// ResumeBootstrap tries a failed stream again now and waits for the join. resumed is false unless the node is joining.
+	ResumeBootstrap(ctx context.Context) (resumed bool, err error)
+	// Move gives a node with one token another one.
+	Move(ctx context.Context, token string) error
+	// CancelMove takes back the move or removal of a host; "" means this one.
+	CancelMove(ctx context.Context, id string) error
+	Rebuild(ctx context.Context, o RebuildOptions) error
+	// StreamThroughput returns a limit, after setting it if t has a value.
+	StreamThroughput(t StreamThroughput) int64
 }
 
 // DecommissionArguments are the arguments of decommission.
@@ -52,4 +63,78 @@ type AssassinateArguments struct {
 
 func assassinate(ctx context.Context, n Node, a AssassinateArguments) (any, error) {
 	return nil, n.Assassinate(ctx, a.Address)
+}
+
+func join(ctx context.Context, n Node, _ Nothing) (any, error) { return nil, n.Join(ctx) }
+
+// Resumed is the answer to resumebootstrap.
+type Resumed struct {
+	Resumed bool `json:"resumed"`
+}
+
+func resumeBootstrap(ctx context.Context, n Node, _ Nothing) (any, error) {
+	resumed, err := n.ResumeBootstrap(ctx)
+	return Resumed{resumed}, err
+}
+
+// MoveArguments are the arguments of move.
+type MoveArguments struct {
+	Token string `json:"token"`
+}
+
+func move(ctx context.Context, n Node, a MoveArguments) (any, error) {
+	return nil, n.Move(ctx, a.Token)
+}
+
+func cancelMove(ctx context.Context, n Node, a RemoveArguments) (any, error) {
+	return nil, n.CancelMove(ctx, a.Node)
+}
+
+// RebuildOptions say what a node copies, and from where. Empty fields do not restrict.
+type RebuildOptions struct {
+	DataCenter     string   `json:"data_center,omitempty"`
+	ExcludeLocalDC bool     `json:"exclude_local_dc,omitempty"`
+	Sources        []string `json:"sources,omitempty"`
+	Keyspace       string   `json:"keyspace,omitempty"`
+	Tokens         string   `json:"tokens,omitempty"` // as "(1,2],(5,9]"
+}
+
+func rebuild(ctx context.Context, n Node, a RebuildOptions) (any, error) {
+	return nil, n.Rebuild(ctx, a)
+}
+
+// StreamThroughput names one of the four limits on outgoing streams, and gives its value.
+type StreamThroughput struct {
+	InterDC bool `json:"inter_dc"`
+	Entire  bool `json:"entire_sstables"`
+	// BytesPerSecond is 0 for no limit, and nil in a question.
+	BytesPerSecond *int64 `json:"bytes_per_second,omitempty"`
+}
+
+func getStreamThroughput(_ context.Context, n Node, a StreamThroughput) (any, error) {
+	a.BytesPerSecond = nil
+	a.BytesPerSecond = new(n.StreamThroughput(a))
+	return a, nil
+}
+
+func setStreamThroughput(_ context.Context, n Node, a StreamThroughput) (any, error) {
+	if a.BytesPerSecond == nil || *a.BytesPerSecond < 0 {
+		return nil, Argument("Invalid data rate: value must be non-negative")
+	}
+	n.StreamThroughput(a)
+	return nil, nil
+}
+
+// Stream is a running session in netstats.
+type Stream struct {
+	ID             string `json:"id"`
+	Operation      string `json:"operation"`
+	Peer           string `json:"peer"`
+	Sending        bool   `json:"sending"`
+	Files          int64  `json:"files"`
+	FilesDone      int64  `json:"files_done"`
+	Bytes          int64  `json:"bytes"`
+	BytesDone      int64  `json:"bytes_done"`
+	BytesPerSecond int64  `json:"bytes_per_second"`
+	SecondsLeft    int64  `json:"seconds_left"`
 }

@@ -14,6 +14,7 @@ type Repairer interface {
 	// has ended.
 	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
 	Repairs() []RepairSession
+	RepairSummary(tables []*schema.Table) ([]RepairSummary, error)
 	// CancelRepair ends the repair of a session.
 	CancelRepair(session string) error
 	// RepairSchedule returns the node's scheduled repairs. PauseRepairs pauses or resumes them; the choice survives a
@@ -56,6 +57,13 @@ type RepairOptions struct {
 	JobThreads  int    `json:"job_threads,omitempty"` // 0 for one
 	Preview     bool   `json:"preview,omitempty"`
 	Force       bool   `json:"force,omitempty"`
+	// Full compares all data, Validate previews the repaired data. Otherwise the unrepaired data are compared.
+	Full     bool `json:"full,omitempty"`
+	Validate bool `json:"validate,omitempty"`
+	// Pull changes only this node.
+	Pull bool `json:"pull,omitempty"`
+	// PaxosOnly finishes undecided conditional writes and compares nothing.
+	PaxosOnly bool `json:"paxos_only,omitempty"`
 	// IgnoreUnreplicated skips ranges that no other node has.
 	IgnoreUnreplicated bool `json:"ignore_unreplicated,omitempty"`
 }
@@ -130,4 +138,31 @@ func repairSchedule(ctx context.Context, n Node, _ Nothing) (any, error) {
 
 func pauseRepairs(on bool) func(context.Context, Node, Nothing) (any, error) {
 	return func(_ context.Context, n Node, _ Nothing) (any, error) { return nil, n.PauseRepairs(on) }
+}
+
+// RepairSummary says how far a table is repaired on this node.
+type RepairSummary struct {
+	Keyspace string `json:"keyspace"`
+	Table    string `json:"table"`
+	// Oldest and Newest are the times of the last repairs of its ranges, in Unix milliseconds; 0 for never.
+	Oldest int64 `json:"min_repaired"`
+	Newest int64 `json:"max_repaired"`
+	// The running incremental repairs, and the SSTables that they may mark.
+	Sessions        int   `json:"pending_sessions"`
+	PendingSSTables int   `json:"pending_sstables"`
+	PendingBytes    int64 `json:"pending_bytes"`
+}
+
+// RepairSummaries is the answer to repairsummary.
+type RepairSummaries struct {
+	Tables []RepairSummary `json:"tables"`
+}
+
+func repairSummary(_ context.Context, n Node, a Names) (any, error) {
+	tables, err := a.find(n.Schema(), Refused)
+	if err != nil {
+		return nil, err
+	}
+	list, err := n.RepairSummary(tables)
+	return RepairSummaries{list}, err
 }

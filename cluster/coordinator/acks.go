@@ -37,6 +37,9 @@ type quota struct {
 	need int
 	// open counts the contacted replicas that have neither answered nor failed.
 	open int
+	// If limited is set, only the nodes in among count.
+	limited bool
+	among   []*ring.Node
 }
 
 // newAcks returns the Acks for level c over the contacted replicas. dc is the coordinator's data center.
@@ -53,31 +56,42 @@ func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node
 			}
 		}
 	}
-	for _, n := range asked {
-		for i := range a.quotas {
-			if q := &a.quotas[i]; q.counts(n) {
+	a.expect(asked)
+	return a
+}
+
+// newWriteAcks is newAcks for a write of tok. While tok moves, the level must be met in both placements.
+func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node, tok ring.Token) *Acks {
+	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
+}
+
+// joint adds the quotas of the other placement while tok moves. The present quotas then count only p's own replicas.
+func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
+	others := p.OtherQuotas(a.Consistency, dc, tok)
+	if len(others) == 0 {
+		return a
+	}
+	for i := range a.quotas {
+		a.quotas[i].among, a.quotas[i].limited = p.Replicas(tok), true
+	}
+	for _, q := range others {
+		a.quotas = append(a.quotas, quota{need: q.Need, among: q.Among, limited: true})
+	}
+	a.expect(asked)
+	return a
+}
+
+// expect counts the nodes that can answer for each quota.
+func (a *Acks) expect(asked []*ring.Node) {
+	for i := range a.quotas {
+		q := &a.quotas[i]
+		q.open = 0
+		for _, n := range asked {
+			if q.counts(n) {
 				q.open++
 			}
 		}
 	}
-	return a
-}
-
-// newWriteAcks is newAcks for a write, which pending replicas must acknowledge too.
-func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked, pending []*ring.Node) *Acks {
-	a := newAcks(p, c, dc, asked)
-	if more := ring.PendingFor(c, dc, pending); more > 0 {
-		a.Need += more
-		for i := range a.quotas {
-			q := &a.quotas[i]
-			for _, n := range pending {
-				if q.counts(n) {
-					q.need++
-				}
-			}
-		}
-	}
-	return a
 }
 
 // newCount returns an Acks that requires need answers from asked nodes, regardless of the keyspace's replication.
@@ -87,18 +101,20 @@ func newCount(c cql.Consistency, need, asked int) *Acks {
 	return a
 }
 
-func (q *quota) counts(n *ring.Node) bool { return q.dc == "" || q.dc == n.DC }
+func (q *quota) counts(n *ring.Node) bool {
+	return (q.dc == "" || q.dc == n.DC) && (!q.limited || ring.Has(q.among, n.ID))
+}
 
 // Ack records a replica's answer.
 func (a *Acks) Ack(n *ring.Node) Status {
 	if a.status != Waiting {
 		return a.status
 	}
-	left := 0
+	left, before := 0, a.received
 	for i := range a.quotas {
 		q := &a.quotas[i]
 		if q.counts(n) {
-			a.received++
+			a.received = before + 1
 			q.need--
 			q.open--
 		}

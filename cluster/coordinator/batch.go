@@ -192,7 +192,7 @@ func (c *Coordinator) ReplayBatches() error {
 		ms, err := request.DecodeMutations(record, c.table)
 		known := ms[:0]
 		for _, m := range ms {
-			if m.Table != nil && c.placed(m.Table) != nil && made.UnixMilli() > c.emptied(m.Table.ID) {
+			if m.Table != nil && c.placed(m.Table) != nil && made.UnixMilli() > c.emptied(m.Table.ID) && !c.outlived(m.Table, made) {
 				known = append(known, m)
 			}
 		}
@@ -217,3 +217,9 @@ func (c *Coordinator) ReplayBatches() error {
 
 // ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second
+
+// outlived reports whether a stored write is so old that tombstones which hide it may have been purged. A batch is
+// still completed within an hour if gc_grace_seconds is less.
+func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
+	return c.clock.Now().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour)
+}

@@ -120,11 +120,12 @@ func (b *block) nextLocked() func() {
 // ask sends a read to one replica. A local read runs synchronously. epoch is the epoch of the placement.
 func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
 	if c.isSelf(n) {
-		if err := c.current(epoch); err != nil {
-			done(nil, err)
-			return
-		}
-		done(Reply(ctx, c.local, nil, rd, kind))
+		var reply []byte
+		err := c.fenced(epoch, func() (err error) {
+			reply, err = Reply(ctx, c.local, nil, rd, kind)
+			return err
+		})
+		done(reply, err)
 		return
 	}
 	m := messaging.Message{Verb: messaging.Read, Body: request.AppendRead([]byte{kind}, rd), Timeout: c.timeouts.Load().Read, Epoch: epoch}

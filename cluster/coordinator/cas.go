@@ -1,11 +1,13 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -27,7 +29,7 @@ type Conditional struct {
 // CAS runs a conditional write. Those of one partition are linearizable. A single-node cluster decides in one step.
 // Source: StorageProxy.cas.
 func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err error) {
-	replicas := w.Placement.Writers(c.token(w.Read.Keys[0]))
+	replicas := w.Placement.Replicas(c.token(w.Read.Keys[0]))
 	if err := c.canAgree(replicas, w.Serial); err != nil {
 		return false, err
 	}
@@ -93,7 +95,7 @@ func (c *Coordinator) casAlone(ctx context.Context, w *Conditional, replicas []*
 	if undecided != nil {
 		return false, undecided
 	}
-	return applied, c.localFailure(err, w.Commit, cql.WriteCAS)
+	return applied, c.localFailure(cmp.Or(err, c.current(w.Placement.Epoch)), w.Commit, cql.WriteCAS)
 }
 
 // StartCAS is CAS for callers that cannot wait.
@@ -126,7 +128,24 @@ func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *re
 		done(nil, err)
 		return
 	}
-	r := c.newRound(ctx, p, rd, cl)
+	c.newRound(ctx, p, rd, cl).beginRead(done)
+}
+
+// FinishRound leaves no proposal of a partition undecided. All replicas take part, because the proposal may have been
+// made at SERIAL or at LOCAL_SERIAL.
+func (c *Coordinator) FinishRound(ctx context.Context, t *schema.Table, key []byte) error {
+	p := c.placed(t)
+	if p == nil {
+		return nil
+	}
+	r := c.newRound(ctx, p, &request.Read{Table: t, Keys: [][]byte{key}, Now: c.clock.Now().Unix(), RowLimit: 1}, cql.Serial)
+	r.unanimous = true
+	r.elect()
+	return waitUntil(ctx, func(done func(error)) { r.beginRead(func(_ *answer.Answer, err error) { done(err) }) })
+}
+
+// beginRead starts a round that changes nothing itself.
+func (r *round) beginRead(done func(*answer.Answer, error)) {
 	r.reading = true
 	r.decide = func(*answer.Answer, int64) ([]request.Mutation, bool, error) { return nil, false, nil }
 	r.done = func(a *answer.Answer, _ bool, err error) { done(a, err) }
@@ -138,7 +157,7 @@ func (c *Coordinator) settle(ctx context.Context, p *ring.Placement, rd *request
 	for _, key := range rd.Keys {
 		one := &request.Read{Table: rd.Table, Keys: [][]byte{key}, Now: rd.Now, RowLimit: 1}
 		err := wait(func(done func(error)) {
-			c.startSerial(ctx, p, one, p.Writers(c.token(key)), cl, func(_ *answer.Answer, err error) { done(err) })
+			c.startSerial(ctx, p, one, p.Replicas(c.token(key)), cl, func(_ *answer.Answer, err error) { done(err) })
 		})
 		if err != nil {
 			return err

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A Compare request has one of these steps as its first byte, then a length-prefixed list of numbers, then an encoded
-// request.Read. Each step narrows the difference down, so that equal data is never sent.
+// The steps of a comparison. The body of a Compare request is the step, a request.RepairState, a list of numbers with
+// its length, and an encoded request.Read. Each step gives more detail about less data, so equal rows never travel.
 const (
 	askOutline  byte = iota // the answer's digest, number of elements and end position
 	askSums                 // one checksum per group of elements; the number is the group count
@@ -24,7 +24,7 @@ const (
 // fits into one reply.
 func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table) ([]byte, error) {
 	in := row.Reader{B: body}
-	step, numbers := in.Byte(), in.Uvarints()
+	step, only, numbers := in.Byte(), in.Byte(), in.Uvarints()
 	if in.Bad {
 		return nil, row.ErrEncoding
 	}
@@ -35,12 +35,13 @@ func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID
 	if rd.Table == nil {
 		return nil, errNoTable
 	}
+	rd.ForRepair, rd.Only = true, request.RepairState(only)
 	return compare(ctx, r, step, numbers, rd)
 }
 
 // appendCompare appends the body of a Compare request.
 func appendCompare(dst []byte, step byte, numbers []uint64, rd *request.Read) []byte {
-	dst = binary.AppendUvarint(append(dst, step), uint64(len(numbers)))
+	dst = binary.AppendUvarint(append(dst, step, byte(rd.Only)), uint64(len(numbers)))
 	for _, n := range numbers {
 		dst = binary.AppendUvarint(dst, n)
 	}

@@ -216,3 +216,15 @@ func wait(start func(done func(error))) error {
 	start(func(err error) { ended <- err })
 	return <-ended
 }
+
+// fenced runs an operation on the local replica unless its epoch is outdated. It looks again afterwards: a stream may
+// have taken its copy meanwhile, or a cleanup may have removed rows.
+func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
+	if err := c.current(epoch); err != nil {
+		return err
+	}
+	if err := operation(); err != nil {
+		return err
+	}
+	return c.current(epoch)
+}

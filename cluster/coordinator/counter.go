@@ -35,7 +35,7 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 		return
 	}
 	if c.onlyLocal(p, ms) {
-		_, err := c.local.Lead(ms)
+		_, err := c.count(p, ms)
 		done(c.localFailure(err, cl, cql.WriteCounter))
 		return
 	}
@@ -59,7 +59,7 @@ func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl 
 		return
 	}
 	leader := nodes[max(slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.DC == c.self.DC }), 0)]
-	m := messaging.Message{Verb: messaging.CounterLead, Body: request.EncodeMutations([]byte{byte(cl)}, ms), Timeout: c.timeouts.Load().Counter}
+	m := messaging.Message{Verb: messaging.CounterLead, Body: request.EncodeMutations([]byte{byte(cl)}, ms), Timeout: c.timeouts.Load().Counter, Epoch: p.Epoch}
 	c.net.Call(leader.Internode, m, func(reply []byte, err error) {
 		switch {
 		case err == nil && len(reply) == 0:
@@ -78,12 +78,21 @@ func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl 
 
 // lead applies increments locally and replicates the result.
 func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, timeout time.Duration, done func(error)) {
-	led, err := c.local.Lead(ms)
+	led, err := c.count(p, ms)
 	if err != nil {
 		done(c.localFailure(err, cl, cql.WriteCounter))
 		return
 	}
 	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, done)
+}
+
+// count adds increments to this node's shards and returns the new shards.
+func (c *Coordinator) count(p *ring.Placement, ms []request.Mutation) (led []request.Mutation, err error) {
+	err = c.fenced(p.Epoch, func() (err error) {
+		led, err = c.local.Lead(ms)
+		return err
+	})
+	return led, err
 }
 
 // Server delivers the requests of other coordinators.
@@ -112,6 +121,10 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 			p := c.placed(ms[0].Table)
 			if p == nil {
 				reply(nil, errNoTable)
+				return
+			}
+			if c.current(q.Epoch) != nil || !c.holds(p.Writers(ms[0].Token)) { // this node's shard may be gone
+				reply(nil, ErrOutdated)
 				return
 			}
 			timeout := c.timeouts.Load().Counter * 9 / 10 // answer before the sender gives up

@@ -110,7 +110,7 @@ func (m *mend) merge() {
 		}
 		m.expect()
 		if m.c.isSelf(from[i]) {
-			m.end(m.c.local.Apply(ms))
+			m.end(m.c.fenced(m.epoch, func() error { return m.c.local.Apply(ms) }))
 			continue
 		}
 		msg := messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: m.c.timeouts.Load().Write, Epoch: m.epoch}

@@ -18,7 +18,7 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	if err != nil {
 		return nil, err
 	}
-	if local {
+	if local && c.current(p.Epoch) == nil {
 		it, err := c.local.Read(ctx, rd)
 		if err != nil {
 			return nil, c.ReadError(err, cl)

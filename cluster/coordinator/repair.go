@@ -33,6 +33,10 @@ type Repair struct {
 	Rest func(took time.Duration) time.Duration
 	// Preview finds the differences without repairing them.
 	Preview bool
+	// Pull changes only this node.
+	Pull bool
+	// Only restricts where differences are looked for.
+	Only request.RepairState
 	// Tally may be read while the repair runs.
 	Tally *Tally
 }
@@ -72,7 +76,7 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 		r.Tally = new(Tally)
 	}
 	for try := 1; ; try++ {
-		begun := c.clock.Now()
+		r.begun = c.clock.Now()
 		more, err := r.next()
 		switch {
 		case err == nil && !more:
@@ -83,7 +87,7 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 			if r.Rest == nil {
 				continue
 			}
-			if err := c.sleep(ctx, r.Rest(c.clock.Now().Sub(begun))); err != nil {
+			if err := c.sleep(ctx, r.Rest(c.clock.Now().Sub(r.begun))); err != nil {
 				return err
 			}
 		case ctx.Err() != nil:
@@ -123,6 +127,10 @@ type repair struct {
 	// within is the position at which to resume a partition that is larger than a piece, or nil. It precedes left.
 	within *request.Position
 	rows   int
+	// rechecked is the last partition that recheck has compared in full.
+	rechecked []byte
+	// begun is when the current piece was begun.
+	begun time.Time
 
 	// p and nodes are the placement and the replicas of the current piece.
 	p     *ring.Placement
@@ -134,7 +142,7 @@ func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
 	}
-	rd := &request.Read{Table: r.Table, Now: r.c.clock.Now().Unix(), RowLimit: r.rows}
+	rd := &request.Read{Table: r.Table, Now: r.c.clock.Now().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only}
 	last := false // the piece's range is the last one
 	if r.within != nil {
 		rd.Keys = [][]byte{r.within.Key}
@@ -214,6 +222,9 @@ func (r *repair) piece(rd *request.Read) (*outline, error) {
 	if !slices.ContainsFunc(outlines, func(o *outline) bool { return o.digest != end.digest }) {
 		return end, nil
 	}
+	if r.Only != request.AllData {
+		return end, r.recheck(r.until(rd, end), count)
+	}
 	r.Tally.Differing.Add(1)
 	return end, r.mend(r.until(rd, end), count)
 }
@@ -257,11 +268,42 @@ func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 
 // mend finds the elements that each replica lacks and sends them. count is the approximate number of elements.
 func (r *repair) mend(rd *request.Read, count int) error {
-	differing, err := r.groups(rd, uint64(min(max(count/groupElements, 1), maxGroups)))
+	differing, err := r.groups(rd, count)
 	if err != nil || len(differing) < 2 {
 		return err
 	}
-	has := make([]map[answer.Element]bool, len(r.nodes))
+	has, parts, err := r.differences(rd, differing)
+	if err != nil || len(parts) == 0 {
+		return err
+	}
+	merged, err := answer.Merge(r.layout, parts, false)
+	if err != nil {
+		return err
+	}
+	lacks := make([][]request.Mutation, len(r.nodes))
+	for i, n := range r.nodes {
+		if r.Pull && !r.c.isSelf(n) {
+			continue
+		}
+		var own []*answer.Answer
+		for _, a := range parts {
+			own = append(own, a.Pick(func(e answer.Element) bool { return has[i][e] }))
+		}
+		theirs, err := answer.Merge(r.layout, own, false)
+		if err != nil {
+			return err
+		}
+		lacks[i] = answer.Diff(r.layout, merged, theirs, nil, false)
+	}
+	if r.c.emptied(r.Table.ID) >= r.begun.UnixMilli() {
+		return messaging.ErrLost // the rows may be from before the truncation, so the piece begins again
+	}
+	return r.send(lacks)
+}
+
+// differences returns the elements that each replica has in some groups, and the data of those that one lacks.
+func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
+	has = make([]map[answer.Element]bool, len(r.nodes))
 	err = r.all(askElements, differing, rd, func(i int, b []byte) error {
 		if len(b)%8 != 1 {
 			return errGrown
@@ -273,33 +315,15 @@ func (r *repair) mend(rd *request.Read, count int) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	parts, err := r.fetch(rd, r.sources(has))
-	if err != nil || len(parts) == 0 {
-		return err
-	}
-	merged, err := answer.Merge(r.layout, parts, false)
-	if err != nil {
-		return err
-	}
-	lacks := make([][]request.Mutation, len(r.nodes))
-	for i := range r.nodes {
-		var own []*answer.Answer
-		for _, a := range parts {
-			own = append(own, a.Pick(func(e answer.Element) bool { return has[i][e] }))
-		}
-		theirs, err := answer.Merge(r.layout, own, false)
-		if err != nil {
-			return err
-		}
-		lacks[i] = answer.Diff(r.layout, merged, theirs, nil, false)
-	}
-	return r.send(lacks)
+	parts, err = r.fetch(rd, r.sources(has))
+	return has, parts, err
 }
 
-// groups splits the elements into n groups. It returns n followed by the groups in which the replicas differ.
-func (r *repair) groups(rd *request.Read, n uint64) ([]uint64, error) {
+// groups divides about count elements into groups. It returns their number, followed by those in which replicas differ.
+func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
+	n := uint64(min(max(count/groupElements, 1), maxGroups))
 	if n == 1 {
 		return []uint64{1, 0}, nil
 	}
@@ -349,7 +373,9 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 			seen[e] = true
 		}
 		slices.Sort(from[i])
-		r.Tally.Elements.Add(int64(len(from[i])))
+		if r.Only == request.AllData {
+			r.Tally.Elements.Add(int64(len(from[i])))
+		}
 	}
 	return from
 }
@@ -380,6 +406,9 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 	for _, ms := range lacks[:len(r.nodes)] {
 		for _, m := range ms {
 			for _, n := range r.p.Pending(m.Token) {
+				if r.Pull {
+					break
+				}
 				i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.ID == n.ID })
 				if i < 0 {
 					i, nodes, lacks = len(nodes), append(nodes, n), append(lacks, nil)
@@ -395,7 +424,7 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 			done(nil, nil)
 		case r.c.isSelf(nodes[i]):
 			if !r.Preview {
-				done(nil, r.c.local.Apply(ms))
+				done(nil, r.c.fenced(r.p.Epoch, func() error { return r.c.local.Apply(ms) }))
 				return
 			}
 			done(nil, nil)

@@ -32,6 +32,7 @@ type round struct {
 	electorate ring.Electorate
 	commitAt   cql.Consistency
 	reading    bool
+	unanimous  bool // every replica must take each step
 	decide     func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
 	done       func(a *answer.Answer, applied bool, err error)
 
@@ -55,7 +56,13 @@ func (r *round) elect() {
 	}
 	at := r.c.token(r.rd.Keys[0])
 	r.replicas, r.writers = r.p.Replicas(at), r.p.Writers(at)
-	r.electorate = ring.Elect(r.writers, r.serial, r.c.self.DC)
+	r.electorate = ring.Elect(r.replicas, r.serial, r.c.self.DC)
+	if r.unanimous {
+		r.electorate.Majority = len(r.replicas)
+	}
+	if len(r.writers) > len(r.replicas) { // ask adds the majority of the other placement
+		r.electorate.Voters = ring.Elect(r.writers, r.serial, r.c.self.DC).Voters
+	}
 }
 
 // votes gathers the replies to one step.
@@ -79,6 +86,7 @@ func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: r.electorate.ID, Change: change}
 	body := q.Append(nil)
 	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), left: 1, next: next}
+	s.acks.joint(r.p, r.c.self.DC, r.electorate.Voters, r.c.token(q.Key))
 	var self *ring.Node
 	for _, n := range r.electorate.Voters {
 		switch {
@@ -102,10 +110,10 @@ func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 		s.left++
 		s.mu.Unlock()
 		var reply *paxos.Reply
-		err := r.c.current(r.p.Epoch)
-		if err == nil {
+		err := r.c.fenced(r.p.Epoch, func() (err error) {
 			reply, err = r.c.local.Paxos(v, q)
-		}
+			return err
+		})
 		r.take(s, self, reply, err)
 	}
 	r.take(s, nil, nil, nil)
@@ -116,9 +124,9 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.left--
 	switch {
 	case from == nil:
-	case errors.Is(err, messaging.ErrTimeout):
+	case errors.Is(err, messaging.ErrUnreachable):
+	case err != nil && isSilent(err): // also a replica that found the epoch outdated after it had voted
 		s.silent++
-	case err != nil && isSilent(err):
 	case err != nil:
 		s.acks.Fail(from, failure(from, err))
 	case reply.Done:
@@ -309,8 +317,7 @@ func (r *round) commit(b paxos.Ballot, change []byte, nodes []*ring.Node, need i
 	}
 	for _, n := range nodes {
 		if r.c.isSelf(n) {
-			_, err := r.c.local.Paxos(messaging.PaxosCommit, q)
-			end(err)
+			end(r.commitHere(q))
 			continue
 		}
 		r.c.net.Call(n.Internode, messaging.Message{Verb: messaging.PaxosCommit, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(_ []byte, err error) { end(err) })
@@ -373,7 +380,7 @@ func (r *round) propose(a *answer.Answer) {
 
 // carryOut commits the round's own change at the level that the client asked for.
 func (r *round) carryOut(change []byte) {
-	acks := newWriteAcks(r.p, r.commitAt, r.c.self.DC, r.writers, r.p.Pending(r.c.token(r.rd.Keys[0])))
+	acks := newWriteAcks(r.p, r.commitAt, r.c.self.DC, r.writers, r.c.token(r.rd.Keys[0]))
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Change: change}
 	body := q.Append(nil)
 	w := &writing{c: r.c, kind: cql.WriteSimple, body: change, acks: acks, left: 1}
@@ -389,11 +396,7 @@ func (r *round) carryOut(change []byte) {
 		w.mu.Unlock()
 		switch {
 		case r.c.isSelf(n):
-			err := r.c.current(r.p.Epoch)
-			if err == nil {
-				_, err = r.c.local.Paxos(messaging.PaxosCommit, q)
-			}
-			w.end(n, err)
+			w.end(n, r.commitHere(q))
 		case r.c.net.Alive(n):
 			r.c.net.Call(n.Internode, messaging.Message{Verb: messaging.PaxosCommit, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(_ []byte, err error) { w.end(n, err) })
 		default:
@@ -406,4 +409,11 @@ func (r *round) carryOut(change []byte) {
 		w.mu.Unlock()
 	}
 	w.end(nil, nil)
+}
+
+func (r *round) commitHere(q *paxos.Request) error {
+	return r.c.fenced(r.p.Epoch, func() error {
+		_, err := r.c.local.Paxos(messaging.PaxosCommit, q)
+		return err
+	})
 }

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -15,13 +16,13 @@ import (
 func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
 	local := c.onlyLocal(p, ms)
 	if local && cl == cql.One { // this node alone satisfies the level
-		return c.writeLocal(ms, cl, t)
+		return c.writeLocal(p, ms, cl, t)
 	}
 	if err := c.sufficient(p, ms, cl); err != nil {
 		return err
 	}
 	if local {
-		return c.writeLocal(ms, cl, t)
+		return c.writeLocal(p, ms, cl, t)
 	}
 	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, done) })
 }
@@ -55,8 +56,8 @@ func (c *Coordinator) onlyLocal(p *ring.Placement, ms []request.Mutation) bool {
 }
 
 // writeLocal is the fast path for a write with no remote replica: no goroutine, timer or allocation.
-func (c *Coordinator) writeLocal(ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
-	return c.localFailure(c.local.Apply(ms), cl, t)
+func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
+	return c.localFailure(c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }), cl, t)
 }
 
 // localFailure converts an error of the local replica to a WriteFailure. Client-facing errors pass through.
@@ -68,6 +69,9 @@ func (c *Coordinator) localFailure(err error, cl cql.Consistency, t cql.WriteTyp
 		return answer
 	}
 	a := Acks{Consistency: cl, Need: 1}
+	if errors.Is(err, ErrOutdated) {
+		return a.WriteTimeout(t)
+	}
 	a.Fail(c.self, failure(c.self, err))
 	return a.WriteFailure(t)
 }
@@ -158,7 +162,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 			w.hinted = c.hints.Keep(n, w.body) || w.hinted
 		}
 	}
-	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, p.Pending(ms[0].Token)), len(live)+1
+	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
 	for _, n := range live {
 		if c.isSelf(n) {
 			continue
@@ -172,11 +176,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	if self && applied {
 		w.end(c.self, nil)
 	} else if self {
-		err := c.current(p.Epoch)
-		if err == nil {
-			err = c.local.Apply(ms)
-		}
-		w.end(c.self, err)
+		w.end(c.self, c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }))
 	}
 	w.end(nil, nil) // everybody was asked
 }

@@ -88,6 +88,10 @@ func (m *Messenger) greet(nc net.Conn) {
 		}
 		return
 	}
+	if c.hello.lane == streamLane {
+		m.serveStream(c)
+		return
+	}
 	if !m.enlist(c) {
 		c.hangUp()
 		return

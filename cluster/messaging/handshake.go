@@ -94,7 +94,7 @@ func readSigned(r io.Reader) ([]byte, error) {
 
 // parseHello reads a hello without its frame. What follows the address belongs to later versions.
 func parseHello(b []byte) (h hello, err error) {
-	if len(b) < 39 || len(b) < 39+int(b[38]) || b[2] >= lanes {
+	if len(b) < 39 || len(b) < 39+int(b[38]) || Lane(b[2]) > streamLane {
 		return h, errStranger
 	}
 	h = hello{min: b[0], max: b[1], lane: Lane(b[2]), compress: b[3]&1 != 0, cluster: [16]byte(b[4:]), host: [16]byte(b[20:])}

@@ -48,6 +48,7 @@ type Messenger struct {
 	handlers [256]Handler
 	epoch    func() uint64
 	watch    func(peer netip.AddrPort)
+	streams  func(from netip.AddrPort, c net.Conn)
 	id       atomic.Pointer[identity]
 	stats    stats
 	patience atomic.Pointer[Patience]

@@ -39,4 +39,5 @@ const (
 	PaxosCommit  Verb = 53
 	TraceEvents  Verb = 56 // what the sender did for a request that is traced
 	Compare      Verb = 57 // a step of a repair
+	RepairNote   Verb = 58 // a repair begins or has ended
 )

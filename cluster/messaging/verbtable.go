@@ -67,6 +67,7 @@ var traits = [...]trait{
 	PaxosPropose: {name: "PAXOS2_PROPOSE_REQ", lane: Small, timeout: WriteTimeout},
 	PaxosCommit:  {name: "PAXOS_COMMIT_REQ", lane: Small, timeout: WriteTimeout},
 	Compare:      {name: "VALIDATION_REQ", lane: Small, timeout: RangeTimeout},
+	RepairNote:   {name: "FINALIZE_COMMIT_MSG", lane: Small, timeout: MiscTimeout},
 	TraceEvents:  {name: "_TRACE", lane: Small, timeout: MiscTimeout},
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 
@@ -22,8 +23,7 @@ type Command struct {
 	// Since format version 2.
 	Bootstrap *Bootstrap `json:"bootstrap,omitempty"`
 	Move      *MoveStep  `json:"move,omitempty"`
-	// Spread applies to a Schema change that adds replicas to a keyspace: the new replicas receive the data before they
-	// serve reads.
+	// Spread makes the data follow a Schema change of replication by a move. Without it the replicas change at once.
 	Spread bool `json:"spread,omitempty"`
 }
 
@@ -110,9 +110,12 @@ func (s *State) apply(c *Command) (*State, Outcome) {
 	}
 	next := *s
 	next.Epoch++
+	next.Motion = s.clone()
 	err := c.change().apply(&next)
 	o := Outcome{Command: c.ID, Epoch: next.Epoch}
-	if err != nil {
+	if err == nil {
+		next.beginWaiting()
+	} else {
 		next = *s
 		o = Outcome{Command: c.ID, Refused: err.Error()}
 		if r, ok := errors.AsType[*refusal](err); ok {
@@ -131,16 +134,18 @@ func (c *SchemaChange) apply(s *State) error {
 	if err != nil {
 		return err
 	}
-	gainers := s.SpreadTo(change)
-	if len(gainers) > 0 && (s.Move != nil || slices.ContainsFunc(gainers, func(id schema.UUID) bool { return slices.Contains(s.Unclean, id) })) {
-		return ErrSpreading
+	if ks, _ := s.replicates(change); ks != nil && (c.spread || s.MustSpread(change)) {
+		placed := map[string]map[string]string{ks.Name: ks.Replication}
+		maps.Copy(placed, s.Placed)
+		s.Placed = placed
 	}
-	put, _ := change.(*schema.PutKeyspace)
-	if c.spread && len(gainers) > 0 {
-		s.Move = &Move{Keyspace: put.Name, Before: s.Schema.Keyspaces[put.Name].Replication, Phase: Announced, Epoch: s.Epoch}
+	if s.Schema, err = schema.Apply(s.Schema, change); err != nil {
+		return err
 	}
-	s.Schema, err = schema.Apply(s.Schema, change)
-	return err
+	if _, ok := change.(*schema.PutKeyspace); ok && !s.independent() {
+		return ErrMoving // with so many replicas, two running moves would change the same range
+	}
+	return nil
 }
 
 func (r *Register) apply(s *State) error {
@@ -177,6 +182,9 @@ func (r *Register) apply(s *State) error {
 		nodes[old] = n
 	} else {
 		if !r.outside {
+			if !s.AtRest() {
+				return ErrMoving
+			}
 			if err := s.place(n, r); err != nil {
 				return err
 			}
@@ -186,7 +194,8 @@ func (r *Register) apply(s *State) error {
 		nodes = append(nodes, n)
 		slices.SortFunc(nodes, func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
 	}
-	return s.arrange(nodes)
+	s.arrange(nodes)
+	return nil
 }
 
 // place checks the tokens that a new node asks for, or allocates some. It runs while the command is applied, so two

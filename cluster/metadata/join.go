@@ -26,6 +26,8 @@ type discovery struct {
 	HasData bool         `json:"has_data,omitempty"`
 	// Moves says that the node supports the commands that move data.
 	Moves bool `json:"moves,omitempty"`
+	// Voters are the Raft IDs that a majority is counted among.
+	Voters []uint64 `json:"voters,omitempty"`
 }
 
 // Timing of a join.
@@ -45,6 +47,7 @@ func (m *Machine) discovered(_ *messaging.Request, reply func([]byte, error)) {
 	}
 	d := discovery{Host: m.disk.host, HasData: m.opts.HasData != nil && m.opts.HasData(), Moves: true}
 	if m.state != nil {
+		d.Voters = slices.Concat(m.members.GetVoters(), m.members.GetVotersOutgoing())
 		d.Cluster, d.Epoch = &m.state.Cluster, m.state.Epoch
 		for _, n := range m.state.Topology.Nodes() {
 			r := recordOf(n, m.state.partitioner)
@@ -206,8 +209,8 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 		m.replace(s, seed, d)
 		return
 	}
-	known := slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.ID == m.disk.host }) // the answer was lost
-	if m.opts.JoinWithoutData || known {
+	known := d.has(m.disk.host) // the answer was lost
+	if m.opts.JoinWithoutData && !m.opts.StayOutside || known {
 		m.register(s, seed, d)
 		return
 	}
@@ -218,18 +221,19 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 			peer := new(discovery)
 			if err != nil || json.Unmarshal(b, peer) != nil {
 				unknown = append(unknown, n.Internode)
-			} else if peer.HasData {
-				if full = append(full, n.Internode); !peer.Moves {
-					old = append(old, n.Internode)
-				}
+			} else if !peer.Moves {
+				old = append(old, n.Internode)
+			}
+			if peer.HasData || m.opts.StayOutside {
+				full = append(full, n.Internode)
 			}
 			if left--; left > 0 {
 				return
 			}
 			switch {
-			case len(old) > 0:
+			case len(old) > 0 && len(full) > 0:
 				s.done(fmt.Errorf("%v cannot give a new node its share of the data: they run an earlier version, and are to be upgraded first", old))
-			case len(full) == 0 && len(unknown) > 0 && s.rounds < patientRounds: // a new cluster may be starting
+			case len(full) == 0 && len(unknown) > 0 && (s.rounds < patientRounds || len(old) > 0): // a new cluster may be starting
 				m.again(s)
 			case len(full)+len(unknown) > 0:
 				s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self}}
@@ -246,7 +250,7 @@ func (m *Machine) replace(s *search, seed netip.AddrPort, d *discovery) {
 	at := m.opts.Replace
 	i := slices.IndexFunc(d.Nodes, func(n NodeRecord) bool { return n.Internode == at && n.ID != m.disk.host })
 	if i < 0 {
-		if slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.ID == m.disk.host }) { // the answer was lost
+		if d.has(m.disk.host) { // the answer was lost
 			m.register(s, seed, d)
 			return
 		}
@@ -287,7 +291,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 			m.again(s)
 		case o.Stale:
 			m.opts.Log.Info("Waiting to join", slog.String("reason", o.Refused))
-			m.joined = nil
+			m.joined, s.command = nil, m.registration() // the log remembers the refusal by the command's ID
 			m.again(s)
 		case o.Refused != "":
 			m.joined = nil

@@ -46,6 +46,8 @@ type Options struct {
 	Alone bool
 	// JoinWithoutData lets a new node enter the ring without first copying its share of the data.
 	JoinWithoutData bool
+	// StayOutside registers a new node without tokens, even if the cluster has no data.
+	StayOutside bool
 	// Replace is the address of the dead node that a new node replaces, or the zero value.
 	Replace netip.AddrPort
 	// HasData reports whether this node holds user data.
@@ -311,10 +313,11 @@ func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Versio
 	var is struct {
 		Bootstrap, Move *struct{}
 		Spread          bool
-		Fence           uint64
+		LastMove        uint64 `json:"last_move"`
+		Lost            []struct{}
 	}
 	newer := func(b []byte) bool {
-		return len(b) > 0 && json.Unmarshal(b, &is) == nil && (is.Bootstrap != nil || is.Move != nil || is.Spread || is.Fence > 0)
+		return len(b) > 0 && json.Unmarshal(b, &is) == nil && (is.Bootstrap != nil || is.Move != nil || is.Spread || is.LastMove > 0 || is.Lost != nil)
 	}
 	if newer(snapshot.GetData()) || slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetType() == raftpb.EntryNormal && newer(e.Data) }) {
 		return format.V2

@@ -1,7 +1,7 @@
 package metadata
 
 import (
-	"net/netip"
+	"maps"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -9,302 +9,183 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Phase is how far a Move has come.
+// Phase is how far a Move has come. In all phases a write must meet its consistency level among the old replicas and
+// among the new ones.
 type Phase uint8
 
-// The phases, in their order. Reads go by the old ring up to Moving and by the new one from Switched on; writes go to the replicas of both all the
-// time. A phase begins when all nodes that are up know the one before.
+// The phases, in their order.
 const (
-	Announced Phase = iota + 1 // writes go to both
-	Moving                     // writes that do not are refused, so that data can be copied whole
+	Announced Phase = iota + 1 // coordinators learn of the new replicas
+	Moving                     // replicas refuse coordinators that have not, and the data are copied
 	Switched                   // reads go to the new replicas
+	Finishing                  // replicas refuse coordinators that still read from the old ones
 )
 
-// Move is a node on its way into the ring, or out of it, or a keyspace that gets other replicas. There is one at a time.
-type Move struct {
-	// Keyspace is the one that gets other replicas, "" when a node moves. Then Node is zero, and Before is how the keyspace was replicated.
-	Keyspace string            `json:"keyspace,omitempty"`
-	Before   map[string]string `json:"before,omitempty"`
+// Kind is the reason for a Move, in the words of nodetool netstats. Source: StreamOperation.
+type Kind string
 
-	Node   schema.UUID `json:"node"`
-	Leaves bool        `json:"leaves,omitempty"`
-	// Dead says that the node that leaves cannot give what it has.
-	Dead bool `json:"dead,omitempty"`
-	// Replaces is a dead node that leaves when this one enters with its tokens; zero for none.
-	Replaces schema.UUID `json:"replaces"`
-	// Tokens are those of the node while it is in the ring.
-	Tokens []string `json:"tokens"`
-	Phase  Phase    `json:"phase"`
-	// Epoch is that in which the phase began.
+// The kinds.
+const (
+	Joining     Kind = "Bootstrap" // also in the place of a dead node
+	Leaving     Kind = "Unbootstrap"
+	Removing    Kind = "Restore replica count"
+	Relocating  Kind = "Relocation"
+	Replicating Kind = "Rebuild" // a keyspace has another replication
+)
+
+// Move is a change of replicas that is under way. Several run at once if they change different ranges.
+type Move struct {
+	// ID is unique in the cluster.
+	ID   uint64 `json:"id"`
+	Kind Kind   `json:"kind"`
+	// Node is the node that moves, and Tokens what changes on the ring. Both are zero for a keyspace.
+	Node   schema.UUID   `json:"node,omitzero"`
+	Tokens []TokenChange `json:"tokens,omitempty"`
+	// Keyspace goes from its replication in State.Placed to Replication.
+	Keyspace    string            `json:"keyspace,omitempty"`
+	Replication map[string]string `json:"replication,omitempty"`
+
+	Phase Phase `json:"phase"`
+	// Epoch is when the phase began.
 	Epoch uint64 `json:"epoch"`
-	// Ready are the nodes that have all that they gain.
+	// Ready lists the nodes that have finished copying.
 	Ready []schema.UUID `json:"ready,omitempty"`
 }
 
-// MoveStep is a step of a move: the next phase, or one of those below. The first of its kind counts.
-type MoveStep struct {
+// TokenChange gives the tokens of a node before and after a Move. A node without tokens afterwards leaves the cluster.
+type TokenChange struct {
+	Node   schema.UUID   `json:"node"`
+	Before []token.Token `json:"before,omitempty"`
+	After  []token.Token `json:"after,omitempty"`
+}
+
+// Lost is a node that an operator has declared dead. No move waits for it or copies from it.
+type Lost struct {
 	Node schema.UUID `json:"node"`
-	// Enter begins a move into the ring: what the node was registered with says which tokens it gets.
-	Enter *Register `json:"enter,omitempty"`
-	// Leave begins a move out of the ring, of a Dead node or of one that is there.
-	Leave bool `json:"leave,omitempty"`
-	Dead  bool `json:"dead,omitempty"`
-	// Ready is a node that has all that it gains.
-	Ready *schema.UUID `json:"ready,omitempty"`
-	// Cleaned is a node that has removed what it lost.
-	Cleaned *schema.UUID `json:"cleaned,omitempty"`
-	// After is the phase that is over.
-	After Phase `json:"after,omitempty"`
-	// Force ends the phase although nodes have not all that they gain.
-	Force bool `json:"force,omitempty"`
-	// Cancel takes the move back, which can be done until reads have switched.
-	Cancel bool `json:"cancel,omitempty"`
+	// Successor is the node that takes its tokens. If it is zero, the other nodes take its ranges.
+	Successor schema.UUID `json:"successor,omitzero"`
+	// Forced removes the node without copying its ranges.
+	Forced bool `json:"forced,omitempty"`
+	// Final says that a move has switched without the node, so it must not come back.
+	Final bool `json:"final,omitempty"`
 }
 
-// errMoving is why a move has to wait. Source: StorageService.joinTokenRing.
-func errMoving() error {
-	return &refusal{"Other bootstrapping/leaving/moving nodes detected", true}
+// Unclean is a node that has held rows of ranges that are not its own since an epoch. It must remove them before it
+// gains a range, because it misses their deletions.
+type Unclean struct {
+	Node  schema.UUID `json:"node"`
+	Epoch uint64      `json:"epoch"`
 }
 
-// Bootstrap brings a node into the directory, from where it enters the ring by a move.
-type Bootstrap struct {
-	Register
-	// Replaces is a dead node whose place it will take.
-	Replaces *schema.UUID `json:"replaces,omitempty"`
+// Motion is the part of the State that describes moving data.
+type Motion struct {
+	Moves []*Move `json:"moves,omitempty"`
+	// LastMove is the ID of the newest move.
+	LastMove uint64 `json:"last_move,omitempty"`
+	// Fence is the oldest epoch from which replicas accept requests.
+	Fence   uint64    `json:"fence,omitempty"`
+	Lost    []Lost    `json:"lost,omitempty"`
+	Unclean []Unclean `json:"unclean,omitempty"`
+	// Placed holds, for keyspaces whose data have not followed an ALTER yet, the replication that the data have.
+	Placed map[string]map[string]string `json:"placed,omitempty"`
 }
 
-func (b *Bootstrap) apply(s *State) error {
-	r := b.Register
-	r.outside = true
-	if b.Replaces == nil {
-		return r.apply(s)
+// clone returns a copy that a command can change.
+func (m *Motion) clone() Motion {
+	out := *m
+	out.Moves, out.Lost, out.Unclean, out.Placed = slices.Clone(m.Moves), slices.Clone(m.Lost), slices.Clone(m.Unclean), maps.Clone(m.Placed)
+	for i, x := range m.Moves {
+		out.Moves[i] = new(*x)
 	}
-	nodes := slices.Clone(s.Topology.Nodes())
-	i := slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.ID == *b.Replaces })
-	switch {
-	case i < 0 || len(nodes[i].Tokens) == 0 || nodes[i].DC != b.Node.DC:
-		return refuse("Cannot replace node %v: it is not in the ring of this data center", *b.Replaces)
-	case s.Move != nil:
-		return errMoving()
-	case nodes[i].Internode == b.Node.Internode: // nobody is to take the new node for the old one
-		old := *nodes[i]
-		old.Internode, old.Native = netip.AddrPort{}, netip.AddrPort{}
-		nodes[i] = &old
-	}
-	if err := s.arrange(nodes); err != nil {
-		return err
-	}
-	s.Replacing = append(slices.Clip(s.Replacing), [2]schema.UUID{b.Node.ID, *b.Replaces})
-	return r.apply(s)
-}
-
-// replaced returns the node that another one is to replace, zero for none.
-func (s *State) replaced(by schema.UUID) (old schema.UUID) {
-	for _, pair := range s.Replacing {
-		if pair[0] == by {
-			old = pair[1]
-		}
-	}
-	return old
-}
-
-func (m *MoveStep) apply(s *State) error {
-	switch {
-	case m.Enter != nil:
-		return m.enter(s)
-	case m.Leave:
-		return m.leave(s)
-	case m.Cleaned != nil:
-		s.Unclean = slices.DeleteFunc(slices.Clone(s.Unclean), func(id schema.UUID) bool { return id == *m.Cleaned })
-		return nil
-	}
-	if s.Move == nil || s.Move.Node != m.Node {
-		return refuse("node %v is not on the move", m.Node)
-	}
-	move := *s.Move
-	switch {
-	case m.Ready != nil:
-		if move.Phase != Moving {
-			return refuse("no data are moved now")
-		}
-		if !slices.Contains(move.Ready, *m.Ready) {
-			move.Ready = append(slices.Clip(move.Ready), *m.Ready)
-		}
-		s.Move = &move
-		return nil
-	case m.Cancel:
-		return m.cancel(s)
-	case m.After != move.Phase:
-		return refuse("the move is in another phase")
-	case m.After == Announced:
-		s.Fence = move.Epoch
-	case m.After == Moving && !m.Force:
-		for _, id := range s.Gainers() {
-			if !slices.Contains(move.Ready, id) {
-				return refuse("node %v has not all of its data yet", id)
-			}
-		}
-	case m.After == Switched && move.Keyspace != "": // who holds rows no more keeps them until nodetool cleanup, as in Cassandra
-		s.Fence, s.Move = move.Epoch, nil
-		return nil
-	case m.After == Switched:
-		gone := func(id schema.UUID) bool { return id == move.Replaces || move.Leaves && id == move.Node }
-		s.Unclean = slices.DeleteFunc(s.losers(), gone)
-		s.Fence, s.Move = move.Epoch, nil
-		return s.arrange(slices.DeleteFunc(slices.Clone(s.Topology.Nodes()), func(n *ring.Node) bool { return gone(n.ID) }))
-	}
-	move.Phase++
-	move.Epoch = s.Epoch
-	s.Move = &move
-	return s.arrange(s.Topology.Nodes())
-}
-
-func (m *MoveStep) enter(s *State) error {
-	n := s.Node(m.Node)
-	switch {
-	case s.Move != nil:
-		return errMoving()
-	case n == nil || len(n.Tokens) > 0:
-		return refuse("node %v does not wait to enter the ring", m.Node)
-	}
-	in, err := m.Enter.Node.node(s.partitioner)
-	if err != nil {
-		return err
-	}
-	x := *n
-	x.Tokens = in.Tokens
-	s.Move = &Move{Node: n.ID, Phase: Announced, Epoch: s.Epoch}
-	if old := s.Node(s.replaced(n.ID)); old != nil {
-		s.Move.Replaces, x.Tokens = old.ID, old.Tokens
-	} else if err := s.place(&x, m.Enter); err != nil {
-		return err
-	}
-	s.Move.Tokens = recordOf(&x, s.partitioner).Tokens
-	return s.arrange(s.Topology.Nodes())
-}
-
-func (m *MoveStep) leave(s *State) error {
-	n := s.Node(m.Node)
-	switch {
-	case s.Move != nil:
-		return errMoving()
-	case n == nil:
-		return refuse("node %v is not in the cluster", m.Node)
-	case len(n.Tokens) == 0: // it died before it came in
-		return s.arrange(slices.DeleteFunc(slices.Clone(s.Topology.Nodes()), func(x *ring.Node) bool { return x.ID == n.ID }))
-	case s.Topology.Size() == 1:
-		return refuse("no other normal nodes in the ring; decommission would be pointless")
-	}
-	s.Move = &Move{Node: n.ID, Leaves: true, Dead: m.Dead, Tokens: recordOf(n, s.partitioner).Tokens, Phase: Announced, Epoch: s.Epoch}
-	if err := s.arrange(s.Topology.Nodes()); err != nil {
-		return err
-	}
-	for _, id := range s.Gainers() {
-		if slices.Contains(s.Unclean, id) {
-			return errMoving()
-		}
-	}
-	return nil
-}
-
-func (m *MoveStep) cancel(s *State) error {
-	if s.Move.Phase == Switched {
-		return refuse("reads have switched already: the move goes on to its end")
-	}
-	nodes := s.Topology.Nodes()
-	if !s.Move.Leaves {
-		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *ring.Node) bool { return n.ID == m.Node })
-	}
-	s.Fence, s.Move = s.Epoch, nil // what is still sent to the node must not arrive
-	return s.arrange(nodes)
-}
-
-// arrange makes the rings of some nodes: the one that reads go by, and that on the other side of a move.
-func (s *State) arrange(nodes []*ring.Node) error {
-	there := func(id schema.UUID) bool {
-		return slices.ContainsFunc(nodes, func(n *ring.Node) bool { return n.ID == id })
-	}
-	s.Replacing = slices.DeleteFunc(slices.Clone(s.Replacing), func(pair [2]schema.UUID) bool { return !there(pair[1]) })
-	s.Topology, s.Other = ring.New(nodes), nil
-	if s.Move == nil || s.Move.Keyspace != "" {
-		return nil
-	}
-	in := make([]token.Token, len(s.Move.Tokens))
-	for i, text := range s.Move.Tokens {
-		var err error
-		if in[i], err = s.partitioner.Parse(text); err != nil {
-			return err
-		}
-	}
-	// with gives the node tokens, and the one that it replaces others.
-	with := func(tokens, replaced []token.Token) *ring.Topology {
-		list := slices.Clone(nodes)
-		for i, n := range list {
-			if n.ID == s.Move.Node || n.ID == s.Move.Replaces {
-				x := *n
-				if x.Tokens = tokens; n.ID == s.Move.Replaces {
-					x.Tokens = replaced
-				}
-				list[i] = &x
-			}
-		}
-		return ring.New(list)
-	}
-	s.Topology, s.Other = with(in, nil), with(nil, in)
-	if s.Move.Leaves == (s.Move.Phase == Switched) {
-		s.Topology, s.Other = s.Other, s.Topology
-	}
-	return nil
-}
-
-// Placement returns where a keyspace's rows are; self is the node of a LocalStrategy.
-func (s *State) Placement(by *ring.Strategy, self *ring.Node) *ring.Placement {
-	p := ring.NewPlacement(s.Topology, by, self)
-	p.Epoch = s.Epoch
-	if s.Other == nil || by.Kind == ring.Local {
-		return p
-	}
-	p = p.Beside(ring.NewPlacement(s.Other, by, self))
-	switch m := s.Move; {
-	case m.Phase != Switched:
-	case m.Dead:
-		p = p.Without(m.Node)
-	case m.Replaces != schema.UUID{}:
-		p = p.Without(m.Replaces)
-	}
-	return p
-}
-
-// Gainers returns the nodes that a move gives data that they do not have.
-func (s *State) Gainers() []schema.UUID {
-	if s.Move != nil && s.Move.Keyspace != "" {
-		return s.gainersOf(s.Move.Before, s.Schema.Keyspaces[s.Move.Keyspace])
-	}
-	return s.gainers(s.Topology, s.Other)
-}
-
-// losers returns the nodes that hold data which are not theirs any more once a move is over that has switched.
-func (s *State) losers() []schema.UUID { return s.gainers(s.Topology, s.Other) }
-
-// gainers returns the nodes that hold more in the ring after than before, in the order of their ids.
-func (s *State) gainers(before, after *ring.Topology) (out []schema.UUID) {
-	if after == nil {
-		return nil
-	}
-	for _, ks := range s.Schema.Keyspaces {
-		if ks.Virtual {
-			continue
-		}
-		by, err := ring.ParseStrategy(ks.Replication)
-		if err != nil || by.Kind == ring.Local {
-			continue
-		}
-		for _, g := range ring.NewPlacement(before, by, nil).Beside(ring.NewPlacement(after, by, nil)).Gains() {
-			if !slices.Contains(out, g.Node.ID) {
-				out = append(out, g.Node.ID)
-			}
-		}
-	}
-	slices.SortFunc(out, func(a, b schema.UUID) int { return slices.Compare(a[:], b[:]) })
 	return out
+}
+
+// AtRest reports whether no move is under way or waiting.
+func (m *Motion) AtRest() bool { return len(m.Moves)+len(m.Lost)+len(m.Placed) == 0 }
+
+func (m *Motion) find(is func(*Move) bool) *Move {
+	if i := slices.IndexFunc(m.Moves, is); i >= 0 {
+		return m.Moves[i]
+	}
+	return nil
+}
+
+// Move returns the move with an ID, or nil.
+func (m *Motion) Move(id uint64) *Move { return m.find(func(x *Move) bool { return x.ID == id }) }
+
+// MoveOf returns the move that changes a node's tokens, or nil.
+func (m *Motion) MoveOf(node schema.UUID) *Move {
+	return m.find(func(x *Move) bool {
+		return slices.ContainsFunc(x.Tokens, func(c TokenChange) bool { return c.Node == node })
+	})
+}
+
+func (m *Motion) moveOfKeyspace(name string) *Move {
+	return m.find(func(x *Move) bool { return x.Keyspace == name })
+}
+
+func (m *Motion) nodesMove() bool { return m.moveOfKeyspace("") != nil }
+
+// IsLost reports whether an operator has declared a node dead.
+func (m *Motion) IsLost(node schema.UUID) bool { return m.lost(node) != nil }
+
+func (m *Motion) lost(node schema.UUID) *Lost {
+	if i := slices.IndexFunc(m.Lost, func(l Lost) bool { return l.Node == node }); i >= 0 {
+		return &m.Lost[i]
+	}
+	return nil
+}
+
+// predecessor returns the dead node that a new one replaces, or nil.
+func (m *Motion) predecessor(node schema.UUID) *Lost {
+	if i := slices.IndexFunc(m.Lost, func(l Lost) bool { return l.Successor == node }); i >= 0 {
+		return &m.Lost[i]
+	}
+	return nil
+}
+
+// UncleanSince returns the epoch in which a node last lost ranges whose rows it still has, or 0.
+func (m *Motion) UncleanSince(node schema.UUID) uint64 {
+	for _, u := range m.Unclean {
+		if u.Node == node {
+			return u.Epoch
+		}
+	}
+	return 0
+}
+
+func switched(m *Move) bool { return m.Phase >= Switched }
+
+// arrange sets the nodes of the cluster, and makes the rings on both sides of the moves.
+func (s *State) arrange(nodes []*ring.Node) {
+	s.Topology, s.other = s.ringOf(nodes, switched), nil
+	if s.nodesMove() {
+		s.other = s.ringOf(nodes, func(m *Move) bool { return !switched(m) })
+	}
+}
+
+// ringOf returns the ring in which the moves are done for which done returns true, and the others have not begun.
+func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology {
+	for _, m := range s.Moves {
+		for _, c := range m.Tokens {
+			nodes = edited(nodes, c.Node, func(n *ring.Node) {
+				if n.Tokens = c.Before; done(m) {
+					n.Tokens = c.After
+				}
+			})
+		}
+	}
+	return ring.New(nodes)
+}
+
+// edited returns a copy of nodes in which one is changed.
+func edited(nodes []*ring.Node, id schema.UUID, edit func(*ring.Node)) []*ring.Node {
+	nodes = slices.Clone(nodes)
+	for i, n := range nodes {
+		if n.ID == id {
+			nodes[i] = new(*n)
+			edit(nodes[i])
+		}
+	}
+	return nodes
 }

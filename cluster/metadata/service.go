@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/loop"
@@ -150,29 +149,45 @@ var ErrRemoved = errors.New("this node was removed from its cluster")
 
 // CatchUp waits until this node has reached the epoch of every peer that answers. It fails if ctx ends first.
 func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
-	answers := make(chan uint64, len(peers))
-	var removed atomic.Bool
-	mine := s.State().Epoch
-	for _, p := range peers {
-		s.net.Call(p, messaging.Message{Verb: messaging.Discover, Timeout: discoverTimeout}, func(b []byte, err error) {
-			var d discovery
-			if err != nil || json.Unmarshal(b, &d) != nil {
-				d.Epoch = 0
-			}
-			if d.Epoch > mine && !slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.ID == s.HostID() }) {
-				removed.Store(true)
-			}
-			answers <- d.Epoch
-		})
+	newest := s.State().Epoch
+	for _, d := range s.discover(peers) {
+		if d.Epoch > newest && !d.has(s.HostID()) {
+			return ErrRemoved
+		}
+		newest = max(newest, d.Epoch)
 	}
-	newest := uint64(0)
-	for range peers {
-		newest = max(newest, <-answers)
-	}
-	if removed.Load() {
+	err := s.wait(ctx, newest)
+	if now := s.State(); now.Node(s.HostID()) == nil || now.IsLost(s.HostID()) {
 		return ErrRemoved
 	}
-	return s.wait(ctx, newest)
+	return err
+}
+
+// Released reports whether this node has left its cluster since an epoch, and the log needs its vote no more. It asks
+// the peers, because the leader stops sending to a node that has left.
+func (s *Service) Released(since uint64, peers []netip.AddrPort) bool {
+	all := s.discover(peers)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(d *discovery) bool {
+		return d.has(d.Host) && (d.Epoch < since || d.has(s.HostID()) || slices.Contains(d.Voters, raftID(s.HostID())))
+	})
+}
+
+func (d *discovery) has(node schema.UUID) bool {
+	return slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.ID == node })
+}
+
+// discover returns the answers of those peers that give one.
+func (s *Service) discover(peers []netip.AddrPort) (out []*discovery) {
+	answers := make(chan []byte, len(peers))
+	for _, p := range peers {
+		s.net.Call(p, messaging.Message{Verb: messaging.Discover, Timeout: discoverTimeout}, func(b []byte, _ error) { answers <- b })
+	}
+	for range peers {
+		if d := new(discovery); json.Unmarshal(<-answers, d) == nil {
+			out = append(out, d)
+		}
+	}
+	return out
 }
 
 // wait returns when this node has an epoch.

@@ -1,12 +1,9 @@
-// Package metadata is what all nodes of a cluster agree on: which nodes there are, where they stand on the ring, and the schema.
-// Its nouns are the State, which is immutable, the Command, which makes the next State out of one, and the Machine, which puts
-// commands into one order for all nodes.
+// Package metadata holds what all nodes of a cluster agree on: the nodes, their tokens, the moves of data and the
+// schema. A Command makes the next immutable State, and the Machine gives all nodes the commands in one order.
 //
-// The order is a Raft log. One, three or five nodes vote; all others follow as learners, so that each node has all of it on its
-// own disk and answers its clients by it when the others are out of reach. A command is judged when it is applied, by what the
-// State is then: all nodes come to the same result.
-//
-// Floor: above cluster/ring, cluster/messaging, cql/schema, storage/commitlog. Source: cluster.md 2; org.apache.cassandra.tcm.
+// That order is a Raft log. One, three or five nodes vote, and the others are learners. So each node has all metadata
+// on its own disk, and can serve clients when the others are unreachable. A command is validated when it is applied,
+// so all nodes get the same result. Source: org.apache.cassandra.tcm.
 package metadata
 
 import (
@@ -32,23 +29,16 @@ type State struct {
 	// Epoch counts the commands that were accepted.
 	Epoch   uint64
 	Cluster Cluster
-	// Topology holds the nodes in the order of their ids.
+	// Topology holds the nodes in the order of their ids, with the tokens that reads use.
 	Topology *ring.Topology
 	Schema   *schema.Snapshot
-	// Move is nil while no data move. Then Other is the ring on the other side of it: Topology is the one that reads go by.
-	Move  *Move
-	Other *ring.Topology
-	// Fence is the least epoch that a request for data must know: who knows only older ones takes other nodes for the replicas.
-	Fence uint64
-	// Unclean are the nodes that still hold rows of partitions that a move took from them. They gain nothing before these are gone: deletions of
-	// such rows are not known to them.
-	Unclean []schema.UUID
-	// Replacing are nodes that are to take the place of dead ones, each with that.
-	Replacing [][2]schema.UUID
+	Motion
 	// Generation counts how often the log was begun anew by hand, after its majority was lost.
 	Generation uint64
 
 	partitioner token.Partitioner
+	// other is the ring on the other side of all moves, nil while no node moves.
+	other *ring.Topology
 	// outcomes are the last commands and what became of them: one that comes twice counts once.
 	outcomes []Outcome
 }
@@ -58,11 +48,11 @@ type Outcome struct {
 	Command schema.UUID `json:"command"`
 	Epoch   uint64      `json:"epoch,omitempty"`
 	Refused string      `json:"refused,omitempty"`
-	// Stale says that the command was made for a schema that was not the newest any more: making it anew may succeed.
+	// Stale says that the command may succeed if it is made again: the schema has changed, or it must wait for a move.
 	Stale bool `json:"stale,omitempty"`
 }
 
-// maxOutcomes bounds how many commands are remembered. Who proposes gives up long before so many others came between.
+// maxOutcomes limits how many commands are remembered. A proposer gives up long before so many others are applied.
 const maxOutcomes = 1024
 
 // Node returns the node of an id, or nil.
@@ -87,17 +77,14 @@ func (s *State) outcome(id schema.UUID) (Outcome, bool) {
 
 // stateRecord is a State in JSON, as snapshots of the log hold it.
 type stateRecord struct {
-	Epoch       uint64           `json:"epoch"`
-	Generation  uint64           `json:"generation"`
-	Cluster     Cluster          `json:"cluster"`
-	Nodes       []NodeRecord     `json:"nodes"`
-	SchemaEpoch uint64           `json:"schema_epoch"`
-	Schema      [][]byte         `json:"schema"` // encoded changes
-	Outcomes    []Outcome        `json:"outcomes"`
-	Move        *Move            `json:"move,omitempty"`
-	Fence       uint64           `json:"fence,omitempty"`
-	Unclean     []schema.UUID    `json:"unclean,omitempty"`
-	Replacing   [][2]schema.UUID `json:"replacing,omitempty"`
+	Epoch       uint64       `json:"epoch"`
+	Generation  uint64       `json:"generation"`
+	Cluster     Cluster      `json:"cluster"`
+	Nodes       []NodeRecord `json:"nodes"`
+	SchemaEpoch uint64       `json:"schema_epoch"`
+	Schema      [][]byte     `json:"schema"` // encoded changes
+	Outcomes    []Outcome    `json:"outcomes"`
+	Motion
 }
 
 // NodeRecord is a node in JSON, as commands and snapshots hold it.
@@ -132,7 +119,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 
 // encode returns the state as decodeState reads it.
 func (s *State) encode() ([]byte, error) {
-	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes, Move: s.Move, Fence: s.Fence, Unclean: s.Unclean, Replacing: s.Replacing}
+	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes, Motion: s.Motion}
 	for _, n := range s.Topology.Nodes() {
 		r.Nodes = append(r.Nodes, recordOf(n, s.partitioner))
 	}
@@ -152,16 +139,14 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: r.Outcomes, Move: r.Move, Fence: r.Fence, Unclean: r.Unclean, Replacing: r.Replacing}
+	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: r.Outcomes, Motion: r.Motion}
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.arrange(nodes); err != nil {
-		return nil, err
-	}
+	s.arrange(nodes)
 	changes := make([]schema.Change, len(r.Schema))
 	for i, c := range r.Schema {
 		if changes[i], err = schema.DecodeChange(c); err != nil {

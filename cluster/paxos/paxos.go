@@ -80,6 +80,17 @@ func (s *State) Commit(b Ballot, update []byte) bool {
 	return true
 }
 
+// Merge adds what another acceptor remembers. That casts no vote: it only lets later rounds learn of a proposal.
+func (s *State) Merge(other *State) {
+	if other.Promised.Time > s.Promised.Time {
+		s.Promised = other.Promised
+	}
+	s.Commit(other.Committed, other.Update)
+	if other.Accepted.Time > max(s.Accepted.Time, s.Committed.Time) {
+		s.Accepted, s.Proposal = other.Accepted, other.Proposal
+	}
+}
+
 // Request is a message to an acceptor. The verb says which step it is.
 type Request struct {
 	Table  schema.UUID

@@ -157,7 +157,6 @@ func (r *day) keep(n *node) {
 			}
 			return true
 		},
-		Keep: func(p upkeep.Part, begun time.Time, _ time.Duration) { r.kept[n][p] = begun },
 		Repair: func(ctx context.Context, p upkeep.Part, _ bool, done func(error)) {
 			if by := r.busy[p.Range]; by != nil {
 				r.t.Errorf("%v and %v repair %v", by.host.Addr(), n.host.Addr(), p.Range)
@@ -191,7 +190,7 @@ func (r *day) keep(n *node) {
 				delete(r.busy, p.Range)
 				if err == nil {
 					r.cameRound(p.Range, begun)
-					r.last[p.Range] = begun
+					r.last[p.Range], r.kept[n][p] = begun, begun
 					r.repairs, r.rows = r.repairs+1, r.rows+int(tally.Elements.Load())
 				}
 				done(err)

@@ -1,168 +1,290 @@
 package replica
 
 import (
+	"fmt"
+	"maps"
+	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
 )
 
-// stage is the metadata of one epoch. Stage i has epoch i+1.
-type stage struct {
-	placement *ring.Placement
-	fence     uint64
-	copies    bool // gained ranges must be copied before the next stage
-}
-
-// moves returns the stages of a join or a leave, as in cluster/metadata.
-func moves(before, after *ring.Placement) []stage {
-	stages := []stage{
-		{placement: before.Beside(nil)},
-		{placement: before.Beside(after)},
-		{placement: before.Beside(after), fence: 2, copies: true},
-		{placement: after.Beside(before), fence: 2},
-		{placement: after.Beside(nil), fence: 4},
-	}
-	for i := range stages {
-		stages[i].placement.Epoch = uint64(i + 1)
-	}
-	return stages
-}
-
-// settled is how long all nodes must know a stage before the next begins.
-const settled = time.Second
-
-// TestMoves adds and removes nodes, or raises the replication factor, with one to three replicas. Meanwhile clients run
-// QUORUM reads and writes and conditional writes, and nodes crash, pause and lose messages. Acknowledged writes must
-// survive, and conditional writes must be linearizable.
+// TestMoves runs the metadata log, the mover and streams on every node. Operators add, decommission, move, remove and
+// replace nodes, change the replication, and take moves back, also several at once. Clients write, delete, count and
+// compare-and-set meanwhile. Nodes crash, pause and are cut off, most often just after a step of a move or a stream.
+// Nothing acknowledged may be lost or come back, every move must end, and no node may keep rows that are not its own.
 func TestMoves(t *testing.T) {
-	many(t, 12, func(t *testing.T, seed uint64) (got tally) {
-		synctest.Test(t, func(t *testing.T) { got = movesOf(t, seed) })
+	seen := map[string]int{}
+	many(t, 18, func(t *testing.T, seed uint64) (got tally) {
+		synctest.Test(t, func(t *testing.T) { got = movesOf(t, seed, seen) })
 		return got
 	})
+	for _, what := range slices.Sorted(maps.Keys(seen)) {
+		t.Logf("%7d %s", seen[what], what)
+	}
 }
 
-func movesOf(t *testing.T, seed uint64) (got tally) {
-	nodes, rf := 4+int(seed%3), 1+int(seed/3%3)
-	r := newRing(t, seed, nodes, rf)
-	w := r.world
-	random := w.Rand()
-	w.Faults.Drop = random.Float64() * 0.02
-	mover := r.nodes[random.IntN(nodes)].self
-	var others []*ring.Node
-	for _, n := range r.nodes {
-		x := n.self
-		if x == mover {
-			out := *x
-			out.Tokens = nil
-			x = &out
-		}
-		others = append(others, x)
+// changing is a simulated cluster whose ring changes.
+type changing struct {
+	*testRing
+	members []*member
+	dcs     []string
+	tokens  int
+	// newest is the newest state that any node has applied.
+	newest      *metadata.State
+	pipes       []*pipe
+	streamDelay time.Duration
+	// rough says that faults happen. mortal says that one node may still die for good; then every replication in the run
+	// has at least leastCopies, which is 2.
+	rough, mortal bool
+	leastCopies   int
+	seen          map[string]int
+}
+
+func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
+	copies := 1 + int(seed%3)
+	c := &changing{
+		testRing: emptyRing(t, seed, testTable(1, types.TInt)), dcs: []string{"dc1", "dc2"}[:1+seed/3%2], tokens: []int{1, 3, 16}[seed/6%3],
+		seen: seen, leastCopies: 1,
 	}
-	out, in := r.place(ring.New(others), rf), r.placement
-	switch random.IntN(3) {
-	case 0:
-		r.stages = moves(out, in)
-	case 1:
-		r.stages = moves(in, out)
-	case 2:
-		r.stages = moves(in, r.place(in.Topology, rf+1))
+	defer c.close()
+	w, random := c.world, c.world.Rand()
+	if c.mortal = copies > 1 && random.IntN(2) == 0; c.mortal {
+		c.leastCopies = 2
 	}
-	regs := make([]*register, 12)
-	for i := range regs {
-		regs[i] = &register{key: intBytes(100 + i), next: 1}
+	c.streamDelay = []time.Duration{time.Millisecond, 50 * time.Millisecond, 1500 * time.Millisecond}[random.IntN(3)]
+	if c.hintless = random.IntN(2) == 0; c.hintless {
+		c.deletions.Options.GCGraceSeconds = 2
 	}
-	for at := time.Duration(0); at < competing; at += time.Duration(random.IntN(40)) * time.Millisecond {
-		w.After(at, func() {
-			n, x := r.nodes[random.IntN(len(r.nodes))], regs[random.IntN(len(regs))]
-			switch {
-			case !n.host.Up():
-			case random.IntN(2) == 0 && !x.writing:
-				n.write(x, &got)
-			default:
-				n.read(x, &got)
-			}
-		})
+	c.found(copies)
+	load := c.load(&got)
+	history := c.compete([][]byte{intBytes(0), intBytes(1), intBytes(2), intBytes(3), intBytes(4), intBytes(5)}, &got)
+	for at := 2 * time.Second; at < competing*3/4; at += time.Duration(random.IntN(4000)) * time.Millisecond {
+		w.After(at, c.operate)
 	}
-	history := r.compete([][]byte{intBytes(0), intBytes(1), intBytes(2), intBytes(3), intBytes(4)}, &got)
-	w.After(time.Duration(random.IntN(5000))*time.Millisecond, func() { r.move(0, w.Now()) })
-	r.trouble(competing)
-	r.run(competing)
-	w.Heal()
-	w.Faults.Drop = 0
-	r.fault(2, nil)
-	r.run(30 * time.Second)
-	if last := len(r.stages) - 1; slices.ContainsFunc(r.nodes, func(n *node) bool { return n.stage != last }) {
-		t.Errorf("seed %d: the move is stuck", seed)
+	c.rough, w.Faults.Drop = true, random.Float64()*0.02
+	w.After(0, c.disturb) // so that replicas differ when the first move begins
+	c.run(competing)
+	c.rough, w.Faults.Drop, c.streamDelay = false, 0, time.Millisecond
+	c.run(longestFault)
+	if !c.until(5*time.Minute, c.atRest) {
+		t.Errorf("stuck: %+v", c.newest.Motion)
+		return got
 	}
-	r.close()
-	synctest.Wait()
-	got.trace = w.Trace()
+	load.check()
 	if err := history.Check(30 * time.Second); err != nil {
-		t.Errorf("seed %d: %v", seed, err)
+		t.Error(err)
 	}
+	got.trace = w.Trace()
 	return got
 }
 
-// move advances to the next stage once all live nodes have known the current one long enough and have copied their new
-// ranges.
-func (r *testRing) move(at int, since time.Time) {
-	w := r.world
-	s := &r.stages[at]
-	known := true
-	for _, n := range r.nodes {
-		if !n.host.Up() {
-			continue
-		}
-		if n.stage < at {
-			known = false
-			if w.Rand().IntN(3) == 0 {
-				n.stage = at
-			}
-		}
-	}
-	if !known {
-		since = w.Now()
-	}
-	ready := known && w.Now().Sub(since) >= settled
-	if ready && s.copies {
-		for _, n := range r.nodes {
-			if !n.copied && slices.ContainsFunc(s.placement.Gains(), func(g ring.Gain) bool { return g.Node.ID == n.self.ID }) {
-				ready = false
-				if n.host.Up() && !n.copying {
-					n.copyGains(s.placement)
-					break // one goroutine per event keeps the run deterministic
-				}
-			}
-		}
-	}
-	if ready && at < len(r.stages)-1 {
-		at++
-		w.Note("stage %d", at)
-	}
-	w.After(100*time.Millisecond, func() { r.move(at, since) })
+func (c *changing) until(limit time.Duration, done func() bool) bool {
+	return c.world.RunUntil(limit, func() bool {
+		synctest.Wait()
+		return done()
+	})
 }
 
-// copyGains copies what a node gains, as cluster.mover does.
-func (n *node) copyGains(p *ring.Placement) {
-	n.copying = true
-	life := n.life
-	go func() {
-		ok := true
-		for _, g := range p.Gains() {
-			if ok && g.Node.ID == n.self.ID {
-				err := n.coord.Fetch(life, n.ring.table, &g, false, func(int) {})
-				ok = err == nil
-			}
+// found starts the first nodes and creates the keyspace.
+func (c *changing) found(copies int) {
+	for i := range max(3+c.world.Rand().IntN(3), 3*len(c.dcs)) {
+		c.add(c.dcs[i%len(c.dcs)], netip.AddrPort{})
+	}
+	for _, change := range []schema.Change{c.keyspace(copies, copies), c.someTable(), nil} {
+		if c.run(500 * time.Millisecond); !c.until(time.Minute, c.atRest) {
+			c.t.Fatal("the cluster does not start")
 		}
-		if life.Err() == nil {
-			n.copying, n.copied = false, ok
-			if ok {
-				n.replica.Renew()
-			}
-			n.ring.world.Note("%v has copied: %t", n.host.Addr(), ok)
+		if change != nil {
+			c.alter(c.members[0], change)
 		}
-	}()
+	}
+}
+
+func (c *changing) add(dc string, replace netip.AddrPort) {
+	a := netip.MustParseAddrPort(fmt.Sprintf("127.0.0.%d:7000", len(c.nodes)+1))
+	m := &member{node: &node{ring: c.testRing, host: c.world.AddHost(a)}, cluster: c, options: metadata.Options{
+		Path: "metadata.log", Base: schema.NewSnapshot(), Replace: replace, HasData: func() bool { return c.newest.Schema.Keyspaces["ks"] != nil },
+		Self: metadata.Register{
+			Cluster: "c", Partitioner: token.Murmur3{}.Class(), NumTokens: c.tokens, Copies: 3, Node: metadata.NodeRecord{Internode: a, Native: a, DC: dc, Rack: "r"},
+		},
+	}}
+	for _, x := range c.members {
+		m.options.Seeds = append(m.options.Seeds, x.host.Addr())
+	}
+	m.node.member, c.nodes, c.members = m, append(c.nodes, m.node), append(c.members, m)
+	m.boot()
+}
+
+func (c *changing) keyspace(copies ...int) schema.Change {
+	replication := map[string]string{"class": "NetworkTopologyStrategy"}
+	for i, dc := range c.dcs {
+		replication[dc] = fmt.Sprint(copies[i])
+	}
+	return &schema.PutKeyspace{Name: "ks", DurableWrites: true, Replication: replication}
+}
+
+// someTable returns a new table for the log. The engines keep the tables of testRing.
+func (c *changing) someTable() schema.Change {
+	t := testTable(1, types.TInt)
+	t.Name, t.ID, t.NextColumn = fmt.Sprint("t", len(c.nodes), "_", c.newest.Epoch), schema.UUID{9, byte(len(c.nodes)), byte(c.newest.Epoch)}, 4
+	t.Options, t.Regular = schema.DefaultOptions(), nil
+	t.Finish()
+	return &schema.PutTable{Table: t}
+}
+
+func (c *changing) alter(by *member, change schema.Change) {
+	by.propose(&metadata.Command{Spread: true, Schema: &metadata.SchemaChange{
+		Base: by.machine.State().Schema.Epoch, Change: schema.AppendChange(nil, change),
+	}}, func(o metadata.Outcome) {
+		if o.Refused != "" && !o.Stale {
+			c.t.Error(o.Refused)
+		}
+	})
+}
+
+// serving returns the nodes that take clients.
+func (c *changing) serving() []*member {
+	return slices.DeleteFunc(slices.Clone(c.members), func(m *member) bool { return !m.host.Up() || m.away })
+}
+
+// operate does what an operator might.
+func (c *changing) operate() {
+	random, serving := c.world.Rand(), c.serving()
+	if len(serving) == 0 {
+		return
+	}
+	m := serving[random.IntN(len(serving))]
+	step := func(s metadata.MoveStep) { m.propose(&metadata.Command{Move: &s}, func(metadata.Outcome) {}) }
+	spare := len(slices.DeleteFunc(serving, func(x *member) bool { return x.departs || x.self.DC != m.self.DC })) > 2
+	switch kind := random.IntN(9); {
+	case kind < 2 && spare && c.mortal && !slices.ContainsFunc(c.members, func(x *member) bool { return x.departs }):
+		c.kill(m, kind == 0)
+	case kind < 3 && spare && (c.mortal || c.leastCopies == 1 || len(c.newest.Topology.Nodes()) > 4):
+		m.departs = true
+		step(metadata.MoveStep{Action: metadata.Leave, Node: m.self.ID})
+	case kind < 5 && c.tokens == 1:
+		step(metadata.MoveStep{Action: metadata.Relocate, Node: m.self.ID, Token: token.Murmur3{}.Random(random)})
+	case kind == 5 && len(c.newest.Moves) > 0 && len(c.newest.Lost) == 0 && (c.mortal || c.leastCopies == 1):
+		step(metadata.MoveStep{Action: metadata.Cancel, Node: c.newest.Moves[0].Node})
+	case kind == 6 || kind == 7:
+		c.alter(m, c.keyspace(c.leastCopies+random.IntN(4-c.leastCopies), c.leastCopies+random.IntN(4-c.leastCopies)))
+	default:
+		if c.alter(m, c.someTable()); len(c.members)-len(c.serving()) < 2 {
+			c.add(m.self.DC, netip.AddrPort{})
+		}
+	}
+}
+
+// kill ends a node for good, and has it replaced or removed.
+func (c *changing) kill(m *member, replace bool) {
+	c.mortal, m.departs, m.gone = false, true, true
+	m.crash()
+	if replace {
+		c.add(m.self.DC, m.host.Addr())
+		return
+	}
+	var remove func()
+	remove = func() {
+		if c.newest.Node(m.self.ID) == nil || c.newest.IsLost(m.self.ID) {
+			return
+		}
+		for _, x := range c.serving() {
+			x.propose(&metadata.Command{Move: &metadata.MoveStep{Action: metadata.Remove, Node: m.self.ID}}, func(metadata.Outcome) {})
+		}
+		c.world.After(2*time.Second, remove)
+	}
+	remove()
+}
+
+// reached notes that a node has applied a state.
+func (c *changing) reached(s *metadata.State, by *member) {
+	old := c.newest
+	if old != nil && s.Epoch <= old.Epoch {
+		return
+	}
+	if c.newest = s; old == nil {
+		return
+	}
+	c.world.Note("epoch %d: lost %v, unclean %v, placed %v", s.Epoch, s.Lost, s.Unclean, s.Placed)
+	for _, m := range s.Moves {
+		if m.Epoch == s.Epoch {
+			c.world.Note("move %d, %s of %v%v: phase %d", m.ID, m.Kind, m.Node, m.Replication, m.Phase)
+			c.point(fmt.Sprint("phase ", m.Phase), by)
+		}
+	}
+	if len(s.Moves) > max(len(old.Moves), 1) {
+		c.seen["moves begun beside another"]++
+	}
+	for _, m := range old.Moves {
+		if s.Move(m.ID) == nil {
+			c.seen[fmt.Sprintf("%s, completed: %t", m.Kind, m.Phase == metadata.Finishing)]++
+			c.point("end of a move", by)
+		}
+	}
+	for _, m := range c.members {
+		if m.self != nil && old.Node(m.self.ID) != nil && s.Node(m.self.ID) == nil {
+			m.departs, m.left = true, true
+		}
+	}
+}
+
+// longestFault is how long a node is down, paused or cut off at most.
+const longestFault = 4 * time.Second
+
+// point is a named moment at a node, after which a fault may follow.
+func (c *changing) point(name string, at *member) {
+	chance := 4
+	if name[0] == 's' { // a stream has many
+		chance = 60
+	}
+	if random := c.world.Rand(); c.rough && random.IntN(chance) == 0 {
+		c.seen["faults after "+name]++
+		c.world.After(time.Duration(random.IntN(3000))*time.Microsecond, []func(){c.disturb, func() { c.hit(at) }}[random.IntN(2)])
+	}
+}
+
+func (c *changing) disturb() { c.hit(c.members[c.world.Rand().IntN(len(c.members))]) }
+
+func (c *changing) hit(m *member) {
+	w := c.world
+	length := time.Duration(w.Rand().Int64N(int64(longestFault - time.Second/10)))
+	switch kind := w.Rand().IntN(3); {
+	case !m.host.Up():
+	case kind == 0:
+		m.crash()
+		w.After(length, func() {
+			m.host.Restart()
+			m.boot()
+		})
+	case kind == 1:
+		m.host.Pause(length)
+	default:
+		w.Partition(m.host)
+		m.cutOff = true
+		w.After(length, func() {
+			w.Heal()
+			for _, x := range c.nodes {
+				x.cutOff = false
+			}
+		})
+	}
+}
+
+// atRest reports whether all moves and cleanups are over, and all nodes know it.
+func (c *changing) atRest() bool {
+	s := c.newest
+	return s.AtRest() && len(s.Unclean) == 0 && !slices.ContainsFunc(c.members, func(m *member) bool {
+		if m.gone || m.left {
+			return m.gone && ring.Has(s.Topology.Nodes(), m.self.ID)
+		}
+		return m.away || m.machine.State().Epoch < s.Epoch
+	})
 }

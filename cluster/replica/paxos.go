@@ -106,10 +106,6 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	return &paxos.Reply{Done: true, State: *s}, err
 }
 
-// Renew refuses all ballots older than now. A node calls it after taking over partitions, because it does not know
-// their earlier ballots.
-func (r *Replica) Renew() { r.acceptor.alone.Store(r.opts.Micros()) }
-
 // Agree runs prepare, propose and commit in one step, for a partition with no other replica. Nodes that join later
 // cannot use older ballots, so they build on this decision.
 func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
@@ -162,12 +158,14 @@ func (a *acceptor) elects(q *paxos.Request) bool {
 	if t == nil {
 		return false
 	}
-	p := a.r.opts.Placement(t)
-	if p == nil {
-		return false
+	// While data move, proposers may be on either side. The fence refuses those that are too far behind.
+	for p := a.r.opts.Placement(t); p != nil; p = p.Other() {
+		replicas, dc := p.Replicas(a.r.opts.Token(q.Key)), a.r.opts.DC
+		if q.Electorate == ring.Elect(replicas, cql.Serial, dc).ID || q.Electorate == ring.Elect(replicas, cql.LocalSerial, dc).ID {
+			return true
+		}
 	}
-	replicas, dc := p.Writers(a.r.opts.Token(q.Key)), a.r.opts.DC
-	return q.Electorate == ring.Elect(replicas, cql.Serial, dc).ID || q.Electorate == ring.Elect(replicas, cql.LocalSerial, dc).ID
+	return false
 }
 
 // load reads a partition's Paxos state and its write timestamp.
@@ -183,20 +181,26 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 	s = &paxos.State{}
 	if it.NextPartition() {
 		if x := it.NextRow(); x != nil {
-			x = x.Clone()
-			value := func(id schema.ColumnID) []byte {
-				c := x.Cell(id)
-				if c == nil {
-					return nil
-				}
-				version = c.Timestamp
-				return c.Value
-			}
-			s.Promised, s.Accepted, s.Committed = ballotOf(value(a.columns.promised)), ballotOf(value(a.columns.accepted)), ballotOf(value(a.columns.committed))
-			s.Proposal, s.Update = value(a.columns.proposal), value(a.columns.update)
+			s, version = a.stateOf(x.Clone())
 		}
 	}
 	return s, version, it.Err()
+}
+
+// stateOf decodes a row of system.paxos. The state shares its memory.
+func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
+	s = &paxos.State{}
+	value := func(id schema.ColumnID) []byte {
+		c := x.Cell(id)
+		if c == nil {
+			return nil
+		}
+		version = c.Timestamp
+		return c.Value
+	}
+	s.Promised, s.Accepted, s.Committed = ballotOf(value(a.columns.promised)), ballotOf(value(a.columns.accepted)), ballotOf(value(a.columns.committed))
+	s.Proposal, s.Update = value(a.columns.proposal), value(a.columns.update)
+	return s, version
 }
 
 // save returns the mutation that stores s. Its timestamp is a version counter, not a time.

@@ -9,7 +9,10 @@ import (
 	"math"
 	"net/netip"
 	"os"
+	"slices"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
@@ -36,10 +39,11 @@ type testRing struct {
 	table     *schema.Table // of registers
 	counters  *schema.Table
 	viewed    *schema.Table // has a materialized view
+	byID      map[schema.UUID]*schema.Table
 	placement *ring.Placement
 	nodes     []*node
-	stages    []stage // of a move; empty for a ring that stays as it is
-	hintless  bool    // nodes keep no hints
+	deletions *schema.Table // its rows come and go
+	hintless  bool          // nodes keep no hints
 }
 
 // node is a simulated node. It persists across restarts.
@@ -50,10 +54,14 @@ type node struct {
 	engine  *storage.Engine
 	coord   *coordinator.Coordinator
 	replica *Replica
-	// stage is the newest stage that the node knows. copying and copied track the copy of its new ranges.
-	stage           int
-	copying, copied bool
-	diedAt          time.Time
+	// member is nil in a ring that does not change.
+	member     *member
+	purgeLimit func(*schema.Table) int64
+	// compactedAt is the engine's clock, in Unix seconds. Its goroutines cannot ask the world's.
+	compactedAt atomic.Int64
+	// cutOff says that the node and the others see each other as down.
+	cutOff bool
+	diedAt time.Time
 	// stale is an outdated placement that the node still uses, or nil.
 	stale *ring.Placement
 	// away says that clients do not know the node yet.
@@ -84,13 +92,18 @@ func newRing(t testing.TB, seed uint64, nodes, rf int) *testRing {
 	return newRingOf(t, seed, nodes, rf, testTable(1, types.TInt))
 }
 
-// newRingOf is newRing with another table of registers.
-func newRingOf(t testing.TB, seed uint64, nodes, rf int, table *schema.Table) *testRing {
-	r := &testRing{t: t, world: simulator.New(seed), table: table, counters: testTable(2, types.TCounter), viewed: viewedTable()}
+func emptyRing(t testing.TB, seed uint64, table *schema.Table) *testRing {
+	r := &testRing{t: t, world: simulator.New(seed), table: table, counters: testTable(2, types.TCounter), viewed: viewedTable(), deletions: testTable(5, types.TInt)}
 	if os.Getenv("HELENUS_LOG") != "" {
 		r.world.Log(func(s string) { t.Log(s) })
 	}
 	r.world.Faults = simulator.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: 2 * time.Millisecond}
+	return r
+}
+
+// newRingOf is newRing with another table of registers.
+func newRingOf(t testing.TB, seed uint64, nodes, rf int, table *schema.Table) *testRing {
+	r := emptyRing(t, seed, table)
 	var members []*ring.Node
 	for i := range nodes {
 		h := r.world.AddHost(netip.MustParseAddrPort(fmt.Sprintf("127.0.0.%d:7000", i+1)))
@@ -121,18 +134,19 @@ func (r *testRing) place(nodes *ring.Topology, rf int) *ring.Placement {
 func (r *testRing) close() {
 	for _, n := range r.nodes {
 		if n.host.Up() {
-			n.end()
-			_ = n.engine.Close()
+			n.halt()
 		}
 	}
 }
 
 // start starts or restarts the node.
 func (n *node) start() {
-	born := n.host.Now() // the engine's own goroutines cannot ask the world's clock
+	n.compactedAt.Store(n.host.Now().Unix())
 	e, err := storage.Open("data", storage.Options{
 		FS: n.host.FS(), Sync: storage.SyncBatch, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
-		Compaction: storage.CompactionOptions{Now: func() time.Time { return born }},
+		Compaction: storage.CompactionOptions{
+			Now: func() time.Time { return time.Unix(n.compactedAt.Load(), 0) }, PurgeLimit: n.purgeLimit, Paused: n.member != nil, Throughput: -1, Concurrent: 1,
+		},
 	})
 	if err == nil {
 		_, err = e.Replay(&schema.Snapshot{ByID: n.ring.tables()})
@@ -158,21 +172,23 @@ func (n *node) start() {
 			n.host.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
 		},
 	})
-	n.replica, n.copying = r, false
-	n.host.Epoch(func() uint64 { return uint64(n.stage + 1) })
+	n.replica = r
 	r.Serve(Peers{
 		Net: n.host, Spawn: func(f func()) { f() },
 		Fence: n.fence,
-		Await: func(epoch uint64, _ time.Time, then func()) {
+		Await: func(epoch uint64, deadline time.Time, then func()) {
+			if n.member != nil {
+				n.member.await(epoch, deadline, then)
+				return
+			}
 			n.stale = nil // a request with a newer epoch makes the node catch up
-			n.stage = max(n.stage, int(epoch)-1)
 			then()
 		},
 		Context: func(time.Time) (context.Context, context.CancelFunc) { return context.WithCancel(context.Background()) },
 	})
 	k, err := hint.New(n.host, hint.Options{
 		FS: n.host.FS(), Dir: "hints", Log: slog.New(slog.DiscardHandler), Find: func(id schema.UUID) (netip.AddrPort, bool, bool) {
-			x := n.ring.nodes[id[0]-1]
+			x := n.ring.nodes[slices.IndexFunc(n.ring.nodes, func(x *node) bool { return x.self.ID == id })]
 			return x.host.Addr(), n.Alive(x.self), true
 		},
 	})
@@ -197,10 +213,10 @@ func (n *node) start() {
 
 // fence returns the oldest epoch that a data request may carry.
 func (n *node) fence() uint64 {
-	if len(n.ring.stages) == 0 {
+	if n.member == nil {
 		return 0
 	}
-	return n.ring.stages[n.stage].fence
+	return n.member.mover.Fence(n.member.machine.State())
 }
 
 // placement returns the placement that the node knows.
@@ -208,8 +224,8 @@ func (n *node) placement() *ring.Placement {
 	if n.stale != nil {
 		return n.stale
 	}
-	if len(n.ring.stages) > 0 {
-		return n.ring.stages[n.stage].placement
+	if n.member != nil {
+		return n.member.placed.Load()
 	}
 	return n.ring.placement
 }
@@ -217,8 +233,17 @@ func (n *node) placement() *ring.Placement {
 func (n *node) crash() {
 	n.diedAt = n.ring.world.Now()
 	n.host.Crash()
-	n.end()
-	_ = n.engine.Close() // the disk was already cloned
+	n.halt()
+}
+
+// halt ends the node's goroutines.
+func (n *node) halt() {
+	if n.end(); n.member != nil {
+		synctest.Wait()
+	}
+	if n.engine != nil {
+		_ = n.engine.Close() // after a crash it writes to a disk that nobody reads
+	}
 }
 
 // keeper is a hint.Keeper as the coordinator sees it.
@@ -239,19 +264,24 @@ var (
 
 func (r *testRing) tables() map[schema.UUID]*schema.Table {
 	all := map[schema.UUID]*schema.Table{}
-	for _, t := range []*schema.Table{r.table, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable} {
+	for _, t := range []*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable} {
 		all[t.ID] = t
 	}
 	return all
 }
 
-func (r *testRing) tableOf(id schema.UUID) *schema.Table { return r.tables()[id] }
+func (r *testRing) tableOf(id schema.UUID) *schema.Table {
+	if r.byID == nil {
+		r.byID = r.tables()
+	}
+	return r.byID[id]
+}
 
 // Alive is a failure detector that takes a second to notice.
 func (n *node) Alive(x *ring.Node) bool {
 	for _, other := range n.ring.nodes {
 		if other.self.ID == x.ID {
-			return other.host.Up() || n.ring.world.Now().Sub(other.diedAt) < time.Second
+			return n.cutOff == other.cutOff && (other.host.Up() || n.ring.world.Now().Sub(other.diedAt) < time.Second)
 		}
 	}
 	return false
@@ -280,7 +310,13 @@ func many(t *testing.T, n uint64, run func(t *testing.T, seed uint64) tally, fai
 	}
 	first, count := simulator.Seeds(n)
 	var total tally
-	for seed := first; seed < first+count; seed++ {
+	seed := first
+	defer func() {
+		if t.Failed() {
+			t.Logf("SIMULATOR_SEED=%d", seed)
+		}
+	}()
+	for ; seed < first+count; seed++ {
 		got := run(t, seed)
 		if seed%5 == 1 {
 			if again := run(t, seed); again != got {
@@ -288,7 +324,7 @@ func many(t *testing.T, n uint64, run func(t *testing.T, seed uint64) tally, fai
 			}
 		}
 		if t.Failed() {
-			t.Fatalf("SIMULATOR_SEED=%d", seed)
+			t.FailNow()
 		}
 		total.writes, total.reads, total.failed = total.writes+got.writes, total.reads+got.reads, total.failed+got.failed
 	}
@@ -405,9 +441,6 @@ func (n *node) write(x *register, got *tally) {
 
 func (n *node) read(x *register, got *tally) {
 	least, written := max(x.acked, x.seen), x.next
-	if len(n.ring.stages) > 0 { // during a move, a failed write may be seen and then disappear
-		least = x.acked
-	}
 	rd := &request.Read{Table: n.ring.table, Keys: [][]byte{x.key}, Now: n.host.Now().Unix()}
 	n.coord.StartRead(context.Background(), n.placement(), rd, cql.Quorum, func(a *answer.Answer, err error) {
 		n.ring.world.Note("read %x: %v", x.key, err)

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/paxos"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
@@ -33,6 +35,15 @@ type Peers struct {
 	Context func(time.Time) (context.Context, context.CancelFunc)
 }
 
+// current returns an error if a request's epoch is outdated. It is checked before the work and again after it: a stream
+// may have taken its copy meanwhile, or a cleanup may have removed rows.
+func (p *Peers) current(q *messaging.Request) error {
+	if q.Epoch < p.Fence() {
+		return coordinator.ErrOutdated
+	}
+	return nil
+}
+
 // Serve answers the requests of other nodes.
 func (r *Replica) Serve(p Peers) {
 	if p.Fence == nil {
@@ -44,11 +55,14 @@ func (r *Replica) Serve(p Peers) {
 				reply = func([]byte, error) {}
 			}
 			p.Await(q.Epoch, q.Deadline, func() {
-				if q.Epoch < p.Fence() {
-					reply(nil, coordinator.ErrOutdated)
+				if err := p.current(q); err != nil {
+					reply(nil, err)
 					return
 				}
-				p.Spawn(func() { reply(f(q)) })
+				p.Spawn(func() {
+					b, err := f(q)
+					reply(b, cmp.Or(err, p.current(q)))
+				})
 			})
 		})
 	}
@@ -111,16 +125,16 @@ func (r *Replica) serveWrite(p Peers) messaging.Handler {
 			reply = func([]byte, error) {}
 		}
 		p.Await(q.Epoch, q.Deadline, func() {
-			if q.Epoch < p.Fence() {
-				reply(nil, coordinator.ErrOutdated)
+			if err := p.current(q); err != nil {
+				reply(nil, err)
 				return
 			}
 			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil {
-				p.Spawn(func() { reply(nil, r.write(q)) })
+				p.Spawn(func() { reply(nil, cmp.Or(r.write(q), p.current(q))) })
 				return
 			}
 			commit, err := r.begin(q.Body)
-			if err != nil || commit.Done() {
+			if err = cmp.Or(err, p.current(q)); err != nil || commit.Done() {
 				reply(nil, err)
 				return
 			}
@@ -176,6 +190,10 @@ func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 	}
 	if len(kept) == 0 {
 		return nil, nil
+	}
+	if p := r.opts.Placement(kept[0].Table); p != nil && !ring.Has(p.Writers(kept[0].Token), r.opts.Host) {
+		// The range has moved since. A stored batch is replayed to its present replicas.
+		return nil, r.KeepBatch(r.opts.NewID(), request.EncodeMutations(nil, kept))
 	}
 	return nil, r.Apply(kept)
 }

@@ -25,20 +25,15 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 			here = append(here, m)
 			return
 		}
-		i := slices.IndexFunc(parcels, func(p parcel) bool { return p.to == to })
+		i := slices.IndexFunc(parcels, func(p parcel) bool { return p.to.ID == to.ID })
 		if i < 0 {
 			i, parcels = len(parcels), append(parcels, parcel{to: to})
 		}
 		parcels[i].changes = append(parcels[i].changes, m)
 	}
 	for _, m := range changes {
-		to := r.partner(m.Table, base, m.Token)
-		if to == nil { // this node is not a base replica; the replicas update the views
-			continue
-		}
-		send(to, m)
-		for _, n := range r.opts.Placement(m.Table).Pending(m.Token) {
-			send(n, m)
+		for _, to := range r.targets(m.Table, base, m.Token) {
+			send(to, m)
 		}
 	}
 	if len(parcels) == 0 {
@@ -60,14 +55,25 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 	}
 }
 
+// targets returns the view replicas that this node sends an update to. While data move, nodes may disagree on their
+// partners. So each base replica that has the old rows sends to all view replicas.
+func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node {
+	switch p := r.opts.Placement(view); {
+	case p == nil:
+	case p.Other() == nil:
+		if n := r.partner(p, base, of); n != nil {
+			return []*ring.Node{n}
+		}
+	case ring.Has(p.Complete(base), r.opts.Host):
+		return p.Writers(of)
+	}
+	return nil
+}
+
 // partner returns the view replica that this base replica updates, or nil if this node is no base replica. A node that
 // is in both lists is its own partner. The remaining base and view replicas are paired by position.
 // NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
-func (r *Replica) partner(view *schema.Table, base, of token.Token) *ring.Node {
-	p := r.opts.Placement(view)
-	if p == nil {
-		return nil
-	}
+func (r *Replica) partner(p *ring.Placement, base, of token.Token) *ring.Node {
 	near := func(list []*ring.Node) (out []*ring.Node) {
 		for _, n := range list {
 			if p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC {
@@ -79,7 +85,7 @@ func (r *Replica) partner(view *schema.Table, base, of token.Token) *ring.Node {
 	bases, views := near(p.Replicas(base)), near(p.Replicas(of))
 	at, i := -1, 0
 	for _, n := range bases {
-		both := contains(views, n)
+		both := ring.Has(views, n.ID)
 		switch {
 		case n.ID != r.opts.Host:
 		case both:
@@ -95,7 +101,7 @@ func (r *Replica) partner(view *schema.Table, base, of token.Token) *ring.Node {
 		if at < 0 {
 			return nil
 		}
-		if !contains(bases, n) {
+		if !ring.Has(bases, n.ID) {
 			if at == 0 {
 				return n
 			}
@@ -103,8 +109,4 @@ func (r *Replica) partner(view *schema.Table, base, of token.Token) *ring.Node {
 		}
 	}
 	return nil
-}
-
-func contains(list []*ring.Node, n *ring.Node) bool {
-	return slices.ContainsFunc(list, func(x *ring.Node) bool { return x.ID == n.ID })
 }

@@ -91,7 +91,7 @@ func TestCounters(t *testing.T) {
 // total reads a counter.
 func (n *node) total(key []byte, cl cql.Consistency, done func(int64, error)) {
 	rd := &request.Read{Table: n.ring.counters, Keys: [][]byte{key}, Now: n.host.Now().Unix()}
-	n.coord.StartRead(n.life, n.ring.placement, rd, cl, func(a *answer.Answer, err error) {
+	n.coord.StartRead(n.life, n.placement(), rd, cl, func(a *answer.Answer, err error) {
 		v := int64(0)
 		if err == nil && len(a.Partitions) > 0 && len(a.Partitions[0].Items) > 0 {
 			v = row.CounterTotal(a.Partitions[0].Items[0].Row.Cells[0].Value)

@@ -69,28 +69,15 @@ func (p *Placement) Sufficient(c cql.Consistency, dc string, replicas []*Node, a
 	return short(c, p.BlockFor(c, dc), count(replicas, alive))
 }
 
-// PendingFor returns the extra answers that a write needs: one for each pending replica that counts for the level.
-// Reads then find the write under both placements. Source: ConsistencyLevel.blockForWrite.
-func PendingFor(c cql.Consistency, dc string, pending []*Node) int {
-	switch {
-	case c == cql.Any:
-		return 0
-	case c.IsLocal():
-		return count(pending, func(n *Node) bool { return n.DC == dc })
-	}
-	return len(pending)
-}
-
 // SufficientToWrite is Sufficient for a write of tok, which pending replicas must acknowledge too.
 func (p *Placement) SufficientToWrite(c cql.Consistency, dc string, tok token.Token, alive func(*Node) bool) *cql.Error {
 	if err := p.Sufficient(c, dc, p.Replicas(tok), alive); err != nil || p.other == nil {
 		return err
 	}
-	pending := p.Pending(tok)
-	need := PendingFor(c, dc, pending)
-	live := count(pending, func(n *Node) bool { return (!c.IsLocal() || n.DC == dc) && alive(n) })
-	if live < need {
-		return cql.UnavailableError(c, "", p.BlockFor(c, dc)+need, count(p.Replicas(tok), alive)+live)
+	for _, q := range p.OtherQuotas(c, dc, tok) {
+		if err := short(c, q.Need, count(q.Among, alive)); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -44,7 +44,11 @@ type owner struct {
 // with the smaller id has it, so that all observers agree.
 func New(nodes []*Node) *Topology {
 	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}}
-	seen := map[[2]string]bool{}
+	seen, tokens := map[[2]string]bool{}, 0
+	for _, n := range nodes {
+		tokens += len(n.Tokens)
+	}
+	t.ring = make([]owner, 0, tokens)
 	for _, n := range nodes {
 		if len(n.Tokens) == 0 {
 			continue

@@ -1,12 +1,12 @@
 package ring
 
 import (
+	"encoding/binary"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
@@ -104,49 +104,9 @@ type Placement struct {
 	spans    []Span
 	sets     [][]*Node // the different lists among replicas
 	other    *Placement
-	gone     schema.UUID // a dead node that gets no writes, although the other placement lists it
-}
-
-// Beside returns a copy of p for use during a move. Reads use p; writes go to the replicas of both p and other.
-func (p *Placement) Beside(other *Placement) *Placement {
-	q := *p
-	q.other = other
-	return &q
-}
-
-// Without returns a copy of p that never treats the dead node as a pending replica.
-func (p *Placement) Without(dead schema.UUID) *Placement {
-	q := *p
-	q.gone = dead
-	return &q
-}
-
-// Pending returns the nodes that replicate tok only in the other placement. They receive its writes too. It returns nil
-// outside a move.
-func (p *Placement) Pending(tok token.Token) []*Node {
-	if p.other == nil {
-		return nil
-	}
-	return slices.DeleteFunc(without(p.other.Replicas(tok), p.Replicas(tok)), func(n *Node) bool { return n.ID == p.gone })
-}
-
-// Writers returns all nodes that receive writes for tok. Outside a move the slice is shared.
-func (p *Placement) Writers(tok token.Token) []*Node {
-	more := p.Pending(tok)
-	if len(more) == 0 {
-		return p.Replicas(tok)
-	}
-	return append(slices.Clone(p.Replicas(tok)), more...)
-}
-
-// without returns the nodes of list that are not in others.
-func without(list, others []*Node) (out []*Node) {
-	for _, n := range list {
-		if !slices.ContainsFunc(others, func(x *Node) bool { return x.ID == n.ID }) {
-			out = append(out, n)
-		}
-	}
-	return out
+	lost     []*Node // see Beside
+	// Switched lists the ranges that are moving and whose reads use the new replicas already.
+	Switched []token.Range
 }
 
 // NewPlacement computes the replicas of every range. self is the node of a LocalStrategy.
@@ -157,14 +117,12 @@ func NewPlacement(t *Topology, s *Strategy, self *Node) *Placement {
 		p.replicas = [][]*Node{{self}}
 	case s.Kind == Everywhere:
 		p.replicas = [][]*Node{t.nodes}
+	case s.Kind == NetworkTopology:
+		p.replicas = networkTopology(t, s.PerDC)
 	default:
 		p.replicas = make([][]*Node, len(t.ring))
 		for i := range t.ring {
-			if s.Kind == Simple {
-				p.replicas[i] = simple(t, i, s.Factor)
-			} else {
-				p.replicas[i] = networkTopology(t, i, s.PerDC)
-			}
+			p.replicas[i] = simple(t, i, s.Factor)
 		}
 	}
 	p.sets = distinct(p.replicas)
@@ -189,7 +147,7 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 	if sets == 1 {
 		return []Span{{OpenStart: true, OpenEnd: true, Replicas: replicas[0]}}
 	}
-	var out []Span
+	out := make([]Span, 0, len(t.ring)+1)
 	add := func(s Span) {
 		if n := len(out); n > 0 && slices.Equal(out[n-1].Replicas, s.Replicas) {
 			out[n-1].End, out[n-1].OpenEnd = s.End, s.OpenEnd
@@ -210,10 +168,20 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 
 // distinct returns the different replica lists among all, in their order.
 func distinct(all [][]*Node) [][]*Node {
-	var out [][]*Node
+	out := make([][]*Node, 0, len(all))
+	// Lists with one hash take the next free number after it.
+	seen := make(map[uint64]int, len(all))
 	for _, r := range all {
-		if !slices.ContainsFunc(out, func(o []*Node) bool { return slices.Equal(o, r) }) {
+		var hash uint64
+		for _, n := range r {
+			hash = (hash + binary.LittleEndian.Uint64(n.ID[:])) * 0x9e3779b97f4a7c15
+		}
+		for seen[hash] > 0 && !slices.Equal(out[seen[hash]-1], r) {
+			hash++
+		}
+		if seen[hash] == 0 {
 			out = append(out, r)
+			seen[hash] = len(out)
 		}
 	}
 	return out
@@ -238,79 +206,35 @@ func simple(t *Topology, i, n int) []*Node {
 type dcPick struct {
 	left       int // copies still to place
 	repeatable int // how many may share a rack with another
-	racks      map[string]bool
 }
 
-func networkTopology(t *Topology, i int, perDC map[string]int) []*Node {
-	picks := map[string]*dcPick{}
-	for dc, rf := range perDC {
-		nodes, racks := t.sizes[dc], t.racks[dc]
-		if rf <= 0 || nodes == 0 {
-			continue
-		}
-		want := min(rf, nodes)
-		picks[dc] = &dcPick{left: want, repeatable: want - min(racks, want), racks: map[string]bool{}}
+// networkTopology returns the replicas of each entry of the ring.
+func networkTopology(t *Topology, perDC map[string]int) [][]*Node {
+	wanted, total := make([]dcPick, len(t.dcs)), 0
+	for i, dc := range t.dcs {
+		n := min(perDC[dc], t.sizes[dc])
+		wanted[i], total = dcPick{left: n, repeatable: n - min(t.racks[dc], n)}, total+n
 	}
-	var out []*Node
-	open := len(picks)
-	for k := 0; k < len(t.ring) && open > 0; k++ {
-		n := t.ring[(i+k)%len(t.ring)].node
-		p := picks[n.DC]
-		if p == nil || p.left == 0 || slices.Contains(out, n) {
-			continue
-		}
-		if p.racks[n.Rack] {
-			if p.repeatable == 0 {
+	all, memory, picks := make([][]*Node, len(t.ring)), make([]*Node, total*len(t.ring)), slices.Clone(wanted)
+	for i := range all {
+		copy(picks, wanted)
+		out := memory[i*total : i*total : (i+1)*total]
+		for k := 0; k < len(t.ring) && len(out) < total; k++ {
+			n := t.ring[(i+k)%len(t.ring)].node
+			p := &picks[slices.Index(t.dcs, n.DC)]
+			if p.left == 0 || slices.Contains(out, n) {
 				continue
 			}
-			p.repeatable--
-		}
-		p.racks[n.Rack] = true
-		p.left--
-		out = append(out, n)
-		if p.left == 0 {
-			open--
-		}
-	}
-	return out
-}
-
-// Gain is a span that a node replicates only in the other placement.
-type Gain struct {
-	Span // Replicas are those that have it now
-	Node *Node
-	// From are the replicas that lose it to others.
-	From []*Node
-}
-
-// Gains returns the spans that nodes gain when the other placement replaces p.
-func (p *Placement) Gains() (out []Gain) {
-	if p.other == nil {
-		return nil
-	}
-	for _, x := range p.spans {
-		for _, y := range p.other.spans {
-			both, some := overlap(&x, &y)
-			if !some {
-				continue
+			if slices.ContainsFunc(out, func(x *Node) bool { return x.DC == n.DC && x.Rack == n.Rack }) {
+				if p.repeatable == 0 {
+					continue
+				}
+				p.repeatable--
 			}
-			lost := without(x.Replicas, y.Replicas)
-			for _, n := range without(y.Replicas, x.Replicas) {
-				out = append(out, Gain{both, n, lost})
-			}
+			p.left--
+			out = append(out, n)
 		}
+		all[i] = slices.Clip(out)
 	}
-	return out
-}
-
-// overlap returns the intersection of two spans, with the replicas of x.
-func overlap(x, y *Span) (out Span, some bool) {
-	out = *x
-	if !y.OpenStart && (out.OpenStart || out.Start.Less(y.Start)) {
-		out.Start, out.OpenStart = y.Start, false
-	}
-	if !y.OpenEnd && (out.OpenEnd || y.End.Less(out.End)) {
-		out.End, out.OpenEnd = y.End, false
-	}
-	return out, out.OpenStart || out.OpenEnd || out.Start.Less(out.End)
+	return all
 }

@@ -13,6 +13,7 @@ type Ring interface {
 	Outbound() []Internode
 	Inbound() []Internode
 	PendingHints() []PendingHints
+	Streams() []Stream
 	// Latencies returns how long requests on each table took.
 	Latencies() []TableLatencies
 	// Estimates returns the size of each table in this node's primary ranges.

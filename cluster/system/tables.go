@@ -124,6 +124,7 @@ var makers = map[string]func(Source, func(record)){
 	"system_views.gossip_info":               gossipInfo,
 	"system_views.internode_inbound":         internode(Source.Inbound),
 	"system_views.internode_outbound":        internode(Source.Outbound),
+	"system_views.streaming":                 streaming,
 	"system_views.pending_hints":             pendingHints,
 	"system_views.local_read_latency":        latencies(func(t *TableLatencies) *Latency { return &t.LocalRead }),
 	"system_views.local_scan_latency":        latencies(func(t *TableLatencies) *Latency { return &t.LocalScan }),

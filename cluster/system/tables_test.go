@@ -73,6 +73,7 @@ func (node) Outbound() []Internode {
 	return []Internode{{Peer: netip.MustParseAddrPort("127.0.0.2:7000"), DataCenter: "d", Rack: "r", Figures: map[string]int64{"sent_count": 1}}}
 }
 func (n node) Inbound() []Internode       { return n.Outbound() }
+func (node) Streams() []Stream            { return []Stream{{ID: schema.UUID{1, 6: 0x10}, Ended: true}} }
 func (node) PendingHints() []PendingHints { return []PendingHints{{Host: schema.UUID{1}, Files: 1}} }
 func (node) Estimates() []Estimate {
 	return []Estimate{{Keyspace: "ks", Table: "t", Kind: "primary", Start: "1", End: "2"}, {Keyspace: "ks", Table: "t", Kind: "local_primary", Start: "1", End: "2"}}
@@ -156,7 +157,7 @@ func TestEveryTable(t *testing.T) {
 			}
 		}
 	}
-	if filled != 48 {
+	if filled != 49 {
 		t.Errorf("%d tables have rows", filled)
 	}
 }

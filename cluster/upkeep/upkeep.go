@@ -41,9 +41,7 @@ type Options struct {
 	// Repair starts to repair a part and calls done on the Env's goroutine. It yields to client traffic unless late is
 	// set.
 	Repair func(ctx context.Context, p Part, late bool, done func(error))
-	// Keep persists the start time of a successful repair.
-	Keep func(p Part, begun time.Time, every time.Duration)
-	Log  *slog.Logger
+	Log    *slog.Logger
 }
 
 // State is the repair status of a part.
@@ -229,6 +227,5 @@ func (s *Scheduler) begin(p *part, now time.Time, late bool) {
 			return
 		}
 		p.Last, p.warned = now, false
-		s.opts.Keep(p.Part, now, p.Every)
 	})
 }

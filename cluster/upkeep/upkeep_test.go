@@ -171,12 +171,12 @@ func (n *testNode) start() {
 					r.cameRound(p, begun)
 					r.last[p] = begun
 					r.repairs++
+					n.kept[p] = begun
 					done(nil)
 				}
 			}
 			step()
 		},
-		Keep: func(p Part, begun time.Time, _ time.Duration) { n.kept[p] = begun },
 	}, maps.Clone(n.kept), false)
 	n.s.Start()
 }
@@ -189,7 +189,7 @@ func TestPause(t *testing.T) {
 	begun, running := 0, false
 	s := New(h, Options{
 		Log: slog.New(slog.DiscardHandler), Parts: func() map[Part]time.Duration { return map[Part]time.Duration{p: every} },
-		Ready: func(Part) bool { return true }, Keep: func(Part, time.Time, time.Duration) {},
+		Ready: func(Part) bool { return true },
 		Repair: func(ctx context.Context, _ Part, _ bool, done func(error)) {
 			begun, running = begun+1, true
 			var wait func()

@@ -93,6 +93,7 @@ var propertySettings = map[string]string{
 	"cassandra.storage_port":               "storage_port",
 	"cassandra.partitioner":                "partitioner",
 	"cassandra.initial_token":              "initial_token",
+	"cassandra.join_ring":                  "join_ring",
 	"cassandra.auto_bootstrap":             "auto_bootstrap",
 	"cassandra.replace_address":            "replace_address_first_boot",
 	"cassandra.replace_address_first_boot": "replace_address_first_boot",
@@ -101,7 +102,7 @@ var propertySettings = map[string]string{
 // propertyRefusals are system properties for unsupported features, which must not be ignored. Each maps to its one
 // harmless value.
 var propertyRefusals = map[string]string{
-	"cassandra.join_ring": "true", "cassandra.write_survey": "false",
+	"cassandra.write_survey":           "false",
 	"cassandra.start_native_transport": "true",
 }
 

@@ -35,7 +35,7 @@ func TestNames(t *testing.T) {
 		{"nodetool", "help", 0, "usage: nodetool"},
 		{"cassandra", "-v", 0, "5.0.6\n"},
 		{"cassandra", "-x", exitUsage, "unknown shorthand flag"},
-		{"cassandra", "-f -Dcassandra.join_ring=false", exitUsage, "-Dcassandra.join_ring=false is not supported"},
+		{"cassandra", "-f -Dcassandra.write_survey=true", exitUsage, "-Dcassandra.write_survey=true is not supported"},
 		{"cassandra", "-f -Dcassandra.settings.commitlog_sync=never", exitConfig, "-Dcassandra.settings.commitlog_sync"},
 		{"cassandra", "-f -Dcassandra.config=file:///nowhere/c.yaml", exitConfig, "/nowhere/c.yaml"},
 		{"docker-entrypoint.sh", "nodetool help", 0, "usage: nodetool"},

@@ -43,7 +43,17 @@ var settingOf = map[string]string{
 // envPrefix begins the environment variables: HELENUS_DATA_DIR is --data-dir.
 const envPrefix = "HELENUS_"
 
-func startCommand() *cobra.Command { return nodeCommand(new(startFlags)) }
+func startCommand() *cobra.Command {
+	f := new(startFlags)
+	cmd := nodeCommand(f)
+	// Runbooks for Cassandra replace a node in this way. Without the property it would join as one more node.
+	for _, p := range extraProperties() {
+		if name, value, _ := strings.Cut(p, "="); strings.HasPrefix(name, "cassandra.replace_address") && propertySettings[name] != "" {
+			f.properties = append(f.properties, property{name, propertySettings[name], value})
+		}
+	}
+	return cmd
+}
 
 // nodeCommand returns the command that starts a node. Its flags are parsed into f.
 func nodeCommand(f *startFlags) *cobra.Command {

@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -171,6 +172,10 @@ func asNobody(t *testing.T, cmd *exec.Cmd, dir string) {
 
 // TestClosedTerminal checks that SIGHUP ends a node as SIGTERM does, and leaves one alone that nohup started.
 func TestClosedTerminal(t *testing.T) {
+	// If the tests run under nohup, the node would inherit that. A handler is not inherited.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	n := start(t, command(t, "start", "--port", "0", "--admin-port", "0"))
 	if err := n.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)

@@ -35,6 +35,7 @@ var (
 	skip    = flag.Bool("no-cassandra", false, "do not measure Cassandra")
 	rows    = flag.Int("rows", 100_000, "number of rows to write and read")
 	ring    = flag.Bool("ring", false, "measure clusters of three nodes")
+	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
 	memtable = flag.Int("memtable", 0, "memory for memtables in MiB, for both servers; 0 means their defaults")
@@ -90,6 +91,9 @@ func run(bin string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	if *grow > 0 {
+		return runGrow(bin)
+	}
 	if *ring {
 		return runRings(bin, dir)
 	}

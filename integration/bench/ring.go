@@ -35,7 +35,7 @@ func runRings(bin, dir string) error {
 		return err
 	}
 	targets := []*target{helenus}
-	cassandra, err := launchCassandraRing()
+	cassandra, err := launchCassandraRing("")
 	if cassandra != nil {
 		defer cassandra.stop()
 	}
@@ -73,6 +73,12 @@ func runRings(bin, dir string) error {
 
 // replicate creates the load's keyspace with a replica on each node.
 func (t *target) replicate() error {
+	return t.session(func(s *gocql.Session) error {
+		return s.Query("CREATE KEYSPACE " + keyspace + " WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}").Exec()
+	})
+}
+
+func (t *target) session(use func(*gocql.Session) error) error {
 	host, port, err := net.SplitHostPort(t.addr)
 	if err != nil {
 		return err
@@ -87,28 +93,18 @@ func (t *target) replicate() error {
 		return err
 	}
 	defer s.Close()
-	return s.Query("CREATE KEYSPACE " + keyspace + " WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}").Exec()
+	return use(s)
 }
 
 // launchCassandraRing starts three nodes one after the other, as Cassandra requires. They do not bootstrap: there is no
 // data yet, and a node refuses to bootstrap until it has heard that the one before it has finished. The caller must
 // stop the target unless it is nil, even after an error.
-func launchCassandraRing() (*target, error) {
+func launchCassandraRing(yaml string) (*target, error) {
 	if *skip {
 		return nil, errors.New("left out")
 	}
-	script, err := filepath.Abs(filepath.Join("oracle", "cassandra"))
-	if err != nil {
-		return nil, err
-	}
-	call := func(i int, verb string) (string, error) {
-		cmd := exec.Command(script, verb)
-		cmd.Env = append(os.Environ(), "JUDGE_HEAP=2048M", fmt.Sprint("JUDGE_HOST=127.0.8.", 10+i), "JUDGE_SEED=127.0.8.10", "JUDGE_YAML=auto_bootstrap: false")
-		out, err := cmd.Output()
-		if e, ok := errors.AsType[*exec.ExitError](err); ok {
-			return "", errors.New(strings.TrimSpace(string(e.Stderr)))
-		}
-		return strings.TrimSpace(string(out)), err
+	call := func(i int, args ...string) (string, error) {
+		return ringNode(i, "auto_bootstrap: false\n"+yaml, args...)
 	}
 	t := &target{name: "cassandra", got: map[string][]figures{}}
 	t.stop = func() {
@@ -138,4 +134,15 @@ func launchCassandraRing() (*target, error) {
 	}
 	t.idleRSS, err = rss(t.pids)
 	return t, err
+}
+
+// ringNode runs the judge's script for node i of Cassandra's ring.
+func ringNode(i int, yaml string, args ...string) (string, error) {
+	cmd := exec.Command(filepath.Join("oracle", "cassandra"), args...)
+	cmd.Env = append(os.Environ(), "JUDGE_HEAP=2048M", fmt.Sprint("JUDGE_HOST=127.0.8.", 10+i), "JUDGE_SEED=127.0.8.10", "JUDGE_YAML="+yaml)
+	out, err := cmd.Output()
+	if e, ok := errors.AsType[*exec.ExitError](err); ok {
+		return "", errors.New(strings.TrimSpace(string(e.Stderr)))
+	}
+	return strings.TrimSpace(string(out)), err
 }

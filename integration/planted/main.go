@@ -27,6 +27,8 @@ type bug struct {
 const and = "\x00"
 
 const (
+	mover       = "cluster/mover/"
+	shift       = "cluster/ring/shift.go"
 	coordinator = "cluster/coordinator/"
 	replica     = "./cluster/replica"
 	metadata    = "./cluster/metadata"
@@ -64,10 +66,23 @@ var bugs = []bug{
 		"here = append(here, r.batch(ids[i], records[i]))", "_ = i", replica, "TestViews"},
 	{"a row that leaves a view gets no expired row marker there", "storage/materialized/view.go", "at > c.Deleted.Timestamp {", "at < c.Deleted.Timestamp {", replica, "TestViews"},
 	{"two writes to a row compute its view updates at the same time", "storage/views.go", "defer e.lockBases(ms)()", "", "./storage", "TestViewsOfManyWriters"},
-	{"writes go only to the old replicas while data moves", "cluster/ring/strategy.go", "if p.other == nil {\n\t\treturn nil\n\t}\n\treturn slices", "if p != nil {\n\t\treturn nil\n\t}\n\treturn slices", replica, "TestMoves"},
-	{"a write does not wait for pending replicas", coordinator + "acks.go", "more > 0 {", "more > 99 {", replica, "TestMoves"},
-	{"data is copied from a replica that may lack some of it", coordinator + "fetch.go", "for _, n := range g.From {", "for _, n := range g.Replicas {", replica, "TestMoves"},
-	{"requests from nodes with outdated replica sets are accepted", "cluster/replica/serve.go", "if q.Epoch < p.Fence() {\n\t\t\t\treply(nil, coordinator.ErrOutdated)\n\t\t\t\treturn\n\t\t\t}\n\t\t\tif r.engine", "if r.engine", replica, "TestMoves"},
+	{"move: writes go only to the old replicas", shift, "q.other, q.lost = other, lost", "", replica, "TestMoves"},
+	{"move: a write does not wait for the new replicas", shift, "c == cql.Any ||", "!c.IsSerial() ||", replica, "TestMoves"},
+	{"move: data come from a replica that may lack some", mover + "data.go", "return losers, nil", "return up[:1], nil", replica, "TestMoves"},
+	{"move: data come from one replica where a majority is needed", mover + "data.go", "return up, nil", "return up[:min(len(up), 1)], nil", replica, "TestMoves"},
+	{"move: copies are dropped before the others have their rows", shift, "return s.New\n", "return gainers\n", replica, "TestMoves"},
+	{"move: reads switch before the data are there", "cluster/metadata/placement.go", "s.IsLost(n.ID) || slices.Contains(m.Ready, n.ID)",
+		"s.IsLost(n.ID) || len(m.Ready) > 0", replica, "TestMoves"},
+	{"move: outdated coordinators are not refused", "cluster/metadata/step.go", "s.Fence = max(s.Fence, m.Epoch)", "", replica, "TestMoves"},
+	{"move: writes leave out old replicas that still answer reads", mover + "mover.go", "p.complete() && fenced(", "p.complete() || fenced(", replica, "TestMoves"},
+	{"move: a late file of a cancelled move arrives after the cleanup", mover + "mover.go", "j.cancel()\n" + and + "j.cancel = m.opts.Work(run, func(err error) {",
+		"j.cancel = nil\n" + and + "j.cancel = m.opts.Work(run, func(err error) {\nif j.step != step {\nreturn\n}", replica, "TestMoves"},
+	{"move: a tombstone is purged while its range is pending", "cluster/upkeep/ledger.go", "if l.copies(p) {", "if p == nil {", replica, "TestMoves"},
+	{"move: a tombstone is purged before all replicas have it", "cluster/upkeep/ledger.go", "!l.ByTime(t)", "l.ByTime(t)", replica, "TestMoves"},
+	{"move: the sender does not flush", "storage/outgoing.go", "e.Flush(ctx, id)", "ctx.Err()", replica, "TestMoves"},
+	{"move: a received file is not synced", "storage/incoming.go", "err = f.Sync()", "", replica, "TestMoves"},
+	{"move: a cancelled move leaves its rows", "cluster/metadata/step.go", "surplus := (*ring.Shift).Gainers", "surplus := (*ring.Shift).Losers", replica, "TestMoves"},
+	{"move: two moves change the same range", "cluster/metadata/step.go", "if !next.independent() {", "if next.Moves == nil {", replica, "TestMoves"},
 	{"a repair ignores deletions", "storage/answer/element.go", "if r := p.Items[j].Row; r == nil && head ||", "if r := p.Items[j].Row; r == nil && head && len(p.Items) > 99 ||", replica, "TestRepair"},
 	{"a repair skips the end of a large partition", coordinator + "repair.go", "case end.after != nil:\n\t\tr.within", "case end.after != nil && r.within == nil:\n\t\tr.within", replica, "TestRepair"},
 	{"a repair treats a row as equal if each replica has any version of it", coordinator + "repair.go", "return !m[e] })", "return len(m) == 0 })", replica, "TestRepair"},
@@ -79,7 +94,6 @@ var bugs = []bug{
 		"x.Deletion, x.Static = p.Deletion, p.Static", "x.Static = p.Static", replica, "TestRepairOfLoss"},
 	{"after a repair the older version of a cell wins", "storage/row/reconcile.go",
 		"if a.Timestamp > b.Timestamp {", "if a.Timestamp < b.Timestamp {", replica, "TestRepairOfLoss"},
-	{"reads use new copies of a keyspace before they have its rows", "cluster/metadata/spread.go", "return before.Beside(p)", "return p.Beside(before)", "./cluster", "TestSpread"},
 	{"the repair schedule lets a range wait too long", "cluster/upkeep/upkeep.go", "p.Last.Add(p.Every/2)", "p.Last.Add(2*p.Every)", "./cluster/upkeep", "TestUpkeep"},
 	{"a node repairs a range while another node is still repairing it", "cluster/upkeep/upkeep.go",
 		"first := p.since.Add(min(settleTime, p.Every/16))", "first := p.since", "./cluster/upkeep", "TestUpkeep"},

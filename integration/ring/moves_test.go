@@ -1,12 +1,18 @@
 package ring
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
 	osexec "os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,172 +21,365 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// mixed is a load of several kinds on a keyspace, by clients that each have rows of their own.
-type mixed struct {
-	s        *gocql.Session
-	keyspace string
-	stop     atomic.Bool
-	wg       sync.WaitGroup
-
-	mu      sync.Mutex
-	rows    map[int]int // acknowledged, by key
-	applied int         // conditional writes
-	raised  int         // acknowledged increments; unknown counts those that failed
-	unknown int
-	failed  []error
-}
-
-const mixedClients = 3
-
-// begin makes a keyspace with some copies and puts it under load.
-func begin(t *testing.T, s *gocql.Session, copies int) *mixed {
-	m := &mixed{s: s, keyspace: fmt.Sprintf("moves%d", copies), rows: map[int]int{}}
-	ks := m.keyspace
-	exec(t, s, fmt.Sprintf("CREATE KEYSPACE %s WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': %d}", ks, copies),
-		"CREATE TABLE "+ks+".t (k int PRIMARY KEY, v int, w int)", "CREATE INDEX ON "+ks+".t (w)",
-		"CREATE TABLE "+ks+".registers (k int PRIMARY KEY, v int)", "CREATE TABLE "+ks+".counters (k int PRIMARY KEY, v counter)",
-		"INSERT INTO "+ks+".registers (k, v) VALUES (1, 0)")
-	for c := range mixedClients {
-		m.wg.Go(func() {
-			for i := 0; !m.stop.Load(); i++ {
-				m.write(i*mixedClients+c, i)
-			}
-		})
-	}
-	m.wg.Go(m.raise)
-	return m
-}
-
-func (m *mixed) note(err error) bool {
-	if err != nil {
-		m.failed = append(m.failed, err)
-	}
-	return err == nil
-}
-
-func (m *mixed) write(k, v int) {
-	err := m.s.Query("INSERT INTO "+m.keyspace+".t (k, v, w) VALUES (?, ?, ?)", k, v, k%7).Idempotent(true).Exec()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.note(err) {
-		m.rows[k] = v
-	}
-}
-
-// raise raises a register by conditions, and a counter.
-func (m *mixed) raise() {
-	for v := 0; !m.stop.Load(); {
-		var found int
-		applied, err := m.s.Query("UPDATE "+m.keyspace+".registers SET v = ? WHERE k = 1 IF v = ?", v+1, v).ScanCAS(&found)
-		counted := m.s.Query("UPDATE " + m.keyspace + ".counters SET v = v + 1 WHERE k = 1").Exec()
-		m.mu.Lock()
-		switch {
-		case !m.note(err): // it may have been written: look
-		case applied:
-			v++
-			m.applied = v
-		default:
-			v = found
-		}
-		if m.note(counted) {
-			m.raised++
-		} else {
-			m.unknown++
-		}
-		m.mu.Unlock()
-	}
-}
-
-// check compares what is there with what was acknowledged.
-func (m *mixed) check(t *testing.T) {
-	t.Helper()
-	m.stop.Store(true)
-	m.wg.Wait()
-	got, byIndex := map[int]int{}, 0
-	it := m.s.Query("SELECT k, v FROM " + m.keyspace + ".t").PageSize(97).Iter()
-	for k, v := 0, 0; it.Scan(&k, &v); {
-		if _, twice := got[k]; twice {
-			t.Errorf("%s: row %d comes twice", m.keyspace, k)
-		}
-		got[k] = v
-	}
-	if err := it.Close(); err != nil {
-		t.Fatal(err)
-	}
-	for w := range 7 {
-		it := m.s.Query("SELECT k FROM "+m.keyspace+".t WHERE w = ?", w).PageSize(61).Iter()
-		for k := 0; it.Scan(&k); {
-			byIndex++
-		}
-		if err := it.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	lost := 0
-	for k, v := range m.rows {
-		if there, ok := got[k]; !ok || there != v {
-			lost++
-		}
-	}
-	var register, counter int
-	if err := errors.Join(m.s.Query("SELECT v FROM "+m.keyspace+".registers WHERE k = 1").Consistency(gocql.Serial).Scan(&register),
-		m.s.Query("SELECT v FROM "+m.keyspace+".counters WHERE k = 1").Scan(&counter)); err != nil {
-		t.Fatal(err)
-	}
-	if lost > 0 || byIndex != len(got) || register < m.applied || counter < m.raised || counter > m.raised+m.unknown {
-		t.Errorf("%s: %d of %d rows lost; %d found by the index, %d by a scan; the register is %d after %d; the counter %d after %d, %d unknown",
-			m.keyspace, lost, len(m.rows), byIndex, len(got), register, m.applied, counter, m.raised, m.unknown)
-	}
-	t.Logf("%s: %d rows, register %d, counter %d; %d operations failed: %v", m.keyspace, len(m.rows), register, counter, len(m.failed), m.failed[:min(len(m.failed), 3)])
-}
-
-// nodetool runs a verb at a node.
-func nodetool(t *testing.T, r *start.Ring, i int, args ...string) string {
-	t.Helper()
+func tool(args ...string) (string, error) {
 	bin, err := start.Binary()
 	if err != nil {
-		t.Fatal(err)
+		return "", err
 	}
-	out, err := osexec.Command(bin, append([]string{"nodetool", "-h", r.Host(i)}, args...)...).CombinedOutput()
+	out, err := osexec.Command(bin, args...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("nodetool %v: %v, %s", args, err, out)
+		err = fmt.Errorf("%v: %w, %s", args, err, out)
 	}
-	return string(out)
+	return string(out), err
 }
 
-// TestMoves adds nodes to a ring under load, kills one for good and has another take its place, and lets two leave: with one to three copies, an
-// index, conditional writes and counters. Nothing that was acknowledged is lost.
-func TestMoves(t *testing.T) {
-	r := newRing(t)
-	s := connect(t, r)
-	defer s.Close()
-	var loads []*mixed
-	for copies := 1; copies <= 3; copies++ {
-		loads = append(loads, begin(t, s, copies))
+// nodetool runs a verb on a node.
+func nodetool(t *testing.T, r *start.Ring, i int, args ...string) string {
+	t.Helper()
+	out, err := tool(append([]string{"nodetool", "-h", r.Host(i)}, args...)...)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for range 2 {
-		begun := time.Now()
-		if err := r.Add(); err != nil {
-			t.Fatal(err)
+	return out
+}
+
+// elastic is a ring under load whose nodes come and go.
+type elastic struct {
+	*start.Ring
+	t       *testing.T
+	s       *gocql.Session
+	members []int
+	loads   []*mixed
+}
+
+func newElastic(t *testing.T, nodes, tokens int) *elastic {
+	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
+	t.Setenv("HELENUS_NUM_TOKENS", strconv.Itoa(tokens))
+	r, err := start.NewRing(nodes)
+	e := &elastic{Ring: r, t: t, members: []int{0, 1, 2, 3}[:nodes]}
+	e.must(err)
+	t.Cleanup(func() {
+		e.must(r.Stop())
+		for _, i := range e.members {
+			if t.Failed() && r.Nodes[i] != nil {
+				log := r.Nodes[i].Log()
+				t.Logf("node %d:\n%s", i+1, log[max(len(log)-2500, 0):])
+			}
 		}
-		t.Logf("node %d is in the ring after %.1f s", len(r.Nodes), time.Since(begun).Seconds())
+	})
+	e.s = connect(t, r)
+	t.Cleanup(e.s.Close)
+	return e
+}
+
+func (e *elastic) must(err error) {
+	e.t.Helper()
+	if err != nil {
+		e.t.Fatal(err)
 	}
-	if status := nodetool(t, r, 0, "status"); strings.Count(status, "UN") != 5 {
-		t.Errorf("five nodes are up:\n%s", status)
+}
+
+func (e *elastic) try(i int, args ...string) (string, error) {
+	return tool(append([]string{"nodetool", "-h", e.Host(i)}, args...)...)
+}
+
+// await waits until the output of a verb matches a pattern so many times.
+func (e *elastic) await(i int, verb, pattern string, times int) {
+	e.t.Helper()
+	eventually(e.t, func() error {
+		out, err := e.try(i, strings.Fields(verb)...)
+		if err == nil && len(regexp.MustCompile(pattern).FindAllString(out, -1)) != times {
+			err = fmt.Errorf("want %d times %q: %s", times, pattern, out)
+		}
+		return err
+	})
+}
+
+func (e *elastic) onAll(args ...string) {
+	e.t.Helper()
+	for _, i := range e.members {
+		nodetool(e.t, e.Ring, i, args...)
 	}
-	nodetool(t, r, 1, "decommission")
-	loads[0].check(t) // its only copies would go with a node that is killed
-	if err := r.Kill(4); err != nil {
-		t.Fatal(err)
+}
+
+func (e *elastic) add(env ...string) {
+	e.members = append(e.members, len(e.Nodes))
+	e.must(e.Add(env...))
+}
+
+func (e *elastic) kill(i int) {
+	e.must(e.Kill(i))
+	e.members = slices.DeleteFunc(e.members, func(x int) bool { return x == i })
+}
+
+// latencies returns those of the writes since the last call.
+func (e *elastic) latencies() (all []time.Duration) {
+	for _, m := range e.loads {
+		m.locked(func() { all, m.took = append(all, m.took...), nil })
 	}
-	if err := r.Add("HELENUS_REPLACE_ADDRESS_FIRST_BOOT=" + r.Host(4)); err != nil {
-		t.Fatal(err)
+	return all
+}
+
+// checkCopies checks in the SSTables that each acknowledged key is on exactly as many nodes as it should be.
+func (e *elastic) checkCopies(dcs int) {
+	for _, m := range e.loads {
+		var rows map[int]bool
+		m.locked(func() { rows = maps.Clone(m.rows) })
+		eventually(e.t, func() error {
+			e.onAll("flush", m.keyspace, "t")
+			holders := map[string][]int{}
+			for _, i := range e.members {
+				files, _ := filepath.Glob(filepath.Join(e.Dir(i), "data", m.keyspace, "t-*", "*-Data.db"))
+				for _, f := range files {
+					var keys [][]any
+					out, err := tool("sstable", "dump", "-e", f)
+					if err = errors.Join(err, json.Unmarshal([]byte(out), &keys)); err != nil {
+						return err // a compaction has replaced it
+					}
+					for _, k := range keys {
+						holders[fmt.Sprint(k...)] = slices.Compact(append(holders[fmt.Sprint(k...)], i))
+					}
+				}
+			}
+			for k := range rows {
+				if on := holders[strconv.Itoa(k)]; len(on) != min(dcs*m.copies, len(e.members)) {
+					return fmt.Errorf("%s: key %d is on the nodes %v", m.keyspace, k, on)
+				}
+			}
+			return nil
+		})
 	}
-	nodetool(t, r, 3, "decommission")
-	for _, m := range loads[1:] {
-		m.check(t)
+}
+
+// TestMoves takes a ring from 1 to 3, 6 and 2 nodes under load, with one to three copies. With two data centers, the
+// second is added and removed. RING_MATRIX=1 runs all combinations with 1 and 16 tokens at 1,000 writes a second, and
+// allows no error but a timeout; that needs a quiet machine.
+func TestMoves(t *testing.T) {
+	strict := os.Getenv("RING_MATRIX") != ""
+	for _, x := range [][2]int{{2, 16}, {1, 16}, {2, 1}, {1, 1}} {
+		if t.Run(fmt.Sprintf("%d DC, %d tokens", x[0], x[1]), func(t *testing.T) { growAndShrink(t, x[0], x[1], strict) }); !strict {
+			break
+		}
 	}
-	if status := nodetool(t, r, 0, "status"); strings.Count(status, "UN") != 3 || strings.Count(status, "DN") != 0 {
-		t.Errorf("three nodes are left:\n%s", status)
+}
+
+func growAndShrink(t *testing.T, dcs, tokens int, strict bool) {
+	e, rate := newElastic(t, 1, tokens), 100
+	if strict {
+		rate = 334
 	}
+	for copies := 1; copies <= 3; copies++ {
+		if e.loads = append(e.loads, begin(t, e.s, copies, rate)); copies < 3 {
+			e.add()
+		}
+	}
+	for range 3 {
+		e.add([]string{"HELENUS_DC=dc2"}[:dcs-1]...)
+	}
+	for _, m := range e.loads {
+		m.replicate("ALTER", m.copies, m.copies*(dcs-1))
+	}
+	nodetool(t, e.Ring, 5, "rebuild", "datacenter1")
+	if tokens == 1 {
+		nodetool(t, e.Ring, 1, "move", "--", "-42")
+	}
+	e.onAll("cleanup", "system") // it returns when the automatic cleanup is over
+	moving := e.latencies()
+	time.Sleep(time.Duration(rate) * 20 * time.Millisecond)
+	quiet := e.latencies()
+	e.checkCopies(dcs)
+	e.latencies()
+	for _, m := range e.loads {
+		m.replicate("ALTER", m.copies, 0)
+	}
+	for _, i := range []int{3, 4, 5, 0} {
+		nodetool(t, e.Ring, i, "decommission", "-f")
+		e.kill(i)
+	}
+	moving = append(moving, e.latencies()...)
+	for _, m := range e.loads {
+		m.end()
+	}
+	e.checkCopies(1)
+	for _, m := range e.loads {
+		if m.copies > 1 { // before any read repair
+			e.await(1, "repair --full --preview "+m.keyspace+" t", "Previewed data was in sync", 2)
+		}
+		m.check()
+		for _, err := range m.failed {
+			if strict && !strings.Contains(err.Error(), "timed out") {
+				t.Errorf("%s: %v", m.keyspace, err)
+			}
+		}
+	}
+	exec(t, e.s, "DROP KEYSPACE moves1") // the two that are left can still decide
+	p99 := func(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)*99/100] }
+	t.Logf("p99 of %d writes while data move: %v; of %d on the quiet ring of six: %v", len(moving), p99(moving), len(quiet), p99(quiet))
+}
+
+func (e *elastic) throttle(megabits string) {
+	for _, i := range e.members {
+		e.try(i, "setstreamthroughput", megabits) // a node that is down starts with its settings
+	}
+}
+
+// streaming waits for a node that is in the middle of a stream. It returns -1 if done is closed first.
+func (e *elastic) streaming(done <-chan struct{}) int {
+	for {
+		i := e.members[rand.IntN(len(e.members))]
+		if out, _ := e.try(i, "netstats"); regexp.MustCompile(`Already \w+ \d+ files \(\S+\), [1-9]\d* bytes total \(\d?\d\.`).MatchString(out) {
+			return i
+		}
+		select {
+		case <-done:
+			return -1
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+}
+
+// ballast writes data that a throttled stream takes seconds to send.
+func (e *elastic) ballast(keyspace string) {
+	exec(e.t, e.s, "CREATE TABLE "+keyspace+".ballast (k int PRIMARY KEY, v blob)")
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, 20<<10)
+	for k := range 500 {
+		random.Read(value)
+		e.must(persist(e.s.Query("INSERT INTO "+keyspace+".ballast (k, v) VALUES (?, ?)", k, value).Exec))
+	}
+}
+
+// TestChanges adds, decommissions, replaces and removes nodes under load, RING_CHANGES (5) times. In every third change
+// it kills a sender or a receiver in the middle of a stream, and starts it again.
+func TestChanges(t *testing.T) {
+	t.Setenv("HELENUS_STREAM_ENTIRE_SSTABLES", "false") // one throttle is enough then
+	e := newElastic(t, 4, 16)
+	e.loads = []*mixed{begin(t, e.s, 2, 30), begin(t, e.s, 3, 30)}
+	e.ballast("moves3")
+	changes, kills := number(t, "RING_CHANGES", 5), 0
+	for round := range changes {
+		if round%3 == 0 {
+			e.throttle("1")
+		}
+		old, kind := e.members[1+rand.IntN(len(e.members)-1)], []string{"add", "decommission", "add", "replace", "removenode"}[round%5]
+		change, done := e.prepare(kind, old), make(chan struct{})
+		var err error
+		go func() {
+			defer close(done)
+			err = change()
+		}()
+		if round%3 == 0 && e.interrupt(done, kind == "add" || kind == "replace") {
+			kills++
+			if <-done; err != nil { // its own process was killed
+				err = change()
+			}
+		}
+		<-done
+		if e.must(err); kind == "decommission" {
+			e.kill(old)
+		}
+		e.await(0, "status", `(?m)^UN`, len(e.members))
+		e.await(0, "status", `(?m)^[UD][NLJM] `, len(e.members))
+	}
+	for _, m := range e.loads {
+		m.check()
+	}
+	t.Logf("%d changes, %d kills in the middle of a stream", changes, kills)
+}
+
+// prepare returns a function that makes a change. A second call waits for the same change.
+func (e *elastic) prepare(kind string, old int) func() error {
+	var env []string
+	switch id := strings.Fields(nodetool(e.t, e.Ring, old, "info"))[2]; kind {
+	case "decommission":
+		return func() error {
+			if out, err := e.try(old, kind); !strings.Contains(out, "DECOMMISSIONED") {
+				return err
+			}
+			return nil
+		}
+	case "removenode":
+		e.kill(old)
+		e.await(0, "status", `(?m)^DN`, 1)
+		return func() error {
+			_, err := e.try(0, kind, id)
+			if err != nil && strings.Contains(err.Error(), "Host ID not found") { // it went on by itself
+				return nil
+			}
+			return err
+		}
+	case "replace":
+		e.kill(old)
+		env = []string{"JVM_EXTRA_OPTS=-Dcassandra.replace_address_first_boot=" + e.Host(old)}
+	}
+	next := e.Reserve(env...)
+	e.members = append(e.members, next)
+	return func() error { return e.Restart(next) }
+}
+
+// interrupt kills a node in the middle of a stream. It starts the node again, unless that is the one that is joining.
+func (e *elastic) interrupt(done <-chan struct{}, joins bool) (killed bool) {
+	defer e.throttle("0")
+	i := e.streaming(done)
+	switch {
+	case i < 0:
+	case joins && i == len(e.Nodes)-1:
+		e.must(e.KillStarting(i))
+	default:
+		e.must(e.Kill(i))
+		e.must(e.Restart(i))
+	}
+	return i >= 0
+}
+
+// TestWatchMoves checks what operators and drivers see while data move, and cancels a decommission.
+func TestWatchMoves(t *testing.T) {
+	t.Setenv("HELENUS_STREAM_ENTIRE_SSTABLES", "false")
+	e := newElastic(t, 2, 1)
+	exec(t, e.s, "CREATE KEYSPACE watched WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
+	e.ballast("watched")
+	var events record
+	defer listenRaw(t, e.Nodes[0].Address, &events).Close()
+	slowly := func(state string, run func() error, meanwhile func()) error {
+		e.throttle("1")
+		done := make(chan error, 1)
+		go func() { done <- run() }()
+		e.await(0, "status", `(?m)^`+state+` +`+e.Host(2), 1)
+		meanwhile()
+		e.throttle("0")
+		return <-done
+	}
+	verb := func(args ...string) func() error {
+		return func() error {
+			_, err := e.try(2, args...)
+			return err
+		}
+	}
+	join := e.prepare("add", 0)
+	e.must(slowly("UJ", join, func() {
+		e.await(2, "netstats", `(?s)^Mode: JOINING\nBootstrap .*Receiving [1-9]\d* files.* left`, 1)
+		events.expect(t, "a client")
+	}))
+	events.expect(t, "a client", "NEW_NODE "+e.Host(2), "UP "+e.Host(2))
+	s, bytes := one(t, e.Ring, 2), 0
+	defer s.Close()
+	if err := s.Query("SELECT sum(bytes_received) FROM system_views.streaming").Scan(&bytes); err != nil || bytes < 100_000 {
+		t.Errorf("system_views.streaming has %d bytes: %v", bytes, err)
+	}
+	if err := slowly("UL", verb("decommission"), func() { e.must(verb("cancelmove")()) }); err == nil || !strings.Contains(err.Error(), "was cancelled") {
+		t.Errorf("a cancelled decommission: %v", err)
+	}
+	e.must(slowly("UM", verb("move", "42"), func() {}))
+	events.expect(t, "a client", "MOVED_NODE "+e.Host(2))
+	e.must(verb("decommission")())
+	eventually(t, func() error {
+		if err := e.s.Query("SELECT count(k) FROM watched.ballast").Scan(&bytes); err != nil || bytes != 500 {
+			return fmt.Errorf("%d rows: %v", bytes, err)
+		}
+		events.mu.Lock()
+		defer events.mu.Unlock()
+		if !slices.Contains(events.told, "REMOVED_NODE "+e.Host(2)) {
+			return fmt.Errorf("events: %q", events.told)
+		}
+		return nil
+	})
 }

@@ -22,6 +22,8 @@ type Ring struct {
 	net   string // 127.A.B
 	// attached says that the nodes were not started by this package.
 	attached bool
+	// processes holds the *os.Process of each node, also while it starts.
+	processes sync.Map
 }
 
 // rings counts the rings of this process, so that each gets its own addresses.
@@ -70,7 +72,7 @@ func (r *Ring) Host(i int) string { return r.net + "." + strconv.Itoa(i+1) }
 func (r *Ring) Admin(i int) string { return r.Host(i) + ":" + ringAdmin }
 
 func (r *Ring) start(i int) (*Node, error) {
-	work := filepath.Join(r.dir, strconv.Itoa(i+1))
+	work := r.Dir(i)
 	if err := os.MkdirAll(work, 0o755); err != nil {
 		return nil, err
 	}
@@ -96,23 +98,31 @@ func (r *Ring) start(i int) (*Node, error) {
 	if err := n.cmd.Start(); err != nil {
 		return nil, err
 	}
+	r.processes.Store(i, n.cmd.Process)
 	go func() { n.done <- n.cmd.Wait() }()
 	return n, n.await(ready)
 }
 
 // Add starts one more node, which joins the others. env adds environment variables.
-func (r *Ring) Add(env ...string) error {
-	for len(r.env) <= len(r.Nodes) {
-		r.env = append(r.env, nil)
-	}
-	r.env[len(r.Nodes)] = env
-	n, err := r.start(len(r.Nodes))
-	r.Nodes = append(r.Nodes, n)
-	return err
+func (r *Ring) Add(env ...string) error { return r.Restart(r.Reserve(env...)) }
+
+// Reserve returns the number of one more node, which Restart starts.
+func (r *Ring) Reserve(env ...string) int {
+	r.env, r.Nodes = append(r.env, env), append(r.Nodes, nil)
+	return len(r.Nodes) - 1
 }
+
+// Dir returns the working folder of node i. Its data are in the subfolder "data".
+func (r *Ring) Dir(i int) string { return filepath.Join(r.dir, strconv.Itoa(i+1)) }
 
 // Kill kills node i with SIGKILL.
 func (r *Ring) Kill(i int) error { return r.Nodes[i].Kill() }
+
+// KillStarting kills node i while Restart waits for it in another goroutine.
+func (r *Ring) KillStarting(i int) error {
+	p, _ := r.processes.Load(i)
+	return p.(*os.Process).Kill()
+}
 
 // Restart starts node i, which has ended, again with its data.
 func (r *Ring) Restart(i int) (err error) {

@@ -77,8 +77,9 @@ type Read struct {
 	Notes Notebook
 	// Distinct says that only keys and static rows are needed, so one row per partition is enough.
 	Distinct bool
-	// Only restricts the answer of a replica during a repair. AppendRead does not encode it.
-	Only RepairState
+	// ForRepair lifts the limits on tombstones, and Only restricts the answer. AppendRead encodes neither.
+	ForRepair bool
+	Only      RepairState
 }
 
 // RepairState selects data by whether a repair has marked them as present on all replicas.
@@ -139,4 +140,10 @@ type Filter struct {
 	Key    []byte
 	Value  []byte
 	Values [][]byte
+}
+
+// Between returns the keys in a range that does not wrap around. If it starts at the lowest token it includes that one,
+// which an empty key has.
+func Between(r token.Range) KeyRange {
+	return KeyRange{Start: KeyBound{Token: r.Start, Open: r.Start == token.Token{}}, End: KeyBound{Token: r.End, Inclusive: true}}
 }

@@ -38,6 +38,7 @@ type Config struct {
 	ReplaceAddress            string // address of a dead node to replace
 	PhiConvictThreshold       float64
 	Internode                 Internode
+	Streaming                 Streaming
 	DataDir, CommitlogDir     string // CommitlogDir "" means a folder in DataDir
 	Snitch, DC, Rack          string
 	Authenticator             string // class name without package
@@ -117,6 +118,7 @@ func Default() *Config {
 		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: 3, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
 		Internode: Internode{Compression: "dc", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true},
+		Streaming: defaultStreaming,
 		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1", CDC: CDC{BlockWrites: true},
 		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(),
 		CommitlogSync: "periodic", CommitlogSyncPeriod: 10 * time.Second, CommitlogGroupWindow: 10 * time.Millisecond,

@@ -154,7 +154,7 @@ var settings = slices.Concat([]setting{
 	number("snapshot_links_per_second", func(c *Config) *int { return &c.SnapshotLinks }),
 	number("concurrent_materialized_view_builders", func(c *Config) *int { return &c.ViewBuilders }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
-}, internodeSettings, cdcSettings, clientSettings, tableSettings, logSettings, accessSettings(), guardrailSettings(),
+}, internodeSettings, streamingSettings, cdcSettings, clientSettings, tableSettings, logSettings, accessSettings(), guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 

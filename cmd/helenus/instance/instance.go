@@ -182,7 +182,10 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if !f.NoAdmin {
 		r.operator, err = startAdmin(f, r.Node, admin.Options{Extra: r.native.controls.verbs(), Monitor: &r.monitor, Log: r.log})
 	}
-	return err
+	if err != nil || !cfg.Streaming.JoinRing {
+		return err
+	}
+	return r.Node.EnterRing(ctx) // nodetool shows its progress
 }
 
 // Accept begins to serve clients.

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -66,6 +67,13 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
 	o.ViewBuilders, o.Storage.SnapshotLinks = cfg.ViewBuilders, cfg.SnapshotLinks
+	s := &cfg.Streaming
+	o.PurgeByTime, o.Streams = s.TombstoneGC == "timeout", stream.Settings{
+		Throughput: [...]int64{s.Outbound, s.InterDC, s.EntireOutbound, s.EntireInterDC}, NoEntire: !s.Entire, Connections: s.Connections, KeepAlive: s.KeepAlive,
+	}
+	if !s.JoinRing && len(cfg.Seeds) == 0 {
+		return nil, ConfigError{errors.New("join_ring: false needs the seeds of a cluster")}
+	}
 	hints := cfg.Internode.Hints
 	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
 	switch {
@@ -92,7 +100,7 @@ func (f *Options) listenForPeers(cfg *config.Config) (*cluster.PeerOptions, erro
 	p := &cluster.PeerOptions{
 		Dial:            f.Dial,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
-		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair,
+		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
 	}
 	if err := connections(&cfg.Internode, p); err != nil {
 		return nil, ConfigError{err}
@@ -171,6 +179,7 @@ func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions 
 var reachEvents = map[cluster.Reach]wire.Event{
 	cluster.NewNode:     {Type: wire.TopologyChange, Change: wire.NewNode},
 	cluster.RemovedNode: {Type: wire.TopologyChange, Change: wire.RemovedNode},
+	cluster.MovedNode:   {Type: wire.TopologyChange, Change: wire.MovedNode},
 	cluster.NodeUp:      {Type: wire.StatusChange, Change: wire.NodeUp},
 	cluster.NodeDown:    {Type: wire.StatusChange, Change: wire.NodeDown},
 }

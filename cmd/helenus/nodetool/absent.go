@@ -8,12 +8,8 @@ import (
 // absent maps the unsupported verbs of Cassandra's nodetool to the reason, so that users do not suspect a typo. Source:
 // nodetool help of Cassandra 5.0.6.
 var absent = reasons(map[string]string{
-	"a node joins, and goes on with it after a restart, by itself": `bootstrap join`,
-	"tokens of a node do not change while it is in the ring":       `move`,
-	"data are copied as fast as reads allow":                       `getinterdcstreamthroughput getstreamthroughput setinterdcstreamthroughput setstreamthroughput`,
-	"there is no JVM":                                              `sjk invalidatejmxpermissionscache`,
-	"there are no triggers":                                        `reloadtriggers`,
-	"":                                                             `rebuild`,
+	"there is no JVM":       `sjk invalidatejmxpermissionscache`,
+	"there are no triggers": `reloadtriggers`,
 
 	"schema changes are one log, in which no node can fall out of step":                                          `resetlocalschema`,
 	"the ring is one log on all nodes, and gossip has no copy of it that could differ":                           `checktokenmetadata`,

@@ -22,8 +22,8 @@ func TestAbsentVerbs(t *testing.T) {
 			}
 		}
 	}
-	if !strings.Contains(absence("move").Error(), "tokens of a node do not change") {
-		t.Error(absence("move"))
+	if !strings.Contains(absence("sjk").Error(), "no JVM") {
+		t.Error(absence("sjk"))
 	}
 }
 

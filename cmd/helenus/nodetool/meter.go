@@ -12,8 +12,10 @@ func netStats(ctx context.Context, c *call) error {
 	if err != nil || done {
 		return err
 	}
-	c.printf("Mode: %s\nNot sending any streams.\nRead Repair Statistics:\nAttempted: %d\nMismatch (Blocking): %d\nMismatch (Background): %d\n",
-		r.Mode, r.Repairs.Attempted, r.Repairs.Blocking, r.Repairs.Background)
+	c.printf("Mode: %s\n", r.Mode)
+	c.printStreams(r.Streams)
+	c.printf("Read Repair Statistics:\nAttempted: %d\nMismatch (Blocking): %d\nMismatch (Background): %d\n",
+		r.Repairs.Attempted, r.Repairs.Blocking, r.Repairs.Background)
 	c.printf("%-25s%10s%10s%15s%10s\n", "Pool Name", "Active", "Pending", "Completed", "Dropped")
 	for _, m := range r.Messages {
 		c.printf("%-25s%10s%10d%15d%10d\n", m.Kind+" messages", "n/a", m.Pending, m.Completed, m.Dropped)

@@ -2,6 +2,7 @@ package nodetool
 
 import (
 	"context"
+	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 )
@@ -29,4 +30,60 @@ func assassinate(ctx context.Context, c *call) error {
 		return wrongUse("Required parameters are missing: ip_address")
 	}
 	return act(ctx, c, "assassinate", admin.AssassinateArguments{Address: c.params[0]})
+}
+
+func resumeBootstrap(ctx context.Context, c *call) error {
+	if len(c.params) != 1 || c.params[0] != "resume" {
+		return wrongUse("Required parameters are missing: resume")
+	}
+	r, done, err := ask[admin.Nothing, admin.Resumed](ctx, c, "resumebootstrap", admin.Nothing{})
+	switch {
+	case err != nil || done:
+	case r.Resumed:
+		c.printf("Resuming bootstrap\nResume bootstrap complete\n")
+	default:
+		c.printf("Node is already bootstrapped.\n")
+	}
+	return err
+}
+
+func move(ctx context.Context, c *call) error {
+	if len(c.params) != 1 {
+		return wrongUse("Required parameters are missing: new_token")
+	}
+	return act(ctx, c, "move", admin.MoveArguments{Token: c.params[0]})
+}
+
+// optionalParam returns the only parameter, or "" if there is none.
+func (c *call) optionalParam() (string, error) {
+	if len(c.params) > 1 {
+		return "", wrongUse("Found unexpected parameters: [%s]", strings.Join(c.params[1:], ", "))
+	}
+	return strings.Join(c.params, ""), nil
+}
+
+func cancelMove(ctx context.Context, c *call) error {
+	id, err := c.optionalParam()
+	if err != nil {
+		return err
+	}
+	return act(ctx, c, "cancelmove", admin.RemoveArguments{Node: id})
+}
+
+var rebuildOptions = []option{
+	{names: []string{"--exclude-local-dc"}, help: "Copy only from other data centers"},
+	{names: []string{"-ks", "--keyspace"}, value: "specific_keyspace", help: "Rebuild only this keyspace"},
+	{names: []string{"-s", "--sources"}, value: "specific_sources", help: "Copy only from these hosts, separated by commas"},
+	{names: []string{"-ts", "--tokens"}, value: "specific_tokens", help: `Rebuild only these ranges, as "(start,end],(start,end]"`},
+}
+
+func rebuild(ctx context.Context, c *call) error {
+	dc, err := c.optionalParam()
+	if err != nil {
+		return err
+	}
+	return act(ctx, c, "rebuild", admin.RebuildOptions{
+		DataCenter: dc, ExcludeLocalDC: c.has("--exclude-local-dc"), Keyspace: c.value("-ks"), Tokens: c.value("-ts"),
+		Sources: strings.Fields(strings.ReplaceAll(c.value("-s"), ",", " ")),
+	})
 }

@@ -315,6 +315,10 @@ func TestFormats(t *testing.T) {
 			args = append(args, "1", "2", "3")
 		case "setcompactionthreshold":
 			args = append(args, "ks", "t", "2", "4")
+		case "setstreamthroughput", "setinterdcstreamthroughput", "move":
+			args = append(args, "8")
+		case "bootstrap":
+			args = append(args, "resume")
 		case "viewbuildstatus":
 			args = append(args, "ks.v")
 		case "stopdaemon":

@@ -3,6 +3,7 @@ package nodetool
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -18,41 +19,32 @@ var repairOptions = []option{
 	{names: []string{"-dcpar", "--dc-parallel"}, help: "Use -dcpar to repair data centers in parallel"},
 	{names: []string{"-et", "--end-token"}, value: "end_token", help: "Use -et to specify a token at which repair range ends (inclusive)"},
 	{names: []string{"-force", "--force"}, help: "Use -force to filter out down endpoints"},
-	{names: []string{"-full", "--full"}, help: "All data are compared, with this option or without"},
+	{names: []string{"-full", "--full"}, help: "Compare all data, not only the unrepaired"},
 	{names: []string{"-hosts", "--in-hosts"}, value: "specific_host", help: "Use -hosts to repair specific hosts"},
 	{names: []string{"-iuk", "--ignore-unreplicated-keyspaces"}, help: "Pass over keyspaces which are not replicated, otherwise the repair will fail"},
 	{names: []string{"-j", "--job-threads"}, value: "job_threads", help: "Number of tables to repair at a time (default: 1, max: 4)"},
 	{names: []string{"-local", "--in-local-dc"}, help: "Use -local to only repair against nodes in the same datacenter"},
 	{names: []string{"-os", "--optimise-streams"}, help: "A row is sent by one replica only, with this option or without"},
-	{names: []string{"-paxos-only", "--paxos-only"}, help: "Refused"},
-	{names: []string{"-pl", "--pull"}, help: "Refused"},
+	{names: []string{"-paxos-only", "--paxos-only"}, help: "Only finish undecided conditional writes"},
+	{names: []string{"-pl", "--pull"}, help: "Only copy from the other of two --in-hosts to this one"},
 	{names: []string{"-pr", "--partitioner-range"}, help: "Use -pr to repair only the first range returned by the partitioner"},
 	{names: []string{"-prv", "--preview"}, help: "Determine the amount of data to be sent, but don't actually perform repair"},
 	{names: []string{"-seq", "--sequential"}, help: "Use -seq to ask one replica after the other"},
 	{names: []string{"-skip-paxos", "--skip-paxos"}, help: "Conditional writes are left alone, with this option or without"},
 	{names: []string{"-st", "--start-token"}, value: "start_token", help: "Use -st to specify a token at which the repair range starts (exclusive)"},
 	{names: []string{"-tr", "--trace"}, help: "Refused"},
-	{names: []string{"-vd", "--validate"}, help: "Refused"},
-}
-
-// refusedRepairs are the options that a repair cannot honour, and why.
-var refusedRepairs = [][2]string{
-	{"-vd", "--validate compares data that were marked as repaired, and none are marked: --preview compares all"},
-	{"-pl", "--pull is not supported: each replica is sent what it lacks; name those that take part with --in-hosts"},
-	{"-paxos-only", "--paxos-only is not supported: what a conditional write left behind is finished by the next one, or by a read at SERIAL"},
-	{"-tr", "--trace is not supported: the node's log tells what was compared and sent"},
+	{names: []string{"-vd", "--validate"}, help: "Check that all replicas have the repaired data, and change nothing"},
 }
 
 // repair begins a repair and prints its progress until it ends. Source: org.apache.cassandra.tools.RepairRunner.
 func repair(ctx context.Context, c *call) error {
-	for _, r := range refusedRepairs {
-		if c.has(r[0]) {
-			return errors.New(r[1])
-		}
+	if c.has("-tr") {
+		return errors.New("--trace is not supported: the node's log tells what was compared and sent")
 	}
 	o := admin.RepairOptions{
 		PrimaryRange: c.has("-pr"), Start: c.value("-st"), End: c.value("-et"), DataCenters: c.values["-dc"], Hosts: c.values["-hosts"], LocalDC: c.has("-local"),
 		Preview: c.has("-prv"), Force: c.has("-force"), IgnoreUnreplicated: c.has("-iuk"),
+		Full: c.has("-full"), Validate: c.has("-vd"), Pull: c.has("-pl"), PaxosOnly: c.has("-paxos-only"),
 	}
 	switch {
 	case c.has("-seq"):
@@ -118,10 +110,11 @@ var uuidShape = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA
 // repairAdmin lists the repairs that the node leads, or cancels one. Source: org.apache.cassandra.tools.nodetool.RepairAdmin.
 func repairAdmin(ctx context.Context, c *call) error {
 	what := strings.Join(c.params, " ")
-	switch what {
-	case "", "list", "cancel":
-	case "summarize-pending", "summarize-repaired", "cleanup":
-		return errors.New("repair_admin " + what + " is not supported: no data are kept apart as repaired, so each repair compares all")
+	summary := len(c.params) > 0 && (c.params[0] == "summarize-pending" || c.params[0] == "summarize-repaired")
+	switch {
+	case summary, what == "", what == "list", what == "cancel":
+	case what == "cleanup":
+		return errors.New("repair_admin cleanup is not needed: a repair that has failed holds no SSTables")
 	default:
 		return wrongUse("Found unexpected parameters: [%s]", strings.Join(c.params, ", "))
 	}
@@ -131,7 +124,9 @@ func repairAdmin(ctx context.Context, c *call) error {
 	case c.has("-a"):
 		return errors.New("repair_admin list --all is not supported: system_distributed.parent_repair_history has the repairs that have ended")
 	case c.has("-f"), c.has("-v"), c.has("-st"), c.has("-et"):
-		return errors.New("repair_admin " + what + " has no options but --session: it is about repairs that go on at this node")
+		return errors.New("repair_admin " + what + " has no options but --session")
+	case summary:
+		return repairSummary(ctx, c)
 	}
 	if what == "cancel" {
 		if !c.has("-s") {
@@ -196,3 +191,27 @@ func autoRepairStatus(ctx context.Context, c *call) error {
 
 // minute prints milliseconds since 1970.
 func minute(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02 15:04") }
+
+func repairSummary(ctx context.Context, c *call) error {
+	var names admin.Names
+	if len(c.params) > 1 {
+		names.Keyspace, names.Tables = c.params[1], c.params[2:]
+	}
+	r, done, err := ask[admin.Names, admin.RepairSummaries](ctx, c, "repairsummary", names)
+	if err != nil || done {
+		return err
+	}
+	var repaired, pending columns
+	repaired.add("keyspace", "| table", "| min_repaired", "| max_repaired")
+	pending.add("keyspace", "| table", "| total")
+	for _, s := range r.Tables {
+		repaired.add(s.Keyspace, "| "+s.Table, fmt.Sprint("| ", s.Oldest), fmt.Sprint("| ", s.Newest))
+		pending.add(s.Keyspace, "| "+s.Table, fmt.Sprintf("| %s (%d sstables / %d sessions)", size(s.PendingBytes), s.PendingSSTables, s.Sessions))
+	}
+	if c.params[0] == "summarize-pending" {
+		pending.print(c)
+	} else {
+		repaired.print(c)
+	}
+	return nil
+}

@@ -17,6 +17,8 @@ func TestRepair(t *testing.T) {
 			{Keyspace: "ks", Every: 432000, Due: 90000000, Failure: "a replica is down"}, {Keyspace: "ks", Every: 432000, Due: 99000000, Last: 60000},
 			{Keyspace: "a", Start: "1", End: "5", Every: 600, Due: 999000000, Last: 1000, Running: true},
 		}},
+		"repairsummary":       admin.RepairSummaries{Tables: []admin.RepairSummary{{Keyspace: "system_traces", Table: "sessions", Newest: 7}}},
+		"getstreamthroughput": admin.StreamThroughput{BytesPerSecond: new(int64(24 << 20))},
 		"repairs": admin.RepairSessions{Sessions: []admin.RepairSession{
 			{ID: "377ceb10-ffd0-11f1-afa6-75514f51b809", State: "REPAIRING", LastActivity: 3, Coordinator: "127.0.0.1:7000", Participants: []string{"127.0.0.2:7000"}},
 		}},
@@ -24,15 +26,13 @@ func TestRepair(t *testing.T) {
 	const told, progress = "[1970-01-01 00:00:01,500] all is well\n", "\n" + `repairprogress {"id":7,"lines":0}`
 	for _, v := range []struct{ line, out, asked, errs string }{
 		{"repair", told, `repair {}` + progress, ""},
-		{"repair -full -pr -j 2 ks t u", told, `repair {"keyspace":"ks","tables":["t","u"],"primary_range":true,"job_threads":2}` + progress, ""},
+		{"repair -full -pr -j 2 ks t u", told, `repair {"keyspace":"ks","tables":["t","u"],"primary_range":true,"job_threads":2,"full":true}` + progress, ""},
 		{"repair -st 1 -et 5 -seq ks", told, `repair {"keyspace":"ks","start_token":"1","end_token":"5","parallelism":"sequential"}` + progress, ""},
 		{"repair -dc a -dc b -dcpar --force -os --skip-paxos", told, `repair {"data_centers":["a","b"],"parallelism":"dc_parallel","force":true}` + progress, ""},
 		{"repair -hosts 127.0.0.1 -hosts 127.0.0.2 -prv -iuk -local", told,
 			`repair {"hosts":["127.0.0.1","127.0.0.2"],"local_dc":true,"preview":true,"ignore_unreplicated":true}` + progress, ""},
 		{"repair -j x", `nodetool: job_threads: can not convert "x" to a int`, "", ""},
-		{"repair -vd", "", "", "--validate compares data that were marked as repaired"},
-		{"repair --pull ks", "", "", "--pull is not supported"},
-		{"repair -paxos-only", "", "", "--paxos-only is not supported"},
+		{"repair -vd --pull -paxos-only", told, `repair {"validate":true,"pull":true,"paxos_only":true}` + progress, ""},
 		{"repair --trace", "", "", "--trace is not supported"},
 		{"repair_admin", "id                                   | state     | last activity | coordinator     | participants  \n" +
 			"377ceb10-ffd0-11f1-afa6-75514f51b809 | REPAIRING | 3 (s)         | /127.0.0.1:7000 | 127.0.0.2:7000\n", "repairs {}", ""},
@@ -45,9 +45,17 @@ func TestRepair(t *testing.T) {
 		{"repair_admin cancel", "nodetool: Required option '-s' is missing", "", ""},
 		{"repair_admin cancel -s x", "nodetool: Invalid UUID string: x", "", ""},
 		{"repair_admin cancel -s 377ceb10-ffd0-11f1-afa6-75514f51b809", "", `cancelrepair {"session":"377ceb10-ffd0-11f1-afa6-75514f51b809"}`, ""},
-		{"repair_admin summarize-pending", "", "", "no data are kept apart as repaired"},
+		{"repair_admin summarize-pending system_traces", "keyspace      | table    | total                            \n" +
+			"system_traces | sessions | 0 bytes (0 sstables / 0 sessions)\n", `repairsummary {"keyspace":"system_traces"}`, ""},
+		{"repair_admin summarize-repaired", "keyspace      | table    | min_repaired | max_repaired\n" +
+			"system_traces | sessions | 0            | 7           \n", "repairsummary {}", ""},
+		{"getstreamthroughput -d", "Current stream throughput: 201.326592 Mb/s\n", `getstreamthroughput {"inter_dc":false,"entire_sstables":false}`, ""},
+		{"getstreamthroughput", "", `getstreamthroughput {"inter_dc":false,"entire_sstables":false}`, "Use the -d flag"},
+		{"getinterdcstreamthroughput -e", "Current entire SSTable inter-datacenter stream throughput: 24.0 MiB/s\n",
+			`getstreamthroughput {"inter_dc":true,"entire_sstables":true}`, ""},
+		{"setinterdcstreamthroughput 8", "", `setstreamthroughput {"inter_dc":true,"entire_sstables":false,"bytes_per_second":1000000}`, ""},
 		{"repair_admin list --all", "", "", "system_distributed.parent_repair_history has the repairs that have ended"},
-		{"repair_admin cleanup -f", "", "", "no data are kept apart as repaired"},
+		{"repair_admin cleanup -f", "", "", "holds no SSTables"},
 		{"repair_admin nonsense", "nodetool: Found unexpected parameters: [nonsense]", "", ""},
 	} {
 		n.asked = nil

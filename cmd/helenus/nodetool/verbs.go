@@ -80,12 +80,28 @@ var verbs = joined(tuningVerbs, maintenanceVerbs, authCacheVerbs, cidrVerbs, rec
 	},
 	"listpendinghints": {summary: "Print all pending hints that this node has", run: pendingHints},
 	"flush":            {summary: "Flush one or more tables", params: keyspaceTables, run: onTables("flush")},
-	"decommission": {summary: "Decommission the *node I am connecting to*", run: decommission, options: []option{
+	"decommission": {summary: "Decommission the *node I am connecting to*", run: withBar(decommission), options: []option{
 		{names: []string{"-f", "--force"}, help: "Force decommission of this node even when it reduces the number of replicas to below configured RF"},
 	}},
+	"join": {summary: "Join the ring", run: withBar(onNothing("join"))},
+	"bootstrap": {summary: "Monitor/manage node's bootstrap process", params: "resume", run: withBar(resumeBootstrap), options: []option{
+		{names: []string{"-f", "--force"}, help: "Not needed: resuming is always safe"},
+	}},
+	"move":                {summary: "Move node on the token ring to a new token", params: "<new token>", run: withBar(move)},
+	"cancelmove":          {summary: "Take back a node's join, move, decommission or removal, until reads have switched", params: "[<ID>]", run: cancelMove},
+	"rebuild":             {summary: "Rebuild data by copying what is missing from other nodes", params: "[<src-dc-name>]", run: rebuild, options: rebuildOptions},
+	"getstreamthroughput": {summary: "Print the throughput cap for streaming", run: getStreamThroughput(false), options: getStreamOptions},
+	"setstreamthroughput": {
+		summary: "Set the throughput cap for streaming, or 0 to disable throttling", params: "<value_in_mb>", run: setStreamThroughput(false), options: setStreamOptions,
+	},
+	"getinterdcstreamthroughput": {summary: "Print the throughput cap for inter-datacenter streaming", run: getStreamThroughput(true), options: getStreamOptions},
+	"setinterdcstreamthroughput": {
+		summary: "Set the throughput cap for inter-datacenter streaming, or 0 to disable throttling", params: "<value_in_mb>", run: setStreamThroughput(true),
+		options: setStreamOptions,
+	},
 	"removenode": {
 		summary: "Show status of current node removal, force completion of pending removal or remove provided ID",
-		params:  "<status>|<force>|<ID>", run: removeNode,
+		params:  "<status>|<force>|<ID>", run: withBar(removeNode),
 	},
 	"assassinate": {summary: "Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode", params: "<ip_address>", run: assassinate},
 	"drain":       {summary: "Drain the node (stop accepting writes and flush all tables)", run: onNothing("drain")},

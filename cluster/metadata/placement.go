@@ -1,0 +1,167 @@
+package metadata
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// replication returns the replication that a keyspace's data have, which may be older than that in the schema.
+func (s *State) replication(ks *schema.Keyspace) map[string]string {
+	if old, ok := s.Placed[ks.Name]; ok {
+		return old
+	}
+	if ks.Virtual {
+		return map[string]string{"class": "LocalStrategy"}
+	}
+	return ks.Replication
+}
+
+// Placement returns where the rows of a keyspace are. self is the node of a LocalStrategy.
+func (s *State) Placement(ks *schema.Keyspace, self *ring.Node) (*ring.Placement, error) {
+	by, err := ring.ParseStrategy(s.replication(ks))
+	if err != nil {
+		return nil, err
+	}
+	p := ring.NewPlacement(s.Topology, by, self)
+	if by.Kind == ring.Local {
+		return p, nil
+	}
+	lost := slices.DeleteFunc(slices.Clone(s.Topology.Nodes()), func(n *ring.Node) bool { return !s.IsLost(n.ID) })
+	if m := s.moveOfKeyspace(ks.Name); m != nil {
+		to, err := ring.ParseStrategy(m.Replication)
+		if err != nil {
+			return nil, err
+		}
+		other := ring.NewPlacement(s.Topology, to, self)
+		if switched(m) {
+			p, other = other, p
+		}
+		p = p.Beside(other, lost)
+	} else if s.other != nil {
+		p = p.Beside(ring.NewPlacement(s.other, by, self), lost)
+	}
+	if p.Other() != nil && s.find(switched) != nil {
+		before := s.ringOf(s.Topology.Nodes(), func(*Move) bool { return false })
+		for _, x := range ring.Shifts(s.partitioner, ring.NewPlacement(before, by, self), p) {
+			p.Switched = append(p.Switched, x.Range)
+		}
+	}
+	p.Epoch = s.Epoch
+	return p, nil
+}
+
+// Shifts holds the ranges whose replicas change, by keyspace.
+type Shifts map[string][]ring.Shift
+
+// Shifts returns what a move changes.
+func (s *State) Shifts(m *Move) Shifts { return s.shifts(m, switched) }
+
+// shifts returns what a move changes if those other moves are done for which done returns true.
+func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
+	if m.Keyspace != "" {
+		return Shifts{m.Keyspace: s.between(s.Topology, s.Topology, s.Placed[m.Keyspace], m.Replication)}
+	}
+	before := s.ringOf(s.Topology.Nodes(), func(x *Move) bool { return x.ID != m.ID && done(x) })
+	after := s.ringOf(s.Topology.Nodes(), func(x *Move) bool { return x.ID == m.ID || done(x) })
+	out, byReplication := Shifts{}, Shifts{}
+	for name, ks := range s.Schema.Keyspaces {
+		r := s.replication(ks)
+		key := fmt.Sprint(r)
+		if _, known := byReplication[key]; !known {
+			byReplication[key] = s.between(before, after, r, r)
+		}
+		out[name] = byReplication[key]
+	}
+	return out
+}
+
+// between returns the ranges whose replicas differ between two rings, each with its replication.
+func (s *State) between(before, after *ring.Topology, from, to map[string]string) []ring.Shift {
+	x, _ := ring.ParseStrategy(from) // Placement reports a strategy that cannot be parsed
+	y, _ := ring.ParseStrategy(to)
+	if x == nil || y == nil || x.Kind == ring.Local || y.Kind == ring.Local {
+		return nil
+	}
+	return ring.Shifts(s.partitioner, ring.NewPlacement(before, x, nil), ring.NewPlacement(after, y, nil))
+}
+
+// replicates returns the keyspace with tables whose replication a schema change alters, and the new replication.
+func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string) {
+	if put, ok := c.(*schema.PutKeyspace); ok {
+		if ks := s.Schema.Keyspaces[put.Name]; ks != nil && len(ks.Tables) > 0 && !maps.Equal(ks.Replication, put.Replication) {
+			return ks, put.Replication
+		}
+	}
+	return nil, nil
+}
+
+// MustSpread reports whether a schema change alters the replication of data that are moving already. It then waits for
+// its turn, whatever the command says.
+func (s *State) MustSpread(c schema.Change) bool {
+	ks, _ := s.replicates(c)
+	return ks != nil && (s.nodesMove() || s.Placed[ks.Name] != nil)
+}
+
+// ShiftsBy returns the ranges with data that a schema change gives other replicas.
+func (s *State) ShiftsBy(c schema.Change) Shifts {
+	ks, to := s.replicates(c)
+	if ks == nil {
+		return nil
+	}
+	return Shifts{ks.Name: s.between(s.Topology, s.Topology, s.replication(ks), to)}
+}
+
+// Nodes returns the nodes that have a role in any shift, sorted by ID.
+func (all Shifts) Nodes(role func(*ring.Shift) []*ring.Node) (out []*ring.Node) {
+	for _, list := range all {
+		for i := range list {
+			for _, n := range role(&list[i]) {
+				if !ring.Has(out, n.ID) {
+					out = append(out, n)
+				}
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
+	return out
+}
+
+// Awaited returns the nodes that still have to copy data for a move.
+func (s *State) Awaited(m *Move) []*ring.Node {
+	if l := s.lost(m.Node); switched(m) || l != nil && l.Forced {
+		return nil
+	}
+	return slices.DeleteFunc(s.Shifts(m).Nodes((*ring.Shift).Takers), func(n *ring.Node) bool {
+		return s.IsLost(n.ID) || slices.Contains(m.Ready, n.ID)
+	})
+}
+
+// independent reports whether no two moves change the same range, in whatever order they end.
+func (s *State) independent() bool {
+	if len(s.Moves) < 2 {
+		return true
+	}
+	taken := map[string]token.Ranges{}
+	for _, m := range s.Moves {
+		if m.Keyspace != "" && s.nodesMove() {
+			return false
+		}
+		first, last := s.shifts(m, func(*Move) bool { return false }), s.shifts(m, func(*Move) bool { return true })
+		for name := range first {
+			var ranges []token.Range
+			for _, x := range slices.Concat(first[name], last[name]) {
+				ranges = append(ranges, x.Range)
+			}
+			if len(token.Union(s.partitioner, ranges...).Within(taken[name])) > 0 {
+				return false
+			}
+			taken[name] = token.Union(s.partitioner, append(ranges, taken[name]...)...)
+		}
+	}
+	return true
+}

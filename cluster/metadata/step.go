@@ -1,0 +1,315 @@
+package metadata
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// Action is what a MoveStep does.
+type Action string
+
+// The actions, with the fields of MoveStep that each uses.
+const (
+	Enter    Action = "enter"    // Node begins to join, with the tokens that Register asks for
+	Leave    Action = "leave"    // Node begins to leave
+	Relocate Action = "relocate" // Node begins to move to Token
+	Remove   Action = "remove"   // Node is dead; with Force its ranges are not copied
+	Cancel   Action = "cancel"   // the move or removal of Node is taken back
+	Ready    Action = "ready"    // Node has copied its data for Move
+	Advance  Action = "advance"  // Phase of Move is over
+	Cleaned  Action = "cleaned"  // Node has removed the rows that it lost up to Epoch
+)
+
+// MoveStep begins, advances or ends a move. A step that comes twice or late is refused.
+type MoveStep struct {
+	Action   Action      `json:"action"`
+	Node     schema.UUID `json:"node,omitzero"`
+	Register *Register   `json:"register,omitempty"`
+	Token    token.Token `json:"token,omitzero"`
+	Force    bool        `json:"force,omitempty"`
+	Move     uint64      `json:"move,omitempty"`
+	Phase    Phase       `json:"phase,omitempty"`
+	Epoch    uint64      `json:"epoch,omitempty"`
+}
+
+// ErrMoving is why a command has to wait for other moves. Source: StorageService.joinTokenRing.
+var ErrMoving error = &refusal{"Other bootstrapping/leaving/moving nodes detected", true}
+
+// Try returns what would become of a step now. It spares the log the steps that must wait.
+func (s *State) Try(step *MoveStep) Outcome {
+	_, o := s.apply(&Command{Move: step})
+	return o
+}
+
+// Bootstrap adds a node to the directory without tokens. It enters the ring later, by a move.
+type Bootstrap struct {
+	Register
+	// Replaces is a dead node whose tokens it will take.
+	Replaces *schema.UUID `json:"replaces,omitempty"`
+}
+
+func (b *Bootstrap) apply(s *State) error {
+	r := b.Register
+	r.outside = true
+	if b.Replaces == nil || s.Node(b.Node.ID) != nil {
+		return r.apply(s)
+	}
+	old := s.Node(*b.Replaces)
+	switch {
+	case old == nil || len(old.Tokens) == 0 || old.DC != b.Node.DC:
+		return refuse("Cannot replace node %v: it is not in the ring of this data center", *b.Replaces)
+	case s.IsLost(old.ID):
+		return refuse("Cannot replace node %v: it is being removed or replaced. nodetool cancelmove takes that back", old.ID)
+	case old.Internode == b.Node.Internode: // requests for the dead node must not reach the new one
+		s.arrange(edited(s.Topology.Nodes(), old.ID, func(n *ring.Node) { n.Internode, n.Native = netip.AddrPort{}, netip.AddrPort{} }))
+	}
+	s.declare(Lost{Node: old.ID, Successor: b.Node.ID})
+	return r.apply(s)
+}
+
+func (step *MoveStep) apply(s *State) error {
+	if step.Action == Ready || step.Action == Advance {
+		return step.advance(s)
+	}
+	n := s.Node(step.Node)
+	if n == nil {
+		return refuse("node %v is not in the cluster", step.Node)
+	}
+	switch step.Action {
+	case Enter:
+		return s.enter(n, step.Register)
+	case Leave:
+		if err := s.canSpare(n); err != nil {
+			return err
+		}
+		return s.begin(&Move{Kind: Leaving, Node: n.ID, Tokens: []TokenChange{{n.ID, n.Tokens, nil}}})
+	case Relocate:
+		return s.relocate(n, step.Token)
+	case Remove:
+		return s.remove(n, step.Force)
+	case Cancel:
+		return s.takeBack(n)
+	case Cleaned:
+		s.Unclean = slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == n.ID && u.Epoch <= step.Epoch })
+		return nil
+	}
+	return refuse("unknown step %q", step.Action)
+}
+
+func (s *State) enter(n *ring.Node, r *Register) error {
+	if len(n.Tokens) > 0 || r == nil {
+		return refuse("node %v does not wait to enter the ring", n.ID)
+	}
+	if l := s.predecessor(n.ID); l != nil {
+		tokens := s.Node(l.Node).Tokens
+		return s.begin(&Move{Kind: Joining, Node: n.ID, Tokens: []TokenChange{{n.ID, nil, tokens}, {l.Node, tokens, nil}}})
+	}
+	x, err := r.Node.node(s.partitioner)
+	if err == nil {
+		err = s.place(x, r)
+	}
+	if err != nil {
+		return err
+	}
+	return s.begin(&Move{Kind: Joining, Node: n.ID, Tokens: []TokenChange{{n.ID, nil, x.Tokens}}})
+}
+
+// relocate begins nodetool move. Source: StorageService.move.
+func (s *State) relocate(n *ring.Node, to token.Token) error {
+	switch {
+	case slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool { return slices.Contains(x.Tokens, to) }):
+		return refuse("target token %s is already owned by another node.", s.partitioner.Format(to))
+	case len(n.Tokens) != 1:
+		return refuse("This node has more than one token and cannot be moved thusly.")
+	}
+	return s.begin(&Move{Kind: Relocating, Node: n.ID, Tokens: []TokenChange{{n.ID, n.Tokens, []token.Token{to}}}})
+}
+
+// canSpare returns an error unless another node stays in the ring.
+func (s *State) canSpare(n *ring.Node) error {
+	for _, x := range s.Topology.Nodes() {
+		if m := s.MoveOf(x.ID); x.ID != n.ID && len(x.Tokens) > 0 && !s.IsLost(x.ID) && (m == nil || m.Kind != Leaving) {
+			return nil
+		}
+	}
+	return refuse("no other normal nodes in the ring; decommission would be pointless")
+}
+
+func (s *State) remove(n *ring.Node, force bool) error {
+	if l := s.lost(n.ID); l != nil {
+		if l.Successor != (schema.UUID{}) {
+			return refuse("node %v is being replaced by %v", n.ID, l.Successor)
+		}
+		l.Forced = l.Forced || force
+		return nil
+	}
+	if m := s.MoveOf(n.ID); len(n.Tokens) == 0 && (m == nil || !switched(m)) {
+		return s.takeBack(n) // it was joining
+	}
+	if err := s.canSpare(n); err != nil {
+		return err
+	}
+	s.declare(Lost{Node: n.ID, Forced: force})
+	return nil
+}
+
+// declare notes a dead node. Its copies are restored first, so moves of live nodes and keyspaces are taken back if
+// they still can be: they might wait for it forever. Joins and keyspaces begin again by themselves.
+func (s *State) declare(l Lost) {
+	for _, m := range slices.Clone(s.Moves) {
+		if switched(m) {
+			l.Final = true
+		} else if !s.restores(m) {
+			s.end(m)
+		}
+	}
+	s.Lost = append(s.Lost, l)
+}
+
+// restores reports whether a move makes up for a dead node.
+func (s *State) restores(m *Move) bool {
+	return m.Kind == Removing || m.Kind == Joining && s.predecessor(m.Node) != nil
+}
+
+// takeBack cancels what a node is part of. A node that was joining leaves the directory.
+func (s *State) takeBack(n *ring.Node) error {
+	m, l := s.MoveOf(n.ID), s.lost(n.ID)
+	switch {
+	case m != nil && switched(m):
+		return refuse("reads have switched already: the move goes on to its end")
+	case l != nil && l.Successor != (schema.UUID{}):
+		return s.takeBack(s.Node(l.Successor))
+	case l != nil && l.Final:
+		return refuse("data have moved without node %v: its removal goes on", n.ID)
+	case m == nil && l == nil && len(n.Tokens) > 0:
+		return refuse("node %v is not moving", n.ID)
+	case m != nil:
+		s.end(m)
+	}
+	if p := s.predecessor(n.ID); p != nil {
+		l, p.Successor = p, schema.UUID{}
+		s.arrange(edited(s.Topology.Nodes(), p.Node, func(old *ring.Node) {
+			if !old.Internode.IsValid() { // the next successor finds it by this address
+				old.Internode, old.Native = n.Internode, n.Native
+			}
+		}))
+	}
+	if l != nil && !l.Final {
+		dead := l.Node
+		s.Lost = slices.DeleteFunc(s.Lost, func(x Lost) bool { return x.Node == dead })
+	}
+	if len(n.Tokens) == 0 {
+		s.forget(n.ID)
+	}
+	return nil
+}
+
+// begin starts a move. If that must wait, it returns the reason and changes nothing.
+func (s *State) begin(m *Move) error {
+	if len(s.Lost) > 0 && !s.restores(m) || slices.ContainsFunc(m.Tokens, func(c TokenChange) bool { return s.MoveOf(c.Node) != nil }) {
+		return ErrMoving
+	}
+	next := *s
+	next.LastMove++
+	m.ID, m.Phase, m.Epoch = next.LastMove, Announced, s.Epoch
+	next.Moves = append(slices.Clip(s.Moves), m)
+	if !next.independent() {
+		return ErrMoving
+	}
+	for _, n := range next.Awaited(m) {
+		if s.UncleanSince(n.ID) != 0 {
+			return &refusal{fmt.Sprintf("node %v must first remove the rows that it lost in an earlier move", n.Internode), true}
+		}
+	}
+	*s = next
+	s.arrange(s.Topology.Nodes())
+	return nil
+}
+
+func (step *MoveStep) advance(s *State) error {
+	m := s.Move(step.Move)
+	switch {
+	case m == nil || step.Phase != m.Phase:
+		return refuse("move %d is over or in another phase", step.Move)
+	case step.Action == Ready:
+		m.Ready = append(slices.Clip(m.Ready), step.Node)
+		return nil
+	case m.Phase == Finishing:
+		s.end(m)
+		return nil
+	case m.Phase == Moving:
+		if late := s.Awaited(m); len(late) > 0 {
+			return refuse("node %v has not copied its data yet", late[0].Internode)
+		}
+		for i := range s.Lost {
+			s.Lost[i].Final = true
+		}
+	default:
+		s.Fence = max(s.Fence, m.Epoch)
+	}
+	m.Phase, m.Epoch = m.Phase+1, s.Epoch
+	s.arrange(s.Topology.Nodes())
+	return nil
+}
+
+// end completes a move whose reads have switched, and takes any other back.
+func (s *State) end(m *Move) {
+	surplus := (*ring.Shift).Gainers
+	if switched(m) {
+		surplus = (*ring.Shift).Losers
+	}
+	for _, n := range s.Shifts(m).Nodes(surplus) {
+		s.Unclean = append(slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == n.ID }), Unclean{n.ID, s.Epoch})
+	}
+	s.Moves = slices.DeleteFunc(s.Moves, func(x *Move) bool { return x.ID == m.ID })
+	s.arrange(s.Topology.Nodes())
+	if !switched(m) {
+		return
+	}
+	if m.Keyspace != "" {
+		s.Placed[m.Keyspace] = m.Replication
+	}
+	for _, c := range m.Tokens {
+		if len(c.After) == 0 {
+			s.forget(c.Node)
+		}
+	}
+}
+
+// forget takes a node out of the directory.
+func (s *State) forget(id schema.UUID) {
+	s.Lost = slices.DeleteFunc(s.Lost, func(l Lost) bool { return l.Node == id })
+	s.Unclean = slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == id })
+	s.arrange(slices.DeleteFunc(slices.Clone(s.Topology.Nodes()), func(n *ring.Node) bool { return n.ID == id }))
+}
+
+// beginWaiting starts the moves that no node of their own can start: those of dead nodes and of keyspaces. It runs
+// after every command, so one that must wait is tried again.
+func (s *State) beginWaiting() {
+	for _, l := range s.Lost {
+		if l.Successor == (schema.UUID{}) {
+			_ = s.begin(&Move{Kind: Removing, Node: l.Node, Tokens: []TokenChange{{l.Node, s.Node(l.Node).Tokens, nil}}})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Placed)) {
+		ks, m := s.Schema.Keyspaces[name], s.moveOfKeyspace(name)
+		if m != nil && (ks == nil || !switched(m) && !maps.Equal(m.Replication, ks.Replication)) {
+			s.end(m)
+			m = nil
+		}
+		switch {
+		case m != nil:
+		case ks == nil || maps.Equal(s.Placed[name], ks.Replication),
+			!s.nodesMove() && len(s.between(s.Topology, s.Topology, s.Placed[name], ks.Replication)) == 0:
+			delete(s.Placed, name)
+		default:
+			_ = s.begin(&Move{Kind: Replicating, Keyspace: name, Replication: ks.Replication})
+		}
+	}
+}

@@ -1,0 +1,230 @@
+package mover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Acceptor is this node's part in Paxos.
+type Acceptor interface {
+	// Inherit takes over what another node has promised and accepted in a range of a keyspace.
+	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, r token.Range) error
+}
+
+// Data copies and removes the data of one node. All fields must be set.
+type Data struct {
+	Self        schema.UUID
+	Partitioner token.Partitioner
+	State       func() *metadata.State
+	Alive       func(*ring.Node) bool
+	Engine      *storage.Engine
+	Coordinator *coordinator.Coordinator
+	Acceptor    Acceptor
+	Streams     *stream.Service
+	// Sessions is how many nodes are streamed from at once.
+	Sessions int
+	Receipts Receipts
+	Log      *slog.Logger
+}
+
+func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
+	return !s.IsLost(n.ID) && (n.ID == d.Self || d.Alive(n))
+}
+
+// Admit returns an error unless a stream belongs to a move that copies data now.
+func Admit(s *metadata.State, p stream.Plan) error {
+	if m := s.Move(p.ID); m == nil || m.Phase != metadata.Moving {
+		return &stream.Failure{Reason: fmt.Sprintf("move %d is not open in epoch %d", p.ID, s.Epoch), Retry: s.Epoch < p.Epoch}
+	}
+	return nil
+}
+
+// sources returns the old replicas that together have every acknowledged write which this node needs, the best first.
+// That is the node whose place it takes. If there is none, or with majority set, it is all that are up, and these must
+// be a majority.
+func (d *Data) sources(s *metadata.State, x *ring.Shift, majority bool) ([]*ring.Node, error) {
+	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
+	losers, dc := x.Losers(), s.Node(d.Self).DC
+	down := func(n *ring.Node) bool { return !s.IsLost(n.ID) && !ring.Has(up, n.ID) }
+	if x.Swap() && !majority && ring.Has(up, losers[0].ID) {
+		return losers, nil
+	}
+	needed := losers // their rows are removed afterwards
+	if len(up) <= len(x.Old)/2 {
+		needed = x.Old
+	} else if near := ring.InDC(x.Old, dc); len(ring.InDC(up, dc)) <= len(near)/2 {
+		needed = append(near, losers...)
+	}
+	if i := slices.IndexFunc(needed, down); i >= 0 {
+		return nil, fmt.Errorf("node %v is down, and its data are needed: start it, or remove it with nodetool removenode", needed[i].Internode)
+	}
+	rank := func(n *ring.Node) int { return slices.Index([]bool{n.ID == d.Self, n.DC == dc, true}, true) }
+	slices.SortStableFunc(up, func(a, b *ring.Node) int { return cmp.Compare(rank(a), rank(b)) })
+	return up, nil
+}
+
+// piece is a range of a table and its sources. The first source sends files. The others add the rows that it lacks.
+type piece struct {
+	table   *schema.Table
+	ranges  token.Range
+	sources []*ring.Node
+	// streamed says that the data of the first source are here.
+	streamed bool
+}
+
+// Copy copies the data that this node needs for a move, and returns when they are durable.
+func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) error {
+	pieces, err := d.prepare(ctx, s, m)
+	if err != nil {
+		return err
+	}
+	var group errgroup.Group
+	group.SetLimit(d.Sessions)
+	for _, n := range s.Topology.Nodes() {
+		if mine := slices.DeleteFunc(slices.Clone(pieces), func(p *piece) bool { return p.sources[0].ID != n.ID }); len(mine) > 0 && n.ID != d.Self {
+			group.Go(func() error {
+				return d.stream(ctx, n, stream.Plan{ID: m.ID, Operation: string(m.Kind), Epoch: s.Epoch}, mine)
+			})
+		}
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	for _, p := range pieces {
+		if p.streamed {
+			p.sources = p.sources[1:]
+		}
+		if err := d.Coordinator.Pull(ctx, p.table, request.Between(p.ranges), p.sources); err != nil {
+			return fmt.Errorf("%s.%s: %w", p.table.Keyspace, p.table.Name, err)
+		}
+	}
+	if err := d.Engine.Sync(); err != nil {
+		return err
+	}
+	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
+	return nil
+}
+
+// prepare chooses the sources and inherits their Paxos state. That comes before the data, so the data include every
+// commit that the state mentions.
+func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move) (pieces []*piece, err error) {
+	shifts, tables := s.Shifts(m), sorted(d.Engine.Tables())
+	for _, keyspace := range slices.Sorted(maps.Keys(shifts)) {
+		for _, x := range shifts[keyspace] {
+			if !ring.Has(x.Takers(), d.Self) {
+				continue
+			}
+			var asked []*ring.Node
+			for _, t := range tables {
+				if t.Keyspace != keyspace {
+					continue
+				}
+				// The node may have led a counter in this range before. It must get its own newest shard back.
+				sources, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining)
+				if err != nil {
+					return nil, err
+				}
+				if len(sources) == 0 {
+					d.Log.Warn("No replica of a range is left, so it starts empty", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
+					break
+				}
+				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources})
+				for _, n := range sources {
+					if n.ID == d.Self || ring.Has(asked, n.ID) {
+						continue
+					}
+					asked = append(asked, n)
+					if err := d.Acceptor.Inherit(ctx, d.Coordinator, n, keyspace, x.Range); err != nil {
+						return nil, err
+					}
+				}
+			}
+		}
+	}
+	return pieces, nil
+}
+
+// stream copies the files of some pieces from their first source, except those that an earlier try has brought.
+func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pieces []*piece) error {
+	var wants []stream.Want
+	index := map[schema.UUID]int{}
+	for _, p := range pieces {
+		i, ok := index[p.table.ID]
+		if !ok {
+			i, index[p.table.ID], wants = len(wants), len(wants), append(wants, stream.Want{Table: p.table.ID})
+		}
+		wants[i].Ranges = token.Union(d.Partitioner, append(wants[i].Ranges, p.ranges)...)
+	}
+	wants = slices.DeleteFunc(wants, func(w stream.Want) bool { return d.Receipts.has(plan.ID, from.ID, w) })
+	err := d.Streams.Pull(ctx, from.Internode, plan, wants, func(i int) { d.Receipts.add(plan.ID, from.ID, wants[i]) })
+	if errors.Is(err, stream.ErrNoFiles) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("stream from %v: %w", from.Internode, err)
+	}
+	for _, p := range pieces {
+		p.streamed = true
+	}
+	return nil
+}
+
+// Clean removes the partitions whose writes this node does not take. jobs is the number of concurrent compactions, 0
+// for as many as are allowed.
+func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) error {
+	if !d.Engine.HasFiles() {
+		return nil // it has no compaction
+	}
+	s := d.State()
+	holds := func(replicas []*ring.Node) bool {
+		return ring.Has(replicas, d.Self) || len(replicas) == 0 // without any replica these are the last copies
+	}
+	for _, t := range sorted(tables) {
+		ks := s.Schema.Keyspaces[t.Keyspace]
+		if ks == nil {
+			continue
+		}
+		p, err := s.Placement(ks, &ring.Node{ID: d.Self})
+		if err != nil {
+			return err
+		}
+		keep := p.Ranges(d.Partitioner, holds)
+		if other := p.Other(); other != nil {
+			keep = token.Union(d.Partitioner, append(keep, other.Ranges(d.Partitioner, holds)...)...)
+		}
+		if len(token.Union(d.Partitioner, token.Range{}).Without(keep)) == 0 {
+			continue
+		}
+		if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
+			keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least}) // just the token of the empty key
+		}
+		if err = d.Engine.Flush(ctx, t.ID); err == nil {
+			err = d.Engine.Compactions().Cleanup(ctx, t.ID, keep, jobs)
+		}
+		if err != nil && !errors.Is(err, storage.ErrUnknownTable) && !errors.Is(err, compaction.ErrUnknownStore) {
+			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
+		}
+	}
+	return nil
+}
+
+func sorted(tables []*schema.Table) []*schema.Table {
+	return slices.SortedFunc(slices.Values(tables), func(a, b *schema.Table) int { return slices.Compare(a.ID[:], b.ID[:]) })
+}

@@ -1,0 +1,322 @@
+// Package mover does one node's part in the moves of the metadata log: it joins the ring, copies the data that the node
+// gains, advances the phases, and removes the data that the node has lost.
+//
+// The Mover is a state machine that only looks at the newest metadata, so a move goes on after any crash. Data does
+// the slow work, one job at a time. So no file of a cancelled move can arrive after the cleanup that follows it.
+package mover
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"log/slog"
+	"maps"
+	"math"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// Env is the clock and the network of a Mover. It calls back one function at a time.
+type Env interface {
+	Now() time.Time
+	AfterFunc(d time.Duration, f func()) (stop func())
+	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
+}
+
+// Options connect a Mover to its node. All must be set. Callbacks run where those of the Env do.
+type Options struct {
+	Data *Data
+	// Propose puts a step into the metadata log, and calls done when it is applied or has timed out.
+	Propose func(step *metadata.MoveStep, done func())
+	// Work runs a job in the background. It calls done when the job has returned, also after cancel.
+	Work func(job func(context.Context) error, done func(error)) (cancel func())
+}
+
+const (
+	// drain is the time that requests get to end before replicas refuse their epoch. Safety does not depend on it.
+	drain     = time.Second
+	lookEvery = 100 * time.Millisecond
+	askWait   = 2 * time.Second
+	// A failed job is tried again after firstRetry, then after twice as long each time, up to lastRetry.
+	firstRetry, lastRetry = 250 * time.Millisecond, 30 * time.Second
+)
+
+// Mover is the state machine. Its methods must be called where the Env calls back, except Fence.
+type Mover struct {
+	env  Env
+	opts Options
+	data *Data
+	stop func() // cancels the next look
+
+	// entry is set while the node wants to join.
+	entry *entry
+	// state is the one for which shifts and awaited were computed; these are by move.
+	state   *metadata.State
+	shifts  map[uint64]metadata.Shifts
+	awaited map[uint64][]*ring.Node
+
+	proposed map[metadata.MoveStep]bool
+	polls    map[question]*poll
+	job      job
+	fence    atomic.Uint64
+}
+
+type entry struct {
+	register *metadata.Register
+	done     func(error)
+	tried    *metadata.State
+	waitsFor string
+}
+
+// job is slow work. When it has succeeded, its step is proposed.
+type job struct {
+	step     metadata.MoveStep
+	cancel   func() // nil unless it runs
+	finished bool
+	pause    time.Duration
+	again    time.Time
+}
+
+// New returns a Mover. Call Look once, and whenever the metadata change.
+func New(env Env, o Options) *Mover {
+	return &Mover{env: env, opts: o, data: o.Data, stop: func() {}, proposed: map[metadata.MoveStep]bool{}, polls: map[question]*poll{}}
+}
+
+// Fence returns the oldest epoch from which this node accepts requests for data.
+func (m *Mover) Fence(s *metadata.State) uint64 {
+	if s.IsLost(m.data.Self) {
+		return math.MaxUint64 // moves go on without it, so it may lack data
+	}
+	return max(s.Fence, m.fence.Load())
+}
+
+// Join brings the node into the ring, and calls done when it is there with its data, or never will be.
+func (m *Mover) Join(r *metadata.Register, done func(error)) {
+	m.entry = &entry{register: r, done: done}
+	m.Look()
+}
+
+// Resume tries a failed job again now.
+func (m *Mover) Resume() {
+	m.job.again, m.job.pause = time.Time{}, 0
+	m.Look()
+}
+
+// Look does what the newest metadata ask of this node.
+func (m *Mover) Look() {
+	m.stop()
+	s := m.data.State()
+	if s != m.state {
+		if len(s.Moves) == 0 && (m.state == nil || len(m.state.Moves) > 0) {
+			m.data.Receipts.clear()
+		}
+		m.state, m.shifts, m.awaited = s, map[uint64]metadata.Shifts{}, map[uint64][]*ring.Node{}
+		for _, x := range s.Moves {
+			switch x.Phase {
+			case metadata.Moving:
+				m.awaited[x.ID] = s.Awaited(x)
+			case metadata.Finishing:
+				m.shifts[x.ID] = s.Shifts(x)
+			}
+		}
+	}
+	for _, p := range m.polls {
+		p.used = false
+	}
+	if m.entry != nil {
+		m.enter(s)
+	}
+	m.work(s)
+	for _, x := range s.Moves {
+		if m.leads(s, x) && m.phaseOver(s, x) {
+			m.propose(metadata.MoveStep{Action: metadata.Advance, Move: x.ID, Phase: x.Phase})
+		}
+	}
+	maps.DeleteFunc(m.polls, func(_ question, p *poll) bool { return !p.used })
+	if m.entry != nil || len(s.Moves) > 0 || s.UncleanSince(m.data.Self) != 0 {
+		m.stop = m.env.AfterFunc(lookEvery, m.Look)
+	}
+}
+
+func (m *Mover) propose(step metadata.MoveStep) {
+	if !m.proposed[step] {
+		m.proposed[step] = true
+		m.opts.Propose(&step, func() { delete(m.proposed, step) })
+	}
+}
+
+func (m *Mover) enter(s *metadata.State) {
+	e, self, move := m.entry, s.Node(m.data.Self), s.MoveOf(m.data.Self)
+	end := func(err error) {
+		m.entry = nil
+		e.done(err)
+	}
+	switch {
+	case self == nil || s.IsLost(self.ID):
+		end(metadata.ErrRemoved)
+	case move != nil && move.Kind == metadata.Joining:
+	case move != nil || len(self.Tokens) > 0:
+		end(nil)
+	// Writes go to this node as soon as the move begins, so the others must see that it is up.
+	case e.tried != s && len(m.proposed) == 0 && m.poll(s, question{verb: messaging.Sees}).complete():
+		step := metadata.MoveStep{Action: metadata.Enter, Node: self.ID, Register: e.register}
+		switch o := s.Try(&step); {
+		case o.Refused == "":
+			m.propose(step)
+		case !o.Stale:
+			end(errors.New(o.Refused))
+		default:
+			if o.Refused != e.waitsFor {
+				m.data.Log.Info("Waiting to join", slog.String("reason", o.Refused))
+			}
+			e.tried, e.waitsFor = s, o.Refused
+		}
+	}
+}
+
+// leads reports whether this node advances a move. The moving node does, or else the first node that is up. It does no
+// harm if two believe so.
+func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
+	if x.Keyspace == "" && !s.IsLost(x.Node) {
+		return x.Node == m.data.Self
+	}
+	nodes := s.Topology.Nodes()
+	i := slices.IndexFunc(nodes, func(n *ring.Node) bool { return m.data.usable(s, n) })
+	return i >= 0 && nodes[i].ID == m.data.Self
+}
+
+func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
+	switch x.Phase {
+	case metadata.Moving:
+		return len(m.awaited[x.ID]) == 0
+	case metadata.Finishing:
+		p := m.poll(s, question{messaging.LogAwait, x.Epoch})
+		return p.complete() && fenced(m.shifts[x.ID], func(n *ring.Node) bool { return p.yes[n.ID] || s.IsLost(n.ID) })
+	}
+	return m.drained(s, x.Epoch)
+}
+
+// fenced reports whether so many old replicas refuse outdated reads that the rest cannot answer one. Only then may
+// writes leave the old replicas out.
+func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
+	quorum := func(nodes []*ring.Node) bool {
+		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2
+	}
+	for _, list := range shifts {
+		for i := range list {
+			x := &list[i]
+			if quorum(x.Old) || len(slices.DeleteFunc(x.Losers(), refuses)) > 0 ||
+				slices.ContainsFunc(x.Takers(), func(n *ring.Node) bool { return quorum(ring.InDC(x.Old, n.DC)) }) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// drained reports whether all nodes that are up have known an epoch for a while.
+func (m *Mover) drained(s *metadata.State, epoch uint64) bool {
+	p := m.poll(s, question{messaging.LogAwait, epoch})
+	return p.complete() && m.env.Now().Sub(p.completed) >= drain
+}
+
+// due returns the job that the node should do, and the step that reports it. The job is nil if there is none.
+func (m *Mover) due(s *metadata.State) (metadata.MoveStep, func(context.Context) error) {
+	self := m.data.Self
+	for _, x := range s.Moves {
+		if x.Phase == metadata.Moving && ring.Has(m.awaited[x.ID], self) {
+			return metadata.MoveStep{Action: metadata.Ready, Node: self, Move: x.ID, Phase: x.Phase},
+				func(ctx context.Context) error { return m.data.Copy(ctx, s, x) }
+		}
+	}
+	if epoch := s.UncleanSince(self); epoch != 0 && !s.IsLost(self) && m.drained(s, epoch) {
+		m.fence.Store(epoch) // a late write would outlive the cleanup
+		return metadata.MoveStep{Action: metadata.Cleaned, Node: self, Epoch: epoch},
+			func(ctx context.Context) error { return m.data.Clean(ctx, m.data.Engine.Tables(), 0) }
+	}
+	return metadata.MoveStep{}, nil
+}
+
+func (m *Mover) work(s *metadata.State) {
+	step, run := m.due(s)
+	j := &m.job
+	if j.cancel != nil {
+		if j.step != step {
+			j.cancel()
+		}
+		return
+	}
+	if j.step != step {
+		*j = job{step: step}
+	}
+	switch {
+	case run == nil || m.env.Now().Before(j.again):
+	case j.finished:
+		m.propose(step)
+	default:
+		j.cancel = m.opts.Work(run, func(err error) {
+			if j.cancel, j.finished = nil, err == nil; err != nil {
+				if j.pause = min(max(2*j.pause, firstRetry), lastRetry); !stream.Retryable(err) {
+					j.pause = 10 * lastRetry
+				}
+				j.again = m.env.Now().Add(j.pause)
+				m.data.Log.Warn("Moving data failed and will be tried again", slog.Duration("in", j.pause), slog.Any("reason", err))
+			}
+			m.Look()
+		})
+	}
+}
+
+// question asks other nodes whether they see this one as up, or whether they know an epoch.
+type question struct {
+	verb  messaging.Verb
+	epoch uint64
+}
+
+// poll collects the answers to a question.
+type poll struct {
+	yes, asked map[schema.UUID]bool
+	// completed is when all nodes that were up had said yes.
+	completed time.Time
+	used      bool
+}
+
+func (p *poll) complete() bool { return !p.completed.IsZero() }
+
+// poll asks the nodes that are up and have not said yes. The answers are kept as long as each Look polls.
+func (m *Mover) poll(s *metadata.State, q question) *poll {
+	p := m.polls[q]
+	if p == nil {
+		p = &poll{yes: map[schema.UUID]bool{m.data.Self: true}, asked: map[schema.UUID]bool{}}
+		m.polls[q] = p
+	}
+	p.used = true
+	all := q.verb != messaging.Sees || len(p.yes) > 1 // a new node sees nobody at first
+	for _, n := range s.Topology.Nodes() {
+		if p.yes[n.ID] || !m.data.usable(s, n) {
+			continue
+		}
+		if all = false; p.asked[n.ID] {
+			continue
+		}
+		p.asked[n.ID] = true
+		m.env.Call(n.Internode, messaging.Message{Verb: q.verb, Body: binary.AppendUvarint(nil, q.epoch), Timeout: askWait}, func(b []byte, err error) {
+			if p.asked[n.ID] = false; err == nil && (q.verb != messaging.Sees || len(b) > 0) {
+				p.yes[n.ID] = true
+				m.Look()
+			}
+		})
+	}
+	if all && !p.complete() {
+		p.completed = m.env.Now()
+	}
+	return p
+}

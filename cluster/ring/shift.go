@@ -1,0 +1,175 @@
+package ring
+
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// Has reports whether a node is in a list.
+func Has(nodes []*Node, id schema.UUID) bool {
+	return slices.ContainsFunc(nodes, func(n *Node) bool { return n.ID == id })
+}
+
+// without returns the nodes of list that are not in others.
+func without(list, others []*Node) (out []*Node) {
+	for _, n := range list {
+		if !Has(others, n.ID) {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+func sameNodes(a, b []*Node) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *Node) bool { return !Has(b, n.ID) })
+}
+
+// Beside returns p while data move between it and another placement. Reads use p. A write must meet its consistency
+// level in both, so that a read of either finds it. Lost nodes never answer again, so the other side does without them.
+func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
+	q := *p
+	q.other, q.lost = other, lost
+	return &q
+}
+
+// Other returns the placement on the other side of a move, or nil while no data move.
+func (p *Placement) Other() *Placement { return p.other }
+
+// Pending returns the nodes that hold tok only in the other placement.
+func (p *Placement) Pending(tok token.Token) []*Node {
+	if p.other == nil {
+		return nil
+	}
+	return without(without(p.other.Replicas(tok), p.Replicas(tok)), p.lost)
+}
+
+// Writers returns all nodes that take the writes of tok. The slice is shared while no data move.
+func (p *Placement) Writers(tok token.Token) []*Node {
+	more := p.Pending(tok)
+	if len(more) == 0 {
+		return p.Replicas(tok)
+	}
+	return append(slices.Clone(p.Replicas(tok)), more...)
+}
+
+// Complete returns the writers of tok that have its earlier data too.
+func (p *Placement) Complete(tok token.Token) []*Node {
+	if slices.ContainsFunc(p.Switched, func(r token.Range) bool { return r.Contains(tok) }) {
+		return p.Writers(tok)
+	}
+	return p.Replicas(tok)
+}
+
+// Quota is a number of answers that must come from certain nodes.
+type Quota struct {
+	Need  int
+	Among []*Node
+}
+
+// OtherQuotas returns what a write of tok needs in the other placement, or a step of Paxos if the level is serial. It
+// is empty unless tok is moving.
+func (p *Placement) OtherQuotas(c cql.Consistency, dc string, tok token.Token) (out []Quota) {
+	o := p.other
+	if o == nil || c == cql.Any || sameNodes(o.Replicas(tok), p.Replicas(tok)) {
+		return nil
+	}
+	replicas := o.Replicas(tok)
+	add := func(need int, among []*Node) {
+		among = without(among, p.lost)
+		out = append(out, Quota{min(need, len(among)), among})
+	}
+	switch {
+	case c.IsSerial():
+		e := Elect(replicas, c, dc)
+		add(e.Majority, e.Voters)
+	case c.IsLocal():
+		add(o.BlockFor(c, dc), InDC(replicas, dc))
+	case c == cql.EachQuorum && o.Strategy.Kind == NetworkTopology:
+		for _, d := range o.Topology.dcs {
+			add(o.BlockFor(cql.LocalQuorum, d), InDC(replicas, d))
+		}
+	default:
+		add(o.BlockFor(c, dc), replicas)
+	}
+	return out
+}
+
+// InDC returns the nodes of one data center.
+func InDC(nodes []*Node, dc string) []*Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n.DC != dc })
+}
+
+// Range returns the tokens of a span. The range does not wrap around.
+func (s *Span) Range(by token.Partitioner) token.Range {
+	r := token.Range{Start: s.Start, End: s.End}
+	if s.OpenStart {
+		r.Start = by.Min()
+	}
+	if s.OpenEnd {
+		r.End = by.Max()
+	}
+	return r
+}
+
+// Ranges returns the tokens whose replicas satisfy a condition.
+func (p *Placement) Ranges(by token.Partitioner, where func(replicas []*Node) bool) token.Ranges {
+	var list []token.Range
+	for i := range p.spans {
+		// A token at either end of the ring leaves an empty span, which as a Range would be the whole ring.
+		if r := p.spans[i].Range(by); r.Start != r.End && where(p.spans[i].Replicas) {
+			list = append(list, r)
+		}
+	}
+	return token.Union(by, list...)
+}
+
+// Shift is a range whose replicas change.
+type Shift struct {
+	token.Range
+	Old, New []*Node
+}
+
+// Shifts returns the ranges that have other replicas after a change than before, in the order of tokens.
+func Shifts(by token.Partitioner, before, after *Placement) (out []Shift) {
+	start := by.Min()
+	for xs, ys := before.spans, after.spans; len(xs) > 0 && len(ys) > 0; {
+		x, y := xs[0].Range(by).End, ys[0].Range(by).End
+		s := Shift{token.Range{Start: start, End: x}, xs[0].Replicas, ys[0].Replicas}
+		if y.Less(x) {
+			s.End, ys = y, ys[1:]
+		} else {
+			xs = xs[1:]
+		}
+		if start.Less(s.End) && !sameNodes(s.Old, s.New) {
+			out = append(out, s)
+		}
+		start = s.End
+	}
+	return out
+}
+
+// Gainers returns the nodes that become replicas.
+func (s *Shift) Gainers() []*Node { return without(s.New, s.Old) }
+
+// Losers returns the nodes that stop being replicas.
+func (s *Shift) Losers() []*Node { return without(s.Old, s.New) }
+
+// Swap reports whether one node takes the place of another in the same data center. A copy of that one's data then
+// keeps every quorum intact.
+func (s *Shift) Swap() bool {
+	gainers, losers := s.Gainers(), s.Losers()
+	return len(gainers) == 1 && len(losers) == 1 && gainers[0].DC == losers[0].DC
+}
+
+// Takers returns the nodes that must copy data. If a loser has no successor in its data center, that includes the nodes
+// that stay replicas: the loser may have a write that they lack and that a smaller quorum must find.
+func (s *Shift) Takers() []*Node {
+	gainers, losers := s.Gainers(), s.Losers()
+	if slices.ContainsFunc(losers, func(n *Node) bool { return len(InDC(losers, n.DC)) > len(InDC(gainers, n.DC)) }) {
+		return s.New
+	}
+	return gainers
+}

@@ -1,0 +1,208 @@
+package stream
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"hash/crc32"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
+)
+
+// A frame has a kind (1 byte), the length of its payload (4 bytes), the CRC32C of kind, length and payload (4 bytes),
+// and the payload. Numbers are little-endian.
+const (
+	frameKeepAlive byte = iota
+	frameMessage        // a message in JSON
+	framePiece          // offset (8 bytes), length of the component's name (1 byte), that name, bytes of the file
+
+	frameHeader = 9
+	maxPiece    = 256 << 10
+	maxFrame    = 64 << 20
+	// A connection is dead after so many keep-alive periods without progress.
+	silentPeriods = 4
+)
+
+// The kinds of messages. An answer has the kind of its request, or FAILED.
+const (
+	kindInit     = "INIT"
+	kindPrepare  = "PREPARE"
+	kindFile     = "FILE" // the pieces come before the answer
+	kindReceived = "RECEIVED"
+	kindComplete = "COMPLETE"
+	kindFailed   = "FAILED"
+)
+
+// message is a request or an answer. Each kind uses a few of the fields.
+type message struct {
+	Kind    string           `json:"kind"`
+	Plan    Plan             `json:"plan,omitzero"`
+	Session schema.UUID      `json:"session,omitzero"`
+	Control bool             `json:"control,omitempty"`
+	NoFiles bool             `json:"no_files,omitempty"`
+	Wants   []Want           `json:"wants,omitempty"`
+	Parts   [][]storage.Part `json:"parts,omitempty"` // for each of Wants
+	Table   int              `json:"table,omitempty"` // Table and File are indexes of Parts
+	File    int              `json:"file,omitempty"`
+	Failure Failure          `json:"failure,omitzero"`
+}
+
+var (
+	errChecksum  = errors.New("a frame of the stream has a wrong checksum")
+	errMalformed = errors.New("malformed stream")
+)
+
+func checksum(parts ...[]byte) (sum uint32) {
+	for _, b := range parts {
+		sum = crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), b)
+	}
+	return sum
+}
+
+// link reads and writes the frames of a connection. One goroutine reads.
+type link struct {
+	rw      io.ReadWriter
+	socket  net.Conn // rw, if that has deadlines
+	period  time.Duration
+	buf     []byte
+	writing sync.Mutex
+}
+
+// keepAlive sends signs of life and watches for them until stop is called. Close the connection before.
+func (l *link) keepAlive(period time.Duration) (stop func()) {
+	socket, ok := l.rw.(net.Conn)
+	if !ok {
+		return func() {}
+	}
+	l.socket, l.period = socket, period
+	end := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			select {
+			case <-time.After(min(period, time.Second)): // the other node may have a shorter period
+				if l.write(frameKeepAlive, nil, nil) != nil {
+					_ = socket.Close() // half a frame may have gone out
+					return
+				}
+			case <-end:
+				return
+			}
+		}
+	})
+	return func() {
+		close(end)
+		running.Wait()
+	}
+}
+
+// write sends a frame whose payload is head and body. The body is not copied.
+func (l *link) write(kind byte, head, body []byte) error {
+	b := binary.LittleEndian.AppendUint32([]byte{kind}, uint32(len(head)+len(body)))
+	b = append(binary.LittleEndian.AppendUint32(b, checksum(b, head, body)), head...)
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	if l.socket != nil {
+		_ = l.socket.SetWriteDeadline(time.Now().Add(silentPeriods * l.period)) // the write tells if it is closed
+	}
+	buffers := net.Buffers{b}
+	if len(body) > 0 {
+		buffers = append(buffers, body)
+	}
+	_, err := buffers.WriteTo(l.rw)
+	return err
+}
+
+func (l *link) send(m *message) error {
+	b, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return l.write(frameMessage, b, nil)
+}
+
+func (l *link) sendPiece(component string, offset int64, b []byte) error {
+	head := append(binary.LittleEndian.AppendUint64(nil, uint64(offset)), byte(len(component)))
+	return l.write(framePiece, append(head, component...), b)
+}
+
+// read returns the next frame. The payload is valid until the next call. With errChecksum it still returns the kind.
+func (l *link) read() (kind byte, payload []byte, err error) {
+	if l.socket != nil {
+		_ = l.socket.SetReadDeadline(time.Now().Add(silentPeriods * l.period)) // the read tells if it is closed
+	}
+	var h [frameHeader]byte
+	if _, err := io.ReadFull(l.rw, h[:]); err != nil {
+		return 0, nil, err
+	}
+	size := binary.LittleEndian.Uint32(h[1:])
+	if size > maxFrame {
+		return 0, nil, errMalformed
+	}
+	// Memory grows with the bytes that arrive, not with the announced size.
+	for l.buf = l.buf[:0]; len(l.buf) < int(size); {
+		at, more := len(l.buf), min(int(size)-len(l.buf), 2*maxPiece)
+		l.buf = slices.Grow(l.buf, more)[:at+more]
+		if _, err := io.ReadFull(l.rw, l.buf[at:]); err != nil {
+			return 0, nil, err
+		}
+	}
+	if checksum(h[:5], l.buf) != binary.LittleEndian.Uint32(h[5:]) {
+		return h[0], nil, errChecksum
+	}
+	return h[0], l.buf, nil
+}
+
+// receive returns the next message, and gives the pieces before it to sink. If one of them was damaged, it reads on to
+// the message and returns errChecksum, so the connection stays usable.
+func (l *link) receive(sink func(component string, offset int64, b []byte) error) (*message, error) {
+	var damaged error
+	for {
+		kind, b, err := l.read()
+		switch {
+		case errors.Is(err, errChecksum) && kind == framePiece:
+			damaged = err
+		case errors.Is(err, errChecksum):
+			return nil, errMalformed
+		case err != nil:
+			return nil, err
+		case kind == frameKeepAlive:
+		case kind == frameMessage:
+			m := new(message)
+			if json.Unmarshal(b, m) != nil {
+				return nil, errMalformed
+			}
+			return m, damaged
+		case kind != framePiece || sink == nil || len(b) < 9 || len(b) < 9+int(b[8]):
+			return nil, errMalformed
+		default:
+			end := 9 + int(b[8])
+			if err := sink(string(b[9:end]), int64(binary.LittleEndian.Uint64(b)), b[end:]); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+// ask sends a request and returns its answer.
+func (l *link) ask(q *message, sink func(component string, offset int64, b []byte) error) (*message, error) {
+	if err := l.send(q); err != nil {
+		return nil, err
+	}
+	a, err := l.receive(sink)
+	switch {
+	case err != nil:
+		return nil, err
+	case a.Kind == kindFailed:
+		return nil, &a.Failure
+	case a.Kind != q.Kind || a.Table != q.Table || a.File != q.File:
+		return nil, errMalformed
+	}
+	return a, nil
+}

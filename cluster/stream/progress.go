@@ -1,0 +1,129 @@
+package stream
+
+import (
+	"log/slog"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
+)
+
+const (
+	// keptSessions is how many sessions are remembered.
+	keptSessions = 256
+	logEvery     = 30 * time.Second
+)
+
+// Progress is the state of a session.
+type Progress struct {
+	ID               schema.UUID
+	Operation        string
+	Peer             netip.AddrPort
+	Sending          bool
+	Files, FilesDone int64
+	// Bytes is an estimate until the session has ended.
+	Bytes, BytesDone int64
+	Begun, Updated   time.Time
+	Ended            bool
+	Failure          string
+}
+
+// Speed returns the average in bytes per second.
+func (p *Progress) Speed() int64 {
+	return int64(float64(p.BytesDone) / max(p.Updated.Sub(p.Begun).Seconds(), 0.001))
+}
+
+// SecondsLeft returns how long the rest takes at that speed, or 0 while that is unknown.
+func (p *Progress) SecondsLeft() int64 {
+	if speed := p.Speed(); speed > 0 {
+		return (p.Bytes - p.BytesDone) / speed
+	}
+	return 0
+}
+
+// tracker keeps and logs the Progress of a session.
+type tracker struct {
+	opts *Options
+	id   schema.UUID
+	peer netip.AddrPort
+	log  *slog.Logger
+
+	mu       sync.Mutex
+	progress Progress
+	logged   time.Time
+}
+
+func (s *Service) trackLocked(id schema.UUID, plan Plan, peer netip.AddrPort, sending bool) *tracker {
+	now := s.opts.Now()
+	t := &tracker{
+		opts: &s.opts, id: id, peer: peer, logged: now,
+		log:      s.opts.Log.With(slog.String("operation", plan.Operation), slog.Any("peer", peer), slog.Bool("sending", sending)),
+		progress: Progress{ID: id, Operation: plan.Operation, Peer: peer, Sending: sending, Begun: now, Updated: now},
+	}
+	if len(s.history) >= keptSessions {
+		if i := slices.IndexFunc(s.history, func(t *tracker) bool { return t.get().Ended }); i >= 0 {
+			s.history = slices.Delete(s.history, i, i+1)
+		}
+	}
+	s.history = append(s.history, t)
+	return t
+}
+
+// Sessions returns the running sessions and the latest ended ones, oldest first.
+func (s *Service) Sessions() (out []Progress) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.history {
+		out = append(out, t.get())
+	}
+	return out
+}
+
+func (t *tracker) get() Progress {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.progress
+}
+
+func (t *tracker) update(change func(*Progress)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.progress.Updated = t.opts.Now()
+	change(&t.progress)
+}
+
+// prepared notes the files of the session and returns their size.
+func (t *tracker) prepared(tables [][]storage.Part) (bytes int64) {
+	parts := slices.Concat(tables...)
+	for _, p := range parts {
+		bytes += p.Bytes
+	}
+	t.update(func(p *Progress) { p.Files, p.Bytes = int64(len(parts)), bytes })
+	return bytes
+}
+
+func (t *tracker) moved(bytes int) {
+	t.update(func(p *Progress) {
+		p.BytesDone += int64(bytes)
+		p.Bytes = max(p.Bytes, p.BytesDone)
+		if p.Updated.Sub(t.logged) >= logEvery {
+			t.logged = p.Updated
+			t.log.Info("Streaming", slog.Int64("bytes", p.BytesDone), slog.Int64("of", p.Bytes), slog.Int64("bytes_per_second", p.Speed()),
+				slog.Int64("seconds_left", p.SecondsLeft()))
+		}
+	})
+}
+
+func (t *tracker) ended(err error) {
+	t.update(func(p *Progress) {
+		if p.Ended = true; err != nil {
+			p.Failure = err.Error()
+			t.log.Warn("A stream failed", slog.Any("reason", err))
+		} else if p.Bytes = p.BytesDone; p.Files > 0 {
+			t.log.Info("A stream is complete", slog.Int64("files", p.Files), slog.Int64("bytes", p.Bytes), slog.Int64("bytes_per_second", p.Speed()))
+		}
+	})
+}

@@ -1,0 +1,125 @@
+// Package stream copies SSTables from one node to another. The receiver leads a session through four phases:
+//
+//  1. Connect: it opens a control connection and some for data, and sends INIT on each.
+//  2. Prepare: it names tables and ranges. The sender flushes, holds its SSTables and lists them. The receiver checks
+//     that they fit on its disk.
+//  3. Files: it asks for each file, syncs it and sends RECEIVED. After a wrong checksum it asks again. The files of a
+//     table become live together.
+//  4. Complete, or FAILED with a reason that says whether another try makes sense.
+//
+// The sender only answers, and connections are injected, so the simulator can run a session. Source:
+// org.apache.cassandra.streaming.
+package stream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/compaction"
+)
+
+// Throttle names one of the limits on sent bytes.
+type Throttle int
+
+// The throttles. Bytes for another data center pass the general throttle and the one between data centers.
+const (
+	Outbound       Throttle = iota // stream_throughput_outbound
+	InterDC                        // inter_dc_stream_throughput_outbound
+	EntireOutbound                 // entire_sstable_stream_throughput_outbound
+	EntireInterDC                  // entire_sstable_inter_dc_stream_throughput_outbound
+	throttles
+)
+
+// Settings are what an operator can set. The zero value has no throttles.
+type Settings struct {
+	// Throughput is in bytes per second, by Throttle; 0 means no limit.
+	Throughput [throttles]int64
+	// Connections is the number of data connections of a session; 0 means 1.
+	Connections int
+	// KeepAlive is a quarter of the silence after which a connection counts as dead; 0 means 15 s.
+	KeepAlive time.Duration
+	// NoEntire rewrites also the SSTables that could go unchanged.
+	NoEntire bool
+}
+
+// Options configure a Service. All but Settings must be set.
+type Options struct {
+	Settings
+	Engine *storage.Engine
+	// Dial connects to the Service of another node. A net.Conn gets keep-alives and deadlines.
+	Dial func(ctx context.Context, to netip.AddrPort) (io.ReadWriteCloser, error)
+	// Admit returns an error unless the metadata log has the plan as open.
+	Admit func(ctx context.Context, p Plan) error
+	// Remote reports whether a node is in another data center.
+	Remote func(netip.AddrPort) bool
+	Now    func() time.Time
+	NewID  func() schema.UUID
+	Log    *slog.Logger
+}
+
+// Plan is the reason for a session: a move in the metadata log.
+type Plan struct {
+	ID        uint64 `json:"id"`
+	Operation string `json:"operation"`
+	// Epoch is the least that the sender must know.
+	Epoch uint64 `json:"epoch"`
+}
+
+// Want is the data of one table that a receiver asks for.
+type Want struct {
+	Table  schema.UUID  `json:"table"`
+	Ranges token.Ranges `json:"ranges"`
+}
+
+// Failure is the reason why the other node ended a session.
+type Failure struct {
+	Reason string `json:"reason"`
+	// Retry says that another try may succeed without an operator.
+	Retry bool `json:"retry"`
+}
+
+func (f *Failure) Error() string { return f.Reason }
+
+// Retryable reports whether another try after err may succeed without an operator.
+func Retryable(err error) bool {
+	f, ok := errors.AsType[*Failure](err)
+	return !ok || f.Retry
+}
+
+// ErrNoFiles says that one of the two nodes keeps its data in memory, so rows must be copied instead.
+var ErrNoFiles = errors.New("the node has no SSTables")
+
+// Service sends and receives the streams of one node. It is safe for concurrent use.
+type Service struct {
+	opts   Options
+	limits [throttles]*compaction.Limiter
+
+	mu      sync.Mutex
+	sending map[schema.UUID]*sending
+	history []*tracker
+}
+
+// New returns a Service without sessions.
+func New(o Options) *Service {
+	o.Connections, o.KeepAlive = max(o.Connections, 1), cmp.Or(o.KeepAlive, 15*time.Second)
+	s := &Service{opts: o, sending: map[schema.UUID]*sending{}}
+	for i, rate := range o.Throughput {
+		s.limits[i] = compaction.NewLimiter(rate)
+	}
+	return s
+}
+
+// Throughput returns a limit in bytes per second, 0 for none.
+func (s *Service) Throughput(t Throttle) int64 { return s.limits[t].Rate() }
+
+// SetThroughput changes a limit, also for running sessions.
+func (s *Service) SetThroughput(t Throttle, rate int64) { s.limits[t].SetRate(rate) }

@@ -1,0 +1,130 @@
+package upkeep
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// Ledger knows when each range of a table was last repaired among all its replicas, and so which tombstones all of
+// them have. It is safe for concurrent use.
+type Ledger struct {
+	Self        schema.UUID
+	Partitioner token.Partitioner
+	// ByTime reports whether a table's tombstones go after gc_grace_seconds, repaired or not.
+	ByTime func(*schema.Table) bool
+
+	mu      sync.Mutex
+	repairs map[schema.UUID][]Repaired // disjoint
+	limits  sync.Map                   // table id to *limit
+}
+
+// Repaired says that all replicas of some ranges have the data that any of them had at a time.
+type Repaired struct {
+	Ranges token.Ranges
+	At     time.Time
+}
+
+// limit is a result of PurgeLimit. It holds until the next repair or the next change of the metadata.
+type limit struct {
+	placement *ring.Placement
+	before    int64
+}
+
+// Record notes a successful repair.
+func (l *Ledger) Record(table schema.UUID, r Repaired) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	list := l.repairs[table]
+	for i := range list {
+		if list[i].At.After(r.At) {
+			r.Ranges = r.Ranges.Without(list[i].Ranges)
+		} else {
+			list[i].Ranges = list[i].Ranges.Without(r.Ranges)
+		}
+	}
+	if l.repairs == nil {
+		l.repairs = map[schema.UUID][]Repaired{}
+	}
+	l.repairs[table] = slices.DeleteFunc(append(list, r), func(x Repaired) bool { return len(x.Ranges) == 0 })
+	l.limits.Delete(table)
+}
+
+// Times returns the oldest and the newest of the last repairs of some ranges. oldest is zero if a part was never
+// repaired.
+func (l *Ledger) Times(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.timesLocked(table, ranges)
+}
+
+func (l *Ledger) timesLocked(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
+	for _, r := range l.repairs[table] {
+		if len(ranges.Within(r.Ranges)) == 0 {
+			continue
+		}
+		if oldest.IsZero() || r.At.Before(oldest) {
+			oldest = r.At
+		}
+		newest, ranges = later(newest, r.At), ranges.Without(r.Ranges)
+	}
+	if len(ranges) > 0 {
+		oldest = time.Time{}
+	}
+	return oldest, newest
+}
+
+// Shared returns the ranges that this node holds together with others.
+func (l *Ledger) Shared(p *ring.Placement) token.Ranges {
+	return p.Ranges(l.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) > 1 && ring.Has(replicas, l.Self) })
+}
+
+// Slack is how long before a repair a write must have been made to count as repaired. It covers writes that were on
+// their way, and clocks that differ.
+func Slack(t *schema.Table) time.Duration {
+	return min(time.Duration(t.Options.GCGraceSeconds)*time.Second/4, time.Hour)
+}
+
+// PurgeLimit returns the time, in Unix seconds, from which this node must keep a table's tombstones.
+func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) int64 {
+	if p == nil || p.Strategy.Kind == ring.Local {
+		return math.MaxInt64
+	}
+	if known, ok := l.limits.Load(t.ID); ok && known.(*limit).placement == p {
+		return known.(*limit).before
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	before := int64(math.MaxInt64)
+	if l.copies(p) {
+		before = 0 // the rows that a tombstone hides may still arrive
+	} else if shared := l.Shared(p); len(shared) > 0 && !l.ByTime(t) {
+		oldest, _ := l.timesLocked(t.ID, shared)
+		before = max(oldest.Add(-Slack(t)).Unix(), 0)
+	}
+	l.limits.Store(t.ID, &limit{p, before})
+	return before
+}
+
+// copies reports whether a move may bring this node data.
+func (l *Ledger) copies(p *ring.Placement) bool {
+	return p.Other() != nil &&
+		slices.ContainsFunc(ring.Shifts(l.Partitioner, p, p.Other()), func(x ring.Shift) bool { return ring.Has(x.Takers(), l.Self) })
+}
+
+// Forget drops what is known of the tables that no longer exist.
+func (l *Ledger) Forget(exists func(schema.UUID) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id := range l.repairs {
+		if !exists(id) {
+			delete(l.repairs, id)
+		}
+	}
+	l.limits.Clear()
+}
