@@ -315,14 +315,18 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	}
 	token := n.opts.Partitioner.Token
 	placement := func(t *schema.Table) *ring.Placement { return n.state.Load().placements[t.Keyspace] }
-	local := replica.New(replica.Options{
+	options := replica.Options{
 		Engine: engine, Host: n.self.ID, Micros: n.clock.next, Now: time.Now, Token: token,
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID[id] }, Placement: placement, DC: n.self.DC,
 		TruncatedAt: n.truncatedAt, NewID: n.uuids.next, Send: func(to *ring.Node, record []byte, done func(error)) {
 			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
 			n.net.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
 		},
-	})
+	}
+	if n.opts.Peers == nil {
+		options.Send = nil // keep all view rows here, even for an imported keyspace that has no replica yet
+	}
+	local := replica.New(options)
 	var hints coordinator.Hints
 	if p, ok := n.net.(*peers); ok {
 		if hints, err = n.openHints(p); err != nil {

@@ -46,7 +46,7 @@ func (n *Node) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *sch
 		res.Warnings = append(res.Warnings, warnings...)
 		c := &metadata.Command{ID: n.TimeUUID(), Schema: &metadata.SchemaChange{
 			Base: old.snapshot.Epoch, Change: schema.AppendChange(nil, res.Change), Events: res.Events,
-		}, Spread: spread}
+		}, Spread: spread && n.HasPeers()} // a single node has nothing to copy, and may have no mover
 		o, err := n.meta.Propose(ctx, c)
 		switch {
 		case err != nil && moving:
