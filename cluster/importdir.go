@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/commitlog"
@@ -21,7 +23,9 @@ type ForeignOptions struct {
 	Skip bool
 	// IgnoreLog ignores a commit log that still holds writes.
 	IgnoreLog bool
-	Import    storage.ImportOptions
+	// Roles also imports system_auth: roles, password hashes and permissions.
+	Roles  bool
+	Import storage.ImportOptions
 	// Progress, if set, is called after each table with the number of SSTables imported.
 	Progress func(table *schema.Table, sstables int)
 }
@@ -35,6 +39,29 @@ type Foreign struct {
 	Views []string
 	// Left lists the unsupported objects, one per line.
 	Left []string
+}
+
+const authKeyspace = "system_auth"
+
+// HasRoles reports whether the directories hold the tables of roles.
+func (f *Foreign) HasRoles() bool {
+	return slices.ContainsFunc(f.folders, func(x storage.FolderOf) bool { return x.Keyspace == authKeyspace })
+}
+
+// Elsewhere returns the imported keyspaces that have no replica in data center dc according to s. A single node there
+// cannot serve them.
+func (f *Foreign) Elsewhere(s *schema.Snapshot, dc string) (keyspaces []string) {
+	for _, c := range f.changes {
+		put, ok := c.(*schema.PutKeyspace)
+		if !ok || s.Keyspaces[put.Name] == nil {
+			continue
+		}
+		strategy, err := ring.ParseStrategy(s.Keyspaces[put.Name].Replication)
+		if err == nil && strategy.Kind == ring.NetworkTopology && strategy.PerDC[dc] == 0 {
+			keyspaces = append(keyspaces, put.Name)
+		}
+	}
+	return keyspaces
 }
 
 // ReadForeign inspects the data directories of one drained Cassandra node without changing them. It checks everything
@@ -95,6 +122,13 @@ func (n *Node) ImportForeign(ctx context.Context, f *Foreign, o ForeignOptions) 
 			return err
 		}
 	}
+	if o.Roles {
+		for _, folder := range f.folders {
+			if t := before.ByID[folder.ID]; t != nil && t.Keyspace == authKeyspace && !slices.Contains(tables, t) {
+				tables = append(tables, t)
+			}
+		}
+	}
 	for _, t := range tables {
 		count := 0
 		o.Import.Again = before.ByID[t.ID] != nil
@@ -142,7 +176,7 @@ func readForeign(ctx context.Context, fsys vfs.FS, dirs []string) (*Foreign, err
 				return nil, fmt.Errorf("%s is not a data directory of Cassandra, but holds one: give %s", dir, data)
 			}
 		}
-		return nil, fmt.Errorf("%s: there is no system_schema: it is not a data directory of Cassandra", strings.Join(dirs, ", "))
+		return nil, fmt.Errorf("%s: there is no system_schema: it is not a data directory of Cassandra 3.0 or later", strings.Join(dirs, ", "))
 	}
 	for table, folders := range of {
 		if keys[table] == nil {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -61,9 +62,29 @@ type demo struct {
 	dir  string // "" for one in memory
 }
 
+// checkDemoFolder refuses a folder that is neither empty nor that of an earlier demo.
+func checkDemoFolder(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if dir == "" || errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(dir, "1", "node.lock")); err == nil {
+		return nil
+	}
+	for _, e := range entries {
+		if _, err := strconv.Atoi(e.Name()); err != nil && e.Name() != "lost+found" {
+			return fmt.Errorf("%s is not empty and not the folder of a demo (%s), and was left alone: give a new or empty folder as --data-dir", dir, e.Name())
+		}
+	}
+	return err
+}
+
 // runDemo runs a ring until ctx or the input ends.
 func runDemo(ctx context.Context, f *demoFlags, in io.Reader, out io.Writer) (err error) {
 	began := time.Now()
+	if err := checkDemoFolder(f.dataDir); err != nil {
+		return err
+	}
 	log := slog.New(slog.DiscardHandler)
 	if f.logFile != "" {
 		file, err := os.Create(f.logFile)

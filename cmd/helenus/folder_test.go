@@ -58,10 +58,12 @@ func put(t *testing.T, root string, names ...string) {
 	}
 }
 
-// TestStrangersFolders runs start, import and the metadata tools on foreign folders. Each must say what the folder is
+// TestStrangersFolders runs start, import, demo and the metadata tools on foreign folders. Each must say what the folder is
 // and leave every byte unchanged.
 func TestStrangersFolders(t *testing.T) {
 	const leftAlone = "left alone"
+	source := t.TempDir()
+	unpack(t, east, source)
 	five := []string{"data/system/local-7ad54392bcdd35a684174e047860b377/nb-1-big-Data.db", "data/system_schema/tables-afddfb9dbc1e30688056eed6c302ba09/nb-7-big-TOC.txt",
 		"data/system_auth/roles-5bc52802de2535edaeab188eecebb090/nb-1-big-Data.db", "commitlog/CommitLog-7-1797761021833.log", "hints/", "saved_caches/KeyCache-f.db"}
 	three := []string{"data/system/local-7ad54392bcdd35a684174e047860b377/md-1-big-Data.db", "data/system_schema/tables-afddfb9dbc1e30688056eed6c302ba09/md-7-big-TOC.txt",
@@ -89,9 +91,14 @@ func TestStrangersFolders(t *testing.T) {
 		if v.data == "" {
 			data = fresh
 		}
-		for _, args := range [][]string{
+		calls := [][]string{
 			{"start", "--port", "0", "--admin-port", "0", "--internode-port", "0", "--data-dir", data}, {"metadata", "dump", "--data-dir", data},
-		} {
+			{"metadata", "recover", "--yes", "--data-dir", data},
+		}
+		if v.data != "" {
+			calls = append(calls, []string{"import", "--data-dir", data, filepath.Join(source, "data")}, []string{"demo", "--data-dir", data})
+		}
+		for _, args := range calls {
 			cmd := command(t, args...)
 			for name, dir := range v.env {
 				if name != "SEEDS" {

@@ -2,8 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"log/slog"
 	"net/netip"
 	"os/signal"
 	"path/filepath"
@@ -26,25 +26,26 @@ func importCommand() *cobra.Command {
 	def := config.Default()
 	cmd := &cobra.Command{
 		Use:   "import DIR...",
-		Short: "Take in the data directories of a drained Cassandra node, schema included",
-		Long: "Take in the data directories of a drained Cassandra node, schema included. Tables keep their ids. Cassandra's files\n" +
-			"stay as they are: on the same volume they are linked, which takes no space. No node may be running on the folder of\n" +
-			"the data. After a failure the same command goes on where it ended.",
+		Short: "Import the data directories of a drained Cassandra node, schema included",
+		Long: "Import the data directories of a drained node of Cassandra 3.0 to 5.0: keyspaces, types, tables, indexes and\n" +
+			"materialized views. Tables keep their ids. Cassandra's files stay unchanged: on the same volume they are linked,\n" +
+			"which takes no space. No node may be running on --data-dir. After a failure, run the same command to continue.",
 		Args: cobra.MinimumNArgs(1),
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.configFile, "config", "", "a cassandra.yaml")
-	fs.StringVar(&f.dc, "dc", def.DC, "data center")
+	fs.StringVar(&f.dc, "dc", def.DC, "data center; give Cassandra's, here and at each start, if keyspaces name it")
 	fs.StringVar(&f.rack, "rack", def.Rack, "rack")
 	fs.String("data-dir", def.DataDir, "folder of the data")
 	fs.String("cluster-name", def.ClusterName, "name of the cluster")
-	fs.BoolVar(&o.Skip, "skip-unsupported", false, "leave out what Helenus does not have: functions, triggers, compact tables, custom indexes")
-	fs.BoolVar(&o.IgnoreLog, "ignore-commitlog", false, "pass over a commit log that holds writes")
+	fs.BoolVar(&o.Skip, "skip-unsupported", false, "leave out what Helenus does not have: functions, triggers, masks, compact tables, custom indexes")
+	fs.BoolVar(&o.IgnoreLog, "ignore-commitlog", false, "ignore a commit log that holds writes")
+	fs.BoolVar(&o.Roles, "roles", false, "also import roles, their passwords and their permissions")
 	fs.BoolVar(&o.Import.Copy, "copy", true, "leave the files where they are; with --copy=false they are removed there once they are imported")
-	fs.BoolVar(&o.Import.NoVerify, "no-verify", false, "do not read every byte of the tables first")
-	fs.BoolVar(&o.Import.KeepLevel, "keep-level", false, "keep the levels of the tables")
-	fs.BoolVar(&o.Import.KeepRepaired, "keep-repaired", false, "keep what the tables say of their repair")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	fs.BoolVar(&o.Import.NoVerify, "no-verify", false, "do not read every byte of the SSTables first")
+	fs.BoolVar(&o.Import.KeepLevel, "keep-level", false, "keep the levels of the SSTables")
+	fs.BoolVar(&o.Import.KeepRepaired, "keep-repaired", false, "keep the repair state of the SSTables")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		cfg, log, err := settle(cmd, &f)
 		if err != nil {
 			return err
@@ -77,11 +78,7 @@ func importCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		defer func() {
-			if err := node.Close(); err != nil {
-				log.Error("Closing the node", slog.String("error", err.Error()))
-			}
-		}()
+		defer func() { err = errors.Join(err, node.Close()) }()
 		tables, sstables := 0, 0
 		o.Progress = func(t *schema.Table, n int) {
 			tables, sstables = tables+1, sstables+n
@@ -97,6 +94,13 @@ func importCommand() *cobra.Command {
 		}
 		for _, what := range found.Left {
 			fmt.Fprintf(cmd.OutOrStdout(), "left out: %s\n", what)
+		}
+		if found.HasRoles() && !o.Roles {
+			log.Warn("Roles and permissions were not imported: run the command again with --roles to import them")
+		}
+		for _, name := range found.Elsewhere(node.Schema(), cfg.DC) {
+			log.Warn(fmt.Sprintf("Keyspace %[1]s has no replica in this node's data center, so it is unavailable. Import into a new folder with "+
+				"Cassandra's data center as --dc, or run: ALTER KEYSPACE %[1]q WITH replication = {'class': 'NetworkTopologyStrategy', '%s': 1}", name, cfg.DC))
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "%d tables with %d sstables were imported into %s\n", tables, sstables, cfg.DataDir)
 		return nil

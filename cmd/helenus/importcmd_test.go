@@ -1,0 +1,72 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// east holds a drained Cassandra 5.0.6 from the data center "east". It has one row in app.t, a materialized view, and
+// the roles cassandra, readers and ann.
+const east = "testdata/east.tar.gz"
+
+// TestImportAdvice imports a node whose data center and roles need the operator's attention, and follows the advice.
+func TestImportAdvice(t *testing.T) {
+	source, data := t.TempDir(), t.TempDir()
+	unpack(t, east, source)
+	args := []string{"import", "--data-dir", data, filepath.Join(source, "data")}
+	code, _, errs := call(t, args...)
+	_, alter, advised := strings.Cut(errs, "or run: ")
+	if code != 0 || !advised || !strings.Contains(errs, "again with --roles") {
+		t.Fatalf("exit %d, %s", code, errs)
+	}
+	if code, _, errs := call(t, append(args, "--roles")...); code != 0 || strings.Contains(errs, "--roles") {
+		t.Fatalf("with --roles: exit %d, %s", code, errs)
+	}
+	n := start(t, command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data))
+	r := dialRaw(t, n.addr)
+	alter, _, _ = strings.Cut(alter, "\n")
+	r.query(alter)
+	if got := r.rows("SELECT k FROM app.t"); !slices.Equal(got, []string{"00000001"}) {
+		t.Errorf("after %s: %q", alter, got)
+	}
+	for began := time.Now(); len(r.rows("SELECT k FROM app.by_v")) != 1; time.Sleep(10 * time.Millisecond) {
+		if time.Since(began) > 20*time.Second {
+			t.Fatal("the materialized view stays empty")
+		}
+	}
+	if got := r.rows("SELECT role FROM system_auth.roles"); len(got) != 3 {
+		t.Errorf("roles: %q", got)
+	}
+	n.stop(t)
+}
+
+// TestImportReadOnly imports from folders that the user can only read.
+func TestImportReadOnly(t *testing.T) {
+	source, data := t.TempDir(), t.TempDir()
+	unpack(t, east, source)
+	chmod := func(root string, mode fs.FileMode) {
+		if err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, _ error) error { return os.Chmod(name, mode) }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := command(t, "import", "--dc", "east", "--data-dir", data, filepath.Join(source, "data"))
+	if os.Geteuid() == 0 { // root ignores file modes
+		asNobody(t, cmd, source)
+	}
+	chmod(data, 0o777)
+	chmod(source, 0o555)
+	defer chmod(source, 0o755)
+	before := tree(t, source)
+	out, err := cmd.CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "app.t: 1 sstables") || strings.Contains(string(out), "unavailable") {
+		t.Errorf("%v: %s", err, out)
+	}
+	if after := tree(t, source); after != before {
+		t.Errorf("the source was\n%s\nand is\n%s", before, after)
+	}
+}
