@@ -27,7 +27,7 @@ cluster: build ## a cluster of three nodes at 127.0.0.1 to 127.0.0.3, a process 
 
 test: build ## build and run every test; only Go is needed
 	@code=0; $(GO) test -timeout 25m ./... || code=1; \
-	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -timeout 25m ./...) || code=1; \
+	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m ./...) || code=1; \
 	echo "not run here: cqlsh and the Python, Java, Node.js and Rust drivers; make clients installs and runs them"; exit $$code
 
 race: ## the tests under the race detector (needs a C compiler)
