@@ -105,7 +105,7 @@ func (n *Node) compactFiles(ctx context.Context, m *compaction.Manager, files []
 				continue
 			}
 			for _, f := range live.Files {
-				if f.Descriptor() == d && (path.Dir(name) == "." || path.Clean(f.Dir()) == path.Dir(name)) {
+				if f.Descriptor() == d && (path.Dir(name) == "." || path.Clean(f.Dir()) == path.Dir(n.disks.Logical(name))) {
 					chosen[t.ID] = append(chosen[t.ID], d.String())
 					found = true
 				}

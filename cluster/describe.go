@@ -227,7 +227,7 @@ func (n *Node) KeyFiles(t *schema.Table, key string, inHex bool) ([]admin.KeyFil
 		if err != nil {
 			failed = err
 		} else if part != nil {
-			out = append(out, admin.KeyFile{Name: path.Join(f.Dir(), f.Descriptor().File("Data.db")), Level: f.Level()})
+			out = append(out, admin.KeyFile{Name: n.disks.Real(path.Join(f.Dir(), f.Descriptor().File("Data.db"))), Level: f.Level()})
 		}
 	})
 	if err == nil {

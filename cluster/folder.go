@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -131,6 +132,11 @@ func (o *Options) beside() []besideFolder {
 	if c := o.Storage.CDC; c != nil {
 		list = append(list, besideFolder{"cdc_raw_directory", c.Dir, regexp.MustCompile(`^(changes-[0-9]+\.log|checkpoint\.journal(\.new)?)$`)})
 	}
+	if set, ok := o.FS.(*disks.Set); ok {
+		for _, dir := range set.Dirs()[1:] {
+			list = append(list, besideFolder{"data_file_directories", dir, regexp.MustCompile(`^$`)})
+		}
+	}
 	if o.Peers != nil {
 		list = append(list, besideFolder{"hints_directory", o.Peers.Hints.Dir, regexp.MustCompile(`^[0-9a-f-]{36}-[0-9]+\.hints$`)})
 	}
@@ -172,7 +178,7 @@ func (n *Node) markBeside() error {
 		if err != nil {
 			return err
 		}
-		if v := n.folder.Version(); m == nil || m.Version != v {
+		if v := n.folder.Version(); m == nil || m.Version != v || m.Node != n.self.ID.String() {
 			if err := n.opts.FS.MkdirAll(b.dir); err != nil {
 				return fmt.Errorf("%s: %w", b.setting, err)
 			}

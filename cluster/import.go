@@ -32,7 +32,7 @@ func (n *Node) Import(ctx context.Context, i admin.Import, t *schema.Table) (adm
 		}
 	}
 	for _, dir := range i.Directories {
-		count, err := n.engine.ImportFolder(ctx, t.ID, dir, o)
+		count, err := n.engine.ImportFolder(ctx, t.ID, n.disks.Logical(dir), o)
 		r.Imported += count
 		log := n.opts.Log.With(slog.String("keyspace", t.Keyspace), slog.String("table", t.Name), slog.String("directory", dir))
 		switch {

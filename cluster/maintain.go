@@ -41,7 +41,11 @@ func (n *Node) RebuildIndex(ctx context.Context, t *schema.Table, name string) e
 
 // DataPaths implements admin.Node.
 func (n *Node) DataPaths(t *schema.Table) []string {
-	dirs := n.engine.Dirs(t.ID)
+	dir, err := n.engine.Dir(t.ID)
+	if err != nil || n.opts.Dir == "" {
+		return nil
+	}
+	dirs := n.disks.Places(dir)
 	for i, dir := range dirs {
 		if abs, err := filepath.Abs(dir); err == nil {
 			dirs[i] = abs

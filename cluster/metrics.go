@@ -20,7 +20,12 @@ import (
 )
 
 // Healthy returns an error if only a restart can make the node work again.
-func (n *Node) Healthy() error { return n.Settle() }
+func (n *Node) Healthy() error {
+	if err := n.disks.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
 
 // Ready returns the reason why clients should not use the node, or nil.
 func (n *Node) Ready() error {
@@ -64,8 +69,8 @@ func (n *Node) Metrics() *metrics.Node {
 	}
 	key, row, chunk := n.caches(&m.Engine)
 	m.Caches = []metrics.Cache{{Name: "Key", Cache: key}, {Name: "Row", Cache: row}, {Name: "Chunk", Cache: chunk}}
-	for _, dir := range slices.Compact([]string{n.opts.Dir, n.opts.Storage.CommitLogDir}) {
-		if free, total, err := n.opts.FS.Space(dir); dir != "" && err == nil {
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(append(n.disks.Dirs(), n.opts.Storage.CommitLogDir)))) {
+		if free, total, err := n.disks.FS.Space(dir); dir != "" && n.opts.Dir != "" && err == nil {
 			m.Disks = append(m.Disks, metrics.Disk{Dir: dir, Free: free, Total: total})
 		}
 	}

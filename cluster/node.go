@@ -54,6 +54,7 @@ type Options struct {
 	DirOption string
 	// Storage configures the engine, which uses the node's folder.
 	Storage storage.Options
+	Disks   DiskOptions
 
 	ClusterName string
 	DC, Rack    string
@@ -121,6 +122,7 @@ type Node struct {
 	tuning    tuning
 	measured  metricsCache
 	samplings samplings
+	disks     diskState
 	replica   *replica.Replica
 	data      *mover.Data
 	moves     atomic.Pointer[moves] // nil without peers
@@ -185,6 +187,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 	n.uuids = newTimeUUIDs(random)
 	n.facts.Store(&Facts{})
 	n.tuning.set(&o)
+	n.watchDisks()
 	n.lone.handoff = o.Handoff
 	if o.Dir != "" {
 		if err := n.takeFolder(); errors.Is(err, fs.ErrPermission) {
@@ -219,6 +222,9 @@ func (n *Node) takeFolder() error {
 		if err := n.lockFolder(lock); err != nil {
 			return err
 		}
+	}
+	if err := n.inspectDisks(); err != nil {
+		return errors.Join(err, n.unlock())
 	}
 	if err := o.inspect(); err != nil {
 		return errors.Join(err, n.unlock())
@@ -297,6 +303,9 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		if err := n.markBeside(); err != nil {
 			return err
 		}
+		if err := n.listDisks(); err != nil {
+			return err
+		}
 	}
 	engine, err := storage.Open(n.opts.Dir, o)
 	if err != nil {
@@ -363,6 +372,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	}
 	if n.opts.Dir != "" {
 		n.background.Go(func() { n.expireSnapshots(n.life.Done()) })
+		n.background.Go(n.dropLostSSTables)
 	}
 	return nil
 }

@@ -98,6 +98,11 @@ type Options struct {
 	Archive func(ctx context.Context, path, name string) error
 	// CDC configures change data capture; nil turns it off. Its folder "" means cdc_raw within the engine's folder.
 	CDC *cdc.Options
+	// DiskLost makes the start give up the SSTables whose files are missing.
+	DiskLost bool
+	// Damaged is told when a read first finds a live SSTable damaged, and LogFailed when the commit log fails for good.
+	// They may be nil, and must not block.
+	Damaged, LogFailed func(error)
 	// Folder is the format version of the engine's folder; if nil, the engine opens it itself.
 	Folder *format.Folder
 	// HostID is written into SSTable statistics; nil leaves it out.
@@ -305,7 +310,7 @@ func (e *Engine) open(dir string) error {
 	e.log = commitlog.Open(fs, logDir, commitlog.Options{
 		SegmentSize: e.opts.SegmentSize, Mode: e.opts.Sync, Period: e.opts.SyncPeriod, Window: e.opts.GroupWindow,
 		MinSequence: e.manifest.state.reached, Released: e.manifest.state.released, SkipCorrupt: e.opts.SkipCorrupt, InStep: e.opts.InStep,
-		Notify: func() { e.wrote(notify) }, NotifyBytes: int(notify),
+		Notify: func() { e.wrote(notify) }, NotifyBytes: int(notify), Failed: e.opts.LogFailed,
 	})
 	if e.opts.LogSpace == 0 {
 		e.opts.LogSpace = min(defaultLogSpace, max(e.opts.MemtableSpace, leastLogSpace))

@@ -39,9 +39,9 @@ func (e *Engine) Incoming(id schema.UUID) (*Incoming, error) {
 	return &Incoming{engine: e, store: st, truncations: st.truncations.Load()}, e.makeDir(st)
 }
 
-// Room returns how many bytes the table's disk can take without leaving too little for flushes.
+// Room returns how many bytes the data directories can take without leaving too little for flushes.
 func (in *Incoming) Room() (int64, error) {
-	free, _, err := in.engine.opts.FS.Space(in.store.dir)
+	free, _, err := in.engine.opts.FS.Space(in.engine.dir)
 	return free - in.engine.MemoryBytes(), err
 }
 

@@ -55,19 +55,11 @@ func (e *Engine) Holds(table schema.UUID) bool {
 
 // Dir returns the folder of a table's files, which may not exist yet; "" in memory.
 func (e *Engine) Dir(table schema.UUID) (string, error) {
-	st := e.store(table)
+	st := e.storeOrIndex(table)
 	if st == nil {
 		return "", ErrUnknownTable
 	}
 	return st.dir, nil
-}
-
-// Dirs returns the folders with the files of a table or of an index's table; none in memory.
-func (e *Engine) Dirs(table schema.UUID) []string {
-	if st := e.storeOrIndex(table); st != nil && e.dir != "" {
-		return []string{st.dir}
-	}
-	return nil
 }
 
 // Written is a complete SSTable that is not live yet, with its manifest entry.

@@ -143,7 +143,7 @@ func (e *Engine) dropReplaced(st *store, live map[sstable.Descriptor]liveTable, 
 	mark := path.Join(st.dir, restoredMark)
 	_, err := e.opts.FS.Stat(mark)
 	marked := err == nil
-	if !others && !marked && !st.ofIndex && !e.isSnapshot(st, here) {
+	if !others && !marked && !e.opts.DiskLost && !st.ofIndex && !e.isSnapshot(st, here) {
 		t := st.table.Load()
 		return fmt.Errorf("table %s.%s: %s is missing from %s: restore it from a backup. If it was removed on purpose, "+
 			"create an empty file %s there and start again: %w", t.Keyspace, t.Name, gone[0], st.dir, mark, ErrCorrupt)

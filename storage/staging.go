@@ -18,10 +18,10 @@ import (
 
 // Names below a table's folder: staging/<job>/<attempt> holds the files, and a marker beside it says that they were imported.
 const (
-	stagingDir    = "staging"
-	importedMark  = ".imported"
-	noneMark      = ".none"
-	partialPrefix = "partial."
+	stagingDir   = "staging"
+	importedMark = ".imported"
+	noneMark     = ".none"
+	partialMark  = ".partial."
 )
 
 // Staging collects SSTables for a table, across restarts, and then makes all of them live at once. If they became live
@@ -68,7 +68,7 @@ func (s *Staging) Begin() (files []string, imported bool, err error) {
 		return nil, false, err
 	}
 	files, err = fsys.List(s.dir)
-	return slices.DeleteFunc(files, func(name string) bool { return strings.HasPrefix(name, partialPrefix) }), false, err
+	return slices.DeleteFunc(files, func(name string) bool { return strings.Contains(name, partialMark) }), false, err
 }
 
 // Put stores a file of the given size durably. After an error the file is not there.
@@ -80,7 +80,7 @@ func (s *Staging) Put(name string, size int64, r io.Reader) error {
 	if free, _, err := fsys.Space(s.dir); err == nil && free < size {
 		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, free)
 	}
-	partial := path.Join(s.dir, partialPrefix+rand.Text())
+	partial := path.Join(s.dir, name+partialMark+rand.Text())
 	f, err := fsys.Create(partial)
 	if err != nil {
 		return err

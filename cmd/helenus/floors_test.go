@@ -45,6 +45,7 @@ var floors = map[string]string{
 	"storage/commitlog":    "storage/format storage/vfs",
 	"storage/slab":         "",
 	"storage/sampler":      "cql/schema",
+	"storage/disks":        "storage/sstable storage/vfs",
 	"storage/cdc":          "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/cache":        "",
 	"storage/sstable":      "cql/guardrail cql/schema cql/token cql/types storage/cache storage/row storage/vfs",
@@ -76,11 +77,11 @@ var floors = map[string]string{
 	"cluster/system":      "cql cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/metrics":     "cluster/admin cluster/system cql/latency cql/schema storage storage/cdc storage/compaction",
 	"cluster/admin":       "cql cql/schema storage/cdc",
-	"cluster": "cluster/metrics cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/sampler " +
+	"cluster": "cluster/metrics cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/replica cluster/ring cluster/stream cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",
-	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/nodetool cql cql/auth cql/schema cql/token parser planner storage storage/request storage/sstable storage/vfs",
+	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/nodetool cql cql/auth cql/schema cql/token parser planner storage storage/disks storage/format storage/request storage/sstable storage/vfs",
 	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/token cql/wire planner/access planner/exec storage storage/cdc storage/vfs",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",

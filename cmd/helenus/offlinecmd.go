@@ -18,6 +18,8 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/disks"
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -25,6 +27,7 @@ import (
 // offline is a run of a tool on a table of a stopped node.
 type offline struct {
 	*storage.Offline
+	disks  *disks.Set
 	chosen []storage.Written
 	out    io.Writer
 }
@@ -32,7 +35,7 @@ type offline struct {
 func (o *offline) printf(format string, args ...any) { fmt.Fprintf(o.out, format+"\n", args...) }
 
 func (o *offline) name(w storage.Written) string {
-	return o.Dir + "/" + w.Descriptor.File(sstable.CompData)
+	return o.disks.Real(o.Dir + "/" + w.Descriptor.File(sstable.CompData))
 }
 
 // offlineCommand returns a tool for a table, or for some of its SSTables.
@@ -76,7 +79,17 @@ func (o *offline) with(cfg *config.Config, keyspace, table string, files []strin
 	if log.State == nil || log.State.Schema.Table(keyspace, table) == nil {
 		return fmt.Errorf("the node in %s has no table %s.%s", dir, keyspace, table)
 	}
-	if o.Offline, err = storage.OpenOffline(fsys, dir, log.Host, log.State.Schema.Table(keyspace, table)); err != nil {
+	more, err := disks.Listed(fsys, dir)
+	if err != nil {
+		return err
+	}
+	for _, other := range more {
+		if mark, err := format.ReadMark(fsys, other); mark == nil {
+			return cmp.Or(err, fmt.Errorf("data directory %s is empty or not mounted", other))
+		}
+	}
+	o.disks = disks.New(fsys, append([]string{dir}, more...)...)
+	if o.Offline, err = storage.OpenOffline(o.disks, dir, log.Host, log.State.Schema.Table(keyspace, table)); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, o.Close()) }()
@@ -239,7 +252,7 @@ func utilCommand() *cobra.Command {
 				return err
 			}
 			for _, name := range files {
-				o.printf("%s", name)
+				o.printf("%s", o.disks.Real(name))
 			}
 		}
 		return nil

@@ -67,6 +67,8 @@ type Options struct {
 	// Notify, unless nil, is called by the appending goroutine after every NotifyBytes bytes.
 	Notify      func()
 	NotifyBytes int
+	// Failed, unless nil, is called once when the log fails for good. It must not call the log.
+	Failed func(error)
 }
 
 func (o Options) withDefaults() Options {
@@ -414,6 +416,9 @@ func (l *Log) fail(err error) error {
 	defer l.mu.Unlock()
 	if l.err == nil {
 		l.err = fmt.Errorf("commit log: %w", err)
+		if l.opts.Failed != nil && !errors.Is(err, ErrClosed) {
+			l.opts.Failed(l.err)
+		}
 	}
 	l.late = false
 	l.room.Broadcast()

@@ -2,6 +2,7 @@ package sstable
 
 import (
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"sync/atomic"
@@ -36,6 +37,7 @@ type Reader struct {
 	held    bool // resident memory is reserved in the cache
 	closed  atomic.Bool
 	suspect atomic.Bool
+	damaged func(error)
 	spoilt  error // see Spoilt
 }
 
@@ -79,6 +81,8 @@ type OpenOptions struct {
 	// Table, unless nil, is the table's schema. It supplies what headers of Cassandra 3.0 omit. Without it, Open
 	// guesses that from the data.
 	Table *schema.Table
+	// Damaged, unless nil, is called when the table becomes suspect.
+	Damaged func(error)
 }
 
 // Open opens an SSTable with all its components, and reads and verifies Statistics.db. The caller closes the Reader.
@@ -93,7 +97,7 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 	r := &Reader{fs: fsys, dir: dir, desc: desc}
 	var t *schema.Table
 	if len(options) > 0 {
-		r.cache, t = options[0].Cache, options[0].Table
+		r.cache, r.damaged, t = options[0].Cache, options[0].Damaged, options[0].Table
 	}
 	r.id = r.cache.NewFile()
 	r.refs.Store(1)
@@ -269,8 +273,8 @@ func (r *Reader) without(err error) error {
 
 // note marks the table as suspect if err reports corruption, and returns err.
 func (r *Reader) note(err error) error {
-	if err != nil && errors.Is(err, ErrCorrupt) {
-		r.suspect.Store(true)
+	if err != nil && errors.Is(err, ErrCorrupt) && !r.suspect.Swap(true) && r.damaged != nil {
+		r.damaged(fmt.Errorf("%s: %w", r.dir, err))
 	}
 	return err
 }

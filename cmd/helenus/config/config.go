@@ -40,6 +40,8 @@ type Config struct {
 	Internode                 Internode
 	Streaming                 Streaming
 	DataDir, CommitlogDir     string // CommitlogDir "" means a folder in DataDir
+	MoreDataDirs              []string
+	DiskPolicy, CommitPolicy  string
 	Snitch, DC, Rack          string
 	Authenticator             string // class name without package
 	Authorizer                string
@@ -120,6 +122,7 @@ func Default() *Config {
 		Internode: Internode{Compression: "dc", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true},
 		Streaming: defaultStreaming,
 		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1", CDC: CDC{BlockWrites: true},
+		DiskPolicy: "ignore", CommitPolicy: "stop",
 		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(),
 		CommitlogSync: "periodic", CommitlogSyncPeriod: 10 * time.Second, CommitlogGroupWindow: 10 * time.Millisecond,
 		CommitlogSegmentBytes: 32 << 20, MemtableFlushWriters: 2, CompactionBytes: 64 << 20, AutoCompaction: true,

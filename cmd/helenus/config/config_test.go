@@ -131,7 +131,7 @@ func TestBadFiles(t *testing.T) {
 		{"num_tokens: 99999999999\n", "99999999999 is out of range"},
 		{"phi_convict_threshold: high\n", `expected a number, not "high"`},
 		{"auto_bootstrap: maybe\n", `expected true or false, not "maybe"`},
-		{"data_file_directories: [a, b]\n", "2 folders are given, but only one is supported"},
+		{"data_file_directories: [a, a/b]\n", "the folders overlap"},
 		{"seed_provider: [{class_name: com.example.Mine}]\n", `"com.example.Mine" is not supported`},
 		{"client_encryption_options: {enabled: perhaps}\n", `enabled: expected true or false, not "perhaps"`},
 		{"server_encryption_options: {cipher_suites: {a: b}}\n", "expected a list, not a block of settings"},

@@ -59,16 +59,6 @@ var settings = slices.Concat([]setting{
 	text("broadcast_rpc_address", func(c *Config) *string { return &c.BroadcastRPCAddress }),
 	number("native_transport_port", func(c *Config) *int { return &c.NativePort }),
 	number("storage_port", func(c *Config) *int { return &c.StoragePort }),
-	{name: "data_file_directories", set: func(c *Config, v *yaml.Node, _ bool) error {
-		if v.Kind == yaml.SequenceNode && len(v.Content) > 1 {
-			return fmt.Errorf("%d folders are given, but only one is supported", len(v.Content))
-		}
-		dir, err := scalar(only(v))
-		if err == nil && dir != "" {
-			c.DataDir = dir
-		}
-		return err
-	}, value: func(c *Config) string { return c.DataDir }},
 	text("commitlog_directory", func(c *Config) *string { return &c.CommitlogDir }),
 	{name: "endpoint_snitch", set: func(c *Config, v *yaml.Node, _ bool) error {
 		c.Snitch = short(v.Value)
@@ -154,7 +144,7 @@ var settings = slices.Concat([]setting{
 	number("snapshot_links_per_second", func(c *Config) *int { return &c.SnapshotLinks }),
 	number("concurrent_materialized_view_builders", func(c *Config) *int { return &c.ViewBuilders }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
-}, internodeSettings, streamingSettings, cdcSettings, clientSettings, tableSettings, logSettings, accessSettings(), guardrailSettings(),
+}, internodeSettings, streamingSettings, cdcSettings, diskSettings, clientSettings, tableSettings, logSettings, accessSettings(), guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 

@@ -78,15 +78,16 @@ func (e ConfigError) Unwrap() error { return e.Err }
 
 // Instance is a node with its CQL server and admin endpoint.
 type Instance struct {
-	Node     *cluster.Node
-	native   *nativeTransport
-	operator *adminEndpoint
-	monitor  monitor
-	log      *slog.Logger
-	memory   bool
-	closed   bool           // to clients, until nodetool enablebinary
-	tasks    sync.WaitGroup // background tasks; stop cancels them
-	stop     context.CancelFunc
+	Node      *cluster.Node
+	native    *nativeTransport
+	operator  *adminEndpoint
+	monitor   monitor
+	accepting chan struct{} // closed by Accept
+	log       *slog.Logger
+	memory    bool
+	closed    bool           // to clients, until nodetool enablebinary
+	tasks     sync.WaitGroup // background tasks; stop cancels them
+	stop      context.CancelFunc
 }
 
 // Launch brings up a node to the point where clients can be accepted.
@@ -127,7 +128,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 		t.welcome = TurnAway(t.listener.(*net.TCPListener))
 		t.address = netip.AddrPortFrom(native.Addr(), uint16(t.listener.Addr().(*net.TCPAddr).Port))
 	}
-	r := &Instance{log: log, native: t, memory: f.Memory, closed: !cfg.Clients.Start, stop: func() {}}
+	r := &Instance{log: log, native: t, memory: f.Memory, closed: !cfg.Clients.Start, stop: func() {}, accepting: make(chan struct{})}
 	if err := r.open(ctx, cfg, f, b); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -174,6 +175,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	life, stop := context.WithCancel(context.Background())
 	r.stop = stop
+	r.tasks.Go(func() { r.obeyHalts(life) })
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
@@ -198,6 +200,7 @@ func (r *Instance) Accept() error {
 		return err
 	}
 	r.Node.ServeClients(true)
+	close(r.accepting)
 	return nil
 }
 

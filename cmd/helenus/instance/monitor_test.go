@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/wire"
 )
 
 // get returns the status and the body of a page of the first node's admin endpoint.
@@ -107,7 +106,7 @@ func TestTopPartitions(t *testing.T) {
 		wg.Go(func() {
 			for err := error(nil); err == nil; {
 				c.Query("UPDATE ks.t SET v = 1 WHERE c = 1 AND " + key)
-				_, err = c.Do(wire.OpQuery, append(wire.AppendShort(wire.AppendLongString(nil, "SELECT * FROM ks.t WHERE "+key), uint16(cql.All)), 0))
+				_, err = queryAt(c, cql.All, "SELECT * FROM ks.t WHERE "+key)
 			}
 		})
 		var out string

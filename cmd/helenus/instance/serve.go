@@ -82,6 +82,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	case f.Memory:
 		o.FS, o.Dir = vfs.NewMem(), "" // without a log, as nobody will read it
 	}
+	if o.Dir != "" {
+		o.Disks = cluster.DiskOptions{More: cfg.MoreDataDirs, DiskPolicy: cluster.Policy(cfg.DiskPolicy), CommitPolicy: cluster.Policy(cfg.CommitPolicy)}
+	}
 	if c := cfg.CDC; c.Enabled && o.Dir == "" {
 		log.Warn("cdc_enabled has no effect: a node in memory captures no changes")
 	} else if c.Enabled {

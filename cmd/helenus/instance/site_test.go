@@ -31,18 +31,22 @@ type site struct {
 const withLogins = "authenticator: PasswordAuthenticator\n"
 
 // startSite starts nodes with a cassandra.yaml.
-func startSite(t *testing.T, nodes int, settings string) *site {
+func startSite(t *testing.T, nodes int, settings string, changes ...func(*localring.Options)) *site {
 	t.Helper()
 	s, file := &site{t: t}, filepath.Join(t.TempDir(), "cassandra.yaml")
 	check(t, os.WriteFile(file, []byte(settings), 0o600))
-	var err error
-	s.Ring, err = localring.New(localring.Options{
+	o := localring.Options{
 		Nodes: nodes, Alone: nodes == 1, Admin: 20000 + rand.N(10000), Log: slog.New(instance.NewLogHandler(s)),
 		Set: func(c *config.Config) error {
 			_, err := c.Load(file, true)
 			return err
 		},
-	})
+	}
+	for _, change := range changes {
+		change(&o)
+	}
+	var err error
+	s.Ring, err = localring.New(o)
 	check(t, err)
 	t.Cleanup(func() { s.Close() })
 	check(t, s.Start(t.Context()))

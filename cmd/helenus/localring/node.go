@@ -54,6 +54,12 @@ func (x *Node) Runs() bool {
 	return x.run != nil
 }
 
+// Failed gets the error with which the node's process would end. It is nil for a dead node.
+func (x *Node) Failed() (c <-chan error) {
+	x.with(func() { c = x.run.Failed() })
+	return c
+}
+
 // Start starts the node with the data that it has, unless it runs. It returns when clients are served.
 func (x *Node) Start(ctx context.Context) error {
 	x.mu.Lock()

@@ -32,7 +32,9 @@ type Options struct {
 	Native, Internode, Admin int
 	// Set changes the settings of a node; nil leaves them.
 	Set func(*config.Config) error
-	Log *slog.Logger
+	// Hook, unless nil, can fail the file operations of nodes in memory.
+	Hook func(node int, op vfs.Op, name string) error
+	Log  *slog.Logger
 }
 
 // Ring is an in-process cluster. Its methods are not safe for concurrent use, but those of its nodes are.
@@ -108,6 +110,9 @@ func (r *Ring) grow(p ports) error {
 	}
 	if x.options.Memory {
 		x.options.FS = vfs.NewMem()
+		if hook := r.opts.Hook; hook != nil {
+			x.options.FS = &vfs.Faulty{FS: x.options.FS, Hook: func(op vfs.Op, name string) error { return hook(number, op, name) }}
+		}
 	} else {
 		cfg.DataDir = filepath.Join(r.opts.Dir, strconv.Itoa(number))
 	}

@@ -1,0 +1,44 @@
+package disks
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// ListName is a file in the first directory that names the others, one per line. Without it, a start could take the
+// SSTables of a disk that is not mounted for ones that an operator has removed.
+const ListName = "data.directories"
+
+const maxList = 1 << 20 // bytes
+
+// Listed returns the other directories that the node in a folder has used.
+func Listed(fsys vfs.FS, dir string) ([]string, error) {
+	f, err := fsys.Open(path.Join(dir, ListName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	b, err := io.ReadAll(io.NewSectionReader(f, 0, maxList))
+	return strings.FieldsFunc(string(b), func(r rune) bool { return r == '\n' }), errors.Join(err, f.Close())
+}
+
+// WriteList writes the list durably.
+func (s *Set) WriteList() error {
+	name := path.Join(s.dirs[0], ListName)
+	f, err := s.FS.Create(name + ".new")
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt([]byte(strings.Join(s.dirs[1:], "\n")+"\n"), 0)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return errors.Join(s.FS.Rename(name+".new", name), s.FS.SyncDir(s.dirs[0]))
+}

@@ -1,0 +1,285 @@
+// Package disks spreads SSTables over several data directories, and shows them as one. The engine only uses paths in the
+// first directory, which also holds every folder and all other files. The others repeat the folders of tables as needed.
+// An SSTable may be in any of them, so an operator can move SSTables while the node is stopped.
+package disks
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Set is the file system with the merged directories. Other paths pass through.
+type Set struct {
+	vfs.FS
+	dirs []string
+	lost []atomic.Bool
+
+	making sync.Mutex
+	made   map[string]bool // folders that are known to be durable
+
+	mu     sync.Mutex
+	turns  map[string]int // by folder, so that every table is spread
+	chosen map[string]int // the directories of the latest new SSTables
+}
+
+// maxRemembered limits the maps of a Set. Forgetting an entry only costs a sync, or separates the files of an SSTable.
+const maxRemembered = 1024
+
+// New returns the set of at least one directory.
+func New(fsys vfs.FS, dirs ...string) *Set {
+	s := &Set{FS: fsys, lost: make([]atomic.Bool, len(dirs)), chosen: map[string]int{}, made: map[string]bool{}, turns: map[string]int{}}
+	for _, dir := range dirs {
+		s.dirs = append(s.dirs, path.Clean(dir))
+	}
+	return s
+}
+
+// Within returns the path of name relative to dir, and whether it is dir or below it.
+func Within(dir, name string) (string, bool) {
+	dir, name = path.Clean(dir), path.Clean(name)
+	if dir == "." {
+		return name, fs.ValidPath(name)
+	}
+	rel, ok := strings.CutPrefix(name+"/", strings.TrimSuffix(dir, "/")+"/")
+	return path.Clean(rel), ok
+}
+
+// Of returns the number of the directory with a real path, or -1.
+func (s *Set) Of(name string) int {
+	return slices.IndexFunc(s.dirs, func(dir string) bool {
+		_, ok := Within(dir, name)
+		return ok
+	})
+}
+
+// GiveUp stops using a directory other than the first: its files are missing from now on. It reports whether that is new.
+func (s *Set) GiveUp(i int) bool { return !s.lost[i].Swap(true) }
+
+// Dirs returns the directories in use.
+func (s *Set) Dirs() []string { return s.inEach(".") }
+
+func (s *Set) inEach(rel string) (out []string) {
+	for i, dir := range s.dirs {
+		if !s.lost[i].Load() {
+			out = append(out, path.Join(dir, rel))
+		}
+	}
+	return out
+}
+
+// Places returns the real paths that a name stands for. There are several for what is in the folder of a table.
+func (s *Set) Places(name string) []string {
+	const idLength = 32
+	rel, ok := Within(s.dirs[0], name)
+	if parts := strings.SplitN(rel, "/", 3); ok && len(parts) > 1 && len(parts[1]) > idLength && strings.IndexByte(parts[1], '-') == len(parts[1])-idLength-1 {
+		return s.inEach(rel)
+	}
+	return []string{name}
+}
+
+// Logical returns the name in the first directory for a real path.
+func (s *Set) Logical(name string) string {
+	if i := s.Of(name); i > 0 {
+		if rel, _ := Within(s.dirs[i], name); len(s.Places(path.Join(s.dirs[0], rel))) > 1 {
+			return path.Join(s.dirs[0], rel)
+		}
+	}
+	return name
+}
+
+// Real returns the path at which a file is, or its name if it is missing.
+func (s *Set) Real(name string) string {
+	if at, err := s.find(name); err == nil {
+		return at
+	}
+	return name
+}
+
+func (s *Set) find(name string) (string, error) {
+	return first(s, name, func(at string) (string, error) {
+		_, err := s.FS.Stat(at)
+		return at, err
+	})
+}
+
+// absent reports whether an error only says that a place does not have a file. The error may just have made the set give up the place.
+func (s *Set) absent(at string, err error) bool {
+	i := s.Of(at)
+	return errors.Is(err, fs.ErrNotExist) || i > 0 && s.lost[i].Load()
+}
+
+// first returns the result of the first place where f succeeds. A file only counts as missing if every place says so.
+func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, worst error) {
+	for _, at := range s.Places(name) {
+		v, err := f(at)
+		if err == nil {
+			return v, nil
+		}
+		if worst == nil || !s.absent(at, err) {
+			worst = err
+		}
+	}
+	return none, worst
+}
+
+// all calls f for each place. The name has to exist in one of them.
+func (s *Set) all(name string, f func(at string) error) error {
+	var missing, failed error
+	found := false
+	for _, at := range s.Places(name) {
+		switch err := f(at); {
+		case err == nil:
+			found = true
+		case !s.absent(at, err):
+			failed = err
+		case missing == nil:
+			missing = err
+		}
+	}
+	if failed != nil || found {
+		return failed
+	}
+	return missing
+}
+
+// Open implements vfs.FS.
+func (s *Set) Open(name string) (vfs.File, error) { return first(s, name, s.FS.Open) }
+
+// Stat implements vfs.FS.
+func (s *Set) Stat(name string) (vfs.Info, error) { return first(s, name, s.FS.Stat) }
+
+// Remove implements vfs.FS.
+func (s *Set) Remove(name string) error { return s.all(name, s.FS.Remove) }
+
+// RemoveDir implements vfs.FS.
+func (s *Set) RemoveDir(dir string) error { return s.all(dir, s.FS.RemoveDir) }
+
+// SyncDir implements vfs.FS.
+func (s *Set) SyncDir(dir string) error { return s.all(dir, s.FS.SyncDir) }
+
+// List implements vfs.FS.
+func (s *Set) List(dir string) (names []string, err error) {
+	err = s.all(dir, func(at string) error {
+		some, err := s.FS.List(at)
+		names = append(names, some...)
+		return err
+	})
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+// prepare returns the real path for a new name in directory i, and durably creates its folder there.
+func (s *Set) prepare(i int, name string) (string, error) {
+	if i <= 0 || len(s.Places(name)) == 1 {
+		return name, nil
+	}
+	rel, _ := Within(s.dirs[0], name)
+	s.making.Lock()
+	defer s.making.Unlock()
+	at := path.Join(s.dirs[i], rel)
+	if _, err := s.FS.Stat(path.Dir(at)); err == nil && s.made[path.Dir(at)] {
+		return at, nil
+	}
+	err := s.FS.MkdirAll(path.Dir(at))
+	for dir := path.Dir(rel); err == nil && dir != "."; dir = path.Dir(dir) {
+		err = s.FS.SyncDir(path.Join(s.dirs[i], path.Dir(dir)))
+	}
+	if len(s.made) == maxRemembered {
+		clear(s.made)
+	}
+	s.made[path.Dir(at)] = err == nil
+	return at, err
+}
+
+// Create implements vfs.FS. The files of an SSTable stay together.
+func (s *Set) Create(name string) (vfs.File, error) {
+	d, _, notSSTable := sstable.ParseFile(path.Base(name))
+	if notSSTable != nil || len(s.Places(name)) == 1 {
+		return s.FS.Create(name)
+	}
+	at, err := s.find(name)
+	if err != nil {
+		if at, err = s.prepare(s.choose(path.Join(path.Dir(name), d.File(sstable.CompData))), name); err != nil {
+			return nil, err
+		}
+	}
+	return s.FS.Create(at)
+}
+
+// choose returns the directory for the SSTable with this data file.
+func (s *Set) choose(data string) int {
+	if at, err := s.find(data); err == nil {
+		return s.Of(at)
+	}
+	roomy := s.roomiest()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i, ok := s.chosen[data]; ok && !s.lost[i].Load() {
+		return i
+	}
+	if len(s.chosen) == maxRemembered {
+		clear(s.chosen)
+		clear(s.turns)
+	}
+	folder := path.Dir(data)
+	s.turns[folder] = cmp.Or(s.turns[folder], len(s.turns)) + 1
+	s.chosen[data] = s.Of(roomy[s.turns[folder]%len(roomy)].Dir)
+	return s.chosen[data]
+}
+
+// Link implements vfs.FS. A file from outside goes to the first directory on its volume.
+func (s *Set) Link(from, to string) error {
+	if len(s.Places(to)) == 1 {
+		return s.FS.Link(s.Real(from), to)
+	}
+	if _, err := s.find(to); err == nil {
+		return &fs.PathError{Op: "link", Path: to, Err: fs.ErrExist}
+	}
+	from, err := s.find(from)
+	if err != nil {
+		return err
+	}
+	dirs := s.Dirs()
+	if i := s.Of(from); i >= 0 {
+		dirs = s.dirs[i : i+1]
+	}
+	for _, dir := range dirs {
+		var at string
+		if at, err = s.prepare(s.Of(dir), to); err == nil {
+			if err = s.FS.Link(from, at); err == nil {
+				break
+			}
+		}
+	}
+	return err
+}
+
+// Rename implements vfs.FS. The file stays in its directory.
+func (s *Set) Rename(from, to string) error {
+	if len(s.Places(from)) == 1 {
+		return s.FS.Rename(from, to)
+	}
+	from = s.Real(from)
+	target, err := s.prepare(s.Of(from), to)
+	if err != nil {
+		return err
+	}
+	if err := s.FS.Rename(from, target); err != nil {
+		return err
+	}
+	return s.all(to, func(at string) error {
+		if at == target {
+			return nil
+		}
+		return s.FS.Remove(at)
+	})
+}

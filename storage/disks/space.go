@@ -1,0 +1,54 @@
+package disks
+
+import (
+	"cmp"
+	"path"
+	"slices"
+)
+
+// Volume is the space of a directory, in bytes.
+type Volume struct {
+	Dir         string
+	Free, Total int64
+}
+
+// Volumes returns the directories in use whose space is known.
+func (s *Set) Volumes() (out []Volume) {
+	for _, dir := range s.Dirs() {
+		if free, total, err := s.FS.Space(dir); err == nil {
+			out = append(out, Volume{dir, free, total})
+		}
+	}
+	return out
+}
+
+// roomiest returns the directories that take turns for new SSTables: those within a tenth of the most free space.
+func (s *Set) roomiest() []Volume {
+	all, most := s.Volumes(), int64(0)
+	if len(all) == 0 { // the system does not tell
+		for _, dir := range s.Dirs() {
+			all = append(all, Volume{Dir: dir})
+		}
+	}
+	for _, v := range all {
+		most = max(most, v.Free)
+	}
+	return slices.DeleteFunc(all, func(v Volume) bool { return v.Free < most-most/10 })
+}
+
+// Space implements vfs.FS. For the first directory it is the sum of all. For the folder of a table it is what one new
+// SSTable is sure to find.
+func (s *Set) Space(dir string) (free, total int64, err error) {
+	whole := path.Clean(dir) == s.dirs[0]
+	if !whole && len(s.Places(dir)) == 1 || len(s.Volumes()) == 0 {
+		return s.FS.Space(dir)
+	}
+	if !whole {
+		v := slices.MinFunc(s.roomiest(), func(a, b Volume) int { return cmp.Compare(a.Free, b.Free) })
+		return v.Free, v.Total, nil
+	}
+	for _, v := range s.Volumes() {
+		free, total = free+v.Free, total+v.Total
+	}
+	return free, total, nil
+}
