@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -14,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // SetCompactionThresholds implements admin.Node.
@@ -32,6 +34,22 @@ func (n *Node) recompress(ctx context.Context, m *compaction.Manager, t *schema.
 		return err
 	}
 	return m.Rewrite(ctx, t.ID, jobs, func(x *compaction.Table) bool { return differs[x.ID] })
+}
+
+// checkTokens returns an error if an SSTable has a partition of which this node is no replica.
+func (n *Node) checkTokens(ctx context.Context, t *schema.Table, f *storage.File) error {
+	placement, err := n.placement(t)
+	if err != nil {
+		return err
+	}
+	source := f.Reader().Self().Stream(sstable.All())
+	defer source.Close()
+	for p := source.Next(); p != nil && ctx.Err() == nil; p = source.Next() {
+		if !slices.ContainsFunc(placement.Writers(p.Token), func(x *ring.Node) bool { return x.ID == n.self.ID }) {
+			return admin.Failed("this node is no replica of token %s", n.opts.Partitioner.Format(p.Token))
+		}
+	}
+	return cmp.Or(source.Err(), ctx.Err())
 }
 
 // RebuildIndex implements admin.Node.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"path"
@@ -95,6 +96,9 @@ func (n *Node) Info() (admin.Info, error) {
 		}
 	}
 	i.PercentRepaired = percent(repaired, all)
+	if f := n.facts.Load().Errors; f != nil {
+		i.Exceptions = f()
+	}
 	stats := n.engine.Stats()
 	i.OffHeap = stats.Cache.HeldBytes
 	i.KeyCache, i.RowCache, i.ChunkCache = n.caches(&stats)
@@ -316,7 +320,7 @@ func (n *Node) VerifyTables(ctx context.Context, v admin.Verify, tables []*schem
 		if err != nil {
 			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
 		}
-		err = verifyFiles(ctx, v, live.Files)
+		err = n.verifyFiles(ctx, v, t, live.Files)
 		live.Release()
 		if err != nil {
 			return err
@@ -325,7 +329,7 @@ func (n *Node) VerifyTables(ctx context.Context, v admin.Verify, tables []*schem
 	return nil
 }
 
-func verifyFiles(ctx context.Context, v admin.Verify, files []*storage.File) error {
+func (n *Node) verifyFiles(ctx context.Context, v admin.Verify, t *schema.Table, files []*storage.File) error {
 	for _, f := range files {
 		name := path.Join(f.Dir(), f.Descriptor().String())
 		if err := ctx.Err(); err != nil {
@@ -334,10 +338,21 @@ func verifyFiles(ctx context.Context, v admin.Verify, files []*storage.File) err
 		if v.CheckVersion && f.Descriptor().Version != currentVersion {
 			return admin.Failed("%s is not the latest version, run upgradesstables", name)
 		}
+		if v.CheckTokens {
+			if err := n.checkTokens(ctx, t, f); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+		}
 		if v.Quick {
 			continue
 		}
 		if err := f.Reader().Verify(); err != nil {
+			if v.MarkUnrepaired {
+				err = errors.Join(err, n.engine.Relabel(t.ID, storage.Written{Descriptor: f.Descriptor(), Level: f.Level()}))
+			}
+			if damaged := n.opts.Storage.Damaged; v.FailurePolicy && damaged != nil {
+				damaged(fmt.Errorf("%s: %w", name, err))
+			}
 			//lint:ignore ST1005 the text is Cassandra's
 			return fmt.Errorf("Invalid SSTable %s, please force repair: %w", name, err)
 		}

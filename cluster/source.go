@@ -36,6 +36,8 @@ type Facts struct {
 	Queries  func() []system.Query
 	Log      func() []system.LogLine
 	Access   func() AccessFacts
+	// Errors returns the number of errors logged.
+	Errors func() int64
 	// Requests returns the numbers of active and completed client requests.
 	Requests func() (active, completed int64)
 	// LogLevels returns the level of each logger. SetLogLevel sets one; two empty strings reset all.

@@ -191,6 +191,10 @@ type Verify struct {
 	Extended     bool `json:"extended,omitempty"`
 	Quick        bool `json:"quick,omitempty"`
 	CheckVersion bool `json:"check_version,omitempty"`
+	CheckTokens  bool `json:"check_tokens,omitempty"`
+	// MarkUnrepaired and FailurePolicy say what follows for a damaged SSTable.
+	MarkUnrepaired bool `json:"mark_unrepaired,omitempty"`
+	FailurePolicy  bool `json:"failure_policy,omitempty"`
 }
 
 // CompactionStats is the answer to compactionstats.

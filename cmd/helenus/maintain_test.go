@@ -128,3 +128,24 @@ func TestMaintenance(t *testing.T) {
 		t.Error(out, o.node.out.String())
 	}
 }
+
+// TestVerifyOptions verifies a damaged SSTable that was repaired.
+func TestVerifyOptions(t *testing.T) {
+	t.Setenv("HELENUS_DISK_FAILURE_POLICY", "stop_paranoid")
+	o := operate(t, t.TempDir())
+	o.query("CREATE TABLE ks.t (k int PRIMARY KEY)")
+	o.query("INSERT INTO ks.t (k) VALUES (1)")
+	o.stop(t)
+	succeed(t, "sstable", "repairedset", "--really-set", "--is-repaired", o.files("*Data.db")[0])
+	o = operate(t, o.data)
+	verify := []string{"nodetool", "-p", o.port, "verify", "-f", "ks"}
+	succeed(t, append(verify, "-t")...)
+	flipBit(t, o.files("*Data.db")[0])
+	fails(t, "Invalid SSTable", append(verify, "-r")...)
+	mustMatch(t, o.tool("statusbinary")+o.tool("tablestats ks"), "(?s)^running.*Bytes repaired: 0B")
+	fails(t, "Invalid SSTable", append(verify, "-d")...)
+	for began := time.Now(); o.tool("statusbinary") == "running\n" && time.Since(began) < time.Minute; {
+		time.Sleep(20 * time.Millisecond)
+	}
+	mustMatch(t, o.tool("info"), `(?s)Native Transport active: false.*Exceptions +: 1`)
+}

@@ -261,7 +261,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Clients:  func() []cluster.ClientFacts { return clientFacts(native.clients()) },
 		Prepared: func() []cluster.PreparedFacts { return preparedFacts(sessions) },
 		Metrics:  func() cluster.MetricFacts { return metricFacts(sessions) },
-		Requests: native.requests, Queries: native.queries, Log: native.recent.all,
+		Requests: native.requests, Queries: native.queries, Log: native.recent.all, Errors: native.recent.errors.Load,
 	}
 	if l := native.levels; l != nil {
 		facts.LogLevels, facts.SetLogLevel = l.all, l.set

@@ -328,13 +328,9 @@ func verify(ctx context.Context, c *call) error {
 		c.printf("verify is disabled unless a [-f|--force] override flag is provided. See CASSANDRA-9947 and CASSANDRA-17017 for details.\n")
 		return said(exitUsage)
 	}
-	for _, name := range []string{"-d", "-r", "-t"} {
-		if c.has(name) {
-			return fmt.Errorf("verify %s is not supported by this node", name)
-		}
-	}
 	return act(ctx, c, "verify", admin.VerifyArguments{Names: c.names(), Verify: admin.Verify{
 		Extended: c.has("-e"), Quick: c.has("-q"), CheckVersion: c.has("-c"),
+		CheckTokens: c.has("-t"), MarkUnrepaired: c.has("-r"), FailurePolicy: c.has("-d"),
 	}})
 }
 
