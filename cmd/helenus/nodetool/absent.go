@@ -35,8 +35,5 @@ func absence(name string) error {
 	if !ok {
 		return nil
 	}
-	if why != "" {
-		why = ": " + why
-	}
-	return errors.New(name + " is not supported" + why)
+	return errors.New(name + " is not supported: " + why)
 }

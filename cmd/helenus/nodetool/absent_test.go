@@ -37,7 +37,7 @@ func TestCassandrasVerbs(t *testing.T) {
 		words := strings.Fields(line)
 		v, ok := verbs[words[0]]
 		if !ok {
-			if absence(words[0]) == nil && words[0] != "help" {
+			if absent[words[0]] == "" && words[0] != "help" {
 				t.Errorf("%s is missing, and nothing says why", words[0])
 			}
 			continue
