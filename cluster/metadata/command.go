@@ -65,6 +65,8 @@ type Register struct {
 	NumTokens int        `json:"num_tokens"`
 	// Copies is the replication factor that most keyspaces will have in the node's data center.
 	Copies int `json:"copies"`
+	// Again says that the node was registered before. If it was removed since, it must not come back without its data.
+	Again bool `json:"again,omitempty"`
 
 	outside bool // the node does not enter the ring yet
 }
@@ -172,6 +174,9 @@ func (r *Register) apply(s *State) error {
 		case raftID(x.ID) == raftID(n.ID) || [8]byte(x.ID[8:]) == [8]byte(n.ID[8:]): // Paxos ballots use the second half of the id
 			return refuse("the node's host id is too much like that of %v", x.Internode)
 		}
+	}
+	if old < 0 && r.Again {
+		return ErrRemoved
 	}
 	if old >= 0 {
 		x := nodes[old]

@@ -81,16 +81,17 @@ func (m *Machine) Join(done func(error)) {
 
 // registration is the command that registers this node.
 func (m *Machine) registration() *Command {
-	return &Command{ID: randomUUID(m.env.Rand()), Register: &m.opts.Self}
+	return &Command{ID: randomUUID(m.env.Rand()), Register: new(m.opts.Self)}
 }
 
 // tellAddresses registers the node's new addresses, if they changed. It does not wait, because that needs a majority.
 func (m *Machine) tellAddresses() {
 	n, want := m.self(), &m.opts.Self.Node
-	if n != nil && n.Internode == want.Internode && n.Native == want.Native {
+	if n == nil || n.Internode == want.Internode && n.Native == want.Native {
 		return
 	}
 	c := m.registration()
+	c.Register.Again = true
 	m.Propose(c, func(o Outcome) {
 		if o.Refused != "" {
 			m.opts.Log.Error("The cluster does not know this node's address", slog.String("reason", o.Refused))
@@ -273,6 +274,9 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 	if m.self() != nil { // the log has arrived in the meantime
 		s.done(nil)
 		return
+	}
+	if r := s.command.Register; r != nil {
+		r.Again = d.has(m.disk.host)
 	}
 	b, err := json.Marshal(s.command)
 	if err != nil {

@@ -186,6 +186,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 	body := append(intBytes(p.number), p.out.Next(p.out.Len())...)
 	host.AfterFunc(time.Duration(host.Rand().Int64N(int64(c.streamDelay))), func() {
 		host.Call(p.to, messaging.Message{Verb: streamVerb, Body: body, Timeout: time.Second}, func(b []byte, err error) {
+			c.streamed(p, kind)
 			p.in.Write(b)
 			answered <- err
 		})

@@ -60,7 +60,7 @@ func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
 		c.leastCopies = 2
 	}
 	c.streamDelay = []time.Duration{time.Millisecond, 50 * time.Millisecond, 1500 * time.Millisecond}[random.IntN(3)]
-	if c.hintless = random.IntN(2) == 0; c.hintless {
+	if c.hintless = random.IntN(3) == 0 || c.streamDelay > time.Second; c.hintless {
 		c.deletions.Options.GCGraceSeconds = 2
 	}
 	c.found(copies)
@@ -267,14 +267,30 @@ func (c *changing) hit(m *member) {
 	case kind == 1:
 		m.host.Pause(length)
 	default:
-		w.Partition(m.host)
-		m.cutOff = true
-		w.After(length, func() {
-			w.Heal()
-			for _, x := range c.nodes {
-				x.cutOff = false
-			}
-		})
+		c.isolate(m, length)
+	}
+}
+
+func (c *changing) isolate(m *member, length time.Duration) {
+	w := c.world
+	w.Partition(m.host)
+	m.cutOff = true
+	w.After(length, func() {
+		w.Heal()
+		for _, x := range c.nodes {
+			x.cutOff = false
+		}
+	})
+}
+
+// streamed uses the two worst moments of a stream: the receiver compacts just before old rows arrive, and the sender is
+// cut off just before reads leave it.
+func (c *changing) streamed(p *pipe, kind string) {
+	switch {
+	case kind == "RECEIVED" && c.streamDelay > time.Second:
+		c.compact(p.from)
+	case kind == "COMPLETE" && c.rough && c.world.Rand().IntN(8) == 0:
+		c.isolate(c.members[p.to.Addr().As4()[3]-1], longestFault-time.Second/10)
 	}
 }
 

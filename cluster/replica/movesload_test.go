@@ -53,7 +53,7 @@ func (c *changing) load(got *tally) *movingLoad {
 			case kind < 96:
 				l.count(i, false)
 			default:
-				l.compact()
+				c.compact(c.members[random.IntN(len(c.members))])
 			}
 		})
 	}
@@ -67,6 +67,9 @@ func (l *movingLoad) client(dc string) (*member, cql.Consistency) {
 		return nil, 0
 	}
 	m := nodes[l.world.Rand().IntN(len(nodes))]
+	if i := slices.IndexFunc(nodes, func(m *member) bool { return m.cutOff }); i >= 0 && l.world.Rand().IntN(4) == 0 {
+		m = nodes[i] // it is the most likely to be outdated
+	}
 	if dc != "" {
 		return m, cql.LocalQuorum
 	}
@@ -155,18 +158,14 @@ func (l *movingLoad) count(i int, must bool) {
 	}
 }
 
-// compact lets a node purge what it may. It prefers one that is copying data.
-func (l *movingLoad) compact() {
-	m := l.members[l.world.Rand().IntN(len(l.members))]
-	if n := len(l.pipes); n > 0 && !l.pipes[n-1].closed.Load() {
-		m = l.pipes[n-1].from
-	}
-	if !m.host.Up() || m.engine == nil || !l.hintless {
+// compact lets a node purge what it may.
+func (c *changing) compact(m *member) {
+	if !m.host.Up() || m.engine == nil || !c.hintless {
 		return
 	}
-	m.compactedAt.Store(l.world.Now().Unix())
-	if err := errors.Join(m.engine.Flush(m.life, l.deletions.ID), m.engine.Compactions().Major(m.life, l.deletions.ID, false)); err != nil {
-		l.t.Error(err)
+	m.compactedAt.Store(c.world.Now().Unix())
+	if err := errors.Join(m.engine.Flush(m.life, c.deletions.ID), m.engine.Compactions().Major(m.life, c.deletions.ID, false)); err != nil {
+		c.t.Error(err)
 	}
 }
 
