@@ -173,17 +173,22 @@ func (m *Machine) search(s *search) {
 func (m *Machine) choose(s *search, answers map[netip.AddrPort]*discovery) {
 	first := s.founder
 	var missing []netip.AddrPort
+	// A seed that has left its cluster may still run. Its state is older than that of the others.
+	var newest netip.AddrPort
 	for _, a := range s.seeds {
 		d := answers[a]
 		if d == nil {
 			missing = append(missing, a)
 			continue
 		}
-		if d.Cluster != nil {
-			m.joinBy(s, a, d)
-			return
+		if best := answers[newest]; d.Cluster != nil && (best == nil || d.Cluster.ID == best.Cluster.ID && (d.Epoch > best.Epoch || !best.has(best.Host))) {
+			newest = a
 		}
 		first = first && slices.Compare(m.disk.host[:], d.Host[:]) < 0
+	}
+	if newest.IsValid() {
+		m.joinBy(s, newest, answers[newest])
+		return
 	}
 	if first && len(missing) == 0 {
 		s.done(m.found())
