@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -320,10 +319,6 @@ func (n *Node) Cleanup(ctx context.Context, jobs int, tables []*schema.Table) er
 		if err := n.awaitReplication(ctx, t.Keyspace); err != nil {
 			return err
 		}
-	}
-	// The node may be at its own cleanup.
-	if err := n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.UncleanSince(n.self.ID) == 0 || n.moves.Load() == nil }); err != nil {
-		return err
 	}
 	if len(n.metadata().Moves) > 0 {
 		return admin.Failed("Node is involved in cluster membership changes. Not safe to run cleanup.")

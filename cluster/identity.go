@@ -42,12 +42,9 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 
 // hasData reports whether a new node must copy its share: there are roles, or a table that clients can write at any
 // moment.
-func (n *Node) hasData() bool {
-	s, e := n.state.Load(), n.opened.Load()
-	if s == nil {
-		return false
-	}
-	for _, t := range s.snapshot.ByID {
+func (n *Node) hasData(s *schema.Snapshot) bool {
+	e := n.opened.Load()
+	for _, t := range s.ByID {
 		if !t.Virtual && !schema.IsSystem(t.Keyspace) || t.Keyspace == "system_auth" && e != nil && e.Holds(t.ID) {
 			return true
 		}

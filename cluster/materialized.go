@@ -4,7 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -20,6 +22,8 @@ type viewBuilds struct {
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
+	// running counts the builds that read their base table now, or wait for their turn to.
+	running atomic.Int32
 }
 
 // loadViews reads which views are built.
@@ -102,7 +106,7 @@ func (n *Node) buildViews(s *schema.Snapshot) {
 func (n *Node) buildView(ctx context.Context, t *schema.Table) {
 	log := n.opts.Log.With(slog.String("view", t.Keyspace+"."+t.Name))
 	n.tellView(ctx, statusKey(t), "STARTED")
-	if err := n.tuning.viewBuilders.run(ctx, func() error { return n.engine.BuildView(ctx, t.ID) }); err != nil {
+	if err := n.fillView(ctx, t); err != nil {
 		if ctx.Err() == nil {
 			log.Error("Cannot build the materialized view: the next start tries again", slog.Any("reason", err))
 		}
@@ -116,6 +120,22 @@ func (n *Node) buildView(ctx context.Context, t *schema.Table) {
 	delete(n.views.stop, t.ID)
 	n.views.mu.Unlock()
 	n.tellView(ctx, statusKey(t), "SUCCESS")
+}
+
+// fillView derives a view's rows from this node's base rows. If data move meanwhile, it does so again afterwards:
+// streamed rows update no view, and their old owner may not have reached them.
+func (n *Node) fillView(ctx context.Context, t *schema.Table) error {
+	for {
+		before := n.metadata()
+		n.views.running.Add(1)
+		err := n.tuning.viewBuilders.run(ctx, func() error { return n.engine.BuildView(ctx, t.ID) })
+		if n.views.running.Add(-1); err != nil || !n.movedSince(before) {
+			return err
+		}
+		if err := n.awaitMetadata(ctx, func(s *metadata.State) bool { return len(s.Moves) == 0 }); err != nil {
+			return err
+		}
+	}
 }
 
 // statusKey is the key of a view in system_distributed.view_build_status.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/netip"
 	"path"
@@ -33,6 +34,8 @@ const (
 type moves struct {
 	*mover.Mover
 	loop *loop.Loop
+	// retiring is closed when the node leaves the cluster, or finds that it was removed.
+	retiring chan struct{}
 }
 
 // metadata returns the state of the metadata by which requests are served now.
@@ -50,12 +53,16 @@ func (n *Node) newData() *mover.Data {
 			ctx, cancel := context.WithTimeout(ctx, moveTimeout)
 			defer cancel()
 			_ = n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Epoch >= p.Epoch }) // Admit tells if it is late
+			if n.views.running.Load() > 0 {
+				return errors.New("the node is building a materialized view from these rows")
+			}
 			return mover.Admit(n.metadata(), p)
 		},
 	})
 	return &mover.Data{
 		Self: n.self.ID, Partitioner: n.opts.Partitioner, State: n.metadata, Alive: n.alive, Engine: n.engine, Coordinator: n.coord,
-		Acceptor: n.replica, Streams: streams, Sessions: sessionsIn, Log: n.opts.Log,
+		Placement: func(t *schema.Table) *ring.Placement { return n.state.Load().placements[t.Keyspace] },
+		Acceptor:  n.replica, Streams: streams, Sessions: sessionsIn, Log: n.opts.Log,
 		Receipts: mover.Receipts{FS: n.opts.FS, Dir: path.Join(n.opts.Dir, receiptsDir)},
 	}
 }
@@ -82,7 +89,7 @@ func (n *Node) startMover(p *peers) {
 		})
 		return cancel
 	}
-	m := &moves{loop: l, Mover: mover.New(l, mover.Options{Data: n.data, Work: work, Propose: func(step *metadata.MoveStep, done func()) {
+	m := &moves{loop: l, retiring: make(chan struct{}), Mover: mover.New(l, mover.Options{Data: n.data, Work: work, Propose: func(step *metadata.MoveStep, done func()) {
 		work(func(ctx context.Context) error {
 			_, err := n.proposeStep(ctx, step)
 			return err
@@ -102,6 +109,9 @@ func (n *Node) proposeStep(ctx context.Context, step *metadata.MoveStep) (metada
 
 // fence returns the oldest epoch from which this node accepts requests for data.
 func (n *Node) fence() uint64 {
+	if n.expelled.Load() {
+		return math.MaxUint64
+	}
 	if m := n.moves.Load(); m != nil {
 		return m.Fence(n.metadata())
 	}
@@ -148,13 +158,14 @@ func (n *Node) EnterRing(ctx context.Context) error {
 	m.loop.Post(func() { m.Join(n.meta.Registration(), func(err error) { done <- err }) })
 	select {
 	case err := <-done:
-		if errors.Is(err, metadata.ErrRemoved) {
-			return fmt.Errorf("%w while it joined: start it again with an empty folder", err)
+		if !errors.Is(err, metadata.ErrRemoved) {
+			return err
 		}
-		return err
+	case <-m.retiring:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	return fmt.Errorf("%w while it joined: start it again with an empty folder", metadata.ErrRemoved)
 }
 
 // tablesOf returns the tables and materialized views of a keyspace.
@@ -175,6 +186,8 @@ func (n *Node) spreads(c schema.Change) (spread bool, warnings []string) {
 	all := shifts.Nodes(func(x *ring.Shift) []*ring.Node { return slices.Concat(x.Old, x.New) })
 	down := slices.IndexFunc(all, func(x *ring.Node) bool { return !n.alive(x) })
 	switch {
+	case len(all) > 0 && n.meta.CanMove(n.livePeers()) != nil:
+		return false, []string{"Some nodes run an earlier version, so no data are moved. Upgrade them, and run nodetool repair --full on each node."}
 	case down < 0:
 		return len(all) > 0, nil
 	case len(shifts.Nodes((*ring.Shift).Gainers)) == 0 && !s.MustSpread(c):

@@ -359,3 +359,19 @@ func firstValue(t testing.TB, it row.Iterator) (v int64) {
 	}
 	return v
 }
+
+// TestRemovedUnawares removes a node that is only cut off. When it is connected again, it must stop answering.
+func TestRemovedUnawares(t *testing.T) {
+	d := newDiverging(t, nil)
+	n := d.nodes[2]
+	d.remove(n)
+	d.machines[n.self.Internode].cable.Pull()
+	d.awaitUp()
+	d.must(d.nodes[0].RemoveNode(t.Context(), uuidText(n.self.ID)))
+	time.Sleep(3 * time.Second) // the leader stops sending it the log
+	d.machines[n.self.Internode].cable.Plug()
+	await(t, "it has noticed", func() bool { return n.mode() == "DECOMMISSIONED" })
+	if _ = write(t.Context(), n, d.table, keyOf(1), []byte{7: 1}, cql.One); localValue(t, n, d.table, keyOf(1)) != 0 {
+		t.Error("it still takes writes")
+	}
+}

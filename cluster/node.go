@@ -127,8 +127,9 @@ type Node struct {
 	data      *mover.Data
 	moves     atomic.Pointer[moves] // nil without peers
 	ledger    *upkeep.Ledger
-	// outside says that the node waits for nodetool join. decommissioned says that it has left.
-	outside, decommissioned atomic.Bool
+	// outside says that the node waits for nodetool join. decommissioned says that it has left. expelled says that it
+	// was removed while it was cut off, so its metadata are outdated for good.
+	outside, decommissioned, expelled atomic.Bool
 
 	state atomic.Pointer[state]
 	// following is held while a new metadata state is applied.

@@ -309,3 +309,8 @@ func (n *Node) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 		}
 	})
 }
+
+// others returns the internode addresses of all other nodes.
+func (n *Node) others() []netip.AddrPort {
+	return slices.DeleteFunc(n.directory(), func(a netip.AddrPort) bool { return a == n.self.Internode })
+}

@@ -77,8 +77,7 @@ func (n *Node) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *sch
 func (n *Node) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	peers := slices.DeleteFunc(n.directory(), func(a netip.AddrPort) bool { return a == n.self.Internode })
-	err := n.meta.CatchUp(ctx, peers)
+	err := n.meta.CatchUp(ctx, n.others())
 	if errors.Is(err, metadata.ErrRemoved) {
 		return fmt.Errorf("%w: the others have its data. Start it with an empty folder to have it join as a new one", err)
 	}

@@ -38,6 +38,8 @@ func (n *Node) SwitchNative(ctx context.Context, on bool) error {
 		return admin.Unsupported("this node serves no clients")
 	case on && n.drained.Load():
 		return admin.Failed("Cannot start native transport: the node was drained, and takes no writes until it is started again")
+	case on && n.Retiring():
+		return admin.Failed("Unable to start native transport because the node is not in the normal state.")
 	case on:
 		if err := (*t).Start(); err != nil {
 			return err

@@ -3,18 +3,14 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -25,6 +21,8 @@ func (n *Node) mode() string {
 	switch {
 	case n.decommissioned.Load():
 		return "DECOMMISSIONED"
+	case n.Retiring():
+		return "LEAVING"
 	case n.outside.Load():
 		return "STARTING"
 	}
@@ -69,7 +67,7 @@ func (n *Node) ResumeBootstrap(ctx context.Context) (resumed bool, err error) {
 		return false, nil
 	}
 	m.loop.Post(m.Resume)
-	if err := n.awaitMetadata(ctx, func(*metadata.State) bool { return !n.Joining() }); err != nil || n.mode() != "DECOMMISSIONED" {
+	if err := n.awaitMetadata(ctx, func(*metadata.State) bool { return !n.Joining() }); err != nil || n.metadata().Node(n.self.ID) != nil {
 		return true, err
 	}
 	return true, errCancelled
@@ -135,63 +133,6 @@ func (n *Node) Decommission(ctx context.Context, force bool) error {
 	return nil
 }
 
-const (
-	leaveLook = 100 * time.Millisecond
-	// handOverTime is how long a node that has left tries to deliver its hints and batches.
-	handOverTime = 30 * time.Second
-)
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// retire ends the service of a node when it leaves the cluster. The process can be stopped afterwards.
-func (n *Node) retire() {
-	leaves := func(s *metadata.State) bool {
-		m := s.MoveOf(n.self.ID)
-		return s.Node(n.self.ID) == nil || m != nil && m.Kind == metadata.Leaving && m.Phase >= metadata.Switched
-	}
-	if n.awaitMetadata(n.life, leaves) != nil {
-		return
-	}
-	since := n.metadata().Epoch
-	if err := n.StopClients(n.life); err != nil {
-		n.opts.Log.Warn("Client connections did not end in order", slog.Any("reason", err))
-	}
-	n.ServeClients(false)
-	for begun := time.Now(); !n.handedOver() && pause(n.life, leaveLook) == nil; {
-		if time.Since(begun) > handOverTime {
-			n.opts.Log.Warn("This node leaves with hints or batches for nodes that are down: repair those when they are back")
-			break
-		}
-	}
-	for !n.meta.Released(since, slices.DeleteFunc(n.directory(), func(a netip.AddrPort) bool { return a == n.self.Internode })) {
-		if pause(n.life, leaveLook) != nil {
-			return
-		}
-	}
-	n.Leave()
-	n.opts.Log.Info("This node has left the cluster and can be stopped")
-	n.decommissioned.Store(true)
-}
-
-// handedOver sends the batches and hints that this node keeps for others, and reports whether none are left.
-func (n *Node) handedOver() bool {
-	left := 0
-	err := errors.Join(n.coord.ReplayBatches(), n.replica.Batches(time.Now(), func(schema.UUID, time.Time, []byte) { left++ }))
-	n.onHints(func(k *hint.Keeper) {
-		k.Flush()
-		k.Deliver()
-		left += len(k.Pending())
-	})
-	return err == nil && left == 0
-}
-
 // spareable returns an error unless each keyspace has enough nodes without this one.
 func (n *Node) spareable(force bool) error {
 	s := n.state.Load()
@@ -219,6 +160,9 @@ func (n *Node) spareable(force bool) error {
 
 // begin puts an operator's step into the metadata log. It waits for moves and cleanups that are in the way.
 func (n *Node) begin(ctx context.Context, step *metadata.MoveStep) error {
+	if err := n.meta.CanMove(n.livePeers()); err != nil {
+		return admin.Failed("%v", err)
+	}
 	for {
 		var o metadata.Outcome
 		err := n.awaitMetadata(ctx, func(s *metadata.State) bool {

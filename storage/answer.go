@@ -38,7 +38,11 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	if m != nil {
 		m.Source, src = src, m
 	}
-	return answer.Append(dst, v.layout, r, e.boundedSource(asked{src, ctx}, r), e.opts.Compaction.PurgeLimit.GCBefore(r.Table, r.Now))
+	gcBefore := e.opts.Compaction.PurgeLimit.GCBefore(r.Table, r.Now)
+	if r.ForRepair && !e.HasFiles() {
+		gcBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
+	}
+	return answer.Append(dst, v.layout, r, e.boundedSource(asked{src, ctx}, r), gcBefore)
 }
 
 // asked is a source that stops when its context is cancelled.

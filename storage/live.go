@@ -252,6 +252,9 @@ func (e *Engine) makeLive(ctx context.Context, st *store, added []Written, publi
 	if err := e.indexTables(ctx, st, readers); err != nil {
 		return err
 	}
+	if len(indexes) == 0 && len(st.state.Load().indexes) > 0 { // a running build may have missed these SSTables
+		return e.flushStores(ctx, []*store{st})
+	}
 	return e.keepBuilt(ctx, st, indexes)
 }
 

@@ -55,6 +55,7 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 	if changes = m.removals(nodes); len(changes) > 0 {
 		return changes
 	}
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *ring.Node) bool { return m.state.leaves(n.ID) })
 	candidates := m.candidates()
 	want := wantedVoters(nodes, m.id, m.votes, m.missed, func(id uint64) bool { return candidates[id] })
 	for _, id := range want {
@@ -67,7 +68,20 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 			add(raftpb.ConfChangeAddLearnerNode, id)
 		}
 	}
+	if len(changes) == 0 && m.state.leaves(m.disk.host) {
+		m.handOver(nodes)
+	}
 	return changes
+}
+
+// tooEarly reports whether a command would take a leaving node out of the directory while it still votes. The others
+// could then need its vote without knowing its address.
+func (m *Machine) tooEarly(c *Command) bool {
+	if c.Move == nil || c.Move.Action != Advance || c.Move.Phase != Finishing {
+		return false
+	}
+	x := m.state.Move(c.Move.Move)
+	return x != nil && x.Kind == Leaving && (m.votes(raftID(x.Node)) || len(m.members.GetVotersOutgoing()) > 0)
 }
 
 // removals returns the changes that drop members which have left the cluster. It delays them, so that those members can

@@ -25,9 +25,8 @@ type discovery struct {
 	Nodes   []NodeRecord `json:"nodes,omitempty"`
 	HasData bool         `json:"has_data,omitempty"`
 	// Moves says that the node supports the commands that move data.
-	Moves bool `json:"moves,omitempty"`
-	// Voters are the Raft IDs that a majority is counted among.
-	Voters []uint64 `json:"voters,omitempty"`
+	Moves      bool   `json:"moves,omitempty"`
+	Generation uint64 `json:"generation,omitempty"`
 }
 
 // Timing of a join.
@@ -45,9 +44,9 @@ func (m *Machine) discovered(_ *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
 	}
-	d := discovery{Host: m.disk.host, HasData: m.opts.HasData != nil && m.opts.HasData(), Moves: true}
+	d := discovery{Host: m.disk.host, HasData: m.opts.HasData != nil && m.state != nil && m.opts.HasData(m.state.Schema), Moves: true}
 	if m.state != nil {
-		d.Voters = slices.Concat(m.members.GetVoters(), m.members.GetVotersOutgoing())
+		d.Generation = m.state.Generation
 		d.Cluster, d.Epoch = &m.state.Cluster, m.state.Epoch
 		for _, n := range m.state.Topology.Nodes() {
 			r := recordOf(n, m.state.partitioner)
@@ -211,12 +210,9 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 		s.done(fmt.Errorf("%v is of cluster %q, this node is configured for %q", seed, d.Cluster.Name, m.opts.Self.Cluster))
 		return
 	}
-	if m.opts.Replace.IsValid() {
-		m.replace(s, seed, d)
-		return
-	}
+	replaces := m.opts.Replace.IsValid()
 	known := d.has(m.disk.host) // the answer was lost
-	if m.opts.JoinWithoutData && !m.opts.StayOutside || known {
+	if m.opts.JoinWithoutData && !m.opts.StayOutside && !replaces || known {
 		m.register(s, seed, d)
 		return
 	}
@@ -237,8 +233,10 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 				return
 			}
 			switch {
-			case len(old) > 0 && len(full) > 0:
+			case len(old) > 0 && (len(full) > 0 || replaces):
 				s.done(fmt.Errorf("%v cannot give a new node its share of the data: they run an earlier version, and are to be upgraded first", old))
+			case replaces:
+				m.replace(s, seed, d)
 			case len(full) == 0 && len(unknown) > 0 && (s.rounds < patientRounds || len(old) > 0): // a new cluster may be starting
 				m.again(s)
 			case len(full)+len(unknown) > 0:
@@ -256,10 +254,6 @@ func (m *Machine) replace(s *search, seed netip.AddrPort, d *discovery) {
 	at := m.opts.Replace
 	i := slices.IndexFunc(d.Nodes, func(n NodeRecord) bool { return n.Internode == at && n.ID != m.disk.host })
 	if i < 0 {
-		if d.has(m.disk.host) { // the answer was lost
-			m.register(s, seed, d)
-			return
-		}
 		s.done(refuse("Cannot replace_address /%v because it doesn't exist in gossip", at.Addr()))
 		return
 	}

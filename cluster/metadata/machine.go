@@ -50,8 +50,8 @@ type Options struct {
 	StayOutside bool
 	// Replace is the address of the dead node that a new node replaces, or the zero value.
 	Replace netip.AddrPort
-	// HasData reports whether this node holds user data.
-	HasData func() bool
+	// HasData reports whether this node may hold data that a new node must copy.
+	HasData func(*schema.Snapshot) bool
 	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.
 	Joining func(cluster schema.UUID)
 	// Applied receives each new state in order, with the schema events that led to it.

@@ -120,6 +120,11 @@ func (m *Motion) MoveOf(node schema.UUID) *Move {
 	})
 }
 
+func (m *Motion) leaves(node schema.UUID) bool {
+	x := m.MoveOf(node)
+	return x != nil && x.Kind == Leaving
+}
+
 func (m *Motion) moveOfKeyspace(name string) *Move {
 	return m.find(func(x *Move) bool { return x.Keyspace == name })
 }

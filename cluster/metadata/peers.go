@@ -138,7 +138,7 @@ func (m *Machine) restart(generation uint64) error {
 
 // startTicking runs Raft's clock while the log has other members.
 func (m *Machine) startTicking() {
-	if m.ticking || m.broken != nil || m.members != nil && len(m.members.Voters)+len(m.members.Learners) < 2 {
+	if m.ticking || m.broken != nil || m.members != nil && len(m.members.Voters)+len(m.members.VotersOutgoing)+len(m.members.Learners) < 2 {
 		return
 	}
 	m.ticking = true

@@ -101,7 +101,7 @@ func (m *Machine) offer(c *Command, b []byte) {
 	if m.leader != m.id && m.decides() {
 		m.step(m.node.Campaign()) // nobody else can lead
 	}
-	if _, ok := m.state.outcome(c.ID); ok || m.leader != m.id || m.proposed[c.ID] {
+	if _, ok := m.state.outcome(c.ID); ok || m.leader != m.id || m.proposed[c.ID] || m.tooEarly(c) {
 		return
 	}
 	err := m.node.Propose(b)

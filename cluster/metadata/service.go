@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -150,8 +151,8 @@ var ErrRemoved = errors.New("this node was removed from its cluster")
 // CatchUp waits until this node has reached the epoch of every peer that answers. It fails if ctx ends first.
 func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
 	newest := s.State().Epoch
-	for _, d := range s.discover(peers) {
-		if d.Epoch > newest && !d.has(s.HostID()) {
+	for _, d := range s.discover(ctx, peers) {
+		if s.excludedBy(d) {
 			return ErrRemoved
 		}
 		newest = max(newest, d.Epoch)
@@ -163,13 +164,24 @@ func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
 	return err
 }
 
-// Released reports whether this node has left its cluster since an epoch, and the log needs its vote no more. It asks
-// the peers, because the leader stops sending to a node that has left.
-func (s *Service) Released(since uint64, peers []netip.AddrPort) bool {
-	all := s.discover(peers)
-	return len(all) > 0 && !slices.ContainsFunc(all, func(d *discovery) bool {
-		return d.has(d.Host) && (d.Epoch < since || d.has(s.HostID()) || slices.Contains(d.Voters, raftID(s.HostID())))
-	})
+// Removed reports whether a peer has a newer state without this node. The leader sends nothing to such a node.
+func (s *Service) Removed(ctx context.Context, peer netip.AddrPort) bool {
+	return slices.ContainsFunc(s.discover(ctx, []netip.AddrPort{peer}), s.excludedBy)
+}
+
+func (s *Service) excludedBy(d *discovery) bool {
+	own := s.State()
+	return d.Cluster != nil && d.Cluster.ID == own.Cluster.ID && d.Generation >= own.Generation && d.Epoch > own.Epoch && !d.has(s.HostID())
+}
+
+// CanMove returns an error if a peer runs a version that would skip the commands of a move.
+func (s *Service) CanMove(peers []netip.AddrPort) error {
+	for _, d := range s.discover(context.Background(), peers) {
+		if !d.Moves {
+			return fmt.Errorf("node %v runs an earlier version that cannot move data: upgrade it first", d.Host)
+		}
+	}
+	return nil
 }
 
 func (d *discovery) has(node schema.UUID) bool {
@@ -177,14 +189,19 @@ func (d *discovery) has(node schema.UUID) bool {
 }
 
 // discover returns the answers of those peers that give one.
-func (s *Service) discover(peers []netip.AddrPort) (out []*discovery) {
+func (s *Service) discover(ctx context.Context, peers []netip.AddrPort) (out []*discovery) {
 	answers := make(chan []byte, len(peers))
 	for _, p := range peers {
 		s.net.Call(p, messaging.Message{Verb: messaging.Discover, Timeout: discoverTimeout}, func(b []byte, _ error) { answers <- b })
 	}
 	for range peers {
-		if d := new(discovery); json.Unmarshal(<-answers, d) == nil {
-			out = append(out, d)
+		select {
+		case b := <-answers:
+			if d := new(discovery); json.Unmarshal(b, d) == nil {
+				out = append(out, d)
+			}
+		case <-ctx.Done():
+			return nil
 		}
 	}
 	return out

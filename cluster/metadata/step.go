@@ -134,7 +134,7 @@ func (s *State) relocate(n *ring.Node, to token.Token) error {
 // canSpare returns an error unless another node stays in the ring.
 func (s *State) canSpare(n *ring.Node) error {
 	for _, x := range s.Topology.Nodes() {
-		if m := s.MoveOf(x.ID); x.ID != n.ID && len(x.Tokens) > 0 && !s.IsLost(x.ID) && (m == nil || m.Kind != Leaving) {
+		if x.ID != n.ID && len(x.Tokens) > 0 && !s.IsLost(x.ID) && !s.leaves(x.ID) {
 			return nil
 		}
 	}
@@ -222,8 +222,8 @@ func (s *State) begin(m *Move) error {
 	if !next.independent() {
 		return ErrMoving
 	}
-	for _, n := range next.Awaited(m) {
-		if s.UncleanSince(n.ID) != 0 {
+	for _, n := range next.Shifts(m).Nodes((*ring.Shift).Gainers) {
+		if s.UncleanSince(n.ID) != 0 && !s.IsLost(n.ID) {
 			return &refusal{fmt.Sprintf("node %v must first remove the rows that it lost in an earlier move", n.Internode), true}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -28,11 +29,13 @@ type Acceptor interface {
 	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, r token.Range) error
 }
 
-// Data copies and removes the data of one node. All fields must be set.
+// Data copies and removes the data of one node. All exported fields must be set.
 type Data struct {
 	Self        schema.UUID
 	Partitioner token.Partitioner
 	State       func() *metadata.State
+	// Placement returns nil for a table of a dropped keyspace.
+	Placement   func(*schema.Table) *ring.Placement
 	Alive       func(*ring.Node) bool
 	Engine      *storage.Engine
 	Coordinator *coordinator.Coordinator
@@ -42,6 +45,9 @@ type Data struct {
 	Sessions int
 	Receipts Receipts
 	Log      *slog.Logger
+
+	// cleaning lets an operator wait for the automatic cleanup.
+	cleaning sync.Mutex
 }
 
 func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
@@ -192,37 +198,41 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 	if !d.Engine.HasFiles() {
 		return nil // it has no compaction
 	}
-	s := d.State()
-	holds := func(replicas []*ring.Node) bool {
-		return ring.Has(replicas, d.Self) || len(replicas) == 0 // without any replica these are the last copies
-	}
+	d.cleaning.Lock()
+	defer d.cleaning.Unlock()
 	for _, t := range sorted(tables) {
-		ks := s.Schema.Keyspaces[t.Keyspace]
-		if ks == nil {
+		if slices.Equal(d.kept(t), wholeRing) {
 			continue
 		}
-		p, err := s.Placement(ks, &ring.Node{ID: d.Self})
-		if err != nil {
-			return err
-		}
-		keep := p.Ranges(d.Partitioner, holds)
-		if other := p.Other(); other != nil {
-			keep = token.Union(d.Partitioner, append(keep, other.Ranges(d.Partitioner, holds)...)...)
-		}
-		if len(token.Union(d.Partitioner, token.Range{}).Without(keep)) == 0 {
-			continue
-		}
-		if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
-			keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least}) // just the token of the empty key
-		}
-		if err = d.Engine.Flush(ctx, t.ID); err == nil {
-			err = d.Engine.Compactions().Cleanup(ctx, t.ID, keep, jobs)
+		err := d.Engine.Flush(ctx, t.ID)
+		if err == nil {
+			err = d.Engine.Compactions().CleanupBy(ctx, t.ID, func() []token.Range { return d.kept(t) }, jobs)
 		}
 		if err != nil && !errors.Is(err, storage.ErrUnknownTable) && !errors.Is(err, compaction.ErrUnknownStore) {
 			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
 		}
 	}
 	return nil
+}
+
+var wholeRing = []token.Range{{}}
+
+// kept returns the ranges of a table that this node must keep now.
+func (d *Data) kept(t *schema.Table) []token.Range {
+	p := d.Placement(t)
+	if p == nil {
+		return wholeRing
+	}
+	keep := p.Ranges(d.Partitioner, func(replicas []*ring.Node) bool {
+		return ring.Has(replicas, d.Self) || len(replicas) == 0 // without any replica these are the last copies
+	})
+	if len(token.Union(d.Partitioner, wholeRing...).Without(keep)) == 0 {
+		return wholeRing
+	}
+	if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
+		keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least}) // just the token of the empty key
+	}
+	return keep
 }
 
 func sorted(tables []*schema.Table) []*schema.Table {

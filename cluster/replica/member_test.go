@@ -46,7 +46,7 @@ func (m *member) boot() {
 	o := m.options
 	m.mover, m.waiting, m.away, m.engine = nil, nil, true, nil
 	m.life, m.end = context.WithCancel(context.Background())
-	o.FS, o.Applied, o.Log = m.host.FS(), m.applied, slog.New(slog.DiscardHandler)
+	o.FS, o.Applied, o.Log = m.host.FS(), m.applied, m.logger()
 	var err error
 	if m.machine, err = metadata.New(m.host, o); err != nil {
 		m.ring.t.Fatal(err)
@@ -67,10 +67,7 @@ func (m *member) open() {
 	m.purgeLimit = func(t *schema.Table) int64 { return ledger.PurgeLimit(t, m.placed.Load()) }
 	m.end()
 	m.start()
-	log := slog.New(slog.DiscardHandler)
-	if os.Getenv("HELENUS_LOG") != "" {
-		log = slog.New(slog.NewTextHandler(m.ring.t.Output(), nil)).With(slog.Any("node", m.host.Addr()))
-	}
+	log := m.logger()
 	streams := stream.New(stream.Options{
 		Engine: m.engine, Dial: m.dial, Now: m.host.Now, NewID: m.replica.opts.NewID, Log: log, Remote: func(netip.AddrPort) bool { return false },
 		Admit: func(_ context.Context, p stream.Plan) error { return mover.Admit(m.machine.State(), p) },
@@ -82,6 +79,9 @@ func (m *member) open() {
 		},
 		Data: &mover.Data{
 			Self: m.self.ID, Partitioner: token.Murmur3{}, State: m.machine.State, Alive: m.Alive, Engine: m.engine, Coordinator: m.coord,
+			Placement: func(t *schema.Table) *ring.Placement {
+				return map[string]*ring.Placement{"ks": m.placement()}[t.Keyspace]
+			},
 			Acceptor: m.replica, Streams: streams, Sessions: 1, Receipts: mover.Receipts{FS: m.host.FS(), Dir: "receipts"}, Log: log,
 		},
 	})
@@ -223,3 +223,10 @@ func (m *member) serveStreams(s *stream.Service) {
 }
 
 func (m *member) String() string { return fmt.Sprint(m.host.Addr()) }
+
+func (m *member) logger() *slog.Logger {
+	if os.Getenv("HELENUS_LOG") == "" {
+		return slog.New(slog.DiscardHandler)
+	}
+	return slog.New(slog.NewTextHandler(m.ring.t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With(slog.Any("node", m.host.Addr()))
+}

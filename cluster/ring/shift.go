@@ -114,9 +114,12 @@ func (s *Span) Range(by token.Partitioner) token.Range {
 	return r
 }
 
-// Ranges returns the tokens whose replicas satisfy a condition.
+// Ranges returns the tokens whose replicas satisfy a condition, on either side of a move.
 func (p *Placement) Ranges(by token.Partitioner, where func(replicas []*Node) bool) token.Ranges {
 	var list []token.Range
+	if p.other != nil {
+		list = p.other.Ranges(by, where)
+	}
 	for i := range p.spans {
 		// A token at either end of the ring leaves an empty span, which as a Range would be the whole ring.
 		if r := p.spans[i].Range(by); r.Start != r.End && where(p.spans[i].Replicas) {

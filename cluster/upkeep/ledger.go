@@ -79,7 +79,7 @@ func (l *Ledger) timesLocked(table schema.UUID, ranges token.Ranges) (oldest, ne
 	return oldest, newest
 }
 
-// Shared returns the ranges that this node holds together with others.
+// Shared returns the ranges that this node holds together with others, or will after a move.
 func (l *Ledger) Shared(p *ring.Placement) token.Ranges {
 	return p.Ranges(l.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) > 1 && ring.Has(replicas, l.Self) })
 }

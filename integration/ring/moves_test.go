@@ -183,7 +183,7 @@ func growAndShrink(t *testing.T, dcs, tokens int, strict bool) {
 	if tokens == 1 {
 		nodetool(t, e.Ring, 1, "move", "--", "-42")
 	}
-	e.onAll("cleanup", "system") // it returns when the automatic cleanup is over
+	time.Sleep(2 * time.Second) // for the cleanup
 	moving := e.latencies()
 	time.Sleep(time.Duration(rate) * 20 * time.Millisecond)
 	quiet := e.latencies()
@@ -358,6 +358,7 @@ func TestWatchMoves(t *testing.T) {
 	e.must(slowly("UJ", join, func() {
 		e.await(2, "netstats", `(?s)^Mode: JOINING\nBootstrap .*Receiving [1-9]\d* files.* left`, 1)
 		events.expect(t, "a client")
+		exec(t, e.s, "CREATE MATERIALIZED VIEW watched.late AS SELECT k FROM watched.ballast WHERE k IS NOT NULL PRIMARY KEY (k)")
 	}))
 	events.expect(t, "a client", "NEW_NODE "+e.Host(2), "UP "+e.Host(2))
 	s, bytes := one(t, e.Ring, 2), 0
@@ -372,8 +373,11 @@ func TestWatchMoves(t *testing.T) {
 	events.expect(t, "a client", "MOVED_NODE "+e.Host(2))
 	e.must(verb("decommission")())
 	eventually(t, func() error {
-		if err := e.s.Query("SELECT count(k) FROM watched.ballast").Scan(&bytes); err != nil || bytes != 500 {
-			return fmt.Errorf("%d rows: %v", bytes, err)
+		for _, table := range []string{"ballast", "late"} {
+			rows := 0
+			if err := e.s.Query("SELECT count(k) FROM watched." + table).Scan(&rows); err != nil || rows != 500 {
+				return fmt.Errorf("%s has %d rows: %v", table, rows, err)
+			}
 		}
 		events.mu.Lock()
 		defer events.mu.Unlock()

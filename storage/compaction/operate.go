@@ -254,8 +254,15 @@ func (m *Manager) Cleanup(ctx context.Context, table schema.UUID, ranges []token
 	if len(ranges) == 0 {
 		return errors.New("cleanup needs the ranges of the node")
 	}
+	return m.CleanupBy(ctx, table, func() []token.Range { return ranges }, jobs)
+}
+
+// CleanupBy is Cleanup for ranges that can grow meanwhile. It calls keep when the SSTables are chosen, so these have no
+// data of a range that the node gains later.
+func (m *Manager) CleanupBy(ctx context.Context, table schema.UUID, keep func() []token.Range, jobs int) error {
 	var skipped error
 	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
+		ranges := keep()
 		for _, t := range without(v.Tables, v.free()) {
 			if !inside(t, ranges) {
 				skipped = fmt.Errorf("%s is damaged, or in use by another operation", t.ID)

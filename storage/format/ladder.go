@@ -22,7 +22,7 @@ type Version uint32
 //	SSTable                      its name: Cassandra's versions
 const (
 	V1 Version = 1 // written by the first release
-	V2 Version = 2 // the metadata log can describe nodes that are joining with their data, or leaving
+	V2 Version = 2 // moves in the metadata log; SSTables in several folders, which data.directories lists
 
 	// Newest is the latest version that this program knows.
 	Newest = V2

@@ -196,6 +196,9 @@ func (r *Instance) Accept() error {
 		r.log.Info("Not starting native transport as requested. Use nodetool enablebinary to start it")
 		return nil
 	}
+	if r.Node.Retiring() {
+		return nil
+	}
 	if err := r.native.Start(); err != nil {
 		return err
 	}
