@@ -123,7 +123,7 @@ func (c *Conn) init(ctx context.Context, q *message) error {
 		return errBusy
 	}
 	x := &sending{tracker: s.trackLocked(q.Session, q.Plan, c.from, true), plan: q.Plan}
-	x.ctx, x.stop = context.WithCancel(ctx) //nolint:fatcontext // it is not derived from itself
+	x.ctx, x.stop = context.WithCancel(ctx)
 	s.sending[q.Session], c.session, c.control = x, x, true
 	return nil
 }

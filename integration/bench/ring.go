@@ -129,6 +129,7 @@ func launchCassandraRing(yaml string) (*target, error) {
 		t.pids = append(t.pids, pid)
 	}
 	t.ready = time.Since(began)
+	var err error
 	if t.addr, err = call(0, "address"); err != nil {
 		return t, err
 	}

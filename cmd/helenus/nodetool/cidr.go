@@ -58,7 +58,7 @@ func cidrGroupsOf(ctx context.Context, c *call) error {
 
 func updateCIDRGroup(ctx context.Context, c *call) error {
 	if len(c.params) < 2 {
-		return wrongUse("updatecidrgroup command requires a cidr group name and atleast one CIDR") //nolint:misspell // Cassandra's text
+		return wrongUse("updatecidrgroup command requires a cidr group name and atleast one CIDR") // Cassandra's text
 	}
 	return act(ctx, c, "updatecidrgroup", admin.CIDRGroup{Name: c.params[0], CIDRs: c.params[1:]})
 }
