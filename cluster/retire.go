@@ -50,7 +50,7 @@ func (n *Node) retire() {
 			return
 		}
 	}
-	_ = pause(n.life, time.Second) // for writes of nodes that have not heard yet
+	_ = pause(n.life, time.Second) // other nodes may not know yet, and still send writes
 	n.Leave()
 	n.opts.Log.Info("This node has left the cluster and can be stopped")
 	n.decommissioned.Store(true)
@@ -68,7 +68,7 @@ func (n *Node) handedOver() bool {
 	return err == nil && left == 0
 }
 
-// awaitDeparture returns true when reads have left this node for good, or false when the node is closed.
+// awaitDeparture returns true once reads go to other nodes for good, or false when the node is closed.
 func (n *Node) awaitDeparture() bool {
 	departs := func(s *metadata.State) bool {
 		m := s.MoveOf(n.self.ID)

@@ -92,7 +92,7 @@ type refusalClass uint8
 const (
 	// refusedText: the message is the complete answer, from an action in Cassandra's grammar.
 	refusedText refusalClass = iota
-	// refusedNumber: the message is an integer that is part of the grammar, not a value, and out of range.
+	// refusedNumber: an integer in the syntax itself, not a value, is out of range. The message holds it.
 	refusedNumber
 	// refusedDepth: the statement or its tree is nested too deeply.
 	refusedDepth
@@ -105,7 +105,7 @@ func (c *cursor) refusal(class refusalClass, message string) error {
 
 // isRefusal reports whether err is a refusal. Then no alternative rules are tried.
 func isRefusal(err error) bool {
-	_, ok := err.(*refusal) //nolint:errorlint // it comes as it was made, and this is asked at every turn
+	_, ok := err.(*refusal) //nolint:errorlint // the error is never wrapped, and this is a hot path
 	return ok
 }
 
@@ -188,7 +188,7 @@ func (c *cursor) literal() *ast.Literal {
 	return &ast.Literal{Kind: l.Kind, Text: l.Text, Slot: slotOf(t)}
 }
 
-// marker parses ? or :name. Index holds the token's offset until number replaces it by the marker's index.
+// marker parses ? or :name. Index holds the token's offset until the function "number" replaces it by the marker's index.
 func (c *cursor) marker() (*ast.Marker, error) {
 	t := c.Next()
 	m := &ast.Marker{Index: t.Pos.Offset}

@@ -24,7 +24,8 @@ type speed struct {
 // smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// slowAnswer is the latency recorded for an unanswered request. A node whose average reaches asleep is ranked after
+// slowAnswer is the latency recorded for an unanswered request. A node whose average latency reaches the threshold
+// "asleep" is ranked after
 // other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond
@@ -49,8 +50,8 @@ func (s *speeds) add(n *ring.Node, took time.Duration, err error) {
 	x.micros.Store(old + (took.Microseconds()-old)/smoothing) // a lost update does no harm
 }
 
-// order sorts nodes for a read: this node first, then those of its data center, then the others, and last those that hardly answer, each by speed. Speeds that differ by
-// less than half count as equal, so that the order of the ring decides.
+// order sorts nodes for a read: this node, the local data center, remote data centers, then unresponsive nodes. Each
+// group is sorted by latency. Nodes of similar latency keep their ring order.
 func (c *Coordinator) order(nodes []*ring.Node) {
 	type place struct {
 		n          *ring.Node

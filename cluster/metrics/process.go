@@ -41,9 +41,10 @@ func (w *writer) process() {
 	put("cassandra_os_1m_load_average", "gauge", "Load average of the machine.", numbersAfter("/proc/loadavg", "")(0))
 }
 
-// numbersAfter returns the fields of a file after the last occurrence of a text, or all for "". A missing one is NaN.
+// numbersAfter returns a function that gives the i-th field after the last occurrence of a text in a file, or NaN.
+// With an empty text it counts from the start.
 func numbersAfter(file, text string) func(i int) float64 {
-	b, _ := os.ReadFile(file) // no file has no fields
+	b, _ := os.ReadFile(file) // a missing file counts as empty
 	rest := string(b)
 	if i := strings.LastIndex(rest, text); i >= 0 && text != "" {
 		rest = rest[i+len(text):]

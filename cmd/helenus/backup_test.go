@@ -94,8 +94,9 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// TestRestoreByHand restores a snapshot as Cassandra's manual has it: the files are copied into the folder of the table, with the node stopped, and
-// with the node running before nodetool refresh. The materialized view and the index of the table have the rows too.
+// TestRestoreByHand restores a snapshot as Cassandra's manual describes, by copying the files into the table's folder:
+// once with the node stopped, and once followed by nodetool refresh. The materialized view and the index of the table
+// have the rows too.
 func TestRestoreByHand(t *testing.T) {
 	data, port := filepath.Join(t.TempDir(), "data"), aPort(t)
 	var r *rawClient

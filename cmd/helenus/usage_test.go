@@ -126,7 +126,7 @@ func TestTakenPorts(t *testing.T) {
 	}
 }
 
-// TestForeignFolder checks that a folder which the user may not write is not said to be in use.
+// TestForeignFolder checks that an unwritable folder is not reported as being in use.
 func TestForeignFolder(t *testing.T) {
 	dir := t.TempDir()
 	lock := filepath.Join(dir, "data", "lock")
@@ -170,7 +170,7 @@ func asNobody(t *testing.T, cmd *exec.Cmd, dir string) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 }
 
-// TestClosedTerminal checks that SIGHUP ends a node as SIGTERM does, and leaves one alone that nohup started.
+// TestClosedTerminal checks that SIGHUP ends a node as SIGTERM does, unless nohup started it.
 func TestClosedTerminal(t *testing.T) {
 	// If the tests run under nohup, the node would inherit that. A handler is not inherited.
 	hangups := make(chan os.Signal, 1)

@@ -33,7 +33,8 @@ const (
 // IsListing reports whether the result lists names without create_statement.
 func (k DescribeKind) IsListing() bool { return k <= DescribeAggregates }
 
-// DescribeDef is DESCRIBE. Full means FULL SCHEMA, Only ONLY KEYSPACE, Internals WITH INTERNALS. Keyspace and Name are
+// DescribeDef is DESCRIBE. Full means FULL SCHEMA, Only means ONLY KEYSPACE, and Internals means WITH INTERNALS.
+// Keyspace and Name are
 // the target as written; the name of a keyspace can be in either. Current is the session's keyspace or "".
 type DescribeDef struct {
 	Kind                  DescribeKind
@@ -268,8 +269,7 @@ func (k *Keyspace) typesInOrder() []*UserType {
 }
 
 // ClusterInfo is the content of DESCRIBE CLUSTER. Ownership maps each token, as text, to the endpoints
-// ("/127.0.0.1:7000") that own the range after it. It is nil unless a user keyspace is in use; then the column is
-// missing.
+// ("/127.0.0.1:7000") that own the range after it. If no user keyspace is in use, it is nil and its column is omitted.
 type ClusterInfo struct {
 	Name, Partitioner, Snitch string
 	Ownership                 map[string][]string

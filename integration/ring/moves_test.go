@@ -83,7 +83,7 @@ func (e *elastic) try(i int, args ...string) (string, error) {
 	return tool(append([]string{"nodetool", "-h", e.Host(i)}, args...)...)
 }
 
-// await waits until the output of a verb matches a pattern so many times.
+// await waits until a verb's output has exactly the given number of matches.
 func (e *elastic) await(i int, verb, pattern string, times int) {
 	e.t.Helper()
 	eventually(e.t, func() error {
@@ -112,7 +112,7 @@ func (e *elastic) kill(i int) {
 	e.members = slices.DeleteFunc(e.members, func(x int) bool { return x == i })
 }
 
-// latencies returns those of the writes since the last call.
+// latencies returns the write latencies recorded since the last call.
 func (e *elastic) latencies() (all []time.Duration) {
 	for _, m := range e.loads {
 		m.locked(func() { all, m.took = append(all, m.took...), nil })
@@ -212,14 +212,14 @@ func growAndShrink(t *testing.T, dcs, tokens int, strict bool) {
 			}
 		}
 	}
-	exec(t, e.s, "DROP KEYSPACE moves1") // the two that are left can still decide
+	exec(t, e.s, "DROP KEYSPACE moves1") // the two remaining nodes can still change the schema
 	p99 := func(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)*99/100] }
 	t.Logf("p99 of %d writes while data move: %v; of %d on the quiet ring of six: %v", len(moving), p99(moving), len(quiet), p99(quiet))
 }
 
 func (e *elastic) throttle(megabits string) {
 	for _, i := range e.members {
-		e.try(i, "setstreamthroughput", megabits) // a node that is down starts with its settings
+		e.try(i, "setstreamthroughput", megabits) // a node that is down restarts with its configured throughput
 	}
 }
 
@@ -269,7 +269,7 @@ func TestChanges(t *testing.T) {
 		}()
 		if round%3 == 0 && e.interrupt(done, kind == "add" || kind == "replace") {
 			kills++
-			if <-done; err != nil { // its own process was killed
+			if <-done; err != nil { // the node that ran the change was killed
 				err = change()
 			}
 		}
@@ -302,7 +302,7 @@ func (e *elastic) prepare(kind string, old int) func() error {
 		e.await(0, "status", `(?m)^DN`, 1)
 		return func() error {
 			_, err := e.try(0, kind, id)
-			if err != nil && strings.Contains(err.Error(), "Host ID not found") { // it went on by itself
+			if err != nil && strings.Contains(err.Error(), "Host ID not found") { // the earlier removenode has finished
 				return nil
 			}
 			return err

@@ -57,7 +57,7 @@ func newKeyTable(budget int64) *keyTable {
 	return t
 }
 
-// place returns what identifies a key of a file: its tag, which is never 0, and check.
+// place returns the two values that identify a key in a file: a nonzero tag and a check value.
 func place(file uint64, h1, h2 int64) (tag, check uint64) {
 	m := mix(file)
 	return (uint64(h1) ^ m) | 1, uint64(h2) + m
@@ -163,7 +163,7 @@ func (c *Cache) PutKey(file uint64, h1, h2 int64, e Entry) {
 	s, h := c.keys.shard(check)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// At three quarters, few sets are full.
+	// Grow when the shard is 75% full. Until then few sets run out of slots.
 	if 4*s.count >= 3*ways*len(s.sets) && len(s.sets) < s.limit {
 		s.grow()
 	}

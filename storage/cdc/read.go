@@ -70,7 +70,7 @@ func (l *Log) scan(s segment, offset int64, f func(position uint64, body []byte)
 type Cursor struct {
 	log   *Log
 	after uint64
-	read  segment // the part that was read of the current segment
+	read  segment // the part of the current segment that has been read
 }
 
 // Cursor returns a cursor for the changes after a position; 0 means all that are kept.
@@ -81,7 +81,7 @@ func (l *Log) Cursor(after uint64) *Cursor {
 	return &Cursor{log: l, after: after}
 }
 
-// Read calls f for each change up to the present end. The channel is closed when there are more.
+// Read calls f for each change up to the present end. The returned channel is closed when new changes arrive.
 func (c *Cursor) Read(f func(position uint64, body []byte) error) (<-chan struct{}, error) {
 	l := c.log
 	l.mu.Lock()
@@ -98,7 +98,7 @@ func (c *Cursor) Read(f func(position uint64, body []byte) error) (<-chan struct
 		if s.after != c.read.after {
 			c.read = segment{after: s.after}
 		}
-		if i == 0 || c.read.size == s.size { // or somebody has deleted the next segment
+		if i == 0 || c.read.size == s.size { // the position is too old, or the next segment was deleted
 			return nil, ErrGone
 		}
 		var err error

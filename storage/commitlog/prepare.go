@@ -12,8 +12,8 @@ import (
 
 // Accepted records are in the memtables, where clients can read them, before they are written to the log. So the log
 // must not accept a record that may not fit on the disk. A segment accepts records only when disk space for its full
-// size is allocated, and the next segment is prepared in the meantime. Until it is used its file is empty, and a replay
-// deletes it.
+// size is allocated, and the next segment is prepared in the meantime. Its file stays empty until the segment is used.
+// A replay deletes such empty files.
 
 // prepare keeps one segment ready after the current one, until the log closes or fails.
 func (l *Log) prepare() {

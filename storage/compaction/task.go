@@ -87,9 +87,9 @@ type Task struct {
 	Level int
 	// MaxSize is the size, in bytes on disk, at which an output ends after the current partition; 0 means no limit.
 	MaxSize int64
-	// Sizes gives each output its own MaxSize. The output after the last one is not limited.
+	// Sizes gives each output its own MaxSize. Once they are used up, the next output has no limit.
 	Sizes []int64
-	// LevelBytes moves outputs up a level whenever the current level has received so many bytes. The first output has
+	// LevelBytes gives the bytes to write to each level before moving up to the next. The first output has
 	// level Level.
 	LevelBytes []int64
 	// Bounds are tokens after which a new output begins.
@@ -121,8 +121,8 @@ type Task struct {
 type Inventory struct {
 	// Now and GCBefore are Unix seconds. Tombstones from before GCBefore can be purged.
 	Now, GCBefore int64
-	// Tables are the live SSTables of one repair state. All are the live SSTables of the store, which restrict what can
-	// be purged.
+	// Tables are the live SSTables of one repair state. The field All holds every live SSTable of the store; these
+	// restrict what can be purged.
 	Tables, All []*Table
 	// Running holds the ids of SSTables in running tasks.
 	Running map[string]bool

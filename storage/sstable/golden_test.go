@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// goldenRoot has SSTables that Cassandra wrote, in all versions, outside of the repository. testdata has a
-// representative subset, so that the tests also work without it.
+// goldenRoot is a folder outside the repository with SSTables that Cassandra wrote, in all versions. testdata has a
+// subset, so the tests also work without goldenRoot.
 const goldenRoot = "../../../shared/golden-sstables"
 
 // golden is one table with its folder.

@@ -13,7 +13,7 @@ type trie struct {
 	name string
 }
 
-// newTrie returns a trie in a file. It uses the window until that is used for something else.
+// newTrie returns a trie in a file. The trie reads through w and is valid until w is reused.
 func newTrie(w *window, p *paged, size int64) trie {
 	w.open(p, 1)
 	return trie{w: w, size: size, name: p.name}
@@ -219,7 +219,7 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 	return visit(root)
 }
 
-// spot is a node, or everything below it, on the path to a leaf.
+// spot says where to look for a leaf: in a single node or in its whole subtree.
 type spot struct {
 	pos int64
 	// depth is the number of bytes of the search path that lead to the node. key follows them. If itself is set, only
@@ -229,7 +229,8 @@ type spot struct {
 	itself bool
 }
 
-// below returns the last leaf before a path or, if or is set, at it; ok is false if there is none. It appends the
+// below returns the last leaf before a path; ok is false if there is none. With the parameter "or", a leaf at the path
+// counts too. It appends the
 // leaf's path to dst.
 func (t *trie) below(root int64, path, dst []byte, or bool) (l leaf, ok bool, err error) {
 	var best spot

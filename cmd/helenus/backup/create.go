@@ -27,7 +27,7 @@ import (
 // Options say what to back up.
 type Options struct {
 	Name string
-	// Keyspaces are those to copy; none means all of the users', and the roles.
+	// Keyspaces lists the keyspaces to copy. If it is empty, all user keyspaces and the roles are copied.
 	Keyspaces []string
 	// Jobs is the number of SSTables copied at a time.
 	Jobs int
@@ -39,7 +39,7 @@ type Options struct {
 const (
 	// snapshotTTL is how long the nodes keep the snapshot of a backup that nobody continues.
 	snapshotTTL = 7 * 24 * time.Hour
-	// snapshotTries is how often the snapshot is taken if the epoch changes meanwhile.
+	// snapshotTries limits the attempts to take a snapshot without a change of the epoch.
 	snapshotTries = 5
 )
 
@@ -210,7 +210,7 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	return putJSON(ctx, s, m.key(manifestFile), m)
 }
 
-// checkListed returns an error unless a listing of the store has all files of some keyspaces in their full size.
+// checkListed returns an error if a file of the keyspaces is missing from the store's listing or has a wrong size.
 func (m *Manifest) checkListed(objects map[string]int64, keyspaces []string) error {
 	for i := range m.SSTables {
 		if x := &m.SSTables[i]; slices.Contains(keyspaces, x.Keyspace) && !x.listed(objects) {

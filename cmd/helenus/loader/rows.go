@@ -58,7 +58,8 @@ func (t *target) update(w, set clause, s stamp, idempotent bool) step {
 	return write(text, slices.Concat(s.values(), set.values, w.values), s.at, idempotent)
 }
 
-// row returns the steps for a row, which may be nil: an INSERT for its marker, and an UPDATE for each other stamp. An
+// row returns the steps that write a row: an INSERT for its marker, and one UPDATE per stamp for the other cells. The
+// row may be nil. An
 // expired cell becomes a tombstone.
 func (t *target) row(key []byte, r *row.Row) []step {
 	if r == nil {
@@ -104,7 +105,7 @@ func (t *target) row(key []byte, r *row.Row) []step {
 // single returns a list or set of one element.
 func single(element []byte) []byte { return types.AppendElement(types.AppendCount(nil, 1), element) }
 
-// assignment writes or deletes a cell that is no element of a list.
+// assignment returns the SET term that writes or deletes a cell. The cell must not be a list element.
 func assignment(name string, typ *types.Type, c *row.Cell, live bool) (term string, value []byte) {
 	if live {
 		value = c.Value
@@ -166,7 +167,7 @@ func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 	}
 }
 
-// counterRow adds to each counter of a live row what it lacks. r may be nil.
+// counterRow raises each counter of a live row in the cluster to its value in the SSTable. r may be nil.
 func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
 	for i := 0; r != nil && i < len(r.Cells); i++ {
 		w, name, lacks := t.where(key, r.Clustering), t.names[r.Cells[i].Column], row.CounterTotal(r.Cells[i].Value)

@@ -30,7 +30,7 @@ var maintenanceVerbs = map[string]verb{
 		summary: "Rewrite the sstables whose compression differs from that of their table", params: keyspaceTables, options: []option{jobs}, run: recompress,
 	},
 
-	// The goal of these is always met. They succeed, so that scripts keep working.
+	// These verbs have nothing to do in Helenus. They succeed, so that scripts keep working.
 	"relocatesstables": {
 		summary: "Nothing to do: no sstable belongs on a particular disk", params: keyspaceTables, options: []option{jobs}, run: onTables("checktables"),
 	},
