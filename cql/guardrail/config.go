@@ -174,6 +174,7 @@ func (c *Config) Check(defaultRF int) error {
 		if rules[r].kind == duration {
 			w.text, f.text = fmt.Sprint(w.n), fmt.Sprint(f.n)
 		}
+		//lint:ignore ST1005 the text is Cassandra's
 		return fmt.Errorf("The warn threshold %s for %s_warn_threshold should be %s than the fail threshold %s", w.text, rules[r].stem, should, f.text)
 	}
 	const text = "%s_fail_threshold to be set (%d) cannot be %s than default_keyspace_rf (%d)"

@@ -1,5 +1,7 @@
 package guardrail
 
+//lint:file-ignore ST1005 the texts are Cassandra's
+
 import (
 	"errors"
 	"fmt"

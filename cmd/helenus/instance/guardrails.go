@@ -76,6 +76,7 @@ func (g *guardrails) set(_ context.Context, a admin.Guardrails) error {
 		for _, name := range slices.Backward(slices.Sorted(maps.Keys(a.Settings))) { // warn before fail
 			s, ok := guardrail.Find(name)
 			if !ok {
+				//lint:ignore ST1005 the text is Cassandra's
 				return fmt.Errorf("Guardrail %s not found.", name)
 			}
 			if err := c.Set(s, a.Settings[name]); err != nil {
