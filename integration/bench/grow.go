@@ -102,6 +102,8 @@ func growCassandra(from *start.Ring) (g growth, err error) {
 	if err != nil {
 		return g, err
 	}
+	// A new node must learn the schema within the ring delay, or it streams nothing. Cassandra's default is 30 s.
+	os.Setenv("JUDGE_FLAGS", "-Dcassandra.ring_delay_ms=3000")
 	defer ringNode(3, "", "clean")
 	return t.grow(func() (int, error) {
 		if _, err := ringNode(3, growYAML, "start"); err != nil {
@@ -130,5 +132,8 @@ func (t *target) grow(add func() (int, error)) (g growth, err error) {
 		fmt.Sscanf(string(io), "rchar: %d\nwchar: %d", &read, &written)
 	}
 	fmt.Printf("%-10s %5.1f s, %5.1f CPU seconds; the new node wrote %d MiB\n", t.name, g.took.Seconds(), g.cpu.Seconds(), written>>20)
+	if written>>20 < int64(*grow/2) {
+		return g, fmt.Errorf("the new node of %s joined without its share of the data", t.name)
+	}
 	return g, err
 }
