@@ -181,7 +181,7 @@ func (v *verified) Next() *row.Partition {
 		one := *v.rd
 		one.Keys, one.Filter, one.Index, one.Term, one.After = [][]byte{p.Key}, nil, nil, nil, nil
 		one.RowLimit, one.PartitionLimit = 0, 0
-		v.rows = verifiedRows{v: v, read: &one, replicas: v.found.p.Replicas(p.Token), found: p.Rows}
+		v.rows = verifiedRows{v: v, read: &one, found: p.Rows}
 		if a := v.rd.After; !v.ofRows && a != nil && a.Clustering != nil && string(a.Key) == string(p.Key) {
 			one.After = a
 		}
@@ -208,12 +208,11 @@ func (v *verified) Close() {}
 
 // verifiedRows gives the rows of one partition.
 type verifiedRows struct {
-	v        *verified
-	read     *request.Read // of the partition
-	replicas []*ring.Node
-	found    row.Unfiltereds
-	rows     row.Unfiltereds
-	ended    bool
+	v     *verified
+	read  *request.Read // of the partition
+	found row.Unfiltereds
+	rows  row.Unfiltereds
+	ended bool
 }
 
 // more reads the next candidate rows that still exist, or the whole partition. It returns nil at the end.
@@ -227,7 +226,7 @@ func (r *verifiedRows) more() *row.Partition {
 			}
 			r.ended = len(one.Slices) < verifyRows
 		}
-		again := &scan{c: s.c, ctx: s.ctx, p: s.p, rd: &one, cl: s.cl, width: 1, start: s.c.startBlock, units: []unit{{rd: &one, replicas: r.replicas}}}
+		again := &scan{c: s.c, ctx: s.ctx, p: s.p, rd: &one, cl: s.cl, width: 1, start: s.c.startBlock, units: []unit{{rd: &one}}}
 		if p := again.Next(); p != nil {
 			return p
 		}

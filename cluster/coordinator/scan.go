@@ -3,6 +3,7 @@ package coordinator
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -37,7 +38,8 @@ type scan struct {
 // unit is a partition, or a range with one set of replicas, together with its pending request.
 type unit struct {
 	rd       *request.Read
-	replicas []*ring.Node
+	replicas []*ring.Node // of a range, at epoch
+	epoch    uint64
 	reply    chan reply
 }
 
@@ -75,7 +77,7 @@ func (s *scan) addKeys() {
 				continue
 			}
 		}
-		s.units = append(s.units, unit{rd: &one, replicas: s.p.Replicas(s.c.token(key))})
+		s.units = append(s.units, unit{rd: &one})
 	}
 }
 
@@ -87,23 +89,24 @@ func (s *scan) addSpans() {
 		if a.Clustering != nil {
 			one := *s.rd
 			one.Keys = [][]byte{a.Key}
-			s.units = append(s.units, unit{rd: &one, replicas: s.p.Replicas(tok)})
+			s.units = append(s.units, unit{rd: &one})
 		}
 		rg.Start = request.KeyBound{Token: tok, Key: a.Key}
 	}
-	s.split(rg)
+	s.units = append(s.units, s.split(rg)...)
 }
 
-// split adds a unit for each span of the ring that overlaps rg.
-func (s *scan) split(rg request.KeyRange) {
+// split returns a unit for each span of the ring that overlaps rg.
+func (s *scan) split(rg request.KeyRange) (units []unit) {
 	for _, x := range s.p.Spans() {
 		one := *s.rd
 		one.After = nil
 		var some bool
 		if one.Range, some = cut(rg, &x); some {
-			s.units = append(s.units, unit{rd: &one, replicas: x.Replicas})
+			units = append(units, unit{rd: &one, replicas: x.Replicas, epoch: s.p.Epoch})
 		}
 	}
+	return units
 }
 
 // cut returns the intersection of a range and a span.
@@ -123,37 +126,32 @@ func (s *scan) ask() {
 		return
 	}
 	s.renew()
-	for i := range min(s.width, len(s.units)) {
-		u := &s.units[i]
-		if u.reply == nil {
-			u.reply = make(chan reply, 1)
-			s.start(s.ctx, s.p, u.rd, u.replicas, s.cl, func(a *answer.Answer, err error) { u.reply <- reply{a, err} })
+	for i := 0; i < min(s.width, len(s.units)); i++ {
+		if u := s.units[i]; u.reply == nil {
+			if u.rd.Keys == nil && u.epoch != s.p.Epoch {
+				s.units = slices.Replace(s.units, i, i+1, s.split(u.rd.Range)...)
+			}
+			s.send(&s.units[i])
 		}
 	}
 }
 
-// renew recomputes the replicas of unrequested units after a metadata change. A node may leave the ring during a long
-// scan.
+// renew takes the newest placement, because a node may leave the ring during a long scan.
 func (s *scan) renew() {
-	p := s.c.placed(s.rd.Table)
-	if p == nil || p.Epoch == s.p.Epoch {
-		return
+	if p := s.c.placed(s.rd.Table); p != nil && p.Epoch != s.p.Epoch {
+		s.p = p
 	}
-	s.p = p
-	for i := range s.units {
-		u := &s.units[i]
-		if u.reply != nil {
-			continue
-		}
-		if u.rd.Keys != nil {
-			u.replicas = p.Replicas(s.c.token(u.rd.Keys[0]))
-			continue
-		}
-		left := request.KeyRange{Start: u.rd.Range.Start, End: s.units[len(s.units)-1].rd.Range.End}
-		s.units = s.units[:i]
-		s.split(left)
-		return
+}
+
+// send requests the next block of a unit.
+func (s *scan) send(u *unit) {
+	replicas := u.replicas
+	if u.rd.Keys != nil {
+		replicas = s.p.Replicas(s.c.token(u.rd.Keys[0]))
 	}
+	replies := make(chan reply, 1) // the callback must not use u: units move when one is split
+	u.reply = replies
+	s.start(s.ctx, s.p, u.rd, replicas, s.cl, func(a *answer.Answer, err error) { replies <- reply{a, err} })
 }
 
 // fetch waits for the block of the first unit.
@@ -174,11 +172,11 @@ func (s *scan) fetch(u *unit) *answer.Answer {
 // Next implements row.Source.
 func (s *scan) Next() *row.Partition {
 	for s.err == nil && len(s.units) > 0 {
-		u := &s.units[0]
 		if s.block == nil {
 			if s.ask(); s.err != nil {
 				return nil
 			}
+			u := &s.units[0]
 			if s.block = s.fetch(u); s.block == nil {
 				return nil
 			}
@@ -190,7 +188,7 @@ func (s *scan) Next() *row.Partition {
 			}
 		}
 		if len(s.block.Partitions) > 0 {
-			return s.give(u)
+			return s.give(&s.units[0])
 		}
 		if !s.block.More {
 			s.units = s.units[1:]
@@ -256,8 +254,8 @@ func (r *scanRows) more() {
 		one.After = a
 	}
 	r.s.renew()
-	u := unit{reply: make(chan reply, 1)}
-	r.s.start(r.s.ctx, r.s.p, &one, r.s.p.Replicas(r.p.Token), r.s.cl, func(a *answer.Answer, err error) { u.reply <- reply{a, err} })
+	u := unit{rd: &one}
+	r.s.send(&u)
 	a := r.s.fetch(&u)
 	switch {
 	case a == nil:
