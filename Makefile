@@ -37,7 +37,7 @@ fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
 
 bench: build ## Helenus, Cassandra and the floor in one run, as ratios
-	cd integration && $(GO) run ./bench $(CURDIR)/$(BIN)
+	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, as ratios
 	cd integration && $(GO) run ./bench -ring $(BENCHFLAGS) $(CURDIR)/$(BIN)
