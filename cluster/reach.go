@@ -132,7 +132,7 @@ func (n *Node) OnReach(f func(native netip.AddrPort, r Reach)) {
 	for _, x := range n.nodes() {
 		if x.ID != n.self.ID {
 			h.known.all = append(h.known.all, &acquaintance{node: x, old: len(x.Tokens) > 0})
-			h.Post(func() { h.reached(x.Internode) })
+			h.Post(func() { h.reached(x.Internode, true) })
 		}
 	}
 	go h.Run()
@@ -185,7 +185,7 @@ func (p *peers) received() (all, open int64) {
 // reachChanged handles a peer going up or down.
 func (n *Node) reachChanged(e gossip.Event) {
 	if h := n.herald.Load(); h != nil {
-		h.Post(func() { h.reached(e.Peer) })
+		h.Post(func() { h.reached(e.Peer, e.Up) })
 	}
 	n.following.Lock()
 	defer n.following.Unlock()
@@ -211,8 +211,10 @@ func (h *herald) look() {
 }
 
 // reached handles a peer that just became reachable or unreachable.
-func (h *herald) reached(peer netip.AddrPort) {
-	said := new(bool)
+func (h *herald) reached(peer netip.AddrPort, up bool) {
+	// The event that a peer is up can come after its answer. Forgetting the answer would tell clients that it is down.
+	before := h.asked[peer]
+	said := new(up && before != nil && *before)
 	h.asked[peer] = said
 	h.look()
 	h.ask(peer, said)
