@@ -54,6 +54,9 @@ func TestSteps(t *testing.T) {
 			cancel 3: data have moved without
 			finish 2: [3] [3 4] 1
 			finish 3: [4] [4 5] 1`,
+		"a removed node stays out": `remove 2: [2] [2 3] 1
+			finish 1: [3] [3] 0
+			return 2: ` + ErrRemoved.Error(),
 		"a removal taken back": `remove 2: [2] [2 3] 1
 			leave 5: Other bootstrapping
 			cancel 2: [2] [2] 0
@@ -73,7 +76,7 @@ func TestSteps(t *testing.T) {
 func newSteps(t *testing.T) *steps {
 	var nodes []*ring.Node
 	for i := 1; i <= 6; i++ {
-		nodes = append(nodes, &ring.Node{ID: schema.UUID{byte(i)}, Internode: addr(i), DC: "dc1", Rack: "r1", Tokens: []token.Token{token.FromInt64(int64(i) * 1000)}})
+		nodes = append(nodes, &ring.Node{ID: schema.UUID{byte(i), 15: byte(i)}, Internode: addr(i), DC: "dc1", Rack: "r1", Tokens: []token.Token{token.FromInt64(int64(i) * 1000)}})
 	}
 	x := &steps{t: t, s: &State{Epoch: 1, Cluster: Cluster{Partitioner: token.Murmur3{}.Class()}, Schema: schema.NewSnapshot(), partitioner: token.Murmur3{}}}
 	x.s.arrange(nodes)
@@ -100,12 +103,15 @@ func (x *steps) do(verb string, n byte) (got string) {
 			}
 			got = x.do("advance", n)
 		}
+	case "return":
+		node := &ring.Node{ID: schema.UUID{n, 15: n}, Internode: addr(int(n)), DC: "dc1", Rack: "r1", Tokens: []token.Token{token.FromInt64(1600)}}
+		return x.apply(&Command{Register: &Register{Partitioner: x.s.Cluster.Partitioner, Node: recordOf(node, x.s.partitioner), Again: true}})
 	case "clean":
 		for _, u := range x.s.Unclean {
 			step(MoveStep{Action: Cleaned, Node: u.Node, Epoch: u.Epoch})
 		}
 	default:
-		step(MoveStep{Action: Action(verb), Node: schema.UUID{n}})
+		step(MoveStep{Action: Action(verb), Node: schema.UUID{n, 15: n}})
 	}
 	return got
 }

@@ -82,7 +82,7 @@ var bugs = []bug{
 	{"move: the sender does not flush", "storage/outgoing.go", "e.Flush(ctx, id)", "ctx.Err()", replica, "TestMoves"},
 	{"move: a received file is not synced", "storage/incoming.go", "err = f.Sync()", "", replica, "TestMoves"},
 	{"move: a cancelled move leaves its rows", "cluster/metadata/step.go", "surplus := (*ring.Shift).Gainers", "surplus := (*ring.Shift).Losers", replica, "TestMoves"},
-	{"move: a removed node registers again", "cluster/metadata/join.go", "n == nil || n.Internode" + and + "c.Register.Again = true", "n != nil && n.Internode" + and, replica, "TestMoves"},
+	{"move: a removed node registers again", "cluster/metadata/command.go", "if old < 0 && r.Again {", "if old < -1 && r.Again {", metadata, "TestSteps"},
 	{"move: two moves change the same range", "cluster/metadata/step.go", "if !next.independent() {", "if next.Moves == nil {", replica, "TestMoves"},
 	{"a repair ignores deletions", "storage/answer/element.go", "if r := p.Items[j].Row; r == nil && head ||", "if r := p.Items[j].Row; r == nil && head && len(p.Items) > 99 ||", replica, "TestRepair"},
 	{"a repair skips the end of a large partition", coordinator + "repair.go", "case end.after != nil:\n\t\tr.within", "case end.after != nil && r.within == nil:\n\t\tr.within", replica, "TestRepair"},
