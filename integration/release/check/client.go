@@ -22,7 +22,7 @@ type client struct {
 func findClient() client {
 	cqlsh := os.Getenv("CQLSH")
 	if cqlsh == "" {
-		dir, err := filepath.Abs(filepath.Join("..", ".cache", "cqlsh")) // of make clients
+		dir, err := filepath.Abs(filepath.Join("..", ".cache", "cqlsh"))
 		cqlsh = filepath.Join(dir, "bin", "cqlsh")
 		if _, missing := os.Stat(cqlsh); err == nil && missing != nil {
 			err = command("python3", "-m", "venv", dir)
