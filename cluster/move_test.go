@@ -105,7 +105,9 @@ func (g *growing) start(ctx context.Context, at netip.AddrPort, fs *vfs.Mem) (*N
 
 // kill ends a node as a power cut does, and returns its disk.
 func (g *growing) kill(n *Node) *vfs.Mem {
+	g.mu.Lock()
 	m := g.machines[n.self.Internode]
+	g.mu.Unlock()
 	m.cable.Pull()
 	m.closed = true
 	disk := m.fs.CrashClone(rand.New(rand.NewPCG(rand.Uint64(), 0)))
