@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
 	"os/signal"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
@@ -22,11 +24,16 @@ func benchCommand() *cobra.Command {
 			return usageError{fmt.Errorf("name a workload"), cmd}
 		},
 	}
-	for _, w := range []string{"write", "read", "mixed"} {
+	for _, w := range []string{"write", "read", "mixed", "fill", "query"} {
 		cmd.AddCommand(workloadCommand(w))
 	}
-	cmd.AddCommand(floorCommand())
+	cmd.AddCommand(burstCommand(), floorCommand())
 	return cmd
+}
+
+var workloads = map[string]string{
+	"write": "Insert rows", "read": "Select rows by key", "mixed": "Half inserts, half selects", "fill": "Insert every row once, in batches",
+	"query": "Repeat a SELECT and fetch all its pages of 5,000 rows",
 }
 
 func workloadCommand(workload string) *cobra.Command {
@@ -35,7 +42,7 @@ func workloadCommand(workload string) *cobra.Command {
 	var quiet bool
 	cmd := &cobra.Command{
 		Use:   workload,
-		Short: map[string]string{"write": "Insert rows", "read": "Select rows by key", "mixed": "Half inserts, half selects"}[workload],
+		Short: workloads[workload],
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, ok := cql.ParseConsistency(consistency)
@@ -61,20 +68,59 @@ func workloadCommand(workload string) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Addr, "addr", "127.0.0.1:9042", "server")
+	tableFlags(f, &o)
+	switch workload {
+	case "fill":
+		f.IntVar(&o.From, "from", 0, "the first row")
+	case "query":
+		f.StringVar(&o.Statement, "statement", "", "a SELECT without bind markers")
+		_ = cmd.MarkFlagRequired("statement") // the flag exists
+	default:
+		f.BoolVar(&o.Unprepared, "unprepared", false, "send statements as text with literals")
+	}
 	f.IntVar(&o.Workers, "workers", 64, "requests in flight")
-	f.IntVar(&o.Connections, "connections", 4, "connections")
 	f.DurationVar(&o.Duration, "duration", o.Duration, "how long to measure (default 10s)")
 	f.DurationVar(&o.Warmup, "warmup", 0, "how long to load before measuring")
-	f.IntVar(&o.Rows, "rows", 100_000, "partitions")
-	f.IntVar(&o.ValueBytes, "value", 100, "bytes of a value")
 	f.Float64Var(&o.Rate, "rate", 0, "operations per second in an open loop; 0 is a closed loop")
-	f.StringVar(&o.Keyspace, "keyspace", "bench", "keyspace")
 	f.BoolVar(&o.Fill, "fill", false, "write all rows before a read or mixed load")
 	f.Uint64Var(&o.Seed, "seed", 1, "seed of the keys")
 	f.StringVar(&consistency, "consistency", "ONE", "consistency level")
 	f.StringVar(&report, "json", "", "file for a JSON report")
 	f.BoolVar(&quiet, "quiet", false, "no progress lines")
+	return cmd
+}
+
+// tableFlags adds the flags that all loads have.
+func tableFlags(f *pflag.FlagSet, o *bench.Options) {
+	f.StringVar(&o.Addr, "addr", "127.0.0.1:9042", "server")
+	f.IntVar(&o.Connections, "connections", 4, "connections")
+	f.StringVar(&o.Keyspace, "keyspace", "bench", "keyspace")
+	f.IntVar(&o.Rows, "rows", 100_000, "rows of the table")
+	f.IntVar(&o.Width, "width", 1, "rows per partition")
+	f.IntVar(&o.ValueBytes, "value", 100, "bytes of a value")
+}
+
+func burstCommand() *cobra.Command {
+	o := bench.Options{Consistency: cql.One}
+	cmd := &cobra.Command{
+		Use:       "burst write|read|mixed",
+		Short:     "Send at a fixed rate with THROW_ON_OVERLOAD, and count answers and refusals as JSON",
+		ValidArgs: []string{"write", "read", "mixed"},
+		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.Workload = args[0]
+			ctx, stop := signal.NotifyContext(context.Background(), endings()...)
+			defer stop()
+			r, err := bench.Burst(ctx, o)
+			if err != nil {
+				return err
+			}
+			return json.NewEncoder(cmd.OutOrStdout()).Encode(r)
+		},
+	}
+	tableFlags(cmd.Flags(), &o)
+	cmd.Flags().Float64Var(&o.Rate, "rate", 100_000, "requests per second")
+	cmd.Flags().DurationVar(&o.Duration, "duration", 0, "how long to send (default 10s)")
 	return cmd
 }
 

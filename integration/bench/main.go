@@ -7,6 +7,8 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
+// -scans, -sizes, -burst and -cores select the other measurements of docs/performance.md.
+//
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds.
 package main
@@ -36,6 +38,13 @@ var (
 	rows    = flag.Int("rows", 100_000, "number of rows to write and read")
 	ring    = flag.Bool("ring", false, "measure clusters of three nodes")
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
+	value   = flag.Int("value", 100, "bytes of a value")
+	scans   = flag.Bool("scans", false, "measure reads of many rows")
+	sizes   = flag.String("sizes", "", "measure tables of so many rows, such as 1e5,1e6,1e7")
+	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes")
+	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")
+	cores   = flag.Bool("cores", false, "measure with 1, 2, 4 and more cores")
+	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
 	memtable = flag.Int("memtable", 0, "memory for memtables in MiB, for both servers; 0 means their defaults")
@@ -50,17 +59,17 @@ type figures struct {
 	CPU       float64 `json:"server_cpu_us_per_operation"`
 	RSS       float64 `json:"rss_mib"`
 
-	operations int64
+	operations, rows int64
 }
 
 // target is a server under load.
 type target struct {
-	name, addr string
-	pids       []int         // one per node
-	ready      time.Duration // from exec to the first accepted connection
-	idleRSS    float64       // MiB, just after the start
-	stop       func()
-	got        map[string][]figures
+	name, addr, admin string
+	pids              []int         // one per node
+	ready             time.Duration // from exec to the first accepted connection
+	idleRSS           float64       // MiB, just after the start
+	stop              func()
+	got               map[string][]figures
 	// nodetool runs a nodetool command on the server; data is the folder of its SSTables.
 	nodetool func(args ...string) error
 	data     string
@@ -79,6 +88,9 @@ func main() {
 	}
 }
 
+// asText marks a workload of unprepared statements.
+const asText = "-text"
+
 var workloads = []string{"write", "read", "mixed"}
 
 func run(bin string) error {
@@ -94,29 +106,39 @@ func run(bin string) error {
 	if *grow > 0 {
 		return runGrow(bin)
 	}
-	if *ring {
+	switch {
+	case *ring:
 		return runRings(bin, dir)
+	case *sizes != "":
+		return runSizes(bin, dir)
+	case *burst > 0:
+		return runBurst(bin, dir)
+	case *cores:
+		return runCores(bin, dir)
 	}
 	floor, err := launch("floor", dir, bin, "bench", "floor")
 	if err != nil {
 		return err
 	}
 	defer floor.stop()
-	config := filepath.Join(dir, "cassandra.yaml")
-	if err := os.WriteFile(config, []byte(memtables()), 0o600); err != nil {
-		return err
-	}
-	helenus, err := launch("helenus", dir, bin, "start", "--port", "0", "--data-dir", filepath.Join(dir, "data"), "--config", config,
-		"--admin-port", adminPort)
+	helenus, err := launchHelenus("helenus", bin, dir, memtables())
 	if err != nil {
 		return err
 	}
 	defer helenus.stop()
-	helenus.data = filepath.Join(dir, "data")
-	helenus.nodetool = func(args ...string) error {
-		return try(exec.Command(bin, append([]string{"nodetool", "-p", adminPort}, args...)...))
-	}
 	targets := []*target{floor, helenus}
+	if *before != "" {
+		earlier, err := launchHelenus("before", *before, dir, memtables())
+		if err != nil {
+			return err
+		}
+		defer earlier.stop()
+		targets = append(targets, earlier)
+	}
+	if *scans {
+		return runScans(targets[1:], bin, dir)
+	}
+	workloads = append(workloads, "write"+asText, "read"+asText)
 	if cassandra, why := launchCassandra(); cassandra != nil {
 		defer cassandra.stop()
 		targets = append(targets, cassandra)
@@ -163,8 +185,8 @@ func takeTurns(targets []*target, bin, dir string) error {
 // keyspace is the keyspace of the load's table.
 const keyspace = "bench"
 
-// adminPort is the port on which Helenus serves nodetool.
-const adminPort = "17199"
+// adminPort is the port on which the newest Helenus serves nodetool.
+var adminPort = 17198
 
 // memtables returns the lines of cassandra.yaml that limit the memory of memtables.
 func memtables() string {
@@ -209,6 +231,25 @@ func (t *target) compact() error {
 	})
 	t.space = float64(bytes) / (1 << 20)
 	return err
+}
+
+// launchHelenus starts a node with some lines of cassandra.yaml.
+func launchHelenus(name, bin, dir, yaml string) (*target, error) {
+	config, data := filepath.Join(dir, name+".yaml"), filepath.Join(dir, name)
+	if err := os.WriteFile(config, []byte(yaml), 0o600); err != nil {
+		return nil, err
+	}
+	adminPort++
+	port := strconv.Itoa(adminPort)
+	t, err := launch(name, dir, bin, "start", "--port", "0", "--data-dir", data, "--config", config, "--admin-port", port)
+	if err != nil {
+		return nil, err
+	}
+	t.data, t.admin = data, "127.0.0.1:"+port
+	t.nodetool = func(args ...string) error {
+		return try(exec.Command(bin, append([]string{"nodetool", "-p", port}, args...)...))
+	}
+	return t, nil
 }
 
 // launch starts Helenus or the floor and waits until clients can connect.
@@ -299,16 +340,21 @@ func launchCassandra() (*target, string) {
 }
 
 // measure loads a server with 64 workers on 4 connections and measures its processor time.
-func (t *target) measure(bin, dir, workload string, seconds int) (f figures, err error) {
+func (t *target) measure(bin, dir, workload string, seconds int) (figures, error) {
+	verb, text := strings.CutSuffix(workload, asText)
+	fill := verb != "write" && t.got[verb] == nil && t.name != "floor"
+	return t.load(bin, dir, verb, seconds, fmt.Sprint("--unprepared=", text), fmt.Sprint("--fill=", fill))
+}
+
+// load runs a workload of helenus bench. flags replace the defaults.
+func (t *target) load(bin, dir, workload string, seconds int, flags ...string) (f figures, err error) {
 	out := filepath.Join(dir, "report.json")
-	args := []string{"bench", workload, "--addr", t.addr, "--workers", "64", "--connections", "4", "--value", "100", "--rows", strconv.Itoa(*rows), "--quiet",
-		"--duration", strconv.Itoa(seconds) + "s", "--json", out}
+	args := []string{"bench", workload, "--addr", t.addr, "--workers", "64", "--connections", "4", "--value", strconv.Itoa(*value),
+		"--rows", strconv.Itoa(*rows), "--quiet", "--duration", strconv.Itoa(seconds) + "s", "--json", out}
 	if *ring {
 		args = append(args, "--consistency", "QUORUM")
 	}
-	if workload != "write" && t.got[workload] == nil && t.name != "floor" {
-		args = append(args, "--fill")
-	}
+	args = append(args, flags...)
 	before, err := cpu(t.pids)
 	if err != nil {
 		return f, err
@@ -325,13 +371,13 @@ func (t *target) measure(bin, dir, workload string, seconds int) (f figures, err
 		return f, err
 	}
 	var r struct {
-		Operations, Errors int64
-		First              string  `json:"first_error"`
-		PerSecond          float64 `json:"operations_per_second"`
-		P50                float64 `json:"p50_us"`
-		P99                float64 `json:"p99_us"`
-		P999               float64 `json:"p999_us"`
-		Filled             int64   `json:"filled"`
+		Operations, Errors, Rows int64
+		First                    string  `json:"first_error"`
+		PerSecond                float64 `json:"operations_per_second"`
+		P50                      float64 `json:"p50_us"`
+		P99                      float64 `json:"p99_us"`
+		P999                     float64 `json:"p999_us"`
+		Filled                   int64   `json:"filled"`
 	}
 	if err := json.Unmarshal(b, &r); err != nil {
 		return f, err
@@ -339,64 +385,10 @@ func (t *target) measure(bin, dir, workload string, seconds int) (f figures, err
 	if r.Errors > 0 {
 		return f, fmt.Errorf("%s on %s: %d errors: %s", workload, t.name, r.Errors, r.First)
 	}
-	f = figures{PerSecond: r.PerSecond, P50: r.P50, P99: r.P99, P999: r.P999, operations: r.Operations + r.Filled}
+	f = figures{PerSecond: r.PerSecond, P50: r.P50, P99: r.P99, P999: r.P999, operations: r.Operations + r.Filled, rows: r.Rows}
 	f.CPU = (after - before).Seconds() * 1e6 / float64(f.operations)
 	f.RSS, err = rss(t.pids)
 	return f, err
-}
-
-// cpu returns the total processor time that the processes have used.
-func cpu(pids []int) (sum time.Duration, err error) {
-	for _, pid := range pids {
-		d, err := cpuOf(pid)
-		if err != nil {
-			return 0, err
-		}
-		sum += d
-	}
-	return sum, nil
-}
-
-// cpuOf returns the processor time that one process has used. Source: proc(5).
-func cpuOf(pid int) (time.Duration, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	f := strings.Fields(string(b[strings.LastIndexByte(string(b), ')')+2:]))
-	user, err := strconv.ParseInt(f[11], 10, 64)
-	if err != nil {
-		return 0, err
-	}
-	system, err := strconv.ParseInt(f[12], 10, 64)
-	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux that Go supports
-	return time.Duration(user+system) * tick, err
-}
-
-// rss returns the resident memory of processes in MiB.
-func rss(pids []int) (sum float64, err error) {
-	for _, pid := range pids {
-		n, err := rssOf(pid)
-		if err != nil {
-			return 0, err
-		}
-		sum += n
-	}
-	return sum, nil
-}
-
-func rssOf(pid int) (float64, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(b)) {
-		if rest, ok := strings.CutPrefix(line, "VmRSS:"); ok {
-			kib, err := strconv.ParseFloat(strings.Fields(rest)[0], 64)
-			return kib / 1024, err
-		}
-	}
-	return 0, fmt.Errorf("no VmRSS of process %d", pid)
 }
 
 func (t *target) median(workload string) figures {
@@ -410,7 +402,7 @@ func (t *target) median(workload string) figures {
 	}
 	return figures{
 		at(func(f figures) float64 { return f.PerSecond }), at(func(f figures) float64 { return f.P50 }), at(func(f figures) float64 { return f.P99 }),
-		at(func(f figures) float64 { return f.P999 }), at(func(f figures) float64 { return f.CPU }), at(func(f figures) float64 { return f.RSS }), 0,
+		at(func(f figures) float64 { return f.P999 }), at(func(f figures) float64 { return f.CPU }), at(func(f figures) float64 { return f.RSS }), 0, 0,
 	}
 }
 
@@ -419,12 +411,12 @@ func print(targets []*target) {
 	if *ring {
 		level = "three nodes, QUORUM of 3"
 	}
-	fmt.Printf("\n64 workers on 4 connections, 100-byte values, %s, median of %d rounds of %d s\n\n", level, *rounds, *seconds)
-	fmt.Println("workload  server        op/s   p50 us   p99 us  p99.9 us  CPU us/op  RSS MiB")
+	fmt.Printf("\n64 workers on 4 connections, %d-byte values, %s, median of %d rounds of %d s\n\n", *value, level, *rounds, *seconds)
+	fmt.Println("workload   server        op/s   p50 us   p99 us  p99.9 us  CPU us/op  RSS MiB")
 	for _, w := range workloads {
 		for _, t := range targets {
 			f := t.median(w)
-			fmt.Printf("%-9s %-10s %7.0f  %7.0f  %7.0f  %8.0f  %9.1f  %7.0f\n", w, t.name, f.PerSecond, f.P50, f.P99, f.P999, f.CPU, f.RSS)
+			fmt.Printf("%-10s %-10s %7.0f  %7.0f  %7.0f  %8.0f  %9.1f  %7.0f\n", w, t.name, f.PerSecond, f.P50, f.P99, f.P999, f.CPU, f.RSS)
 		}
 	}
 	fmt.Println("\nserver      ready ms  idle RSS MiB")
@@ -443,12 +435,16 @@ func print(targets []*target) {
 	}
 	for _, w := range workloads {
 		h := by["helenus"].median(w)
-		if f := by["floor"]; f != nil {
-			fmt.Printf("\n%-6s against the floor:    CPU %.1fx", w, h.CPU/f.median(w).CPU)
+		against := func(name string, f figures) {
+			fmt.Printf("\n%-10s against %-10s op/s %.2fx, p99 %.2fx, CPU %.2fx", w, name+":", h.PerSecond/f.PerSecond, h.P99/f.P99, h.CPU/f.CPU)
 		}
-		if t := by["cassandra"]; t != nil {
-			c := t.median(w)
-			fmt.Printf("\n%-6s against Cassandra:    op/s %.1fx, p99 %.2fx, CPU %.2fx", w, h.PerSecond/c.PerSecond, h.P99/c.P99, h.CPU/c.CPU)
+		for _, t := range targets {
+			if t.name != "helenus" {
+				against(t.name, t.median(w))
+			}
+		}
+		if prepared, ok := strings.CutSuffix(w, asText); ok {
+			against("prepared", by["helenus"].median(prepared))
 		}
 	}
 	fmt.Println()

@@ -112,9 +112,7 @@ func (s *stream) do(op wire.Opcode, body []byte) reply {
 		c.mu.Unlock()
 		return reply{err: c.err}
 	}
-	c.out = append(c.out, byte(cql.V4), 0, byte(uint16(s.id)>>8), byte(s.id), byte(op))
-	c.out = binary.BigEndian.AppendUint32(c.out, uint32(len(body)))
-	c.out = append(c.out, body...)
+	c.out = appendFrame(c.out, s.id, op, body)
 	wake := c.waiting
 	c.waiting = false
 	c.mu.Unlock()
@@ -122,6 +120,11 @@ func (s *stream) do(op wire.Opcode, body []byte) reply {
 		c.wake <- struct{}{}
 	}
 	return <-s.done
+}
+
+func appendFrame(dst []byte, stream int16, op wire.Opcode, body []byte) []byte {
+	dst = append(dst, byte(cql.V4), 0, byte(uint16(stream)>>8), byte(stream), byte(op))
+	return append(binary.BigEndian.AppendUint32(dst, uint32(len(body))), body...)
 }
 
 func (c *conn) write() {
@@ -176,8 +179,20 @@ func (c *conn) read() {
 			c.fail(err)
 			return
 		}
-		s.done <- reply{op: wire.Opcode(h[4]), body: s.body}
+		s.done <- reply{op: wire.Opcode(h[4]), body: withoutWarnings(wire.Flags(h[1]), s.body)}
 	}
+}
+
+// withoutWarnings returns the body of an answer from its message on.
+func withoutWarnings(flags wire.Flags, body []byte) []byte {
+	if flags&wire.FlagWarning == 0 {
+		return body
+	}
+	d := wire.NewReader(body)
+	for range d.Short() {
+		d.ShortBytes()
+	}
+	return body[len(body)-d.Len():]
 }
 
 // answerError returns the error that a reply stands for, nil for none.

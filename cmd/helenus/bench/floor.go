@@ -63,6 +63,10 @@ func serveFloor(c net.Conn, row []byte) {
 			if body[2] == 'r' { // the id says what it was prepared for
 				answer = row
 			}
+		case wire.OpQuery:
+			if bytes.HasPrefix(body[4:], []byte("SELECT")) {
+				answer = row
+			}
 		case wire.OpStartup:
 			op, answer = wire.OpReady, nil
 		case wire.OpPrepare:

@@ -1,12 +1,12 @@
 package bench
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -15,23 +15,26 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/wire"
 )
 
 // Options say what load to make. The zero value of a field means the default beside it.
 type Options struct {
 	Addr        string        // 127.0.0.1:9042
-	Workload    string        // write, read or mixed
+	Workload    string        // write, read, mixed, fill or query
 	Workers     int           // 64: requests in flight
 	Connections int           // 4
 	Duration    time.Duration // 10 s, after Warmup
 	Warmup      time.Duration // 0: none
-	Rows        int           // 100000: partitions written and read
+	Rows        int           // 100000: rows written and read
 	ValueBytes  int           // 100
 	Rate        float64       // 0: closed loop; else operations per second, open loop
 	Consistency cql.Consistency
 	Keyspace    string    // bench
 	Fill        bool      // write all rows before a read or mixed load
+	From        int       // the first row that a fill writes
+	Width       int       // 1: rows per partition
+	Unprepared  bool      // send each statement as text with literals
+	Statement   string    // of the workload query
 	Seed        uint64    // of the keys
 	Progress    io.Writer // nil: no progress lines
 }
@@ -46,6 +49,7 @@ func (o Options) withDefaults() Options {
 	set(&o.Connections, 4)
 	set(&o.Rows, 100_000)
 	set(&o.ValueBytes, 100)
+	set(&o.Width, 1)
 	if o.Addr == "" {
 		o.Addr = "127.0.0.1:9042"
 	}
@@ -59,6 +63,13 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
+func (o Options) check() error {
+	if min(o.Workers, o.Connections, o.Rows, o.Width, o.ValueBytes, o.From) < 0 || o.Rate < 0 {
+		return errors.New("counts, sizes and rates must not be negative")
+	}
+	return nil
+}
+
 // Report is what a run measured. Latencies are microseconds; in a closed loop they are corrected for coordinated omission: a
 // stall also counts for the requests that it kept from being sent.
 type Report struct {
@@ -68,6 +79,7 @@ type Report struct {
 	Seconds     float64 `json:"seconds"`
 	Filled      int64   `json:"filled"` // rows written before the measurement
 	Operations  int64   `json:"operations"`
+	Rows        int64   `json:"rows,omitempty"` // returned to the workload query
 	Errors      int64   `json:"errors"`
 	FirstError  string  `json:"first_error,omitempty"`
 	PerSecond   float64 `json:"operations_per_second"`
@@ -95,18 +107,21 @@ const (
 
 // load is one run.
 type load struct {
-	o           Options
-	conns       []*conn
-	write, read []byte       // prepared ids
-	started     atomic.Int64 // operations given out, for the open loop's clock
-	ops, errs   atomic.Int64
-	filled      atomic.Int64
-	firstErr    atomic.Pointer[string]
+	o            Options
+	conns        []*conn
+	write, read  []byte       // prepared ids
+	started      atomic.Int64 // operations given out, for the open loop's clock
+	ops, errs    atomic.Int64
+	filled, rows atomic.Int64
+	firstErr     atomic.Pointer[string]
 }
 
 // Run makes the load and reports. It ends early when ctx does.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	o = o.withDefaults()
+	if err := o.check(); err != nil {
+		return nil, err
+	}
 	l := &load{o: o}
 	defer func() {
 		for _, c := range l.conns {
@@ -124,8 +139,14 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := l.setup(); err != nil {
 		return nil, err
 	}
+	if o.Workload == "fill" {
+		start := time.Now()
+		err := l.fill(ctx, fillBatch(o.ValueBytes))
+		n, took := l.filled.Load(), time.Since(start).Seconds()
+		return &Report{Workload: o.Workload, Workers: o.Workers, Connections: o.Connections, Seconds: took, Operations: n, PerSecond: float64(n) / took}, err
+	}
 	if o.Fill && o.Workload != "write" {
-		if err := l.fill(ctx); err != nil {
+		if err := l.fill(ctx, 1); err != nil {
 			return nil, err
 		}
 	}
@@ -135,6 +156,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		}
 		l.ops.Store(0)
 		l.errs.Store(0)
+		l.rows.Store(0)
 		l.started.Store(0)
 	}
 	h, took, err := l.run(ctx, o.Duration, o.Progress)
@@ -142,7 +164,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	r := &Report{
-		Filled: l.filled.Load(), Workload: o.Workload, Workers: o.Workers, Connections: o.Connections, Seconds: took.Seconds(),
+		Filled: l.filled.Load(), Rows: l.rows.Load(), Workload: o.Workload, Workers: o.Workers, Connections: o.Connections, Seconds: took.Seconds(),
 		Operations: l.ops.Load(), Errors: l.errs.Load(), PerSecond: float64(l.ops.Load()) / took.Seconds(), MeanUs: h.Mean(),
 		P50Us: h.ValueAtQuantile(50), P99Us: h.ValueAtQuantile(99), P999Us: h.ValueAtQuantile(99.9), MaxUs: h.Max(),
 	}
@@ -166,19 +188,25 @@ func (l *load) setup() error {
 	if l.write, err = s.prepare("INSERT INTO " + ks + ".data (pk, ck, v) VALUES (?, ?, ?)"); err != nil {
 		return err
 	}
-	l.read, err = s.prepare("SELECT pk, ck, v FROM " + ks + ".data WHERE pk = ?")
+	l.read, err = s.prepare(cmp.Or(l.o.Statement, "SELECT pk, ck, v FROM "+ks+".data WHERE pk = ?"))
 	return err
 }
 
-// fill writes every row once.
-func (l *load) fill(ctx context.Context) error {
+// fillBatch returns how many rows fit into a batch that Cassandra does not warn about.
+func fillBatch(valueBytes int) int64 { return int64(min(max(4096/(valueBytes+64), 1), 10)) }
+
+// fill writes every row once, step rows per request.
+func (l *load) fill(ctx context.Context, step int64) error {
 	var next atomic.Int64
+	next.Store(int64(l.o.From))
+	end := int64(l.o.Rows)
 	return l.each(func(s *stream, w *worker) error {
-		for n := next.Add(1) - 1; n < int64(l.o.Rows) && ctx.Err() == nil; n = next.Add(1) - 1 {
-			if err := answerError(s.do(wire.OpExecute, w.insert(n))); err != nil {
+		for n := next.Add(step) - step; n < end && ctx.Err() == nil; n = next.Add(step) - step {
+			count := min(step, end-n)
+			if err := answerError(s.do(w.insertRows(n, count))); err != nil {
 				return err
 			}
-			l.filled.Add(1)
+			l.filled.Add(count)
 		}
 		return nil
 	})
@@ -191,10 +219,7 @@ func (l *load) each(f func(*stream, *worker) error) error {
 	n := 0
 	for _, c := range l.conns {
 		for _, s := range c.streams {
-			w := &worker{l: l, rand: rand.New(rand.NewPCG(l.o.Seed, uint64(n))), value: make([]byte, l.o.ValueBytes)}
-			for i := range w.value {
-				w.value[i] = byte(w.rand.Uint32())
-			}
+			w := l.newWorker(n)
 			n++
 			wg.Go(func() {
 				if err := f(s, w); err != nil {
@@ -257,55 +282,6 @@ func (l *load) progress(out io.Writer, start time.Time, stop chan struct{}) {
 			last = ops
 		}
 	}
-}
-
-// worker makes the requests of one stream.
-type worker struct {
-	l     *load
-	rand  *rand.Rand
-	body  []byte
-	value []byte
-}
-
-func (w *worker) insert(pk int64) []byte {
-	var key [8]byte
-	binary.BigEndian.PutUint64(key[:], uint64(pk))
-	w.body = appendExecute(w.body[:0], w.l.write, w.l.o.Consistency, 3)
-	w.body = wire.AppendBytes(w.body, key[:])
-	w.body = wire.AppendBytes(w.body, key[:])
-	w.body = wire.AppendBytes(w.body, w.value)
-	return w.body
-}
-
-func (w *worker) selectRow(pk int64) []byte {
-	var key [8]byte
-	binary.BigEndian.PutUint64(key[:], uint64(pk))
-	w.body = appendExecute(w.body[:0], w.l.read, w.l.o.Consistency, 1)
-	w.body = wire.AppendBytes(w.body, key[:])
-	return w.body
-}
-
-// one makes one request of the workload.
-func (w *worker) one(s *stream) error {
-	pk := w.rand.Int64N(int64(w.l.o.Rows))
-	var body []byte
-	if w.l.o.Workload == "write" || w.l.o.Workload == "mixed" && w.rand.Uint32()&1 == 0 {
-		binary.BigEndian.PutUint32(w.value, w.rand.Uint32())
-		body = w.insert(pk)
-	} else {
-		body = w.selectRow(pk)
-	}
-	r := s.do(wire.OpExecute, body)
-	if r.err != nil {
-		return r.err
-	}
-	w.l.ops.Add(1)
-	if err := answerError(r); err != nil {
-		w.l.errs.Add(1)
-		text := err.Error()
-		w.l.firstErr.CompareAndSwap(nil, &text)
-	}
-	return nil
 }
 
 // closed runs a closed loop: each request follows the previous answer. It corrects latencies for coordinated omission,

@@ -1,0 +1,148 @@
+package bench
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"math/rand/v2"
+	"strconv"
+
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// worker makes the requests of one stream. Each body is valid until the next one is made.
+type worker struct {
+	l                 *load
+	rand              *rand.Rand
+	body, text, value []byte
+}
+
+func (l *load) newWorker(n int) *worker {
+	w := &worker{l: l, rand: rand.New(rand.NewPCG(l.o.Seed, uint64(n))), value: make([]byte, l.o.ValueBytes)}
+	for i := range w.value {
+		w.value[i] = byte(w.rand.Uint32())
+	}
+	return w
+}
+
+func appendBigint(dst []byte, n int64) []byte {
+	return binary.BigEndian.AppendUint64(wire.AppendInt(dst, 8), uint64(n))
+}
+
+// partition returns the partition key of row n. Its clustering key is n.
+func (w *worker) partition(n int64) int64 {
+	if w.l.o.Width == 1 {
+		return n
+	}
+	return n / int64(w.l.o.Width)
+}
+
+// appendRow appends the three values of row n.
+func (w *worker) appendRow(dst []byte, n int64) []byte {
+	return wire.AppendBytes(appendBigint(appendBigint(dst, w.partition(n)), n), w.value)
+}
+
+func (w *worker) insert(n int64) (wire.Opcode, []byte) {
+	if w.l.o.Unprepared {
+		t := append(append(append(w.text[:0], "INSERT INTO "...), w.l.o.Keyspace...), ".data (pk, ck, v) VALUES ("...)
+		t = strconv.AppendInt(append(strconv.AppendInt(t, w.partition(n), 10), ", "...), n, 10)
+		return w.query(append(hex.AppendEncode(append(t, ", 0x"...), w.value), ')'))
+	}
+	w.body = w.appendRow(appendExecute(w.body[:0], w.l.write, w.l.o.Consistency, 3), n)
+	return wire.OpExecute, w.body
+}
+
+// insertRows inserts count rows, as an unlogged batch if they are several.
+func (w *worker) insertRows(first, count int64) (wire.Opcode, []byte) {
+	if count == 1 {
+		return w.insert(first)
+	}
+	const unlogged, prepared = 1, 1
+	b := wire.AppendShort(append(w.body[:0], unlogged), uint16(count))
+	for i := range count {
+		b = w.appendRow(wire.AppendShort(wire.AppendShortBytes(append(b, prepared), w.l.write), 3), first+i)
+	}
+	w.body = append(wire.AppendShort(b, uint16(w.l.o.Consistency)), 0)
+	return wire.OpBatch, w.body
+}
+
+func (w *worker) selectPartition(pk int64) (wire.Opcode, []byte) {
+	if w.l.o.Unprepared {
+		t := append(append(append(w.text[:0], "SELECT pk, ck, v FROM "...), w.l.o.Keyspace...), ".data WHERE pk = "...)
+		return w.query(strconv.AppendInt(t, pk, 10))
+	}
+	w.body = appendBigint(appendExecute(w.body[:0], w.l.read, w.l.o.Consistency, 1), pk)
+	return wire.OpExecute, w.body
+}
+
+func (w *worker) query(text []byte) (wire.Opcode, []byte) {
+	w.text = text
+	w.body = append(wire.AppendShort(wire.AppendBytes(w.body[:0], text), uint16(w.l.o.Consistency)), 0)
+	return wire.OpQuery, w.body
+}
+
+// next returns a request for a random row.
+func (w *worker) next() (wire.Opcode, []byte) {
+	n := w.rand.Int64N(int64(w.l.o.Rows))
+	if w.l.o.Workload == "write" || w.l.o.Workload == "mixed" && w.rand.Uint32()&1 == 0 {
+		var fresh [4]byte
+		binary.BigEndian.PutUint32(fresh[:], w.rand.Uint32())
+		copy(w.value, fresh[:])
+		return w.insert(n)
+	}
+	return w.selectPartition(w.partition(n))
+}
+
+// pageRows is the page size of most drivers.
+const pageRows = 5000
+
+// pages fetches all pages of the statement, counts their rows and returns the last answer.
+func (w *worker) pages(s *stream) reply {
+	const rowsResult, morePages, noMetadata = 2, 0x02, 0x04
+	var state []byte
+	for {
+		flags := wire.FlagSkipMetadata | wire.FlagPageSize
+		if state != nil {
+			flags |= wire.FlagPagingState
+		}
+		b := wire.AppendShort(wire.AppendShortBytes(w.body[:0], w.l.read), uint16(w.l.o.Consistency))
+		if w.body = wire.AppendInt(append(b, byte(flags)), pageRows); state != nil {
+			w.body = wire.AppendBytes(w.body, state)
+		}
+		r := s.do(wire.OpExecute, w.body)
+		if r.op != wire.OpResult {
+			return r
+		}
+		d := wire.NewReader(r.body)
+		kind, has, _ := d.Int(), d.Int(), d.Int()
+		if state = nil; has&morePages != 0 {
+			state = d.Bytes()
+		}
+		w.l.rows.Add(int64(d.Int()))
+		if kind != rowsResult || has&noMetadata == 0 || d.Err() != nil {
+			return reply{err: errUnexpected}
+		}
+		if state == nil {
+			return r
+		}
+	}
+}
+
+// one runs one operation of the workload.
+func (w *worker) one(s *stream) error {
+	var r reply
+	if w.l.o.Workload == "query" {
+		r = w.pages(s)
+	} else {
+		r = s.do(w.next())
+	}
+	if r.err != nil {
+		return r.err
+	}
+	w.l.ops.Add(1)
+	if err := answerError(r); err != nil {
+		w.l.errs.Add(1)
+		text := err.Error()
+		w.l.firstErr.CompareAndSwap(nil, &text)
+	}
+	return nil
+}
