@@ -53,7 +53,7 @@ func (n *Node) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (
 		t.end(err)
 		return nil, err
 	}
-	return t.rows(row.LiveFilter(it, rd.Table, rd.Now)), nil
+	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
 }
 
 // Write implements exec.Writer: ms become one atomic change.

@@ -163,7 +163,7 @@ func (n *Node) serve(p *peers, r *replica.Replica) {
 	late := lateNetwork{p}
 	r.Serve(replica.Peers{
 		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.fence,
-		Context: func(d time.Time) (context.Context, context.CancelFunc) { return context.WithDeadline(n.life, d) },
+		Context: func(d time.Time) (context.Context, context.CancelFunc) { return withDeadline(n.life, d) },
 	})
 	n.coord.Serve(late, spawn)
 	late.Handle(messaging.RepairNote, n.serveRepairNote)

@@ -8,10 +8,11 @@ func (s *scanner) number(start, first int) Kind {
 	negative := first > start
 	if !negative {
 		if s.text[first] == '0' && s.at(first+1)|0x20 == 'x' {
-			s.pos = first + 2
-			for isHex(s.at(s.pos)) {
-				s.pos++
+			text, end := s.text, first+2
+			for end < len(text) && isHex(text[end]) {
+				end++
 			}
+			s.pos = end
 			return kindHex
 		}
 		if s.at(first+8) == '-' && hexRun(s.text[first:]) == 8 {

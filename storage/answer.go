@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/storage/answer"
@@ -17,6 +18,10 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	if st == nil {
 		return dst, unknownTable(r.Table)
 	}
+	a := answerings.Get().(*answering)
+	defer a.release()
+	a.read = *r
+	r, a.read.Scratch = &a.read, &a.scratch
 	var m *measuredSource
 	if times, measured := e.measures(st, r); measured {
 		m = &measuredSource{measurement: measurement{e: e, r: r, into: &st.metrics, times: times, begun: time.Now()}}
@@ -42,7 +47,28 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	if r.ForRepair && !e.HasFiles() {
 		gcBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
 	}
-	return answer.Append(dst, v.layout, r, e.boundedSource(asked{src, ctx}, r), gcBefore)
+	a.source = asked{src, ctx}
+	b, err := answer.Append(a.short[:0], v.layout, r, e.boundedSource(&a.source, r), gcBefore)
+	if len(dst) == 0 && cap(b) > len(a.short) {
+		return b, err
+	}
+	return append(dst, b...), err
+}
+
+// answering is the memory of one call of Answer. It copies the read, which other goroutines may be sending.
+type answering struct {
+	read    request.Read
+	scratch row.Scratch
+	source  asked
+	short   [4 << 10]byte // most answers fit, and are then allocated once
+}
+
+var answerings = sync.Pool{New: func() any { return new(answering) }}
+
+func (a *answering) release() {
+	a.read, a.source = request.Read{}, asked{}
+	a.scratch.Reset()
+	answerings.Put(a)
 }
 
 // asked is a source that stops when its context is cancelled.

@@ -53,7 +53,9 @@ func (e *Engine) readStore(ctx context.Context, r *request.Read, st *store) row.
 	if len(v.tables) == 0 {
 		return it
 	}
-	return &holding{it, v}
+	h := row.New[holding](r.Scratch)
+	*h = holding{it, v}
+	return h
 }
 
 // holding is an iterator that releases a read state when it is closed.

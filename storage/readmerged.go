@@ -18,7 +18,7 @@ import (
 func (e *Engine) readMerged(ctx context.Context, r *request.Read, st *store, v *readState) row.Iterator {
 	switch {
 	case r.Keys != nil:
-		return merge.Rows(ctx, v.layout, e.lookups(r, st, v))
+		return merge.RowsIn(ctx, r.Scratch, v.layout, e.lookups(r, st, v))
 	case r.Reversed:
 		return merge.Rows(ctx, v.layout, &lookedUp{heads: e.ranges(r, v), by: e.lookups(r, st, v)})
 	}
@@ -153,7 +153,9 @@ type finders struct {
 
 // lookups returns a source over the keys of r, starting after r.After.
 func (e *Engine) lookups(r *request.Read, st *store, v *readState) *lookups {
-	return &lookups{engine: e, read: r, store: st, state: v, passed: r.After == nil, finders: e.finders.Get().(*finders)}
+	s := row.New[lookups](r.Scratch)
+	*s = lookups{engine: e, read: r, store: st, state: v, passed: r.After == nil, finders: e.finders.Get().(*finders)}
+	return s
 }
 
 // Next implements row.Source.
@@ -241,7 +243,7 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	deleted := row.NoTimestamp // timestamp of the newest partition deletion
 	for i := range 1 + len(v.frozen) {
 		if m := v.memory(i); !m.empty() {
-			deleted = s.add(m.Lookup(tok, key, slices, s.read.Reversed), deleted)
+			deleted = s.add(m.LookupIn(s.read.Scratch, tok, key, slices, s.read.Reversed), deleted)
 		}
 	}
 	for i := range v.tables {
@@ -263,7 +265,7 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 		}
 		deleted = s.add(p, deleted)
 	}
-	return merge.Partitions(v.layout, s.parts, s.read.Reversed)
+	return merge.PartitionsIn(s.read.Scratch, v.layout, s.parts, s.read.Reversed)
 }
 
 // withMemory merges the part of a partition that is in SSTables with the part in memtables.
@@ -271,11 +273,11 @@ func (s *lookups) withMemory(onDisk *row.Partition, tok token.Token, key []byte,
 	s.parts = s.parts[:0]
 	for i := range 1 + len(s.state.frozen) {
 		if m := s.state.memory(i); !m.empty() {
-			s.add(m.Lookup(tok, key, slices, s.read.Reversed), row.NoTimestamp)
+			s.add(m.LookupIn(s.read.Scratch, tok, key, slices, s.read.Reversed), row.NoTimestamp)
 		}
 	}
 	s.add(onDisk, row.NoTimestamp)
-	return merge.Partitions(s.state.layout, s.parts, s.read.Reversed)
+	return merge.PartitionsIn(s.read.Scratch, s.state.layout, s.parts, s.read.Reversed)
 }
 
 // lookupNames looks up single rows. It stops at the first SSTable after which the rows are complete.
@@ -283,7 +285,7 @@ func (s *lookups) lookupNames(n *merge.Names, tok token.Token, key []byte) *row.
 	v := s.state
 	for i := range 1 + len(v.frozen) {
 		if m := v.memory(i); !m.empty() && s.err == nil {
-			s.err = n.Add(m.Lookup(tok, key, n.Slices(), false))
+			s.err = n.Add(m.LookupIn(s.read.Scratch, tok, key, n.Slices(), false))
 		}
 	}
 	for i := range v.tables {

@@ -33,7 +33,7 @@ type scanned struct {
 	err              error
 }
 
-// scans returns the counter for a read, or nil if it is not counted.
+// scans reports whether the tombstones of a read are counted.
 func (e *Engine) scans(r *request.Read) bool {
 	if r.ForRepair {
 		return false
@@ -116,7 +116,9 @@ func (e *Engine) bounded(it row.Iterator, r *request.Read) row.Iterator {
 	if !e.scans(r) {
 		return it
 	}
-	return &boundedRows{Iterator: it, scanned: scanned{e: e, r: r}}
+	b := row.New[boundedRows](r.Scratch)
+	b.Iterator, b.e, b.r = it, e, r
+	return b
 }
 
 // NextPartition implements row.Iterator.
@@ -184,9 +186,10 @@ func (b *boundedRows) Close() {
 type boundedSource struct {
 	row.Source
 	scanned
-	p    row.Partition // the last partition returned
-	rows row.Unfiltereds
-	key  []byte
+	p     row.Partition // the last partition returned
+	rows  row.Unfiltereds
+	key   []byte
+	short [32]byte // room for most keys
 }
 
 // boundedSource wraps a source so that it observes the tombstone limits.
@@ -194,7 +197,9 @@ func (e *Engine) boundedSource(src row.Source, r *request.Read) row.Source {
 	if !e.scans(r) {
 		return src
 	}
-	return &boundedSource{Source: src, scanned: scanned{e: e, r: r}}
+	b := row.New[boundedSource](r.Scratch)
+	b.Source, b.e, b.r, b.key = src, e, r, b.short[:0]
+	return b
 }
 
 // Next implements row.Source.

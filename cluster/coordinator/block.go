@@ -11,7 +11,6 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/row"
 )
 
 // The first byte of a Read or ReadRange request says what to return. An encoded request.Read follows.
@@ -62,7 +61,8 @@ func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *req
 		return
 	}
 	b.mu.Lock()
-	var ask []func()
+	b.asked = make([]contact, 0, b.need)
+	ask := make([]func(), 0, 4)
 	for range b.need {
 		ask = append(ask, b.nextLocked())
 	}
@@ -128,7 +128,8 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 		done(reply, err)
 		return
 	}
-	m := messaging.Message{Verb: messaging.Read, Body: request.AppendRead([]byte{kind}, rd), Timeout: c.timeouts.Load().Read, Epoch: epoch}
+	body := request.AppendRead(append(make([]byte, 0, 64), kind), rd)
+	m := messaging.Message{Verb: messaging.Read, Body: body, Timeout: c.timeouts.Load().Read, Epoch: epoch}
 	if rd.Keys == nil {
 		m.Verb, m.Timeout = messaging.ReadRange, c.timeouts.Load().Range
 	}
@@ -241,7 +242,7 @@ func (b *block) compareLocked(data *contact) func() {
 	if !slices.ContainsFunc(b.asked, differs) {
 		return b.endLocked(answer.Decode(data.answer, b.rd.Table))
 	}
-	m := &mend{block: b, layout: row.NewLayout(b.rd.Table)}
+	m := &mend{block: b, layout: b.c.layoutOf(b.rd.Table)}
 	for i := range b.asked {
 		if x := &b.asked[i]; x.ended && x.err == nil {
 			m.nodes, m.answers = append(m.nodes, b.replicas[i]), append(m.answers, x.answer)

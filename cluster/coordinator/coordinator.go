@@ -134,6 +134,7 @@ type state struct {
 	timeouts atomic.Pointer[Timeouts]
 	speeds   speeds
 	paces    sync.Map // by table id: *pace
+	layouts  [256]atomic.Pointer[row.Layout]
 	repairs  atomic.Int64
 	rounds   atomic.Uint32 // counts Paxos rounds; does not start at 0
 

@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -26,8 +27,11 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 		if rd.Narrow() {
 			return it, nil
 		}
-		return &localRows{it, c, cl}, nil
+		rows := row.New[localRows](rd.Scratch)
+		*rows = localRows{it, c, cl}
+		return rows, nil
 	}
+	scratch := rd.Scratch
 	// Requests and read repairs may outlive the iterator.
 	if rd, err = rd.Clone(); err != nil {
 		return nil, err
@@ -45,7 +49,18 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	if cl.IsSerial() && rd.Keys != nil {
 		s.start = c.startSerial
 	}
-	return request.Resuming(merge.Rows(ctx, row.NewLayout(rd.Table), s), rd), nil
+	return request.Resuming(merge.RowsIn(ctx, scratch, c.layoutOf(rd.Table), s), rd), nil
+}
+
+// layoutOf is row.NewLayout with a small cache.
+func (c *Coordinator) layoutOf(t *schema.Table) *row.Layout {
+	kept := &c.layouts[t.ID[2]^t.ID[3]]
+	l := kept.Load()
+	if l == nil || l.Table != t {
+		l = row.NewLayout(t)
+		kept.Store(l)
+	}
+	return l
 }
 
 // judge checks that enough replicas are up for rd, and reports whether the local replica alone can answer.

@@ -27,6 +27,7 @@ type scan struct {
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
 	units []unit
+	first [1]unit
 	// width is the number of units requested in parallel. It grows while they return few rows.
 	width int
 	block *answer.Answer // the unread rest of the first unit's block
@@ -65,6 +66,10 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 // addKeys adds a unit for each partition that earlier pages have not finished.
 func (s *scan) addKeys() {
 	a := s.rd.After
+	if a == nil && len(s.rd.Keys) == 1 {
+		s.units = append(s.first[:0], unit{rd: s.rd})
+		return
+	}
 	for i, key := range s.rd.Keys {
 		one := *s.rd
 		one.Keys, one.After = s.rd.Keys[i:i+1:i+1], nil

@@ -78,6 +78,10 @@ func (c *Coordinator) localFailure(err error, cl cql.Consistency, t cql.WriteTyp
 
 // startWrites writes all partitions in parallel. It reports the error of the first partition that has one.
 func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, done func(error)) {
+	if len(ms) == 1 {
+		c.startWrite(p, ms, cl, t, c.timeouts.Load().Write, false, done)
+		return
+	}
 	groups := byPartition(ms)
 	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done}
 	for i, g := range groups {
@@ -163,11 +167,11 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		}
 	}
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
+	begun := c.clock.Now()
 	for _, n := range live {
 		if c.isSelf(n) {
 			continue
 		}
-		begun := c.clock.Now()
 		c.net.Call(n.Internode, messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}, func(_ []byte, err error) {
 			c.speeds.add(n, c.clock.Now().Sub(begun), err)
 			w.end(n, err)

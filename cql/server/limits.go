@@ -56,7 +56,7 @@ const (
 	flushSize        = 64 << 10 // buffered answers of this size are written at once
 	writeStep        = 1 << 19  // bytes of a write that must be sent within WriteTimeout
 	smallReply       = 16 << 10 // answers up to this size are copied together, larger ones are written from their own buffer
-	keepOutput       = 1 << 18  // buffers up to this size are pooled
+	keepOutput       = 2 << 20  // buffers up to this size, a usual page, are pooled
 	idleTime         = 2 * time.Second
 	lingerTime       = time.Second
 	lingerBytes      = 1 << 20

@@ -49,7 +49,9 @@ func (w *watched) Err() error {
 	if w.end.Load() == late {
 		return errLate
 	}
-	w.seen.Store(w.srv.now())
+	if now := w.srv.now(); w.seen.Load() != now { // several cores may ask for each partition
+		w.seen.Store(now)
+	}
 	return w.Context.Err()
 }
 

@@ -139,7 +139,7 @@ func run(bin string) error {
 		return runScans(targets[1:], bin, dir)
 	}
 	workloads = append(workloads, "write"+asText, "read"+asText)
-	if cassandra, why := launchCassandra(); cassandra != nil {
+	if cassandra, why := launchCassandra(""); cassandra != nil {
 		defer cassandra.stop()
 		targets = append(targets, cassandra)
 		for _, w := range []string{"write", "mixed"} {
@@ -285,7 +285,7 @@ func launch(name, dir, bin string, args ...string) (*target, error) {
 }
 
 // launchCassandra starts the Cassandra that the judge uses, with a larger heap. If it cannot, it returns the reason.
-func launchCassandra() (*target, string) {
+func launchCassandra(yaml string) (*target, string) {
 	if *skip {
 		return nil, "left out"
 	}
@@ -295,7 +295,7 @@ func launchCassandra() (*target, string) {
 	}
 	call := func(args ...string) (string, error) {
 		cmd := exec.Command(script, args...)
-		cmd.Env = append(os.Environ(), "JUDGE_HEAP=4096M", "JUDGE_HOST=127.0.8.2", "JUDGE_YAML="+memtables())
+		cmd.Env = append(os.Environ(), "JUDGE_HEAP=4096M", "JUDGE_HOST=127.0.8.2", "JUDGE_YAML="+memtables()+yaml)
 		out, err := cmd.Output()
 		if ee, ok := errors.AsType[*exec.ExitError](err); ok {
 			return "", fmt.Errorf("%s", strings.TrimSpace(string(ee.Stderr)))

@@ -33,7 +33,7 @@ func scanList(rows int) (list []scan) {
 
 // runScans measures reads of many rows from SSTables, one statement at a time. The first target is Helenus.
 func runScans(targets []*target, bin, dir string) error {
-	if cassandra, why := launchCassandra(); cassandra != nil {
+	if cassandra, why := launchCassandra("range_request_timeout: 120s\nread_request_timeout: 120s\nnative_transport_timeout: 120s\n"); cassandra != nil {
 		defer cassandra.stop()
 		targets = append(targets, cassandra)
 	} else {
@@ -57,7 +57,7 @@ func runScans(targets []*target, bin, dir string) error {
 			for _, t := range targets {
 				f, err := t.load(bin, dir, "query", *seconds, "--workers=1", "--statement", s.statement)
 				if err != nil {
-					return err
+					return fmt.Errorf("%s: %w", s.name, err)
 				}
 				if f.rows != f.operations*int64(s.returns) {
 					return fmt.Errorf("%s on %s: %d rows in %d results, want %d in each", s.name, t.name, f.rows, f.operations, s.returns)

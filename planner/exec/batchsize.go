@@ -27,6 +27,10 @@ func (m *Modifier) checkSize(st *writeState, kind planner.BatchKind) (warnings [
 		return nil, nil
 	}
 	ms := st.mutations()
+	size := batchSize(ms, m.limits)
+	if !over(size, m.limits.FailBytes) && !over(size, m.limits.WarnBytes) && !over(len(ms), m.limits.UnloggedPartitions) {
+		return nil, nil
+	}
 	type place struct{ keyspace, key string }
 	places, keys := map[place]bool{}, map[string]bool{}
 	var tables []*schema.Table
@@ -41,20 +45,21 @@ func (m *Modifier) checkSize(st *writeState, kind planner.BatchKind) (warnings [
 	if len(places) < 2 {
 		return nil, nil
 	}
-	size := batchSize(ms, m.limits)
-	if m.limits.FailBytes > 0 && size > m.limits.FailBytes {
+	if over(size, m.limits.FailBytes) {
 		return nil, cql.Invalidf("Batch too large")
 	}
-	if m.limits.WarnBytes > 0 && size > m.limits.WarnBytes {
+	if over(size, m.limits.WarnBytes) {
 		warnings = append(warnings, fmt.Sprintf("Batch for %s is of size %d, exceeding specified threshold of %d by %d.",
 			tableNames(tables), size, m.limits.WarnBytes, size-m.limits.WarnBytes))
 	}
-	if kind != planner.LoggedBatch && m.limits.UnloggedPartitions > 0 && len(keys) > m.limits.UnloggedPartitions {
+	if kind != planner.LoggedBatch && over(len(keys), m.limits.UnloggedPartitions) {
 		warnings = append(warnings, fmt.Sprintf("Unlogged batch covering %d partitions detected against table%s %s. You should use a "+
 			"logged batch for atomicity, or asynchronous writes for performance.", len(keys), plural(len(tables)), tableNames(tables)))
 	}
 	return warnings, nil
 }
+
+func over(n, limit int) bool { return limit > 0 && n > limit }
 
 // batchSize returns the size of a batch as Cassandra computes it. It returns 0 if the encoded size shows that the batch
 // is far below the limits, because Cassandra's size is at most maxGrowth times as large.
@@ -70,7 +75,15 @@ func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	if encoded*maxGrowth+len(ms)*sizeUpdate < limit {
 		return 0
 	}
+	var scratch row.Row
 	for i := range ms {
+		if c := ms[i].Changes(); c.Next() && c.Row && !c.More() { // a single row needs no merging
+			r := row.Reader{B: c.Encoded}
+			scratch.Clustering = r.Values(scratch.Clustering[:0], len(ms[i].Table.Clustering))
+			r.Body(&scratch)
+			size += sizeUpdate + sizeRow + valuesSize(scratch.Clustering) + bodySize(&scratch)
+			continue
+		}
 		size += dataSize(&ms[i])
 	}
 	return size

@@ -31,11 +31,12 @@ type selecting struct {
 	sink    Sink
 	columns []planner.Spec
 
-	read    request.Read
-	notes   *request.Notes
-	keys    [][]byte
-	slices  []row.Slice
-	filters []request.Filter
+	read      request.Read
+	notes     *request.Notes
+	iterators row.Scratch
+	keys      [][]byte
+	slices    []row.Slice
+	filters   []request.Filter
 
 	// resumed is the paging state of the previous page, nil for the first.
 	resumed *page
@@ -80,6 +81,7 @@ func Select(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, op
 
 // release drops the data of an execution and keeps the buffers.
 func (s *selecting) release() {
+	s.iterators.Reset()
 	clear(s.keys)
 	clear(s.slices)
 	clear(s.filters)
@@ -90,7 +92,7 @@ func (s *selecting) release() {
 	}
 	*s = selecting{
 		keys: s.keys[:0], slices: s.slices[:0], filters: s.filters[:0], cells: s.cells[:0], scratch: s.scratch[:0], json: s.json[:0],
-		in: planner.Input{Values: s.in.Values[:0]}, group: s.group.emptied(), notes: s.notes,
+		in: planner.Input{Values: s.in.Values[:0]}, group: s.group.emptied(), notes: s.notes, iterators: s.iterators,
 	}
 	selectPool.Put(s)
 }
@@ -212,7 +214,7 @@ func evalLimit(t planner.Term, env *planner.Env) (int, error) {
 func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
-	*rd = request.Read{Table: s.table, Columns: p.Columns, Reversed: p.Reversed, Now: s.env.Now, Distinct: p.Distinct}
+	*rd = request.Read{Table: s.table, Columns: p.Columns, Reversed: p.Reversed, Now: s.env.Now, Distinct: p.Distinct, Scratch: &s.iterators}
 	if s.filters, err = w.AppendFilters(s.filters[:0], s.env); err != nil {
 		return false, err
 	}

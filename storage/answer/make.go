@@ -21,7 +21,9 @@ const (
 // compacted. Of columns that the read does not ask for, it only includes what shows that a row exists, without the
 // values. It closes src.
 func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, gcBefore int64) ([]byte, error) {
-	e := encoder{out: dst, l: l, rd: rd, rows: rd.RowLimit, inPartition: rd.PartitionLimit}
+	e := row.New[encoder](rd.Scratch)
+	e.out, e.l, e.rd, e.rows, e.inPartition = dst, l, rd, rd.RowLimit, rd.PartitionLimit
+	e.room.Give(&e.row)
 	if e.rows <= 0 || e.rows > maxRows {
 		e.rows = maxRows
 	}
@@ -29,7 +31,7 @@ func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, gcBefor
 		e.inPartition = 1
 	}
 	e.out = append(e.out, 0, 0, 0, 0, 0)
-	src = merge.Purge(src, merge.Purger{Now: rd.Now, GCBefore: gcBefore, Strict: l.Table.IsStrict()})
+	src = merge.PurgeIn(rd.Scratch, src, merge.Purger{Now: rd.Now, GCBefore: gcBefore, Strict: l.Table.IsStrict()})
 	defer src.Close()
 	head := len(e.out)
 	count := 0
@@ -61,6 +63,7 @@ type encoder struct {
 	// rows is the number of live rows that may follow, inPartition the number per partition; 0 means no limit.
 	rows, inPartition int
 	row, static       row.Row
+	room              row.Room
 }
 
 func (e *encoder) partition(p *row.Partition) error {

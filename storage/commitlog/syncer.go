@@ -119,16 +119,19 @@ func (l *Log) runPeriodic() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	synced := l.taken                // the sequence number after the last synced record
+	seen := synced                   // the same after the last record at the previous look
 	var unsynced, buffered time.Time // since when there are records to sync, and to write
 	for {
 		l.mu.Lock()
 		size, asked, closing, next := l.buffered, l.asked, l.closing, l.seq
-		l.idle = size == 0 && !asked && !closing
+		// While records keep coming, the timer is enough. Otherwise the first append after each Flush would wake the syncer.
+		quiet := size == 0 && next == seen
+		l.idle, seen = quiet && !asked && !closing, next
 		l.mu.Unlock()
 		now := time.Now()
-		if size == 0 {
-			buffered = time.Time{} // Flush wrote them
-		} else if buffered.IsZero() {
+		if quiet {
+			buffered = time.Time{}
+		} else if size == 0 || buffered.IsZero() {
 			buffered = now
 		}
 		if next > synced && unsynced.IsZero() {

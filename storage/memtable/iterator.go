@@ -56,6 +56,7 @@ type Iterator struct {
 
 	rows, statics folder
 	encoded       row.Reader
+	room          row.Room
 }
 
 var everything = []row.Slice{row.All}
@@ -63,12 +64,22 @@ var everything = []row.Slice{row.All}
 // Read returns an iterator over the rows that r asks for. It ignores limits, filters, the index and Distinct. p
 // computes the tokens of r's keys. r must not change until the iterator is closed.
 func (m *Table) Read(ctx context.Context, r *request.Read, p token.Partitioner) *Iterator {
-	it := &Iterator{ctx: ctx, table: m, layout: m.layout.Load(), read: r, tokens: p, passed: r.After == nil}
-	it.refs = it.first[:0]
+	it := row.New[Iterator](r.Scratch)
+	it.open(ctx, m, r)
+	it.tokens = p
 	if r.Keys == nil {
 		it.startRange()
 	}
 	return it
+}
+
+// open prepares a zero Iterator.
+func (it *Iterator) open(ctx context.Context, m *Table, r *request.Read) {
+	it.ctx, it.table, it.layout, it.read, it.passed = ctx, m, m.layout.Load(), r, r.After == nil
+	it.refs = it.first[:0]
+	if it.room.Give(&it.rows.row); len(it.layout.Table.Clustering) == 0 {
+		it.rows.row.Clustering = nil
+	}
 }
 
 // Err returns the context's error if that ended the iterator early.

@@ -41,7 +41,7 @@ type shard struct {
 type memory struct {
 	arena slab.Arena
 	pool  slab.Pool
-	// index holds the partition numbers, ordered by token and key.
+	// index holds the partition numbers, ordered by token and key. Each Mark is the address of the key.
 	index slab.Tree
 	parts [][]partition // in blocks of blockParts
 	count uint32        // number of partitions
@@ -93,9 +93,9 @@ func readKey(v slab.Chunks, ref slab.Ref) (token.Token, []byte) {
 	return tok, b[keyHeader : keyHeader+n : keyHeader+n]
 }
 
-// compareKey orders a partition and a token and key; their token prefixes are equal.
-func (s *shard) compareKey(n uint32, rest string, key []byte) int {
-	b := s.arena.At(s.part(n).key)
+// compareKey orders a keyRecord and a token and key; their token prefixes are equal.
+func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
+	b := s.arena.At(ref)
 	k, r := int(binary.LittleEndian.Uint32(b[8:])), int(binary.LittleEndian.Uint32(b[12:]))
 	if r > 0 || rest != "" {
 		if c := strings.Compare(string(b[keyHeader+k:keyHeader+k+r]), rest); c != 0 {
@@ -105,9 +105,21 @@ func (s *shard) compareKey(n uint32, rest string, key []byte) int {
 	return bytes.Compare(b[keyHeader:keyHeader+k], key)
 }
 
+// anyKey makes a search go by the token prefix alone, which partitions seldom share.
+func anyKey(uint32) int { return 0 }
+
+// holds reports whether an entry of the index is that of a key. It loads the partition and its key side by side,
+// because neither is likely to be in the processor's cache.
+func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
+	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0
+}
+
 // find returns a partition, or nil.
 func (s *shard) find(tok token.Token, key []byte) *partition {
-	pos, found := s.pool.Seek(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(n, tok.Rest, key) })
+	pos, found := s.pool.Seek(&s.index, tok.Prefix, anyKey)
+	if found && !s.holds(s.pool.Entry(pos), tok, key) {
+		pos, found = s.pool.Seek(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(s.part(n).key, tok.Rest, key) })
+	}
 	if !found {
 		return nil
 	}
@@ -116,7 +128,10 @@ func (s *shard) find(tok token.Token, key []byte) *partition {
 
 // partition returns a partition and creates it if necessary.
 func (s *shard) partition(tok token.Token, key []byte) *partition {
-	e, found := s.pool.Insert(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(n, tok.Rest, key) })
+	e, found := s.pool.Insert(&s.index, tok.Prefix, anyKey)
+	if found && !s.holds(e, tok, key) {
+		e, found = s.pool.Insert(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(s.part(n).key, tok.Rest, key) })
+	}
 	if found {
 		return s.part(e.Ref)
 	}
@@ -127,6 +142,7 @@ func (s *shard) partition(tok token.Token, key []byte) *partition {
 	s.count++
 	p := s.part(e.Ref)
 	p.key = s.putKey(tok, key)
+	e.Mark = uint32(p.key)
 	return p
 }
 

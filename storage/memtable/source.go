@@ -20,8 +20,7 @@ func (m *Table) Source(r request.KeyRange) row.Source { return m.SourceIn(r, nil
 func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice) row.Source {
 	s := &tableSource{}
 	s.read.Range, s.read.Slices = r, slices
-	s.rows.it = Iterator{ctx: context.Background(), table: m, layout: m.layout.Load(), read: &s.read, passed: true}
-	s.rows.it.refs = s.rows.it.first[:0]
+	s.rows.it.open(context.Background(), m, &s.read)
 	s.rows.it.startRange()
 	return s
 }
@@ -31,6 +30,11 @@ func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice) row.Source {
 // that reaches into a slice is opened by a marker at the start of the slice, and closed at its end. With reversed set,
 // rows and markers come in reverse order.
 func (m *Table) Lookup(tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
+	return m.LookupIn(nil, tok, key, slices, reversed)
+}
+
+// LookupIn is Lookup with the memory of scratch.
+func (m *Table) LookupIn(scratch *row.Scratch, tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
 	s := m.shard(tok)
 	s.mu.RLock()
 	p := s.find(tok, key)
@@ -38,11 +42,10 @@ func (m *Table) Lookup(tok token.Token, key []byte, slices []row.Slice, reversed
 		s.mu.RUnlock()
 		return nil
 	}
-	src := &tableSource{}
+	src := row.New[tableSource](scratch)
 	src.read.Slices, src.read.Reversed = slices, reversed
 	it := &src.rows.it
-	it.ctx, it.table, it.layout, it.read = context.Background(), m, m.layout.Load(), &src.read
-	it.refs = it.first[:0]
+	it.open(context.Background(), m, &src.read)
 	it.loadLocked(s, p, nil)
 	s.mu.RUnlock()
 	return src.partition()

@@ -18,6 +18,11 @@ var ErrOpen = errors.New("a range deletion is open at the end of its partition")
 // A single partition is returned unchanged. Nil ones are skipped; if all are nil the result is nil. Key and token come
 // from the first. The result shares memory with parts.
 func Partitions(l *row.Layout, parts []*row.Partition, reversed bool) *row.Partition {
+	return PartitionsIn(nil, l, parts, reversed)
+}
+
+// PartitionsIn is Partitions with the memory of s.
+func PartitionsIn(s *row.Scratch, l *row.Layout, parts []*row.Partition, reversed bool) *row.Partition {
 	n, last := 0, (*row.Partition)(nil)
 	for _, p := range parts {
 		if p != nil {
@@ -27,10 +32,10 @@ func Partitions(l *row.Layout, parts []*row.Partition, reversed bool) *row.Parti
 	if n <= 1 {
 		return last
 	}
-	m := &struct {
+	m := row.New[struct {
 		merger
 		part row.Partition
-	}{}
+	}](s)
 	m.merge(&m.part, l, parts, reversed)
 	return &m.part
 }

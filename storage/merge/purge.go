@@ -35,7 +35,14 @@ type Purger struct {
 // rows and partitions are dropped. At each boundary of range deletions both sides are checked separately. Rows may come
 // in either direction. Close closes the source.
 func Purge(src row.Source, p Purger) row.Source {
-	return &purge{src: src, rows: purgedRows{p: p}}
+	return PurgeIn(nil, src, p)
+}
+
+// PurgeIn is Purge with the memory of s.
+func PurgeIn(s *row.Scratch, src row.Source, p Purger) row.Source {
+	x := row.New[purge](s)
+	x.src, x.rows.p = src, p
+	return x
 }
 
 // purge implements Purge.

@@ -15,7 +15,14 @@ const askContext = 512
 // and that still has data; a partition deletion does not. Empty rows are dropped, but not empty partitions. The context
 // is checked at each partition, and periodically between rows. Close closes the source.
 func Rows(ctx context.Context, l *row.Layout, src row.Source) row.Iterator {
-	return &rows{ctx: ctx, l: l, src: src}
+	return RowsIn(ctx, nil, l, src)
+}
+
+// RowsIn is Rows with the memory of s.
+func RowsIn(ctx context.Context, s *row.Scratch, l *row.Layout, src row.Source) row.Iterator {
+	it := row.New[rows](s)
+	it.ctx, it.l, it.src = ctx, l, src
+	return it
 }
 
 // rows implements Rows.

@@ -3,6 +3,7 @@ package request
 import (
 	"encoding/binary"
 	"math/bits"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -18,6 +19,9 @@ import (
 //	  key    with its length
 //	  data   with its length
 func EncodeMutations(dst []byte, ms []Mutation) []byte {
+	if dst == nil {
+		dst = make([]byte, 0, EncodedSize(ms))
+	}
 	dst = binary.AppendUvarint(dst, uint64(len(ms)))
 	for i := range ms {
 		m := &ms[i]
@@ -62,12 +66,13 @@ const minMutation = 16 + 1 + 8 + 1 + 1 + 1
 // error is row.ErrEncoding.
 func DecodeMutations(b []byte, lookup func(schema.UUID) *schema.Table) ([]Mutation, error) {
 	var ms []Mutation
-	var scratch row.Row
+	scratch := checkedRows.Get().(*row.Row)
+	defer putChecked(scratch)
 	err := SplitMutations(b, func(n, _ int, _ uint64, one []byte) error {
 		if ms == nil {
 			ms = make([]Mutation, 0, n)
 		}
-		m, err := DecodeMutation(one, lookup, &scratch)
+		m, err := DecodeMutation(one, lookup, scratch)
 		ms = append(ms, m)
 		return err
 	})
@@ -75,6 +80,18 @@ func DecodeMutations(b []byte, lookup func(schema.UUID) *schema.Table) ([]Mutati
 		return nil, err
 	}
 	return ms, nil
+}
+
+// checkedRows pools the rows into which mutations are decoded for validation.
+var checkedRows = sync.Pool{New: func() any { return new(row.Row) }}
+
+func putChecked(r *row.Row) {
+	const mostCells = 64
+	if cap(r.Cells) <= mostCells {
+		clear(r.Cells[:cap(r.Cells)])
+		clear(r.Clustering[:cap(r.Clustering)])
+		checkedRows.Put(r)
+	}
 }
 
 // SplitMutations calls f for each mutation in a record, with their number, its offset, the prefix of its token, and its

@@ -80,6 +80,8 @@ type Read struct {
 	// ForRepair lifts the limits on tombstones, and Only restricts the answer. AppendRead encodes neither.
 	ForRepair bool
 	Only      RepairState
+	// Scratch, unless nil, holds the read's iterators. Neither AppendRead nor Clone takes it along.
+	Scratch *row.Scratch
 }
 
 // RepairState selects data by whether a repair has marked them as present on all replicas.

@@ -10,7 +10,14 @@ import "github.com/helenusdb/helenus/cql/schema"
 // If a partition has no live static cells, NextPartition already searches for the first live row, so that it never
 // returns an empty partition.
 func LiveFilter(it Iterator, t *schema.Table, now int64) Iterator {
-	return &liveFilter{Iterator: it, now: now, strict: t.IsStrict()}
+	return LiveFilterIn(nil, it, t, now)
+}
+
+// LiveFilterIn is LiveFilter with the memory of s.
+func LiveFilterIn(s *Scratch, it Iterator, t *schema.Table, now int64) Iterator {
+	f := New[liveFilter](s)
+	f.Iterator, f.now, f.strict = it, now, t.IsStrict()
+	return f
 }
 
 // liveFilter implements LiveFilter.

@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// deadline is context.WithDeadline for work that nearly always only asks Err. It starts no timer before Done is called.
+type deadline struct {
+	context.Context //nolint:containedctx // it is one
+	at              time.Time
+
+	once   sync.Once
+	done   <-chan struct{}
+	cancel context.CancelFunc
+}
+
+// withDeadline returns the context, and a function to call after its last use.
+func withDeadline(parent context.Context, at time.Time) (context.Context, context.CancelFunc) {
+	d := &deadline{Context: parent, at: at}
+	return d, func() {
+		if d.cancel != nil {
+			d.cancel()
+		}
+	}
+}
+
+func (d *deadline) Deadline() (time.Time, bool) { return d.at, true }
+
+func (d *deadline) Done() <-chan struct{} {
+	d.once.Do(func() {
+		timed, cancel := context.WithDeadline(d.Context, d.at)
+		d.done, d.cancel = timed.Done(), cancel
+	})
+	return d.done
+}
+
+func (d *deadline) Err() error {
+	if time.Until(d.at) <= 0 {
+		return context.DeadlineExceeded
+	}
+	return d.Context.Err()
+}

@@ -1,0 +1,51 @@
+package row
+
+// Scratch holds the iterators of one read after another, so that a small read allocates nothing. It keeps one value of
+// each type. The zero value is ready, and nil keeps nothing. For one goroutine.
+type Scratch struct{ slots []interface{ reset() } }
+
+type slot[T any] struct {
+	taken bool
+	value T
+}
+
+func (s *slot[T]) reset() {
+	if s.taken {
+		*s = slot[T]{}
+	}
+}
+
+// New is new(T). The result is valid until s is reset.
+func New[T any](s *Scratch) *T {
+	if s == nil {
+		return new(T)
+	}
+	for _, x := range s.slots {
+		if x, ok := x.(*slot[T]); ok {
+			if x.taken {
+				return new(T)
+			}
+			x.taken = true
+			return &x.value
+		}
+	}
+	x := &slot[T]{taken: true}
+	s.slots = append(s.slots, x)
+	return &x.value
+}
+
+// Reset takes the values back. It clears them, or they would keep flushed memtables alive.
+func (s *Scratch) Reset() {
+	for _, x := range s.slots {
+		x.reset()
+	}
+}
+
+// Room has space for the values of a small row.
+type Room struct {
+	clustering [2][]byte
+	cells      [4]Cell
+}
+
+// Give makes r empty and lets it grow into the room.
+func (m *Room) Give(r *Row) { r.Clustering, r.Cells = m.clustering[:0], m.cells[:0] }
