@@ -105,6 +105,16 @@ func (c *Cache) Page(file uint64, page int64) []byte {
 	return c.shard(k.hash()).get(k)
 }
 
+// Wants reports whether a page that is missing is worth its memory. A full cache wants pages that it has evicted lately,
+// and a sample of the others. Otherwise uniform reads of a large table would allocate and evict a page each.
+func (c *Cache) Wants(file uint64, page, size int64) bool {
+	if c == nil {
+		return false
+	}
+	h := pageKey{file, uint64(page)}.hash()
+	return c.shard(h).wants(uint32(h), size)
+}
+
 // PutPage caches a page, which must not change any more. It ignores pages that are too large for the cache.
 func (c *Cache) PutPage(file uint64, page int64, b []byte) {
 	if c == nil || len(b) == 0 {

@@ -292,3 +292,30 @@ func BenchmarkKeyHit(b *testing.B) {
 		c.Key(1, n*n, n)
 	}
 }
+
+// TestWants checks that a full cache turns away most pages that are read once, and still follows a change of the hot set.
+func TestWants(t *testing.T) {
+	const size, fit = 16 << 10, 1000
+	c := NewPages(size * fit)
+	read := func(from, to int64) (missed, taken int) {
+		for n := from; n < to; n++ {
+			if c.Page(1, n) != nil {
+				continue
+			}
+			if missed++; c.Wants(1, n, size) {
+				c.PutPage(1, n, page(1, n, size))
+				taken++
+			}
+		}
+		return missed, taken
+	}
+	if _, taken := read(0, 10*fit); taken < fit || taken > 3*fit {
+		t.Errorf("a cache for %d pages took %d", fit, taken)
+	}
+	for range 30 {
+		read(20*fit, 20*fit+fit*7/10)
+	}
+	if missed, _ := read(20*fit, 20*fit+fit*7/10); missed > fit/10 {
+		t.Errorf("%d pages of the new hot set are missing", missed)
+	}
+}

@@ -55,6 +55,8 @@ const (
 	overhead = 160
 	// There is one ghost for every ghostPage bytes of the shard.
 	ghostPage = 8 << 10
+	// A full shard takes one in 1<<admitBits of the unknown pages that it misses.
+	admitBits = 3
 )
 
 func (s *shard) init(limit int64) {
@@ -98,6 +100,23 @@ func (s *shard) get(k pageKey) []byte {
 	return b
 }
 
+func (s *shard) wants(hash uint32, size int64) bool {
+	if (hash+uint32(s.misses.Load())*0x9e3779b9)>>(32-admitBits) == 0 {
+		return true
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.small.bytes+s.main.bytes+size+overhead <= s.limit || s.ghosts != nil && s.ghostOf(hash) != nil
+}
+
+// ghostOf returns the ghost of a page that was evicted lately, or nil.
+func (s *shard) ghostOf(hash uint32) *ghost {
+	if g := &s.ghosts[hash&uint32(len(s.ghosts)-1)]; g.turn != 0 && g.hash == hash && s.turn-g.turn < uint32(len(s.ghosts)) {
+		return g
+	}
+	return nil
+}
+
 // put adds a page. If it exists already, it is kept, or dropped and added again if replace is set.
 func (s *shard) put(k pageKey, hash uint32, b []byte, replace bool) {
 	size := int64(cap(b)) + overhead
@@ -125,9 +144,8 @@ func (s *shard) put(k pageKey, hash uint32, b []byte, replace bool) {
 	e.key, e.b, e.hash = k, b, hash
 	e.uses.Store(0)
 	s.index[k] = i
-	g := &s.ghosts[hash&uint32(len(s.ghosts)-1)]
-	e.inMain = g.turn != 0 && g.hash == hash && s.turn-g.turn < uint32(len(s.ghosts))
-	if e.inMain {
+	g := s.ghostOf(hash)
+	if e.inMain = g != nil; e.inMain {
 		*g = ghost{}
 	}
 	s.push(i)

@@ -178,9 +178,10 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	w := &f.iw
 	w.open(x.pages, 1)
 	for sample := true; pos < end; sample = false {
-		if n := passEntry(w, pos, k.key); n > 0 && !sample {
-			pos += n
-			continue
+		if !sample {
+			if pos = passEntries(w, pos, end, k.key); pos >= end {
+				break
+			}
 		}
 		e, next, err := x.read(w, pos)
 		if err != nil {
@@ -204,22 +205,25 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	return cache.Entry{}, false, nil
 }
 
-// passEntry returns the length of the entry at a position if it can be skipped without decoding: it is for another key,
-// has no block index, and is completely in the window. Otherwise it returns 0.
-func passEntry(w *window, pos int64, key []byte) int64 {
+// passEntries returns the position after the entries that can be skipped without decoding: they begin before end, are for
+// other keys, have no block index, and are completely in the window.
+func passEntries(w *window, pos, end int64, key []byte) int64 {
 	i := pos - w.base
-	if i < 0 || i+2 > int64(len(w.buf)) {
-		return 0
+	if i < 0 || i > int64(len(w.buf)) || len(key) == 0 {
+		return pos
 	}
-	b := w.buf[i:]
-	n := 2 + int(binary.BigEndian.Uint16(b))
-	if len(b) < n+10 || bytes.Equal(b[2:n], key) {
-		return 0
+	last := key[len(key)-1] // keys often begin alike
+	for b := w.buf[i:]; pos < end && len(b) >= 2; {
+		n := 2 + int(binary.BigEndian.Uint16(b))
+		if len(b) < n+10 || b[n-1] == last && bytes.Equal(b[2:n], key) {
+			break
+		}
+		if n += 1 + bits.LeadingZeros8(^b[n]); b[n] != 0 {
+			break
+		}
+		b, pos = b[n+1:], pos+int64(n+1)
 	}
-	if n += 1 + bits.LeadingZeros8(^b[n]); b[n] != 0 {
-		return 0
-	}
-	return int64(n + 1)
+	return pos
 }
 
 // blocks implements partitionIndex.

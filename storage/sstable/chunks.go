@@ -52,12 +52,14 @@ func (n *numbers) load() error {
 
 // at returns the i-th number.
 func (n *numbers) at(i int) (uint64, error) {
-	var buf [8]byte
-	b := buf[:n.width]
+	var b []byte
 	if n.memory != nil {
 		b = n.memory[i*n.width : (i+1)*n.width]
-	} else if err := readFull(n.f, n.name, b, n.off+int64(i*n.width)); err != nil {
-		return 0, err
+	} else {
+		b = make([]byte, n.width)
+		if err := readFull(n.f, n.name, b, n.off+int64(i*n.width)); err != nil {
+			return 0, err
+		}
 	}
 	if n.width == 4 {
 		return uint64(binary.BigEndian.Uint32(b)), nil

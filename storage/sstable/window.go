@@ -26,31 +26,46 @@ const indexPage = 4 << 10
 // rawBuffers pools buffers for reading and decompressing.
 var rawBuffers = sync.Pool{New: func() any { return new(rawReader) }}
 
-// page returns the i-th page, which must not be changed. If it is not cached, chance is the probability that its
-// checksum is verified.
-func (p *paged) page(i int64, chance float64) ([]byte, error) {
-	if b := p.cache.Page(p.id, i); b != nil {
-		return b, nil
-	}
-	var b []byte
+// load reads the i-th page into dst. chance is the probability that its checksum is verified.
+func (p *paged) load(dst []byte, i int64, chance float64) ([]byte, error) {
 	if p.data == nil {
-		b = make([]byte, min(p.step, p.length-i*p.step))
-		if err := readFull(p.f, p.name, b, i*p.step); err != nil {
-			return nil, err
-		}
-	} else {
-		raw := rawBuffers.Get().(*rawReader)
-		raw.reset(p.data, 0)
-		var err error
-		b, err = p.data.appendChunk(nil, int(i), raw, chance >= 1 || rand.Float64() < chance)
-		raw.f = nil
-		rawBuffers.Put(raw)
-		if err != nil {
-			return nil, err
-		}
+		dst = grow(dst[:0], int(min(p.step, p.length-i*p.step)))
+		return dst, readFull(p.f, p.name, dst, i*p.step)
 	}
-	p.cache.PutPage(p.id, i, b)
-	return b, nil
+	raw := rawBuffers.Get().(*rawReader)
+	raw.reset(p.data, 0)
+	dst, err := p.data.appendChunk(dst[:0], int(i), raw, chance >= 1 || rand.Float64() < chance)
+	raw.f = nil
+	rawBuffers.Put(raw)
+	return dst, err
+}
+
+// passingPage is a page that the cache did not want.
+type passingPage struct {
+	b      []byte // empty if there is none
+	number int64
+}
+
+// page returns the i-th page, which must not be changed. mine says that the window will reuse its memory.
+func (w *window) page(i int64) (b []byte, mine bool, err error) {
+	p, own := w.p, &w.passing[i&1]
+	if len(own.b) > 0 && own.number == i {
+		return own.b, true, nil
+	}
+	if b := p.cache.Page(p.id, i); b != nil {
+		return b, false, nil
+	}
+	if p.cache.Wants(p.id, i, p.step) {
+		if b, err = p.load(nil, i, w.chance); err == nil {
+			p.cache.PutPage(p.id, i, b)
+		}
+		return b, false, err
+	}
+	own.number = i
+	if own.b, err = p.load(own.b, i, w.chance); err != nil {
+		own.b, w.buf = nil, nil
+	}
+	return own.b, true, err
 }
 
 // rawReader reads the compressed content of Data.db with read-ahead. The result of bytes is valid until the next call.
@@ -83,17 +98,18 @@ func (r *rawReader) bytes(off int64, n int) ([]byte, error) {
 // window gives access to a moving part of a file. For one goroutine. With a cache it returns slices of cached pages,
 // and only copies data that crosses a page boundary. Otherwise it reads ahead into its own memory.
 type window struct {
-	p      *paged
-	moving bool    // bypass the cache
-	chance float64 // see page
-	ahead  int64   // read-ahead without the cache, in bytes
-	buf    []byte
-	base   int64 // position of buf[0]
-	mine   bool  // buf belongs to the window and changes when it moves
-	own    []byte
-	raw    rawReader
-	c      cursor // the cursor returned by at
-	start  int    // where the cursor began in its bytes
+	p       *paged
+	moving  bool    // bypass the cache
+	chance  float64 // see load
+	ahead   int64   // read-ahead without the cache, in bytes
+	buf     []byte
+	base    int64 // position of buf[0]
+	mine    bool  // buf belongs to the window and changes when it moves
+	own     []byte
+	passing [2]passingPage // two, for what crosses from one to the next
+	raw     rawReader
+	c       cursor // the cursor returned by at
+	start   int    // where the cursor began in its bytes
 }
 
 // scanAhead is the read-ahead for scans of whole tables, in bytes.
@@ -103,6 +119,9 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
+	for i := range w.passing {
+		w.passing[i].b = w.passing[i].b[:0]
+	}
 	w.c = cursor{file: p.name, data: p.data != nil, quiet: true}
 }
 
@@ -143,17 +162,17 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 		return w.move(pos, end)
 	}
 	i := pos / w.p.step
-	b, err := w.p.page(i, w.chance)
+	b, mine, err := w.page(i)
 	if err != nil {
 		return nil, err
 	}
-	w.buf, w.base, w.mine = b, i*w.p.step, false
+	w.buf, w.base, w.mine = b, i*w.p.step, mine
 	if w.base+int64(len(b)) >= end {
 		return b[pos-w.base:], nil
 	}
 	w.own = append(w.own[:0], b[pos-w.base:]...)
 	for i++; pos+int64(len(w.own)) < end; i++ {
-		if b, err = w.p.page(i, w.chance); err != nil {
+		if b, _, err = w.page(i); err != nil {
 			w.buf = nil
 			return nil, err
 		}
