@@ -34,6 +34,9 @@ func (p *prefixed) Read(b []byte) (int, error) {
 	return p.Conn.Read(b)
 }
 
+// NetConn returns the connection below.
+func (p *prefixed) NetConn() net.Conn { return p.Conn }
+
 // Either returns a connection that is encrypted if the client starts with TLS. Nothing can be written before the first
 // read.
 func (t *Store) Either(nc net.Conn) net.Conn { return &either{Conn: nc, store: t} }
@@ -64,6 +67,9 @@ func (e *either) Read(b []byte) (int, error) {
 	e.now.Store(&c)
 	return c.Read(b)
 }
+
+// NetConn returns the connection below.
+func (e *either) NetConn() net.Conn { return e.Conn }
 
 // current returns the connection in use.
 func (e *either) current() net.Conn {

@@ -75,6 +75,7 @@ type Conn struct {
 	in        *chunk
 	r, w      int       // in.b[r:w] was read but not processed yet
 	arrived   time.Time // time of that read
+	backlog   backlog
 	mark      int64
 	got       int // bytes since mark
 	held      holding

@@ -16,6 +16,9 @@ func (c *Conn) dispatch(e *wire.Envelope) bool {
 	switch e.Opcode {
 	case wire.OpQuery, wire.OpPrepare, wire.OpExecute, wire.OpBatch:
 		c.faults = 0
+		if c.backlog.patience > 0 && c.shed(e) {
+			return true
+		}
 		return c.request(e)
 	case wire.OpOptions:
 		c.faults = 0

@@ -19,6 +19,7 @@ const mostRead = 256 << 10
 // fill writes the buffered answers and then reads at least one byte. Of the data read before, only in.b[r:w] is
 // preserved.
 func (c *Conn) fill() error {
+	c.backlog = backlog{}
 	if !c.flush() {
 		return errOver
 	}
@@ -32,7 +33,9 @@ func (c *Conn) fill() error {
 		}
 		n, err := c.read()
 		if n > 0 {
-			c.arrived = time.Now()
+			if c.arrived = time.Now(); c.throw && n >= backlogBytes && stage(c.stage.Load()) == stageReady {
+				c.readBacklog()
+			}
 			return nil
 		}
 		if !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -56,8 +56,9 @@ type Server struct {
 	crew    crew.Crew     // runs requests outside of their connections' goroutines
 
 	lastID    atomic.Uint32
-	coarse    atomic.Int64 // nanoseconds since the start, plus 1; advanced by the janitor
-	lastFault atomic.Int64 // last time that a protocol error was logged
+	coarse    atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
+	lastShed  atomic.Pointer[time.Time] // when a backlog was last refused
+	lastFault atomic.Int64              // last time that a protocol error was logged
 	refused   atomic.Uint64
 	deaf      atomic.Int64 // number of connections without registered events
 	hushed    atomic.Bool  // answers are held back

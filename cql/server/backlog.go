@@ -1,0 +1,89 @@
+package server
+
+import (
+	"bytes"
+	"math/bits"
+	"runtime"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// Short requests run on their connection's goroutine, so in a burst they wait in sockets, where no limit sees them. If
+// a client has set THROW_ON_OVERLOAD, its connection reads all that has come, serves it for a while, and refuses the rest.
+const (
+	// A read of backlogBytes starts a backlog. A client with few requests in flight is never refused.
+	backlogBytes = 4 << 10
+	maxBacklog   = 8 << 20
+	readingTime  = 5 * time.Millisecond
+	// A backlog is served for patience. For pressedTime after a refusal, all are served for pressedPatience only.
+	patience        = 40 * time.Millisecond
+	pressedPatience = 10 * time.Millisecond
+	pressedTime     = 100 * time.Millisecond
+	// leastServed requests of each backlog are served however late it is, so that every client makes progress.
+	leastServed = 16
+)
+
+// ErrBacklog refuses a request that would wait too long. The request had no effect.
+var ErrBacklog = &cql.Error{Code: cql.CodeOverloaded, Message: "Server is overloaded"}
+
+var backlogAnswer = wire.AppendError(nil, cql.V4, ErrBacklog) // the same in all versions
+
+// backlog is the state of the requests that were read at once.
+type backlog struct {
+	patience time.Duration // 0 if there is no backlog
+	served   int
+	late     bool
+}
+
+// PrefersRefusal reports whether the client wants an Overloaded error instead of a long wait.
+func (c *Conn) PrefersRefusal() bool { return c.throw }
+
+// readBacklog reads what else the socket has. The next ordinary read meets any error again.
+func (c *Conn) readBacklog() {
+	if readable(c.net) {
+		_ = c.net.SetReadDeadline(time.Now().Add(readingTime)) // a TLS record may be incomplete
+		for c.roomForBacklog() {
+			if _, err := c.read(); err != nil || !readable(c.net) {
+				break
+			}
+		}
+		_ = c.net.SetReadDeadline(noDeadline)
+	}
+	c.arrived, c.backlog.patience = time.Now(), patience
+	if at := c.srv.lastShed.Load(); at != nil && c.arrived.Sub(*at) < pressedTime {
+		c.backlog.patience = pressedPatience
+	}
+	runtime.Gosched() // the wait for a processor counts too
+}
+
+// roomForBacklog makes space after w if memory is plentiful.
+func (c *Conn) roomForBacklog() bool {
+	if c.w < len(c.in.b) {
+		return true
+	}
+	have, b := c.w-c.r, &c.srv.large
+	size := min(max(2<<bits.Len(uint(have)), keptChunk), maxBacklog)
+	if size <= have || b.used.Load()+int64(size) > b.limit/2 || !c.holdChunk(size) {
+		return false
+	}
+	c.replace(size)
+	return true
+}
+
+// shed refuses a request of a backlog if it has waited too long, and reports whether it did.
+func (c *Conn) shed(e *wire.Envelope) bool {
+	b := &c.backlog
+	if b.served++; !b.late && b.served > leastServed && time.Since(c.arrived) > b.patience {
+		b.late = true
+		c.srv.lastShed.Store(new(time.Now()))
+	}
+	if b.late {
+		out := c.output()
+		out.End(append(out.Begin(), backlogAnswer...), wire.Header{Version: e.Version, Response: true, Stream: e.Stream, Opcode: wire.OpError}, nil)
+	} else if !e.Copied && len(c.in.b) > keptChunk && len(e.Body) < keptChunk {
+		e.Body, e.Copied = bytes.Clone(e.Body), true // or one slow request would keep the whole chunk
+	}
+	return b.late
+}
