@@ -5,8 +5,11 @@ import (
 	"cmp"
 	"net/http"
 	"path"
+	"runtime"
 	"runtime/pprof"
 	"strconv"
+	"sync"
+	"time"
 )
 
 // sendProfile answers as net/http/pprof does. Importing that package would add its handlers to the default server of a
@@ -29,4 +32,25 @@ func sendProfile(_ *Server, w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	_, _ = out.WriteTo(w) // the client has left
 	return nil
+}
+
+// watchingLocks is held while the runtime records waits for locks. That costs time, so it is off otherwise.
+var watchingLocks sync.Mutex
+
+// sendLockProfile records waits for locks for some seconds. The profile includes those of earlier calls.
+func sendLockProfile(s *Server, w http.ResponseWriter, r *http.Request) error {
+	seconds, _ := strconv.Atoi(cmp.Or(r.FormValue("seconds"), "30"))
+	if seconds < 1 || seconds > maxProfile {
+		return Argument("seconds must be between 1 and %d", maxProfile)
+	}
+	if !watchingLocks.TryLock() {
+		return Refused("a profile of locks is being taken")
+	}
+	defer watchingLocks.Unlock()
+	defer runtime.SetMutexProfileFraction(runtime.SetMutexProfileFraction(1))
+	select {
+	case <-time.After(time.Duration(seconds) * time.Second):
+	case <-r.Context().Done():
+	}
+	return sendProfile(s, w, r)
 }

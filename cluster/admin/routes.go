@@ -16,6 +16,7 @@ var routes = map[string]func(*Server, http.ResponseWriter, *http.Request) error{
 	"GET /ready":   monitor,
 
 	"GET /debug/pprof/profile":   sendProfile,
+	"GET /debug/pprof/mutex":     sendLockProfile,
 	"GET /debug/pprof/heap":      sendProfile,
 	"GET /debug/pprof/allocs":    sendProfile,
 	"GET /debug/pprof/goroutine": sendProfile,

@@ -54,6 +54,8 @@ func TestMetrics(t *testing.T) {
 	matches(t, s.get("/metrics?names=jmx"), `^cassandra_keyspace_readlatency_seconds_count\{.*"ks"\} 100$`)
 	matches(t, s.get("/metrics?names=other"), "^400")
 	matches(t, s.get("/debug/pprof/goroutine?debug=1"), "^200 goroutine profile")
+	matches(t, s.get("/debug/pprof/mutex?debug=1&seconds=1"), "^200 --- mutex")
+	matches(t, s.get("/debug/pprof/mutex?seconds=0"), "^400")
 
 	const table = " WHERE keyspace_name = 'ks' AND table_name = 't'"
 	contains(t, s.view("disk_usage"+table), `"mebibytes": 1`)
