@@ -47,13 +47,33 @@ func (n *Node) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (
 	} else if cl.IsSerial() {
 		k = casReads
 	}
-	t := n.times.time(k, rd.Table, !n.HasPeers())
+	var t timing
+	if rd.Tally == nil { // Split times the whole
+		t = n.times.time(k, rd.Table, !n.HasPeers())
+	}
 	it, err := n.coordinatorOf(ctx, "").Read(ctx, p, rd, cl)
 	if err != nil {
 		t.end(err)
 		return nil, err
 	}
 	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
+}
+
+// Split implements exec.Splitter, for scans that this node answers alone.
+func (n *Node) Split(rd *request.Read, cl cql.Consistency) *request.Split {
+	p, err := n.placement(rd.Table)
+	if err != nil || !system.Stored(rd.Table) || !n.coord.IsLocal(p, rd, cl) {
+		return nil
+	}
+	s := n.engine.Split(rd)
+	if s != nil {
+		t, end := n.times.time(scans, rd.Table, !n.HasPeers()), s.End
+		s.End = func(sum *request.Tally, err error) {
+			end(sum, err)
+			t.end(err)
+		}
+	}
+	return s
 }
 
 // Write implements exec.Writer: ms become one atomic change.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"fmt"
 	"log/slog"
 
@@ -93,6 +94,12 @@ func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 
 // end finishes the count of one partition, or of a range that ends with this partition.
 func (s *scanned) end(key []byte) {
+	if t := s.r.Tally; t != nil {
+		if t.Live, t.Tombstones = s.live, s.tombstones; key != nil && s.tombstones > 0 {
+			t.Key = bytes.Clone(key)
+		}
+		return
+	}
 	if limit := s.e.opts.Tombstones.Warn; limit > 0 && s.tombstones > limit {
 		p := s.e.opts.Partitioner
 		text := fmt.Sprintf("Read %d live rows and %d tombstone cells for query %.512s; token %s (see tombstone_warn_threshold)", s.live, s.tombstones,
@@ -109,6 +116,7 @@ type boundedRows struct {
 	scanned
 	within bool         // inside a partition
 	last   row.Deletion // deletion of the last row
+	key    []byte       // of the previous partition, which may be the last
 }
 
 // bounded wraps an iterator so that it observes the tombstone limits.
@@ -118,6 +126,9 @@ func (e *Engine) bounded(it row.Iterator, r *request.Read) row.Iterator {
 	}
 	b := row.New[boundedRows](r.Scratch)
 	b.Iterator, b.e, b.r = it, e, r
+	if t := r.Tally; t != nil {
+		b.live, b.tombstones = t.Live, t.Tombstones
+	}
 	return b
 }
 
@@ -131,7 +142,8 @@ func (b *boundedRows) NextPartition() bool {
 	}
 	var key []byte
 	if b.within && b.tombstones > 0 {
-		key = append(key, b.Iterator.Key()...) // the last partition's key, if this is the last
+		b.key = append(b.key[:0], b.Iterator.Key()...)
+		key = b.key
 	}
 	if b.within = b.Iterator.NextPartition(); !b.within {
 		b.end(key)

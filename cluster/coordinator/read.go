@@ -63,6 +63,12 @@ func (c *Coordinator) layoutOf(t *schema.Table) *row.Layout {
 	return l
 }
 
+// IsLocal reports whether the local replica alone can answer rd.
+func (c *Coordinator) IsLocal(p *ring.Placement, rd *request.Read, cl cql.Consistency) bool {
+	local, err := c.judge(p, rd, cl)
+	return local && err == nil
+}
+
 // judge checks that enough replicas are up for rd, and reports whether the local replica alone can answer.
 func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consistency) (local bool, err error) {
 	serial := cl.IsSerial() && rd.Keys != nil

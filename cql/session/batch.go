@@ -22,6 +22,7 @@ func (k *call) serveBatch() {
 		return
 	}
 	k.options(p)
+	k.h.scans.noteShort(k.r.Arrived)
 	k.h.counters.regular.Add(1)
 	k.out.st, k.out.skip = conditionalBatch, false
 	answer := func() error {

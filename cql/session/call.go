@@ -87,7 +87,7 @@ func (k *call) drop() {
 	clear(k.lits)
 	clear(k.parts)
 	k.queried, k.st, k.parts = "", nil, k.parts[:0]
-	k.env.Values, k.env.Literals, k.opts.PagingState = nil, nil, nil
+	k.env.Values, k.env.Literals, k.opts.PagingState, k.opts.Cores = nil, nil, nil, nil
 	k.out.st, k.out.have, k.out.rows = nil, nil, wire.RowsWriter{}
 }
 
@@ -126,6 +126,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 // answerSmall executes st unless its answer turns out to be large. Then it returns errTooLong and leaves k unchanged.
 func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) error {
 	k.out.small = true
+	k.h.scans.noteShort(k.r.Arrived)
 	err := k.answer(k.r.Context(), st, prepared, p)
 	if errors.Is(err, errTooLong) {
 		k.out.reset(k)
@@ -141,13 +142,20 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:
 	default:
+		k.h.scans.noteShort(k.r.Arrived)
 		return k.answer(k.r.Context(), st, prepared, p)
+	}
+	if k.trace == nil {
+		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
 	}
 	if k.h.waits(st) {
 		if err := k.c.c.Overload(); err != nil {
 			return err
 		}
 		return k.answer(k.r.Context(), st, prepared, p)
+	}
+	if k.h.scans.crowded() && k.c.c.PrefersRefusal() {
+		return server.ErrBacklog
 	}
 	t, err := k.h.scans.enter(k.r.Context())
 	defer t.leave()

@@ -5,25 +5,50 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/server"
 )
 
 // scanTurn is how long a scan runs before it lets a waiting one continue.
 const scanTurn = time.Millisecond
+
+const (
+	quietTime = 50 * time.Millisecond
+	crowd     = 128 // waiting reads per processor
+)
 
 // scans limits the number of long reads that run concurrently, to keep one processor free. An idle processor notices a
 // new request at once, a busy one only after up to 10 ms. The reads take turns.
 type scans struct {
 	slots   chan struct{} // one for each read that can run
 	waiting atomic.Int32
+	// last is the free processor. A scan may borrow it if no short request has come for quietTime. short is when the
+	// latest one came, since born.
+	last  chan struct{}
+	short atomic.Int64
+	born  time.Time
 }
 
 func newScans() *scans {
-	s := &scans{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))}
+	s := &scans{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)), last: make(chan struct{}, 1), born: time.Now().Add(-quietTime)}
+	if runtime.GOMAXPROCS(0) > 1 {
+		s.last <- struct{}{}
+	}
 	for range cap(s.slots) {
 		s.slots <- struct{}{}
 	}
 	return s
 }
+
+// noteShort records a request that takes no turn. It seldom writes, because all cores call it.
+func (s *scans) noteShort(arrived time.Time) {
+	if at := int64(arrived.Sub(s.born)); at-s.short.Load() > int64(quietTime/8) {
+		s.short.Store(at)
+	}
+}
+
+// crowded reports whether so many reads wait that a new one should be refused.
+func (s *scans) crowded() bool { return int(s.waiting.Load()) >= crowd*cap(s.slots) }
 
 // enter waits for a turn, or returns the context's error.
 func (s *scans) enter(ctx context.Context) (*turn, error) {
@@ -79,4 +104,53 @@ func (t *turn) Err() error {
 	}
 	t.leave()
 	return t.take()
+}
+
+// loan implements exec.Cores for one request.
+type loan struct {
+	s *scans
+	r *server.Request
+	// turnless says that the request runs without a slot, as on a cluster. The first one that it borrows is its own.
+	turnless bool
+	slots    int
+	last     bool
+}
+
+// Borrow implements exec.Cores. A free slot means that no other read waits for one.
+func (l *loan) Borrow(most int) int {
+	n := 0
+	if l.turnless {
+		n = -1
+	}
+	for ; n < most && try(l.s.slots); n++ {
+		l.slots++
+	}
+	quiet := time.Since(l.s.born)-time.Duration(l.s.short.Load()) >= quietTime
+	if l.last = n < most && quiet && try(l.s.last); l.last {
+		n++
+	}
+	return max(n, 0)
+}
+
+// Return implements exec.Cores.
+func (l *loan) Return() {
+	for ; l.slots > 0; l.slots-- {
+		l.s.slots <- struct{}{}
+	}
+	if l.last {
+		l.last = false
+		l.s.last <- struct{}{}
+	}
+}
+
+// Shared implements exec.Cores.
+func (l *loan) Shared() context.Context { return l.r.Context() }
+
+func try(c chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -74,4 +75,29 @@ func TestScansTakeTurns(t *testing.T) {
 	if len(s.slots) != cap(s.slots) || s.waiting.Load() != 0 {
 		t.Errorf("%d of %d slots, %d wait", len(s.slots), cap(s.slots), s.waiting.Load())
 	}
+}
+
+// TestLoans checks that a scan borrows only idle processors, and the last one only on a quiet node.
+func TestLoans(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
+	s := newScans()
+	borrow := func(l *loan, most, want int) {
+		t.Helper()
+		if got := l.Borrow(most); got != want {
+			t.Errorf("borrowed %d of %d, want %d", got, most, want)
+		}
+	}
+	a, b, turnless := &loan{s: s}, &loan{s: s}, &loan{s: s, turnless: true}
+	borrow(turnless, 9, 3)
+	turnless.Return()
+	if _, err := s.enter(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	borrow(a, 1, 1)
+	borrow(b, 9, 2)
+	borrow(turnless, 9, 0)
+	a.Return()
+	b.Return()
+	s.noteShort(time.Now().Add(time.Hour))
+	borrow(a, 9, 2)
 }

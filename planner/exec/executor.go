@@ -30,6 +30,8 @@ type Options struct {
 	Now int64
 	// ReadLimits is nil if there are none.
 	ReadLimits *ReadLimits
+	// Cores is nil if a scan must stay on its goroutine.
+	Cores Cores
 }
 
 // Sink receives the rows of a result while they are computed.

@@ -11,6 +11,7 @@ import (
 // group is the current group of rows. It copies all data, because a row becomes invalid when the next one is read.
 type group struct {
 	open   bool
+	any    bool          // it has a row
 	first  planner.Input // values of its first row and, at its end, the results of the aggregates
 	by     []byte        // result of the GROUP BY function for its first row
 	states []function.Accumulator
@@ -48,10 +49,8 @@ func (p *position) set(key []byte, r *row.Row) {
 	p.clustering = p.clustering[:0]
 	p.static = r == nil || len(r.Clustering) == 0
 	if r != nil {
-		size := len(key)
 		for _, v := range r.Clustering {
 			p.buf = append(p.buf, v...)
-			size += len(v)
 		}
 		at := len(key)
 		for _, v := range r.Clustering {
@@ -82,11 +81,6 @@ func (p *position) row() *row.Row {
 func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 	g := &s.group
 	everything := s.plan.Group.Everything
-	if everything {
-		if err := s.openGroup(); err != nil {
-			return nil, err
-		}
-	}
 	for it.NextPartition() {
 		if g.open && !everything {
 			if state, end, err := s.closeGroup(); end || err != nil {
@@ -94,14 +88,14 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 			}
 		}
 		s.openPartition(it)
-		any := false
+		key, static, any := it.Key(), it.Static(), false
 		for s.inPartition > 0 {
 			r := it.NextRow()
 			if r == nil {
 				break
 			}
 			any = true
-			if err := s.fetch(it.Key(), it.Static(), r); err != nil {
+			if err := s.fetch(key, static, r); err != nil {
 				return nil, err
 			}
 			same, err := s.sameGroup(r)
@@ -116,7 +110,7 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 					break
 				}
 			}
-			if err := s.addRow(it.Key(), r); err != nil {
+			if err := s.addRow(key, r); err != nil {
 				return nil, err
 			}
 			if s.plan.Distinct {
@@ -124,10 +118,10 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 			}
 		}
 		if !any && s.staticRow(it) {
-			if err := s.fetch(it.Key(), it.Static(), nil); err != nil {
+			if err := s.fetch(key, static, nil); err != nil {
 				return nil, err
 			}
-			if err := s.addRow(it.Key(), nil); err != nil {
+			if err := s.addRow(key, nil); err != nil {
 				return nil, err
 			}
 		}
@@ -135,29 +129,44 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 	if err := it.Err(); err != nil {
 		return nil, err
 	}
-	if g.open {
-		if state, end, err := s.closeGroup(); end || err != nil {
-			return state, err
-		}
+	if !g.open || everything {
+		return nil, nil
 	}
-	return nil, s.emitSorted()
+	state, _, err := s.closeGroup()
+	return state, err
+}
+
+// oneGroup reports whether the statement aggregates all rows into one.
+func (s *selecting) oneGroup() bool { return s.plan.Group != nil && s.plan.Group.Everything }
+
+// merge adds the rows of a later part of the same group.
+func (g *group) merge(later *group) {
+	if !g.any && later.any {
+		g.keepFirst(later.first.Values)
+	}
+	for i, a := range g.states {
+		function.MergerOf(a).Merge(later.states[i])
+	}
 }
 
 // openGroup starts a group without rows.
-func (s *selecting) openGroup() error {
+func (s *selecting) openGroup() {
 	g := &s.group
-	g.open, g.by = true, nil
+	g.open, g.any, g.by = true, false, nil
 	g.buf = g.buf[:0]
 	grow(&g.first.Values, len(s.plan.Fetch))
 	grow(&g.first.Aggregates, len(s.plan.Aggregates))
-	g.states = g.states[:0]
-	for _, a := range s.plan.Aggregates {
-		g.states = append(g.states, a.New())
+	for i, a := range s.plan.Aggregates {
+		if i == len(g.states) {
+			g.states = append(g.states, a.New())
+		} else if m := function.MergerOf(g.states[i]); m != nil {
+			m.Reset()
+		} else {
+			g.states[i] = a.New()
+		}
 	}
 	g.started.static = true
 	g.started.clustering = g.started.clustering[:0]
-	g.last.key = nil
-	return nil
 }
 
 // sameGroup reports whether the row in s.in belongs to the open group, which has the same partition. Source:
@@ -190,13 +199,13 @@ func (s *selecting) sameGroup(r *row.Row) (bool, error) {
 func (s *selecting) addRow(key []byte, r *row.Row) error {
 	g := &s.group
 	if !g.open {
-		if err := s.openGroup(); err != nil {
-			return err
-		}
+		s.openGroup()
 	}
-	if g.last.key == nil {
+	if !g.any {
 		g.keepFirst(s.in.Values)
-		g.started.set(key, r)
+		if s.plan.Group.Clustering > 0 {
+			g.started.set(key, r)
+		}
 		if by := s.plan.Group.By; by != nil && r != nil {
 			v, err := by.Eval(&s.in, s.env)
 			if err != nil {
@@ -218,12 +227,15 @@ func (s *selecting) addRow(key []byte, r *row.Row) error {
 			return err
 		}
 	}
-	g.last.set(key, r)
+	if !s.plan.Group.Everything {
+		g.last.set(key, r)
+	}
 	return nil
 }
 
 // keepFirst copies the values of the first row.
 func (g *group) keepFirst(values [][]byte) {
+	g.any = true
 	if g.buf == nil {
 		g.buf = []byte{} // a part of nil would be nil, which is null
 	}

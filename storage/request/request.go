@@ -82,6 +82,8 @@ type Read struct {
 	Only      RepairState
 	// Scratch, unless nil, holds the read's iterators. Neither AppendRead nor Clone takes it along.
 	Scratch *row.Scratch
+	// Tally is set for a piece of a Split. The read counts on from it, and leaves the warning to Split.End.
+	Tally *Tally
 }
 
 // RepairState selects data by whether a repair has marked them as present on all replicas.

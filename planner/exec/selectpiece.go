@@ -1,0 +1,108 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// roundBytes is the size of result that a round aims at, and the most that a piece may keep.
+const roundBytes = 1 << 20
+
+// piece is the part of a scan that a borrowed core reads. It is the context and the sink of its own execution.
+type piece struct {
+	context.Context //nolint:containedctx // it is one
+	s               *selecting
+	env             planner.Env
+	opts            Options
+	tally           request.Tally
+	unwanted        atomic.Bool
+	ended           sync.WaitGroup
+	whole           bool // read without an error
+
+	columns int
+	data    []byte
+	sizes   []int32 // of the cells in data; -1 for null
+}
+
+var piecePool = sync.Pool{New: func() any { return new(piece) }}
+
+// errGivenUp ends a piece. Clients never see it.
+var errGivenUp = errors.New("the piece of the scan was given up")
+
+// startPiece reads rd on another goroutine.
+func (c *splitScan) startPiece(rd request.Read) *piece {
+	p, s := piecePool.Get().(*piece), selectPool.Get().(*selecting)
+	p.Context, p.s, p.env = c.opts.Cores.Shared(), s, *c.env
+	p.env.Guard = nil // it is for one goroutine, and has seen the statement
+	s.plan, s.table, s.env, s.opts, s.sink = c.plan, c.table, &p.env, &p.opts, p
+	s.limit, s.pageSize, s.partitionLimit = c.limit, c.pageSize, c.partitionLimit
+	s.read = rd
+	s.read.Scratch, s.read.Tally = &s.iterators, &p.tally
+	p.ended.Go(func() {
+		defer func() { _ = recover() }() // the statement reads the piece again, where the server reports a panic
+		s.beginRows()
+		_, err := s.readAndConsume(p, c.x, &s.read, c.cl)
+		p.whole = err == nil
+	})
+	return p
+}
+
+// release stops the piece and waits for its goroutine.
+func (p *piece) release() {
+	p.unwanted.Store(true)
+	p.ended.Wait()
+	p.s.release()
+	*p = piece{data: p.data[:0], sizes: p.sizes[:0]}
+	piecePool.Put(p)
+}
+
+// Err implements context.Context.
+func (p *piece) Err() error {
+	if p.unwanted.Load() {
+		return errGivenUp
+	}
+	return p.Context.Err()
+}
+
+// Begin implements Sink.
+func (*piece) Begin([]planner.Spec) error { return nil }
+
+// Row implements Sink.
+func (p *piece) Row(cells [][]byte) error {
+	if p.s.bytes > roundBytes {
+		return errGivenUp
+	}
+	p.columns = len(cells)
+	for _, c := range cells {
+		size := int32(len(c))
+		if c == nil {
+			size = -1
+		}
+		p.data, p.sizes = append(p.data, c...), append(p.sizes, size)
+	}
+	return nil
+}
+
+// each calls f with the rows.
+func (p *piece) each(f func(cells [][]byte) error) error {
+	cells, data := make([][]byte, p.columns), p.data
+	if data == nil {
+		data = []byte{} // a part of nil would be null
+	}
+	for sizes := p.sizes; len(sizes) > 0; sizes = sizes[p.columns:] {
+		for i := range cells {
+			if cells[i] = nil; sizes[i] >= 0 {
+				cells[i], data = data[:sizes[i]], data[sizes[i]:]
+			}
+		}
+		if err := f(cells); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,218 @@
+package exec
+
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// rows reads rows up to the end of the page and returns the next paging state.
+func (s *selecting) rows(it row.Iterator) ([]byte, error) {
+	if s.limit == 0 {
+		return nil, nil
+	}
+	s.beginRows()
+	if state, err := s.consume(it); err != nil || s.full() {
+		return state, err
+	}
+	return nil, s.endRows()
+}
+
+// beginRows prepares for consume.
+func (s *selecting) beginRows() {
+	grow(&s.in.Values, len(s.plan.Fetch))
+	if s.oneGroup() {
+		s.openGroup()
+	}
+}
+
+// endRows returns the rows that had to wait for the end of the data.
+func (s *selecting) endRows() error {
+	if s.oneGroup() {
+		if _, _, err := s.closeGroup(); err != nil {
+			return err
+		}
+	}
+	return s.emitSorted()
+}
+
+func (s *selecting) readAndConsume(ctx context.Context, x Reader, rd *request.Read, cl cql.Consistency) ([]byte, error) {
+	it, err := x.Read(ctx, rd, cl)
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	return s.consume(it)
+}
+
+// consume takes rows until they end or the page is full. Then it returns the paging state.
+func (s *selecting) consume(it row.Iterator) ([]byte, error) {
+	if s.plan.Group != nil {
+		return s.groupedRows(it)
+	}
+	for it.NextPartition() {
+		s.openPartition(it)
+		key, static, any := it.Key(), it.Static(), false
+		for s.inPartition > 0 {
+			r := it.NextRow()
+			if r == nil {
+				break
+			}
+			any = true
+			if err := s.fetch(key, static, r); err != nil {
+				return nil, err
+			}
+			if err := s.emit(&s.in); err != nil {
+				return nil, err
+			}
+			if s.inPartition != noLimit {
+				s.inPartition--
+			}
+			if s.full() {
+				return s.next(key, r), nil
+			}
+			if s.plan.Distinct {
+				s.inPartition = 0
+			}
+		}
+		if !any && s.staticRow(it) {
+			if err := s.fetch(key, static, nil); err != nil {
+				return nil, err
+			}
+			if err := s.emit(&s.in); err != nil {
+				return nil, err
+			}
+			if s.full() {
+				return s.next(key, nil), nil
+			}
+		}
+	}
+	return nil, it.Err()
+}
+
+// openPartition resets the partition limit, or continues with the rest from an earlier page.
+func (s *selecting) openPartition(it row.Iterator) {
+	s.inPartition = s.partitionLimit
+	if r := s.resumed; r != nil && r.clustering != nil && r.inPartition >= 0 && string(r.key) == string(it.Key()) {
+		s.inPartition = min(s.inPartition, r.inPartition)
+	}
+}
+
+// staticRow reports whether a partition without rows returns its static columns as a row: if the statement does not
+// restrict the rows, and no earlier page returned any.
+func (s *selecting) staticRow(it row.Iterator) bool {
+	if !s.plan.StaticRow || it.Static() == nil {
+		return false
+	}
+	r := s.resumed
+	return r == nil || r.clustering == nil || string(r.key) != string(it.Key())
+}
+
+// full reports whether the page or the statement is complete.
+func (s *selecting) full() bool { return s.fullAt(s.emitted, s.bytes) }
+
+func (s *selecting) fullAt(rows, bytes int) bool {
+	if s.plan.Sort != nil {
+		return false
+	}
+	return rows >= s.pageSize || rows >= s.limit || s.pageSize != noLimit && bytes >= maxPageBytes
+}
+
+// next returns the paging state after a row, or nil if there are no more pages. A nil row means the static one. After
+// the last key in a list there is no next page if nothing can be left of its partition. A range always has a next page,
+// because only another read could tell.
+func (s *selecting) next(key []byte, r *row.Row) []byte {
+	if s.limit != noLimit && s.emitted >= s.limit {
+		return nil
+	}
+	done := r == nil || len(r.Clustering) == 0 || s.inPartition == 0 || s.plan.Distinct
+	if done && s.read.Keys != nil && string(s.read.Keys[len(s.read.Keys)-1]) == string(key) {
+		return nil
+	}
+	p := page{key: key, remaining: -1, inPartition: -1}
+	if s.limit != noLimit {
+		p.remaining = s.limit - s.emitted
+	}
+	if !done {
+		p.clustering = r.Clustering
+		if s.inPartition != noLimit {
+			p.inPartition = s.inPartition
+		}
+	}
+	if s.read.Keys != nil && len(s.keys) == 1 {
+		p.key = nil
+	}
+	return p.append(nil)
+}
+
+// emit returns the row in in to the client, or keeps it for sorting.
+func (s *selecting) emit(in *planner.Input) error {
+	p := s.plan
+	s.emitted++
+	cells := s.cells[:0]
+	if p.Items == nil {
+		for _, i := range p.Direct {
+			cells = append(cells, in.Values[i])
+		}
+	} else {
+		for _, item := range p.Items {
+			v, err := item.Eval(in, s.env)
+			if err != nil {
+				return err
+			}
+			cells = append(cells, v)
+		}
+	}
+	s.cells = cells
+	switch {
+	case p.Nearest != nil:
+		s.keepNear(cells)
+		return nil
+	case p.Sort != nil:
+		s.keep(cells)
+		return nil
+	}
+	return s.send(cells)
+}
+
+// send passes a row to the sink.
+func (s *selecting) send(cells [][]byte) error {
+	cells = cells[:s.plan.Visible]
+	if s.plan.JSON {
+		s.json = s.appendJSON(s.json[:0], cells)
+		cells = append(cells[:0], s.json)
+	}
+	return s.deliver(cells)
+}
+
+// deliver counts a finished row and passes it on.
+func (s *selecting) deliver(cells [][]byte) error {
+	for _, c := range cells {
+		s.bytes += len(c) + 4
+	}
+	if s.opts.ReadLimits != nil {
+		if err := s.countSize(cells); err != nil {
+			return err
+		}
+	}
+	return s.sink.Row(cells)
+}
+
+// appendJSON appends a row as a JSON object. Source: org.apache.cassandra.cql3.selection.ResultSetBuilder, Selection.rowToJson.
+func (s *selecting) appendJSON(dst []byte, cells [][]byte) []byte {
+	dst = append(dst, '{')
+	for i, c := range cells {
+		if i > 0 {
+			dst = append(dst, ", "...)
+		}
+		column := &s.plan.Named[i]
+		dst = types.AppendJSONName(dst, column.Name)
+		dst = append(dst, ": "...)
+		dst = column.Type.AppendJSON(dst, c)
+	}
+	return append(dst, '}')
+}

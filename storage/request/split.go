@@ -1,0 +1,18 @@
+package request
+
+// Split says how to cut a scan of the local replica into pieces for several cores.
+type Split struct {
+	// Least and Most bound the width of a piece, as a difference of token prefixes.
+	Least, Most uint64
+	// MaxTombstones is the number of tombstones above which the scan fails, or 0.
+	MaxTombstones int64
+	// End takes the sum of the pieces that were used, and the scan's error. It warns about tombstones.
+	End func(*Tally, error)
+}
+
+// Tally counts what pieces of a scan have read, so that tombstone limits apply to the whole.
+type Tally struct {
+	Live, Tombstones int64
+	// Key is the last partition, if there are tombstones.
+	Key []byte
+}

@@ -1,0 +1,50 @@
+package storage
+
+import (
+	"math"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+const (
+	// A piece of a scan seeks in each SSTable, so it should read at least leastPiece bytes for each. With fewer than
+	// piecePartitions partitions, pieces would be too uneven.
+	leastPiece      = 32 << 10
+	piecePartitions = 4
+	// mostPiece bytes take a core about ten milliseconds.
+	mostPiece = 3 << 20
+	// fewPieces are not worth other cores.
+	fewPieces = 16
+)
+
+// Split returns how to read the range of r in pieces. It returns nil for small tables, and for partitioners other than
+// Murmur3.
+func (e *Engine) Split(r *request.Read) *request.Split {
+	st := e.store(r.Table.ID)
+	if _, even := e.opts.Partitioner.(token.Murmur3); st == nil || !even {
+		return nil
+	}
+	v := st.acquire()
+	defer v.release()
+	var bytes, partitions int64
+	for i := range 1 + len(v.frozen) {
+		m := v.memory(i)
+		bytes, partitions = bytes+m.Bytes(), partitions+int64(m.Partitions())
+	}
+	for _, t := range v.tables {
+		bytes, partitions = bytes+t.reader.DataLength(), partitions+t.reader.EstimatedKeys()
+	}
+	pieces := min(bytes/leastPiece/int64(max(len(v.tables), 1)), partitions/piecePartitions)
+	if pieces < fewPieces {
+		return nil
+	}
+	return &request.Split{
+		Least: math.MaxUint64 / uint64(pieces), Most: math.MaxUint64 / uint64(min(max(bytes/mostPiece, fewPieces), pieces)),
+		MaxTombstones: e.opts.Tombstones.Fail,
+		End: func(t *request.Tally, _ error) {
+			s := scanned{e: e, r: r, live: t.Live, tombstones: t.Tombstones}
+			s.end(t.Key)
+		},
+	}
+}
