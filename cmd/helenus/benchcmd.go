@@ -50,6 +50,9 @@ func workloadCommand(workload string) *cobra.Command {
 				return usageError{fmt.Errorf("unknown consistency level %q", consistency), cmd}
 			}
 			o.Consistency = c
+			if workload == "fill" && (o.Duration != 0 || o.Warmup != 0 || o.Rate != 0) {
+				fmt.Fprintln(cmd.ErrOrStderr(), "warning: --duration, --warmup and --rate have no effect: fill writes all rows at full speed")
+			}
 			if !quiet {
 				o.Progress = os.Stderr
 			}

@@ -83,6 +83,9 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
+	if *report != "" && (*scans || *cores || *sizes != "" || *burst+*grow > 0) {
+		log.Print("bench: -json has no effect: only one node and -ring write it")
+	}
 	if err := run(flag.Arg(0)); err != nil {
 		log.Fatal("bench: ", err)
 	}
@@ -169,6 +172,9 @@ func takeTurns(targets []*target, bin, dir string) error {
 	for round := range *rounds {
 		for _, w := range workloads {
 			for _, t := range targets {
+				if err := t.awaitRest(targets); err != nil {
+					return err
+				}
 				f, err := t.measure(bin, dir, w, *seconds)
 				if err != nil {
 					return err

@@ -62,3 +62,26 @@ func memoryOf(pid int, name string) (float64, error) {
 	}
 	return 0, fmt.Errorf("no %s of process %d", name, pid)
 }
+
+// awaitRest waits until the other servers are idle, for at most a minute. Cassandra's compilers and compactions go on
+// after its load has ended, and would take processors from t.
+func (t *target) awaitRest(all []*target) error {
+	const step = 300 * time.Millisecond
+	var pids []int
+	for _, other := range all {
+		if other != t {
+			pids = append(pids, other.pids...)
+		}
+	}
+	var before time.Duration
+	for range time.Minute / step {
+		now, err := cpu(pids)
+		if err != nil || now-before <= step/10 {
+			return err
+		}
+		before = now
+		time.Sleep(step)
+	}
+	fmt.Fprintf(os.Stderr, "another server is still busy while %s is measured\n", t.name)
+	return nil
+}

@@ -55,6 +55,9 @@ func runScans(targets []*target, bin, dir string) error {
 	for round := range *rounds + 1 { // the first one warms up
 		for _, s := range list {
 			for _, t := range targets {
+				if err := t.awaitRest(targets); err != nil {
+					return err
+				}
 				f, err := t.load(bin, dir, "query", *seconds, "--workers=1", "--statement", s.statement)
 				if err != nil {
 					return fmt.Errorf("%s: %w", s.name, err)

@@ -189,9 +189,7 @@ func withoutWarnings(flags wire.Flags, body []byte) []byte {
 		return body
 	}
 	d := wire.NewReader(body)
-	for range d.Short() {
-		d.ShortBytes()
-	}
+	d.StringList()
 	return body[len(body)-d.Len():]
 }
 

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strconv"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -56,8 +57,8 @@ func (w *worker) insertRows(first, count int64) (wire.Opcode, []byte) {
 	if count == 1 {
 		return w.insert(first)
 	}
-	const unlogged, prepared = 1, 1
-	b := wire.AppendShort(append(w.body[:0], unlogged), uint16(count))
+	const prepared = 1
+	b := wire.AppendShort(append(w.body[:0], byte(wire.BatchUnlogged)), uint16(count))
 	for i := range count {
 		b = w.appendRow(wire.AppendShort(wire.AppendShortBytes(append(b, prepared), w.l.write), 3), first+i)
 	}
@@ -97,31 +98,24 @@ const pageRows = 5000
 
 // pages fetches all pages of the statement, counts their rows and returns the last answer.
 func (w *worker) pages(s *stream) reply {
-	const rowsResult, morePages, noMetadata = 2, 0x02, 0x04
-	var state []byte
+	const morePages, noMetadata = 0x02, 0x04
+	e := wire.Execute{ID: w.l.read, QueryParams: wire.QueryParams{Consistency: w.l.o.Consistency, Flags: wire.FlagSkipMetadata, PageSize: pageRows}}
 	for {
-		flags := wire.FlagSkipMetadata | wire.FlagPageSize
-		if state != nil {
-			flags |= wire.FlagPagingState
-		}
-		b := wire.AppendShort(wire.AppendShortBytes(w.body[:0], w.l.read), uint16(w.l.o.Consistency))
-		if w.body = wire.AppendInt(append(b, byte(flags)), pageRows); state != nil {
-			w.body = wire.AppendBytes(w.body, state)
-		}
+		w.body = e.Append(w.body[:0], cql.V4)
 		r := s.do(wire.OpExecute, w.body)
 		if r.op != wire.OpResult {
 			return r
 		}
 		d := wire.NewReader(r.body)
 		kind, has, _ := d.Int(), d.Int(), d.Int()
-		if state = nil; has&morePages != 0 {
-			state = d.Bytes()
+		if e.PagingState = nil; has&morePages != 0 {
+			e.PagingState = d.Bytes()
 		}
 		w.l.rows.Add(int64(d.Int()))
-		if kind != rowsResult || has&noMetadata == 0 || d.Err() != nil {
+		if kind != int32(wire.KindRows) || has&noMetadata == 0 || d.Err() != nil {
 			return reply{err: errUnexpected}
 		}
-		if state == nil {
+		if e.PagingState == nil {
 			return r
 		}
 	}
