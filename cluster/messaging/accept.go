@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/socket"
 )
 
 // accept takes connections from l until the messenger is closed.
@@ -138,7 +140,7 @@ func (m *Messenger) receiveHello(nc net.Conn) (*inbound, error) {
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
-	return m.newInbound(&link{Conn: nc, compress: h.compress}, h, member), nil
+	return m.newInbound(&link{Conn: socket.Quick(nc), compress: h.compress}, h, member), nil
 }
 
 // judge decides whether to accept a peer, and whether it is a member of the cluster.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+
+	"github.com/helenusdb/helenus/cql/socket"
 )
 
 // errNotStarted is returned before Start.
@@ -66,7 +68,7 @@ func (m *Messenger) sendHello(c net.Conn, to netip.AddrPort, lane Lane) (*link, 
 	case w.version < minVersion || w.version > maxVersion:
 		return nil, fmt.Errorf("the node speaks version %d", w.version)
 	}
-	return &link{Conn: c, compress: h.compress}, nil
+	return &link{Conn: socket.Quick(c), compress: h.compress}, nil
 }
 
 // tune sets a connection's timeouts and buffer sizes. It skips options that the system lacks.

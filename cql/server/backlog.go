@@ -80,8 +80,7 @@ func (c *Conn) shed(e *wire.Envelope) bool {
 		c.srv.lastShed.Store(new(time.Now()))
 	}
 	if b.late {
-		out := c.output()
-		out.End(append(out.Begin(), backlogAnswer...), wire.Header{Version: e.Version, Response: true, Stream: e.Stream, Opcode: wire.OpError}, nil)
+		c.send(e.Version, e.Stream, wire.OpError, func(b []byte) []byte { return append(b, backlogAnswer...) })
 	} else if !e.Copied && len(c.in.b) > keptChunk && len(e.Body) < keptChunk {
 		e.Body, e.Copied = bytes.Clone(e.Body), true // or one slow request would keep the whole chunk
 	}

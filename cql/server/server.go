@@ -18,6 +18,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/crew"
+	"github.com/helenusdb/helenus/cql/socket"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -146,7 +147,7 @@ func (s *Server) Serve(l net.Listener) error {
 
 // start starts to serve an accepted connection, or rejects it.
 func (s *Server) start(nc net.Conn) {
-	c := &Conn{srv: s, net: nc, id: s.lastID.Add(1), remote: addrPort(nc.RemoteAddr()), room: make(chan struct{}, 1)}
+	c := &Conn{srv: s, net: socket.Quick(nc), id: s.lastID.Add(1), remote: addrPort(nc.RemoteAddr()), room: make(chan struct{}, 1)}
 	c.dec = wire.Decoder{MaxFrame: s.limits.MaxFrame, Limited: true, Channel: c.String(), Reserve: c.reserve}
 	if s.onlyV5.Load() {
 		c.dec.Oldest = cql.V5

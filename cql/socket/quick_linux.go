@@ -1,0 +1,109 @@
+//go:build amd64 || arm64
+
+package socket
+
+import (
+	"io"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// mostBytes bounds a raw call, because the garbage collector has to wait for its end.
+const mostBytes = 256 << 10
+
+// Quick returns a connection that behaves like c. If c is not plain TCP, it returns c.
+func Quick(c net.Conn) net.Conn {
+	tcp, ok := c.(*net.TCPConn)
+	if !ok {
+		return c
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return c
+	}
+	q := &conn{TCPConn: tcp, raw: raw}
+	q.in.try = func(fd uintptr) bool { return q.in.call(syscall.SYS_RECVFROM, fd, 0) }
+	q.out.try = func(fd uintptr) bool { return q.out.call(syscall.SYS_SENDTO, fd, syscall.MSG_NOSIGNAL) }
+	return q
+}
+
+type conn struct {
+	*net.TCPConn
+	raw     syscall.RawConn
+	in, out direction
+}
+
+// direction holds the arguments and results of try, so that no call allocates.
+type direction struct {
+	mu    sync.Mutex
+	try   func(fd uintptr) (done bool)
+	b     []byte
+	n     int
+	errno syscall.Errno
+}
+
+func (d *direction) call(trap, fd, flags uintptr) (done bool) {
+	keepMonitor()
+	for {
+		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&d.b[0])), uintptr(min(len(d.b), mostBytes)), flags, 0, 0)
+		if d.n, d.errno = int(n), errno; errno != syscall.EINTR {
+			return errno != syscall.EAGAIN
+		}
+	}
+}
+
+// result returns what the last call did, with the errors of package net.
+func (c *conn) result(d *direction, op string, err error) (int, error) {
+	if d.b = nil; err != nil {
+		return 0, err
+	}
+	if d.errno != 0 {
+		return 0, &net.OpError{Op: op, Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: os.NewSyscallError(op, d.errno)}
+	}
+	return d.n, nil
+}
+
+// Read implements net.Conn.
+func (c *conn) Read(b []byte) (int, error) {
+	if len(b) == 0 || len(b) > mostBytes {
+		return c.TCPConn.Read(b)
+	}
+	c.in.mu.Lock()
+	defer c.in.mu.Unlock()
+	c.in.b = b
+	n, err := c.result(&c.in, "read", c.raw.Read(c.in.try))
+	if n == 0 && err == nil {
+		err = io.EOF
+	}
+	return n, err
+}
+
+// Write implements net.Conn.
+func (c *conn) Write(b []byte) (sent int, err error) {
+	c.out.mu.Lock()
+	defer c.out.mu.Unlock()
+	for n := 0; sent < len(b) && err == nil; sent += n {
+		c.out.b = b[sent:]
+		n, err = c.result(&c.out, "write", c.raw.Write(c.out.try))
+	}
+	return sent, err
+}
+
+const monitorNap = 10 * time.Millisecond
+
+var napBounded atomic.Bool
+
+// keepMonitor makes sure that long requests are still preempted. The monitor does that. In an idle process it sleeps
+// until the next timer, and only an ordinary system call wakes it earlier.
+func keepMonitor() {
+	if napBounded.Load() || napBounded.Swap(true) {
+		return
+	}
+	time.AfterFunc(monitorNap, func() { napBounded.Store(false) })
+	_, _, _ = syscall.Syscall(syscall.SYS_GETPID, 0, 0, 0)
+}

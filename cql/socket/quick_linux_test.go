@@ -1,0 +1,94 @@
+package socket
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/net/nettest"
+)
+
+func pair() (a, b net.Conn, stop func(), err error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	defer l.Close()
+	if a, err = net.Dial("tcp", l.Addr().String()); err == nil {
+		b, err = l.Accept()
+	}
+	return Quick(a), Quick(b), func() { _, _ = a.Close(), b.Close() }, err
+}
+
+func connect(t *testing.T) (a, b net.Conn) {
+	a, b, stop, err := pair()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
+	return a, b
+}
+
+// TestConn runs the Go project's tests of net.Conn: deadlines, closing, concurrent calls.
+func TestConn(t *testing.T) { nettest.TestConn(t, pair) }
+
+func TestWriteBeyondBuffers(t *testing.T) {
+	a, b := connect(t)
+	want := make([]byte, 20<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(want)
+	go func() {
+		_, _ = a.Write(want)
+		_ = a.Close()
+	}()
+	if got, err := io.ReadAll(b); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("read %d of %d bytes, or other ones: %v", len(got), len(want), err)
+	}
+}
+
+func TestReset(t *testing.T) {
+	a, b := connect(t)
+	_ = a.(interface{ SetLinger(int) error }).SetLinger(0)
+	_ = a.Close()
+	for _, use := range []func([]byte) (int, error){b.Read, b.Write} {
+		if n, err := use([]byte{1}); n != 0 || !errors.As(err, new(*net.OpError)) {
+			t.Errorf("got %d, %v", n, err)
+		}
+	}
+}
+
+// TestPreemption wakes an idle process by a socket alone. A busy loop must then still give way.
+func TestPreemption(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	a, b := connect(t)
+	file, err := a.(interface{ File() (*os.File, error) }).File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	peer := exec.Command("sh", "-c", "sleep 0.3; echo; read end")
+	peer.Stdin, peer.Stdout = file, file
+	debug.FreeOSMemory() // or the scavenger's timers would wake the monitor
+	if err := peer.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = peer.Process.Kill(), peer.Wait() }()
+	if _, err := b.Read([]byte{0}); err != nil {
+		t.Fatal(err)
+	}
+	var ran atomic.Bool
+	go ran.Store(true)
+	for begun := time.Now(); !ran.Load(); {
+		if time.Since(begun) > 10*time.Second {
+			t.Fatal("no other goroutine has run")
+		}
+	}
+}
