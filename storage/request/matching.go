@@ -54,6 +54,7 @@ type filtered struct {
 	read *Read
 	// ofPartition terms are checked once per partition, ofRow terms for each row.
 	ofPartition, ofRow []Filter
+	key                []byte
 	static             *row.Row
 	ahead              *row.Row
 }
@@ -78,7 +79,7 @@ func (f *filtered) Static() *row.Row { return f.static }
 func (f *filtered) NextPartition() bool {
 	f.ahead = nil
 	for f.Iterator.NextPartition() {
-		f.static = f.Iterator.Static()
+		f.key, f.static = f.Key(), f.Iterator.Static()
 		if !f.match(f.ofPartition, nil) {
 			continue
 		}
@@ -94,7 +95,7 @@ func (f *filtered) NextPartition() bool {
 
 func (f *filtered) match(terms []Filter, r *row.Row) bool {
 	for i := range terms {
-		if !terms[i].Match(f.read.Table, f.Key(), f.static, r) {
+		if !terms[i].Match(f.read.Table, f.key, f.static, r) {
 			return false
 		}
 	}

@@ -95,6 +95,19 @@ func (p *Pool) node(at uint32) (header *Entry, entries []Entry) {
 	return &r[0], r[1 : 1+r[0].Prefix]
 }
 
+// fetch loads all cache lines of a leaf side by side. A search would wait for five of them in turn. Go has no prefetch,
+// and only keeps loads whose result leaves a function.
+//
+//go:noinline
+func (p *Pool) fetch(leaf uint32) (ignored uint32) {
+	const perLine = 64 / entrySize
+	r := (*[runSize]Entry)(p.run(leaf, runSize))
+	for i := 0; i < runSize; i += perLine {
+		ignored += r[i].Ref
+	}
+	return ignored
+}
+
 // Compare compares the entry with a Ref to the search key. It is only called if their prefixes are equal, and must not
 // change the tree.
 type Compare func(ref uint32) int
@@ -149,6 +162,7 @@ func (p *Pool) Seek(t *Tree, prefix uint64, cmp Compare) (Pos, bool) {
 		}
 		at = entries[i].Mark
 	}
+	p.fetch(at)
 	_, entries := p.node(at)
 	i, found := search(entries, prefix, cmp)
 	pos := Pos{at, uint32(i), uint32(len(entries)), false}
@@ -246,6 +260,7 @@ func (p *Pool) Insert(t *Tree, prefix uint64, cmp Compare) (e *Entry, found bool
 		path[level] = step{at, i}
 		at = entries[i].Mark
 	}
+	p.fetch(at)
 	header, entries := p.node(at)
 	i, found := search(entries, prefix, cmp)
 	if found {

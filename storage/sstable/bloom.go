@@ -81,15 +81,24 @@ func (b *filterBuilder) size(n int64) {
 	b.filter.setBits(make([]byte, words*8))
 }
 
+// filterBatch keys are added together, so that their cache misses overlap.
+const filterBatch = 1024
+
 // add adds a key by its hash.
 func (b *filterBuilder) add(h1, h2 int64) {
-	switch {
-	case b.off:
-	case b.filter.bits != nil:
-		b.filter.add(h1, h2)
-	default:
-		b.hashes = append(b.hashes, [2]int64{h1, h2})
+	if b.off {
+		return
 	}
+	if b.hashes = append(b.hashes, [2]int64{h1, h2}); b.filter.bits != nil && len(b.hashes) >= filterBatch {
+		b.drain()
+	}
+}
+
+func (b *filterBuilder) drain() {
+	for _, h := range b.hashes {
+		b.filter.add(h[0], h[1])
+	}
+	b.hashes = b.hashes[:0]
 }
 
 // add sets the bits of a key.
@@ -109,11 +118,9 @@ func (b *filterBuilder) finish() (head, bits []byte, ok bool) {
 	}
 	if b.filter.bits == nil {
 		b.size(int64(len(b.hashes)))
-		for _, h := range b.hashes {
-			b.filter.add(h[0], h[1])
-		}
-		b.hashes = nil
 	}
+	b.drain()
+	b.hashes = nil
 	head = binary.BigEndian.AppendUint32(nil, uint32(b.filter.hashes))
 	return binary.BigEndian.AppendUint32(head, uint32(len(b.filter.bits)/8)), b.filter.bits, true
 }

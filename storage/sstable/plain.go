@@ -56,111 +56,96 @@ func (p *partition) peek() {
 	}
 }
 
-// plain decodes the row at b[i] into d.u and returns its length, or 0 if it is not plain.
-func (d *decoder) plain(b []byte, i int) int {
-	v := d.v
-	flags := b[i]
+// plain decodes the row at b[start] into d.u and returns its length, or 0 if it is not plain. It calls nothing that is
+// not inlined, so that its position stays in a register.
+func (d *decoder) plain(b []byte, start int) int {
+	v, r, flags, i := d.v, &d.row, b[start], start+1
 	if flags&^flagAll != flagTimestamp {
 		return 0
 	}
-	q := quick{b, i + 1}
-	d.clustering = d.clustering[:0]
-	if len(v.values) > 0 {
-		if q.uvint() != 0 { // some values are null or empty
+	var n, absent uint64
+	r.Clustering = nil
+	if d.clustering = d.clustering[:0]; len(v.values) > 0 {
+		if i >= len(b) || b[i] != 0 { // some values are null or empty
 			return 0
 		}
-		for _, t := range v.values {
-			d.clustering = append(d.clustering, q.value(t))
+		i++
+		for k := range v.values {
+			if n = uint64(v.values[k].fixed); int64(n) < 0 {
+				n, i = uvintAt(b, i)
+			}
+			if !holds(b, i, n) {
+				return 0
+			}
+			d.clustering = append(d.clustering, b[i:i+int(n):i+int(n)])
+			i += int(n)
 		}
+		r.Clustering = d.clustering
 	}
-	size := q.uvint()
-	if size > uint64(len(b)) || q.i+int(size) > len(b) {
+	if n, i = uvintAt(b, i); n == 0 || !holds(b, i, n) {
 		return 0
 	}
-	end := q.i + int(size)
-	q.uvint() // size of the previous item
-	r := &d.row
-	r.Liveness = row.Liveness{Timestamp: int64(q.uvint()) + d.head.MinTimestamp, Expiry: row.NoLocal}
-	absent := uint64(0)
+	end := i + int(n)
+	n, i = uvintAt(b, i+1+bits.LeadingZeros8(^b[i])) // after the size of the previous item
+	r.Liveness = row.Liveness{Timestamp: int64(n) + d.head.MinTimestamp, Expiry: row.NoLocal}
+	columns := v.regular.list
 	if flags&flagAll == 0 {
-		if absent = q.uvint(); absent>>len(v.regular.list) != 0 {
+		if absent, i = uvintAt(b, i); absent>>len(columns) != 0 {
 			return 0
 		}
 	}
-	cells := slices.Grow(r.Cells[:0], len(v.regular.list))
-	for k := range v.regular.list {
+	cells := slices.Grow(r.Cells[:0], len(columns))
+	for k := range columns {
 		if absent>>k&1 != 0 {
 			continue
 		}
-		col := &v.regular.list[k]
-		how := q.uvint()
-		if how&^(cellRowTimestamp|cellEmpty) != 0 {
+		if i >= end || b[i]&^(cellRowTimestamp|cellEmpty) != 0 {
 			return 0
 		}
-		timestamp, value := r.Liveness.Timestamp, emptyValue
-		if how&cellRowTimestamp == 0 {
-			timestamp = int64(q.uvint()) + d.head.MinTimestamp
+		col, how, timestamp := &columns[k], b[i], r.Liveness.Timestamp
+		if i++; how&cellRowTimestamp == 0 {
+			n, i = uvintAt(b, i)
+			timestamp = int64(n) + d.head.MinTimestamp
 		}
-		if how&cellEmpty == 0 {
-			value = q.value(col.value)
+		if n = uint64(col.value.fixed); how&cellEmpty != 0 {
+			n = 0
+		} else if int64(n) < 0 {
+			n, i = uvintAt(b, i)
+		}
+		if !holds(b, i, n) {
+			return 0
 		}
 		if col.id != 0 && timestamp > col.droppedAt {
 			cells = cells[:len(cells)+1]
 			c := &cells[len(cells)-1]
-			c.Column, c.Path, c.Value, c.Timestamp, c.TTL, c.Local = col.id, nil, value, timestamp, 0, row.NoLocal
+			c.Column, c.Path, c.Value, c.Timestamp, c.TTL, c.Local = col.id, nil, b[i:i+int(n):i+int(n)], timestamp, 0, row.NoLocal
 		}
+		i += int(n)
 	}
-	if q.i != end {
+	if i != end {
 		return 0
 	}
-	r.Clustering, r.Deletion, r.Complex, r.Cells = nil, row.Live, r.Complex[:0], cells
-	if len(d.clustering) > 0 {
-		r.Clustering = d.clustering
-	}
+	r.Deletion, r.Complex, r.Cells = row.Live, r.Complex[:0], cells
 	if d.u.Row == nil {
 		d.u = unfiltered{}
 		d.u.Row = r
 	}
-	return end - i
+	return end - start
 }
 
-// quick decodes numbers and values. If there are too few bytes, i moves beyond the end and stays there.
-type quick struct {
-	b []byte
-	i int
-}
+// holds reports whether b has n bytes from i on.
+func holds(b []byte, i int, n uint64) bool { return i <= len(b) && n <= uint64(len(b)-i) }
 
-// uvint is cursor.uvint, optimised for a single byte.
-func (q *quick) uvint() uint64 {
-	if q.i < len(q.b) && q.b[q.i] < 0x80 {
-		q.i++
-		return uint64(q.b[q.i-1])
+// uvintAt returns the number at b[i] and the position after it. It loads eight bytes at once. If b has fewer, or the
+// number has nine, the position is beyond the end.
+func uvintAt(b []byte, i int) (uint64, int) {
+	if i > len(b)-8 || b[i] == 0xff {
+		return 0, len(b) + 1
 	}
-	return q.long()
-}
-
-// long is uvint for more than one byte. It needs nine bytes, so that it can load them at once.
-func (q *quick) long() uint64 {
-	if q.i > len(q.b)-9 {
-		q.i = len(q.b) + 1
-		return 0
+	v := binary.BigEndian.Uint64(b[i:])
+	if int64(v) >= 0 {
+		return v >> 56, i + 1
 	}
-	first := q.b[q.i]
-	n := bits.LeadingZeros8(^first)
-	v := binary.BigEndian.Uint64(q.b[q.i+1:]) >> (64 - 8*n)
-	q.i += 1 + n
-	return v | uint64(first)&(0xff>>n)<<(8*n)
-}
-
-func (q *quick) value(t valueType) []byte {
-	n := uint64(t.fixed)
-	if t.fixed < 0 {
-		n = q.uvint()
-	}
-	if q.i > len(q.b) || n > uint64(len(q.b)-q.i) {
-		q.i = len(q.b) + 1
-		return nil
-	}
-	q.i += int(n)
-	return q.b[q.i-int(n) : q.i : q.i]
+	n := bits.LeadingZeros64(^v) + 1
+	return v << (n & 63) >> (-7 * n & 63), i + n
 }
