@@ -216,3 +216,25 @@ func TestSplitBesideFlushes(t *testing.T) {
 		t.Error("no piece ran on another core")
 	}
 }
+
+// TestSplitMetrics holds that a table's metrics see one scan, however many pieces it has.
+func TestSplitMetrics(t *testing.T) {
+	var got []string
+	for _, split := range []bool{false, true} {
+		s, o := openSplitting(t, storage.TombstoneLimits{}), exec.Options{Consistency: cql.One}
+		if split {
+			o.Cores = s
+		}
+		for range 64 {
+			s.pages("SELECT count(*) FROM x", o)
+		}
+		m := s.engine.Summaries(s.Schema().Table("k", "x").ID, time.Now())
+		if m.Rows.Sum == 0 || split && s.lent == 0 {
+			t.Fatal("no scan was sampled, or none was split")
+		}
+		got = append(got, fmt.Sprint(m.Scan.Count, m.Rows, m.Tombstones))
+	}
+	if got[0] != got[1] {
+		t.Errorf("on one core %s, on several %s", got[0], got[1])
+	}
+}

@@ -32,6 +32,9 @@ type measurement struct {
 
 // measures counts a read, and reports whether and where its time is to be recorded.
 func (e *Engine) measures(st *store, r *request.Read) (*latency.Histogram, bool) {
+	if r.Tally != nil { // Split counts the whole
+		return nil, r.Tally.Measured
+	}
 	times := st.metrics.read(r)
 	return times, times != nil || e.samplers.Active()
 }
@@ -69,6 +72,10 @@ func (m *measurement) end() {
 	}
 	m.into = nil
 	m.partition(nil)
+	if t := m.r.Tally; t != nil {
+		t.Add(&request.Tally{MeasuredLive: m.allLive, MeasuredTombstones: m.allTombstones})
+		return
+	}
 	if s := &m.e.samplers; s.Active() {
 		var key []byte
 		for _, key = range m.r.Keys {

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"math"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
@@ -11,9 +12,9 @@ const (
 	// A piece of a scan seeks in each SSTable, so it should read at least leastPiece bytes for each. With fewer than
 	// piecePartitions partitions, pieces would be too uneven.
 	leastPiece      = 32 << 10
-	piecePartitions = 4
-	// mostPiece bytes take a core about ten milliseconds.
-	mostPiece = 3 << 20
+	piecePartitions = 2
+	// mostPiece bytes take a core a few milliseconds.
+	mostPiece = 1 << 20
 	// fewPieces are not worth other cores.
 	fewPieces = 16
 )
@@ -39,12 +40,16 @@ func (e *Engine) Split(r *request.Read) *request.Split {
 	if pieces < fewPieces {
 		return nil
 	}
+	times, measured := e.measures(st, r)
+	m := measurement{e: e, r: r, into: &st.metrics, times: times, begun: time.Now()}
 	return &request.Split{
 		Least: math.MaxUint64 / uint64(pieces), Most: math.MaxUint64 / uint64(min(max(bytes/mostPiece, fewPieces), pieces)),
-		MaxTombstones: e.opts.Tombstones.Fail,
+		MaxTombstones: e.opts.Tombstones.Fail, Measured: measured,
 		End: func(t *request.Tally, _ error) {
 			s := scanned{e: e, r: r, live: t.Live, tombstones: t.Tombstones}
 			s.end(t.Key)
+			m.allLive, m.allTombstones = t.MeasuredLive, t.MeasuredTombstones
+			m.end()
 		},
 	}
 }

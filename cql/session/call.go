@@ -145,7 +145,7 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 		k.h.scans.noteShort(k.r.Arrived)
 		return k.answer(k.r.Context(), st, prepared, p)
 	}
-	if k.trace == nil {
+	if k.trace == nil && k.h.scans.last != nil {
 		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
 	}
 	if k.h.waits(st) {

@@ -52,6 +52,38 @@ func (n deadNode) ApplySchema(context.Context, func(*schema.Snapshot, *schema.En
 
 func (deadNode) Timestamp(now int64) int64 { return now }
 
+// connect serves h and opens a connection to it.
+func connect(t *testing.T, h *Handler) (s *server.Server, send func(int, message.Message), receive func() (int, message.Message)) {
+	s = server.New(server.Options{Handler: h, Limits: server.Limits{HandshakeTimeout: 100 * time.Millisecond}})
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = s.Serve(l) }()
+	conn, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	codec := frame.NewCodec()
+	send = func(stream int, m message.Message) {
+		t.Helper()
+		if err := codec.EncodeFrame(frame.NewFrame(primitive.ProtocolVersion4, int16(stream), m), conn); err != nil {
+			t.Fatal(err)
+		}
+	}
+	receive = func() (stream int, m message.Message) {
+		t.Helper()
+		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
+		f, err := codec.DecodeFrame(conn)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return int(f.Header.StreamId), f.Body.Message
+	}
+	return s, send, receive
+}
+
 // TestDeadNode sends each kind of request to a node on which nothing finishes. Each must get an answer in time, with
 // Cassandra's timeout error. The connection must remain usable, and the server must be able to shut down.
 func TestDeadNode(t *testing.T) {
@@ -66,33 +98,7 @@ func TestDeadNode(t *testing.T) {
 			return cql.Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d}
 		},
 	})
-	s := server.New(server.Options{Handler: h, Limits: server.Limits{HandshakeTimeout: 100 * time.Millisecond}})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	go func() { _ = s.Serve(l) }()
-	conn, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = conn.Close() }()
-	codec := frame.NewCodec()
-	send := func(stream int, m message.Message) {
-		t.Helper()
-		if err := codec.EncodeFrame(frame.NewFrame(primitive.ProtocolVersion4, int16(stream), m), conn); err != nil {
-			t.Fatal(err)
-		}
-	}
-	receive := func() (stream int, m message.Message) {
-		t.Helper()
-		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
-		f, err := codec.DecodeFrame(conn)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return int(f.Header.StreamId), f.Body.Message
-	}
+	s, send, receive := connect(t, h)
 	send(0, message.NewStartup())
 	receive()
 	requests := []struct {
@@ -131,5 +137,31 @@ func TestDeadNode(t *testing.T) {
 	defer cancel()
 	if err := s.Shutdown(ctx); err != nil {
 		t.Errorf("the server does not end: %v", err)
+	}
+}
+
+// TestCrowdedScans refuses a scan behind a long queue only if the client has asked for that.
+func TestCrowdedScans(t *testing.T) {
+	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
+	node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
+	close(node.end)
+	for _, c := range []struct {
+		throw   string
+		waiting int
+		refused bool
+	}{{"1", crowd, true}, {"1", crowd - 1, false}, {"0", crowd, false}} {
+		h := New(Options{Backend: node, Partitioner: token.Murmur3{}})
+		h.scans.waiting.Store(int32(c.waiting * cap(h.scans.slots)))
+		s, send, receive := connect(t, h)
+		send(0, message.NewStartup("THROW_ON_OVERLOAD", c.throw))
+		receive()
+		send(0, &message.Query{Query: "SELECT * FROM k.t", Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
+		_, m := receive()
+		if _, refused := m.(*message.Overloaded); refused != c.refused {
+			t.Errorf("%+v: got %v", c, m)
+		}
+		if err := s.Shutdown(t.Context()); err != nil {
+			t.Error(err)
+		}
 	}
 }

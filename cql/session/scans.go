@@ -22,16 +22,17 @@ const (
 type scans struct {
 	slots   chan struct{} // one for each read that can run
 	waiting atomic.Int32
-	// last is the free processor. A scan may borrow it if no short request has come for quietTime. short is when the
-	// latest one came, since born.
+	// last is the free processor; nil if there is only one. A scan may borrow it if no short request has come for
+	// quietTime. short is when the latest one came, since born.
 	last  chan struct{}
 	short atomic.Int64
 	born  time.Time
 }
 
 func newScans() *scans {
-	s := &scans{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)), last: make(chan struct{}, 1), born: time.Now().Add(-quietTime)}
+	s := &scans{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)), born: time.Now().Add(-quietTime)}
 	if runtime.GOMAXPROCS(0) > 1 {
+		s.last = make(chan struct{}, 1)
 		s.last <- struct{}{}
 	}
 	for range cap(s.slots) {

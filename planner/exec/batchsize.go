@@ -77,14 +77,7 @@ func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	}
 	var scratch row.Row
 	for i := range ms {
-		if c := ms[i].Changes(); c.Next() && c.Row && !c.More() { // a single row needs no merging
-			r := row.Reader{B: c.Encoded}
-			scratch.Clustering = r.Values(scratch.Clustering[:0], len(ms[i].Table.Clustering))
-			r.Body(&scratch)
-			size += sizeUpdate + sizeRow + valuesSize(scratch.Clustering) + bodySize(&scratch)
-			continue
-		}
-		size += dataSize(&ms[i])
+		size += dataSize(&ms[i], &scratch)
 	}
 	return size
 }
@@ -109,7 +102,13 @@ const (
 
 // dataSize returns the size of a mutation as Cassandra computes it. Changes of the same row by several statements count
 // once.
-func dataSize(m *request.Mutation) int {
+func dataSize(m *request.Mutation, scratch *row.Row) int {
+	if c := m.Changes(); c.Next() && c.Row && !c.More() { // a single row needs no merging
+		r := row.Reader{B: c.Encoded}
+		scratch.Clustering = r.Values(scratch.Clustering[:0], len(m.Table.Clustering))
+		r.Body(scratch)
+		return sizeUpdate + sizeRow + valuesSize(scratch.Clustering) + bodySize(scratch)
+	}
 	size, ranges := sizeUpdate, 0
 	static := row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 	var rows []*row.Row

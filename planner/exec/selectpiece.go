@@ -3,9 +3,12 @@ package exec
 import (
 	"context"
 	"errors"
+	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -21,7 +24,8 @@ type piece struct {
 	opts            Options
 	tally           request.Tally
 	unwanted        atomic.Bool
-	ended           sync.WaitGroup
+	claimed         atomic.Bool
+	ended           chan struct{}
 	whole           bool // read without an error
 
 	columns int
@@ -34,8 +38,7 @@ var piecePool = sync.Pool{New: func() any { return new(piece) }}
 // errGivenUp ends a piece. Clients never see it.
 var errGivenUp = errors.New("the piece of the scan was given up")
 
-// startPiece reads rd on another goroutine.
-func (c *splitScan) startPiece(rd request.Read) *piece {
+func (c *splitScan) newPiece(rd request.Read) *piece {
 	p, s := piecePool.Get().(*piece), selectPool.Get().(*selecting)
 	p.Context, p.s, p.env = c.opts.Cores.Shared(), s, *c.env
 	p.env.Guard = nil // it is for one goroutine, and has seen the statement
@@ -43,19 +46,48 @@ func (c *splitScan) startPiece(rd request.Read) *piece {
 	s.limit, s.pageSize, s.partitionLimit = c.limit, c.pageSize, c.partitionLimit
 	s.read = rd
 	s.read.Scratch, s.read.Tally = &s.iterators, &p.tally
-	p.ended.Go(func() {
-		defer func() { _ = recover() }() // the statement reads the piece again, where the server reports a panic
-		s.beginRows()
-		_, err := s.readAndConsume(p, c.x, &s.read, c.cl)
-		p.whole = err == nil
-	})
+	p.ended, p.tally.Measured = make(chan struct{}), c.split.Measured
 	return p
 }
 
-// release stops the piece and waits for its goroutine.
+// claim reports whether the caller is the first who wants to read the piece.
+func (p *piece) claim() bool { return !p.claimed.Swap(true) }
+
+// lend reads pieces on other goroutines, the last one first. stop ends them and releases the pieces.
+func (c *splitScan) lend(pieces []*piece, cores int) (stop func()) {
+	var running sync.WaitGroup
+	for range cores {
+		running.Go(func() {
+			for _, p := range slices.Backward(pieces) {
+				if p.claim() {
+					p.read(c.x, c.cl)
+				}
+			}
+		})
+	}
+	// A new goroutine is first in line on this processor, and idle ones hesitate to take it from there.
+	runtime.Gosched()
+	return func() {
+		for _, p := range pieces {
+			p.claim()
+			p.unwanted.Store(true)
+		}
+		running.Wait()
+		for _, p := range pieces {
+			p.release()
+		}
+	}
+}
+
+func (p *piece) read(x Reader, cl cql.Consistency) {
+	defer close(p.ended)
+	defer func() { _ = recover() }() // the statement reads the piece again, where the server reports a panic
+	p.s.beginRows()
+	_, err := p.s.readAndConsume(p, x, &p.s.read, cl)
+	p.whole = err == nil
+}
+
 func (p *piece) release() {
-	p.unwanted.Store(true)
-	p.ended.Wait()
 	p.s.release()
 	*p = piece{data: p.data[:0], sizes: p.sizes[:0]}
 	piecePool.Put(p)

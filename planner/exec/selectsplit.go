@@ -31,7 +31,8 @@ const (
 	// fewRows are read sooner than another core could start.
 	fewRows = 500
 	// A round covers at most growth times the part of the ring that was read before, from which its rows are predicted.
-	growth = 16
+	growth        = 16
+	piecesPerCore = 4
 )
 
 // splitOf returns how to cut the read into pieces, or nil.
@@ -51,8 +52,8 @@ func (s *selecting) splitOf(x Reader, cl cql.Consistency) *request.Split {
 	return by.Split(&s.read, cl)
 }
 
-// splitScan reads a page in rounds. In each, the statement reads one piece of the ring itself, and borrowed cores read
-// the pieces after it. The statement takes their rows in order. If a piece fails or would end the page, the statement
+// splitScan reads a page in rounds. In each, the statement reads some pieces of the ring itself, and borrowed cores read
+// those after them. The statement takes their rows in order. If a piece fails or would end the page, the statement
 // reads on from the start of that piece alone. So pages, limits and errors are those of a single core.
 type splitScan struct {
 	*selecting
@@ -70,7 +71,7 @@ type splitScan struct {
 func (s *selecting) inPieces(ctx context.Context, x Reader, cl cql.Consistency, split *request.Split) (state []byte, err error) {
 	c := &splitScan{selecting: s, x: x, cl: cl, split: split, rest: s.read, last: math.MaxUint64}
 	defer func() { split.End(&c.tally, err) }()
-	c.rest.Tally = &c.tally
+	c.rest.Tally, c.tally.Measured = &c.tally, split.Measured
 	if a := s.read.After; a != nil {
 		c.first = s.env.Partitioner.Token(a.Key).Prefix
 	} else if start := s.read.Range.Start; !start.Open {
@@ -132,22 +133,31 @@ func (c *splitScan) part(i int, width uint64) request.Read {
 	return rd
 }
 
-// round reads up to width of the ring.
+// round reads up to width of the ring. The statement reads pieces from the front and borrowed cores from the back, so
+// that uneven pieces leave no core idle.
 func (c *splitScan) round(ctx context.Context, width uint64) ([]byte, error) {
-	pieces := make([]*piece, c.opts.Cores.Borrow(int(min(width/c.split.Least, math.MaxInt16))-1))
+	most := int(min(width/c.split.Least, math.MaxInt16))
+	cores := c.opts.Cores.Borrow(most - 1)
 	defer c.opts.Cores.Return()
-	width = min(width/uint64(1+len(pieces)), c.split.Most)
+	pieces := make([]*piece, min(most, (1+cores)*piecesPerCore))
+	width = min(width/uint64(len(pieces)), c.split.Most)
+	if cores == 0 {
+		return c.readOwn(ctx, width*uint64(len(pieces)))
+	}
 	for i := range pieces {
-		pieces[i] = c.startPiece(c.part(1+i, width))
-		defer pieces[i].release()
+		pieces[i] = c.newPiece(c.part(i, width))
 	}
-	own := c.part(0, width)
-	if state, err := c.readAndConsume(ctx, c.x, &own, c.cl); err != nil || c.full() {
-		return state, err
-	}
-	c.advance(width)
+	stop := c.lend(pieces[1:], cores)
+	defer pieces[0].release()
+	defer stop()
 	for _, p := range pieces {
-		p.ended.Wait()
+		if p.claim() {
+			if state, err := c.readOwn(ctx, width); err != nil || c.full() {
+				return state, err
+			}
+			continue
+		}
+		<-p.ended
 		if c.alone = !c.fits(p); c.alone {
 			break
 		}
@@ -159,6 +169,13 @@ func (c *splitScan) round(ctx context.Context, width uint64) ([]byte, error) {
 	return nil, nil
 }
 
+// readOwn reads the start of the rest straight into the page.
+func (c *splitScan) readOwn(ctx context.Context, width uint64) ([]byte, error) {
+	own := c.part(0, width)
+	c.advance(width)
+	return c.readAndConsume(ctx, c.x, &own, c.cl)
+}
+
 // fits reports whether the page goes on after all of a piece.
 func (c *splitScan) fits(p *piece) bool {
 	limit := c.split.MaxTombstones
@@ -167,10 +184,7 @@ func (c *splitScan) fits(p *piece) bool {
 
 // take adds the result of a piece to the page.
 func (c *splitScan) take(p *piece) error {
-	c.tally.Live += p.tally.Live
-	if c.tally.Tombstones += p.tally.Tombstones; p.tally.Key != nil {
-		c.tally.Key = p.tally.Key
-	}
+	c.tally.Add(&p.tally)
 	if c.oneGroup() {
 		c.group.merge(&p.s.group)
 	}

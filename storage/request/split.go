@@ -6,7 +6,10 @@ type Split struct {
 	Least, Most uint64
 	// MaxTombstones is the number of tombstones above which the scan fails, or 0.
 	MaxTombstones int64
-	// End takes the sum of the pieces that were used, and the scan's error. It warns about tombstones.
+	// Measured says that the table's metrics sample this scan.
+	Measured bool
+	// End takes the sum of the pieces that were used, and the scan's error. It warns about tombstones and records
+	// the metrics.
 	End func(*Tally, error)
 }
 
@@ -15,4 +18,18 @@ type Tally struct {
 	Live, Tombstones int64
 	// Key is the last partition, if there are tombstones.
 	Key []byte
+	// With Measured, pieces also count for the metrics, which follow other rules.
+	Measured                         bool
+	MeasuredLive, MeasuredTombstones int64
+}
+
+// Add adds the piece that follows.
+func (t *Tally) Add(next *Tally) {
+	t.Live += next.Live
+	t.Tombstones += next.Tombstones
+	t.MeasuredLive += next.MeasuredLive
+	t.MeasuredTombstones += next.MeasuredTombstones
+	if next.Key != nil {
+		t.Key = next.Key
+	}
 }
