@@ -18,7 +18,7 @@ const (
 	maxBacklog   = 8 << 20
 	readingTime  = 5 * time.Millisecond
 	// A backlog is served for patience. For pressedTime after a refusal, all are served for pressedPatience only.
-	patience        = 40 * time.Millisecond
+	patience        = 30 * time.Millisecond
 	pressedPatience = 10 * time.Millisecond
 	pressedTime     = 100 * time.Millisecond
 	// leastServed requests of each backlog are served however late it is, so that every client makes progress.
