@@ -8,32 +8,43 @@ import (
 // collectMin is the minimum amount of garbage, in bytes, for a collection.
 const collectMin = 1 << 20
 
-// collect copies the shard's data to new memory without the garbage, and merges version chains. Readers with old
-// addresses keep using the old memory, which the Go collector frees after them.
+// collect copies the arena without the garbage, and merges version chains. Readers with old addresses keep using the
+// old arena, which the Go collector frees after them. Requests for the shard wait meanwhile, so it keeps the trees and
+// takes the partitions in the order of their memory.
 func (s *shard) collect(l *row.Layout) {
-	old := s.memory
-	s.memory = memory{}
-	s.generation++
-	chunks := old.arena.Chunks()
-	for pos := old.pool.First(&old.index); pos.Valid(); pos = old.pool.Next(pos) {
-		from := old.part(old.pool.Entry(pos).Ref)
-		tok, key := readKey(chunks, from.key)
-		to := s.partition(tok, key)
-		to.ranges = from.ranges
-		if from.static != 0 {
-			to.static, to.statics = s.moveVersion(l, chunks, from.static, true), 1
+	old := s.arena.Chunks()
+	s.arena, s.garbage = slab.Arena{}, 0
+	numbers := make([]uint32, 0, maxParts)
+	for n := range s.count {
+		if numbers = append(numbers, n); len(numbers) < maxParts && n+1 < s.count {
+			continue
 		}
-		if from.del != 0 {
-			s.putDeletion(to, readDeletion(chunks, from.del))
+		s.touchLocked(old, numbers)
+		for _, n := range numbers {
+			s.movePartition(l, old, s.part(n))
 		}
-		for rp := old.pool.First(&from.rows); rp.Valid(); rp = old.pool.Next(rp) {
-			re := old.pool.Entry(rp)
-			ref := s.moveVersion(l, chunks, slab.Ref(re.Ref), false)
-			// Rows are copied in order and are distinct, so each goes after all existing ones.
-			e, _ := s.pool.Insert(&to.rows, re.Prefix, func(uint32) int { return -1 })
-			e.Ref, e.Mark = uint32(ref), 1
-		}
+		numbers = numbers[:0]
 	}
+	for pos := s.pool.First(&s.index); pos.Valid(); pos = s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		e.Mark = uint32(s.part(e.Ref).key)
+	}
+}
+
+func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
+	p.key = s.putKey(readKey(old, p.key))
+	if p.static != 0 {
+		p.static, p.statics = s.moveVersion(l, old, p.static, true), 1
+	}
+	if at := p.del; at != 0 {
+		p.del = 0
+		s.putDeletion(p, readDeletion(old, at))
+	}
+	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		e.Ref, e.Mark = uint32(s.moveVersion(l, old, slab.Ref(e.Ref), false)), 1
+	}
+	s.pool.Refresh(&p.rows)
 }
 
 // moveVersion copies a row from old memory, with its versions merged.

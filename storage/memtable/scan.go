@@ -16,14 +16,12 @@ const (
 
 // partsPage is the position in a range of partitions: a page of partition numbers from one shard.
 type partsPage struct {
-	from       request.KeyBound // start of the next page
-	shard      int
-	generation uint32 // the shard's generation for which the numbers are valid
-	numbers    []uint32
-	i          int
-	touched    byte // see touchLocked
-	more       bool // the shard may have more partitions after the page
-	ended      bool // the range ended within the page
+	from    request.KeyBound // start of the next page
+	shard   int
+	numbers []uint32
+	i       int
+	more    bool // the shard may have more partitions after the page
+	ended   bool // the range ended within the page
 }
 
 // startRange goes to the start of the read's range, or to the position after which the read continues.
@@ -44,31 +42,21 @@ func (it *Iterator) startRange() {
 // nextInRange advances to the next partition of the range.
 func (it *Iterator) nextInRange() bool {
 	pg := &it.parts
-	for {
-		if pg.i < len(pg.numbers) {
-			s := &it.table.shards[pg.shard]
-			s.mu.RLock()
-			if s.generation == pg.generation {
-				p := s.part(pg.numbers[pg.i])
-				pg.i++
-				var resume [][]byte
-				if !it.passed {
-					_, key := readKey(s.arena.Chunks(), p.key)
-					resume = it.resumeIn(key)
-				}
-				it.loadLocked(s, p, resume)
-				s.mu.RUnlock()
-				return true
-			}
-			s.mu.RUnlock()
-			// A collection has renumbered the partitions: note the page again, starting after the last partition
-			// returned.
-			pg.more, pg.ended = true, false
-		}
-		if !it.nextParts() {
-			return false
-		}
+	if pg.i == len(pg.numbers) && !it.nextParts() {
+		return false
 	}
+	s := &it.table.shards[pg.shard]
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	p := s.part(pg.numbers[pg.i])
+	pg.i++
+	var resume [][]byte
+	if !it.passed {
+		_, key := readKey(s.arena.Chunks(), p.key)
+		resume = it.resumeIn(key)
+	}
+	it.loadLocked(s, p, resume)
+	return true
 }
 
 // nextParts notes the next page of partitions and reports whether it has any.
@@ -88,9 +76,8 @@ func (it *Iterator) nextParts() bool {
 		}
 		s := &it.table.shards[pg.shard]
 		s.mu.RLock()
-		pg.generation = s.generation
 		it.partsLocked(s, limit)
-		pg.touched = s.touchLocked(pg.numbers)
+		s.touchLocked(s.arena.Chunks(), pg.numbers)
 		s.mu.RUnlock()
 		if len(pg.numbers) > 0 {
 			return true
@@ -125,21 +112,23 @@ func (it *Iterator) partsLocked(s *shard, limit int) {
 // touchLocked reads one byte from each cache line at the start of the given partitions. Partitions are in memory in the
 // order they were written, not in token order, so reading them one by one would wait for memory at each of four steps.
 // Here the processor loads many partitions in parallel. The result only prevents the compiler from removing the reads.
-func (s *shard) touchLocked(numbers []uint32) (sum byte) {
+//
+//go:noinline
+func (s *shard) touchLocked(arena slab.Chunks, numbers []uint32) (sum byte) {
 	for _, n := range numbers {
 		sum += byte(s.part(n).key)
 	}
 	var rows [maxParts]slab.Ref
 	for i, n := range numbers {
 		p := s.part(n)
-		sum += s.arena.At(p.key)[0]
+		sum += arena.At(p.key)[0]
 		if p.rows.Len() > 0 {
 			rows[i] = slab.Ref(s.pool.Entry(s.pool.First(&p.rows)).Ref)
 		}
 	}
 	for _, ref := range rows[:len(numbers)] {
 		if ref != 0 {
-			b := s.arena.At(ref)
+			b := arena.At(ref)
 			for at := 0; at < min(len(b), touchBytes); at += 64 {
 				sum += b[at]
 			}

@@ -24,21 +24,7 @@ const (
 // Its arena holds the partitions' keys (keyRecord), deletions (timestamp and local time, 8 bytes each) and versions of
 // rows (version). All except deletions are immutable.
 type shard struct {
-	mu sync.RWMutex
-	memory
-	// ranges holds the range tombstones of the partitions that have any.
-	ranges []*row.Ranges
-	// generation counts collections. Each one changes the numbers of partitions and the addresses.
-	generation uint32
-	stats      row.Stats // of everything ever written
-	operations int64     // number of changes written
-	folder     folder    // for writers only
-	values     [][]byte
-	buf        []byte
-}
-
-// memory is the part of a shard that a collection replaces.
-type memory struct {
+	mu    sync.RWMutex
 	arena slab.Arena
 	pool  slab.Pool
 	// index holds the partition numbers, ordered by token and key. Each Mark is the address of the key.
@@ -47,6 +33,13 @@ type memory struct {
 	count uint32        // number of partitions
 	// garbage is the size of row versions that were merged into others, in bytes.
 	garbage int64
+	// ranges holds the range tombstones of the partitions that have any.
+	ranges     []*row.Ranges
+	stats      row.Stats // of everything ever written
+	operations int64     // number of changes written
+	folder     folder    // for writers only
+	values     [][]byte
+	buf        []byte
 }
 
 // partition is the head of a partition. It has no pointers.
@@ -66,7 +59,7 @@ func (s *shard) bytes() int64 {
 	return s.arena.Bytes() + s.pool.Bytes() + int64(len(s.parts))*blockParts*partitionSize
 }
 
-func (m *memory) part(n uint32) *partition { return &m.parts[n/blockParts][n%blockParts] }
+func (s *shard) part(n uint32) *partition { return &s.parts[n/blockParts][n%blockParts] }
 
 // Layout of a keyRecord: token prefix, 8 bytes; length of the key and of the rest of the token, 4 bytes each; key;
 // rest.

@@ -290,6 +290,23 @@ func (p *Pool) Insert(t *Tree, prefix uint64, cmp Compare) (e *Entry, found bool
 	return &run[1+i], false
 }
 
+// Refresh brings the inner nodes up to date after the user has changed Refs and the old ones have become invalid.
+func (p *Pool) Refresh(t *Tree) {
+	if t.height > 1 {
+		p.refresh(t.root, t.height)
+	}
+}
+
+// refresh returns the lowest entry below a node.
+func (p *Pool) refresh(at uint32, height uint8) Entry {
+	_, entries := p.node(at)
+	for i := 0; height > 1 && i < len(entries); i++ {
+		lowest := p.refresh(entries[i].Mark, height-1)
+		entries[i].Prefix, entries[i].Ref = lowest.Prefix, lowest.Ref
+	}
+	return entries[0]
+}
+
 // step is an inner node on the path to a leaf, with the index of the child taken.
 type step struct {
 	node uint32
