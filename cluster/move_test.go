@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/cable"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -247,10 +248,7 @@ func TestMoveThroughCrashes(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		joined := make(chan error, 1)
 		disk := vfs.NewMem()
-		l, err := net.Listen("tcp", "127.0.0.1:0") // a free port, which the node keeps
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := spareport.Listen(t)
 		at := l.Addr().(*net.TCPAddr).AddrPort()
 		_ = l.Close()
 		go func() {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -32,10 +33,7 @@ func openRingWith(t testing.TB, n int, adjust func(i int, o *Options)) []*Node {
 	listeners := make([]net.Listener, n)
 	addrs := make([]netip.AddrPort, n)
 	for i := range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := spareport.Listen(t)
 		listeners[i], addrs[i] = l, l.Addr().(*net.TCPAddr).AddrPort()
 	}
 	nodes := make([]*Node, n)

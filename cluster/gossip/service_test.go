@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // live is a node on this machine with a real network and clock.
@@ -51,10 +52,7 @@ func begin(l net.Listener, log io.Writer, peers func() []netip.AddrPort) (*live,
 // listen returns listeners on free ports, and their addresses.
 func listen(t *testing.T, n int) (all []net.Listener, addrs []netip.AddrPort) {
 	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := spareport.Listen(t)
 		all = append(all, l)
 		addrs = append(addrs, l.Addr().(*net.TCPAddr).AddrPort())
 	}

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // silent accepts connections and says nothing.
@@ -34,10 +36,7 @@ func wantError(t *testing.T, m *Messenger, to netip.AddrPort, msg Message, want 
 func TestUnreachable(t *testing.T) {
 	a := node(t, func(o *setup) { o.Limits.ConnectTimeout = 700 * time.Millisecond }, nil)
 	nobody := silent(t)
-	gone, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	gone := spareport.Listen(t)
 	gone.Close()
 	for range 3 {
 		wantError(t, a, gone.Addr().(*net.TCPAddr).AddrPort(), Message{Verb: Write}, ErrUnreachable, 0, 600*time.Millisecond)
@@ -91,10 +90,8 @@ func TestLost(t *testing.T) {
 		b.Close()
 	}()
 	wantError(t, a, b.opts.Address, Message{Verb: Read}, ErrLost, 0, time.Second)
-	if told.Load() == 0 {
-		t.Error("nobody was told")
-	}
-	for range 20 { // the wait between attempts grows
+	eventually(t, func() bool { return told.Load() > 0 }) // the calls fail first
+	for range 20 {                                        // the wait between attempts grows
 		wantError(t, a, b.opts.Address, Message{Verb: Write}, ErrUnreachable, 0, time.Second)
 		time.Sleep(10 * time.Millisecond)
 	}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // setup holds a messenger's options and identity.
@@ -22,10 +24,7 @@ type setup struct {
 // node starts a messenger on an address of this machine that answers Write with what it was sent. prepare may change its options.
 func node(t testing.TB, prepare func(*setup), handle func(*Messenger)) *Messenger {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := spareport.Listen(t)
 	o := setup{identity: identity{cluster: [16]byte{1}}}
 	o.Address, o.Log = l.Addr().(*net.TCPAddr).AddrPort(), slog.New(slog.NewTextHandler(t.Output(), nil))
 	o.host[0], o.host[1] = byte(o.Address.Port()>>8), byte(o.Address.Port())

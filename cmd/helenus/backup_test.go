@@ -2,23 +2,19 @@ package main
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // TestBackup restores a truncated and a dropped table from manual snapshots, automatic snapshots and incremental
 // backups.
 func TestBackup(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	l.Close()
+	port := spareport.Number(t)
 	data := filepath.Join(t.TempDir(), "data")
 	cmd := command(t, "start", "--port", "0", "--admin-port", port, "--data-dir", data)
 	cmd.Env = append(cmd.Env, "HELENUS_INCREMENTAL_BACKUPS=true")
@@ -98,7 +94,7 @@ func TestBackup(t *testing.T) {
 // once with the node stopped, and once followed by nodetool refresh. The materialized view and the index of the table
 // have the rows too.
 func TestRestoreByHand(t *testing.T) {
-	data, port := filepath.Join(t.TempDir(), "data"), aPort(t)
+	data, port := filepath.Join(t.TempDir(), "data"), spareport.Number(t)
 	var r *rawClient
 	open := func() *node {
 		cmd := command(t, "start", "--port", "0", "--admin-port", port, "--data-dir", data)

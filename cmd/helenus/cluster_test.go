@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // threeNodes returns the command that `make cluster` runs, on free ports.
@@ -19,9 +21,9 @@ func threeNodes(t *testing.T) (cmd *exec.Cmd, port string, out *bytes.Buffer) {
 		t.Fatal(err)
 	}
 	node := command(t)
-	cmd, port, out = exec.Command("/bin/sh", script, node.Path), aPort(t), new(bytes.Buffer)
+	cmd, port, out = exec.Command("/bin/sh", script, node.Path), spareport.Number(t), new(bytes.Buffer)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = node.Dir, out, out
-	cmd.Env = append(node.Env, "HELENUS_PORT="+port, "HELENUS_INTERNODE_PORT="+aPort(t), "HELENUS_ADMIN_PORT="+aPort(t))
+	cmd.Env = append(node.Env, "HELENUS_PORT="+port, "HELENUS_INTERNODE_PORT="+spareport.Number(t), "HELENUS_ADMIN_PORT="+spareport.Number(t))
 	return cmd, port, out
 }
 

@@ -63,6 +63,7 @@ var floors = map[string]string{
 	"cluster/ring":        "cql cql/schema cql/token",
 	"cluster/cable":       "",
 	"cluster/linear":      "",
+	"cluster/spareport":   "",
 	"cluster/gossip":      "cluster/messaging",
 	"cluster/messaging":   "cql cql/socket cql/certs cql/latency",
 	"cluster/metadata":    "cluster/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -91,12 +92,12 @@ func TestFormats(t *testing.T) {
 
 // recordFormat writes the folder of the newest version.
 func recordFormat(t *testing.T, binary string) {
-	data, port := filepath.Join(t.TempDir(), "node"), aPort(t)
+	data, port := filepath.Join(t.TempDir(), "node"), spareport.Number(t)
 	binary, err := filepath.Abs(binary)
 	if err != nil {
 		t.Fatal(err)
 	}
-	seed := aPort(t)
+	seed := spareport.Number(t)
 	begin := func(admin, data, internode string) *exec.Cmd {
 		return exec.Command(binary, "start", "--port", "0", "--admin-port", admin, "--data-dir", data, "--internode-port", internode, "--seeds", "127.0.0.1:"+seed)
 	}
@@ -123,8 +124,8 @@ func recordFormat(t *testing.T, binary string) {
 				t.Fatalf("%s: %v, %s", verb, err, out)
 			}
 		case s == "GUEST": // another node takes over its share, and gives it back: since format 2
-			admin := aPort(t)
-			guest := start(t, begin(admin, data+"2", aPort(t)))
+			admin := spareport.Number(t)
+			guest := start(t, begin(admin, data+"2", spareport.Number(t)))
 			if out, err := exec.Command(binary, "nodetool", "-p", admin, "decommission").CombinedOutput(); err != nil {
 				t.Fatalf("decommission: %v, %s", err, out)
 			}

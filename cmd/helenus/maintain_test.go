@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // operated is a node on disk with a client and nodetool.
@@ -21,7 +23,7 @@ type operated struct {
 
 func operate(t *testing.T, data string, flags ...string) *operated {
 	t.Helper()
-	o := &operated{t: t, port: aPort(t), data: data}
+	o := &operated{t: t, port: spareport.Number(t), data: data}
 	o.node = start(t, command(t, append([]string{"start", "--port", "0", "--admin-port", o.port, "--data-dir", data}, flags...)...))
 	t.Cleanup(func() {
 		o.cmd.Process.Kill()
@@ -67,9 +69,9 @@ func flipBit(t *testing.T, name string) {
 
 // TestMaintenance checks what the smaller verbs of nodetool do to a node's files.
 func TestMaintenance(t *testing.T) {
-	file, probes := filepath.Join(t.TempDir(), "cassandra.yaml"), "127.0.0.1:"+aPort(t)
+	file, probes := filepath.Join(t.TempDir(), "cassandra.yaml"), "127.0.0.1:"+spareport.Number(t)
 	os.WriteFile(file, []byte("seed_provider: 127.0.0.1"), 0o600)
-	o := operate(t, t.TempDir(), "--config", file, "--internode-port", aPort(t), "--metrics-address", probes)
+	o := operate(t, t.TempDir(), "--config", file, "--internode-port", spareport.Number(t), "--metrics-address", probes)
 	for path, want := range map[string]int{"/ready": 200, "/metrics": 200, "/v1/": 404, "/debug/pprof/heap": 404} {
 		if resp, err := http.Get("http://" + probes + path); err != nil || resp.Body.Close() != nil || resp.StatusCode != want {
 			t.Errorf("%s: %v, %v", path, resp, err)

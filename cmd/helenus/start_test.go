@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // TestMain lets the test binary be the command: the tests start it as a user would.
@@ -248,12 +250,7 @@ func TestMemoryLeavesNothing(t *testing.T) {
 
 // TestNodetool starts a node and calls its verbs as an operator would.
 func TestNodetool(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	l.Close()
+	port := spareport.Number(t)
 	n := start(t, command(t, "start", "--port", "0", "--admin-port", port))
 	defer n.stop(t)
 	for _, v := range []struct {
@@ -333,7 +330,7 @@ func TestNodetool(t *testing.T) {
 
 // TestSettingsInForce checks that system_views.settings shows what the node works with, however that was set.
 func TestSettingsInForce(t *testing.T) {
-	port := aPort(t)
+	port := spareport.Number(t)
 	cmd := command(t, "start", "--memory", "--port", "0", "--admin-port", port)
 	cmd.Env = append(cmd.Env, "HELENUS_MATERIALIZED_VIEWS_ENABLED=yes", "HELENUS_WRITE_REQUEST_TIMEOUT=3s", "HELENUS_NUM_TOKENS=4")
 	n := start(t, cmd)
@@ -351,15 +348,4 @@ func TestSettingsInForce(t *testing.T) {
 			t.Errorf("%s: %q, want %s", name, answer, want)
 		}
 	}
-}
-
-// aPort returns a local port that was free a moment ago.
-func aPort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 }

@@ -1,11 +1,10 @@
 package oracle
 
 import (
-	"net"
 	"path/filepath"
-	"strconv"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -19,12 +18,7 @@ func TestPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
-	l.Close()
+	port := spareport.Number(t)
 	t.Setenv("HELENUS_ADDR", "") // nodetool must reach the same node
 	t.Setenv("HELENUS_CONFIG", filepath.Join(folder, "cassandra.yaml"))
 	t.Setenv("HELENUS_ADMIN_PORT", port)

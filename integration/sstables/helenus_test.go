@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -21,10 +22,7 @@ type node struct {
 // startNode starts a Helenus with its data in dir.
 func startNode(t *testing.T, dir string) *node {
 	t.Helper()
-	port, err := start.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := spareport.Number(t)
 	n, err := start.In(dir, "HELENUS_ADMIN_PORT="+port)
 	if err != nil {
 		t.Fatal(err)
