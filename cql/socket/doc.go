@@ -2,4 +2,6 @@
 //
 // Go's sockets never block, but package net treats each call as if it might. That wakes the runtime's monitor thread,
 // which then polls every 20 µs and hands processors to other threads. On a ring this takes about a tenth of the time.
+//
+// A connection that always has data also takes turns with the others.
 package socket

@@ -26,7 +26,7 @@ func Quick(c net.Conn) net.Conn {
 	if err != nil {
 		return c
 	}
-	q := &conn{TCPConn: tcp, raw: raw}
+	q := &conn{TCPConn: tcp, raw: raw, rested: time.Now()}
 	q.in.try = func(fd uintptr) bool { return q.in.call(syscall.SYS_RECVFROM, fd, 0) }
 	q.out.try = func(fd uintptr) bool { return q.out.call(syscall.SYS_SENDTO, fd, syscall.MSG_NOSIGNAL) }
 	return q
@@ -36,15 +36,17 @@ type conn struct {
 	*net.TCPConn
 	raw     syscall.RawConn
 	in, out direction
+	rested  time.Time // when Read last waited or yielded; guarded by in.mu
 }
 
 // direction holds the arguments and results of try, so that no call allocates.
 type direction struct {
-	mu    sync.Mutex
-	try   func(fd uintptr) (done bool)
-	b     []byte
-	n     int
-	errno syscall.Errno
+	mu     sync.Mutex
+	try    func(fd uintptr) (done bool)
+	b      []byte
+	n      int
+	errno  syscall.Errno
+	waited bool // some try found the socket not ready
 }
 
 func (d *direction) call(trap, fd, flags uintptr) (done bool) {
@@ -52,6 +54,7 @@ func (d *direction) call(trap, fd, flags uintptr) (done bool) {
 	for {
 		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&d.b[0])), uintptr(min(len(d.b), mostBytes)), flags, 0, 0)
 		if d.n, d.errno = int(n), errno; errno != syscall.EINTR {
+			d.waited = d.waited || errno == syscall.EAGAIN
 			return errno != syscall.EAGAIN
 		}
 	}
@@ -75,8 +78,14 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 	c.in.mu.Lock()
 	defer c.in.mu.Unlock()
+	if c.in.waited = time.Since(c.rested) > turn; c.in.waited {
+		yield()
+	}
 	c.in.b = b
 	n, err := c.result(&c.in, "read", c.raw.Read(c.in.try))
+	if c.in.waited {
+		c.rested = time.Now()
+	}
 	if n == 0 && err == nil {
 		err = io.EOF
 	}

@@ -1,0 +1,46 @@
+//go:build amd64 || arm64
+
+package socket
+
+import (
+	"encoding/binary"
+	"os"
+	"runtime"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// turn is how long a reader may go on without waiting. A busy client always has the next requests ready. Go looks at
+// other sockets only when a processor has nothing to do, or after 10 ms.
+const turn = 500 * time.Microsecond
+
+// yield lets the goroutines run whose sockets are ready. runtime.Gosched alone does not find them.
+func yield() {
+	awaitPoll()
+	runtime.Gosched()
+}
+
+// awaitPoll waits for Go's next look at the sockets, by an event that it raises itself. After an error it returns at
+// once, which only costs fairness.
+func awaitPoll() {
+	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
+	if err != nil {
+		return
+	}
+	f := os.NewFile(uintptr(fd), "eventfd")
+	defer f.Close()
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return
+	}
+	raised := false
+	_ = raw.Read(func(uintptr) (done bool) {
+		if raised {
+			return true
+		}
+		raised = true
+		_, err := unix.Write(fd, binary.NativeEndian.AppendUint64(nil, 1))
+		return err != nil
+	})
+}
