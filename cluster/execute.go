@@ -59,6 +59,9 @@ func (n *Node) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (
 	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
 }
 
+// Cold reports whether reads are likely to wait for the disk.
+func (n *Node) Cold() bool { return n.engine.Cold() }
+
 // Split implements exec.Splitter, for scans that this node answers alone.
 func (n *Node) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 	p, err := n.placement(rd.Table)

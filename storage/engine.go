@@ -25,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/sampler"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -179,12 +180,13 @@ type Commit = commitlog.Commit
 // Engine stores the tables of one node. All methods are safe for concurrent use, except Replay and Close.
 type Engine struct {
 	opts     Options
-	dir      string           // "" in memory
-	logDir   string           // folder of the commit log
-	lock     io.Closer        // lock on the folder; nil in memory
-	log      *commitlog.Log   // nil in memory
-	manifest *manifest        // nil in memory
-	cache    *cache.Cache     // nil in memory
+	dir      string         // "" in memory
+	logDir   string         // folder of the commit log
+	lock     io.Closer      // lock on the folder; nil in memory
+	log      *commitlog.Log // nil in memory
+	manifest *manifest      // nil in memory
+	cache    *cache.Cache   // nil in memory
+	waits    sstable.DiskWaits
 	rows     *rowCache        // nil for none
 	ended    time.Time        // last write of the manifest before this start
 	ready    atomic.Bool      // Replay has finished

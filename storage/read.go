@@ -46,6 +46,9 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 	return it, nil
 }
 
+// Cold reports whether reads are likely to wait for the disk.
+func (e *Engine) Cold() bool { return e.waits.Cold() }
+
 // readStore reads without filters and indexes.
 func (e *Engine) readStore(ctx context.Context, r *request.Read, st *store) row.Iterator {
 	v := st.acquire()

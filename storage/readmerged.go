@@ -228,7 +228,10 @@ func (s *lookups) lookup(tok token.Token, key []byte, slices []row.Slice) *row.P
 
 // merged implements lookup without the metrics.
 func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.Partition {
-	v := s.state
+	v, expected := s.state, sstable.Expectation{Key: key}
+	for i := range v.tables {
+		expected.In(v.tables[i].reader)
+	}
 	if p, ok := s.cached(tok, key, slices); ok {
 		return s.withMemory(p, tok, key, slices)
 	} else if s.err != nil {

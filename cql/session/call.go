@@ -105,7 +105,7 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	switch {
 	case k.h.heavy(st):
 		k.r.Go(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
-	case k.h.waits(st):
+	case k.h.waits(st) || k.h.cold(st):
 		k.r.Go(k.watch(st, p.Consistency), func() {
 			err := k.answerSmall(st, prepared, p)
 			if errors.Is(err, errTooLong) {

@@ -33,7 +33,7 @@ func (h *Handler) heavy(st *statement) bool {
 	return true
 }
 
-// waits reports whether st has to wait for other nodes or the disk.
+// waits reports whether st has to wait for other nodes or the commit log.
 func (h *Handler) waits(st *statement) bool {
 	if h.o.Waits == nil {
 		return false
@@ -43,6 +43,12 @@ func (h *Handler) waits(st *statement) bool {
 		return h.o.Waits(false)
 	}
 	return h.o.Waits(true)
+}
+
+// cold reports whether st is a read that is likely to wait for the disk.
+func (h *Handler) cold(st *statement) bool {
+	_, reads := st.plan.Body.(*planner.SelectPlan)
+	return reads && h.o.Cold != nil && h.o.Cold()
 }
 
 // conditional reports whether st is a conditional write. The columns of its result depend on the outcome.

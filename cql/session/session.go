@@ -35,9 +35,12 @@ type Options struct {
 	ReadLimits *exec.ReadLimits
 	// Overflow says what to do with cells whose expiry is too late to be stored.
 	Overflow exec.OverflowPolicy
-	// Waits reports whether a read by key, or a write, may wait for other nodes or the disk. Such a request must not
+	// Waits reports whether a read by key, or a write, may wait for other nodes or the commit log. Such a request must not
 	// block others on its connection. Nil means never.
 	Waits func(write bool) bool
+	// Cold reports whether reads are likely to wait for the disk. Those of one connection then run side by side, or the
+	// disk would see one at a time. Nil means never.
+	Cold func() bool
 	// Timeouts returns how long to wait for replicas; nil means Cassandra's defaults.
 	Timeouts func() cql.Timeouts
 	// NoUse disables USE (use_statements_enabled: false).

@@ -102,7 +102,8 @@ func (c *Cache) Page(file uint64, page int64) []byte {
 		return nil
 	}
 	k := pageKey{file, uint64(page)}
-	return c.shard(k.hash()).get(k)
+	h := k.hash()
+	return c.shard(h).get(k, uint32(h))
 }
 
 // Wants reports whether a page that is missing is worth its memory. A full cache wants pages that it has evicted lately,
@@ -169,8 +170,10 @@ func (c *Cache) EachPage(f func(file uint64, b []byte) bool) {
 		s := &c.shards[i]
 		s.mu.RLock()
 		list = list[:0]
-		for k, at := range s.index {
-			list = append(list, page{k.file, s.slots[at].b})
+		for j := range s.slots {
+			if e := &s.slots[j]; e.b != nil {
+				list = append(list, page{e.key.file, e.b})
+			}
 		}
 		s.mu.RUnlock()
 		for _, p := range list {

@@ -32,7 +32,7 @@ func (s *shard) check(t *testing.T) {
 		bytes, last := int64(0), none
 		for i := q.head; i != none; i = s.slots[i].next {
 			e := &s.slots[i]
-			if e.inMain != main || e.prev != last || s.index[e.key] != i || e.b == nil {
+			if e.inMain != main || e.prev != last || s.index.find(s.slots, e.key, e.hash) != i || e.b == nil {
 				t.Fatalf("slot %d of queue %v is out of order", i, main)
 			}
 			bytes += int64(cap(e.b)) + overhead
@@ -47,8 +47,8 @@ func (s *shard) check(t *testing.T) {
 	for i := s.free; i != none; i = s.slots[i].next {
 		free++
 	}
-	if seen != len(s.index) || seen+free != len(s.slots) {
-		t.Fatalf("%d pages in queues, %d free, %d in the index, %d slots", seen, free, len(s.index), len(s.slots))
+	if seen != s.index.count || seen+free != len(s.slots) {
+		t.Fatalf("%d pages in queues, %d free, %d in the index, %d slots", seen, free, s.index.count, len(s.slots))
 	}
 	if s.small.bytes+s.main.bytes > s.limit {
 		t.Fatalf("%d bytes of %d", s.small.bytes+s.main.bytes, s.limit)
@@ -312,7 +312,7 @@ func TestWants(t *testing.T) {
 	if _, taken := read(0, 10*fit); taken < fit || taken > 3*fit {
 		t.Errorf("a cache for %d pages took %d", fit, taken)
 	}
-	for range 30 {
+	for range 4 << admitBits {
 		read(20*fit, 20*fit+fit*7/10)
 	}
 	if missed, _ := read(20*fit, 20*fit+fit*7/10); missed > fit/10 {

@@ -11,7 +11,7 @@ import (
 // often.
 type shard struct {
 	mu    sync.RWMutex
-	index map[pageKey]int32
+	index index
 	slots []slot
 	free  int32 // first free slot; free slots are linked by next
 	small queue
@@ -56,11 +56,11 @@ const (
 	// There is one ghost for every ghostPage bytes of the shard.
 	ghostPage = 8 << 10
 	// A full shard takes one in 1<<admitBits of the unknown pages that it misses.
-	admitBits = 3
+	admitBits = 5
 )
 
 func (s *shard) init(limit int64) {
-	s.index, s.free, s.limit = map[pageKey]int32{}, none, limit
+	s.free, s.limit = none, limit
 	s.small, s.main = queue{head: none, tail: none}, queue{head: none, tail: none}
 }
 
@@ -82,10 +82,10 @@ func (s *shard) remember() {
 	s.ghosts = make([]ghost, n)
 }
 
-func (s *shard) get(k pageKey) []byte {
+func (s *shard) get(k pageKey, hash uint32) []byte {
 	s.mu.RLock()
-	i, ok := s.index[k]
-	if !ok {
+	i := s.index.find(s.slots, k, hash)
+	if i == none {
 		s.mu.RUnlock()
 		s.misses.Add(1)
 		return nil
@@ -122,7 +122,7 @@ func (s *shard) put(k pageKey, hash uint32, b []byte, replace bool) {
 	size := int64(cap(b)) + overhead
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if i, ok := s.index[k]; ok {
+	if i := s.index.find(s.slots, k, hash); i != none {
 		if !replace {
 			// Two readers missed it at the same time.
 			return
@@ -143,7 +143,7 @@ func (s *shard) put(k pageKey, hash uint32, b []byte, replace bool) {
 	e := &s.slots[i]
 	e.key, e.b, e.hash = k, b, hash
 	e.uses.Store(0)
-	s.index[k] = i
+	s.index.add(hash, i)
 	g := s.ghostOf(hash)
 	if e.inMain = g != nil; e.inMain {
 		*g = ghost{}
@@ -218,7 +218,7 @@ func (s *shard) unlink(i int32) {
 // drop frees a slot that is in no queue.
 func (s *shard) drop(i int32) {
 	e := &s.slots[i]
-	delete(s.index, e.key)
+	s.index.remove(e.hash, i)
 	e.b, e.next = nil, s.free
 	s.free = i
 }
@@ -258,10 +258,10 @@ func (s *shard) evict() {
 func (s *shard) forget(which func(pageKey) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for k, i := range s.index {
-		if which(k) {
-			s.unlink(i)
-			s.drop(i)
+	for i := range s.slots {
+		if e := &s.slots[i]; e.b != nil && which(e.key) {
+			s.unlink(int32(i))
+			s.drop(int32(i))
 		}
 	}
 }

@@ -1,8 +1,11 @@
 package slab
 
-import "slices"
+import (
+	"math/bits"
+	"slices"
 
-import "math/bits"
+	"github.com/helenusdb/helenus/storage/prefetch"
+)
 
 // Entry is an element of a tree: a prefix that decides most comparisons, and user data.
 type Entry struct {
@@ -95,18 +98,8 @@ func (p *Pool) node(at uint32) (header *Entry, entries []Entry) {
 	return &r[0], r[1 : 1+r[0].Prefix]
 }
 
-// fetch loads all cache lines of a leaf side by side. A search would wait for five of them in turn. Go has no prefetch,
-// and only keeps loads whose result leaves a function.
-//
-//go:noinline
-func (p *Pool) fetch(leaf uint32) (ignored uint32) {
-	const perLine = 64 / entrySize
-	r := (*[runSize]Entry)(p.run(leaf, runSize))
-	for i := 0; i < runSize; i += perLine {
-		ignored += r[i].Ref
-	}
-	return ignored
-}
+// fetch asks for all cache lines of a leaf at once. A search would wait for five of them in turn.
+func (p *Pool) fetch(leaf uint32) { prefetch.All(p.run(leaf, runSize)) }
 
 // Compare compares the entry with a Ref to the search key. It is only called if their prefixes are equal, and must not
 // change the tree.
@@ -114,7 +107,19 @@ type Compare func(ref uint32) int
 
 // search returns the index of the first entry that is not below the search key, and whether it is equal.
 func search(entries []Entry, prefix uint64, cmp Compare) (int, bool) {
-	lo, hi := 0, len(entries)
+	if len(entries) == 0 {
+		return 0, false
+	}
+	// The search by prefix has no branch, because the processor would guess half of them wrong.
+	lo := 0
+	for n := len(entries); n > 1; n -= n / 2 {
+		_, below := bits.Sub64(entries[lo+n/2-1].Prefix, prefix, 0)
+		lo += n / 2 & -int(below)
+	}
+	hi := len(entries)
+	if lo+1 < hi && entries[lo+1].Prefix > prefix {
+		hi = lo + 1
+	}
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
 		e := &entries[mid]

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -20,6 +21,7 @@ type bigIndex struct {
 	// prefixes holds the token prefixes of the summary's samples with the Murmur3 partitioner, whose tokens they
 	// determine completely; otherwise it is nil.
 	prefixes []uint64
+	guide    guide
 }
 
 // indexStep is the number of bytes read at once when all of Index.db is read.
@@ -53,7 +55,7 @@ func openBig(r *Reader) (partitionIndex, error) {
 func (x *bigIndex) close() { x.pages.close() }
 
 func (x *bigIndex) memory() int64 {
-	return int64(len(x.summary.offsets) + len(x.summary.bytes) + 8*len(x.prefixes))
+	return int64(len(x.summary.offsets) + len(x.summary.bytes) + 8*len(x.prefixes) + 4*len(x.guide.starts))
 }
 
 func (x *bigIndex) ends() (first, last []byte) { return x.summary.first, x.summary.last }
@@ -77,6 +79,7 @@ func (x *bigIndex) sort() error {
 				x.name)
 		}
 	}
+	x.guide = newGuide(x.prefixes)
 	return nil
 }
 
@@ -143,9 +146,19 @@ func (x *bigIndex) sample() (*summary, error) {
 	return s, nil
 }
 
+// nearSamples lie in so few cache lines that a search asks for all of them.
+const nearSamples = 32
+
 // floor returns the last sample that is not after the key, or -1.
 func (x *bigIndex) floor(k *sought) int {
 	i, j := 0, x.summary.len()
+	if x.prefixes != nil {
+		i, j = x.guide.around(k.tok.Prefix)
+		if j-i <= nearSamples {
+			prefetch.All(x.prefixes[i:j])
+			prefetch.All(x.summary.offsets[4*i : 4*j])
+		}
+	}
 	for i < j {
 		m := int(uint(i+j) / 2)
 		behind := false
@@ -177,6 +190,11 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	}
 	w := &f.iw
 	w.open(x.pages, 1)
+	page, err := w.bytes(pos, 1)
+	if err != nil {
+		return cache.Entry{}, false, err
+	}
+	prefetch.All(page[:min(int64(len(page)), end-pos, indexPage)])
 	for sample := true; pos < end; sample = false {
 		if !sample {
 			if pos = passEntries(w, pos, end, k.key); pos >= end {

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -79,6 +80,16 @@ func (f *filter) mayContain(h1, h2 int64) bool {
 		x += h1
 	}
 	return true
+}
+
+// prefetchBits of a key are enough to exclude it from seven in eight filters.
+const prefetchBits = 3
+
+// prefetch asks for the memory that mayContain reads first.
+func (f *filter) prefetch(h1, h2 int64) {
+	for i := range int64(min(f.hashes, prefetchBits)) {
+		prefetch.At(&f.bits[f.bit(h2+i*h1)>>3])
+	}
 }
 
 // bit returns the bit for a sum of hashes, which is the absolute value of its remainder modulo n. Multiplying by the

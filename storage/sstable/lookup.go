@@ -93,6 +93,28 @@ func (r *Reader) excludes(k *sought) bool {
 	return r.filter != nil && !r.filter.mayContain(k.h1, k.h2)
 }
 
+// smallFilter is the size up to which a Bloom filter is likely to stay in the processor's cache.
+const smallFilter = 256 << 10
+
+// Expectation announces a lookup of Key in several tables, so that it waits for all their Bloom filters at once.
+type Expectation struct {
+	Key []byte
+	k   sought
+}
+
+// In announces the lookup in one table.
+func (e *Expectation) In(r *Reader) {
+	if r.filter == nil || len(r.filter.bits) <= smallFilter || !r.murmur {
+		return
+	}
+	if e.k.key == nil {
+		e.k = r.hashed(e.Key)
+	}
+	if p := e.k.tok.Prefix; p >= r.firstToken.Prefix && p <= r.lastToken.Prefix {
+		r.filter.prefetch(e.k.h1, e.k.h2)
+	}
+}
+
 // lookup implements Lookup, without marking the table as suspect after an error.
 func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed bool) (*partition, error) {
 	r := v.r

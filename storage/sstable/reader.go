@@ -27,6 +27,7 @@ type Reader struct {
 	self   *Projection
 	index  partitionIndex
 	cache  *cache.Cache
+	waits  *DiskWaits
 	id     uint64 // identifies the table's keys in the cache
 	murmur bool   // tokens are hashes of the keys (Murmur3)
 	// first and last are the lowest and highest key, nil if the table is empty.
@@ -78,6 +79,8 @@ func (r *Reader) Resident() Resident {
 type OpenOptions struct {
 	// Cache caches pages and keys for lookups and scans; with nil every read goes to the file.
 	Cache *cache.Cache
+	// Waits, unless nil, learns how long the pages take that Cache lacks.
+	Waits *DiskWaits
 	// Table, unless nil, is the table's schema. It supplies what headers of Cassandra 3.0 omit. Without it, Open
 	// guesses that from the data.
 	Table *schema.Table
@@ -97,7 +100,7 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 	r := &Reader{fs: fsys, dir: dir, desc: desc}
 	var t *schema.Table
 	if len(options) > 0 {
-		r.cache, r.damaged, t = options[0].Cache, options[0].Damaged, options[0].Table
+		r.cache, r.waits, r.damaged, t = options[0].Cache, options[0].Waits, options[0].Damaged, options[0].Table
 	}
 	r.id = r.cache.NewFile()
 	r.refs.Store(1)
@@ -139,7 +142,7 @@ func (r *Reader) open(t *schema.Table) error {
 		return corrupt(r.desc.File(CompCompression), 0, "the file is missing")
 	}
 	r.data.pages = &paged{f: r.data.f, name: r.data.name, length: r.data.length, step: r.data.chunk, data: r.data, cache: r.cache,
-		id: r.cache.NewFile()}
+		id: r.cache.NewFile(), waits: r.waits}
 	r.filter, err = readFilter(r.fs, r.dir, r.desc)
 	if err = r.without(err); err != nil {
 		return err
@@ -312,7 +315,7 @@ func (r *Reader) openPages(component string) (*paged, error) {
 		_ = f.Close()
 		return nil, ioError(name, 0, err)
 	}
-	return &paged{f: f, name: name, length: size, step: indexPage, cache: r.cache, id: r.cache.NewFile()}, nil
+	return &paged{f: f, name: name, length: size, step: indexPage, cache: r.cache, id: r.cache.NewFile(), waits: r.waits}, nil
 }
 
 // close closes the file and drops its cached pages.

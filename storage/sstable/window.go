@@ -18,6 +18,7 @@ type paged struct {
 	data   *dataFile    // nil for files other than Data.db
 	cache  *cache.Cache // nil if pages are not cached
 	id     uint64
+	waits  *DiskWaits
 }
 
 // indexPage is the page size of index files.
@@ -30,10 +31,11 @@ var rawBuffers = sync.Pool{New: func() any { return new(rawReader) }}
 func (p *paged) load(dst []byte, i int64, chance float64) ([]byte, error) {
 	if p.data == nil {
 		dst = grow(dst[:0], int(min(p.step, p.length-i*p.step)))
-		return dst, readFull(p.f, p.name, dst, i*p.step)
+		return dst, p.waits.read(p.f, p.name, dst, i*p.step)
 	}
 	raw := rawBuffers.Get().(*rawReader)
 	raw.reset(p.data, 0)
+	raw.waits = p.waits
 	dst, err := p.data.appendChunk(dst[:0], int(i), raw, chance >= 1 || rand.Float64() < chance)
 	raw.f = nil
 	rawBuffers.Put(raw)
@@ -74,6 +76,7 @@ type rawReader struct {
 	name  string
 	size  int64
 	ahead int64
+	waits *DiskWaits // nil if reads are not timed
 	buf   []byte
 	base  int64
 }
@@ -87,7 +90,7 @@ func (r *rawReader) bytes(off int64, n int) ([]byte, error) {
 	if i := off - r.base; len(r.buf) == 0 || i < 0 || i+int64(n) > int64(len(r.buf)) {
 		want := max(int64(n), min(r.ahead, r.size-off))
 		r.buf, r.base = grow(r.buf[:0], int(want)), off
-		if err := readFull(r.f, r.name, r.buf, off); err != nil {
+		if err := r.waits.read(r.f, r.name, r.buf, off); err != nil {
 			r.buf = r.buf[:0]
 			return nil, err
 		}

@@ -1,0 +1,66 @@
+package cache
+
+// index leads from the hash of a page to its slot, by linear probing. A lookup reads one cache line of it. Go's map read
+// three in turn, which was a twentieth of a read from a large table.
+type index struct {
+	buckets []bucket // a power of two, at most half of them in use
+	count   int
+}
+
+// bucket is free if slot is 0. Otherwise slot is one more than the number of the page's slot.
+type bucket struct {
+	hash uint32
+	slot int32
+}
+
+// find returns the slot of a page, or none.
+func (x *index) find(slots []slot, k pageKey, hash uint32) int32 {
+	if x.count == 0 {
+		return none
+	}
+	mask := uint32(len(x.buckets) - 1)
+	for i := hash & mask; ; i = (i + 1) & mask {
+		if b := x.buckets[i]; b.slot == 0 || b.hash == hash && slots[b.slot-1].key == k {
+			return b.slot - 1
+		}
+	}
+}
+
+// add adds a page that is not there.
+func (x *index) add(hash uint32, slot int32) {
+	if x.count++; 2*x.count > len(x.buckets) {
+		old := x.buckets
+		x.buckets = make([]bucket, max(16, 2*len(old)))
+		for _, b := range old {
+			if b.slot != 0 {
+				x.place(b)
+			}
+		}
+	}
+	x.place(bucket{hash, slot + 1})
+}
+
+func (x *index) place(b bucket) {
+	mask := uint32(len(x.buckets) - 1)
+	i := b.hash & mask
+	for x.buckets[i].slot != 0 {
+		i = (i + 1) & mask
+	}
+	x.buckets[i] = b
+}
+
+// remove removes a page that is there. Later buckets move up, so that no search ends at the gap before its page.
+func (x *index) remove(hash uint32, slot int32) {
+	mask := uint32(len(x.buckets) - 1)
+	gap := hash & mask
+	for x.buckets[gap].slot != slot+1 {
+		gap = (gap + 1) & mask
+	}
+	for i := (gap + 1) & mask; x.buckets[i].slot != 0; i = (i + 1) & mask {
+		if b := x.buckets[i]; (i-b.hash)&mask >= (i-gap)&mask {
+			x.buckets[gap], gap = b, i
+		}
+	}
+	x.buckets[gap] = bucket{}
+	x.count--
+}

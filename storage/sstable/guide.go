@@ -1,0 +1,38 @@
+package sstable
+
+import "math/bits"
+
+// guide narrows a search among ascending token prefixes. Hashes are spread evenly, so their high bits tell where to look.
+// In a large summary that takes two cache misses, and a binary search six.
+type guide struct {
+	lowest uint64
+	shift  int
+	// starts[b] is the number of prefixes in buckets before b. The last two are that of all prefixes.
+	starts []uint32
+}
+
+// About perBucket prefixes share a bucket.
+const perBucket = 4
+
+func newGuide(prefixes []uint64) guide {
+	if len(prefixes) == 0 {
+		return guide{starts: make([]uint32, 2)}
+	}
+	g := guide{lowest: prefixes[0]}
+	span := prefixes[len(prefixes)-1] - g.lowest
+	g.shift = max(bits.Len64(span)-bits.Len(uint(len(prefixes)/perBucket)), 0)
+	g.starts = make([]uint32, span>>g.shift+3)
+	for _, p := range prefixes {
+		g.starts[(p-g.lowest)>>g.shift+1]++
+	}
+	for b := 1; b < len(g.starts); b++ {
+		g.starts[b] += g.starts[b-1]
+	}
+	return g
+}
+
+// around returns i and j such that the prefixes before i are lower than p, and those from j on are higher.
+func (g *guide) around(p uint64) (i, j int) {
+	b := min((max(p, g.lowest)-g.lowest)>>g.shift, uint64(len(g.starts)-2))
+	return int(g.starts[b]), int(g.starts[b+1])
+}
