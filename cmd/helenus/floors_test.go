@@ -49,7 +49,7 @@ var floors = map[string]string{
 	"storage/sampler":      "cql/schema",
 	"storage/disks":        "storage/sstable storage/vfs",
 	"storage/cdc":          "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
-	"storage/cache":        "",
+	"storage/cache":        "storage/prefetch",
 	"storage/sstable":      "cql/guardrail cql/schema cql/token cql/types storage/cache storage/prefetch storage/row storage/vfs",
 	"storage/merge":        "cql/schema cql/token storage/row",
 	"storage/rowcache":     "cql/schema cql/token storage/row",

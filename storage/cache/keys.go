@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"slices"
 	"sync"
+
+	"github.com/helenusdb/helenus/storage/prefetch"
 )
 
 // Entry is the position of a key in an SSTable. The reader defines what the numbers mean.
@@ -141,6 +143,7 @@ func (c *Cache) Key(file uint64, h1, h2 int64) (Entry, bool) {
 	s.mu.Lock()
 	if len(s.sets) > 0 {
 		k := s.set(h)
+		prefetch.At(k)
 		if i := k.find(tag, check); i >= 0 {
 			e := k.keys[i].entry()
 			k.used |= 1 << i

@@ -8,8 +8,8 @@ import "unsafe"
 
 const lineSize = 64
 
-// At asks for the cache line at which *p begins.
-func At[T any](p *T) { lines(unsafe.Pointer(p), 1) }
+// At asks for the memory of *p.
+func At[T any](p *T) { All(unsafe.Slice(p, 1)) }
 
 // All asks for the memory of a short slice.
 func All[T any](s []T) {

@@ -107,19 +107,7 @@ type Compare func(ref uint32) int
 
 // search returns the index of the first entry that is not below the search key, and whether it is equal.
 func search(entries []Entry, prefix uint64, cmp Compare) (int, bool) {
-	if len(entries) == 0 {
-		return 0, false
-	}
-	// The search by prefix has no branch, because the processor would guess half of them wrong.
-	lo := 0
-	for n := len(entries); n > 1; n -= n / 2 {
-		_, below := bits.Sub64(entries[lo+n/2-1].Prefix, prefix, 0)
-		lo += n / 2 & -int(below)
-	}
-	hi := len(entries)
-	if lo+1 < hi && entries[lo+1].Prefix > prefix {
-		hi = lo + 1
-	}
+	lo, hi := 0, len(entries)
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
 		e := &entries[mid]

@@ -190,11 +190,9 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	}
 	w := &f.iw
 	w.open(x.pages, 1)
-	page, err := w.bytes(pos, 1)
-	if err != nil {
+	if err := w.prefetch(pos, min(end-pos, indexPage)); err != nil {
 		return cache.Entry{}, false, err
 	}
-	prefetch.All(page[:min(int64(len(page)), end-pos, indexPage)])
 	for sample := true; pos < end; sample = false {
 		if !sample {
 			if pos = passEntries(w, pos, end, k.key); pos >= end {

@@ -131,7 +131,7 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 	e, known := r.cache.Key(r.id, k.h1, k.h2)
 	if known {
 		// The cached position may belong to another key with the same hash, so compare the key there.
-		known = f.p.open(v, &f.w, &f.d, e.Position, &k.tok) == nil && bytes.Equal(f.p.Key, key)
+		known = f.open(v, e.Position) == nil && bytes.Equal(f.p.Key, key)
 	}
 	if !known {
 		var ok bool
@@ -139,7 +139,7 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		if e, ok, err = r.index.find(f, k); err != nil || !ok {
 			return nil, err
 		}
-		if err := f.p.open(v, &f.w, &f.d, e.Position, &k.tok); err != nil {
+		if err := f.open(v, e.Position); err != nil {
 			return nil, err
 		}
 		if !bytes.Equal(f.p.Key, key) {
@@ -176,6 +176,17 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 	f.s.start(v, &f.p, blocks, slices, reversed)
 	f.p.slices = &f.s
 	return &f.p, nil
+}
+
+// firstRows is about the size of a small partition.
+const firstRows = 192
+
+// open reads the head of the partition at pos.
+func (f *Finder) open(v *Projection, pos int64) error {
+	if err := f.w.prefetch(pos, firstRows); err != nil {
+		return err
+	}
+	return f.p.open(v, &f.w, &f.d, pos, &f.k.tok)
 }
 
 // In an Entry, the Index notIndexed means that the partition has no block index.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -184,6 +185,13 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 	}
 	w.buf, w.base, w.mine = w.own, pos, true
 	return w.own, nil
+}
+
+// prefetch moves to pos, and asks the processor for up to n bytes from there.
+func (w *window) prefetch(pos, n int64) error {
+	b, err := w.bytes(pos, 1)
+	prefetch.All(b[:min(int64(len(b)), n)])
+	return err
 }
 
 // move returns at least the bytes from pos to end.
