@@ -1,17 +1,20 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 )
 
-// runCores confines a node and its load to the same 1, 2, 4 and more cores. With the most cores it also prints which
-// locks goroutines wait for.
+// runCores confines a node and its load to the same 1, 2, 4 and more cores. It prints what atomic operations cost, and
+// with the most cores which locks goroutines wait for.
 func runCores(bin, dir string) error {
 	fmt.Println("cores  workload     op/s  CPU us/op  of one core")
 	var first *target
@@ -48,14 +51,47 @@ func (t *target) onCores(n int, first *target, bin, dir string) error {
 		f := t.median(w)
 		fmt.Printf("%5d  %-8s  %7.0f  %9.1f  %10.2fx\n", n, w, f.PerSecond, f.CPU, f.PerSecond/first.median(w).PerSecond)
 	}
+	mixed := func() (figures, error) { return t.load(bin, dir, "mixed", *seconds, flags...) }
+	atomics, err := t.profiled("", dir, atomicOf, mixed)
+	if err != nil {
+		return err
+	}
+	printAtomics(atomics.on)
 	if 2*n <= runtime.NumCPU() {
 		return nil
 	}
-	locks := exec.Command("go", "tool", "pprof", "-top", "-nodecount=8", "-show=helenus", fmt.Sprintf("http://%s/debug/pprof/mutex?seconds=%d", t.admin, *seconds))
-	locks.Env, locks.Stdout = append(os.Environ(), "PPROF_TMPDIR="+filepath.Join(dir, "pprof")), os.Stdout
+	locks := pprof(t.admin, "mutex", dir, "-top", "-nodecount=8", "-show=helenus")
+	locks.Stdout = os.Stdout
 	if err := locks.Start(); err != nil {
 		return err
 	}
-	_, err := t.load(bin, dir, "mixed", *seconds+1, flags...)
+	_, err = mixed()
 	return errors.Join(err, locks.Wait())
+}
+
+// atomicOf returns the function that a stack does an atomic operation or takes a lock for, or "". Those that get
+// slower with more cores wait for a cache line.
+func atomicOf(stack []string) string {
+	if !strings.HasPrefix(stack[0], "sync") && !strings.HasPrefix(stack[0], "internal/sync.") {
+		return ""
+	}
+	for _, function := range stack {
+		if name, ok := strings.CutPrefix(function, module); ok {
+			return name
+		}
+	}
+	return ""
+}
+
+// printAtomics prints the sum and the dearest functions.
+func printAtomics(on map[string]float64) {
+	delete(on, "")
+	names := slices.SortedFunc(maps.Keys(on), func(a, b string) int { return cmp.Compare(on[b], on[a]) })
+	sum := 0.0
+	for i, name := range names {
+		if sum += on[name]; i < 6 {
+			fmt.Printf("%14.0f ns/op  %s\n", on[name]*1e3, name)
+		}
+	}
+	fmt.Printf("%14.0f ns/op  in all atomic operations and locks of mixed\n", sum*1e3)
 }

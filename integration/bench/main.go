@@ -164,6 +164,15 @@ func run(bin string) error {
 		}
 	}
 	print(targets)
+	var columns []spending
+	for _, w := range workloads {
+		c, err := helenus.profiled(w, dir, partOf, func() (figures, error) { return helenus.measure(bin, dir, w, *seconds) })
+		if err != nil {
+			return err
+		}
+		columns = append(columns, c)
+	}
+	printSpending(columns)
 	return write(targets)
 }
 
