@@ -40,6 +40,6 @@ func Listen(t testing.TB) net.Listener {
 func Number(t testing.TB) string {
 	t.Helper()
 	l := Listen(t)
-	defer l.Close()
+	defer func() { _ = l.Close() }()
 	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 }

@@ -29,7 +29,7 @@ func awaitPoll() {
 		return
 	}
 	f := os.NewFile(uintptr(fd), "eventfd")
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	raw, err := f.SyscallConn()
 	if err != nil {
 		return
