@@ -60,7 +60,7 @@ func (t *target) onCores(n int, first *target, bin, dir string) error {
 	if 2*n <= runtime.NumCPU() {
 		return nil
 	}
-	locks := pprof(t.admin, "mutex", dir, "-top", "-nodecount=8", "-show=helenus")
+	locks := pprof(t.admin, "mutex", dir, "-top", "-nodecount=8", "-show="+module)
 	locks.Stdout = os.Stdout
 	if err := locks.Start(); err != nil {
 		return err

@@ -10,7 +10,7 @@
 // -scans, -sizes, -burst and -cores select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
-// median of the rounds.
+// median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
 package main
 
 import (
