@@ -180,18 +180,18 @@ type Commit = commitlog.Commit
 // Engine stores the tables of one node. All methods are safe for concurrent use, except Replay and Close.
 type Engine struct {
 	opts     Options
-	dir      string         // "" in memory
-	logDir   string         // folder of the commit log
-	lock     io.Closer      // lock on the folder; nil in memory
-	log      *commitlog.Log // nil in memory
-	manifest *manifest      // nil in memory
-	cache    *cache.Cache   // nil in memory
-	waits    sstable.DiskWaits
-	rows     *rowCache        // nil for none
-	ended    time.Time        // last write of the manifest before this start
-	ready    atomic.Bool      // Replay has finished
-	taking   atomic.Bool      // writes are accepted: from the end of Replay until Drain
-	locks    [1024]sync.Mutex // partition locks, by hash (LockPartition)
+	dir      string             // "" in memory
+	logDir   string             // folder of the commit log
+	lock     io.Closer          // lock on the folder; nil in memory
+	log      *commitlog.Log     // nil in memory
+	manifest *manifest          // nil in memory
+	cache    *cache.Cache       // nil in memory
+	waits    *sstable.DiskWaits // nil in memory
+	rows     *rowCache          // nil for none
+	ended    time.Time          // last write of the manifest before this start
+	ready    atomic.Bool        // Replay has finished
+	taking   atomic.Bool        // writes are accepted: from the end of Replay until Drain
+	locks    [1024]sync.Mutex   // partition locks, by hash (LockPartition)
 	// bases are the partition locks of writes to tables with materialized views. They are separate from locks, which
 	// the caller may already hold.
 	bases  [256]sync.Mutex
@@ -300,7 +300,7 @@ func (e *Engine) open(dir string) error {
 	if e.manifest, err = openManifest(fs, name, e.opts.Folder); err != nil {
 		return err
 	}
-	e.cache = cache.New(e.opts.CacheSize)
+	e.cache, e.waits = cache.New(e.opts.CacheSize), sstable.NewDiskWaits()
 	if e.opts.RowCacheSize > 0 {
 		e.rows = &rowCache{Cache: cache.NewPages(e.opts.RowCacheSize)}
 	}

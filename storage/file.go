@@ -38,7 +38,7 @@ type File struct {
 // openTable opens an SSTable with one reference.
 func (e *Engine) openTable(st *store, d sstable.Descriptor, l liveTable) (*File, error) {
 	fsys, dir := e.opts.FS, st.dir
-	r, err := sstable.Open(fsys, dir, d, sstable.OpenOptions{Cache: e.cache, Waits: &e.waits, Table: st.table.Load(), Damaged: e.opts.Damaged})
+	r, err := sstable.Open(fsys, dir, d, sstable.OpenOptions{Cache: e.cache, Waits: e.waits, Table: st.table.Load(), Damaged: e.opts.Damaged})
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: %w", err, ErrCorrupt)
 	}

@@ -47,7 +47,7 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 }
 
 // Cold reports whether reads are likely to wait for the disk.
-func (e *Engine) Cold() bool { return e.waits.Cold() }
+func (e *Engine) Cold() bool { return e.waits != nil && e.waits.Cold() }
 
 // readStore reads without filters and indexes.
 func (e *Engine) readStore(ctx context.Context, r *request.Read, st *store) row.Iterator {

@@ -16,18 +16,26 @@ const (
 	coldScore  = 8 * slowWeight
 	// coldTime is how long the files count as cold after the last slow load.
 	coldTime = time.Second
+	// mostLoads bounds the loads in progress. Each takes a thread while it waits, and Go ends a process with 10,000.
+	mostLoads = 256
 )
 
-// DiskWaits tells whether reads have to wait for the disk. The zero value is ready. It is safe for concurrent
-// use; an update that gets lost does no harm.
+// DiskWaits tells whether reads have to wait for the disk, and bounds how many do. It is safe for concurrent use; an
+// update of the score that gets lost does no harm.
 type DiskWaits struct {
 	score atomic.Int32
 	until atomic.Pointer[time.Time]
+	loads chan struct{} // an element for each in progress
 }
 
-// read is readFull with a look at the clock. A nil DiskWaits only reads.
+// NewDiskWaits returns one for the tables of a node.
+func NewDiskWaits() *DiskWaits { return &DiskWaits{loads: make(chan struct{}, mostLoads)} }
+
+// read is readFull in its turn, with a look at the clock. A nil DiskWaits only reads.
 func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
+		d.loads <- struct{}{}
+		defer func() { <-d.loads }()
 		defer d.note(time.Now())
 	}
 	return readFull(f, name, p, off)
