@@ -101,6 +101,8 @@ func (r *day) trouble(n *node) {
 	}
 	switch random.IntN(3) {
 	case 0:
+		n.end()
+		synctest.Wait() // its repair ends
 		n.crash()
 		for x, by := range r.busy {
 			if by == n {
@@ -178,6 +180,7 @@ func (r *day) keep(n *node) {
 				}
 				ended = true
 			}()
+			synctest.Wait() // the world is for one goroutine at a time
 			var look func()
 			look = func() { // report to the scheduler from a timer callback
 				if !ended {

@@ -25,10 +25,8 @@ func TestHush(t *testing.T) {
 		t.Fatalf("stream %d, %v: an answer arrives although answers are suppressed", e.Stream, err)
 	}
 	s.Hush(false)
-	for want := range int16(2) {
-		if e := c.read(); e.Stream != want+1 {
-			t.Errorf("an answer of stream %d, want %d", e.Stream, want+1)
-		}
+	if a, b := c.read().Stream, c.read().Stream; min(a, b) != 1 || max(a, b) != 2 { // two goroutines answer, in any order
+		t.Errorf("answers of streams %d and %d, want 1 and 2", a, b)
 	}
 	s.Hush(true)
 	c.query(3, strings.Repeat("much", hushBytes))

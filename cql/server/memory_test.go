@@ -150,13 +150,13 @@ func (h *inTurn) Serve(r *Request) {
 // TestHold checks that answers under construction count as used memory, and fail if there is not enough.
 func TestHold(t *testing.T) {
 	h := &holder{step: 100 << 10, steps: 20}
+	h.barrier.Add(4) // 4 answers of 2 MiB, of which at least one does not fit
 	s, addr := start(t, Options{Handler: h, Limits: Limits{MaxBytes: 4 << 20}})
 	c := connect(t, addr, cql.V4, wire.NoCompression)
 	c.query(1, "x")
 	if e := c.read(); e.Opcode != wire.OpResult {
 		t.Fatal(e.Opcode)
 	}
-	h.barrier.Add(4) // 4 answers of 2 MiB, of which at least one does not fit
 	for i := range 4 {
 		d := connect(t, addr, cql.V4, wire.NoCompression)
 		d.query(int16(i), "wait")
