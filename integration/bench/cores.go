@@ -75,12 +75,7 @@ func atomicOf(stack []string) string {
 	if !strings.HasPrefix(stack[0], "sync") && !strings.HasPrefix(stack[0], "internal/sync.") {
 		return ""
 	}
-	for _, function := range stack {
-		if name, ok := strings.CutPrefix(function, module); ok {
-			return name
-		}
-	}
-	return ""
+	return innermost(stack)
 }
 
 // printAtomics prints the sum and the dearest functions.

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -66,12 +65,12 @@ func shares(t *target, r *start.Ring, bin, dir string) error {
 func messageShare(samples []sample) float64 {
 	var messages, all time.Duration
 	for _, s := range samples {
-		i := slices.IndexFunc(s.stack, func(function string) bool { return strings.HasPrefix(function, module) })
-		if i < 0 {
+		function := innermost(s.stack)
+		if function == "" {
 			continue
 		}
 		all += s.took
-		if strings.HasPrefix(s.stack[i], module+"cluster/messaging.") {
+		if strings.HasPrefix(function, "cluster/messaging.") {
 			messages += s.took
 		}
 	}

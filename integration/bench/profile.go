@@ -22,6 +22,16 @@ type sample struct {
 	stack []string
 }
 
+// innermost returns the innermost function of this repository in a stack, without the module, or "".
+func innermost(stack []string) string {
+	for _, function := range stack {
+		if name, ok := strings.CutPrefix(function, module); ok {
+			return name
+		}
+	}
+	return ""
+}
+
 // pprof returns a command that fetches a profile from a node and prints it.
 func pprof(admin, kind, dir string, flags ...string) *exec.Cmd {
 	url := fmt.Sprintf("http://%s/debug/pprof/%s?seconds=%d", admin, kind, *seconds)

@@ -312,7 +312,7 @@ func TestWants(t *testing.T) {
 	if _, taken := read(0, 10*fit); taken < fit || taken > 3*fit {
 		t.Errorf("a cache for %d pages took %d", fit, taken)
 	}
-	for range 4 << admitBits {
+	for range 128 {
 		read(20*fit, 20*fit+fit*7/10)
 	}
 	if missed, _ := read(20*fit, 20*fit+fit*7/10); missed > fit/10 {
