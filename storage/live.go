@@ -35,12 +35,14 @@ func (e *Engine) Live(table schema.UUID) (*Live, error) {
 // Release releases the SSTables. Call it once.
 func (l *Live) Release() { l.v.release() }
 
-// Tables returns the schemas of all tables in the engine, in no order.
+// Tables returns the tables of the schema, in no order. It leaves out those whose files only wait for their table.
 func (e *Engine) Tables() []*schema.Table {
 	stores := *e.stores.Load()
 	out := make([]*schema.Table, 0, len(stores))
 	for _, st := range stores {
-		out = append(out, st.table.Load())
+		if !st.unlisted.Load() {
+			out = append(out, st.table.Load())
+		}
 	}
 	return out
 }

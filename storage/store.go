@@ -24,6 +24,7 @@ type store struct {
 	// publishing is held while the set of SSTables changes, first in the manifest and then in state.
 	publishing sync.Mutex
 	gone       atomic.Bool // the table was dropped
+	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
 	// queued says that the store is in the flush queue. Guarded by the queue's lock.
 	queued bool
 	// flushFailure is set while flushes fail.
@@ -127,6 +128,7 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		case st.table.Load() != t:
 			changed[st] = t
 		}
+		st.unlisted.Store(false)
 		next[id] = st
 	}
 	for id, st := range old {
@@ -135,6 +137,7 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		case e.isDropped(id, s):
 			dropped = append(dropped, st)
 		default:
+			st.unlisted.Store(true)
 			next[id] = st
 		}
 	}

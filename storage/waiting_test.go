@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"path"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -89,6 +90,9 @@ func TestSchemaStepsBack(t *testing.T) {
 		e.SetGeneration(uint64(generation))
 		e.SetSchema(schemaAt(epoch, other))
 		e.SetSchema(schemaAt(10, other))
+		if slices.Contains(e.Tables(), table) { // moves would ask other nodes for it
+			t.Errorf("generation %d: the engine lists a table that the schema lacks", generation)
+		}
 		e.SetSchema(schemaAt(11, other, table))
 		if got := values(t, e, table); got != "1/1=7 1/2=7" {
 			t.Errorf("generation %d: rows %q", generation, got)
