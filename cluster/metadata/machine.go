@@ -126,6 +126,7 @@ type Machine struct {
 	founded      bool    // this run began the cluster
 	telling      bool    // this node's addresses are proposed
 	relearning   bool
+	reunion      *reunion // nil unless all nodes were restored during this run
 	halted       error
 }
 

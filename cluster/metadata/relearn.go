@@ -25,17 +25,26 @@ const relearnAgain = 300 * time.Millisecond
 
 // position says how far a node's log is. It is the answer to messaging.LogFetch.
 type position struct {
-	ID         uint64 `json:"id"` // in Raft
-	Generation uint64 `json:"generation"`
-	Term       uint64 `json:"term"`
-	LastTerm   uint64 `json:"last_term"`
-	Last       uint64 `json:"last"`
-	Applied    uint64 `json:"applied"`
-	Epoch      uint64 `json:"epoch"`
+	ID         uint64   `json:"id"` // in Raft
+	Generation uint64   `json:"generation"`
+	Term       uint64   `json:"term"`
+	LastTerm   uint64   `json:"last_term"`
+	Last       uint64   `json:"last"`
+	Applied    uint64   `json:"applied"`
+	Epoch      uint64   `json:"epoch"`
+	Began      int64    `json:"began,omitempty"` // see life
+	Reunion    *reunion `json:"reunion,omitempty"`
 	// Log is a raftpb.Message with the state and the entries after it. It is sent if the request has a body.
 	Log []byte `json:"log,omitempty"`
 
 	at netip.AddrPort
+}
+
+// reunion lists the runs that had no log when a generation was begun, by their ids in Raft. Such a run cannot have
+// forgotten anything of that generation.
+type reunion struct {
+	Generation uint64           `json:"generation"`
+	Began      map[uint64]int64 `json:"began"`
 }
 
 func (p *position) compare(q *position) int {
@@ -44,6 +53,7 @@ func (p *position) compare(q *position) int {
 
 func (m *Machine) position() *position {
 	p := &position{ID: m.id, Generation: m.state.Generation, Term: m.disk.hard.GetTerm(), Last: m.disk.last(), Applied: m.applied, Epoch: m.state.Epoch}
+	p.Began, p.Reunion = m.life.began, m.reunion
 	p.LastTerm, _ = m.disk.storage.Term(p.Last) // the last entry is never compacted
 	return p
 }
@@ -168,6 +178,8 @@ func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	unheard := slices.Concat(m.unheard(m.members.GetVoters(), heard), m.unheard(m.members.GetVotersOutgoing(), heard))
 	if m.members == nil && hasBest {
 		unheard = m.reunite(heard)
+	} else if r := m.reunion; r != nil && r.Generation == m.state.Generation && r.Began[m.id] == m.life.began {
+		unheard = nil
 	}
 	if !hasBest || len(unheard) > 0 || m.members == nil {
 		if round%complainEvery == 0 {
@@ -222,6 +234,10 @@ func (m *Machine) reunite(heard []*position) (silent []netip.AddrPort) {
 		none, all := func(uint64) bool { return false }, func(uint64) bool { return true }
 		snapshot.Metadata.ConfState.Voters = wantedVoters(staying, m.id, none, none, all)
 		err = m.rebase(&raftpb.Message{Snapshot: snapshot}, snapshot.GetMetadata().GetTerm())
+		m.reunion = &reunion{m.state.Generation, map[uint64]int64{}}
+		for _, p := range heard {
+			m.reunion.Began[p.ID] = p.Began
+		}
 	}
 	if err != nil {
 		m.fail(err)
@@ -266,6 +282,7 @@ func (m *Machine) adopt(p *position) bool {
 	if err := m.rebase(log, term); err != nil {
 		m.fail(err)
 	}
+	m.reunion = cmp.Or(p.Reunion, m.reunion)
 	return m.broken == nil
 }
 

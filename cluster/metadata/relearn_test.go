@@ -157,39 +157,59 @@ func TestCopyOfAMomentAgo(t *testing.T) {
 	r.await("it has caught up", 5*time.Second, func() bool { return r.allHave("k") && r.nodes[i].machine.Lost() })
 }
 
-// TestAllCopiesAreOlder puts back copies that were taken one after the other, as whole folders or as states without a
-// log. The cluster must go on from the newest.
-func TestAllCopiesAreOlder(t *testing.T) {
-	for _, stateOnly := range []bool{false, true} {
-		r := formed(t, 4, 3)
-		var copies []*vfs.Mem
-		for i, n := range r.nodes {
-			r.create(n, fmt.Sprint("k", i))
-			r.world.Run(2 * beatEvery)
-			copies = append(copies, n.host.FS().KillClone())
-			if stateOnly {
-				state, _ := n.machine.State().encode()
-				d, err := openDisk(copies[i], "metadata.log", nil, nil)
-				if err != nil || d.forget(state) != nil || copies[i].Remove(LifeName) != nil {
-					t.Fatal(err)
-				}
-			}
-		}
-		for _, n := range r.nodes {
-			n.host.Crash()
-		}
-		for i := range r.nodes {
-			r.nodes[i].host.Mount(copies[i])
-			r.nodes[i].host.Restart()
-			o := r.options(i)
-			o.FS = copies[i]
-			m, err := New(r.nodes[i].host, o) // without Applied: a new generation repeats an epoch
-			if err != nil {
+// allPutBack starts three nodes from copies that were taken one after the other, as whole folders or as states without
+// a log.
+func allPutBack(t *testing.T, stateOnly bool) *testRing {
+	r := formed(t, 4, 3)
+	var copies []*vfs.Mem
+	for i, n := range r.nodes {
+		r.create(n, fmt.Sprint("k", i))
+		r.world.Run(2 * beatEvery)
+		copies = append(copies, n.host.FS().KillClone())
+		if stateOnly {
+			state, _ := n.machine.State().encode()
+			d, err := openDisk(copies[i], "metadata.log", nil, nil)
+			if err != nil || d.forget(state) != nil || copies[i].Remove(LifeName) != nil {
 				t.Fatal(err)
 			}
-			r.nodes[i].machine = m
-			m.Join(func(error) {})
 		}
+	}
+	for _, n := range r.nodes {
+		n.host.Crash()
+	}
+	for i := range r.nodes {
+		r.nodes[i].host.Mount(copies[i])
+		r.nodes[i].host.Restart()
+		o := r.options(i)
+		o.FS = copies[i]
+		m, err := New(r.nodes[i].host, o) // without Applied: a new generation repeats an epoch
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.nodes[i].machine = m
+		m.Join(func(error) {})
+	}
+	return r
+}
+
+// TestLossAfterRestoreOfAll loses a node in the moment in which another has begun the log anew.
+func TestLossAfterRestoreOfAll(t *testing.T) {
+	r := allPutBack(t, true)
+	for r.nodes[2].machine.members == nil {
+		r.world.Run(100 * time.Microsecond)
+	}
+	if r.nodes[1].machine.members != nil {
+		t.Fatal("the moment is over")
+	}
+	r.nodes[0].host.Crash()
+	r.await("the other votes", 20*time.Second, func() bool { return !r.nodes[1].machine.silent() })
+	r.create(r.nodes[1], "after")
+}
+
+// TestAllCopiesAreOlder checks that the cluster goes on from the newest copy.
+func TestAllCopiesAreOlder(t *testing.T) {
+	for _, stateOnly := range []bool{false, true} {
+		r := allPutBack(t, stateOnly)
 		r.await("all have a log", 20*time.Second, func() bool {
 			return !slices.ContainsFunc(r.nodes, func(n *node) bool { return n.machine.members == nil })
 		})
