@@ -15,7 +15,7 @@ import (
 
 const (
 	joinTimeout = 10 * time.Second
-	// patientRounds is the number of rounds after which a silent node is assumed to hold data.
+	// patientRounds is the number of rounds after which a silent node is assumed to hold data, and to be where the log says.
 	patientRounds = 10
 )
 
@@ -145,6 +145,8 @@ func (m *Machine) replace(s *search, c *census) {
 	named := m.named(c)
 	dead := slices.IndexFunc(named, func(id schema.UUID) bool { return c.live[id] == nil })
 	switch {
+	case len(named) == 0 && len(c.live) < len(c.Nodes) && s.rounds < patientRounds: // the log may lag behind a dead node's last move
+		m.again(s)
 	case len(named) == 0:
 		s.done(refuse("Cannot replace_address /%v because it doesn't exist in gossip", m.opts.Replace.Addr()))
 	case dead < 0:

@@ -75,6 +75,33 @@ func TestReplaceDisplaced(t *testing.T) {
 	}
 }
 
+// TestReplaceJustMoved replaces a node that died right after a move. The seed hears of its last address a moment after
+// the new node has asked.
+func TestReplaceJustMoved(t *testing.T) {
+	r := formed(t, 2, 5)
+	dead := r.nodes[3].machine.HostID()
+	for _, n := range r.nodes[1:] {
+		r.world.Cut(n.host, r.nodes[0].host)
+	}
+	r.nodes[3].host.Crash()
+	r.nodes[3].host.Move(addr(9))
+	r.restart(3)
+	r.await("the log has the address", 20*time.Second, func() bool { return r.nodes[1].machine.State().Node(dead).Internode == addr(9) })
+	r.nodes[3].host.Crash()
+	fresh := &node{ring: r, host: r.world.AddHost(addr(8))}
+	o := r.options(3)
+	o.Self.Node.Internode, o.Self.Node.Native, o.Seeds, o.Replace = addr(8), addr(8), []netip.AddrPort{addr(0)}, addr(9)
+	fresh.start(o)
+	r.world.After(time.Second, r.world.Heal)
+	r.await("the start ends", 30*time.Second, func() bool { return fresh.joined || fresh.err != nil })
+	if fresh.err != nil || !fresh.machine.State().IsLost(dead) {
+		t.Fatal(fresh.err)
+	}
+	if n := r.wipe(4, func(o *Options) { o.Replace = addr(7) }); n.err == nil {
+		t.Error("an address that no node had was replaced")
+	}
+}
+
 // TestRival lets a seed with an empty folder begin a cluster while all members are down. It must stop when they return,
 // and stay stopped.
 func TestRival(t *testing.T) {
