@@ -58,6 +58,8 @@ type lifeRecord struct {
 	// Relearn is set until it has the metadata log again.
 	Lost    bool `json:"lost,omitempty"`
 	Relearn bool `json:"relearn,omitempty"`
+	// Silent is when the node began to relearn. It lasts over restarts.
+	Silent int64 `json:"silent,omitempty"`
 	// Unwitnessed is set while the only voter decides although no member has answered it since a start. If its folder
 	// turns out to be an older copy, the log has forked.
 	Unwitnessed bool `json:"unwitnessed,omitempty"`
@@ -141,6 +143,16 @@ func (l *life) beat(now time.Time) error {
 func (l *life) lose(beat int64) error {
 	l.Gaps = slices.DeleteFunc(slices.Clone(l.Gaps), func(g span) bool { return g.has(beat) })
 	l.Lost, l.Relearn, l.Beat = true, true, max(l.Beat, beat, l.began)
+	l.Silent = l.Beat
+	return l.save()
+}
+
+// lackLog notes that the folder has no log, and may have had one.
+func (l *life) lackLog() error {
+	if l.Relearn && l.Silent != 0 {
+		return nil
+	}
+	l.Relearn, l.Silent = true, l.began
 	return l.save()
 }
 

@@ -180,7 +180,9 @@ func (m *Machine) load() error {
 		if m.state, err = decodeState(d.state, m.opts.Base); err != nil {
 			return err
 		}
-		m.life.Relearn = true // the node has no log, and may have had one
+		if err := m.life.lackLog(); err != nil {
+			return err
+		}
 	}
 	return m.startRaft()
 }

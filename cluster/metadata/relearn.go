@@ -32,7 +32,7 @@ type position struct {
 	Last       uint64   `json:"last"`
 	Applied    uint64   `json:"applied"`
 	Epoch      uint64   `json:"epoch"`
-	Began      int64    `json:"began,omitempty"` // see life
+	Silent     int64    `json:"silent,omitempty"` // see life
 	Reunion    *reunion `json:"reunion,omitempty"`
 	// Log is a raftpb.Message with the state and the entries after it. It is sent if the request has a body.
 	Log []byte `json:"log,omitempty"`
@@ -40,11 +40,11 @@ type position struct {
 	at netip.AddrPort
 }
 
-// reunion lists the runs that had no log when a generation was begun, by their ids in Raft. Such a run cannot have
-// forgotten anything of that generation.
+// reunion lists since when each node had been silent when a generation was begun, by its id in Raft. A node that has
+// been silent ever since cannot have forgotten anything of that generation.
 type reunion struct {
 	Generation uint64           `json:"generation"`
-	Began      map[uint64]int64 `json:"began"`
+	Silent     map[uint64]int64 `json:"silent"`
 }
 
 func (p *position) compare(q *position) int {
@@ -53,7 +53,7 @@ func (p *position) compare(q *position) int {
 
 func (m *Machine) position() *position {
 	p := &position{ID: m.id, Generation: m.state.Generation, Term: m.disk.hard.GetTerm(), Last: m.disk.last(), Applied: m.applied, Epoch: m.state.Epoch}
-	p.Began, p.Reunion = m.life.began, m.reunion
+	p.Silent, p.Reunion = m.life.Silent, m.reunion
 	p.LastTerm, _ = m.disk.storage.Term(p.Last) // the last entry is never compacted
 	return p
 }
@@ -178,7 +178,7 @@ func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	unheard := slices.Concat(m.unheard(m.members.GetVoters(), heard), m.unheard(m.members.GetVotersOutgoing(), heard))
 	if m.members == nil && hasBest {
 		unheard = m.reunite(heard)
-	} else if r := m.reunion; r != nil && r.Generation == m.state.Generation && r.Began[m.id] == m.life.began {
+	} else if r := m.reunion; r != nil && r.Generation == m.state.Generation && r.Silent[m.id] == m.life.Silent && m.life.Silent != 0 {
 		unheard = nil
 	}
 	if !hasBest || len(unheard) > 0 || m.members == nil {
@@ -203,7 +203,7 @@ func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 		m.fail(err)
 		return
 	}
-	m.life.Relearn, m.life.Unwitnessed, m.relearning = false, false, false
+	m.life.Relearn, m.life.Silent, m.life.Unwitnessed, m.relearning = false, 0, false, false
 	if err := m.life.save(); err != nil {
 		m.fail(err)
 	}
@@ -236,7 +236,7 @@ func (m *Machine) reunite(heard []*position) (silent []netip.AddrPort) {
 		err = m.rebase(&raftpb.Message{Snapshot: snapshot}, snapshot.GetMetadata().GetTerm())
 		m.reunion = &reunion{m.state.Generation, map[uint64]int64{}}
 		for _, p := range heard {
-			m.reunion.Began[p.ID] = p.Began
+			m.reunion.Silent[p.ID] = p.Silent
 		}
 	}
 	if err != nil {

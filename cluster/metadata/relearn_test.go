@@ -192,18 +192,23 @@ func allPutBack(t *testing.T, stateOnly bool) *testRing {
 	return r
 }
 
-// TestLossAfterRestoreOfAll loses a node in the moment in which another has begun the log anew.
+// TestLossAfterRestoreOfAll loses a node in the moment in which another has begun the log anew. The third may restart.
 func TestLossAfterRestoreOfAll(t *testing.T) {
-	r := allPutBack(t, true)
-	for r.nodes[2].machine.members == nil {
-		r.world.Run(100 * time.Microsecond)
+	for _, restarts := range []bool{false, true} {
+		r := allPutBack(t, true)
+		for r.nodes[2].machine.members == nil {
+			r.world.Run(100 * time.Microsecond)
+		}
+		if r.nodes[1].machine.members != nil {
+			t.Fatal("the moment is over")
+		}
+		if r.nodes[0].host.Crash(); restarts {
+			clear(r.states) // a new generation repeats an epoch
+			r.restart(1)
+		}
+		r.await("the other votes", 20*time.Second, func() bool { return !r.nodes[1].machine.silent() })
+		r.create(r.nodes[1], "after")
 	}
-	if r.nodes[1].machine.members != nil {
-		t.Fatal("the moment is over")
-	}
-	r.nodes[0].host.Crash()
-	r.await("the other votes", 20*time.Second, func() bool { return !r.nodes[1].machine.silent() })
-	r.create(r.nodes[1], "after")
 }
 
 // TestAllCopiesAreOlder checks that the cluster goes on from the newest copy.
