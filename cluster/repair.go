@@ -102,6 +102,14 @@ func (rs *repairService) Repair(o admin.RepairOptions, tables []*schema.Table) (
 	return run.id, nil
 }
 
+// repairTable repairs all of a table that this node has, and returns when that is done.
+func (rs *repairService) repairTable(t *schema.Table) error {
+	run := rs.repairs.add(false)
+	defer rs.repairs.remove(run)
+	o := &admin.RepairOptions{Names: admin.Names{Keyspace: t.Keyspace}, JobThreads: 1, Full: true, IgnoreUnreplicated: true}
+	return rs.repairKeyspace(run, o, t.Keyspace, []*schema.Table{t})
+}
+
 func (r *repairs) add(scheduled bool) *repairRun {
 	r.mu.Lock()
 	defer r.mu.Unlock()

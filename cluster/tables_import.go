@@ -66,7 +66,16 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 }
 
 func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) error {
-	return errors.Join(ops.dropForeign(ctx, t), ops.views.refillViews(ctx, t))
+	err := errors.Join(ops.dropForeign(ctx, t), ops.views.refillViews(ctx, t))
+	if err != nil || len(t.Views) == 0 || !ops.HasPeers() {
+		return err
+	}
+	// A view has the rows of all replicas. Those of a stale one leave it only when that replica learns better.
+	if err := ops.repairs.repairTable(t); err != nil {
+		ops.opts.Log.Warn("The views of the imported table may show outdated rows until its next repair",
+			slog.String("table", t.Keyspace+"."+t.Name), slog.Any("reason", err))
+	}
+	return nil
 }
 
 // dropForeign removes imported rows of which this node is no replica. It would not hear of their deletion, and they would

@@ -27,6 +27,7 @@ type tableOps struct {
 	views   *viewBuilder
 	members *membership
 	refills *refillService
+	repairs *repairService
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

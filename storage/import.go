@@ -41,7 +41,8 @@ const importDir = "import"
 // ImportFolder imports the SSTables of a folder into a live table under new names and returns their number. It skips
 // tables that Cassandra's transaction logs in the folder mark as void. It checks all tables first: that they are
 // complete, use the cluster's partitioner, match the table's columns and, unless o.NoVerify is set, that every byte is
-// readable. After an error nothing was imported. Source: org.apache.cassandra.db.SSTableImporter.
+// readable. After an error nothing was imported, except that a table with views may have some of the rows.
+// Source: org.apache.cassandra.db.SSTableImporter.
 func (e *Engine) ImportFolder(ctx context.Context, table schema.UUID, dir string, o ImportOptions) (int, error) {
 	if e.dir == "" {
 		return 0, errNoFiles
@@ -134,6 +135,11 @@ func (e *Engine) take(ctx context.Context, st *store, dir string, found []sstabl
 			return 0, fmt.Errorf("%s: %w", path.Join(dir, d.String()), err)
 		}
 		list = append(list, w)
+	}
+	if t := st.table.Load(); len(t.Views) > 0 && e.Holds(t.ID) {
+		if err := (&rewriter{engine: e, table: t}).all(ctx, dir, list); err != nil {
+			return 0, fmt.Errorf("update the views: %w", err)
+		}
 	}
 	return len(list), e.takeExamined(ctx, st, dir, list, o.Copy)
 }

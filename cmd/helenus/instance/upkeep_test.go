@@ -258,3 +258,41 @@ func TestKeptWritesOfDroppedColumn(t *testing.T) {
 		t.Errorf("%d values are back", len(rows))
 	}
 }
+
+// TestViewAfterImport imports snapshots that differ: of two replicas, and of two times. The view must show only the
+// newest value.
+func TestViewAfterImport(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := startSite(t, 2, "materialized_views_enabled: true\nauto_repair: false", func(o *localring.Options) { o.Dir = dir })
+	c := s.login("")
+	s.run(c, replicated("2"), "CREATE TABLE ks.t (k int, c int, v text, PRIMARY KEY (k, c))",
+		"CREATE MATERIALIZED VIEW ks.by_v AS SELECT * FROM ks.t WHERE k IS NOT NULL AND c IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k, c)")
+	const insert = "INSERT INTO ks.t (k, c, v) VALUES "
+	writes := [][]string{
+		{insert + "(1, 1, 'old')", insert + "(1, 2, 'gone')", insert + "(1, 0, 'gone')", insert + "(2, 0, 'gone')"},
+		{insert + "(1, 1, 'new')", "DELETE FROM ks.t WHERE k = 1 AND c > 1", "DELETE FROM ks.t WHERE k = 1 AND c <= 0", "DELETE FROM ks.t WHERE k = 2"},
+	}
+	folders := map[string]string{}
+	for node, v := range []string{"old", "new"} {
+		for _, text := range writes[node] {
+			s.runAt(c, cql.All, text)
+		}
+		s.tool(node, "snapshot -t "+v+" ks")
+		found, _ := filepath.Glob(dir + "/*/ks/t-*/snapshots/" + v)
+		folders[v] = found[0]
+	}
+	type step struct {
+		node     int
+		snapshot string
+	}
+	for _, steps := range [][]step{{{0, "old"}, {1, "new"}}, {{1, "new"}, {0, "old"}}, {{0, "old"}, {1, "old"}, {0, "new"}, {1, "new"}}} {
+		s.run(c, "TRUNCATE ks.t")
+		for _, x := range steps {
+			s.tool(x.node, "import -p ks t "+folders[x.snapshot])
+		}
+		if rows := s.runAt(c, cql.All, "SELECT v FROM ks.by_v").Rows; len(rows) != 1 || string(rows[0][0]) != "new" {
+			t.Errorf("after %v the view has %q", steps, rows)
+		}
+	}
+}
