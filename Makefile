@@ -113,8 +113,8 @@ medusa: build ## cassandra-medusa backs up and restores a node and a ring of thr
 migrate: build ## four nodes of Cassandra, one of them stale, move into three of Helenus and back (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_LIVE=1 $(GO) test ./ring -run TestMigrateLive -count=1 -timeout 30m -v
 
-abuse: build ## a million malformed frames, half-sent headers and floods beside a good client
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_FRAMES=1000000 ABUSE_STRICT=1 $(GO) test ./abuse -run Campaign -count=1 -timeout 40m -v
+abuse: build ## a million malformed frames, half-sent headers, floods and endless functions beside a good client
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_FRAMES=1000000 ABUSE_SECONDS=15 ABUSE_STRICT=1 $(GO) test ./abuse -run 'Campaign|HarmfulFunctions' -count=1 -timeout 40m -v
 
 multiply: build ## 20,000 small statements that need much memory, from 32 clients, against a memory_limit of 256MiB
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_STATEMENTS=20000 ABUSE_STRICT=1 $(GO) test ./abuse -run Multiply -count=1 -timeout 40m -v

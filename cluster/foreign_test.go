@@ -66,7 +66,7 @@ func TestForeignSchema(t *testing.T) {
 		}
 		for _, d := range descs {
 			for statement := range strings.SplitSeq(d.Create, ";") {
-				statement = strings.TrimSpace(statement)
+				statement = strings.TrimSpace(strings.TrimSuffix(statement[max(0, strings.LastIndex(statement, "CREATE ")):], "*/"))
 				switch {
 				case statement == "" || strings.HasPrefix(statement, "CREATE KEYSPACE"):
 				case format == "da" && strings.Contains(statement, "golden.ttl_2046 "): // only this node had it

@@ -41,6 +41,11 @@ func (px *proxy) NewTrace(client, request string, parameters map[string]string) 
 	return px.tracer.Start(client, request, parameters)
 }
 
+// coordinatorOf returns the coordinator with the trace and the time-out of a request. first is the trace's next event.
+func (px *proxy) coordinatorOf(ctx context.Context, first string) *coordinator.Coordinator {
+	return tracing.Coordinator(ctx, px.coord.Within(cql.Remaining(ctx)), first)
+}
+
 // Read implements exec.Reader: the live rows of rd at level cl.
 func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	p, err := px.placement(rd.Table)
@@ -65,7 +70,7 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 	if rd.Tally == nil { // Split times the whole
 		t = px.times.time(k, rd.Table, !px.HasPeers())
 	}
-	it, err := tracing.Coordinator(ctx, px.coord, "").Read(ctx, p, rd, cl)
+	it, err := px.coordinatorOf(ctx, "").Read(ctx, p, rd, cl)
 	if err != nil {
 		t.end(err)
 		return nil, err
@@ -100,7 +105,7 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	}
 	t := px.times.time(writes, ms[0].Table, !px.HasPeers())
 	defer func() { t.end(err) }()
-	c := tracing.Coordinator(ctx, px.coord, "Determining replicas for mutation")
+	c := px.coordinatorOf(ctx, "Determining replicas for mutation")
 	if px.HasPeers() {
 		flying, err := c.Admit(ctx, ms, cl, kind)
 		if err != nil {
@@ -170,7 +175,7 @@ func (px *proxy) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consist
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		return c.Decide(row.LiveFilter(it, rd.Table, rd.Now), ballot)
 	}
-	return tracing.Coordinator(ctx, px.coord, "").CAS(ctx, w)
+	return px.coordinatorOf(ctx, "").CAS(ctx, w)
 }
 
 // Describe implements exec.Writer.

@@ -174,6 +174,9 @@ func (ss *schemaService) CreateMissing(ctx context.Context, c schema.Change) err
 		case *schema.PutFunction:
 			f := c.Function
 			e, exists = f.Event("CREATED"), s.Keyspaces[f.Keyspace].Function(f.Name, f.Args) != nil
+		case *schema.PutNote:
+			k := s.Keyspaces[c.Keyspace]
+			e, exists = c.Event(), k != nil && k.Notes[c.Of] != schema.Note{}
 		default:
 			err = admin.Argument("the change creates nothing")
 		}

@@ -29,17 +29,17 @@ type truncator struct{ *core }
 
 // Truncate implements exec.Writer. All nodes must be up, because one that missed it would bring the rows back. Source:
 // StorageProxy.truncateBlocking.
-func (tr *truncator) Truncate(_ context.Context, t *schema.Table) error {
-	before := tr.metadata()
-	if err := tr.truncateAll(t); err != nil || !tr.movedSince(before) {
+func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
+	before, timeout := tr.metadata(), tr.coord.Within(cql.Remaining(ctx)).Timeouts().Truncate
+	if err := tr.truncateAll(t, timeout); err != nil || !tr.movedSince(before) {
 		return err
 	}
 	// A node may have copied rows, after its own truncation, from one that had not truncated yet.
-	return tr.truncateAll(t)
+	return tr.truncateAll(t, timeout)
 }
 
 // truncateAll first has all nodes finish their writes and stop copying rows between replicas. Then all truncate.
-func (tr *truncator) truncateAll(t *schema.Table) error {
+func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	nodes := tr.nodes()
 	live := slices.DeleteFunc(slices.Clone(nodes), func(x *ring.Node) bool { return x.ID == tr.self.ID || !tr.alive(x) })
 	if len(live)+1 < len(nodes) {
@@ -48,7 +48,7 @@ func (tr *truncator) truncateAll(t *schema.Table) error {
 	all := func(v messaging.Verb, body []byte, here func() error) error {
 		failed := make(chan error, len(live))
 		for _, x := range live {
-			tr.net.Call(x.Internode, messaging.Message{Verb: v, To: x.ID, Body: body, Timeout: tr.coord.Timeouts().Truncate}, func(_ []byte, err error) {
+			tr.net.Call(x.Internode, messaging.Message{Verb: v, To: x.ID, Body: body, Timeout: timeout}, func(_ []byte, err error) {
 				if err != nil {
 					err = fmt.Errorf("/%v: %w", x.Internode, err)
 				}

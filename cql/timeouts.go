@@ -1,6 +1,9 @@
 package cql
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Timeouts says how long a node waits for replicas. Misc applies to everything without its own timeout. Zero fields
 // mean Cassandra's defaults.
@@ -21,4 +24,41 @@ func (t Timeouts) WithDefaults() Timeouts {
 	def(&t.Truncate, time.Minute)
 	def(&t.Misc, 10*time.Second)
 	return t
+}
+
+// timed is the context of a statement with USING TIMEOUT. It is not derived by package context, because a scan gives way
+// to others when it calls its parent's Err.
+type timed struct {
+	context.Context
+	end  time.Time
+	late error
+}
+
+type timedKey struct{}
+
+// WithDeadline returns a context whose Err is late after end. Waits for replicas end then too, whatever Timeouts say.
+func WithDeadline(ctx context.Context, end time.Time, late error) context.Context {
+	return &timed{ctx, end, late}
+}
+
+// Remaining returns the time, at least a nanosecond, until the end of WithDeadline; 0 if ctx has none.
+func Remaining(ctx context.Context) time.Duration {
+	if t, ok := ctx.Value(timedKey{}).(*timed); ok {
+		return max(time.Until(t.end), 1)
+	}
+	return 0
+}
+
+func (t *timed) Err() error {
+	if err := t.Context.Err(); err != nil || time.Now().Before(t.end) {
+		return err
+	}
+	return t.late
+}
+
+func (t *timed) Value(key any) any {
+	if key == (timedKey{}) {
+		return t
+	}
+	return t.Context.Value(key)
 }

@@ -34,7 +34,9 @@ func (b *builder) statement(s *statement, text string, toks []Token) ast.Stateme
 	case s.Use != nil:
 		return &ast.Use{Keyspace: s.Use.Name.Name}
 	case s.Truncate != nil:
-		return &ast.Truncate{Table: s.Truncate.Name}
+		return &ast.Truncate{Table: s.Truncate.Name, Timeout: s.Timeout.value()}
+	case s.Note != nil:
+		return b.note(s.Note)
 	case s.Describe != nil:
 		return b.describe(s.Describe)
 	case s.Create != nil:
@@ -60,7 +62,10 @@ func (b *builder) statement(s *statement, text string, toks []Token) ast.Stateme
 func (b *builder) selectStatement(s *selectStatement) *ast.Select {
 	out := &ast.Select{
 		JSON: s.Clause.json, Distinct: s.Clause.distinct, Items: s.Clause.items, Table: s.Table.Name,
-		AllowFiltering: s.Filtering,
+		AllowFiltering: s.Filtering, BypassCache: s.Bypass, Timeout: s.Timeout.value(),
+	}
+	if s.Hints != nil {
+		b.refuse(errIndexHints)
 	}
 	out.Where = s.Where.list
 	for _, g := range s.GroupBy {
@@ -121,9 +126,12 @@ func using(u *usingClause) (out ast.Using) {
 		return out
 	}
 	for _, p := range u.Parts {
-		if p.Timestamp != nil {
+		switch {
+		case p.Timestamp != nil:
 			out.Timestamp = p.Timestamp.Expr
-		} else {
+		case p.Timeout != nil:
+			out.Timeout = p.Timeout.Expr
+		default:
 			out.TTL = p.TTL.Expr
 		}
 	}
@@ -151,7 +159,9 @@ func conditions(c *ifClause) (exists bool, out []ast.Condition) {
 // delete returns the tree of DELETE.
 func (b *builder) delete(s *deleteStatement) *ast.Delete {
 	out := &ast.Delete{Table: s.Table.Name, Where: s.Where.list}
-	out.Using.Timestamp = intOrNil(s.Timestamp)
+	if out.Using.Timestamp = intOrNil(s.Timestamp); s.Using != nil {
+		out.Using = s.Using.tree()
+	}
 	for _, d := range s.Columns {
 		out.Columns = append(out.Columns, d.Assignment)
 	}

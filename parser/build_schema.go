@@ -12,6 +12,8 @@ func (b *builder) create(s *createStatement) ast.Statement {
 		return &ast.CreateKeyspace{Name: k.Name.Name.Name, IfNotExists: k.IfNotExists, With: b.properties(k.With)}
 	case s.Table != nil:
 		return b.createTable(s.Table)
+	case s.Copy != nil:
+		return b.copyTable(s.Copy)
 	case s.Type != nil:
 		out := &ast.CreateType{Type: s.Type.Name.Name, IfNotExists: s.Type.IfNotExists}
 		for _, f := range s.Type.Fields {
@@ -39,8 +41,11 @@ func (b *builder) createTable(s *createTable) *ast.CreateTable {
 			out.Keys = append(out.Keys, ast.PrimaryKey{Partition: names(e.Key.Partition), Clustering: names(e.Key.Clustering)})
 			continue
 		}
-		column := columnOf(&e.Column.Column)
-		column.PrimaryKey = e.Column.PrimaryKey
+		c := e.Column
+		column := columnOf(&addedColumn{c.Name, c.Type, c.Static, c.Mask, c.Checks})
+		if column.PrimaryKey = c.PrimaryKey; c.NotNull != nil {
+			column.Checks = b.withNotNull(column.Checks)
+		}
 		out.Columns = append(out.Columns, column)
 	}
 	for _, p := range s.With {
@@ -90,7 +95,7 @@ func (b *builder) createView(s *createView) *ast.CreateView {
 
 // columnOf returns a column without its PRIMARY KEY clause.
 func columnOf(c *addedColumn) ast.ColumnDef {
-	return ast.ColumnDef{Name: c.Name.Name, Type: c.Type.TypeName, Static: c.Static, Mask: maskOf(c.Mask)}
+	return ast.ColumnDef{Name: c.Name.Name, Type: c.Type.TypeName, Static: c.Static, Mask: maskOf(c.Mask), Checks: c.Checks.tree()}
 }
 
 // maskOf returns a mask; m may be nil.
@@ -160,8 +165,10 @@ func (b *builder) alterTable(s *alterTable, text string) *ast.AlterTable {
 		out.Kind, out.Column, out.Type = ast.AlterType, s.Type.Column.Name, s.Type.Type.TypeName
 	case s.Mask != nil:
 		out.Kind, out.ColumnIf, out.Column, out.Mask = ast.AlterMask, s.Mask.IfExists, s.Mask.Column.Name, maskOf(s.Mask.Mask)
-		if s.Mask.Drop {
+		if out.Checks = s.Mask.Checks.tree(); s.Mask.Drop == "MASKED" {
 			out.Kind = ast.AlterDropMask
+		} else if out.Mask == nil {
+			out.Kind = ast.AlterChecks
 		}
 	case s.Add != nil:
 		out.Kind, out.ColumnIf = ast.AlterAdd, s.Add.IfNotExists

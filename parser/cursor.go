@@ -161,7 +161,7 @@ func nameText(t *lexer.Token) string {
 // at start. At the end of such rules, Cassandra's parser looks one token ahead, so it reports "no viable alternative"
 // instead of an expected token.
 func (c *cursor) follows(start *lexer.Token, set *kindSet) error {
-	if k := c.kind(); k != kindEOF && k != kindBroken && !set.has(k) {
+	if k := c.kind(); k != kindEOF && k != kindBroken && !c.among(set) {
 		return c.noViableFrom(start)
 	}
 	return nil

@@ -26,6 +26,7 @@ type statement struct {
 	Batch    *batchStatement    `parser:"| @@"`
 	Use      *keyspaceName      `parser:"| 'USE' @@"`
 	Truncate *tableName         `parser:"| 'TRUNCATE' 'COLUMNFAMILY'? @@"`
+	Timeout  *timeoutClause     `parser:"@@?"`
 	Create   *createStatement   `parser:"| 'CREATE' @@"`
 	Alter    *alterStatement    `parser:"| 'ALTER' @@"`
 	Drop     *dropStatement     `parser:"| 'DROP' @@"`
@@ -34,6 +35,7 @@ type statement struct {
 	Revoke   *revokeStatement   `parser:"| 'REVOKE' @@"`
 	List     *listStatement     `parser:"| 'LIST' @@"`
 	Identity *addIdentity       `parser:"| 'ADD' @@"`
+	Note     *noteStatement     `parser:"| @@"`
 }
 
 // grammar is built on first use, which takes some milliseconds.
@@ -43,14 +45,17 @@ var grammar = sync.OnceValue(func() *participle.Parser[root] {
 
 // selectStatement is SELECT clause FROM table and the optional clauses in their fixed order.
 type selectStatement struct {
-	Clause       selectClause `parser:"'SELECT' @@"`
-	Table        tableName    `parser:"'FROM' @@"`
-	Where        relations    `parser:"( 'WHERE' @@ )?"`
-	GroupBy      []selector   `parser:"( 'GROUP' 'BY' @@ ( ',' @@ )* )?"`
-	OrderBy      []orderItem  `parser:"( 'ORDER' 'BY' @@ ( ',' @@ )* )?"`
-	PerPartition *intValue    `parser:"( 'PER' 'PARTITION' 'LIMIT' @@ )?"`
-	Limit        *intValue    `parser:"( 'LIMIT' @@ )?"`
-	Filtering    bool         `parser:"( 'ALLOW' @'FILTERING' )?"`
+	Clause       selectClause   `parser:"'SELECT' @@"`
+	Table        tableName      `parser:"'FROM' @@"`
+	Where        relations      `parser:"( 'WHERE' @@ )?"`
+	GroupBy      []selector     `parser:"( 'GROUP' 'BY' @@ ( ',' @@ )* )?"`
+	OrderBy      []orderItem    `parser:"( 'ORDER' 'BY' @@ ( ',' @@ )* )?"`
+	PerPartition *intValue      `parser:"( 'PER' 'PARTITION' 'LIMIT' @@ )?"`
+	Limit        *intValue      `parser:"( 'LIMIT' @@ )?"`
+	Filtering    bool           `parser:"( 'ALLOW' @'FILTERING' )?"`
+	Bypass       bool           `parser:"( '#BYPASS' @'#CACHE' )?"`
+	Timeout      *timeoutClause `parser:"@@?"`
+	Hints        *indexHints    `parser:"@@?"`
 }
 
 // orderItem is one entry of ORDER BY: column [ANN OF term] [ASC | DESC].
@@ -86,10 +91,11 @@ type usingClause struct {
 	Parts []usingPart `parser:"'USING' @@ ( 'AND' @@ )*"`
 }
 
-// usingPart is TIMESTAMP n or TTL n.
+// usingPart is TIMESTAMP n, TTL n or TIMEOUT duration.
 type usingPart struct {
-	Timestamp *intValue `parser:"  'TIMESTAMP' @@"`
-	TTL       *intValue `parser:"| 'TTL' @@"`
+	Timestamp *intValue      `parser:"  'TIMESTAMP' @@"`
+	TTL       *intValue      `parser:"| 'TTL' @@"`
+	Timeout   *durationValue `parser:"| '#TIMEOUT' @@"`
 }
 
 // updateStatement is UPDATE table [USING ..] SET .. WHERE .. [IF ..].
@@ -109,11 +115,12 @@ type ifClause struct {
 
 // deleteStatement is DELETE [columns] FROM table [USING TIMESTAMP n] WHERE .. [IF ..].
 type deleteStatement struct {
-	Columns   []deletion `parser:"'DELETE' ( @@ ( ',' @@ )* )?"`
-	Table     tableName  `parser:"'FROM' @@"`
-	Timestamp *intValue  `parser:"( 'USING' 'TIMESTAMP' @@ )?"`
-	Where     relations  `parser:"'WHERE' @@"`
-	If        *ifClause  `parser:"@@?"`
+	Columns   []deletion   `parser:"'DELETE' ( @@ ( ',' @@ )* )?"`
+	Table     tableName    `parser:"'FROM' @@"`
+	Using     *deleteUsing `parser:"( @@"`
+	Timestamp *intValue    `parser:"| 'USING' 'TIMESTAMP' @@ )?"`
+	Where     relations    `parser:"'WHERE' @@"`
+	If        *ifClause    `parser:"@@?"`
 }
 
 // batchStatement is BEGIN [UNLOGGED | COUNTER] BATCH [USING ..] statements APPLY BATCH. Each statement can be followed

@@ -6,6 +6,7 @@ package parser
 type createStatement struct {
 	Keyspace  *createKeyspace  `parser:"  'KEYSPACE' @@"`
 	Table     *createTable     `parser:"| 'COLUMNFAMILY' @@"`
+	Copy      *copyTable       `parser:"| @@"`
 	Index     *createIndex     `parser:"| @@"`
 	Type      *createType      `parser:"| 'TYPE' @@"`
 	View      *createView      `parser:"| 'MATERIALIZED' 'VIEW' @@"`
@@ -45,16 +46,22 @@ type primaryKey struct {
 
 // columnDef is a column of CREATE TABLE.
 type columnDef struct {
-	Column     addedColumn `parser:"@@"`
-	PrimaryKey bool        `parser:"( 'PRIMARY' @'KEY' )?"`
+	Name       ident    `parser:"@@"`
+	Type       typeName `parser:"@@"`
+	Static     bool     `parser:"( @'STATIC' )?"`
+	NotNull    *notNull `parser:"@@?"`
+	Mask       *mask    `parser:"@@?"`
+	Checks     *checks  `parser:"@@?"`
+	PrimaryKey bool     `parser:"( 'PRIMARY' @'KEY' )?"`
 }
 
-// addedColumn is name type [STATIC] [mask].
+// addedColumn is name type [STATIC] [mask] [constraints].
 type addedColumn struct {
 	Name   ident    `parser:"@@"`
 	Type   typeName `parser:"@@"`
 	Static bool     `parser:"( @'STATIC' )?"`
 	Mask   *mask    `parser:"@@?"`
+	Checks *checks  `parser:"@@?"`
 }
 
 // mask tries a function first, because default can be the name of one.
@@ -199,12 +206,13 @@ type alterType struct {
 	Type   typeName `parser:"@@"`
 }
 
-// alterMask is [IF EXISTS] column and a mask or DROP MASKED.
+// alterMask is [IF EXISTS] column and a mask, constraints, DROP MASKED or DROP CHECK.
 type alterMask struct {
-	IfExists bool   `parser:"( 'IF' @'EXISTS' )?"`
-	Column   column `parser:"@@"`
-	Mask     *mask  `parser:"( @@"`
-	Drop     bool   `parser:"| 'DROP' @'MASKED' )"`
+	IfExists bool    `parser:"( 'IF' @'EXISTS' )?"`
+	Column   column  `parser:"@@"`
+	Mask     *mask   `parser:"( @@"`
+	Checks   *checks `parser:"| @@"`
+	Drop     string  `parser:"| 'DROP' @( 'MASKED' | '#CHECK' ) )"`
 }
 
 // alterAdd is [IF NOT EXISTS] and one column, or several in parentheses.

@@ -145,7 +145,7 @@ func (n *userName) parse(lex *lexer.PeekingLexer, refusal string) error {
 	c := cursor{PeekingLexer: lex}
 	switch c.kind() {
 	case kindIdent:
-		n.Name = c.Next().Value
+		n.Name = written(c.Next())
 	case kindString:
 		n.Name = literalText(kindString, c.Next().Value)
 	case kindQuotedName:
@@ -238,7 +238,7 @@ func (v *languageName) Parse(lex *lexer.PeekingLexer) error {
 	if kindOf(lex.Peek()) != kindIdent {
 		return participle.NextMatch
 	}
-	v.Text = lex.Next().Value
+	v.Text = written(lex.Next())
 	return nil
 }
 

@@ -33,12 +33,19 @@ type Parsed struct {
 
 // Parse parses one statement of CQL 3.4.7, which may be followed by semicolons. Errors are *cql.Error: 0x2000 with
 // Cassandra's position and wording, 0x2200 for too many markers and for a statement beyond the limits.
-func Parse(text string) (*Parsed, error) {
+func Parse(text string) (*Parsed, error) { return ParseIn(cql.Dialect5, text) }
+
+// ParseIn is Parse for a dialect.
+func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	toks, lexErr := lex(text, nil)
 	if lexErr != nil && lexErr.class == boundError {
 		return nil, lexErr.answer(text)
 	}
-	tree, err := runGrammar(&stream{text: text, toks: toks, broken: lexErr != nil})
+	six := d == cql.Dialect6
+	if six && beginsTransaction(text, toks) {
+		return nil, errTransactions
+	}
+	tree, err := runGrammar(&stream{text: text, toks: toks, broken: lexErr != nil, six: six})
 	if err != nil {
 		return nil, answerTo(err, text, toks, lexErr)
 	}

@@ -52,9 +52,15 @@ func (c *cursor) relation(r *ast.Relation) (err error) {
 		if r.Columns, err = c.columns(); err != nil {
 			return err
 		}
-		if c.accept(wordIn) {
+		switch {
+		case c.accept(wordIn):
 			r.Op = ast.IN
 			return c.tuples(r)
+		case c.acceptNot(wordIn):
+			r.Op = ast.NotIN
+			return c.tuples(r)
+		case c.acceptWord("#BETWEEN"):
+			return c.between(r, (*cursor).tupleOrMarker)
 		}
 		if r.Op, err = c.comparison(); err != nil {
 			return err
@@ -69,6 +75,9 @@ func (c *cursor) relation(r *ast.Relation) (err error) {
 		}
 		if r.Columns, err = c.columns(); err != nil {
 			return err
+		}
+		if c.acceptWord("#BETWEEN") {
+			return c.between(r, (*cursor).term)
 		}
 		return c.compared(&r.Op, &r.Value)
 	}
@@ -112,6 +121,10 @@ func (c *cursor) restriction(r *ast.Relation) (err error) {
 		c.Next()
 		r.Op, r.Value, err = c.contained()
 		return err
+	default:
+		if added, err := c.addedRestriction(r); added {
+			return err
+		}
 	}
 	return c.compared(&r.Op, &r.Value)
 }

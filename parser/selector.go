@@ -144,7 +144,7 @@ func (c *cursor) modified(base ast.Expr) (ast.Expr, error) {
 	if isRefusal(err) {
 		return nil, err
 	}
-	if err == nil && behindSelector.has(c.kind()) {
+	if err == nil && c.among(behindSelector) {
 		return e, nil
 	}
 	if c.kind() == kindBroken {
@@ -261,7 +261,7 @@ func (c *cursor) selectedColumn() (ast.Expr, error) {
 		}
 		c.Next()
 	}
-	if !behindName.has(c.kind()) {
+	if !c.among(behindName) {
 		err := c.noViableFrom(start)
 		if c.ahead(1) == kindBroken {
 			c.Next()

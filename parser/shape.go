@@ -1,5 +1,7 @@
 package parser
 
+import "strings"
+
 // Shape appends the shape of a statement to dst, and its literals to lits. In the shape, each literal is replaced by $
 // and a letter for its kind, words are in lower case, comments and trailing semicolons are removed, and tokens are
 // separated by one blank; quoted names stay unchanged. Statements with the same shape have the same tree except for the
@@ -72,4 +74,21 @@ func lower(word []byte) {
 			word[i] = c | 0x20
 		}
 	}
+}
+
+// WithoutLiterals returns a statement with a ? for each literal, and without comments. It ends before an invalid token.
+func WithoutLiterals(text string) string {
+	toks, _ := lex(text, nil)
+	var b strings.Builder
+	for i, t := range toks {
+		if i > 0 && t.Start > toks[i-1].End {
+			b.WriteByte(' ')
+		}
+		if t.Kind.isLiteral() {
+			b.WriteByte('?')
+		} else {
+			b.WriteString(text[t.Start:t.End])
+		}
+	}
+	return b.String()
 }

@@ -10,7 +10,7 @@ import (
 // keyword, the word in upper case, which no name or literal can equal.
 //
 // The token's Pos holds data for the hand-written rules: Offset is its position in the text, Line the slot of a
-// literal, Filename the original spelling of a keyword.
+// literal, Filename the original spelling of a keyword, and Column is 1 in the dialect 6.0.
 type definition struct{}
 
 // Symbols implements lexer.Definition.
@@ -33,6 +33,7 @@ type stream struct {
 	text   string
 	toks   []Token
 	broken bool
+	six    bool
 	slots  int
 }
 
@@ -48,7 +49,14 @@ func (s *stream) Next() (lexer.Token, error) {
 	t := s.toks[0]
 	s.toks = s.toks[1:]
 	out := lexer.Token{Type: lexer.TokenType(t.Kind), Value: s.text[t.Start:t.End], Pos: lexer.Position{Offset: int(t.Start)}}
+	if s.six {
+		out.Pos.Column = 1
+	}
 	switch {
+	case s.six && t.Kind == kindIdent:
+		if word := addedWord(out.Value); word != "" {
+			out.Pos.Filename, out.Value = out.Value, word
+		}
 	case t.Kind >= firstKeyword:
 		out.Pos.Filename = out.Value
 		out.Value = t.Kind.String()

@@ -40,6 +40,9 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 		if err != nil {
 			return nil, err
 		}
+		if s.timeout != nil {
+			return nil, errTimeoutInBatch
+		}
 		b.Statements = append(b.Statements, m)
 		if i == 0 || p.Table == m.Table {
 			p.Table = m.Table
@@ -53,6 +56,9 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	}
 	ttl, err := attribute(st.Using.TTL, "[ttl]", types.TInt)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.useTimeout(st.Using.Timeout); err != nil {
 		return nil, err
 	}
 	if ttl != nil {

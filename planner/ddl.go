@@ -59,18 +59,22 @@ type definition func(*schema.Snapshot, *schema.Env) (schema.Result, error)
 func (s *scope) prepareSchema(st ast.Statement) (d definition, ok bool, err error) {
 	switch st := st.(type) {
 	case *ast.CreateKeyspace:
-		def := schema.KeyspaceDef{Name: st.Name, If: st.IfNotExists, With: properties(st.With)}
+		def := schema.KeyspaceDef{Name: st.Name, If: st.IfNotExists, With: s.keyspaceProperties(st.With)}
 		return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) {
 			return schema.CreateKeyspace(n, e, def)
 		}, true, nil
 	case *ast.AlterKeyspace:
-		def := schema.KeyspaceDef{Name: st.Name, If: st.IfExists, With: properties(st.With)}
+		def := schema.KeyspaceDef{Name: st.Name, If: st.IfExists, With: s.keyspaceProperties(st.With)}
 		return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.AlterKeyspace(n, e, def) }, true, nil
 	case *ast.DropKeyspace:
 		def := schema.DropDef{Keyspace: st.Name, IfExists: st.IfExists}
 		return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.DropKeyspace(n, def) }, true, nil
 	case *ast.CreateTable:
 		d, err = s.createTable(st)
+	case *ast.CopyTable:
+		d, err = s.copyTable(st)
+	case *ast.Note:
+		d, err = s.note(st)
 	case *ast.AlterTable:
 		d, err = s.alterTable(st)
 	case *ast.DropTable:
@@ -118,8 +122,14 @@ func (s *scope) drop(n ast.Name, ifExists bool, f dropper) (definition, error) {
 func (s *scope) createTable(st *ast.CreateTable) (definition, error) {
 	ks, name, err := s.qualify(st.Table)
 	def := schema.TableDef{
-		Keyspace: ks, Name: name, Unqualified: st.Table.Keyspace == "", IfNotExists: st.IfNotExists, Columns: columnDefs(st.Columns),
-		CompactStorage: st.CompactStorage, ID: st.ID, With: properties(st.With),
+		Keyspace: ks, Name: name, Unqualified: st.Table.Keyspace == "", IfNotExists: st.IfNotExists,
+		CompactStorage: st.CompactStorage, ID: st.ID,
+	}
+	if err == nil {
+		def.Columns, err = s.columnDefs(st.Columns)
+	}
+	if err == nil {
+		def.With, err = s.tableProperties(st.With)
 	}
 	for _, k := range st.Keys {
 		def.Keys = append(def.Keys, schema.KeyDef(k))
@@ -134,8 +144,16 @@ func (s *scope) alterTable(st *ast.AlterTable) (definition, error) {
 	ks, name, err := s.qualify(st.Table)
 	def := schema.TableAlter{
 		Keyspace: ks, Name: name, IfExists: st.IfExists, ColumnIf: st.ColumnIf, Kind: schema.AlterKind(st.Kind),
-		Add: columnDefs(st.Add), Drop: st.Drop, Timestamp: st.Timestamp, Renames: renames(st.Renames), Column: st.Column,
-		With: properties(st.With),
+		Drop: st.Drop, Timestamp: st.Timestamp, Renames: renames(st.Renames), Column: st.Column, Mask: s.maskDef(st.Mask),
+	}
+	if err == nil {
+		def.Add, err = s.columnDefs(st.Add)
+	}
+	if err == nil {
+		def.Checks, err = checkDefs(st.Column, st.Checks)
+	}
+	if err == nil {
+		def.With, err = s.tableProperties(st.With)
 	}
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.AlterTable(n, e, def) }, err
 }
@@ -170,14 +188,16 @@ func (s *scope) createIndex(st *ast.CreateIndex) (definition, error) {
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.CreateIndex(n, e, def) }, err
 }
 
-func columnDefs(cols []ast.ColumnDef) []schema.ColumnDef {
+func (s *scope) columnDefs(cols []ast.ColumnDef) ([]schema.ColumnDef, error) {
 	defs := make([]schema.ColumnDef, len(cols))
 	for i, c := range cols {
-		defs[i] = schema.ColumnDef{
-			Name: c.Name, Type: typeRef(c.Type), Static: c.Static, PrimaryKey: c.PrimaryKey, Masked: c.Mask != nil,
+		checks, err := checkDefs(c.Name, c.Checks)
+		if err != nil {
+			return nil, err
 		}
+		defs[i] = schema.ColumnDef{Name: c.Name, Type: typeRef(c.Type), Static: c.Static, PrimaryKey: c.PrimaryKey, Mask: s.maskDef(c.Mask), Checks: checks}
 	}
-	return defs
+	return defs, nil
 }
 
 func renames(list []ast.Rename) []schema.Rename {
@@ -250,6 +270,10 @@ func (s *scope) prepareOther(st ast.Statement) (*Plan, error) {
 		t, err := s.tableOf(st.Table)
 		if err == nil {
 			err = checkTruncate(t)
+		}
+		s.table = t
+		if err := s.useTimeout(st.Timeout); err != nil {
+			return nil, err
 		}
 		return &Plan{Kind: KindOther, Table: t, Body: &TruncatePlan{t, err, remembersRoles(t)}}, nil
 	case *ast.Describe:

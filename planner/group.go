@@ -101,7 +101,7 @@ func (s *scope) groupCall(p *SelectPlan, g *Grouping, x *callSelectable) (*schem
 	if x.fn.IsAggregate() {
 		return nil, cql.Invalidf("Aggregate functions are not supported within the GROUP BY clause, got: %s", x.fn.PlainName())
 	}
-	b := &selectionBuilder{s: s, fetch: p.Fetch}
+	b := &selectionBuilder{s: s, fetch: p.Fetch, grouping: true}
 	by, err := x.build(b, nil)
 	if err != nil {
 		return nil, err

@@ -87,6 +87,12 @@ func (c *schemaGuard) before(st ast.Statement) ast.Statement {
 		c.use(guardrail.CompactTables, st.CompactStorage)
 		c.definitions(kept.With, st.Columns)
 		return &kept
+	case *ast.CopyTable:
+		kept := *st
+		kept.With = c.properties(st.With)
+		_, tables := c.counts()
+		c.limit(guardrail.Tables, tables+1, st.Table.Name)
+		return &kept
 	case *ast.AlterTable:
 		kept := *st
 		kept.With = c.properties(st.With)
@@ -134,6 +140,16 @@ func (c *schemaGuard) changedTable(st ast.Statement, t *schema.Table) {
 	switch st := st.(type) {
 	case *ast.CreateTable:
 		c.use(guardrail.Uncompressed, uncompressed)
+	case *ast.CopyTable:
+		c.use(guardrail.Uncompressed, uncompressed)
+		c.use(guardrail.CompactTables, t.Compact != schema.NotCompact)
+		c.use(guardrail.CreateIndex, len(t.Indexes) > 0)
+		c.limit(guardrail.Columns, len(t.ByName), t.Name)
+		for _, column := range t.AllColumns() {
+			if column.Type.Kind == types.Vector {
+				c.vectors(&ast.TypeName{Name: "vector", Dim: column.Type.Dim}, column.Name)
+			}
+		}
 	case *ast.AlterTable:
 		c.use(guardrail.Uncompressed, uncompressed && len(st.With) > 0)
 		if len(st.Add) > 0 {

@@ -49,6 +49,10 @@ func (s *scope) insertJSON(m *ModificationPlan, st *ast.Insert) error {
 		clustering: make([]*restriction, len(m.Table.Clustering)),
 	}
 	for i, c := range m.JSON.Columns {
+		if m.Table.Compact == schema.StaticCompact && c.Kind == schema.Clustering { // as in Cassandra, which cannot do it either
+			_, err := s.column(c.Name)
+			return err
+		}
 		t := &jsonTerm{c.Type, m.JSON.base + i}
 		if !c.IsPrimaryKey() {
 			m.put(setTo(c, t))

@@ -38,6 +38,10 @@ type ModificationPlan struct {
 	// JSON is set for INSERT JSON. Its Bind returns the Env with the values of the terms above.
 	JSON *JSONInsert
 	If   Conditions
+	// Masks applies to the values that a conditional statement returns. It may be nil.
+	Masks *Masks
+	// Constraints is nil if the table has none.
+	Constraints Constraints
 	// Refusal is an error that execution returns, not preparation; usually nil.
 	Refusal error
 	// Forgets says that nothing is written: the statement modifies the virtual table of cached roles, so these must be
@@ -140,6 +144,17 @@ func (s *scope) finish(m *ModificationPlan) error {
 		m.Refusal = cql.Unauthorizedf("%s keyspace is not user-modifiable.", m.Table.Keyspace)
 	}
 	m.direct()
+	m.compact()
+	if err := m.constrain(); err != nil {
+		return err
+	}
+	if m.If.Any() && s.env.Masking {
+		s.beginMasks()
+		m.Masks = s.masks
+		m.Masks.noteTested(func(c *schema.Column) bool {
+			return m.Where.restricts(c) || slices.ContainsFunc(m.If.Columns, func(x Condition) bool { return x.Column == c })
+		})
+	}
 	byColumn := func(a, b Operation) int { return int(a.Column.ID) - int(b.Column.ID) }
 	slices.SortStableFunc(m.Static, byColumn)
 	slices.SortStableFunc(m.Regular, byColumn)
@@ -150,6 +165,24 @@ func (s *scope) finish(m *ModificationPlan) error {
 	m.Row = oneEach(m.Where.clustering)
 	return nil
 }
+
+// compact completes a write to a dense table. Its rows have no markers, so each needs a cell.
+func (m *ModificationPlan) compact() {
+	if !m.Table.Compact.IsDense() || m.Verb == Delete || len(m.Regular) > 0 {
+		return
+	}
+	if c := m.Table.Regular[0]; m.Table.Hidden(c) {
+		m.put(setTo(c, emptyTerm{}))
+	} else {
+		m.Refusal = cql.Invalidf("Column %s is mandatory for this COMPACT STORAGE table", c.Name)
+	}
+}
+
+// emptyTerm is the value of the hidden column of a dense table.
+type emptyTerm struct{}
+
+func (emptyTerm) Type() *types.Type               { return types.TEmpty }
+func (emptyTerm) Eval(*Env) ([]byte, bool, error) { return []byte{}, false, nil }
 
 // remembersRoles reports whether a virtual table shows cached roles or permissions.
 func remembersRoles(t *schema.Table) bool {
@@ -187,7 +220,7 @@ func oneEach(list []*restriction) []Term {
 	return terms
 }
 
-// using prepares USING TIMESTAMP and TTL. Source: org.apache.cassandra.cql3.Attributes.Raw.
+// using prepares USING TIMESTAMP, TTL and TIMEOUT. Source: org.apache.cassandra.cql3.Attributes.Raw.
 func (s *scope) using(m *ModificationPlan, u ast.Using) (err error) {
 	if u.Timestamp != nil {
 		if m.Timestamp, err = s.term(u.Timestamp, s.named("[timestamp]", types.TBigint)); err != nil {
@@ -195,9 +228,11 @@ func (s *scope) using(m *ModificationPlan, u ast.Using) (err error) {
 		}
 	}
 	if u.TTL != nil {
-		m.TTL, err = s.term(u.TTL, s.named("[ttl]", types.TInt))
+		if m.TTL, err = s.term(u.TTL, s.named("[ttl]", types.TInt)); err != nil {
+			return err
+		}
 	}
-	return err
+	return s.useTimeout(u.Timeout)
 }
 
 // insert prepares INSERT ... VALUES and INSERT JSON.

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"cmp"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -28,7 +30,7 @@ const (
 	OpDeleteField               // deletes field Field of a user type
 	OpIncrement                 // adds Value to a counter
 	OpDecrement                 // subtracts Value from a counter
-	OpCompute                   // adds Value to a number or text; reads the column
+	OpCompute                   // adds Value to a number or text, or subtracts it; reads the column
 )
 
 // Operation changes a column of a row or of the static row.
@@ -64,7 +66,7 @@ func (s *scope) assignment(a *ast.Assignment, c *schema.Column, conditional bool
 	case ast.AssignAdd:
 		return s.addition(a, c, conditional)
 	case ast.AssignSub:
-		return s.subtraction(a, c)
+		return s.subtraction(a, c, conditional)
 	case ast.AssignPrepend:
 		return s.prepend(a, c)
 	}
@@ -180,13 +182,20 @@ func (s *scope) scalarAddition(a *ast.Assignment, c *schema.Column, conditional 
 	if err != nil || counter {
 		return Operation{Kind: OpIncrement, Column: c, Value: v}, err
 	}
-	add, err := adder(c.Type)
+	add, err := operator('+', c.Type)
 	return Operation{Kind: OpCompute, Column: c, Value: v, Add: add}, err
 }
 
-func (s *scope) subtraction(a *ast.Assignment, c *schema.Column) (Operation, error) {
+func (s *scope) subtraction(a *ast.Assignment, c *schema.Column, conditional bool) (Operation, error) {
 	text := func() string { return c.Name + " = " + c.Name + " - " + termText(a.Value) }
 	switch {
+	case !c.Type.IsCollection() && conditional && c.Type.Kind != types.Counter && s.env.Dialect == cql.Dialect6:
+		if !c.Type.IsNumeric() {
+			return Operation{}, cql.Invalidf("Invalid operation (%s) for non-numeric type %s", text(), c.Name)
+		}
+		v, err := s.columnTerm(a.Value, c)
+		subtract, unknown := operator('-', c.Type)
+		return Operation{Kind: OpCompute, Column: c, Value: v, Add: subtract}, cmp.Or(err, unknown)
 	case !c.Type.IsCollection():
 		if c.Type.Kind != types.Counter {
 			return refuseOp(text(), "non counter", c)

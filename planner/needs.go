@@ -28,6 +28,9 @@ func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 		if n, ok := s.schemaNeed(st); ok {
 			return []auth.Need{n}, nil
 		}
+		if needs := s.dialectNeeds(st); needs != nil {
+			return needs, nil
+		}
 		if needs, ok := s.functionNeeds(st); ok {
 			return needs, nil
 		}

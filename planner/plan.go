@@ -61,6 +61,10 @@ type Plan struct {
 	Needs []auth.Need
 	// CallsUsers says that the statement calls user functions, for which it needs Env.Calls.
 	CallsUsers bool
+	// Masks is nil unless the statement can reveal a masked column.
+	Masks *Masks
+	// Timeout is the duration of USING TIMEOUT, or nil.
+	Timeout Term
 	// SchemaEpoch is the epoch of the schema for which the plan was made.
 	SchemaEpoch uint64
 }
@@ -73,6 +77,9 @@ type PrepareEnv struct {
 	Memory *ram.Tab
 	// UserFunctions allows CREATE FUNCTION.
 	UserFunctions bool
+	// Masking says that masks are applied.
+	Masking bool
+	Dialect cql.Dialect
 }
 
 // Prepare plans st. keyspace is the one in use, or "". markers holds the names of the bind markers by index ("" for a
@@ -98,6 +105,7 @@ func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers [
 	if p.Needs, err = s.needs(st, p); err != nil {
 		return nil, err
 	}
+	p.Masks, p.Timeout, p.CallsUsers = s.masks, s.timeout, s.masks.callsUsers()
 	for _, f := range s.called {
 		p.Needs, p.CallsUsers = append(p.Needs, functionNeed(auth.Execute, f)), true
 	}
@@ -120,7 +128,9 @@ type scope struct {
 	// resolved caches the functions of calls.
 	resolved map[resolutionKey]resolution
 	// called lists the user functions that the statement calls.
-	called []*schema.Function
+	called  []*schema.Function
+	masks   *Masks
+	timeout Term
 	// shapeSafe becomes false if the plan depends on the text of a literal.
 	shapeSafe bool
 }
@@ -173,6 +183,11 @@ func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
 	if k == nil {
 		return nil, cql.Invalidf("keyspace %s does not exist", ks)
 	}
+	for _, t := range schema.NoteTables {
+		if s.env.Dialect == cql.Dialect6 && t.Keyspace == ks && t.Name == n.Name {
+			return t, nil
+		}
+	}
 	t := k.Tables[n.Name]
 	if t == nil {
 		return nil, cql.Invalidf("table %s does not exist", n.Name)
@@ -182,7 +197,7 @@ func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
 
 // column returns a column of the statement's table.
 func (s *scope) column(name string) (*schema.Column, error) {
-	if c := s.table.ByName[name]; c != nil {
+	if c := s.table.Visible(name); c != nil {
 		return c, nil
 	}
 	return nil, undefinedColumn(name, s.table)
@@ -226,6 +241,8 @@ type Env struct {
 	Functions *function.Env
 	// Calls runs user functions; nil refuses them.
 	Calls *function.Calls
+	// Unmask says that the client sees the stored values of masked columns.
+	Unmask bool
 	// Guard checks the guardrails; nil allows everything.
 	Guard *guardrail.Guard
 	// Memory pays for computed values; nil has no limit.

@@ -39,7 +39,8 @@ type SelectPlan struct {
 
 	Limit, PerPartitionLimit Term
 	// StaticRow says that a partition without rows returns one row with its static columns.
-	StaticRow bool
+	StaticRow   bool
+	BypassCache bool
 
 	allowFiltering, intersects bool // for guardrails
 }
@@ -54,6 +55,7 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 		return nil, err
 	}
 	s.table = t
+	s.beginMasks()
 	items := &selectables{s: s, items: st.Items}
 	statics, err := items.onlyStatics()
 	if err != nil {
@@ -63,7 +65,7 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &SelectPlan{JSON: st.JSON, Distinct: st.Distinct, Nearest: near}
+	p := &SelectPlan{JSON: st.JSON, Distinct: st.Distinct, Nearest: near, BypassCache: st.BypassCache}
 	p.Where, err = s.where(whereSelect, st.Where, whereOptions{onlyStatics: statics, allowFiltering: st.AllowFiltering || near != nil, near: near})
 	if err != nil {
 		return nil, err
@@ -93,6 +95,10 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	if p.Limit, err = s.limit(st.Limit, "[limit]"); err != nil {
 		return nil, err
 	}
+	if err := s.useTimeout(st.Timeout); err != nil {
+		return nil, err
+	}
+	s.masks.noteTested(func(c *schema.Column) bool { return p.Where.restricts(c) || near != nil && near.column == c })
 	p.StaticRow = !p.Where.HasClustering() && !p.Where.HasRegular() && near == nil
 	p.allowFiltering = st.AllowFiltering
 	p.intersects = !t.Virtual && p.Where.intersects() && schema.ReplicationFactor(s.snap.Keyspaces[t.Keyspace].Replication) > 1
@@ -140,12 +146,7 @@ func (s *scope) limit(e ast.Expr, name string) (Term, error) {
 // checkDistinct rejects a DISTINCT that would have to read rows within partitions, or to sort. Source:
 // SelectStatement.validateDistinctSelection.
 func (p *SelectPlan) checkDistinct(t *schema.Table) error {
-	for _, x := range p.Where.other {
-		if x.columns[0].Kind != schema.Static {
-			return cql.Invalidf("SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.")
-		}
-	}
-	if p.Where.HasClustering() {
+	if p.Where.HasClustering() || p.Where.HasRegular() {
 		return cql.Invalidf("SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.")
 	}
 	asked := make(map[*schema.Column]bool)

@@ -32,6 +32,7 @@ type selectionBuilder struct {
 	aggregates []*Aggregate
 	checked    []*callSelector
 	used       []int // entries of fetch that were used since the last reset
+	grouping   bool  // the selector is for GROUP BY, so no client sees its value
 }
 
 // selected is an item of the selection with its alias.
@@ -78,7 +79,7 @@ func (l *selectables) any(f func(*schema.Column) bool) (bool, error) {
 // onlyStatics reports whether a selection reads static columns and otherwise only the partition key. Source:
 // SelectStatement.selectOnlyStaticColumns.
 func (l *selectables) onlyStatics() (bool, error) {
-	if !l.s.table.HasStatics() {
+	if !l.s.table.HasStatics() || l.s.table.Compact == schema.StaticCompact {
 		return false, nil
 	}
 	statics, err := l.any(func(c *schema.Column) bool { return c.Kind == schema.Static })
@@ -95,9 +96,13 @@ func (s *scope) selection(p *SelectPlan, items *selectables, orders []ordering) 
 	b := &selectionBuilder{s: s}
 	var result []Spec
 	if len(items.items) == 0 {
-		for _, c := range s.table.AllColumns() {
-			p.Direct = append(p.Direct, b.read(Fetch{Column: c}))
-			result = append(result, specOf(c))
+		masked := slices.ContainsFunc(s.table.AllColumns(), s.masks.covers)
+		for _, c := range s.table.VisibleColumns() {
+			if result = append(result, specOf(c)); masked {
+				p.Items = append(p.Items, b.column(c))
+			} else {
+				p.Direct = append(p.Direct, b.read(Fetch{Column: c}))
+			}
 		}
 	} else {
 		var err error
@@ -319,7 +324,16 @@ func (x *columnSelectable) assignable(recv Spec) (types.Assignability, error) {
 func (x *columnSelectable) name() string                   { return x.column.Name }
 func (x *columnSelectable) columns(f func(*schema.Column)) { f(x.column) }
 func (x *columnSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, error) {
-	return &columnSelector{b.read(Fetch{Column: x.column}), x.column.Type}, nil
+	return b.column(x.column), nil
+}
+
+// column returns the selector of a column's value.
+func (b *selectionBuilder) column(c *schema.Column) Selector {
+	i := b.read(Fetch{Column: c})
+	if !b.grouping && b.s.masks.covers(c) {
+		return &maskSelector{i, c, b.s.masks}
+	}
+	return &columnSelector{i, c.Type}
 }
 
 // termSelectable is a literal or a bind marker.

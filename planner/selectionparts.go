@@ -254,5 +254,9 @@ func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 	if err != nil {
 		return nil, err
 	}
-	return &columnSelector{b.read(f), x.exactType()}, nil
+	read := &columnSelector{b.read(f), x.exactType()}
+	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) { // it would tell which elements exist
+		return unmaskedOnly{read}, nil
+	}
+	return read, nil
 }

@@ -47,6 +47,8 @@ type Input struct {
 	Values [][]byte
 	// Aggregates holds the results of the plan's aggregates.
 	Aggregates [][]byte
+	// Empty says that the group has no row.
+	Empty bool
 }
 
 // Aggregate is an aggregate function in a selection.

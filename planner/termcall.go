@@ -117,17 +117,7 @@ func (s *scope) resolveCall(e ast.Expr, recv *types.Type, text func(ast.Expr) st
 	var refused error
 	args := make([]function.Arg, len(c.args))
 	for i, a := range c.args {
-		args[i] = function.Arg{Text: func() string { return text(a) }, Type: s.compatibleType(a), Marker: isMarkerExpr(a)}
-		if l, ok := a.(*ast.List); ok {
-			args[i].List, args[i].Items = true, len(l.Items)
-		}
-		args[i].Assignable = func(t *types.Type) types.Assignability {
-			m, err := s.assignable(a, Spec{Name: "arg" + strconv.Itoa(i), Type: t})
-			if err != nil && refused == nil {
-				refused = err
-			}
-			return m
-		}
+		args[i] = s.termArg(a, i, text, &refused)
 	}
 	if c.name == "token" && (c.ks == "" || c.ks == "system") {
 		return s.tokenFunction(args)
@@ -137,6 +127,22 @@ func (s *scope) resolveCall(e ast.Expr, recv *types.Type, text func(ast.Expr) st
 		return nil, refused
 	}
 	return f, err
+}
+
+// termArg describes e as the i-th argument of a call. refused receives its first error.
+func (s *scope) termArg(e ast.Expr, i int, text func(ast.Expr) string, refused *error) function.Arg {
+	arg := function.Arg{Text: func() string { return text(e) }, Type: s.compatibleType(e), Marker: isMarkerExpr(e)}
+	if l, ok := e.(*ast.List); ok {
+		arg.List, arg.Items = true, len(l.Items)
+	}
+	arg.Assignable = func(t *types.Type) types.Assignability {
+		m, err := s.assignable(e, Spec{Name: "arg" + strconv.Itoa(i), Type: t})
+		if err != nil && *refused == nil {
+			*refused = err
+		}
+		return m
+	}
+	return arg
 }
 
 // isMarkerExpr reports whether e is a bind marker.
@@ -321,11 +327,9 @@ func (s *scope) callMatch(e ast.Expr, recv Spec) types.Assignability {
 	return types.NotAssignable
 }
 
-// adder returns the function of the operator + for two values of type t.
-func adder(t *types.Type) (func(a, b []byte) ([]byte, error), error) {
-	suits := func(param *types.Type) types.Assignability { return param.AssignableFrom(t) }
-	arg := function.Arg{Text: t.String, Type: t, Assignable: suits}
-	f, err := function.Resolve("system", function.OperatorName('+'), []function.Arg{arg, arg}, t)
+// operator returns the function of + or - for two values of type t.
+func operator(op byte, t *types.Type) (func(a, b []byte) ([]byte, error), error) {
+	f, err := function.Resolve("system", function.OperatorName(op), []function.Arg{typedArg(t), typedArg(t)}, t)
 	if err != nil || f == nil {
 		return nil, err
 	}

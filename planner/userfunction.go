@@ -18,6 +18,13 @@ func (s *scope) resolveFunction(ks, name string, args []function.Arg, recv *type
 	if s.table != nil {
 		users = function.Users(s.snap.Keyspaces[cmp.Or(ks, s.table.Keyspace)], name)
 	}
+	if s.env.Dialect == cql.Dialect6 {
+		added, err := function.Added(ks, name, args, recv)
+		if err != nil && users == nil {
+			return nil, err
+		}
+		users = append(users, added...)
+	}
 	return function.Resolve(ks, name, args, recv, users...)
 }
 
@@ -80,12 +87,17 @@ var errInitial = cql.Invalidf("INITCOND must be a constant")
 
 // initialState computes INITCOND. Source: org.apache.cassandra.cql3.Terms.asBytes.
 func (s *scope) initialState(e ast.Expr, t *types.Type) ([]byte, error) {
-	term, err := s.term(e, Spec{Keyspace: s.keyspace, Table: "--dummy--", Name: "(dummy)", Type: t})
+	return s.constant(e, Spec{Keyspace: s.keyspace, Table: "--dummy--", Name: "(dummy)", Type: t}, errInitial)
+}
+
+// constant computes a value for the schema. varies is the error for one that could change.
+func (s *scope) constant(e ast.Expr, recv Spec, varies error) ([]byte, error) {
+	term, err := s.term(e, recv)
 	if err != nil {
 		return nil, err
 	}
 	if !isFixed(term) {
-		return nil, errInitial
+		return nil, varies
 	}
 	v, _, err := term.Eval(&Env{Partitioner: s.env.Partitioner, Functions: &function.Env{}, Memory: s.env.Memory})
 	return v, err

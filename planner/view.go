@@ -57,6 +57,9 @@ func (s *scope) viewTerms(where []ast.Relation) ([]schema.ViewTerm, error) {
 	}
 	var compared []ast.Relation
 	for _, r := range where {
+		if r.Op >= ast.NotIN || r.Op == ast.Like && s.env.Dialect == cql.Dialect6 { // earlier versions could not apply them
+			return nil, cql.Invalidf("Helenus does not allow %s in the WHERE clause of a materialized view", r.Op)
+		}
 		if r.Op != ast.IsNotNull {
 			compared = append(compared, r)
 		}

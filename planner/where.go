@@ -51,6 +51,7 @@ type Restrictions struct {
 	clustering []*restriction // by position; a restriction on a tuple is at each of its columns
 	other      []*restriction // on static and regular columns, in the order of SELECT *
 	slices     []*restriction // clustering restrictions that determine slices, in order
+	likes      []filterTerm
 	filters    []filterTerm
 	indexTerm  *filterTerm
 }
@@ -64,8 +65,14 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		if rel.Index != nil {
 			continue
 		}
-		if (rel.Op == ast.Contains || rel.Op == ast.ContainsKey) && (kind == whereUpdate || kind == whereDelete) {
+		if (rel.Op == ast.Contains || rel.Op == ast.ContainsKey || rel.Op >= ast.NotContains) && (kind == whereUpdate || kind == whereDelete) {
 			return nil, cql.Invalidf("Cannot use %s with %s", kind, operatorNames[rel.Op])
+		}
+		if rel.Op == ast.Like && s.env.Dialect == cql.Dialect6 {
+			if err := s.like(r, rel, kind, o); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		x, err := s.relation(rel)
 		if err != nil {
@@ -199,14 +206,15 @@ func (r *Restrictions) attachedTo(x *restriction) *schema.Index {
 	case isEQ:
 		return cmp.Or(r.Table.AttachedOn(c, schema.TargetSimple), r.Table.AttachedOn(c, schema.TargetFull))
 	case isSlice:
-		if !ranged[c.Type.Kind] {
+		if !ranged[c.Type.Kind] || x.except != nil {
 			return nil
 		}
 		return r.Table.AttachedOn(c, schema.TargetSimple)
 	case isContains:
 		var index *schema.Index
 		for i := range x.terms {
-			if index = r.Table.AttachedOn(c, targetOf[x.terms[i].op]); index == nil {
+			target, served := targetOf[x.terms[i].op]
+			if index = r.Table.AttachedOn(c, target); index == nil || !served {
 				return nil
 			}
 		}
@@ -249,7 +257,7 @@ func tokenType(p token.Partitioner) *types.Type {
 
 // IsEmpty reports whether there is no WHERE clause.
 func (r *Restrictions) IsEmpty() bool {
-	return !r.HasPartitionKey() && !r.HasClustering() && len(r.other) == 0
+	return !r.HasPartitionKey() && !r.HasClustering() && len(r.other)+len(r.likes) == 0
 }
 
 // HasPartitionKey reports whether there is a restriction on a partition key column or on the token.
@@ -258,7 +266,9 @@ func (r *Restrictions) HasPartitionKey() bool {
 }
 
 // HasClustering reports whether a clustering column is restricted.
-func (r *Restrictions) HasClustering() bool { return lastRestriction(r.clustering) != nil }
+func (r *Restrictions) HasClustering() bool {
+	return lastRestriction(r.clustering) != nil || r.likesOn(schema.Clustering)
+}
 
 // HasRegular reports whether a regular column is restricted.
 func (r *Restrictions) HasRegular() bool {
@@ -267,7 +277,14 @@ func (r *Restrictions) HasRegular() bool {
 			return true
 		}
 	}
-	return false
+	return r.likesOn(schema.Regular)
+}
+
+// restricts reports whether a relation names c.
+func (r *Restrictions) restricts(c *schema.Column) bool {
+	names := func(x *restriction) bool { return x != nil && slices.Contains(x.columns, c) }
+	return names(r.token) || slices.ContainsFunc(slices.Concat(r.partition, r.clustering, r.other), names) ||
+		slices.ContainsFunc(r.likes, func(f filterTerm) bool { return f.column == c })
 }
 
 // KeyIN reports whether a partition key column has an IN restriction that can have several values.
@@ -320,6 +337,7 @@ type filterTerm struct {
 	values     []Term // from IN (...)
 	marker     Term   // from IN ?
 	component  int    // component of a tuple given as a single value; -1 for none
+	strict     bool   // a null in a list is an error
 	refusal    string // error if a filter is not possible
 	// analyzed is set if texts are compared in the normalised form of a storage-attached index.
 	analyzed *schema.Attached

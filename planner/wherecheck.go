@@ -180,10 +180,13 @@ func (r *Restrictions) checkClustering(kind whereKind, queriable bool, o whereOp
 				missing = append(missing, r.Table.Clustering[i])
 			}
 		}
-		if len(missing) > 0 && !o.onlyStatics {
+		prefix := r.Table.Compact != schema.NotCompact && r.HasClustering() // the other columns become null
+		if len(missing) > 0 && !o.onlyStatics && !prefix {
 			return cql.Invalidf("Some clustering keys are missing: %s", columnList(missing, ", "))
 		}
-		return nil
+		if !prefix {
+			return nil
+		}
 	}
 	for _, x := range r.clustering {
 		if x != nil && x.kind == isContains && !queriable && !o.allowFiltering {
@@ -264,6 +267,7 @@ func (r *Restrictions) plan() {
 	for _, x := range r.sortedOther() {
 		r.filters = append(r.filters, x.asFilters()...)
 	}
+	r.filters = append(r.filters, r.likes...)
 	for i := range r.filters {
 		f := &r.filters[i]
 		if x := r.Table.AttachedOn(f.column, schema.TargetSimple); f.op == request.OpEQ && x != nil && x.Attached.Analyzes() {
@@ -334,6 +338,7 @@ func (x *restriction) asFilters() []filterTerm {
 		if x.end != nil {
 			add(boundOp(request.OpLT, request.OpLE, x.end), &x.end.tupleValue)
 		}
+		list = append(list, x.exceptFilters()...)
 	}
 	return list
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
@@ -367,7 +368,7 @@ func (f *filterTerm) eval(env *Env) (request.Filter, error) {
 	if f.component >= 0 && v != nil {
 		v = FieldAt(v, f.component)
 	}
-	if f.op == request.OpMapEntry {
+	if f.key != nil {
 		k, keyUnset, err := f.key.Eval(env)
 		switch {
 		case err != nil:
@@ -393,6 +394,9 @@ func (f *filterTerm) eval(env *Env) (request.Filter, error) {
 	if out.Value = v; f.analyzed != nil {
 		out.Value = f.analyzed.Term(v)
 	}
+	if f.op == request.OpLike {
+		return out, checkLike(v)
+	}
 	return out, nil
 }
 
@@ -406,8 +410,7 @@ func (f *filterTerm) evalList(env *Env, out *request.Filter) error {
 				values[i] = FieldAt(v, f.component)
 			}
 		}
-		out.Values = beforeNull(values)
-		return err
+		return cmp.Or(err, f.setList(out, values))
 	}
 	for _, t := range f.values {
 		v, unset, err := t.Eval(env)
@@ -419,7 +422,13 @@ func (f *filterTerm) evalList(env *Env, out *request.Filter) error {
 		}
 		out.Values = append(out.Values, v)
 	}
-	out.Values = beforeNull(out.Values)
+	return f.setList(out, out.Values)
+}
+
+func (f *filterTerm) setList(out *request.Filter, values [][]byte) error {
+	if out.Values = beforeNull(values); f.strict && len(out.Values) < len(values) {
+		return cql.Invalidf("Invalid null value for column %s", f.column.Name)
+	}
 	return nil
 }
 

@@ -62,7 +62,7 @@ func merge(old, x *restriction) (*restriction, error) {
 		return nil, cql.Invalidf(`Column "%s" cannot be restricted by two inequalities not starting with the same column`,
 			later.Name)
 	}
-	m := &restriction{kind: isSlice, columns: old.columns, multi: multi}
+	m := &restriction{kind: isSlice, columns: old.columns, multi: multi, except: slices.Concat(old.except, x.except), between: old.between || x.between}
 	if len(x.columns) > len(m.columns) {
 		m.columns = x.columns
 	}

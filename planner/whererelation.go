@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -34,6 +35,9 @@ type restriction struct {
 	start   *bound
 	end     *bound
 	terms   []filterTerm // for isContains
+	// except holds the values that != and NOT IN take out of a range, each as an equality or an IN.
+	except  []*restriction
+	between bool // written as BETWEEN, whose bounds cannot be null
 }
 
 // bound is one bound of a range, in the order of the values.
@@ -50,7 +54,8 @@ type tupleValue struct {
 
 var operatorNames = [...]string{
 	ast.EQ: "=", ast.LT: "<", ast.LE: "<=", ast.GT: ">", ast.GE: ">=", ast.NEQ: "!=", ast.IN: "IN", ast.Contains: "CONTAINS",
-	ast.ContainsKey: "CONTAINS KEY", ast.Like: "LIKE", ast.IsNotNull: "IS NOT",
+	ast.ContainsKey: "CONTAINS KEY", ast.Like: "LIKE", ast.IsNotNull: "IS NOT", ast.Between: "BETWEEN", ast.NotIN: "NOT IN",
+	ast.NotContains: "NOT CONTAINS", ast.NotContainsKey: "NOT CONTAINS KEY",
 }
 
 // relation prepares a relation of a WHERE clause. Source: org.apache.cassandra.cql3.Relation.toRestriction.
@@ -58,8 +63,17 @@ func (s *scope) relation(rel *ast.Relation) (*restriction, error) {
 	switch {
 	case rel.Op == ast.IsNotNull:
 		return nil, cql.Invalidf("Unsupported restriction: %s", relationText(rel))
-	case rel.Op == ast.NEQ:
+	case rel.Op == ast.NEQ && s.env.Dialect != cql.Dialect6:
 		return nil, cql.Invalidf(`Unsupported "!=" relation: %s`, relationText(rel))
+	case rel.Op == ast.NEQ || rel.Op >= ast.Between:
+		return s.addedRelation(rel)
+	}
+	return s.plainRelation(rel, rel.Op)
+}
+
+// plainRelation prepares a relation with an operator of 5.0. written is the operator of the statement, for errors.
+func (s *scope) plainRelation(rel *ast.Relation, written ast.Operator) (*restriction, error) {
+	switch {
 	case rel.Token:
 		return s.tokenRelation(rel)
 	case rel.Multi:
@@ -69,17 +83,14 @@ func (s *scope) relation(rel *ast.Relation) (*restriction, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(checkDuration(rel, c), checkReceiver(rel, c, written)); err != nil {
+		return nil, err
+	}
 	return s.columnRelation(rel, c)
 }
 
 // columnRelation prepares a relation on a single column. Source: SingleColumnRelation.
 func (s *scope) columnRelation(rel *ast.Relation, c *schema.Column) (*restriction, error) {
-	if err := checkDuration(rel, c); err != nil {
-		return nil, err
-	}
-	if err := checkReceiver(rel, c); err != nil {
-		return nil, err
-	}
 	x := &restriction{columns: []*schema.Column{c}}
 	recv := specOf(c)
 	if rel.Key != nil {
@@ -171,13 +182,13 @@ func checkDuration(rel *ast.Relation, c *schema.Column) error {
 }
 
 // checkReceiver rejects relations that the column's type does not support. Source: SingleColumnRelation.toReceivers.
-func checkReceiver(rel *ast.Relation, c *schema.Column) error {
+func checkReceiver(rel *ast.Relation, c *schema.Column, written ast.Operator) error {
 	t := c.Type
 	switch {
 	case rel.Op == ast.ContainsKey && t.Kind != types.Map:
-		return cql.Invalidf("Cannot use CONTAINS KEY on non-map column %s", c.Name)
+		return cql.Invalidf("Cannot use %s on non-map column %s", operatorNames[written], c.Name)
 	case rel.Op == ast.Contains && !t.IsCollection():
-		return cql.Invalidf("Cannot use CONTAINS on non-collection column %s", c.Name)
+		return cql.Invalidf("Cannot use %s on non-collection column %s", operatorNames[written], c.Name)
 	}
 	if rel.Key != nil {
 		switch {
@@ -197,7 +208,7 @@ func checkReceiver(rel *ast.Relation, c *schema.Column) error {
 		return cql.Invalidf("Non-frozen UDT column '%s' (%s) cannot be restricted by any relation", c.Name, t)
 	case t.IsCollection() && !t.Frozen && rel.Op != ast.Contains && rel.Op != ast.ContainsKey:
 		return cql.Invalidf("Collection column '%s' (%s) cannot be restricted by a '%s' relation",
-			c.Name, t, operatorNames[rel.Op])
+			c.Name, t, operatorNames[written])
 	}
 	return nil
 }
@@ -332,7 +343,9 @@ func relationText(rel *ast.Relation) string {
 	}
 	var right string
 	switch {
-	case rel.Op == ast.IN && rel.Values != nil:
+	case rel.Op == ast.Between:
+		right = termText(rel.Values[0]) + " AND " + termText(rel.Values[1])
+	case rel.Values != nil:
 		items := make([]string, len(rel.Values))
 		for i, e := range rel.Values {
 			items[i] = termText(e)

@@ -36,14 +36,24 @@ func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice,
 	if err != nil {
 		return dst, false, err
 	}
+	except, err := last.exceptions(env)
+	if err == nil && except != nil {
+		err = env.chargeProduct(prefixes, except)
+	}
+	if err != nil {
+		return dst, false, err
+	}
 	for _, p := range prefixes {
-		dst = r.appendInterval(dst, p, last.columns, start, end)
+		first := len(dst)
+		if dst = r.appendInterval(dst, p, last.columns, start, end); except != nil {
+			dst = r.cutOut(dst, first, p, except)
+		}
 	}
 	return dst, false, nil
 }
 
 // AppendClusterings appends the clusterings that the restrictions specify, in stored order and without duplicates.
-// Every clustering column must have an equality or IN restriction.
+// The restricted columns must be the first ones, each with an equality or IN.
 func (r *Restrictions) AppendClusterings(dst [][][]byte, env *Env) ([][][]byte, error) {
 	prefixes, _, err := r.prefixes(env)
 	return append(dst, prefixes...), err
@@ -246,6 +256,9 @@ func (x *restriction) evalBound(b *bound, env *Env) (*limit, error) {
 		if x.multi {
 			return nil, cql.Invalidf("Invalid null value in condition for column %s", x.columns[i].Name)
 		}
+		if x.between {
+			return nil, cql.Invalidf("Invalid null value for column %s", x.columns[i].Name)
+		}
 		l.isNull = true
 	}
 	return l, nil
@@ -261,11 +274,13 @@ func (r *Restrictions) appendInterval(dst []row.Slice, prefix [][]byte, columns 
 	if columns[0].Desc {
 		start, end = end, start
 	}
-	if end != nil && end.isNull {
-		return dst
-	}
-	if start != nil && start.isNull {
-		start = nil
+	if r.Table.Compact != schema.DenseCompound { // no row has null
+		if end != nil && end.isNull {
+			return dst
+		}
+		if start != nil && start.isNull {
+			start = nil
+		}
 	}
 	return r.appendUnlessEmpty(dst, row.Slice{Start: edge(prefix, start), End: edge(prefix, end)})
 }

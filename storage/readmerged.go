@@ -115,6 +115,9 @@ func (e *Engine) ranges(r *request.Read, v *readState) row.Source {
 			list = append(list, sstable.Metered(t.projection.Scan(on), meter))
 		}
 	}
+	for i := 0; r.BypassCache && i < len(list); i++ {
+		sstable.Sparing(list[i])
+	}
 	if len(list) > 1 {
 		meter.Copies = row.MergeCopies
 	}
@@ -344,6 +347,7 @@ func (s *lookups) lookupTable(i int, key []byte, slices []row.Slice, reversed bo
 		s.find = append(s.find, new(sstable.Finder))
 	}
 	s.find[i].Meter(&s.meter)
+	s.find[i].Spare(s.read.BypassCache)
 	p, err := s.find[i].Lookup(t.projection, key, slices, reversed)
 	if err != nil {
 		s.err = s.wrap(err)

@@ -118,31 +118,31 @@ type Options struct {
 // Coordinator sends requests to replicas for the clients of one node. It is safe for concurrent use.
 type Coordinator struct {
 	*state
-	local Replica
-	net   Network
+	local    Replica
+	net      Network
+	timeouts *atomic.Pointer[Timeouts]
 }
 
-// state is shared between a Coordinator and the copies that With returns.
+// state is shared between a Coordinator and the copies that With and Within return.
 type state struct {
-	self     *ring.Node
-	clock    Clock
-	token    func(key []byte) ring.Token
-	micros   func() int64
-	random   func(n int64) int64
-	newID    func() schema.UUID
-	turns    turns
-	table    func(id schema.UUID) *schema.Table
-	placed   func(t *schema.Table) *ring.Placement
-	emptied  func(table schema.UUID) int64 // TruncatedAt
-	fence    func() uint64
-	lacks    func(*request.Read) bool
-	hints    Hints
-	timeouts atomic.Pointer[Timeouts]
-	speeds   speeds
-	paces    sync.Map // by table id: *pace
-	layouts  [256]atomic.Pointer[row.Layout]
-	repairs  atomic.Int64
-	rounds   atomic.Uint32 // counts Paxos rounds; does not start at 0
+	self    *ring.Node
+	clock   Clock
+	token   func(key []byte) ring.Token
+	micros  func() int64
+	random  func(n int64) int64
+	newID   func() schema.UUID
+	turns   turns
+	table   func(id schema.UUID) *schema.Table
+	placed  func(t *schema.Table) *ring.Placement
+	emptied func(table schema.UUID) int64 // TruncatedAt
+	fence   func() uint64
+	lacks   func(*request.Read) bool
+	hints   Hints
+	speeds  speeds
+	paces   sync.Map // by table id: *pace
+	layouts [256]atomic.Pointer[row.Layout]
+	repairs atomic.Int64
+	rounds  atomic.Uint32 // counts Paxos rounds; does not start at 0
 
 	truncations truncations
 	purged      func(*schema.Table) int64
@@ -166,7 +166,7 @@ func New(o Options) *Coordinator {
 	if o.Lacks == nil {
 		o.Lacks = func(*request.Read) bool { return false }
 	}
-	c := &Coordinator{local: o.Replica, net: o.Net, state: &state{
+	c := &Coordinator{local: o.Replica, net: o.Net, timeouts: new(atomic.Pointer[Timeouts]), state: &state{
 		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, random: o.Random, newID: o.NewID, hints: o.Hints,
 		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged,
 	}}
@@ -180,7 +180,17 @@ func New(o Options) *Coordinator {
 
 // With returns a copy of the coordinator whose replica and network are wrapped, for tracing.
 func (c *Coordinator) With(local func(Replica) Replica, net func(Network) Network) *Coordinator {
-	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net)}
+	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts}
+}
+
+// Within returns a copy of the coordinator that waits for replicas for d, or c itself if d is 0.
+func (c *Coordinator) Within(d time.Duration) *Coordinator {
+	if d == 0 {
+		return c
+	}
+	own := &Coordinator{state: c.state, local: c.local, net: c.net, timeouts: new(atomic.Pointer[Timeouts])}
+	own.SetTimeouts(Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d})
+	return own
 }
 
 // Repairs returns how many reads have found that replicas do not agree.

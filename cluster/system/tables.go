@@ -55,6 +55,9 @@ func (t *Tables) Rows(ctx context.Context, table *schema.Table) ([]Row, error) {
 		rows, _ := schema.VirtualRows(t.source.Schema(), table.Name)
 		return asRows(rows), nil
 	}
+	if kind := slices.Index(schema.NoteTables[:], table); kind >= 0 {
+		return asRows(schema.NoteRows(t.source.Schema(), schema.NoteKind(kind))), nil
+	}
 	if make := makers[table.Keyspace+"."+table.Name]; make != nil {
 		var rows []Row
 		var err error

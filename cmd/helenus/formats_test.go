@@ -31,9 +31,16 @@ CREATE TYPE f.address (street text, zip int)
 CREATE TABLE f.kinds (k int, c int, t text, l list<text>, s set<int>, m map<text, bigint>, a address, v vector<float, 2>, st text static, gone int, PRIMARY KEY (k, c))
 CREATE TABLE f.counts (k int PRIMARY KEY, n counter)
 CREATE TABLE f.people (id int PRIMARY KEY, town text, born int)
+CREATE TABLE f.dense (k int, a int, b int, v text, PRIMARY KEY (k, a, b)) WITH COMPACT STORAGE
+CREATE TABLE f.static (k int PRIMARY KEY, v text) WITH COMPACT STORAGE
+CREATE TABLE f.guarded (k int PRIMARY KEY, v text MASKED WITH mask_inner(1, 1), n int CHECK n > 0)
+COMMENT ON COLUMN f.guarded.v IS 'a secret'
 CREATE INDEX ON f.people (town)
 CREATE INDEX ON f.people (born) USING 'sai'
 EACH INSERT INTO f.kinds (k, c, t, l, s, m, a, v, gone) VALUES (%[2]d, %[1]d, 'text %[1]d', ['a', 'b'], {%[1]d}, {'k': %[1]d}, {street: 's', zip: 1}, [0.5, 1], 1) USING TIMESTAMP %[1]d
+EACH INSERT INTO f.dense (k, a, v) VALUES (%[2]d, %[1]d, 'short')
+EACH INSERT INTO f.dense (k, a, b, v) VALUES (%[2]d, %[1]d, 0, 'whole')
+EACH INSERT INTO f.static (k, v) VALUES (%[1]d, 'v%[2]d')
 EACH UPDATE f.counts SET n = n + %[1]d WHERE k = %[2]d
 EACH INSERT INTO f.people (id, town, born) VALUES (%[1]d, 't%[2]d', 19%02[1]d)
 UPDATE f.kinds USING TIMESTAMP 100 SET st = 'static' WHERE k = 1
@@ -60,6 +67,7 @@ var formatReads = []string{
 // laterReads are compared too, from their version on.
 var laterReads = map[string]format.Version{
 	"SELECT zips(a) FROM f.kinds WHERE k = 1": format.V3, "SELECT * FROM system_schema.functions": format.V3, "SELECT * FROM system_schema.aggregates": format.V3,
+	"SELECT * FROM f.dense": format.V4, "SELECT * FROM f.static": format.V4, "SELECT * FROM system_schema.column_masks": format.V4, "DESCRIBE TABLE f.guarded": format.V4,
 }
 
 func readsOf(v format.Version) []string {
@@ -75,7 +83,7 @@ func readsOf(v format.Version) []string {
 // TestFormats opens the folder of each version that there is, compares every row, and does so again after a restart, which has put all on disk.
 // HELENUS_RECORD=PROGRAM writes the folder of the newest version with that program instead.
 func TestFormats(t *testing.T) {
-	t.Setenv("HELENUS_USER_DEFINED_FUNCTIONS_ENABLED", "true")
+	allowAllSchema(t)
 	if binary := os.Getenv("HELENUS_RECORD"); binary != "" {
 		recordFormat(t, binary)
 	}

@@ -106,10 +106,7 @@ func TestImportGolden(t *testing.T) {
 	for _, format := range []string{"nb", "da"} {
 		dir := dataDirectory(t, format)
 		data := filepath.Join(t.TempDir(), "helenus")
-		if code, out, errs := call(t, "import", "--data-dir", data, dir); code != 1 || !strings.Contains(errs, "golden.compact_dense has COMPACT STORAGE") {
-			t.Errorf("without leave: exit %d, %s%s", code, out, errs)
-		}
-		code, out, errs := call(t, "import", "--data-dir", data, "--skip-unsupported", "--copy", dir)
+		code, out, errs := call(t, "import", "--data-dir", data, "--copy", dir)
 		if code != 0 {
 			t.Fatalf("exit %d, %s%s", code, out, errs)
 		}
@@ -133,7 +130,9 @@ func TestImportGolden(t *testing.T) {
 				continue
 			}
 			if !strings.Contains(out, g.Table+": ") {
-				t.Logf("%s: not imported", g.Table)
+				if format != "nb" || g.Table != "golden.ttl_2046" { // only the other format can hold it
+					t.Errorf("%s: not imported", g.Table)
+				}
 				continue
 			}
 			tables++

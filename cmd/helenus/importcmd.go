@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -119,6 +120,9 @@ func importCommand() *cobra.Command {
 		if found.HasRoles() && !o.Roles {
 			log.Warn("Roles and permissions were not imported: run the command again with --roles to import them")
 		}
+		if !cfg.Tables.Masking && hasMasks(node.Schema()) {
+			log.Warn("Some columns have masks. Every role sees their clear values unless the node starts with dynamic_data_masking_enabled: true")
+		}
 		if found.Peers > 0 {
 			log.Warn(fmt.Sprintf("This was one of %d nodes of a cluster. The rows of other ranges are missing, and so are the writes that it has missed, "+
 				"even at QUORUM. Use helenus migrate with the folders of all nodes", found.Peers+1))
@@ -172,4 +176,13 @@ func planChange(s *schema.Snapshot, p token.Partitioner, text string) (func(*sch
 		return nil, err
 	}
 	return plan.Body.(*planner.SchemaPlan).Change, nil
+}
+
+func hasMasks(s *schema.Snapshot) bool {
+	for _, t := range s.ByID {
+		if slices.ContainsFunc(t.AllColumns(), func(c *schema.Column) bool { return c.Mask != nil }) {
+			return true
+		}
+	}
+	return false
 }

@@ -146,7 +146,7 @@ var rules = [ruleCount]rule{
 	DropKeyspace: {kind: flag, stem: "drop_keyspace", name: "drop_keyspace_enabled", help: "DROP KEYSPACE", text: "DROP KEYSPACE functionality"},
 	Uncompressed: {kind: flag, stem: "uncompressed_tables", name: "uncompressed_tables_enabled", help: "tables without compression",
 		text: "Uncompressed table"},
-	CompactTables: {kind: flag, stem: "compact_tables", help: "COMPACT STORAGE to pass this check; it is not supported either way",
+	CompactTables: {kind: flag, stem: "compact_tables", help: "new tables with COMPACT STORAGE",
 		text: "Creation of new COMPACT STORAGE tables"},
 	SimpleStrategy: {kind: flag, stem: "simplestrategy", help: "keyspaces with SimpleStrategy", text: "SimpleStrategy"},
 	VectorType:     {kind: flag, stem: "vector_type", name: "vector_type_enabled", help: "new columns and fields of a vector type"},

@@ -19,6 +19,9 @@ func AlterTable(s *Snapshot, env *Env, d TableAlter) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "ALTER", tableResource(d.Keyspace, d.Name)); err != nil {
 		return Result{}, err
 	}
+	if d.Kind == AlterMask && !env.Masking {
+		return Result{}, errMaskingDisabled
+	}
 	old := s.Table(d.Keyspace, d.Name)
 	if old == nil {
 		return missing(d.IfExists, "Table '%s.%s' doesn't exist", d.Keyspace, d.Name)
@@ -38,14 +41,12 @@ func AlterTable(s *Snapshot, env *Env, d TableAlter) (Result, error) {
 		err = a.with(p)
 	case AlterColumnType:
 		err = cql.Invalidf("Altering column types is no longer supported")
-	case AlterMask:
-		err = cql.Invalidf(errMasked)
-	case AlterDropMask:
-		if old.ByName[d.Column] == nil && !d.ColumnIf {
-			err = cql.Invalidf("Column with name '%s' doesn't exist on table '%s'", d.Column, d.Name)
-		}
+	case AlterMask, AlterDropMask:
+		err = a.mask()
+	case AlterChecks:
+		err = a.checks()
 	case AlterDropCompact:
-		err = cql.Invalidf("DROP COMPACT STORAGE is disabled. Enable in cassandra.yaml to use.")
+		err = a.dropCompact()
 	}
 	if err != nil {
 		return Result{}, err
@@ -55,6 +56,9 @@ func AlterTable(s *Snapshot, env *Env, d TableAlter) (Result, error) {
 	}
 	a.t.Finish()
 	r, err := done(&PutTable{a.t}, event("UPDATED", "TABLE", d.Keyspace, d.Name))
+	if d.Kind == AlterAdd || d.Kind == AlterMask || d.Kind == AlterDropMask { // Cassandra checks the indexes again
+		r.Warnings = a.t.vectorWarnings()
+	}
 	if views := a.alterViews(); len(views) > 0 {
 		r.Change = &PutTables{append([]*Table{a.t}, views...)}
 		for _, v := range views {
@@ -73,6 +77,16 @@ type alteration struct {
 	changed bool
 }
 
+// replace puts c in the place of the column with its id.
+func (a *alteration) replace(c *Column) {
+	a.changed = a.t.edit(func(old *Column) *Column {
+		if old.ID == c.ID {
+			return c
+		}
+		return old
+	})
+}
+
 func (a *alteration) add() error {
 	taken := make(map[string]bool)
 	var wrong error // an error that Cassandra only finds when it validates the whole table
@@ -84,12 +98,12 @@ func (a *alteration) add() error {
 			return cql.Invalidf("Column with name '%s' already exists", c.Name)
 		}
 		taken[c.Name] = true
-		if c.Masked {
-			return cql.Invalidf(errMasked)
-		}
 		typ, err := ResolveType(a.s, a.d.Keyspace, c.Type)
 		if err != nil {
 			return err
+		}
+		if a.old.Compact != NotCompact {
+			return cql.Invalidf("Cannot add new column to a COMPACT STORAGE table")
 		}
 		if c.Static && len(a.t.Clustering) == 0 {
 			return cql.Invalidf(errStatic)
@@ -122,6 +136,13 @@ func (a *alteration) addColumn(d ColumnDef, typ *types.Type) error {
 	}
 	if d.Static {
 		c.Kind = Static
+	}
+	err := setChecks(c, d.Checks)
+	if err == nil && d.Mask != nil { // as in Cassandra, also while masking is off
+		c.Mask, err = d.Mask(a.s, c)
+	}
+	if err != nil {
+		return err
 	}
 	if was, ok := a.t.Dropped[d.Name]; ok {
 		if err := checkReadd(c, was.Column); err != nil {
@@ -253,13 +274,16 @@ func (a *alteration) drop() error {
 			return cql.Invalidf("Cannot drop PRIMARY KEY column %s", name)
 		case c.Type.Kind == types.UDT && c.Type.IsMultiCell():
 			return cql.Invalidf("Cannot drop non-frozen column %s of user type %s", name, c.Type)
+		case a.old.Compact != NotCompact && c.Kind == Regular: // Cassandra fails with an AssertionError
+			return cql.Invalidf("Cannot drop column %s, which holds the values of a COMPACT STORAGE table", name)
 		case len(indexes) > 0:
 			return cql.Invalidf("Cannot drop column %s because it has dependent secondary indexes (%s)", name, join(indexes))
 		case len(a.old.Views) > 0:
 			return cql.Invalidf("Cannot drop column %s on base table %s with materialized views", name, a.d.Name)
 		}
 		gone := *c
-		gone.Type = withoutUDTs(c.Type)
+		gone.Type, gone.Mask, gone.Checks = withoutUDTs(c.Type), nil, nil
+		a.t.Notes = withNote(a.t.Notes, c.ID, Note{})
 		if a.t.Dropped == nil {
 			a.t.Dropped = make(map[string]DroppedColumn)
 		}
@@ -294,7 +318,7 @@ func withoutUDTs(t *types.Type) *types.Type {
 
 func (a *alteration) rename() error {
 	for _, r := range a.d.Renames {
-		c := a.old.ByName[r.From]
+		c := a.old.Visible(r.From)
 		switch {
 		case c == nil:
 			return cql.Invalidf("Undefined column name %s in table %s.%s", types.QuoteIdent(r.From), a.d.Keyspace, a.d.Name)
@@ -348,19 +372,27 @@ func (a *alteration) with(p properties) error {
 		}
 		return cql.Configf("Cannot alter table id.")
 	}
+	if err := changeOptions(a.env, p, a.t); err != nil {
+		return err
+	}
 	o := &a.t.Options
-	if err := setOptions(a.env, p, o, false); err != nil {
-		return err
-	}
-	if err := o.validate(); err != nil {
-		return err
-	}
-	if a.old.Counter && o.DefaultTTL > 0 {
-		return cql.Invalidf(errCounterTTL)
-	}
 	if len(a.old.Views) > 0 && o.GCGraceSeconds == 0 {
 		return cql.Invalidf("Cannot alter gc_grace_seconds of the base table of a materialized view to 0, %s", undeliveredIn)
 	}
 	a.changed = !o.equal(&a.old.Options)
+	return nil
+}
+
+// changeOptions applies properties to the options of a table that is not shared yet.
+func changeOptions(env *Env, p properties, t *Table) error {
+	if err := setOptions(env, p, &t.Options, false); err != nil {
+		return err
+	}
+	if err := t.Options.validate(); err != nil {
+		return err
+	}
+	if t.Counter && t.Options.DefaultTTL > 0 {
+		return cql.Invalidf(errCounterTTL)
+	}
 	return nil
 }

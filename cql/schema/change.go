@@ -4,7 +4,7 @@ import "github.com/helenusdb/helenus/cql/types"
 
 // Change is a change of the schema that is completely resolved: applied to the same snapshot it always has the same
 // result. It is one of *PutKeyspace, *RemoveKeyspace, *PutTable, *PutTables, *RemoveTable, *PutType, *RemoveType,
-// *PutFunction, *RemoveFunction.
+// *PutFunction, *RemoveFunction, *PutNote.
 type Change interface{ change() }
 
 // PutKeyspace creates a keyspace, or changes its replication and keeps its tables and types.
@@ -41,6 +41,14 @@ type RemoveFunction struct {
 	Args           []*types.Type
 }
 
+// PutNote replaces the note on a keyspace, a type or a field. Notes on tables are part of those.
+type PutNote struct {
+	Keyspace string
+	Of       Subject
+	Note     Note
+}
+
+func (*PutNote) change()        {}
 func (*PutFunction) change()    {}
 func (*RemoveFunction) change() {}
 func (*PutKeyspace) change()    {}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/types"
 )
@@ -16,12 +17,25 @@ import (
 // FormatOf returns the first version of storage/format that knows a change, which is also its version byte. A new kind
 // of schema returns its version here. Then folders step up for it, and a cluster refuses it while a node is too old.
 func FormatOf(c Change) byte {
-	switch c.(type) {
+	switch c := c.(type) {
 	case *PutFunction, *RemoveFunction:
 		return 3
+	case *PutNote:
+		return 4
+	case *PutTable:
+		if c.Table.extended() {
+			return 4
+		}
+	case *PutTables:
+		if slices.ContainsFunc(c.Tables, (*Table).extended) {
+			return 4
+		}
 	}
 	return 1
 }
+
+// newestFormat is the greatest result of FormatOf.
+const newestFormat = 4
 
 const (
 	opPutKeyspace = iota + 1
@@ -34,6 +48,8 @@ const (
 	opPutTables // their number, and each as in opPutTable or opPutView
 	opPutFunction
 	opRemoveFunction
+	opPutExtended // see codecextras.go
+	opPutNote
 )
 
 // maxTypeDepth is how deep the types of a change may be nested. All versions must agree on it, or they would differ in
@@ -72,6 +88,9 @@ func AppendChange(dst []byte, c Change) []byte {
 		return appendFunction(append(dst, opPutFunction), c.Function)
 	case *RemoveFunction:
 		return appendSignature(append(dst, opRemoveFunction), c.Keyspace, c.Name, c.Args)
+	case *PutNote:
+		dst = appendString(appendString(append(dst, opPutNote), c.Keyspace), c.Of.Type)
+		return appendNote(binary.AppendUvarint(dst, uint64(c.Of.Field)), c.Note)
 	}
 	return dst
 }
@@ -86,13 +105,16 @@ func DecodeStored(b []byte) (Change, error) { return decodeChange(b, maxTypeDept
 func decodeChange(b []byte, maxDepth int) (Change, error) {
 	d := &decoder{b: b, maxDepth: maxDepth}
 	version := d.byte()
+	if version > newestFormat {
+		return nil, fmt.Errorf("%w: a newer Helenus has written it (format %d)", ErrBadChange, version)
+	}
 	var c Change
 	switch op := d.byte(); op {
 	case opPutKeyspace:
 		c = &PutKeyspace{d.string(), d.bool(), d.stringMap()}
 	case opRemoveKeyspace:
 		c = &RemoveKeyspace{d.string()}
-	case opPutTable, opPutView:
+	case opPutTable, opPutView, opPutExtended:
 		c = &PutTable{d.tableOrView(op)}
 	case opPutTables:
 		c = &PutTables{d.tables()}
@@ -110,6 +132,8 @@ func decodeChange(b []byte, maxDepth int) (Change, error) {
 		c = &PutFunction{d.function()}
 	case opRemoveFunction:
 		c = &RemoveFunction{d.string(), d.string(), d.types()}
+	case opPutNote:
+		c = &PutNote{d.string(), Subject{d.string(), uint32(d.id())}, d.note()}
 	default:
 		d.bad = true
 	}
@@ -207,6 +231,14 @@ func appendTable(dst []byte, t *Table) []byte {
 }
 
 func appendTableOrView(dst []byte, t *Table) []byte {
+	if t.extended() {
+		return appendExtras(appendPlain(append(dst, opPutExtended), t), t)
+	}
+	return appendPlain(dst, t)
+}
+
+// appendPlain appends a table or view without the parts of format 4.
+func appendPlain(dst []byte, t *Table) []byte {
 	v := t.View
 	if v == nil {
 		return appendTable(append(dst, opPutTable), t)
@@ -451,6 +483,16 @@ func (d *decoder) table() *Table {
 
 // tableOrView decodes a table or view, after the byte op.
 func (d *decoder) tableOrView(op byte) *Table {
+	if op != opPutExtended {
+		return d.plain(op)
+	}
+	t := d.plain(d.byte())
+	d.extras(t)
+	return t
+}
+
+func (d *decoder) plain(op byte) *Table {
+	d.bad = d.bad || op != opPutTable && op != opPutView
 	t := d.table()
 	if op != opPutView {
 		return t
@@ -482,11 +524,7 @@ func (d *decoder) tableOrView(op byte) *Table {
 func (d *decoder) tables() []*Table {
 	var all []*Table
 	for n := d.count(); n > 0 && !d.bad; n-- {
-		op := d.byte()
-		if d.bad = d.bad || op != opPutTable && op != opPutView; d.bad {
-			break
-		}
-		t := d.tableOrView(op)
+		t := d.tableOrView(d.byte())
 		all = append(all, t)
 		d.bad = d.bad || t.Keyspace != all[0].Keyspace
 	}

@@ -1,6 +1,7 @@
 package schema_test
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -156,7 +157,11 @@ func (s *script) props(special func() bool) (p []schema.Property) {
 func (s *script) column() schema.ColumnDef {
 	c := schema.ColumnDef{Name: s.next(), Type: s.typ()}
 	c.Static = s.accept("static")
-	c.Masked = s.accept("masked", "with", "default")
+	if s.accept("masked", "with", "default") {
+		c.Mask = func(*schema.Snapshot, *schema.Column) (*schema.Mask, error) {
+			return nil, errors.New("masks are off in these scripts")
+		}
+	}
 	c.PrimaryKey = s.accept("primary", "key")
 	return c
 }

@@ -94,11 +94,8 @@ func createTable(t *Table, internals bool) string {
 	b.WriteString("TABLE " + name + " (\n")
 	inline := len(t.PartitionKey) == 1 && len(t.Clustering) == 0
 	var lines []string
-	for _, c := range t.columnsToPrint(internals) {
-		line := "    " + types.QuoteIdent(c.Name) + " " + c.Type.String()
-		if c.Kind == Static {
-			line += " static"
-		}
+	for _, c := range slices.DeleteFunc(t.columnsToPrint(internals), t.Hidden) {
+		line := "    " + c.definition(c.Kind == Static && (t.Compact == NotCompact || t.ByName[c.Name] != c))
 		if c.Kind == PartitionKey && inline {
 			line += " PRIMARY KEY"
 		}
@@ -116,15 +113,30 @@ func createTable(t *Table, internals bool) string {
 			column := types.QuoteIdent(d.Column.Name)
 			fmt.Fprintf(&b, "\nALTER TABLE %s DROP %s USING TIMESTAMP %d;", name, column, d.At)
 			if c := t.ByName[d.Column.Name]; c != nil {
-				fmt.Fprintf(&b, "\nALTER TABLE %s ADD %s %s", name, column, c.Type)
-				if c.Kind == Static {
-					b.WriteString(" static")
-				}
-				b.WriteByte(';')
+				fmt.Fprintf(&b, "\nALTER TABLE %s ADD %s;", name, c.definition(c.Kind == Static))
 			}
 		}
 	}
+	if t.Compact != NotCompact {
+		return inLegacyComment(name, "CREATE "+b.String())
+	}
 	return "CREATE " + b.String()
+}
+
+// definition prints a column as in CREATE TABLE.
+func (c *Column) definition(static bool) string {
+	name := types.QuoteIdent(c.Name)
+	s := name + " " + c.Type.String()
+	if static {
+		s += " static"
+	}
+	if c.Mask != nil {
+		s += " MASKED WITH " + c.Mask.String()
+	}
+	if len(c.Checks) > 0 {
+		s += " CHECK " + strings.Join(printEach(c.Checks, func(x Check) string { return x.Text(name) }), " AND ")
+	}
+	return s
 }
 
 // keyToPrint returns the text after PRIMARY KEY.
@@ -133,7 +145,7 @@ func (t *Table) keyToPrint() string {
 	if len(t.PartitionKey) > 1 {
 		key = "(" + key + ")"
 	}
-	if len(t.Clustering) > 0 {
+	if len(t.Clustering) > 0 && t.Compact != StaticCompact {
 		key += ", " + names(t.Clustering)
 	}
 	return "(" + key + ")"
@@ -204,6 +216,9 @@ func (t *Table) allDropped() []DroppedColumn {
 // propertiesToPrint returns the properties after WITH, in Cassandra's order.
 func (t *Table) propertiesToPrint(internals bool) []string {
 	var p []string
+	if t.Compact != NotCompact {
+		p = append(p, "COMPACT STORAGE")
+	}
 	if internals {
 		p = append(p, "ID = "+t.ID.String())
 	}

@@ -187,6 +187,8 @@ func CreateFunction(s *Snapshot, d FunctionDef) (Result, error) {
 			d.Name, f.Returns, old.Returns)
 	case !f.Returns.Equal(old.Returns) && k.aggregatesOn(old) != nil: // Cassandra allows it, and breaks them
 		return Result{}, cql.Invalidf("Cannot change the return type of function '%s': it is referenced by aggregates %s", d.Name, join(k.aggregatesOn(old)))
+	case !f.Returns.Equal(old.Returns) && len(k.tablesMaskedBy(old)) > 0:
+		return Result{}, cql.Invalidf("Cannot change the return type of function '%s': it is referenced by column masks in tables %s", d.Name, join(k.tablesMaskedBy(old)))
 	}
 	return d.put(old, f)
 }
@@ -292,6 +294,9 @@ func DropFunction(s *Snapshot, d DropFunctionDef) (Result, error) {
 	f := found[0]
 	if users := k.aggregatesOn(f); users != nil {
 		return Result{}, cql.Invalidf("Function '%s' is still referenced by aggregates %s", name, join(users))
+	}
+	if tables := k.tablesMaskedBy(f); len(tables) > 0 {
+		return Result{}, cql.Invalidf("Function '%s' is still referenced by column masks in tables %s", name, join(tables))
 	}
 	r, err := done(&RemoveFunction{f.Keyspace, f.Name, f.Args}, f.Event("DROPPED"))
 	r.Dropped = found

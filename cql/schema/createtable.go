@@ -9,13 +9,10 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-const errMasked = "Cannot mask columns because dynamic data masking is not enabled. " +
-	"You can enable it with the dynamic_data_masking_enabled property on cassandra.yaml"
-
 // CreateTable executes CREATE TABLE.
 // Source: org.apache.cassandra.cql3.statements.schema.CreateTableStatement.
 //
-// Deviation: COMPACT STORAGE is rejected. A clustering column with both a ReversedType and the order DESC is stored in
+// Deviation: A clustering column with both a ReversedType and the order DESC is stored in
 // descending order; Cassandra reverses it twice, but shows it as descending.
 func CreateTable(s *Snapshot, env *Env, d TableDef) (Result, error) {
 	p, err := newProperties(d.With)
@@ -46,9 +43,6 @@ func CreateTable(s *Snapshot, env *Env, d TableDef) (Result, error) {
 	if err := p.allow(tableOptions); err != nil {
 		return Result{}, err
 	}
-	if d.CompactStorage {
-		return Result{}, cql.Invalidf("COMPACT STORAGE tables are not supported by Helenus")
-	}
 	t := &Table{Keyspace: d.Keyspace, Name: d.Name, Options: options}
 	if t.ID, err = tableID(s, env, p, d.ID); err != nil {
 		return Result{}, err
@@ -57,6 +51,9 @@ func CreateTable(s *Snapshot, env *Env, d TableDef) (Result, error) {
 		return Result{}, err
 	}
 	b := &tableBuilder{s: s, d: d, t: t, columns: make(map[string]*Column), reversed: make(map[string]bool)}
+	if !env.Masking && slices.ContainsFunc(d.Columns, func(c ColumnDef) bool { return c.Mask != nil }) {
+		return Result{}, errMaskingDisabled
+	}
 	if err := b.build(key); err != nil {
 		return Result{}, err
 	}
@@ -140,11 +137,6 @@ type tableBuilder struct {
 }
 
 func (b *tableBuilder) build(key KeyDef) error {
-	for _, c := range b.d.Columns {
-		if c.Masked {
-			return cql.Invalidf(errMasked)
-		}
-	}
 	if err := b.resolve(); err != nil {
 		return err
 	}
@@ -154,10 +146,23 @@ func (b *tableBuilder) build(key KeyDef) error {
 	if err := b.orderClustering(); err != nil {
 		return err
 	}
+	if b.d.CompactStorage {
+		if err := b.checkCompact(); err != nil {
+			return err
+		}
+	}
 	if err := b.placeRest(); err != nil {
 		return err
 	}
+	if b.d.CompactStorage {
+		b.makeCompact()
+	}
 	b.t.Finish()
+	for _, d := range b.d.Columns {
+		if err := setChecks(b.t.ByName[d.Name], d.Checks); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -186,6 +191,11 @@ func (b *tableBuilder) resolve() error {
 		b.columns[c.Name] = &Column{
 			Keyspace: b.d.Keyspace, Table: b.d.Name, Name: c.Name, ID: ids[c.Name], Kind: kind, Position: -1, Type: typ,
 			DroppedAt: math.MinInt64,
+		}
+		if column := b.columns[c.Name]; c.Mask != nil {
+			if column.Mask, err = c.Mask(b.s, column); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

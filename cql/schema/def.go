@@ -46,12 +46,13 @@ type KeyspaceDef struct {
 	With []Property
 }
 
-// ColumnDef is a column in CREATE TABLE or ALTER TABLE ADD. PrimaryKey means an inline PRIMARY KEY, Masked that it has
-// MASKED WITH.
+// ColumnDef is a column in CREATE TABLE or ALTER TABLE ADD. PrimaryKey means an inline PRIMARY KEY.
 type ColumnDef struct {
-	Name                       string
-	Type                       *TypeRef
-	Static, PrimaryKey, Masked bool
+	Name               string
+	Type               *TypeRef
+	Static, PrimaryKey bool
+	Mask               MaskDef // nil without MASKED WITH
+	Checks             []Check
 }
 
 // KeyDef is a PRIMARY KEY ((partition), clustering) clause.
@@ -90,6 +91,7 @@ const (
 	AlterMask
 	AlterDropMask
 	AlterDropCompact
+	AlterChecks
 )
 
 // Rename is an entry of RENAME: From TO To.
@@ -105,8 +107,10 @@ type TableAlter struct {
 	Drop           []string
 	Timestamp      string // microseconds, from DROP ... USING TIMESTAMP; else ""
 	Renames        []Rename
-	Column         string // for AlterMask and AlterDropMask
-	HasID          bool   // the properties include WITH ID
+	Column         string // for AlterMask, AlterDropMask and AlterChecks
+	Mask           MaskDef
+	Checks         []Check // none for DROP CHECK
+	HasID          bool    // the properties include WITH ID
 	With           []Property
 }
 

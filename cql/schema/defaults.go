@@ -8,6 +8,8 @@ type Defaults struct {
 	Memtables []string
 	// NoDefaultIndex says that CREATE INDEX needs USING.
 	NoDefaultIndex bool
+	// Masking and DropCompact are dynamic_data_masking_enabled and drop_compact_storage_enabled.
+	Masking, DropCompact bool
 }
 
 // Compaction checks a compaction option and returns it as tables store it.

@@ -168,7 +168,7 @@ func (w *describer) element() ([]Description, error) {
 		if k.Types[d.Name] == nil {
 			return nil, cql.Invalidf("User defined type '%s' not found in '%s'", d.Name, ks)
 		}
-		w.row(k, "type", d.Name, createType(k.Types[d.Name]))
+		w.row(k, "type", d.Name, k.describeType(k.Types[d.Name]))
 	case DescribeView:
 		if t != nil && t.View != nil {
 			w.view(k, t)
@@ -197,12 +197,12 @@ func (w *describer) element() ([]Description, error) {
 
 // keyspace describes k and, except for ONLY KEYSPACE, its content.
 func (w *describer) keyspace(k *Keyspace) {
-	w.row(k, "keyspace", k.Name, createKeyspace(k))
+	w.row(k, "keyspace", k.Name, createKeyspace(k)+k.Notes[Subject{}].statements("KEYSPACE", types.QuoteIdent(k.Name)))
 	if w.d.Only {
 		return
 	}
 	for _, t := range k.typesInOrder() {
-		w.row(k, "type", t.Name, createType(t))
+		w.row(k, "type", t.Name, k.describeType(t))
 	}
 	w.functions(k, "function", k.Functions)
 	w.functions(k, "aggregate", k.Functions)
@@ -214,7 +214,7 @@ func (w *describer) keyspace(k *Keyspace) {
 }
 
 func (w *describer) table(k *Keyspace, t *Table) {
-	w.row(k, "table", t.Name, createTable(t, w.d.Internals))
+	w.row(k, "table", t.Name, createTable(t, w.d.Internals)+t.noteStatements())
 	names := make([]string, len(t.Indexes))
 	for i, x := range t.Indexes {
 		names[i] = x.Name

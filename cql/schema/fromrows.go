@@ -48,12 +48,9 @@ func FromRecords(r Records) (changes []Change, views, left []string, err error) 
 			f.changes = append(f.changes, &PutKeyspace{Name: name, DurableWrites: k.flag("durable_writes", true), Replication: replication})
 		}
 	}
-	for _, what := range []string{"triggers", "column_masks"} {
-		for _, x := range r[what] {
-			if !IsSystem(x.text("keyspace_name")) {
-				keys := RecordKeys()[what]
-				f.leave("%s: %s.%s", what, x.text("keyspace_name"), x.text(keys[1]))
-			}
+	for _, x := range r["triggers"] {
+		if !IsSystem(x.text("keyspace_name")) {
+			f.leave("triggers: %s.%s", x.text("keyspace_name"), x.text("table_name"))
 		}
 	}
 	if err := f.types(); err != nil {
@@ -220,11 +217,11 @@ func (f *fromRecords) table(r Record) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(flags, "compound") || slices.Contains(flags, "dense") || slices.Contains(flags, "super") {
-		f.leave("tables: %s.%s has COMPACT STORAGE", t.Keyspace, t.Name)
+	if slices.Contains(flags, "super") {
+		f.leave("tables: %s.%s has super columns", t.Keyspace, t.Name)
 		return nil
 	}
-	t.Counter = slices.Contains(flags, "counter")
+	t.Counter, t.Compact = slices.Contains(flags, "counter"), compactOf(flags)
 	if len(r["id"]) != len(t.ID) {
 		return fmt.Errorf("an id of %d bytes", len(r["id"]))
 	}
@@ -241,6 +238,12 @@ func (f *fromRecords) table(r Record) error {
 	t.Finish()
 	if len(t.PartitionKey) == 0 {
 		return fmt.Errorf("it has no partition key")
+	}
+	if !t.fitsCompact() {
+		return fmt.Errorf("its columns do not fit COMPACT STORAGE")
+	}
+	if err := f.masks(t); err != nil {
+		return err
 	}
 	if err := f.indexes(t); err != nil {
 		return err
@@ -430,7 +433,9 @@ func (f *fromRecords) indexes(t *Table) error {
 		if inner, ok := strings.CutPrefix(column, `"`); ok {
 			column = strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `""`, `"`)
 		}
-		x.Column = t.ByName[column]
+		if x.Column = t.ByName[column]; x.Kind == "KEYS" { // of a compact table; indexes are built again from the rows
+			x.Kind = "COMPOSITES"
+		}
 		if x.Column == nil || x.Kind != "COMPOSITES" && x.attached() == nil {
 			f.leave("indexes: %s.%s of %s", t.Keyspace, x.Name, strings.Join(slices.Sorted(maps.Values(x.Options)), ", "))
 			continue

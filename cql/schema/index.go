@@ -138,7 +138,7 @@ func refuseCustom(class string) error {
 
 // checkTarget returns the column of a target, and which part of it is indexed.
 func checkTarget(t *Table, d TargetDef) (*Column, IndexTarget, error) {
-	c := t.ByName[d.Column]
+	c := t.Visible(d.Column)
 	if c == nil {
 		return nil, 0, cql.Invalidf("Undefined column name %s in table %s.%s", types.QuoteIdent(d.Column), t.Keyspace, t.Name)
 	}
@@ -152,6 +152,10 @@ func checkTarget(t *Table, d TargetDef) (*Column, IndexTarget, error) {
 	frozenCollection := c.Type.IsCollection() && c.Type.Frozen
 	name := types.QuoteIdent(c.Name)
 	switch {
+	case t.Compact != NotCompact && c.IsPrimaryKey():
+		return nil, 0, cql.Invalidf("Secondary indexes are not supported on PRIMARY KEY columns in COMPACT STORAGE tables")
+	case t.Compact != NotCompact && c.Kind == Regular:
+		return nil, 0, cql.Invalidf("Secondary indexes are not supported on compact value column of COMPACT STORAGE tables")
 	case c.Kind == PartitionKey && len(t.PartitionKey) == 1:
 		return nil, 0, cql.Invalidf("Cannot create secondary index on the only partition key column %s", name)
 	case target == TargetFull && !frozenCollection:

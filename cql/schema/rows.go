@@ -27,7 +27,7 @@ var systemRows = map[string]func(*Keyspace) [][][]byte{
 	"dropped_columns": droppedRows,
 	"indexes":         indexRows,
 	"types":           typeRows,
-	"column_masks":    noRows,
+	"column_masks":    maskRows,
 	"functions":       functionRows,
 	"aggregates":      aggregateRows,
 	"triggers":        noRows,
@@ -93,10 +93,6 @@ func viewRows(k *Keyspace) (rows [][][]byte) {
 
 func tableRow(t *Table) [][]byte {
 	o := &t.Options
-	flags := []string{"compound"}
-	if t.Counter {
-		flags = append(flags, "counter")
-	}
 	var memtable []byte
 	if o.Memtable != "" {
 		memtable = []byte(o.Memtable)
@@ -115,7 +111,7 @@ func tableRow(t *Table) [][]byte {
 		doubleValue(0), // dclocal_read_repair_chance
 		intValue(o.DefaultTTL),
 		blobMap(o.Extensions),
-		types.AppendTexts(nil, flags),
+		types.AppendTexts(nil, t.flags()),
 		intValue(o.GCGraceSeconds),
 		t.ID.bytes(),
 		falseOrNull(o.IncrementalBackups),

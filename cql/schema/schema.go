@@ -47,14 +47,18 @@ type Column struct {
 	// DroppedAt is the time, in microseconds, when the column was last dropped before it was added again. Cells with
 	// timestamps up to it are hidden. It is math.MinInt64 if the column was never dropped.
 	DroppedAt int64
+	// Mask is nil unless the column is masked. Checks are its constraints.
+	Mask   *Mask
+	Checks []Check
 }
 
 // IsPrimaryKey reports whether c is a partition key or clustering column.
 func (c *Column) IsPrimaryKey() bool { return c.Kind <= Clustering }
 
-// Compare orders two values of a clustering column in stored order, which is reversed for Desc.
+// Compare orders two values of a clustering column in stored order, which is reversed for Desc. Null, which only
+// compact tables can store, always comes first.
 func (c *Column) Compare(a, b []byte) int {
-	if c.Desc {
+	if c.Desc && a != nil && b != nil {
 		return c.Type.Compare(b, a)
 	}
 	return c.Type.Compare(a, b)
@@ -117,6 +121,9 @@ type Table struct {
 	Counter bool
 	// Virtual says that the node generates the table's rows when they are read.
 	Virtual bool
+	Compact Compact
+	// Notes holds the notes on columns, and under 0 the table's label. Its comment is an option.
+	Notes map[ColumnID]Note
 }
 
 // Options holds the table's properties, including defaults. Its maps are immutable. Source:
@@ -179,6 +186,8 @@ type Keyspace struct {
 	Types       map[string]*UserType
 	// Functions holds the user functions and aggregates, sorted by name and types of arguments.
 	Functions []*Function
+	// Notes holds the notes on the keyspace, its types and their fields.
+	Notes map[Subject]Note
 	// Virtual says that all tables of the keyspace are virtual.
 	Virtual bool
 }

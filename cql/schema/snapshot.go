@@ -58,6 +58,9 @@ func (s *Snapshot) Changes() []Change {
 		for _, f := range k.FunctionsInOrder() {
 			all = append(all, &PutFunction{f})
 		}
+		for _, n := range k.NoteChanges() {
+			all = append(all, n)
+		}
 	}
 	return all
 }
@@ -131,6 +134,12 @@ func (s *Snapshot) apply(c Change) error {
 		k.Types = maps.Clone(k.Types)
 		delete(k.Types, c.Name)
 		k.renewFunctions(nil)
+		k.dropNotes(c.Name)
+	case *PutNote:
+		if !k.has(c.Of) {
+			return fmt.Errorf("schema change has a note on unknown type %q.%q", name, c.Of.Type)
+		}
+		k.Notes = withNote(k.Notes, c.Of, c.Note)
 	case *PutFunction:
 		if k.putFunction(c.Function); slices.ContainsFunc(k.Functions, func(f *Function) bool { return !k.complete(f) }) {
 			return fmt.Errorf("schema change of %q.%q leaves an aggregate without its functions", name, c.Function.Name)
@@ -189,6 +198,8 @@ func changed(c Change) string {
 		return c.Function.Keyspace
 	case *RemoveFunction:
 		return c.Keyspace
+	case *PutNote:
+		return c.Keyspace
 	}
 	return ""
 }
@@ -212,6 +223,9 @@ func (s *Snapshot) version() UUID {
 		}
 		for _, f := range k.Functions {
 			buf = AppendChange(buf, &PutFunction{f})
+		}
+		for _, n := range k.NoteChanges() {
+			buf = AppendChange(buf, n)
 		}
 		h.Write(buf)
 	}
@@ -268,12 +282,12 @@ func (t *Table) edit(f func(*Column) *Column) (changed bool) {
 func (t *Table) withUDT(u *UserType) *Table {
 	n := t.clone()
 	changed := n.edit(func(c *Column) *Column {
-		typ := replaceUDT(c.Type, u)
-		if typ == c.Type {
+		typ, mask := replaceUDT(c.Type, u), c.Mask.withUDT(u)
+		if typ == c.Type && mask == c.Mask {
 			return c
 		}
 		d := *c
-		d.Type = typ
+		d.Type, d.Mask = typ, mask
 		return &d
 	})
 	if !changed {

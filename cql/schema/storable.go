@@ -51,7 +51,9 @@ func typesOf(c Change) (all []*types.Type) {
 		all = c.Function.allTypes()
 	case *PutTable:
 		for _, column := range c.Table.AllColumns() {
-			all = append(all, column.Type)
+			if all = append(all, column.Type); column.Mask != nil {
+				all = append(all, column.Mask.Types...)
+			}
 		}
 	}
 	return all

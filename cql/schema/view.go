@@ -177,7 +177,7 @@ func (b *viewBuilder) build() error {
 // column returns a column of the view for a column of the base table.
 func (b *viewBuilder) column(c *Column, kind ColumnKind, position int) *Column {
 	n := *c
-	n.Table, n.Kind, n.Position, n.Desc = b.d.Name, kind, position, false
+	n.Table, n.Kind, n.Position, n.Desc, n.Checks = b.d.Name, kind, position, false, nil
 	return &n
 }
 
@@ -195,7 +195,7 @@ func (b *viewBuilder) choose() error {
 			return cql.Invalidf("Cannot use aliases when defining a materialized view (got %s)", c.Text)
 		case c.Name == "":
 			return cql.Invalidf("Can only select columns by name when defining a materialized view (got %s)", c.Text)
-		case b.base.ByName[c.Name] == nil:
+		case b.base.Visible(c.Name) == nil:
 			return cql.Invalidf("Undefined column name %s in table %s.%s", types.QuoteIdent(c.Name), b.base.Keyspace, b.base.Name)
 		}
 		b.chosen[c.Name] = b.base.ByName[c.Name]
@@ -374,15 +374,15 @@ func DropView(s *Snapshot, d DropDef) (Result, error) {
 	return done(&RemoveTable{d.Keyspace, d.Name}, event("DROPPED", "TABLE", d.Keyspace, d.Name))
 }
 
-// alterViews updates the views of an altered table: views with all columns get new ones, and renamed columns are
-// renamed.
+// alterViews updates the views of an altered table: views with all columns get new ones, and names and masks follow
+// the table's.
 func (a *alteration) alterViews() (changed []*Table) {
 	for _, old := range a.old.Views {
 		v := old.clone()
 		differs := v.edit(func(c *Column) *Column {
-			if now := a.t.column(c.ID); now.Name != c.Name {
+			if now := a.t.column(c.ID); now.Name != c.Name || !now.Mask.equal(c.Mask) {
 				n := *c
-				n.Name = now.Name
+				n.Name, n.Mask = now.Name, now.Mask
 				return &n
 			}
 			return c
@@ -390,7 +390,7 @@ func (a *alteration) alterViews() (changed []*Table) {
 		for _, c := range a.t.Regular {
 			if old.View.All && old.ByID[c.ID] == nil {
 				n := *c
-				n.Table, differs = v.Name, true
+				n.Table, n.Checks, differs = v.Name, nil, true
 				v.Regular = append(v.Regular, &n)
 			}
 		}

@@ -68,8 +68,14 @@ func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 		} else if st, err = k.h.statementOf(ks, string(it.Text), k); err == nil {
 			env.Literals = append([]string(nil), k.env.Literals...)
 		}
+		if err == nil {
+			err = st.plan.CheckInBatch()
+		}
 		if err != nil {
 			return nil, false, err
+		}
+		if k.traced {
+			k.namesMasked(st.text + string(it.Text))
 		}
 		if len(it.Values) != len(st.plan.Markers) {
 			return nil, false, cql.Invalidf("There were %d markers(?) in CQL but %d bound variables", len(st.plan.Markers), len(it.Values))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -22,24 +23,26 @@ type call struct {
 	c *conn
 	r *server.Request
 
-	query   wire.Query
-	execute wire.Execute
-	batch   wire.Batch
-	env     planner.Env
-	opts    exec.Options
-	values  []planner.Value
-	lits    []parser.Literal
-	texts   []string // the texts of lits. Never the literals of a prepared statement, which are shared
-	key     []byte   // keyspace, a zero byte, shape
-	queried string   // the text of a QUERY or PREPARE
-	recent  recent
-	out     sink
-	turn    *turn // set for a read that takes turns with others
-	trace   Trace
-	guard   guardrail.Guard
-	traced  bool
-	tab     ram.Tab // pays for the body, the plan and computed values
-	moved   bool    // see move
+	query    wire.Query
+	execute  wire.Execute
+	batch    wire.Batch
+	env      planner.Env
+	opts     exec.Options
+	values   []planner.Value
+	lits     []parser.Literal
+	texts    []string // the texts of lits. Never the literals of a prepared statement, which are shared
+	key      []byte   // keyspace, a zero byte, shape
+	queried  string   // the text of a QUERY or PREPARE
+	recent   recent
+	out      sink
+	turn     *turn // set for a read that takes turns with others
+	trace    Trace
+	guard    guardrail.Guard
+	traced   bool
+	discreet bool      // the trace must not show values
+	deadline time.Time // of USING TIMEOUT, else zero
+	tab      ram.Tab   // pays for the body, the plan and computed values
+	moved    bool      // see move
 
 	// For the logs: the statement once it is known, those of a BATCH, and the keyspace in use.
 	st    *statement
@@ -56,6 +59,7 @@ func newCall(h *Handler) *call {
 
 func (k *call) begin(c *conn, r *server.Request) {
 	k.c, k.r, k.trace, k.turn, k.moved = c, r, nil, nil, false
+	k.discreet, k.deadline, k.env.Unmask = false, time.Time{}, false
 	k.beginGuard()
 	k.traced = r.Tracing() || k.h.sampled()
 	k.out.reset(k)
@@ -70,7 +74,7 @@ func (k *call) finish(err error) {
 		err = planner.GuardAdvice(k.env.Guard, err)
 		k.sendViolations()
 		if k.traced {
-			k.event("Request failed: " + tracedError(err, k.r.Body))
+			k.event("Request failed: " + k.tracedError(err))
 		}
 		k.endTrace()
 		if l := k.h.recording.Load().Audit; l != nil {
@@ -117,6 +121,16 @@ func (k *call) endTrace() {
 
 // run executes st: directly or, if it may block, in another goroutine.
 func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
+	if st.plan.Timeout != nil {
+		timeout, err := st.plan.TimeoutOf(&k.env)
+		if err != nil {
+			k.finish(err)
+			return
+		}
+		if timeout > 0 {
+			k.deadline = k.r.Arrived.Add(timeout)
+		}
+	}
 	switch {
 	case k.h.heavy(st):
 		k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
@@ -162,7 +176,7 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 		k.h.scans.noteShort(k.r.Arrived)
 		return k.answer(k.r.Context(), st, prepared, p)
 	}
-	if k.trace == nil && k.h.scans.last != nil {
+	if k.trace == nil && k.h.scans.last != nil && k.deadline.IsZero() {
 		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
 	}
 	if k.h.waits(st) {
@@ -241,6 +255,12 @@ func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
 	if err := k.h.o.Access.Check(ctx, k.c.c.User(), plan.Needs); err != nil {
 		return err
 	}
+	if m := plan.Masks; m != nil {
+		var err error
+		if k.env.Unmask, err = k.h.o.Access.Unmask(ctx, k.c.c.User(), m.Table, m.Tested); err != nil {
+			return err
+		}
+	}
 	if k.opts.Consistency == cql.NodeLocal {
 		return errNodeLocal
 	}
@@ -309,7 +329,7 @@ func (k *call) serveQuery() {
 	text := string(k.query.Text)
 	k.queried = text
 	if k.traced {
-		shown := withoutSecret(text)
+		shown := k.tracedText(text)
 		k.begun("Execute CQL3 query", p, map[string]string{"query": shown})
 		k.event("Parsing " + shown)
 	}
@@ -368,12 +388,12 @@ func (k *call) serveExecute() {
 
 // traceBound returns a prepared statement's parameters as shown in a trace.
 func (k *call) traceBound(st *statement) map[string]string {
-	m := map[string]string{"query": withoutSecret(st.text)}
+	m := map[string]string{"query": k.tracedText(st.text)}
 	for i, v := range k.values {
 		text := "null"
 		if v.Unset {
 			text = "unset"
-		} else if v.Bytes != nil && k.tab.Take(2*st.plan.Markers[i].Type.Measure(v.Bytes).JSON) != nil {
+		} else if k.discreet || v.Bytes != nil && k.tab.Take(2*st.plan.Markers[i].Type.Measure(v.Bytes).JSON) != nil {
 			text = "..."
 		} else if v.Bytes != nil {
 			text = string(st.plan.Markers[i].Type.AppendCQL(nil, v.Bytes))
@@ -393,7 +413,7 @@ func (k *call) servePrepare() {
 	text := string(p.Text)
 	k.queried = text
 	if k.traced {
-		k.begun("Preparing CQL3 query", nil, map[string]string{"query": withoutSecret(text)})
+		k.begun("Preparing CQL3 query", nil, map[string]string{"query": k.tracedText(text)})
 	}
 	ks, err := k.keyspace(&wire.QueryParams{Keyspace: p.Keyspace})
 	if err != nil {

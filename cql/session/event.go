@@ -74,6 +74,10 @@ func schemaType(st ast.Statement) (string, ast.Name) {
 		return "DROP_KEYSPACE", ast.Name{Keyspace: st.Name}
 	case *ast.CreateTable:
 		return "CREATE_TABLE", st.Table
+	case *ast.CopyTable:
+		return "CREATE_TABLE_LIKE", st.Table
+	case *ast.Note:
+		return map[bool]string{false: "COMMENT_", true: "SECURITY_LABEL_"}[st.Label] + strings.Replace(st.On, "FIELD", "TYPE", 1), st.Of
 	case *ast.AlterTable:
 		return "ALTER_TABLE", st.Table
 	case *ast.DropTable:

@@ -21,7 +21,7 @@ const (
 // heavy reports whether st may take too long for the requests that follow on its connection: a scan, a conditional
 // write, a schema change, a call of a user function, or a read that has returned many rows before.
 func (h *Handler) heavy(st *statement) bool {
-	if st.plan.CallsUsers {
+	if st.plan.CallsUsers || st.plan.Timeout != nil {
 		return true
 	}
 	switch body := st.plan.Body.(type) {
@@ -79,6 +79,9 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	}
 	if err := k.allowed(ctx, st.plan); err != nil {
 		return err
+	}
+	if !k.deadline.IsZero() {
+		ctx = cql.WithDeadline(ctx, k.deadline, k.h.late(st.plan, p.Consistency).Late())
 	}
 	if st.plan.CallsUsers {
 		k.allowCalls(ctx)

@@ -15,6 +15,8 @@ func (k *call) Exempt() bool { return k.h.o.Access.Superuser(k.r.Context(), k.c.
 func (k *call) sendViolations() {
 	for _, w := range k.env.Guard.Take() {
 		k.r.AddWarning(w)
-		k.event(w)
+		if !k.discreet {
+			k.event(w)
+		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 // watch returns the timeout of a statement, with its text for system_views.queries.
 func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
 	w := k.h.late(st.plan, cl)
+	if !k.deadline.IsZero() {
+		w.Limit = lateAfter(k.deadline.Sub(k.r.Arrived))
+	}
 	w.Text = cmp.Or(k.queried, st.text)
 	if _, ok := st.plan.Body.(*planner.AccessPlan); ok {
 		w.Text = withoutSecret(w.Text)
@@ -57,6 +60,9 @@ func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 // turnPatience returns how long a read may still wait for other long reads. An aggregate over a whole table cannot be
 // paged, so it may take any time.
 func (k *call) turnPatience(st *statement) time.Duration {
+	if !k.deadline.IsZero() {
+		return time.Until(k.deadline)
+	}
 	t := k.h.timeouts()
 	limit := t.Read
 	if p, ok := st.plan.Body.(*planner.SelectPlan); ok && p.Where != nil && p.Where.KeyRange {

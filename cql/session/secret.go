@@ -1,11 +1,13 @@
 package session
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/parser"
 )
 
 // obscured stands for a syntax error that may quote a password.
@@ -14,10 +16,35 @@ const obscured = "Syntax Exception. Obscured for security reasons."
 // beforeRoleText matches a statement about a role up to its first string.
 var beforeRoleText = regexp.MustCompile(`(?i)\b(create|alter)\s+(role|user)\b[^'$]*['$]`)
 
-// tracedError returns the text of an error for a trace, which every role can read. body is that of the request.
-func tracedError(err error, body []byte) string {
-	text := string(body)
-	if e, _ := wire.AsError(err); e.Code == cql.CodeSyntax && cutAtPassword(text) != text {
+// tracedText returns a statement for a trace, which every role can read. If it may name a table with masks, it loses
+// its values, and so does the rest of the trace.
+func (k *call) tracedText(text string) string {
+	if k.namesMasked(text) {
+		return parser.WithoutLiterals(text)
+	}
+	return withoutSecret(text)
+}
+
+// namesMasked sets discreet if a text has the name of a table with masks, and returns it.
+func (k *call) namesMasked(text string) bool {
+	if !k.h.o.Masking || k.discreet {
+		return k.discreet
+	}
+	text = strings.ToLower(text)
+	for _, t := range k.h.o.Backend.Schema().ByID {
+		k.discreet = k.discreet || t.Masked() != nil && strings.Contains(text, strings.ToLower(t.Name))
+	}
+	return k.discreet
+}
+
+// tracedError returns the text of an error for a trace.
+func (k *call) tracedError(err error) string {
+	text := string(k.r.Body)
+	e, _ := wire.AsError(err)
+	if k.namesMasked(text) {
+		return fmt.Sprintf("error 0x%04x", uint32(e.Code))
+	}
+	if e.Code == cql.CodeSyntax && cutAtPassword(text) != text {
 		return obscured
 	}
 	if withoutSecret(text) != text {

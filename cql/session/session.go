@@ -48,6 +48,9 @@ type Options struct {
 	Timeouts func() cql.Timeouts
 	// UserFunctions says whether user functions may be created and called, and how long a call may take.
 	UserFunctions function.UserSettings
+	// Masking is dynamic_data_masking_enabled.
+	Masking bool
+	Dialect cql.Dialect
 	// NoUse disables USE (use_statements_enabled: false).
 	NoUse bool
 	// PreparedBytes limits the cache of prepared statements, PlanBytes that of plans by shape. Zero means 10 MiB each.
@@ -108,7 +111,7 @@ func New(o Options) *Handler {
 	}
 	h := &Handler{
 		o: o, modifier: exec.NewModifier(o.Backend, o.BatchLimits, o.Overflow),
-		env:      planner.PrepareEnv{Partitioner: o.Partitioner, UserFunctions: o.UserFunctions.Enabled},
+		env:      planner.PrepareEnv{Partitioner: o.Partitioner, UserFunctions: o.UserFunctions.Enabled, Masking: o.Masking, Dialect: o.Dialect},
 		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), scans: newScans(),
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
@@ -136,12 +139,12 @@ func stale(t *schema.Table, snap *schema.Snapshot) bool {
 		return false
 	}
 	now := snap.Table(t.Keyspace, t.Name)
-	return now == nil || now != t && !sameShape(now, t)
+	return !t.Virtual && now == nil || now != nil && now != t && !sameShape(now, t)
 }
 
 // sameShape reports whether two versions of a table have the same columns and indexes.
 func sameShape(a, b *schema.Table) bool {
-	if a.ID != b.ID || len(a.ByName) != len(b.ByName) || len(a.Indexes) != len(b.Indexes) {
+	if a.ID != b.ID || a.Compact != b.Compact || len(a.ByName) != len(b.ByName) || len(a.Indexes) != len(b.Indexes) {
 		return false
 	}
 	for name, c := range a.ByName {
@@ -251,7 +254,7 @@ func (h *Handler) compile(snap *schema.Snapshot, keyspace, text string, tab *ram
 	if err := chargeText(tab, text, parseBytes); err != nil {
 		return nil, nil, err
 	}
-	p, err := parser.Parse(text)
+	p, err := parser.ParseIn(h.o.Dialect, text)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,10 @@ import (
 func (g *generator) alter(t *table) {
 	g.prepared = false
 	c := g.column(t)
+	if g.extra(4) {
+		g.alterExtras(t, c)
+		return
+	}
 	switch g.Intn(16) {
 	case 0, 1, 2:
 		c := &column{name: fmt.Sprintf("v%d", 8+g.Intn(4)), kind: g.native(false), static: g.chance(5)}

@@ -11,7 +11,8 @@ import (
 // gives the same script.
 func TestScripts(t *testing.T) {
 	for seed := range uint64(50) {
-		text := script("o_r", seed, 100, 25)
+		r := recipe{100, 25, seed%2 == 0}
+		text := script("o_r", seed, r)
 		s, err := oracle.ParseScript("r", text)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
@@ -19,7 +20,7 @@ func TestScripts(t *testing.T) {
 		if len(s.Steps) < 120 {
 			t.Errorf("seed %d has %d statements", seed, len(s.Steps))
 		}
-		if script("o_r", seed, 100, 25) != text {
+		if script("o_r", seed, r) != text {
 			t.Errorf("seed %d gives two scripts", seed)
 		}
 	}
@@ -27,12 +28,25 @@ func TestScripts(t *testing.T) {
 
 // TestNoInternalErrors checks that the server answers every statement and never with an internal error. Half of the
 // statements are broken in one place.
-func TestNoInternalErrors(t *testing.T) {
+func TestNoInternalErrors(t *testing.T) { huntWith(t, recipe{size: 150, wrong: 50}) }
+
+// TestNoInternalErrorsInExtras does the same with user functions, compact tables and masks.
+func TestNoInternalErrorsInExtras(t *testing.T) {
+	for name, value := range map[string]string{
+		"AUTHENTICATOR": "PasswordAuthenticator", "AUTHORIZER": "CassandraAuthorizer", "USER_DEFINED_FUNCTIONS_ENABLED": "true",
+		"DYNAMIC_DATA_MASKING_ENABLED": "true", "DROP_COMPACT_STORAGE_ENABLED": "true", "PERMISSIONS_VALIDITY": "0ms",
+	} {
+		t.Setenv("HELENUS_"+name, value)
+	}
+	huntWith(t, recipe{size: 150, wrong: 20, extras: true})
+}
+
+func huntWith(t *testing.T, r recipe) {
 	node, err := start.Server()
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := hunt(node.Address, 1, 12, 150, 50)
+	h, err := hunt(node.Address, 1, 12, r)
 	if err != nil {
 		t.Error(err)
 	}

@@ -20,6 +20,8 @@ type generator struct {
 	clock    int // default timestamp of the last write, in microseconds
 	mood     [5]int
 	wrong    int // percentage of the statements after the schema that are broken in one place
+	// overloads holds the types that have user functions. It is nil in a script without extras.
+	overloads map[string]bool
 
 	prepared bool
 	binds    []string
@@ -41,18 +43,31 @@ type table struct {
 	clustering  []*column
 	others      []*column
 	counter     bool
+	compact     bool
 	conditional bool
 	attached    bool // most of its indexes are storage-attached (SAI)
 }
 
-// script returns the script for a seed: size statements about three tables of a keyspace, of which wrong percent are
-// broken in one place.
-func script(keyspace string, seed uint64, size, wrong int) string {
+// recipe says what a script holds: size statements about three tables, of which wrong percent are broken in one place.
+type recipe struct {
+	size, wrong int
+	extras      bool
+}
+
+// extra is true once in n times in a script with extras. Other scripts draw no number for it.
+func (g *generator) extra(n int) bool { return g.overloads != nil && g.chance(n) }
+
+// script returns the script for a seed.
+func script(keyspace string, seed uint64, r recipe) string {
 	g := &generator{Rand: rand.New(rand.NewSource(int64(seed))), keyspace: keyspace}
 	g.mood = moods[g.Intn(len(moods))]
 	fmt.Fprintf(&g.out, "--- Written by duel from seed %d.\n", seed)
 	g.say("CREATE KEYSPACE " + keyspace + " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
 	g.say("USE " + keyspace)
+	if r.extras {
+		g.overloads = map[string]bool{}
+		g.createReaders()
+	}
 	for i := range 2 {
 		u := &kind{name: "udt", udt: fmt.Sprintf("u%d", i)}
 		var fields []string
@@ -71,11 +86,11 @@ func script(keyspace string, seed uint64, size, wrong int) string {
 	for i := range 3 {
 		g.create(i)
 	}
-	for range size / 5 {
+	for range r.size / 5 {
 		g.statement(func() { g.insert(g.table(), true) })
 	}
-	g.wrong = wrong
-	for range size {
+	g.wrong = r.wrong
+	for range r.size {
 		g.statement(func() { g.any() })
 	}
 	return g.out.String()
@@ -174,8 +189,15 @@ func (g *generator) create(i int) {
 		}
 		t.others = append(t.others, c)
 	}
+	if g.extra(2) {
+		g.makeCompact(t)
+	}
 	g.tables = append(g.tables, t)
 	g.say(t.create())
+	if g.extra(1) {
+		g.createFunctions(t)
+		g.maskSome(t)
+	}
 	for range g.Intn(4) {
 		g.index(t)
 	}
@@ -204,8 +226,15 @@ func (t *table) create() string {
 		key += ", " + names(t.clustering)
 	}
 	s := "CREATE TABLE " + t.name + " (" + strings.Join(parts, ", ") + ", PRIMARY KEY (" + key + "))"
+	var with []string
+	if t.compact {
+		with = append(with, "COMPACT STORAGE")
+	}
 	if len(order) > 0 {
-		s += " WITH CLUSTERING ORDER BY (" + strings.Join(order, ", ") + ")"
+		with = append(with, "CLUSTERING ORDER BY ("+strings.Join(order, ", ")+")")
+	}
+	if len(with) > 0 {
+		s += " WITH " + strings.Join(with, " AND ")
 	}
 	return s
 }

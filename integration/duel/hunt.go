@@ -15,9 +15,9 @@ type hunted struct {
 
 // hunt runs the scripts for a range of seeds and collects internal errors. Arithmetic overflow does not count, because
 // Cassandra answers it with an internal error too. A lost connection ends the hunt with an error.
-func hunt(address string, first, last uint64, size, wrong int) (h hunted, err error) {
+func hunt(address string, first, last uint64, what recipe) (h hunted, err error) {
 	for seed := first; seed <= last; seed++ {
-		s, err := oracle.ParseScript("hunt", script("o_hunt", seed, size, wrong))
+		s, err := oracle.ParseScript("hunt", script("o_hunt", seed, what))
 		if err != nil {
 			return h, fmt.Errorf("seed %d: %w", seed, err)
 		}

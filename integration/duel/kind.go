@@ -67,6 +67,13 @@ func (k *kind) String() string {
 	return s
 }
 
+// thawed returns the type as a function's argument has it.
+func (k *kind) thawed() *kind {
+	c := *k
+	c.frozen = false
+	return &c
+}
+
 // plain returns the type as bound values name it, with user types as tuples.
 func (k *kind) plain() string {
 	parts := make([]string, len(k.elems))

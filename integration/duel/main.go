@@ -27,8 +27,10 @@ import (
 func main() {
 	seeds := flag.String("seeds", "1-20", "first and last seed")
 	dir := flag.String("dir", ".", "folder for the scripts")
-	size := flag.Int("n", 250, "number of statements after the schema")
-	wrong := flag.Int("wrong", 0, "percentage of statements that are broken in one place")
+	var r recipe
+	flag.IntVar(&r.size, "n", 250, "number of statements after the schema")
+	flag.IntVar(&r.wrong, "wrong", 0, "percentage of statements that are broken in one place")
+	flag.BoolVar(&r.extras, "extras", false, "add user functions, compact tables and masks; the servers need logins and the settings for these")
 	hunting := flag.Bool("hunt", false, "run the scripts on a new Helenus and look for internal errors instead of writing them")
 	flag.Parse()
 	var first, last uint64
@@ -36,7 +38,7 @@ func main() {
 		fail(fmt.Errorf("-seeds %s: %w", *seeds, err))
 	}
 	if *hunting {
-		if err := huntFresh(first, last, *size, *wrong); err != nil {
+		if err := huntFresh(first, last, r); err != nil {
 			fail(err)
 		}
 		return
@@ -46,19 +48,19 @@ func main() {
 	}
 	for seed := first; seed <= last; seed++ {
 		name := fmt.Sprintf("r%d", seed)
-		if err := os.WriteFile(filepath.Join(*dir, name+".cql"), []byte(script("o_"+name, seed, *size, *wrong)), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(*dir, name+".cql"), []byte(script("o_"+name, seed, r)), 0o644); err != nil {
 			fail(err)
 		}
 	}
 }
 
 // huntFresh starts a Helenus (or uses the server at HELENUS_ADDR), looks for internal errors, and prints what it found.
-func huntFresh(first, last uint64, size, wrong int) error {
+func huntFresh(first, last uint64, r recipe) error {
 	node, err := start.Server()
 	if err != nil {
 		return err
 	}
-	h, err := hunt(node.Address, first, last, size, wrong)
+	h, err := hunt(node.Address, first, last, r)
 	for _, s := range h.internal {
 		fmt.Println(s)
 	}

@@ -19,6 +19,9 @@ func (g *generator) insertText(t *table, good bool) string {
 	var columns []*column
 	for _, c := range t.columns() {
 		key := c.name[0] != 'v'
+		if t.compact && len(t.clustering) > 1 && c == t.clustering[len(t.clustering)-1] && g.chance(4) {
+			continue
+		}
 		if key && (good || !g.chance(40)) || !key && g.chance(2) {
 			columns = append(columns, c)
 		}

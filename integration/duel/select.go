@@ -13,6 +13,9 @@ func (g *generator) selection(t *table) {
 	if g.chance(4) {
 		g.directive("page %d", 1+g.Intn(5))
 	}
+	if g.extra(2) {
+		g.directive("as %s", g.pick(readers...))
+	}
 	s := "SELECT "
 	if g.chance(12) {
 		s += "JSON "

@@ -14,6 +14,8 @@ func (g *generator) term(k *kind) string {
 		k = g.compound(1)
 	case g.chance(100):
 		return g.marker("null", "null")
+	case bodies[k.name] != "" && g.overloads[k.name] && g.extra(10):
+		return g.pick("same", "mix") + "((" + k.name + ")" + g.value(k).literal + ")"
 	case g.chance(80):
 		return g.expression(k)
 	}
@@ -98,6 +100,8 @@ func (g *generator) selector(t *table, depth int) string {
 	c := g.column(t)
 	operator := g.pick(" + ", " - ", " * ", " / ", " % ")
 	switch n := g.Intn(24); {
+	case g.extra(4) && g.overloads[c.kind.thawed().String()]:
+		return g.userFunction(c.kind) + "(" + c.name + ")"
 	case n < 10 || depth > 1:
 		return c.name
 	case n < 13:

@@ -13,24 +13,38 @@ import (
 func TestJudge(t *testing.T) { judgeFolder(t, "scripts") }
 
 // TestViews does the same with the scripts about materialized views, which a setting must enable.
-func TestViews(t *testing.T) {
-	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
-	judgeFolder(t, filepath.Join("scripts", "views"))
-}
+func TestViews(t *testing.T) { judgeWith(t, "views", "materialized_views_enabled: true") }
 
 // TestUserFunctions does the same with the scripts about user functions, which a setting must enable.
 func TestUserFunctions(t *testing.T) {
-	t.Setenv("HELENUS_USER_DEFINED_FUNCTIONS_ENABLED", "true")
-	judgeFolder(t, filepath.Join("scripts", "userfunctions"))
+	judgeWith(t, "userfunctions", "user_defined_functions_enabled: true")
 }
 
 // TestAccess does the same with the scripts about roles and permissions, for which clients log in.
-func TestAccess(t *testing.T) {
-	for _, s := range accessSettings {
+func TestAccess(t *testing.T) { judgeWith(t, "auth", accessSettings...) }
+
+// TestCompact does the same with the scripts about compact tables.
+func TestCompact(t *testing.T) {
+	judgeWith(t, "compact", "drop_compact_storage_enabled: true", "materialized_views_enabled: true")
+}
+
+// TestMasks does the same with the scripts about masked columns.
+func TestMasks(t *testing.T) {
+	judgeWith(t, "masks", append([]string{"dynamic_data_masking_enabled: true", "user_defined_functions_enabled: true"}, accessSettings...)...)
+}
+
+// TestDialect6 does the same with the answers of Cassandra 6.0-alpha2.
+func TestDialect6(t *testing.T) {
+	judgeWith(t, "dialect6", "cql_dialect: 6.0", "materialized_views_enabled: true", "user_defined_functions_enabled: true")
+}
+
+// judgeWith judges a folder of scripts with settings as cassandra.yaml has them.
+func judgeWith(t *testing.T, folder string, settings ...string) {
+	for _, s := range settings {
 		name, value, _ := strings.Cut(s, ": ")
 		t.Setenv("HELENUS_"+strings.ToUpper(name), value)
 	}
-	judgeFolder(t, filepath.Join("scripts", "auth"))
+	judgeFolder(t, filepath.Join("scripts", folder))
 }
 
 // accessSettings are the settings of cassandra.yaml used to record the scripts about roles and permissions (run.sh).

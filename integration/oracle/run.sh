@@ -42,6 +42,12 @@ with oracle/scripts/views 'materialized views' 'materialized_views_enabled: true
 with oracle/scripts/userfunctions 'user functions' 'user_defined_functions_enabled: true'
 with oracle/scripts/auth 'roles' 'authenticator: PasswordAuthenticator' 'authorizer: CassandraAuthorizer' 'roles_validity: 0ms' \
   'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true'
+with oracle/scripts/compact 'compact tables' 'drop_compact_storage_enabled: true' 'materialized_views_enabled: true'
+with oracle/scripts/masks 'masks' 'authenticator: PasswordAuthenticator' 'authorizer: CassandraAuthorizer' 'roles_validity: 0ms' \
+  'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true' 'user_defined_functions_enabled: true' \
+  'dynamic_data_masking_enabled: true'
+JUDGE_VERSION=6.0-alpha2 HELENUS_CQL_DIALECT=6.0 with oracle/scripts/dialect6 'the dialect 6.0' 'materialized_views_enabled: true' \
+  'user_defined_functions_enabled: true'
 
 # The scripts that call nodetool have their settings in a file.
 export JUDGE_FLAGS=-Dcassandra.disk_usage.monitor_interval_ms=100

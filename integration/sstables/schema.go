@@ -1,6 +1,7 @@
 package sstables
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand"
 	"slices"
@@ -16,7 +17,7 @@ type Schema struct {
 	Reads           []string
 
 	partition, clustering, static, regular []*field
-	counter                                bool
+	counter, compact                       bool
 	long                                   int // longest texts and blobs
 	desc                                   []bool
 }
@@ -113,12 +114,15 @@ func New(keyspace string, seed int64) *Schema {
 	for range n {
 		add(&s.regular, "r", column())
 	}
+	if seed%5 == 4 {
+		s.makeCompact()
+	}
 	s.create(r)
 	statements := 60
 	if wide {
 		statements = 400
 	}
-	alters := !s.counter && r.Intn(4) == 0
+	alters := !s.counter && r.Intn(4) == 0 && !s.compact
 	var dropped *field
 	for i := range statements {
 		switch {
@@ -135,6 +139,25 @@ func New(keyspace string, seed int64) *Schema {
 	}
 	s.reads(r)
 	return s
+}
+
+// makeCompact leaves what a table WITH COMPACT STORAGE can have.
+func (s *Schema) makeCompact() {
+	if s.compact = len(s.clustering)+len(s.regular) > 0; !s.compact {
+		return
+	}
+	if s.static = nil; len(s.clustering) > 0 {
+		s.regular = s.regular[:min(1, len(s.regular))]
+	}
+	for _, f := range s.regular {
+		f.kind.frozen = f.kind.frozen || f.kind.multiCell()
+	}
+	if len(s.clustering) == 1 { // its value cannot be empty
+		c := s.clustering[0]
+		for i, v := range c.pool {
+			c.pool[i] = cmp.Or(map[string]string{"''": "'a'", "0x": "0x00"}[v], v)
+		}
+	}
 }
 
 // alter adds a column and drops another, which it returns, or nil if none can be dropped. Columns with user types
@@ -174,6 +197,9 @@ func (s *Schema) create(r *rand.Rand) {
 	parts = append(parts, "PRIMARY KEY ("+key+")")
 	s.Create = fmt.Sprintf("CREATE TABLE %s.%s (%s)", s.Keyspace, s.Table, strings.Join(parts, ", "))
 	var with []string
+	if s.compact {
+		with = append(with, "COMPACT STORAGE")
+	}
 	if len(s.clustering) > 0 {
 		var order []string
 		for i, f := range s.clustering {

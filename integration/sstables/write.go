@@ -72,14 +72,18 @@ func (s *Schema) insert(r *rand.Rand) string {
 	if len(s.static) > 0 && r.Intn(6) == 0 {
 		others = others[:1]
 	} else {
-		for _, f := range s.clustering {
+		n := len(s.clustering)
+		if s.compact && n > 1 && r.Intn(3) == 0 {
+			n = 1 + r.Intn(n-1)
+		}
+		for _, f := range s.clustering[:n] {
 			set(f, pick(r, f.pool))
 		}
 	}
 	density := 1 + r.Intn(4)
 	for i, list := range others {
 		for _, f := range list {
-			if i == 0 && len(others) == 1 || r.Intn(4) < density {
+			if i == 0 && len(others) == 1 || r.Intn(4) < density || s.compact && len(list) == 1 {
 				v := f.kind.literal(r, s.long)
 				if r.Intn(12) == 0 {
 					v = "null"

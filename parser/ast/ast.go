@@ -154,6 +154,11 @@ const (
 	ContainsKey
 	Like
 	IsNotNull
+	// Only the dialect 6.0 has the others. Between has its bounds in Values.
+	Between
+	NotIN
+	NotContains
+	NotContainsKey
 )
 
 // Relation is a relation of a WHERE clause.
@@ -204,7 +209,7 @@ type Assignment struct {
 }
 
 // Using is the USING clause. Missing parts are nil.
-type Using struct{ Timestamp, TTL Expr }
+type Using struct{ Timestamp, TTL, Timeout Expr }
 
 // Insert is INSERT ... VALUES or, if JSON is set, INSERT ... JSON.
 type Insert struct {
@@ -279,6 +284,8 @@ type Select struct {
 	PerPartitionLimit Expr
 	Limit             Expr
 	AllowFiltering    bool
+	BypassCache       bool
+	Timeout           Expr
 }
 
 // Property is an entry of WITH: a simple value (Text) or a map. Values keep the text as written, without quotes.
@@ -324,6 +331,7 @@ type ColumnDef struct {
 	Type               *TypeName
 	Static, PrimaryKey bool
 	Mask               *Mask
+	Checks             []Check
 }
 
 // ClusteringOrder is an entry of CLUSTERING ORDER BY.
@@ -360,6 +368,7 @@ const (
 	AlterMask     // ALTER c MASKED WITH
 	AlterDropMask // ALTER c DROP MASKED
 	AlterDropCompact
+	AlterChecks // ALTER c CHECK, and without Checks ALTER c DROP CHECK
 )
 
 // Rename is a TO b.
@@ -376,9 +385,10 @@ type AlterTable struct {
 	Drop      []string
 	Timestamp string // DROP ... USING TIMESTAMP n, else ""
 	Renames   []Rename
-	Column    string // for AlterType, AlterMask and AlterDropMask
+	Column    string // for AlterType, AlterMask, AlterDropMask and AlterChecks
 	Type      *TypeName
 	Mask      *Mask
+	Checks    []Check
 	With      []Property
 }
 
@@ -414,7 +424,10 @@ type DropView struct {
 }
 
 // Truncate is TRUNCATE.
-type Truncate struct{ Table Name }
+type Truncate struct {
+	Table   Name
+	Timeout Expr
+}
 
 // CreateType is CREATE TYPE.
 type CreateType struct {

@@ -285,7 +285,8 @@ func (p *printer) enclosed(open string, items []Expr, closing string) {
 // operators holds the text of each operator.
 var operators = [...]string{
 	EQ: "=", LT: "<", LE: "<=", GT: ">", GE: ">=", NEQ: "!=", IN: "IN", Contains: "CONTAINS", ContainsKey: "CONTAINS KEY",
-	Like: "LIKE", IsNotNull: "IS NOT NULL",
+	Like: "LIKE", IsNotNull: "IS NOT NULL", Between: "BETWEEN", NotIN: "NOT IN", NotContains: "NOT CONTAINS",
+	NotContainsKey: "NOT CONTAINS KEY",
 }
 
 // String returns the operator as CQL.
@@ -329,7 +330,10 @@ func (p *printer) compared(op Operator, value Expr, values []Expr) {
 	case value != nil:
 		p.WriteByte(' ')
 		p.expr(value)
-	case op == IN:
+	case op == Between:
+		p.WriteByte(' ')
+		p.list(len(values), " AND ", func(i int) { p.expr(values[i]) })
+	case op == IN || op == NotIN:
 		p.WriteByte(' ')
 		p.enclosed("(", values, ")")
 	}
@@ -395,7 +399,7 @@ func (p *printer) using(u Using) {
 	for _, part := range []struct {
 		name  string
 		value Expr
-	}{{"TIMESTAMP ", u.Timestamp}, {"TTL ", u.TTL}} {
+	}{{"TIMESTAMP ", u.Timestamp}, {"TTL ", u.TTL}, {"TIMEOUT ", u.Timeout}} {
 		if part.value != nil {
 			p.words(sep, part.name)
 			p.expr(part.value)
@@ -449,6 +453,8 @@ func (s *Select) String() string {
 			p.expr(s.Limit)
 		}
 		p.when(s.AllowFiltering, " ALLOW FILTERING")
+		p.when(s.BypassCache, " BYPASS CACHE")
+		p.using(Using{Timeout: s.Timeout})
 	})
 }
 
@@ -510,7 +516,12 @@ func (s *Batch) String() string {
 func (s *Use) String() string { return "USE " + ident(s.Keyspace) }
 
 // String returns the statement as CQL.
-func (s *Truncate) String() string { return "TRUNCATE " + s.Table.String() }
+func (s *Truncate) String() string {
+	return printed(func(p *printer) {
+		p.words("TRUNCATE ", s.Table.String())
+		p.using(Using{Timeout: s.Timeout})
+	})
+}
 
 // String returns the statement as it was written.
 func (s *Other) String() string { return s.Text }

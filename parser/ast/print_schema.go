@@ -93,6 +93,7 @@ func (p *printer) columnDef(c *ColumnDef) {
 	p.words(ident(c.Name), " ", c.Type.String())
 	p.when(c.Static, " STATIC")
 	p.mask(c.Mask)
+	p.checks(c.Checks)
 	p.when(c.PrimaryKey, " PRIMARY KEY")
 }
 
@@ -203,12 +204,14 @@ func (s *AlterTable) String() string {
 			p.renames(s.ColumnIf, s.Renames)
 		case AlterType:
 			p.words(" ALTER ", ident(s.Column), " TYPE ", s.Type.String())
-		case AlterMask, AlterDropMask:
+		case AlterMask, AlterDropMask, AlterChecks:
 			p.WriteString(" ALTER ")
 			p.when(s.ColumnIf, "IF EXISTS ")
 			p.WriteString(ident(s.Column))
 			p.mask(s.Mask)
 			p.when(s.Kind == AlterDropMask, " DROP MASKED")
+			p.checks(s.Checks)
+			p.when(s.Kind == AlterChecks && len(s.Checks) == 0, " DROP CHECK")
 		case AlterDropCompact:
 			p.WriteString(" DROP COMPACT STORAGE")
 		case AlterWith:

@@ -55,7 +55,7 @@ func TestWalk(t *testing.T) {
 	n := 0
 	leaf := func() Expr { return &Column{"c"} }
 	Walk(&Batch{
-		Using: Using{leaf(), leaf()},
+		Using: Using{Timestamp: leaf(), TTL: leaf(), Timeout: leaf()},
 		Statements: []Statement{
 			&Insert{Values: []Expr{leaf(), leaf()}, JSON: leaf(), Using: Using{TTL: leaf()}},
 			&Update{
@@ -66,7 +66,7 @@ func TestWalk(t *testing.T) {
 			&Delete{Columns: []Assignment{{Key: leaf()}}},
 		},
 	}, func(Expr) { n++ })
-	if n != 15 {
+	if n != 16 {
 		t.Errorf("%d visits", n)
 	}
 	n = 0

@@ -35,6 +35,9 @@ func Walk(s Statement, f func(Expr)) {
 		}
 		w.expr(s.PerPartitionLimit)
 		w.expr(s.Limit)
+		w.expr(s.Timeout)
+	case *Truncate:
+		w.expr(s.Timeout)
 	case *CreateTable:
 		w.masks(s.Columns)
 	case *AlterTable:
@@ -59,6 +62,7 @@ func (w walker) all(list []Expr) {
 func (w walker) using(u Using) {
 	w.expr(u.Timestamp)
 	w.expr(u.TTL)
+	w.expr(u.Timeout)
 }
 
 // masks visits the arguments of the masks of columns.

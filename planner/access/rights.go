@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -194,4 +195,23 @@ func unreadable(err error) error {
 func (m *Manager) Superuser(ctx context.Context, user string) bool {
 	r, err := m.profiles.get(ctx, user)
 	return err == nil && r.superuser
+}
+
+// Unmask reports whether a role sees the stored values of a table's masked columns. It returns an error if the role may
+// not test those that a statement does. Source: SelectStatement.authorize.
+func (m *Manager) Unmask(ctx context.Context, user string, t *schema.Table, tested []string) (bool, error) {
+	if !m.o.Authorize {
+		return true, nil
+	}
+	r, err := m.rightsOf(ctx, user)
+	switch on := auth.Table(t.Keyspace, t.Name); {
+	case err != nil:
+		return false, unreadable(err)
+	case r.may(auth.Unmask, on):
+		return true, nil
+	case len(tested) > 0 && !r.may(auth.SelectMasked, on):
+		return false, cql.Unauthorizedf("User %s has no UNMASK nor SELECT_MASKED permission on table %s.%s, cannot query masked columns [%s]",
+			r.name, t.Keyspace, t.Name, strings.Join(tested, ", "))
+	}
+	return false, nil
 }

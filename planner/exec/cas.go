@@ -83,6 +83,7 @@ type casRequest struct {
 	batch bool
 	table *schema.Table
 	key   []byte
+	masks *planner.Masks
 	// static holds the conditions on the static row, rows those on rows, in clustering order.
 	static *rowCondition
 	rows   []*rowCondition
@@ -147,6 +148,7 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 		return cql.Invalidf("IN on the clustering key columns is not supported with conditional %s", kind)
 	}
 	c.statements = append(c.statements, casStatement{p, env})
+	c.masks = cmp.Or(c.masks, p.Masks)
 	c.updatesRows = c.updatesRows || p.UpdatesRows
 	c.updatesStatic = c.updatesStatic || len(p.Static) > 0
 	if !p.If.Any() && !p.NeedsRead() {
@@ -404,7 +406,12 @@ func (c *casRequest) answer(applied bool, sink Sink) error {
 	cells := make([][]byte, len(specs))
 	for _, r := range rows {
 		cells[0] = first
-		copy(cells[1:], r)
+		for i, v := range r {
+			var err error
+			if cells[i+1], err = c.masks.Apply(columns[i], v, c.env); err != nil {
+				return err
+			}
+		}
 		if err := sink.Row(cells); err != nil {
 			return err
 		}
@@ -415,7 +422,7 @@ func (c *casRequest) answer(applied bool, sink Sink) error {
 // columns returns the columns that are shown if the conditions are not met.
 func (c *casRequest) columns() []*schema.Column {
 	if c.exists {
-		return c.table.AllColumns()
+		return c.table.VisibleColumns()
 	}
 	if !c.batch {
 		return c.shown

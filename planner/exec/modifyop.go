@@ -39,6 +39,9 @@ func (p *writeParams) cell(o *planner.Operation, b *request.Builder, path, v []b
 	if len(path)+len(v) >= maxIndexed-entryBytes && p.refused == nil {
 		p.refused = checkIndexes(p.table, o.Column, path, v)
 	}
+	if p.constraints != nil && p.refused == nil {
+		p.refused = p.constraints.Test(o.Column, v, p.st.env)
+	}
 	if g := p.st.env.Guard; g != nil && p.refused == nil {
 		p.refused = guardCell(g, p.table, o.Column, path, v)
 	}
@@ -90,6 +93,9 @@ func (p *writeParams) operation(o *planner.Operation, b *request.Builder, key []
 		}
 	}
 	v, unset, err := o.Value.Eval(p.st.env)
+	if unset && p.constraints.Requires(o.Column) {
+		return cql.Invalidf("Column '%s' has to be specified as part of this query.", o.Column.Name)
+	}
 	if err != nil || unset {
 		return err
 	}

@@ -24,11 +24,12 @@ const (
 // writeParams holds the times for the cells of a statement, and the data that was read before. Source:
 // org.apache.cassandra.cql3.UpdateParameters.
 type writeParams struct {
-	st        *writeState
-	table     *schema.Table
-	timestamp int64 // microseconds
-	ttl       int32 // seconds; 0 if cells do not expire
-	now       int64 // seconds
+	constraints planner.Constraints // of the statement
+	st          *writeState
+	table       *schema.Table
+	timestamp   int64 // microseconds
+	ttl         int32 // seconds; 0 if cells do not expire
+	now         int64 // seconds
 	// before holds the rows that operations need to read.
 	before []readRow
 	// pending is a copy of the current row while operations must see those before them, else nil.

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -39,7 +41,7 @@ func (st *writeState) target(t *target) error {
 		}
 	case p.Row != nil:
 		return st.oneRow(t)
-	case p.Where.FullClustering():
+	case p.Where.FullClustering() || p.Verb != planner.Delete:
 		return st.manyRows(t)
 	default:
 		if err := p.Where.CheckBounds(st.env); err != nil {
@@ -82,6 +84,9 @@ func (st *writeState) manyRows(t *target) error {
 		return err
 	}
 	for _, c := range list {
+		if len(c) < len(p.Table.Clustering) && !p.Where.FullClustering() { // in a compact table
+			c = append(slices.Clip(c), make([][]byte, len(p.Table.Clustering)-len(c))...)
+		}
 		if len(c) < len(p.Table.Clustering) {
 			// A bound tuple with fewer values than there are columns specifies a range.
 			if !p.Rows() {
@@ -124,6 +129,25 @@ func (st *writeState) chargeTarget(p *planner.ModificationPlan, key []byte, t *t
 	return err
 }
 
+// checkKeys tests the primary keys of a change against the rules of its table.
+func (st *writeState) checkKeys(p *planner.ModificationPlan, key []byte, t *target) (err error) {
+	if p.Table.Compact == schema.Dense && slices.ContainsFunc(t.clusterings, func(c [][]byte) bool { return len(c[0]) == 0 }) {
+		return cql.Invalidf("Invalid empty or null value for column %s", p.Table.Clustering[0].Name)
+	}
+	if p.Constraints == nil {
+		return nil
+	}
+	for i, c := range p.Table.PartitionKey {
+		err = cmp.Or(err, p.Constraints.Test(c, request.KeyComponent(p.Table, key, i), st.env))
+	}
+	for _, values := range t.clusterings {
+		for i := 0; i < len(values) && err == nil; i++ {
+			err = p.Constraints.Test(p.Table.Clustering[i], values[i], st.env)
+		}
+	}
+	return err
+}
+
 // change adds the changes of the statement to a partition.
 func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target) error {
 	if t.refusal != nil {
@@ -135,8 +159,12 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 	if err := st.chargeTarget(p, key, t); err != nil {
 		return err
 	}
+	if err := st.checkKeys(p, key, t); err != nil {
+		return err
+	}
 	part := st.partition(p.Table, key)
 	params := &st.params
+	params.constraints = p.Constraints
 	if p.Rows() {
 		if t.all {
 			part.b.DeletePartition(params.deletion())
@@ -144,12 +172,16 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 		}
 		for _, c := range t.clusterings {
 			part.b.Row(c)
-			part.b.DeleteRow(params.deletion())
+			if p.Table.Compact.IsDense() { // as in Cassandra, which matters for counters
+				params.cell(&planner.Operation{Column: p.Table.Regular[0]}, &part.b, nil, nil)
+			} else {
+				part.b.DeleteRow(params.deletion())
+			}
 		}
 		for _, s := range t.slices {
 			part.b.DeleteRange(s, params.deletion())
 		}
-		return nil
+		return params.refused
 	}
 	if p.UpdatesRows && (p.Verb != planner.Delete || len(p.Regular) > 0) {
 		for _, c := range t.clusterings {
@@ -159,7 +191,7 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 					return err
 				}
 			}
-			if p.Verb == planner.Insert {
+			if p.Verb == planner.Insert && !p.Table.Compact.IsDense() {
 				part.b.Liveness(params.liveness())
 			}
 			if err := params.operations(p.Regular, &part.b, key, c); err != nil {

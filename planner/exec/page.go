@@ -20,8 +20,8 @@ import (
 //	uvint    remaining rows (or groups) of LIMIT, plus one; 0 without a LIMIT
 //	uvint    remaining rows (or groups) of PER PARTITION LIMIT in this partition, plus one; 0 without one
 //	uvint    length of the partition key, and the key; 0 if the statement specifies a single partition
-//	byte     1 if a clustering follows, 0 if the partition is complete
-//	         for each clustering column: uvint length, value
+//	byte     0 if the partition is complete, 1 if a clustering follows, 2 if one follows that ends with nulls
+//	         for each clustering column before those: uvint length, value
 //
 // The digest detects damaged states. It is not for security: every page applies the statement's restrictions, so a
 // manipulated state cannot return other rows. Source: org.apache.cassandra.service.pager.PagingState.
@@ -52,8 +52,11 @@ func (p *page) append(dst []byte) []byte {
 	if p.clustering == nil {
 		dst = append(dst, 0)
 	} else {
-		dst = append(dst, 1)
-		for _, v := range p.clustering {
+		values := p.clustering
+		if dst = append(dst, 1); len(values) > 0 && values[len(values)-1] == nil {
+			dst[len(dst)-1], values = 2, values[:slices.IndexFunc(values, func(v []byte) bool { return v == nil })]
+		}
+		for _, v := range values {
 			dst = types.AppendUnsignedVint(dst, uint64(len(v)))
 			dst = append(dst, v...)
 		}
@@ -93,24 +96,23 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 	}
 	p := &page{remaining: number(1<<31) - 1, inPartition: number(1<<31) - 1}
 	p.key = take()
-	if !ok || len(body) == 0 || body[0] > 1 {
+	if !ok || len(body) == 0 || body[0] > 2 {
 		return nil, errPagingState()
 	}
 	if len(t.Clustering) == 0 {
 		return p, nil // t has no clustering columns, so it has no rows after the position
 	}
-	if more := body[0] == 1; more {
-		body = body[1:]
-		p.clustering = make([][]byte, 0, len(t.Clustering))
-		for _, c := range t.Clustering {
-			v := take()
-			if !ok || c.Type.Validate(v) != nil {
+	form := body[0]
+	if body = body[1:]; form > 0 {
+		p.clustering = make([][]byte, len(t.Clustering))
+		for i, c := range t.Clustering {
+			if form == 2 && i > 0 && len(body) == 0 {
+				break
+			}
+			if p.clustering[i] = take(); !ok || c.Type.Validate(p.clustering[i]) != nil {
 				return nil, errPagingState()
 			}
-			p.clustering = append(p.clustering, v)
 		}
-	} else {
-		body = body[1:]
 	}
 	if !ok || len(body) != 0 {
 		return nil, errPagingState()

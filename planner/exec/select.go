@@ -31,6 +31,8 @@ type selecting struct {
 	opts    *Options
 	sink    Sink
 	columns []planner.Spec
+	// keyMask is set if the client may not see a part of the primary key.
+	keyMask *schema.Mask
 
 	read      request.Read
 	notes     *request.Notes
@@ -74,11 +76,17 @@ func Select(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, op
 	s := selectPool.Get().(*selecting)
 	s.plan, s.table, s.env, s.opts, s.sink, s.columns = p.Body.(*planner.SelectPlan), p.Table, env, opts, sink, p.Result
 	s.fetched, s.kept = env.Memory.Account().Tab(), env.Memory.Account().Tab()
+	if p.Masks != nil && !env.Unmask {
+		s.keyMask = p.Masks.OfKey
+	}
 	res, err := s.run(ctx, x)
+	res.PagingState = sealPage(res.PagingState, s.keyMask)
 	if refusal := env.Memory.Account().Err(); refusal != nil {
 		err = refusal
 	}
-	if notes := s.read.Notes.Take(); len(notes) > 0 {
+	if notes := s.read.Notes.Take(); len(notes) > 0 && s.keyMask != nil { // they name tokens
+		res.Warnings = append(res.Warnings, "The query has read many tombstones (see tombstone_warn_threshold)")
+	} else if len(notes) > 0 {
 		res.Warnings = slices.Concat(res.Warnings, notes)
 	}
 	if s.size > 0 {
@@ -117,7 +125,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		return res, err
 	}
 	if s.opts.PagingState != nil {
-		if s.resumed, err = decodePage(s.opts.PagingState, s.table); err != nil {
+		if s.resumed, err = decodePage(openPage(s.opts.PagingState, s.keyMask), s.table); err != nil {
 			return res, err
 		}
 	}
@@ -233,7 +241,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
 	*rd = request.Read{Table: s.table, Columns: p.Columns, Reversed: p.Reversed, Now: s.env.Now, Distinct: p.Distinct, Scratch: &s.iterators,
-		Memory: s.env.Memory.Account()}
+		Memory: s.env.Memory.Account(), BypassCache: p.BypassCache}
 	if s.filters, err = w.AppendFilters(s.filters[:0], s.env); err != nil {
 		return false, err
 	}
@@ -256,6 +264,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	}
 	if !all {
 		rd.Slices = s.slices
+	}
+	if s.table.Compact == schema.StaticCompact { // Thrift may have left rows, which CQL does not show
+		rd.Slices = []row.Slice{}
 	}
 	if w.Index != nil {
 		rd.Index = w.Index

@@ -55,8 +55,10 @@ func (p *position) set(key []byte, r *row.Row) {
 		}
 		at := len(key)
 		for _, v := range r.Clustering {
-			p.clustering = append(p.clustering, p.buf[at:at+len(v):at+len(v)])
-			at += len(v)
+			if at += len(v); v != nil {
+				v = p.buf[at-len(v) : at : at]
+			}
+			p.clustering = append(p.clustering, v)
 		}
 	}
 	p.key = p.buf[:len(key):len(key)]
@@ -279,7 +281,7 @@ func (g *group) keepFirst(values [][]byte) {
 // closeGroup returns the row of the open group. end says that the page or the statement ends with it.
 func (s *selecting) closeGroup() (state []byte, end bool, err error) {
 	g := &s.group
-	g.open = false
+	g.open, g.first.Empty = false, !g.any
 	for i := range g.states {
 		if g.first.Aggregates[i], err = g.states[i].Result(); err != nil {
 			return nil, true, err

@@ -114,8 +114,22 @@ func (m *machine) concat(parts ...units) units {
 		n += len(p)
 	}
 	m.alloc(objectBytes + 2*n)
-	return slices.Concat(parts...)
+	if n <= copyAtOnce {
+		return slices.Concat(parts...)
+	}
+	all := make(units, 0, n)
+	for _, p := range parts {
+		for piece := range slices.Chunk(p, copyAtOnce) {
+			all = append(all, piece...)
+			m.pause()
+		}
+	}
+	return all
 }
+
+// copyAtOnce is how many units are copied without a pause. Nothing can interrupt a copy, so all requests would wait
+// for it when the garbage collector stops them.
+const copyAtOnce = 64 << 10
 
 // join returns a new String of some parts.
 func (m *machine) join(parts ...units) value { return ref(&str{m.concat(parts...)}) }

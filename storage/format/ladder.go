@@ -24,9 +24,10 @@ const (
 	V1 Version = 1 // written by the first release
 	V2 Version = 2 // moves in the metadata log; SSTables in several folders, which data.directories lists
 	V3 Version = 3 // user functions and aggregates in the schema
+	V4 Version = 4 // compact tables, masks, constraints, comments and labels in the schema
 
 	// Newest is the latest version that this program knows.
-	Newest = V3
+	Newest = V4
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

@@ -92,7 +92,11 @@ func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) ([]
 }
 
 // matches reports whether a base row satisfies the view's WHERE clause, which only refers to primary key columns.
+// In a compact table these can be null.
 func (v *View) matches(key []byte, r *row.Row) bool {
+	if n := len(r.Clustering); n > 1 && r.Clustering[n-1] == nil {
+		return false
+	}
 	for i := range v.filters {
 		if !v.filters[i].Match(v.base, key, nil, r) {
 			return false

@@ -61,6 +61,7 @@ func (r *Read) CQL(key []byte, format func(token.Token) string) string {
 // operators are the CQL operators of filters.
 var operators = [...]string{
 	OpEQ: "=", OpLT: "<", OpLE: "<=", OpGT: ">", OpGE: ">=", OpNEQ: "!=", OpIN: "IN", OpContains: "CONTAINS", OpContainsKey: "CONTAINS KEY", OpMapEntry: "=",
+	OpNotIN: "NOT IN", OpNotContains: "NOT CONTAINS", OpNotContainsKey: "NOT CONTAINS KEY", OpNotMapEntry: "!=", OpLike: "LIKE",
 }
 
 // cqlPrinter builds the text of a statement.
@@ -110,15 +111,15 @@ func (p *cqlPrinter) term(c *schema.Column, operator string, v []byte, values ..
 func (p *cqlPrinter) filter(f *Filter) {
 	elems := f.Column.Type.Elems
 	switch f.Op {
-	case OpContains:
+	case OpContains, OpNotContains:
 		p.element(f, elems[len(elems)-1])
-	case OpContainsKey:
+	case OpContainsKey, OpNotContainsKey:
 		p.element(f, elems[0])
-	case OpMapEntry:
+	case OpMapEntry, OpNotMapEntry:
 		p.add(p.joint, types.QuoteIdent(f.Column.Name), "[")
 		p.joint = " AND "
 		p.value(elems[0], f.Key)
-		p.add("] = ")
+		p.add("] ", operators[f.Op], " ")
 		p.value(elems[1], f.Value)
 	default:
 		p.term(f.Column, operators[f.Op], f.Value, f.Values...)

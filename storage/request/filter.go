@@ -10,8 +10,8 @@ import (
 )
 
 // Match reports whether a row matches the term. static and r must only have live cells, and may be nil for a partition
-// without such a row. A missing value never matches. Non-frozen collections only match with OpContains, OpContainsKey
-// and OpMapEntry.
+// without such a row. A missing value never matches. Non-frozen collections only match with the operators
+// on elements.
 func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 	var of *row.Row
 	switch f.Column.Kind {
@@ -63,10 +63,40 @@ func (f *Filter) matchValue(v []byte) bool {
 			}
 		}
 		return false
-	case OpContains, OpContainsKey, OpMapEntry:
+	case OpContains, OpContainsKey, OpMapEntry, OpNotMapEntry:
 		return f.matchFrozen(v)
+	case OpNotIN, OpNotContains, OpNotContainsKey:
+		return !f.opposite().matchValue(v)
+	case OpLike:
+		return matchLike(v, f.Value)
 	}
 	return f.Value != nil && f.Op.holds(t.Compare(v, f.Value))
+}
+
+// opposite returns the filter that a negation negates.
+func (f *Filter) opposite() *Filter {
+	g := *f
+	g.Op -= OpNotIN - OpIN
+	return &g
+}
+
+// SplitLike returns the text of a LIKE pattern, and whether anything may come before and after it.
+func SplitLike(pattern []byte) (text []byte, before, after bool) {
+	text, after = bytes.CutSuffix(pattern, []byte("%"))
+	text, before = bytes.CutPrefix(text, []byte("%"))
+	return text, before, after
+}
+
+func matchLike(v, pattern []byte) bool {
+	switch text, before, after := SplitLike(pattern); {
+	case before && after:
+		return bytes.Contains(v, text)
+	case before:
+		return bytes.HasSuffix(v, text)
+	case after:
+		return bytes.HasPrefix(v, text)
+	}
+	return bytes.Equal(v, pattern)
 }
 
 // holds reports whether the result of a comparison satisfies the operator.
@@ -90,6 +120,9 @@ func (o Op) holds(c int) bool {
 
 // matchCells compares the cells of a multi-cell column.
 func (f *Filter) matchCells(cells []row.Cell) bool {
+	if f.Op == OpNotContains || f.Op == OpNotContainsKey {
+		return len(cells) > 0 && !f.opposite().matchCells(cells)
+	}
 	t := f.Column.Type
 	for i := range cells {
 		c := &cells[i]
@@ -118,8 +151,8 @@ func (f *Filter) matchEntry(t *types.Type, k, v []byte) bool {
 		return t.Elems[1].Compare(v, f.Value) == 0
 	case OpContainsKey:
 		return t.Elems[0].Compare(k, f.Value) == 0
-	case OpMapEntry:
-		return t.Elems[0].Compare(k, f.Key) == 0 && t.Elems[1].Compare(v, f.Value) == 0
+	case OpMapEntry, OpNotMapEntry:
+		return t.Elems[0].Compare(k, f.Key) == 0 && (t.Elems[1].Compare(v, f.Value) == 0) == (f.Op == OpMapEntry)
 	}
 	return false
 }

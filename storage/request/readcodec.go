@@ -31,6 +31,7 @@ const (
 	readFilter
 	readIndex
 	readDistinct
+	readBypassCache
 
 	boundOpen      = 1
 	boundInclusive = 2
@@ -53,7 +54,7 @@ func AppendRead(dst []byte, r *Read) []byte {
 	dst = append(dst, r.Table.ID[:]...)
 	flags := uint64(0)
 	for i, on := range [...]bool{r.Reversed, r.Keys != nil, r.Slices != nil, r.Columns != nil, r.After != nil,
-		r.After != nil && r.After.Clustering != nil, r.Filter != nil, r.Index != nil, r.Distinct} {
+		r.After != nil && r.After.Clustering != nil, r.Filter != nil, r.Index != nil, r.Distinct, r.BypassCache} {
 		if on {
 			flags |= 1 << i
 		}
@@ -139,7 +140,7 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	d := readDecoder{row.Reader{B: b[16:]}, r.Table}
 	flags := d.Uvarint()
 	has := func(f uint64) bool { return flags&f != 0 }
-	r.Reversed, r.Distinct = has(readReversed), has(readDistinct)
+	r.Reversed, r.Distinct, r.BypassCache = has(readReversed), has(readDistinct), has(readBypassCache)
 	r.Now = d.Varint()
 	r.RowLimit, r.PartitionLimit = d.limit(), d.limit()
 	if has(readKeys) {
@@ -221,7 +222,7 @@ func (d *readDecoder) filter(f *Filter) {
 	f.Op = Op(d.Byte())
 	pair := d.Values(nil, 2)
 	f.Values = d.Values(nil, maxReadList)
-	if f.Column == nil || len(pair) != 2 || f.Op > OpTerm {
+	if f.Column == nil || len(pair) != 2 || f.Op > OpLike {
 		d.Fail()
 		return
 	}

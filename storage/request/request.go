@@ -78,6 +78,8 @@ type Read struct {
 	Notes Notebook
 	// Distinct says that only keys and static rows are needed, so one row per partition is enough.
 	Distinct bool
+	// BypassCache says that what is read from disk must not push other data out of the caches.
+	BypassCache bool
 	// ForRepair lifts the limits on tombstones, and Only restricts the answer. AppendRead encodes neither.
 	ForRepair bool
 	Only      RepairState
@@ -139,6 +141,12 @@ const (
 	OpContainsKey // a key of a map
 	OpMapEntry    // the map has Value at key Key
 	OpTerm        // Value is a term into which a storage-attached index has split the text
+	// The others come from the dialect 6.0. Earlier versions refuse a read that has one.
+	OpNotIN
+	OpNotContains
+	OpNotContainsKey
+	OpNotMapEntry // the map has another value than Value at key Key
+	OpLike        // Value is a pattern, with % at its ends
 )
 
 // Filter is one term of a row filter. It compares a column of any kind by the order of its type. A missing value never

@@ -37,6 +37,9 @@ func (f *Finder) Meter(m *row.Meter) {
 	}
 }
 
+// Spare says whether further lookups must not add rows to the cache.
+func (f *Finder) Spare(on bool) { f.w.sparing = on }
+
 // Excluded reports whether the last lookup found nothing because the key is outside of the table's key range, or
 // because of the Bloom filter.
 func (f *Finder) Excluded() bool { return f.excluded }

@@ -66,6 +66,16 @@ func Metered(src row.Source, m *row.Meter) row.Source {
 	return src
 }
 
+// Sparing keeps a source from Scan or ScanParts from adding rows to the cache. It ignores others.
+func Sparing(src row.Source) {
+	switch s := src.(type) {
+	case *scan:
+		s.w.sparing = true
+	case *partsScan:
+		s.w.sparing = true
+	}
+}
+
 // Stream is Scan for reading large amounts once: it reads ahead, verifies every checksum and bypasses the cache.
 func (v *Projection) Stream(rg Range) row.Source { return v.StreamAhead(rg, scanAhead) }
 

@@ -59,7 +59,7 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	if b := p.cache.Page(p.id, i); b != nil {
 		return b, false, nil
 	}
-	if p.cache.Wants(p.id, i, p.step) {
+	if !w.sparing && p.cache.Wants(p.id, i, p.step) {
 		if b, err = p.load(nil, i, w.chance); err == nil {
 			p.cache.PutPage(p.id, i, b)
 		}
@@ -105,6 +105,7 @@ func (r *rawReader) bytes(off int64, n int) ([]byte, error) {
 type window struct {
 	p       *paged
 	moving  bool    // bypass the cache
+	sparing bool    // read from the cache, but add nothing to it
 	chance  float64 // see load
 	ahead   int64   // read-ahead without the cache, in bytes
 	buf     []byte

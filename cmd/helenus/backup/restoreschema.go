@@ -59,6 +59,11 @@ func (r *restorer) missingSchema(k, have *schema.Keyspace) (changes []schema.Cha
 			r.Report.printf("Warning: function %s.%s exists with another definition, which it keeps", k.Name, f.Signature())
 		}
 	}
+	for _, n := range k.NoteChanges() {
+		if have.Notes[n.Of] == (schema.Note{}) {
+			changes = append(changes, n)
+		}
+	}
 	return changes, nil
 }
 
@@ -87,6 +92,8 @@ func checkColumns(t, into *schema.Table) error {
 			return fmt.Errorf("has no column %s", c.Name)
 		case o.Kind != c.Kind || o.Position != c.Position || o.Desc != c.Desc || o.Type.String() != c.Type.String():
 			return fmt.Errorf("its column %s differs from the one in the backup", c.Name)
+		case c.Mask != nil && o.Mask == nil:
+			return fmt.Errorf("its column %s is not masked as in the backup", c.Name)
 		case o.DroppedAt > c.DroppedAt:
 			return fmt.Errorf("its column %s was dropped after the backup, which would hide the restored values", c.Name)
 		}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cql"
 )
 
 // setting is a supported setting.
@@ -135,6 +137,9 @@ var settings = slices.Concat([]setting{
 	}, value: func(c *Config) string { return c.ExpirationOverflow }},
 	choice("default_secondary_index", func(c *Config) *string { return &c.DefaultIndex }, "", "legacy_local_table", "sai"),
 	renamed("enable_materialized_views", truth("materialized_views_enabled", func(c *Config) *bool { return &c.MaterializedViews })),
+	truth("dynamic_data_masking_enabled", func(c *Config) *bool { return &c.Tables.Masking }),
+	renamed("enable_drop_compact_storage", truth("drop_compact_storage_enabled", func(c *Config) *bool { return &c.Tables.DropCompact })),
+	choice("cql_dialect", func(c *Config) *string { return (*string)(&c.Dialect) }, "", string(cql.Dialect5), string(cql.Dialect6)),
 	truth("native_transport_allow_older_protocols", func(c *Config) *bool { return &c.OlderProtocols }),
 	truth("use_statements_enabled", func(c *Config) *bool { return &c.UseStatementsEnabled }),
 	truth("auto_snapshot", func(c *Config) *bool { return &c.AutoSnapshot }),

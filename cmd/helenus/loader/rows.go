@@ -73,12 +73,16 @@ func (t *target) row(key []byte, r *row.Row) []step {
 		}
 	}
 	marker, marked := stampOf(r.Liveness.Timestamp, r.Liveness.Expiry, now), r.Liveness.IsLive(now)
-	insert, updates := clause{slices.Clip(t.keys), slices.Clip(w.values)}, map[stamp]clause{}
+	insert, updates := clause{slices.Clip(t.keys[:len(w.values)]), slices.Clip(w.values)}, map[stamp]clause{}
 	for i := range r.Cells {
 		c := &r.Cells[i]
 		name, typ, s := t.names[c.Column], t.table.ByID[c.Column].Type, cellStamp(c, now)
 		switch {
 		case name == "":
+		case typ.Kind == types.Empty: // the hidden column of a compact table stands for the marker
+			if marker, marked = s, c.IsLive(now); !marked && len(w.terms) == len(t.keys) {
+				steps = append(steps, t.deletion(w, "", row.Deletion{Timestamp: c.Timestamp, Local: now})...)
+			}
 		case typ.Kind == types.List && c.Path != nil:
 			if i == 0 || r.Cells[i-1].Column != c.Column {
 				steps = append(steps, t.list(w, name, r.CellsOf(c.Column), now))

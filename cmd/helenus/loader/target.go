@@ -93,7 +93,9 @@ func (t *target) where(key []byte, prefix [][]byte) (w clause) {
 		w = w.with(t.keys[i]+" = ?", request.KeyComponent(t.table, key, i))
 	}
 	for _, v := range prefix {
-		w = w.with(t.keys[len(w.terms)]+" = ?", v)
+		if v != nil { // a row of a compact table may end with nulls
+			w = w.with(t.keys[len(w.terms)]+" = ?", v)
+		}
 	}
 	return w
 }

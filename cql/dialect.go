@@ -1,0 +1,11 @@
+package cql
+
+// Dialect says whose language statements may use. It is the setting cql_dialect.
+type Dialect string
+
+// The dialects. The zero value means Dialect5.
+const (
+	Dialect5 Dialect = "5.0"
+	// Dialect6 adds what Cassandra 6.0 adds, and ScyllaDB's USING TIMEOUT and BYPASS CACHE.
+	Dialect6 Dialect = "6.0"
+)

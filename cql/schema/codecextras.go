@@ -1,0 +1,82 @@
+package schema
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// A table with a part that format 4 has added is encoded as opPutExtended, the table or view as before, and then its
+// layout, its own note, and for each column its mask, constraints and note.
+
+// extended reports whether t has such a part.
+func (t *Table) extended() bool {
+	if t.Compact != NotCompact || len(t.Notes) > 0 {
+		return true
+	}
+	for _, list := range [...][]*Column{t.PartitionKey, t.Clustering, t.Static, t.Regular} {
+		if slices.ContainsFunc(list, func(c *Column) bool { return c.Mask != nil || len(c.Checks) > 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+func appendNote(dst []byte, n Note) []byte {
+	return appendString(appendString(dst, n[Comment]), n[Label])
+}
+
+func appendExtras(dst []byte, t *Table) []byte {
+	dst = appendNote(append(dst, byte(t.Compact)), t.Notes[0])
+	for _, c := range t.AllColumns() {
+		if dst = appendBool(dst, c.Mask != nil); c.Mask != nil {
+			dst = append(appendSignature(dst, c.Mask.Keyspace, c.Mask.Name, c.Mask.Types), c.Mask.Secret[:]...)
+			for _, v := range c.Mask.Values {
+				dst = appendString(appendBool(dst, v != nil), string(v))
+			}
+		}
+		dst = binary.AppendUvarint(dst, uint64(len(c.Checks)))
+		for _, x := range c.Checks {
+			dst = appendString(appendString(appendString(dst, string(x.Rule)), x.Op), x.Term)
+		}
+		dst = appendNote(dst, t.Notes[c.ID])
+	}
+	return dst
+}
+
+func (d *decoder) note() Note { return Note{d.string(), d.string()} }
+
+// extras completes a table that was just decoded.
+func (d *decoder) extras(t *Table) {
+	t.Compact, t.Notes = Compact(d.byte()), map[ColumnID]Note{}
+	note := func(id ColumnID) {
+		if n := d.note(); n != (Note{}) {
+			t.Notes[id] = n
+		}
+	}
+	note(0)
+	for _, c := range t.AllColumns() {
+		if d.bool() {
+			c.Mask = d.mask()
+		}
+		for n := d.count(); n > 0 && !d.bad; n-- {
+			x := Check{Rule(d.string()), d.string(), d.string()}
+			_, known := checkedTypes[x.Rule]
+			c.Checks, d.bad = append(c.Checks, x), d.bad || !known
+		}
+		note(c.ID)
+	}
+	d.bad = d.bad || !t.extended() || !t.fitsCompact()
+}
+
+func (d *decoder) mask() *Mask {
+	m := &Mask{Keyspace: d.string(), Name: d.string(), Types: d.types()}
+	copy(m.Secret[:], d.take(uint64(len(m.Secret))))
+	for _, t := range m.Types {
+		there, v := d.bool(), []byte(d.string())
+		if d.bad = d.bad || there && t.Validate(v) != nil || !there && len(v) > 0; !there {
+			v = nil
+		}
+		m.Values = append(m.Values, v)
+	}
+	return m
+}

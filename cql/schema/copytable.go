@@ -1,0 +1,158 @@
+package schema
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/types"
+)
+
+// CopyDef is CREATE TABLE Keyspace.Name LIKE FromKeyspace.From.
+type CopyDef struct {
+	Keyspace, Name, FromKeyspace, From string
+	IfNotExists, Indexes               bool
+	// Notes says which kinds of notes are copied.
+	Notes [2]bool
+	With  []Property
+}
+
+// CopyTable executes CREATE TABLE LIKE. Source: org.apache.cassandra.cql3.statements.schema.CopyTableStatement of 6.0.
+func CopyTable(s *Snapshot, env *Env, d CopyDef) (Result, error) {
+	p, err := newProperties(d.With)
+	if err == nil {
+		err = CheckModifiable(d.Keyspace, "CREATE", allTablesResource(d.Keyspace))
+	}
+	if err == nil {
+		err = p.allow(tableOptions)
+	}
+	from, k := s.Table(d.FromKeyspace, d.From), s.Keyspaces[d.Keyspace]
+	switch {
+	case err != nil:
+		return Result{}, err
+	case s.Keyspaces[d.FromKeyspace] == nil || s.Keyspaces[d.FromKeyspace].Virtual:
+		return Result{}, cql.Invalidf("Source Keyspace '%s' doesn't exist", d.FromKeyspace)
+	case from == nil:
+		return Result{}, cql.Invalidf("Source Table '%s.%s' doesn't exist", d.FromKeyspace, d.From)
+	case from.View != nil:
+		return Result{}, cql.Invalidf("Cannot use CREATE TABLE LIKE on a materialized view '%s.%s'.", d.FromKeyspace, d.From)
+	case k == nil:
+		return Result{}, cql.Invalidf("Target Keyspace '%s' doesn't exist", d.Keyspace)
+	case k.Tables[d.Name] != nil && d.IfNotExists:
+		return noOp()
+	case k.Tables[d.Name] != nil:
+		return Result{}, cql.TableExists(d.Keyspace, d.Name)
+	}
+	t, err := copyColumns(from, k, d.Name)
+	if err == nil {
+		t.ID, err = tableID(s, env, p, "")
+	}
+	if err == nil {
+		err = changeOptions(env, p, t)
+	}
+	if err == nil {
+		err = checkTableName(d.Keyspace, d.Name)
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	for id, n := range from.Notes {
+		for kind, wanted := range d.Notes {
+			if !wanted {
+				n[kind] = ""
+			}
+		}
+		t.Notes = withNote(t.Notes, id, n)
+	}
+	if d.Indexes {
+		copyIndexes(from, k, t)
+	}
+	t.Finish()
+	return done(&PutTable{t}, event("CREATED", "TABLE", d.Keyspace, d.Name))
+}
+
+// copyColumns returns a table of k with the columns and options of another, but without its past.
+func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
+	used := map[string]bool{}
+	t := from.clone()
+	t.Keyspace, t.Name, t.Dropped, t.Readded, t.Indexes, t.Views, t.Notes = k.Name, name, nil, nil, nil, nil, nil
+	var err error
+	t.edit(func(c *Column) *Column {
+		n := *c
+		n.Keyspace, n.Table, n.DroppedAt, n.Type = k.Name, name, math.MinInt64, movedType(c.Type, k.Name)
+		usedTypes(c.Type, used)
+		if m := c.Mask; m != nil {
+			n.Mask = NewMask(m.Keyspace, m.Name, nil, m.Values)
+			for _, arg := range m.Types {
+				n.Mask.Types = append(n.Mask.Types, movedType(arg, k.Name))
+			}
+			if m.Keyspace != "system" && m.Keyspace != k.Name {
+				err = cql.Invalidf("Masking function %s doesn't belong to the same keyspace as the table %s.%s", m, k.Name, name)
+			}
+		}
+		return &n
+	})
+	absent := slices.DeleteFunc(slices.Sorted(maps.Keys(used)), func(name string) bool { return k.Types[name] != nil })
+	if len(absent) > 0 {
+		return nil, cql.Invalidf("UDTs %s do not exist in target keyspace '%s'.", join(absent), k.Name)
+	}
+	for _, c := range t.AllColumns() {
+		if other := k.differentType(c.Type); other != "" {
+			return nil, cql.Invalidf("Target keyspace '%s' has same UDT name '%s' as source keyspace '%s' but with different structure.", k.Name, other, from.Keyspace)
+		}
+	}
+	return t, err
+}
+
+// movedType returns t with its user types in another keyspace.
+func movedType(t *types.Type, keyspace string) *types.Type {
+	if len(t.Elems) == 0 {
+		return t
+	}
+	n := *t
+	if n.Elems = make([]*types.Type, len(t.Elems)); t.Kind == types.UDT {
+		n.Keyspace = keyspace
+	}
+	for i, e := range t.Elems {
+		n.Elems[i] = movedType(e, keyspace)
+	}
+	return &n
+}
+
+// differentType returns the name of a user type in t that k defines otherwise, or "".
+func (k *Keyspace) differentType(t *types.Type) string {
+	for _, e := range t.Elems {
+		if name := k.differentType(e); name != "" {
+			return name
+		}
+	}
+	if t.Kind != types.UDT {
+		return ""
+	}
+	own := k.Types[t.Name]
+	if t.Frozen {
+		own = own.Freeze()
+	}
+	if slices.Equal(appendType(nil, own), appendType(nil, t)) {
+		return ""
+	}
+	return t.Name
+}
+
+// copyIndexes gives t the indexes of from, under names that are free in k.
+func copyIndexes(from *Table, k *Keyspace, t *Table) {
+	for _, x := range from.Indexes {
+		n, base := *x, x.Name
+		if strings.HasPrefix(x.Name, wordChars(from.Name+"_"+x.Column.Name+"_idx")) {
+			base = wordChars(t.Name + "_" + x.Column.Name + "_idx")
+		}
+		n.Name = base
+		for i := 1; k.IndexTable(n.Name) != nil || t.Index(n.Name) != nil; i++ {
+			n.Name = base + "_" + strconv.Itoa(i)
+		}
+		t.Indexes = append(t.Indexes, &n)
+	}
+}

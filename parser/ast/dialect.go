@@ -1,0 +1,90 @@
+package ast
+
+import "strings"
+
+// Check is a constraint of the dialect 6.0: Column Op Term, Func() Op Term, or Func alone. Func is in upper case, and
+// NOT_NULL for NOT NULL. Term is a constant as CQL, or "" without a comparison.
+type Check struct {
+	Column, Func string
+	Op           Operator
+	Term         string
+}
+
+// CopyTable is CREATE TABLE ... LIKE. Indexes, Comments and Labels say what is copied beside columns and options.
+type CopyTable struct {
+	Table, From               Name
+	IfNotExists               bool
+	Indexes, Comments, Labels bool
+	With                      []Property
+}
+
+// Note is COMMENT ON or, with Label, SECURITY LABEL ON. On is KEYSPACE, TABLE, COLUMN, TYPE or FIELD. A keyspace is in
+// Of.Keyspace. Part is the column or field. Text is nil for NULL.
+type Note struct {
+	Label    bool
+	Provider string
+	On       string
+	Of       Name
+	Part     string
+	Text     *string
+}
+
+func (*CopyTable) statement() {}
+func (*Note) statement()      {}
+
+// checks writes CHECK and the constraints, if there are any.
+func (p *printer) checks(list []Check) {
+	p.when(len(list) > 0, " CHECK ")
+	p.list(len(list), " AND ", func(i int) {
+		switch x := list[i]; {
+		case x.Func == "NOT_NULL" && x.Term == "":
+			p.WriteString("NOT NULL")
+		case x.Func == "":
+			p.WriteString(ident(x.Column))
+		default:
+			p.words(ident(strings.ToLower(x.Func)), "()")
+		}
+		if x := list[i]; x.Term != "" {
+			p.words(" ", x.Op.String(), " ", x.Term)
+		}
+	})
+}
+
+// String returns the statement as CQL.
+func (s *CopyTable) String() string {
+	return printed(func(p *printer) {
+		p.WriteString("CREATE TABLE ")
+		p.when(s.IfNotExists, "IF NOT EXISTS ")
+		p.words(s.Table.String(), " LIKE ", s.From.String())
+		c := clauses{printer: p}
+		for i, wanted := range []bool{s.Indexes, s.Comments, s.Labels} {
+			if wanted {
+				c.next()
+				p.WriteString([]string{"INDEXES", "COMMENTS", "SECURITY LABELS"}[i])
+			}
+		}
+		c.properties(s.With)
+	})
+}
+
+// String returns the statement as CQL.
+func (s *Note) String() string {
+	return printed(func(p *printer) {
+		p.WriteString(map[bool]string{false: "COMMENT", true: "SECURITY LABEL"}[s.Label])
+		p.when(s.Provider != "", " FOR "+text(s.Provider))
+		p.words(" ON ", s.On, " ")
+		switch s.On {
+		case "KEYSPACE":
+			p.WriteString(ident(s.Of.Keyspace))
+		case "COLUMN", "FIELD":
+			p.words(s.Of.String(), ".", ident(s.Part))
+		default:
+			p.WriteString(s.Of.String())
+		}
+		if p.WriteString(" IS "); s.Text == nil {
+			p.WriteString("NULL")
+		} else {
+			p.WriteString(text(*s.Text))
+		}
+	})
+}

@@ -1,0 +1,161 @@
+package parser
+
+import (
+	"strings"
+
+	"github.com/alecthomas/participle/v2"
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/parser/ast"
+)
+
+// The rules of the dialect 6.0 must leave the errors of 5.0 as they are. So none may match a token there: each begins
+// with an added word, or with the gate six.
+
+// addedWords holds the Values of the tokens for the words that the dialect adds. They stay names.
+var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
+	"#INCLUDED_INDEXES #EXCLUDED_INDEXES")
+
+// addedWord returns the entry of addedWords for a name, or "".
+func addedWord(name string) string {
+	for _, w := range addedWords {
+		if len(w) == len(name)+1 && equalUpper(name, w[1:]) {
+			return w
+		}
+	}
+	return ""
+}
+
+var (
+	errTransactions = cql.Invalidf("Transactions (BEGIN TRANSACTION) are not supported by Helenus. Use a conditional batch on one partition")
+	errIndexHints   = cql.Invalidf("Index hints (included_indexes, excluded_indexes) are not supported by Helenus")
+)
+
+func beginsTransaction(text string, toks []Token) bool {
+	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
+}
+
+// six matches nothing in the dialect 6.0, and fails in 5.0.
+type six struct{}
+
+// Parse implements participle.Parseable.
+func (*six) Parse(lex *lexer.PeekingLexer) error {
+	if c := (cursor{PeekingLexer: lex}); !c.six() {
+		return participle.NextMatch
+	}
+	return nil
+}
+
+// six reports whether the dialect is 6.0. It is false at the end of the text.
+func (c *cursor) six() bool { return c.Peek().Pos.Column == 1 }
+
+// behindAny holds the keywords that can follow more rules in the dialect 6.0.
+var behindAny = kinds("LIKE IS NOT USING WITH")
+
+// among reports whether the next token is in set, or begins a clause of the dialect 6.0.
+func (c *cursor) among(set *kindSet) bool {
+	k := c.kind()
+	return set.has(k) || c.six() && (behindAny.has(k) || c.Peek().Value == "#CHECK" || c.Peek().Value == "#BYPASS")
+}
+
+// acceptWord consumes the next token if it is one of addedWords.
+func (c *cursor) acceptWord(word string) bool { return c.Peek().Value == word && c.accept(kindIdent) }
+
+// acceptNot consumes NOT and a keyword, if they follow in the dialect 6.0.
+func (c *cursor) acceptNot(k Kind) bool {
+	return c.six() && c.ahead(1) == k && c.accept(wordNot) && c.accept(k)
+}
+
+// addedRestriction parses BETWEEN, NOT IN or NOT CONTAINS after a column; added is false if none follows.
+func (c *cursor) addedRestriction(r *ast.Relation) (added bool, err error) {
+	switch {
+	case c.acceptWord("#BETWEEN"):
+		err = c.between(r, (*cursor).term)
+	case c.acceptNot(wordIn):
+		r.Op = ast.NotIN
+		r.Values, r.Value, err = c.inValues()
+	case c.acceptNot(wordContains):
+		r.Op, r.Value, err = c.contained()
+		r.Op += ast.NotContains - ast.Contains
+	case c.six() && c.accept(wordNot):
+		err = c.noViable()
+	default:
+		return false, nil
+	}
+	return true, err
+}
+
+// between parses the bounds of BETWEEN.
+func (c *cursor) between(r *ast.Relation, operand func(*cursor) (ast.Expr, error)) (err error) {
+	r.Op, r.Values = ast.Between, make([]ast.Expr, 2)
+	if r.Values[0], err = operand(c); err == nil {
+		err = c.expect(wordAnd)
+	}
+	if err == nil {
+		r.Values[1], err = operand(c)
+	}
+	return err
+}
+
+// durationValue is a duration literal or a marker.
+type durationValue struct{ ast.Expr }
+
+// Parse implements participle.Parseable.
+func (v *durationValue) Parse(lex *lexer.PeekingLexer) (err error) {
+	v.Expr, err = literalOrMarker(lex, kindDuration)
+	return err
+}
+
+// checks is CHECK rule (AND rule)*.
+//
+//	rule = NOT NULL | column comparison constant | function [ "(" ")" [ comparison constant ] ]
+type checks struct{ list []ast.Check }
+
+// Parse implements participle.Parseable.
+func (l *checks) Parse(lex *lexer.PeekingLexer) error {
+	c := cursor{PeekingLexer: lex}
+	if !c.acceptWord("#CHECK") {
+		return participle.NextMatch
+	}
+	for more := true; more; more = c.accept(wordAnd) {
+		x, err := c.check()
+		if err != nil {
+			return err
+		}
+		l.list = append(l.list, x)
+	}
+	return nil
+}
+
+func (l *checks) tree() []ast.Check {
+	if l == nil {
+		return nil
+	}
+	return l.list
+}
+
+var notNullCheck = ast.Check{Func: "NOT_NULL"}
+
+func (c *cursor) check() (x ast.Check, err error) {
+	if c.acceptNot(wordNull) {
+		return notNullCheck, nil
+	}
+	name, err := c.name()
+	called := err == nil && c.accept(kindLParen)
+	if called {
+		err = c.expect(kindRParen)
+	}
+	compared := c.kind() >= kindEQ && c.kind() <= kindNEQ
+	if x.Column = name; called || !compared {
+		x.Column, x.Func = "", strings.ToUpper(name)
+	}
+	if err != nil || !compared {
+		return x, err
+	}
+	if x.Op, err = c.comparison(); !c.kind().isLiteral() {
+		return x, c.noViable()
+	}
+	x.Term = ast.Print(c.literal())
+	return x, err
+}

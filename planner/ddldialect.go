@@ -1,0 +1,75 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/parser/ast"
+)
+
+func (s *scope) copyTable(st *ast.CopyTable) (_ definition, err error) {
+	def := schema.CopyDef{IfNotExists: st.IfNotExists, Indexes: st.Indexes, Notes: [...]bool{schema.Comment: st.Comments, schema.Label: st.Labels}}
+	if def.FromKeyspace, def.From, err = s.qualify(st.From); err == nil {
+		def.Keyspace, def.Name, err = s.qualify(st.Table)
+	}
+	if err == nil {
+		def.With, err = s.tableProperties(st.With)
+	}
+	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.CopyTable(n, e, def) }, err
+}
+
+func (s *scope) note(st *ast.Note) (_ definition, err error) {
+	def := schema.NoteDef{On: st.On, Part: st.Part, Provider: st.Provider, Text: st.Text}
+	if def.Keyspace, def.Name, err = s.qualify(st.Of); st.Label {
+		def.Kind = schema.Label
+	}
+	return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.SetNote(n, def) }, err
+}
+
+// dialectNeeds returns the permissions for a schema statement of the dialect 6.0, or nil for another.
+func (s *scope) dialectNeeds(st ast.Statement) []auth.Need {
+	switch st := st.(type) {
+	case *ast.CopyTable:
+		ks, _, _ := s.qualify(st.Table)
+		fromKs, from, _ := s.qualify(st.From)
+		return []auth.Need{{Permission: auth.Select, On: auth.Table(fromKs, from)}, {Permission: auth.Create, On: auth.Tables(ks)}}
+	case *ast.Note:
+		ks, name, _ := s.qualify(st.Of)
+		on := auth.Table(ks, name)
+		switch st.On {
+		case "KEYSPACE":
+			on = auth.Keyspace(ks)
+		case "TYPE", "FIELD":
+			on = auth.Tables(ks)
+		}
+		return []auth.Need{{Permission: auth.Alter, On: on}}
+	}
+	return nil
+}
+
+// transactionOptions holds the table options of Cassandra 6.0 about transactions, with the values that turn them off.
+var transactionOptions = map[string]string{"transactional_mode": "off", "transactional_migration_from": "none", "fast_path": "keyspace"}
+
+// tableProperties converts the options of a table. The dialect 6.0 takes those that its DESCRIBE prints for a table
+// without transactions.
+func (s *scope) tableProperties(list []ast.Property) (kept []schema.Property, err error) {
+	for _, p := range properties(list) {
+		switch off, known := transactionOptions[p.Name]; {
+		case !known || s.env.Dialect != cql.Dialect6:
+			kept = append(kept, p)
+		case !strings.EqualFold(p.Value, off):
+			return nil, cql.Invalidf("Transactions are not supported by Helenus, so %s must be '%s'", p.Name, off)
+		}
+	}
+	return kept, nil
+}
+
+// keyspaceProperties converts the options of a keyspace. The dialect 6.0 takes the one that its DESCRIBE prints.
+func (s *scope) keyspaceProperties(list []ast.Property) []schema.Property {
+	return slices.DeleteFunc(properties(list), func(p schema.Property) bool {
+		return s.env.Dialect == cql.Dialect6 && p.Name == "fast_path" && strings.EqualFold(p.Value, "simple")
+	})
+}

@@ -1,0 +1,130 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/parser/ast"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// opposites maps each negation to what it negates.
+var opposites = map[ast.Operator]ast.Operator{ast.NEQ: ast.EQ, ast.NotIN: ast.IN, ast.NotContains: ast.Contains, ast.NotContainsKey: ast.ContainsKey}
+
+var negations = map[request.Op]request.Op{
+	request.OpEQ: request.OpNEQ, request.OpIN: request.OpNotIN, request.OpContains: request.OpNotContains,
+	request.OpContainsKey: request.OpNotContainsKey, request.OpMapEntry: request.OpNotMapEntry,
+}
+
+// addedRelation prepares BETWEEN or a negation of the dialect 6.0, in terms of the older relations.
+func (s *scope) addedRelation(rel *ast.Relation) (*restriction, error) {
+	plain := *rel
+	if rel.Op == ast.Between {
+		plain.Op, plain.Value, plain.Values = ast.GE, rel.Values[0], nil
+		x, err := s.plainRelation(&plain, rel.Op)
+		if err != nil {
+			return nil, err
+		}
+		plain.Op, plain.Value = ast.LE, rel.Values[1]
+		upper, err := s.plainRelation(&plain, rel.Op)
+		if err != nil {
+			return nil, err
+		}
+		x.end, x.between = upper.end, true
+		return x, nil
+	}
+	if rel.Token {
+		return nil, cql.Invalidf("Unsupported '!=' relation: %s", relationText(rel))
+	}
+	plain.Op = opposites[rel.Op]
+	x, err := s.plainRelation(&plain, rel.Op)
+	if err != nil {
+		return nil, err
+	}
+	if x.kind == isContains {
+		x.terms[0].op = negations[x.terms[0].op]
+		return x, nil
+	}
+	return &restriction{kind: isSlice, columns: x.columns, multi: x.multi, except: []*restriction{x}}, nil
+}
+
+// exceptFilters returns the filters for the values that x takes out of its range.
+func (x *restriction) exceptFilters() (list []filterTerm) {
+	for _, e := range x.except {
+		for _, f := range e.asFilters() {
+			f.op, f.strict = negations[f.op], true
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// cutOut removes the rows that begin with prefix and one of the values that x takes out, from dst[first:].
+func (r *Restrictions) cutOut(dst []row.Slice, first int, prefix [][]byte, values [][][]byte) []row.Slice {
+	whole := slices.Clone(dst[first:])
+	dst = dst[:first]
+	for _, s := range whole {
+		for _, v := range values {
+			hole := row.Bound{Values: slices.Concat(prefix, v)}
+			before := s
+			if compareEdges(r.Table, hole, s.End, false) < 0 {
+				before.End = hole
+			}
+			if dst = r.appendUnlessEmpty(dst, before); compareEdges(r.Table, hole, s.Start, true) > 0 {
+				s.Start = hole
+			}
+		}
+		dst = r.appendUnlessEmpty(dst, s)
+	}
+	return dst
+}
+
+// exceptions evaluates the values that x takes out of its range, in stored order.
+func (x *restriction) exceptions(env *Env) (all [][][]byte, err error) {
+	for _, e := range x.except {
+		values, err := e.tuples(env)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, values...)
+	}
+	slices.SortFunc(all, func(a, b [][]byte) int { return compareValues(x.columns, a, b) })
+	return all, nil
+}
+
+// like prepares LIKE of the dialect 6.0, which is always a filter.
+func (s *scope) like(r *Restrictions, rel *ast.Relation, kind whereKind, o whereOptions) error {
+	c, err := s.column(rel.Columns[0])
+	if err != nil {
+		return err
+	}
+	v, err := s.columnTerm(rel.Value, c)
+	switch {
+	case err != nil:
+		return err
+	case kind != whereSelect:
+		return cql.Invalidf("Cannot use %s with LIKE", kind)
+	case !c.Type.IsString():
+		return cql.Invalidf("LIKE is only supported on text columns, and %s is of type %s", c.Name, c.Type)
+	case o.near != nil:
+		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
+	case !o.allowFiltering && mustAllow(r.Table):
+		return cql.Invalidf(filteringText)
+	}
+	r.likes = append(r.likes, filterTerm{column: c, op: request.OpLike, value: v, component: -1})
+	return nil
+}
+
+// likesOn reports whether LIKE restricts a column of a kind.
+func (r *Restrictions) likesOn(kind schema.ColumnKind) bool {
+	return slices.ContainsFunc(r.likes, func(f filterTerm) bool { return f.column.Kind == kind })
+}
+
+func checkLike(pattern []byte) error {
+	if text, _, _ := request.SplitLike(pattern); len(text) == 0 {
+		return cql.Invalidf("LIKE value can't be empty.")
+	}
+	return nil
+}
