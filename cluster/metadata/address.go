@@ -77,14 +77,14 @@ func (m *Machine) tellAddresses() {
 	})
 }
 
-// vouch puts the last address of an absent member into the log, one at a time. That member could not do it while there
-// was no majority. If it runs elsewhere, it corrects the log.
+// vouch puts the last address of a member into the log, one at a time. That member could not do it while there was no
+// majority, and is absent now or runs an earlier version. If it runs elsewhere, it corrects the log.
 func (r *roll) vouch() {
 	m, nodes := r.m, r.m.state.Topology.Nodes()
 	absent := func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok && n.ID != m.disk.host }
 	for _, n := range nodes {
 		p, found := r.found[n.ID]
-		if r.vouching || !found || !absent(n) || p == placeOf(n) || !n.Internode.IsValid() || m.state.IsLost(n.ID) {
+		if r.vouching || !found || !absent(n) && r.told[n.ID] != p || p == placeOf(n) || !n.Internode.IsValid() || m.state.IsLost(n.ID) {
 			continue
 		}
 		c := m.relocation(n, p)

@@ -33,6 +33,8 @@ type roll struct {
 	m *Machine
 	// found holds where each node last answered, and this node's own place. No two have the same internode address.
 	found map[schema.UUID]place
+	// told holds the place on each node's last card. Earlier versions show none.
+	told map[schema.UUID]place
 	// present holds when each node started whose address answered the last call.
 	present map[schema.UUID]int64
 	// met holds the Raft ids of the nodes that have answered in this run.
@@ -55,7 +57,7 @@ type roll struct {
 func newRoll(m *Machine) *roll {
 	return &roll{
 		m: m, found: map[schema.UUID]place{m.disk.host: m.place()}, present: map[schema.UUID]int64{}, met: map[uint64]bool{},
-		busy: map[netip.AddrPort]bool{}, aliases: map[netip.AddrPort]bool{}, begun: m.state == nil,
+		busy: map[netip.AddrPort]bool{}, aliases: map[netip.AddrPort]bool{}, told: map[schema.UUID]place{}, begun: m.state == nil,
 	}
 }
 
@@ -271,6 +273,7 @@ func (r *roll) locate(at netip.AddrPort, d *discovery) {
 	}
 	r.present[d.Host] = d.began()
 	if d.Card != nil {
+		r.told[d.Host] = p
 		r.m.life.see(d.Host, &d.Card.history)
 	}
 	if old != p {
@@ -330,6 +333,7 @@ func (r *roll) follow(old, next *State) {
 		for id, p := range r.found {
 			if id != r.m.disk.host && is(id, p) {
 				delete(r.found, id)
+				delete(r.told, id)
 				delete(r.present, id)
 			}
 		}

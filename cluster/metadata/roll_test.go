@@ -168,3 +168,15 @@ func TestCopyOfLiveNode(t *testing.T) {
 		}
 	}
 }
+
+// TestVouchForPresent moves a node that does not get its address into the log, as an earlier version that was refused once.
+func TestVouchForPresent(t *testing.T) {
+	r := formed(t, 2, 3)
+	r.nodes[2].host.Crash()
+	r.nodes[2].host.Move(addr(9))
+	r.restart(2)
+	r.nodes[2].machine.telling = true
+	r.await("the log has the address", 20*time.Second, func() bool {
+		return r.nodes[0].machine.State().Node(r.nodes[2].machine.HostID()).Internode == addr(9)
+	})
+}
