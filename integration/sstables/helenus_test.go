@@ -98,6 +98,15 @@ func headerTypes(t *testing.T, types map[string]string, r *sstable.Reader) {
 	}
 }
 
+// dumpsOf is dumps, unless rows may lack clustering values. Cassandra's sstabledump fails on those, also in its own files.
+func dumpsOf(t *testing.T, j *Judge, s *Schema, dir string, r *sstable.Reader) string {
+	t.Helper()
+	if s.compact && len(s.clustering) > 1 {
+		return ""
+	}
+	return dumps(t, j, dir, r)
+}
+
 // TestHelenusTables fills random schemas in Helenus and in Cassandra, which must give the same answers. Cassandra then
 // dumps, verifies, imports and serves the SSTables that Helenus flushed, and Helenus serves them after a restart.
 // Helenus imports and serves those that Cassandra flushed.
@@ -142,7 +151,7 @@ func TestHelenusTables(t *testing.T) {
 				for _, r := range tables(t, again) {
 					files++
 					headerTypes(t, types, r)
-					dumps(t, j, again, r)
+					dumpsOf(t, j, s, again, r)
 				}
 				dir, err := j.Folder(s)
 				if err != nil {
@@ -154,7 +163,7 @@ func TestHelenusTables(t *testing.T) {
 					if format := os.Getenv("SSTABLES_FORMAT"); format != "" && r.Descriptor().Format != format {
 						t.Errorf("%s is not of format %s", r.Descriptor(), format)
 					}
-					dumps(t, j, theirs[i], r)
+					dumpsOf(t, j, s, theirs[i], r)
 				}
 				serve(t, j, s, again, want[i])
 			}
@@ -173,7 +182,7 @@ func TestHelenusTables(t *testing.T) {
 					t.Errorf("%s: %d tables are left of a compaction", s.Create, len(compacted))
 				}
 				for _, r := range compacted {
-					dumps(t, j, again, r)
+					dumpsOf(t, j, s, again, r)
 				}
 				serve(t, j, s, again, want[i])
 				must(t, ours.Runner, "TRUNCATE "+s.name())

@@ -308,9 +308,9 @@ func TestCassandraTables(t *testing.T) {
 				again := t.TempDir()
 				for k, r := range tables(t, dir) {
 					files++
-					dump := dumps(t, j, dir, r)
+					dump := dumpsOf(t, j, s, dir, r)
 					mine := rewrite(t, again, r, fmt.Sprint(k+1), 128, codecs[(i+k)%len(codecs)])
-					if ours := dumps(t, j, again, mine); ours != dump {
+					if ours := dumpsOf(t, j, s, again, mine); ours != dump {
 						t.Errorf("%s: the dump of what was written again is another", s.Create)
 					}
 				}

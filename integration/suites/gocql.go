@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -43,13 +44,13 @@ func (g gocqlSuite) build() (dir string, err error) {
 	if _, err := os.Stat(filepath.Join(dir, "suite.test")); err == nil {
 		return dir, nil
 	}
-	cmd := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", g.module)
+	cmd := exec.Command("go", "mod", "download", "-json", g.module)
 	cmd.Dir = filepath.Join(start.Root(), "integration")
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("go list %s: %w: %s", g.module, err, out)
+	var source struct{ Dir string }
+	if out, err := cmd.Output(); err != nil || json.Unmarshal(out, &source) != nil {
+		return "", fmt.Errorf("go mod download %s: %w: %s", g.module, err, out)
 	}
-	if err := copyTree(strings.TrimSpace(string(out)), dir); err != nil {
+	if err := copyTree(source.Dir, dir); err != nil {
 		return "", err
 	}
 	cmd = exec.Command("go", "test", "-c", "-mod=mod", "-tags", cmp.Or(g.tags, "cassandra integration"), "-o", "suite.test", ".")
