@@ -40,6 +40,7 @@ var (
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
 	value   = flag.Int("value", 100, "bytes of a value")
 	scans   = flag.Bool("scans", false, "measure reads of many rows")
+	only    = flag.String("only", "", "with -scans: the names of the reads to measure, with commas between")
 	sizes   = flag.String("sizes", "", "measure tables of so many rows, such as 1e5,1e6,1e7")
 	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes")
 	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")

@@ -3,9 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	"github.com/gocql/gocql"
 )
 
 // scan is a statement with the number of rows that it reads and returns.
@@ -70,6 +72,9 @@ func runScans(targets []*target, bin, dir string) error {
 				return err
 			}
 		}
+	}
+	if *only != "" {
+		list = slices.DeleteFunc(list, func(s scan) bool { return !slices.Contains(strings.Split(*only, ","), s.name) })
 	}
 	for round := range *rounds + 1 { // the first one warms up
 		for _, s := range list {

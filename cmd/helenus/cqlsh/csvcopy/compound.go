@@ -99,7 +99,7 @@ func (c converter) element(t *types.Type, s string) ([]byte, error) {
 	return c.append([]byte{}, t, s)
 }
 
-// pair reads key: value. A time of day has colons too, but no blank behind them.
+// pair reads key: value. A time of day has colons too, but no blank after them.
 func (c converter) pair(s string) (key, value string, err error) {
 	for _, separator := range []string{": ", ":"} {
 		if parts, err := c.split(s, separator); err == nil && len(parts) == 2 {

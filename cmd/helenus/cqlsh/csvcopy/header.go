@@ -29,7 +29,7 @@ func (s *source) namesColumns(rec record) bool {
 }
 
 // learnDialect takes the delimiter with which the header names all columns, unless DELIMITER is given, and notes blanks
-// behind it. It returns the header as it reads then.
+// after it. It returns the header as it reads then.
 func (s *source) learnDialect(header record) record {
 	delimiters := []string{s.records.delimiter}
 	if _, given := s.Options["delimiter"]; !given {
