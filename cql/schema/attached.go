@@ -8,6 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/cases"
+	"golang.org/x/text/language"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/helenusdb/helenus/cql"
@@ -73,7 +75,9 @@ func (x *Index) IsLiteral() bool {
 // Term returns the normalised form of a text.
 func (a *Attached) Term(v []byte) []byte {
 	s := string(v)
-	if a.anyCase {
+	if a.anyCase && strings.ContainsAny(s, "Σİ") { // Java's lower case differs from Go's for these two
+		s = cases.Lower(language.Und).String(s)
+	} else if a.anyCase {
 		s = strings.ToLower(s)
 	}
 	if a.normalize {

@@ -1,7 +1,7 @@
 package row
 
 import (
-	"sort"
+	"math"
 
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -85,7 +85,8 @@ func (s *Slice) IsEmpty(t *schema.Table) bool {
 // org.apache.cassandra.db.RangeTombstoneList.
 type Ranges struct {
 	table *schema.Table
-	list  []rangeDeletion
+	root  *rangeNode
+	made  uint32 // counts the nodes, for their priorities
 }
 
 // rangeDeletion deletes everything between two positions.
@@ -99,66 +100,71 @@ func RangesOf(t *schema.Table, markers []Marker) *Ranges {
 	if len(markers) == 0 {
 		return nil
 	}
-	rs := &Ranges{table: t, list: make([]rangeDeletion, 0, len(markers))}
+	list := make([]rangeNode, 0, len(markers))
 	for i := range len(markers) - 1 {
 		if d := markers[i].Opened; !d.IsLive() {
-			rs.push(t, rangeDeletion{markers[i].Cut, markers[i+1].Cut, d})
+			list = pushRange(list, t, rangeDeletion{markers[i].Cut, markers[i+1].Cut, d})
 		}
 	}
-	return rs
+	return &Ranges{table: t, root: balanced(list, math.MaxUint32)}
 }
 
 // Add returns rs with an additional tombstone. Where tombstones overlap, the newest one counts. It keeps rt's values.
-// An empty slice changes nothing. The cost is linear in the number of tombstones.
+// An empty slice changes nothing. Tombstones that it does not touch add only a logarithm to its cost.
 func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	if rt.IsEmpty(t) {
 		return rs
 	}
-	add := rangeDeletion{StartCut(rt.Start), EndCut(rt.End), rt.Deletion}
-	out := &Ranges{table: t}
-	if rs == nil {
-		out.list = []rangeDeletion{add}
-		return out
+	add, out := rangeDeletion{StartCut(rt.Start), EndCut(rt.End), rt.Deletion}, &Ranges{table: t}
+	if rs != nil {
+		out.root, out.made = rs.root, rs.made
 	}
-	cmp := func(a, b Cut) int { return CompareCuts(t, a, b) }
-	out.list = make([]rangeDeletion, 0, len(rs.list)+2)
-	i := sort.Search(len(rs.list), func(i int) bool { return cmp(rs.list[i].end, add.start) > 0 })
-	out.list = append(out.list, rs.list[:i]...)
-	at := add.start
-	for ; i < len(rs.list) && cmp(rs.list[i].start, add.end) < 0; i++ {
-		e := rs.list[i]
-		if cmp(e.start, at) < 0 {
-			out.push(t, rangeDeletion{e.start, at, e.Deletion})
-			e.start = at
-		} else if cmp(at, e.start) < 0 {
-			out.push(t, rangeDeletion{at, e.start, add.Deletion})
-		}
-		rest := e
-		if cmp(e.end, add.end) > 0 {
-			e.end = add.end
-		}
-		out.push(t, rangeDeletion{e.start, e.end, e.Max(add.Deletion)})
-		at = e.end
-		if cmp(rest.end, add.end) > 0 {
-			out.push(t, rangeDeletion{add.end, rest.end, rest.Deletion})
-		}
+	before, rest := out.root.split(func(r *rangeDeletion) bool { return CompareCuts(t, r.end, add.start) < 0 })
+	touched, after := rest.split(func(r *rangeDeletion) bool { return CompareCuts(t, r.start, add.end) <= 0 })
+	var middle *rangeNode
+	for _, n := range overlay(t, touched, add) {
+		out.made++
+		middle = middle.join(&rangeNode{rangeDeletion: n.rangeDeletion, priority: scatter(out.made)})
 	}
-	if cmp(at, add.end) < 0 {
-		out.push(t, rangeDeletion{at, add.end, add.Deletion})
-	}
-	for ; i < len(rs.list); i++ {
-		out.push(t, rs.list[i])
-	}
+	out.root = before.join(middle).join(after)
 	return out
 }
 
-// push appends a range. It extends the last one if that is adjacent and has the same deletion.
-func (rs *Ranges) push(t *schema.Table, r rangeDeletion) {
-	if n := len(rs.list); n > 0 && rs.list[n-1].Deletion == r.Deletion && CompareCuts(t, rs.list[n-1].end, r.start) == 0 {
-		rs.list[n-1].end = r.end
-		return
+// overlay returns what becomes of the ranges that add overlaps or adjoins.
+func overlay(t *schema.Table, touched *rangeNode, add rangeDeletion) (list []rangeNode) {
+	less := func(a, b Cut) bool { return CompareCuts(t, a, b) < 0 }
+	push := func(start, end Cut, d Deletion) {
+		if less(start, end) {
+			list = pushRange(list, t, rangeDeletion{start, end, d})
+		}
 	}
-	rs.list = append(rs.list, r)
+	at := add.start
+	touched.each(func(*rangeDeletion) bool { return false }, func(e *rangeDeletion) bool {
+		start, end := e.start, e.end
+		if less(start, at) {
+			push(start, at, e.Deletion)
+			start = at
+		}
+		if less(add.end, end) {
+			end = add.end
+		}
+		push(at, start, add.Deletion)
+		push(start, end, e.Max(add.Deletion))
+		push(end, e.end, e.Deletion)
+		at = end
+		return true
+	})
+	push(at, add.end, add.Deletion)
+	return list
+}
+
+// pushRange appends a range. It extends the last one if that is adjacent and has the same deletion.
+func pushRange(list []rangeNode, t *schema.Table, r rangeDeletion) []rangeNode {
+	if n := len(list); n > 0 && list[n-1].Deletion == r.Deletion && CompareCuts(t, list[n-1].end, r.start) == 0 {
+		list[n-1].end = r.end
+		return list
+	}
+	return append(list, rangeNode{rangeDeletion: r})
 }
 
 // Covering returns the deletion that covers a row, or Live.
@@ -166,9 +172,15 @@ func (rs *Ranges) Covering(clustering [][]byte) Deletion {
 	if rs == nil {
 		return Live
 	}
-	i := sort.Search(len(rs.list), func(i int) bool { return rs.list[i].end.CompareRow(rs.table, clustering) < 0 })
-	if i < len(rs.list) && rs.list[i].start.CompareRow(rs.table, clustering) > 0 {
-		return rs.list[i].Deletion
+	for n := rs.root; n != nil; {
+		switch {
+		case n.end.CompareRow(rs.table, clustering) > 0:
+			n = n.right
+		case n.start.CompareRow(rs.table, clustering) < 0:
+			n = n.left
+		default:
+			return n.Deletion
+		}
 	}
 	return Live
 }
@@ -181,11 +193,13 @@ func (rs *Ranges) Markers(dst []Marker, start, end Cut, under Deletion) []Marker
 	if rs == nil {
 		return dst
 	}
-	i := sort.Search(len(rs.list), func(i int) bool { return CompareCuts(rs.table, rs.list[i].end, start) > 0 })
-	for ; i < len(rs.list) && CompareCuts(rs.table, rs.list[i].start, end) < 0; i++ {
-		r := rs.list[i]
+	rs.root.each(func(r *rangeDeletion) bool { return CompareCuts(rs.table, r.end, start) <= 0 }, func(next *rangeDeletion) bool {
+		r := *next
+		if CompareCuts(rs.table, r.start, end) >= 0 {
+			return false
+		}
 		if !r.Supersedes(under) {
-			continue
+			return true
 		}
 		if CompareCuts(rs.table, r.start, start) < 0 {
 			r.start = start
@@ -195,7 +209,8 @@ func (rs *Ranges) Markers(dst []Marker, start, end Cut, under Deletion) []Marker
 		}
 		dst = rs.mark(dst, Marker{Cut: r.start, Closed: Live, Opened: r.Deletion})
 		dst = rs.mark(dst, Marker{Cut: r.end, Closed: r.Deletion, Opened: Live})
-	}
+		return true
+	})
 	return dst
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -278,6 +279,30 @@ func TestMergeLaws(t *testing.T) {
 	}
 }
 
+// TestManyRanges adds tombstones in the order of a queue. The last ones must copy about as little as the first.
+func TestManyRanges(t *testing.T) {
+	table := &schema.Table{Clustering: []*schema.Column{{Type: types.TInt}}}
+	var rs *Ranges
+	next := int32(0)
+	add := func() {
+		at := Bound{Values: [][]byte{types.AppendInt32(nil, next)}, Inclusive: true}
+		rs = rs.Add(table, RangeTombstone{Slice{at, at}, Deletion{Timestamp: int64(next)}})
+		next++
+	}
+	for range 20_000 {
+		add()
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range 1000 {
+		add()
+	}
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / 1000; each > 20_000 {
+		t.Errorf("each copies %d bytes", each)
+	}
+}
+
 // TestRanges compares range tombstones with a list of all that were added.
 func TestRanges(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 1))
@@ -307,11 +332,15 @@ func TestRanges(t *testing.T) {
 				}
 			}
 		}
-		for i := 0; rs != nil && i < len(rs.list); i++ {
-			if x := rs.list[i]; CompareCuts(table, x.start, x.end) >= 0 || x.IsLive() {
+		var list []rangeDeletion
+		if rs != nil {
+			rs.root.each(func(*rangeDeletion) bool { return false }, func(r *rangeDeletion) bool { list = append(list, *r); return true })
+		}
+		for i := range list {
+			if x := list[i]; CompareCuts(table, x.start, x.end) >= 0 || x.IsLive() {
 				t.Fatalf("range %d is empty: %+v", i, x)
 			}
-			if i > 0 && CompareCuts(table, rs.list[i-1].end, rs.list[i].start) > 0 {
+			if i > 0 && CompareCuts(table, list[i-1].end, list[i].start) > 0 {
 				t.Fatalf("ranges %d and %d overlap", i-1, i)
 			}
 		}

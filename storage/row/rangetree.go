@@ -1,0 +1,71 @@
+package row
+
+// rangeNode is a treap of disjoint ranges; nil is the empty one. It is immutable, so a change copies one path and
+// readers keep their version without a lock.
+type rangeNode struct {
+	rangeDeletion
+	left, right *rangeNode
+	priority    uint32 // at least that of each node below
+}
+
+// scatter turns a count into a priority. Unlike chance, it gives the same tree in each run. It is the last step of MurmurHash3.
+func scatter(n uint32) uint32 {
+	n = (n ^ n>>16) * 0x85ebca6b
+	n = (n ^ n>>13) * 0xc2b2ae35
+	return n ^ n>>16
+}
+
+// balanced links sorted nodes to a tree.
+func balanced(list []rangeNode, priority uint32) *rangeNode {
+	if len(list) == 0 {
+		return nil
+	}
+	i := len(list) / 2
+	n := &list[i]
+	n.left, n.right, n.priority = balanced(list[:i], priority-1), balanced(list[i+1:], priority-1), priority
+	return n
+}
+
+// with returns n with other subtrees.
+func (n *rangeNode) with(left, right *rangeNode) *rangeNode {
+	if left == n.left && right == n.right {
+		return n
+	}
+	return &rangeNode{n.rangeDeletion, left, right, n.priority}
+}
+
+// split returns the ranges for which before holds, which must be the first ones, and the others.
+func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeNode) {
+	if n == nil {
+		return nil, nil
+	}
+	if before(&n.rangeDeletion) {
+		first, rest = n.right.split(before)
+		return n.with(n.left, first), rest
+	}
+	first, rest = n.left.split(before)
+	return first, n.with(rest, n.right)
+}
+
+// join returns the ranges of n followed by those of later.
+func (n *rangeNode) join(later *rangeNode) *rangeNode {
+	switch {
+	case n == nil:
+		return later
+	case later == nil:
+		return n
+	case n.priority > later.priority:
+		return n.with(n.left, n.right.join(later))
+	}
+	return later.with(n.join(later.left), later.right)
+}
+
+// each visits the ranges in order, without the first ones for which skip holds, while visit returns true.
+func (n *rangeNode) each(skip, visit func(*rangeDeletion) bool) bool {
+	for ; n != nil; n = n.right {
+		if !skip(&n.rangeDeletion) && (!n.left.each(skip, visit) || !visit(&n.rangeDeletion)) {
+			return false
+		}
+	}
+	return true
+}
