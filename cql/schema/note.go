@@ -178,11 +178,12 @@ func (t *Table) noteStatements() string {
 		return ""
 	}
 	name := fullName(t.Keyspace, t.Name)
-	s := t.Notes[0].statements("TABLE", name)
+	var b strings.Builder
+	b.WriteString(t.Notes[0].statements("TABLE", name))
 	for _, c := range t.AllColumns() {
-		s += t.Notes[c.ID].statements("COLUMN", name+"."+types.QuoteIdent(c.Name))
+		b.WriteString(t.Notes[c.ID].statements("COLUMN", name+"."+types.QuoteIdent(c.Name)))
 	}
-	return s
+	return b.String()
 }
 
 // describeType returns CREATE TYPE with the notes on the type.
