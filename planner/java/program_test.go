@@ -96,9 +96,13 @@ func TestBounds(t *testing.T) {
 		`List<Object> a = new ArrayList<>(), b = new ArrayList<>(); a.add(b); b.add(a); return a.toString();`: errStack,
 		`return "" + "a".repeat(100000).matches("(a|b)*");`:                                                   errStack,
 	} {
+		pauses := 150
+		if errors.Is(want, errHeap) { // a long copy pauses often
+			pauses = 1000
+		}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := call(t, counted(150), body)
+		_, err := call(t, counted(pauses), body)
 		runtime.ReadMemStats(&after)
 		if grown := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, want) || errors.Is(want, errHeap) && grown > 3*maxHeap {
 			t.Errorf("%s: %v after %d MiB, want %v", body, err, grown>>20, want)
