@@ -105,7 +105,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	t.Setenv("HELENUS_AUTHORIZER", "CassandraAuthorizer")
 	t.Setenv("HELENUS_AUTO_REPAIR", "false")
 	r, store := ringOfSize(t, 3), t.TempDir()
-	s := login(t, r, 0, "cassandra", "cassandra")
+	s := awaitLogin(t, r, 0)
 	defer s.Close()
 	queries := fillShop(t, r, s)
 

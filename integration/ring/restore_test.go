@@ -21,7 +21,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// awaitLogin logs in at node i as the first superuser, as soon as the replicas of that role are up.
+// awaitLogin logs in at node i as the first superuser, as soon as that role is made and its replicas are up.
 func awaitLogin(t *testing.T, r *start.Ring, i int) *gocql.Session {
 	t.Helper()
 	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {

@@ -24,7 +24,7 @@ func TestRoles(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	admin := login(t, r, 0, "cassandra", "cassandra")
+	admin := awaitLogin(t, r, 0)
 	defer admin.Close()
 	exec(t, admin, "CREATE KEYSPACE roles WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE roles.t (k int PRIMARY KEY)", "CREATE ROLE r WITH LOGIN = true AND PASSWORD = 'one'")
