@@ -12,7 +12,11 @@ var (
 
 func defineCollectionHelpers() {
 	c := cCollections
-	c.def("static List<T> emptyList(); static List<T> singletonList(T)", func(m *machine, a args) value { return m.fixedList(unchanging, a.objects()) })
+	c.def("static List<T> emptyList(); static List<T> singletonList(T)", func(m *machine, a args) value {
+		v := m.fixedList(unchanging, a.objects())
+		v.o.(*list).singleton = true
+		return v
+	})
 	c.def("static Set<T> emptySet(); static Set<T> singleton(T)", func(m *machine, a args) value { return m.fixedSet(unchanging, a.objects()) })
 	c.def("static Map<K,V> emptyMap(); static Map<K,V> singletonMap(K, V)", func(m *machine, a args) value { return m.fixedMap(unchanging, a.objects()) })
 	c.def("static List<T> nCopies(int, T)", func(m *machine, a args) value {

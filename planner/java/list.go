@@ -27,6 +27,8 @@ type list struct {
 	items  []object
 	// changes counts the changes of its size. In a sublist it is the count of the root that the sublist knows of.
 	changes int
+	// singleton is set for Collections.singletonList, the only unchanging list whose sort leaves an element alone.
+	singleton bool
 
 	parent    *list
 	offset, n int  // of a sublist
@@ -245,7 +247,7 @@ func defineLists() {
 	})
 	sort := func(m *machine, a args) value {
 		l := as[*list](a[0].o)
-		if l.access != unchanging || l.size() > 1 {
+		if l.access != unchanging || l.size() > 0 && !l.singleton {
 			m.sort(l.settable(), a.comparator(1))
 		}
 		if l.of == cArrayList { // its iterators notice that
