@@ -70,7 +70,6 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 	m.queue.order = unfilteredOrder{l, reversed}
 	m.queue.list, m.from, m.open, m.spent = m.queue.list[:0], m.from[:0], m.open[:0], m.spent[:0]
 	m.active, m.deletion, m.err = row.Live, row.Live, nil
-	var static *row.Row
 	for _, p := range parts {
 		if p == nil {
 			continue
@@ -79,13 +78,16 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 			dst.Key, dst.Token = p.Key, p.Token
 		}
 		m.deletion = m.deletion.Max(p.Deletion)
-		if p.Static != nil {
-			static = m.join(&m.statics, static, p.Static)
-		}
 		m.from = append(m.from, p.Rows)
 		m.open = append(m.open, row.Live)
 		// Do not load rows before the reader asks for them: many readers only need the static row.
 		m.spent = append(m.spent, len(m.spent))
+	}
+	var static *row.Row
+	for _, p := range parts {
+		if p != nil && p.Static != nil {
+			static = m.join(&m.statics, static, p.Static, m.deletion)
+		}
 	}
 	if static != nil {
 		static = m.shadow(&m.statics, static, m.deletion)
@@ -94,7 +96,7 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 }
 
 // join merges other into r, which may be nil, a row of a source, or one of the buffers.
-func (m *merger) join(buf *[2]row.Row, r, other *row.Row) *row.Row {
+func (m *merger) join(buf *[2]row.Row, r, other *row.Row, cover row.Deletion) *row.Row {
 	if r == nil {
 		return other
 	}
@@ -102,7 +104,7 @@ func (m *merger) join(buf *[2]row.Row, r, other *row.Row) *row.Row {
 	if r == dst {
 		dst = &buf[1]
 	}
-	row.Merge(dst, r, other, m.queue.order.l)
+	row.MergeUnder(dst, r, other, m.queue.order.l, cover)
 	return dst
 }
 
@@ -187,13 +189,19 @@ func (m *merger) advance(i int) {
 
 // row merges rows into m.out and reports whether anything is left.
 func (m *merger) row(front []queued) bool {
-	var r *row.Row
-	for i := range front {
-		r = m.join(&m.buf, r, front[i].item.Row)
-	}
 	active := m.active
 	if active.IsLive() {
 		active = m.deletion
+	}
+	cover := active
+	if m.queue.order.l.Counter {
+		for i := range front {
+			cover = cover.Max(front[i].item.Row.Deletion)
+		}
+	}
+	var r *row.Row
+	for i := range front {
+		r = m.join(&m.buf, r, front[i].item.Row, cover)
 	}
 	m.out.Row = m.shadow(&m.buf, r, active)
 	return m.out.Row != nil

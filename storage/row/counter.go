@@ -125,6 +125,18 @@ func ReconcileCounter(a, b *Cell) Cell {
 	return out
 }
 
+// reconcileCovered is ReconcileCounter in a deleted row. A tombstone that the row's deletion has replaced no longer hides
+// later increments.
+func reconcileCovered(a, b *Cell, d Deletion) Cell {
+	switch {
+	case a.IsTombstone() && d.Deletes(a.Timestamp) && !d.Deletes(b.Timestamp):
+		return *b
+	case b.IsTombstone() && d.Deletes(b.Timestamp) && !d.Deletes(a.Timestamp):
+		return *a
+	}
+	return ReconcileCounter(a, b)
+}
+
 // mergeCounters merges the shards of two contexts. If one is empty or malformed it returns the other.
 func mergeCounters(av, bv []byte) []byte {
 	a, b := parseCounter(av), parseCounter(bv)

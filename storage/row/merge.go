@@ -5,7 +5,10 @@ package row
 // dst must be neither a nor b. Its slices are reused, and it shares their bytes. The clustering is a's.
 //
 // Source: org.apache.cassandra.db.rows.Row.Merger.
-func Merge(dst, a, b *Row, l *Layout) {
+func Merge(dst, a, b *Row, l *Layout) { MergeUnder(dst, a, b, l, Live) }
+
+// MergeUnder is Merge for a row that a further deletion covers. That deletion only matters to counters.
+func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	dst.Clustering = a.Clustering
 	dst.Liveness = a.Liveness
 	if b.Liveness.Supersedes(a.Liveness) {
@@ -39,7 +42,7 @@ func Merge(dst, a, b *Row, l *Layout) {
 			cells = append(cells, b.Cells[j])
 			j++
 		case l.Counter:
-			cells = append(cells, ReconcileCounter(&a.Cells[i], &b.Cells[j]))
+			cells = append(cells, reconcileCovered(&a.Cells[i], &b.Cells[j], cover.Max(dst.Deletion)))
 			i++
 			j++
 		default:

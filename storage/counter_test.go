@@ -1,0 +1,56 @@
+package storage
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// TestCounterAfterTwoDeletions deletes a counter, then its row or partition, and increments it, with a flush after each
+// subset of the steps. Cassandra 5.0.6 shows the increment, unless one memtable has it together with the first tombstone
+// and the row's own deletion is not there.
+func TestCounterAfterTwoDeletions(t *testing.T) {
+	table, key := newShape(shapes-1), int32Value(1)
+	column := table.ByName["n"].ID
+	for flushes := range 8 {
+		for _, whole := range []bool{false, true} {
+			if whole && flushes&3 == 0 {
+				continue
+			}
+			e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem()}, table)
+			for step := range 3 {
+				var b request.Builder
+				at := int64(10 + step)
+				b.Reset(table, key, token.Murmur3{}.Token(key))
+				if step == 1 && whole {
+					b.DeletePartition(row.Deletion{Timestamp: at, Local: 1})
+				} else {
+					b.Row([][]byte{key})
+				}
+				switch {
+				case step == 0:
+					b.Cell(row.Cell{Column: column, Timestamp: at, Local: 1})
+				case step == 2:
+					b.CounterDelta(column, 7, at)
+				case !whole:
+					b.DeleteRow(row.Deletion{Timestamp: at, Local: 1})
+				}
+				_, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, schema.UUID{7}, at)
+				if flushes>>step&1 == 1 {
+					err = errors.Join(err, e.Flush(t.Context(), table.ID))
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if got := countsOf(t, e, table, 2); got[countAt{1, 1}] != 7 {
+				t.Errorf("flushes %03b, whole partition %v: %v, want 7", flushes, whole, got)
+			}
+		}
+	}
+}
