@@ -9,8 +9,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
-	"strings"
 
+	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -142,26 +142,24 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	return err
 }
 
-// setLogAside empties a commit log within the data folder, which would bring later writes back. Tools empty
-// commitlog_directory, and look in Cassandra's place if that is not set.
-func (r *nodeRestore) setLogAside() error {
-	fsys, from, to := r.fs, r.path("commitlog"), r.path("commitlog.replaced")
-	names, err := fsys.List(from)
+// setAside moves the files of a folder that match a pattern into another folder.
+func (r *nodeRestore) setAside(from, pattern, to string) error {
+	names, err := r.fs.List(from)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err = errors.Join(err, fsys.MkdirAll(to)); err != nil {
+	if err = errors.Join(err, r.fs.MkdirAll(to)); err != nil {
 		return err
 	}
 	for _, name := range names {
-		if !strings.HasPrefix(name, "commitlog-") {
+		if ok, _ := path.Match(pattern, name); !ok {
 			continue
 		}
-		if err := fsys.Rename(path.Join(from, name), path.Join(to, name)); err != nil {
+		if err := r.fs.Rename(path.Join(from, name), path.Join(to, name)); err != nil {
 			return err
 		}
 	}
-	return errors.Join(fsys.SyncDir(to), fsys.SyncDir(from))
+	return errors.Join(r.fs.SyncDir(to), r.fs.SyncDir(from))
 }
 
 // remove deletes a file that may be missing.
@@ -187,8 +185,13 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 		log.Warn("Restoring the schema of a snapshot: what is missing is created")
 	}
 	var err error
-	if n.opts.Storage.CommitLogDir == "" && r.replaces() {
-		err = r.setLogAside()
+	if r.replaces() {
+		// Hints and the commit log would bring later writes back. Tools empty commitlog_directory, but look in Cassandra's
+		// place if that is not set.
+		hints := n.opts.hintsDir()
+		if err = r.setAside(hints, hint.Pattern, path.Join(hints, "replaced")); err == nil && n.opts.Storage.CommitLogDir == "" {
+			err = r.setAside(r.path("commitlog"), "commitlog-*", r.path("commitlog.replaced"))
+		}
 	}
 	if err == nil {
 		err = r.putBack(n.folder)

@@ -177,13 +177,18 @@ func (hs *hintService) PendingHints() []admin.PendingHints {
 	return out
 }
 
+// hintsDir returns the folder of the hints.
+func (o *Options) hintsDir() string {
+	if o.Peers != nil && o.Peers.Hints.Dir != "" {
+		return o.Peers.Hints.Dir
+	}
+	return path.Join(o.Dir, "hints")
+}
+
 // openHints opens the hint store.
 func (hs *hintService) openHints() (coordinator.Hints, error) {
 	o := hs.opts.Peers.Hints
-	if o.Dir == "" {
-		o.Dir = path.Join(hs.opts.Dir, "hints")
-	}
-	o.FS, o.Folder, o.Log = hs.opts.FS, hs.folder, hs.opts.Log
+	o.Dir, o.FS, o.Folder, o.Log = hs.opts.hintsDir(), hs.opts.FS, hs.folder, hs.opts.Log
 	o.Find = func(id schema.UUID) (netip.AddrPort, bool, bool) {
 		for _, x := range hs.state.Load().topology.Nodes() {
 			if x.ID == id {

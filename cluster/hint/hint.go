@@ -91,6 +91,9 @@ func versionOf(fsys vfs.FS, name string) (format.Version, error) {
 	return format.Version(binary.LittleEndian.Uint32(body)), nil
 }
 
+// Pattern matches the names of hint files.
+const Pattern = "*" + suffix
+
 // file is a file of hints for one node. Its name is the node's id and a number.
 type file struct {
 	host schema.UUID

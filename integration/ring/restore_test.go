@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -39,6 +40,27 @@ func awaitLogin(t *testing.T, r *start.Ring, i int) *gocql.Session {
 func spoilShop(t *testing.T, s *gocql.Session) {
 	exec(t, s, "DELETE FROM shop.t WHERE k = 9", "INSERT INTO shop.t (k, c, v) VALUES (1000, 1, 3)", "DROP TABLE shop.hits", "TRUNCATE shop.users",
 		"ALTER TABLE shop.t ADD later int", "CREATE TABLE shop.later (k int PRIMARY KEY)", "INSERT INTO shop.later (k) VALUES (1)", "DROP ROLE clerk")
+}
+
+// hintLaterWrites ends two nodes. The keeper has hints for the other one then, which delete and add rows.
+func hintLaterWrites(t *testing.T, r *start.Ring, keeper, absent int) {
+	config := gocql.NewCluster(r.Host(keeper))
+	config.HostFilter, config.Consistency = gocql.WhiteListHostFilter(r.Host(keeper)), gocql.Any
+	config.Authenticator = gocql.PasswordAuthenticator{Username: "cassandra", Password: "cassandra"}
+	s, err := config.CreateSession()
+	must(t, err)
+	defer s.Close()
+	must(t, r.Kill(absent))
+	for k := range 8 {
+		must(t, s.Query("DELETE FROM shop.t WHERE k = ?", k).Exec())
+		must(t, s.Query("INSERT INTO shop.t (k, c, v) VALUES (?, 1, 3)", 2000+k).Exec())
+	}
+	for began := time.Now(); !strings.Contains(nodetool(t, r, keeper, "listpendinghints"), "Host ID"); time.Sleep(200 * time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("no hints are kept")
+		}
+	}
+	must(t, r.Nodes[keeper].Stop())
 }
 
 // expectContents waits until each node answers the queries with the wanted rows.
@@ -113,9 +135,8 @@ func TestRestoreOfWholeNodes(t *testing.T) {
 	want := contents(t, s, queries...)
 	spoilShop(t, s)
 	s.Close()
-	for i := range r.Nodes {
-		must(t, r.Kill(i))
-	}
+	hintLaterWrites(t, r, 1, 0)
+	must(t, r.Kill(2))
 	var wg sync.WaitGroup
 	for i := range r.Nodes {
 		putSnapshot(t, r, i, saved[i], i == 0)
@@ -126,6 +147,11 @@ func TestRestoreOfWholeNodes(t *testing.T) {
 		})
 	}
 	wg.Wait()
+	for began := time.Now(); strings.Contains(nodetool(t, r, 1, "listpendinghints"), "Host ID"); time.Sleep(200 * time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("the hints stay")
+		}
+	}
 	expectContents(t, r, "all nodes", want, queries)
 
 	s = awaitLogin(t, r, 0)
