@@ -78,7 +78,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.membership = &membership{core: c, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService, views: n.viewBuilder}
 	n.refillService = newRefillService(c, n.membership)
 	n.repairService = &repairService{core: c, proxy: n.proxy}
-	n.tableOps = &tableOps{core: c, schemas: n.schemaService, views: n.viewBuilder, members: n.membership, refills: n.refillService, repairs: n.repairService}
+	n.tableOps = &tableOps{core: c, schemas: n.schemaService, views: n.viewBuilder, members: n.membership, refills: n.refillService, imports: newImportRepairs(n.repairService)}
 	n.settingsService = &settingsService{c}
 	n.reporter = &reporter{
 		core: c, proxy: n.proxy, views: n.viewBuilder, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService,

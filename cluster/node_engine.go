@@ -110,8 +110,12 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if m := engine.Compactions(); m != nil {
 		n.settings.Show("concurrent_compactors", strconv.Itoa(m.Concurrent()))
 	}
+	for _, t := range stats.ToRefresh {
+		n.refreshAtStart(t)
+	}
 	if n.startRefills(); n.peers != nil {
 		n.background.Go(n.dropAllForeign)
+		n.background.Go(n.imports.run)
 	}
 	if n.opts.Dir != "" {
 		n.background.Go(n.expireSnapshots)

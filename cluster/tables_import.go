@@ -21,12 +21,10 @@ func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.
 }
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
-func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table) (admin.ImportResult, error) {
-	var r admin.ImportResult
+func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
 	if i.Refresh {
-		var err error
 		if r.Imported, err = ops.engine.Refresh(ctx, t.ID); err == nil && r.Imported > 0 {
-			err = ops.afterImport(ctx, t)
+			r.Warning, err = ops.afterImport(ctx, t)
 		}
 		return r, err
 	}
@@ -59,23 +57,28 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			log.Info("Imported", slog.Int("sstables", count))
 		}
 	}
-	if r.Imported == 0 {
-		return r, nil
+	if r.Imported > 0 {
+		r.Warning, err = ops.afterImport(ctx, t)
 	}
-	return r, ops.afterImport(ctx, t)
+	return r, err
 }
 
-func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) error {
-	err := errors.Join(ops.dropForeign(ctx, t), ops.views.refillViews(ctx, t))
-	if err != nil || len(t.Views) == 0 || !ops.HasPeers() {
-		return err
+// refreshAtStart loads the SSTables that were copied into the folder of a table with views while the node was stopped.
+func (ops *tableOps) refreshAtStart(t *schema.Table) {
+	log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
+	count, err := ops.engine.Refresh(ops.life, t.ID)
+	if err == nil {
+		log.Info("Loaded SSTables that were copied into a table's folder", slog.Int("sstables", count))
+		err = ops.views.refillViews(ops.life, t)
 	}
-	// A view has the rows of all replicas. Those of a stale one leave it only when that replica learns better.
-	if err := ops.repairs.repairTable(t); err != nil {
-		ops.opts.Log.Warn("The views of the imported table may show outdated rows until its next repair",
-			slog.String("table", t.Keyspace+"."+t.Name), slog.Any("reason", err))
+	if err != nil {
+		log.Error("Cannot load the SSTables that were copied into a table's folder: mend the cause and run nodetool refresh", slog.Any("reason", err))
 	}
-	return nil
+}
+
+func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {
+	err = errors.Join(ops.dropForeign(ctx, t), ops.views.refillViews(ctx, t))
+	return ops.imports.now(t), err
 }
 
 // dropForeign removes imported rows of which this node is no replica. It would not hear of their deletion, and they would

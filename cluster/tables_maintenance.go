@@ -27,7 +27,7 @@ type tableOps struct {
 	views   *viewBuilder
 	members *membership
 	refills *refillService
-	repairs *repairService
+	imports *importRepairs
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

@@ -136,7 +136,7 @@ func (e *Engine) take(ctx context.Context, st *store, dir string, found []sstabl
 		}
 		list = append(list, w)
 	}
-	if t := st.table.Load(); len(t.Views) > 0 && e.Holds(t.ID) {
+	if t := st.table.Load(); e.needsRewrite(t) {
 		if err := (&rewriter{engine: e, table: t}).all(ctx, dir, list); err != nil {
 			return 0, fmt.Errorf("update the views: %w", err)
 		}

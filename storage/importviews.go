@@ -20,6 +20,8 @@ type rewriter struct {
 	size    int // roughly, of what the builder holds
 }
 
+func (e *Engine) needsRewrite(t *schema.Table) bool { return len(t.Views) > 0 && e.Holds(t.ID) }
+
 // rewriteChunk is the size in bytes at which a rewriter ends a mutation.
 const rewriteChunk = 256 << 10
 

@@ -67,6 +67,10 @@ func (e *Engine) adopt(stats *Stats) {
 			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.dir, err))
 			continue
 		}
+		if t := st.table.Load(); len(fresh) > 0 && !e.opts.Restored && e.needsRewrite(t) {
+			stats.ToRefresh = append(stats.ToRefresh, t)
+			continue
+		}
 		var list []Written
 		for _, d := range fresh {
 			// Like Cassandra at its start, keep level and repair state, and do not read every byte.

@@ -25,6 +25,8 @@ type Stats struct {
 	Tables, Removed int
 	// Taken lists the tables that adopted SSTables from their folders, once for each SSTable.
 	Taken []*schema.Table
+	// ToRefresh lists the tables whose new SSTables wait for Refresh, because they change views that other nodes may hold.
+	ToRefresh []*schema.Table
 	// Left lists why SSTables found in table folders could not be adopted; they stay where they are. Replaced names
 	// live SSTables that were dropped because others had been put in their place.
 	Left     []error

@@ -195,6 +195,8 @@ type ImportResult struct {
 	Imported int `json:"imported"` // SSTables
 	// Failed maps each directory that was not imported to the reason.
 	Failed map[string]string `json:"failed,omitempty"`
+	// Warning says what the node still has to do.
+	Warning string `json:"warning,omitempty"`
 }
 
 // ImportArguments are the arguments of import.

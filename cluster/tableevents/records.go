@@ -22,10 +22,11 @@ const (
 	// A TRUNCATE has one time on all nodes, that of its coordinator. The zero id has the node's first start.
 	TruncationBegun     Kind = "truncation begun"
 	TruncationCompleted Kind = "truncation completed"
-	Dropped             Kind = "dropped"       // its value begins with the epoch of a drop, and 1 if that is exact
-	Imported            Kind = "imported"      // when the table last took SSTables from an operator
-	ImportSorted        Kind = "import sorted" // the last of those times for which it has removed the rows of other nodes
-	repaired            Kind = "repaired"      // []upkeep.Repaired as JSON
+	Dropped             Kind = "dropped"         // its value begins with the epoch of a drop, and 1 if that is exact
+	Imported            Kind = "imported"        // when the table last took SSTables from an operator
+	ImportSorted        Kind = "import sorted"   // the last of those times for which it has removed the rows of other nodes
+	ImportRepaired      Kind = "import repaired" // and the last one after which it has repaired a table with views
+	repaired            Kind = "repaired"        // []upkeep.Repaired as JSON
 )
 
 // Drop says that a table has left the schema. A restore makes it again with the same id, and the new table must get

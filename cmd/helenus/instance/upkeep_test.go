@@ -295,4 +295,36 @@ func TestViewAfterImport(t *testing.T) {
 			t.Errorf("after %v the view has %q", steps, rows)
 		}
 	}
+
+	// The repair fails, and the node that owes it restarts.
+	s.run(c, "TRUNCATE ks.t")
+	s.tool(1, "import -p ks t "+folders["new"])
+	check(t, s.Nodes[1].Kill())
+	if out := s.tool(0, "import -p ks t "+folders["old"]); !strings.Contains(out, "may show outdated rows") {
+		t.Errorf("the import says %q", out)
+	}
+	check(t, s.Nodes[0].Kill())
+	check(t, s.Start(t.Context()))
+	onlyNew := func() bool {
+		rows := s.runAt(c, cql.All, "SELECT v FROM ks.by_v").Rows
+		return len(rows) == 1 && string(rows[0][0]) == "new"
+	}
+	c = s.login("")
+	eventually(t, "the repair of the view", onlyNew)
+
+	// The files are copied while the nodes are stopped.
+	s.run(c, "TRUNCATE ks.t")
+	s.tool(0, "import -p ks t "+folders["old"])
+	check(t, s.Nodes[0].Kill())
+	check(t, s.Nodes[1].Kill())
+	files, _ := filepath.Glob(folders["new"] + "/nb-*")
+	for _, name := range files {
+		_, component, _ := strings.Cut(filepath.Base(name), "-big-")
+		for _, snapshot := range folders {
+			check(t, os.Link(name, filepath.Join(snapshot, "../../nb-9999-big-"+component)))
+		}
+	}
+	check(t, s.Start(t.Context()))
+	c = s.login("")
+	eventually(t, "the view after a start", onlyNew)
 }

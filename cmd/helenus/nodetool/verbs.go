@@ -463,10 +463,15 @@ func refresh(ctx context.Context, c *call) error {
 	if len(c.params) != 2 {
 		return wrongUse("refresh requires ks and cf args")
 	}
-	_, _, err := ask(ctx, c, admin.ImportVerb, admin.ImportArguments{
+	return show(ctx, c, admin.ImportVerb, admin.ImportArguments{
 		Keyspace: c.params[0], Table: c.params[1], Import: admin.Import{Refresh: true},
-	})
-	return err
+	}, c.warnOfImport)
+}
+
+func (c *call) warnOfImport(r admin.ImportResult) {
+	if r.Warning != "" {
+		c.printf("WARNING: %s\n", r.Warning)
+	}
 }
 
 func importTables(ctx context.Context, c *call) error {
@@ -482,6 +487,9 @@ func importTables(ctx context.Context, c *call) error {
 	})
 	if err != nil {
 		return err
+	}
+	if !done {
+		c.warnOfImport(r)
 	}
 	if len(r.Failed) == 0 {
 		return nil

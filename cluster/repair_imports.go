@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// importRepairs repairs tables with views after an import. A view has the rows of all replicas, and those of a stale one
+// leave it only when that replica learns better. The debt is in the table's events, so it outlasts failures and restarts.
+type importRepairs struct {
+	repairs *repairService
+	failed  chan struct{} // wakes run
+}
+
+// The pause between attempts doubles from the first to the second.
+const leastImportPause, mostImportPause = time.Second, 30 * time.Second
+
+func newImportRepairs(rs *repairService) *importRepairs {
+	return &importRepairs{repairs: rs, failed: make(chan struct{}, 1)}
+}
+
+// now repairs a table if it needs that. If it fails it returns a warning for the operator, and run takes over.
+func (ir *importRepairs) now(t *schema.Table) (warning string) {
+	err := ir.repair(t)
+	if err == nil {
+		return ""
+	}
+	select {
+	case ir.failed <- struct{}{}:
+	default:
+	}
+	return fmt.Sprintf("The views of %s.%s may show outdated rows until the table is repaired. That failed: %v. The node tries again until it succeeds",
+		t.Keyspace, t.Name, err)
+}
+
+func (ir *importRepairs) repair(t *schema.Table) error {
+	rs := ir.repairs
+	known := rs.events.Records()
+	brought := known.Millis(tableevents.Imported, t.ID)
+	if len(t.Views) == 0 || !rs.HasPeers() || brought <= known.Millis(tableevents.ImportRepaired, t.ID) {
+		return nil
+	}
+	if err := rs.repairTable(t); err != nil {
+		return err
+	}
+	return rs.events.Note(tableevents.ImportRepaired, brought, t.ID)
+}
+
+// run makes up for the repairs that failed or that a restart has cut short, until the node ends.
+func (ir *importRepairs) run() {
+	rs := ir.repairs
+	for pause := leastImportPause; ; {
+		var again <-chan time.Time
+		for _, t := range rs.engine.Tables() {
+			if err := ir.repair(t); err != nil && rs.life.Err() == nil {
+				again = time.After(pause)
+				rs.opts.Log.Warn("The views of an imported table wait for its repair", slog.String("table", t.Keyspace+"."+t.Name), slog.Any("reason", err))
+			}
+		}
+		select {
+		case <-again:
+			pause = min(2*pause, mostImportPause)
+		case <-ir.failed:
+			pause = leastImportPause
+		case <-rs.life.Done():
+			return
+		}
+	}
+}
