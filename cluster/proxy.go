@@ -46,6 +46,15 @@ func (px *proxy) coordinatorOf(ctx context.Context, first string) *coordinator.C
 	return tracing.Coordinator(ctx, px.coord.Within(cql.Remaining(ctx)), first)
 }
 
+// Route implements exec.Router.
+func (px *proxy) Route(rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool) {
+	p, err := px.placement(rd.Table)
+	if err != nil || !system.Stored(rd.Table) {
+		return 1, 1, 1, true
+	}
+	return px.coord.Route(p, rd, cl)
+}
+
 // Read implements exec.Reader: the live rows of rd at level cl.
 func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	p, err := px.placement(rd.Table)

@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"log/slog"
+	"path"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/sstable"
 
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/latency"
@@ -53,10 +55,19 @@ func (s systemSource) AttachedIndexes() (out []system.AttachedIndex) {
 	for _, t := range s.rep.Schema().ByID {
 		for _, x := range t.Indexes {
 			if x.Attached != nil {
-				out = append(out, system.AttachedIndex{
-					Keyspace: t.Keyspace, Table: t.Name, Name: x.Name, Column: x.Column.Name, Analyzer: x.Analyzer(), Text: x.IsLiteral(),
-					Building: x.HasEntries() && !s.rep.engine.IndexBuilt(t.ID, x.Name),
-				})
+				state := s.rep.engine.Indexer().State(t.ID, x.Name)
+				one := system.AttachedIndex{
+					Keyspace: t.Keyspace, Table: t.Name, Name: x.Name, Column: x.Column.Name, Analyzer: x.Analyzer(), Text: x.IsLiteral(), Building: state.Building,
+				}
+				for _, f := range state.SSTables {
+					first, _ := f.File.Reader().First()
+					last, _ := f.File.Reader().Last()
+					one.SSTables = append(one.SSTables, system.SSTableIndex{
+						Name: path.Join(f.File.Dir(), f.File.Descriptor().File(sstable.CompData)), Segments: f.Segments, Shared: f.Shared,
+						Start: s.rep.opts.Partitioner.Format(first), End: s.rep.opts.Partitioner.Format(last),
+					})
+				}
+				out = append(out, one)
 			}
 		}
 	}
@@ -69,7 +80,7 @@ func (s systemSource) Compactions() []compaction.Entry { return s.rep.engine.Com
 // Tasks implements system.Source.
 func (s systemSource) Tasks() []compaction.Info {
 	if m := s.rep.engine.Compactions(); m != nil {
-		return m.Running()
+		return append(m.Running(), s.rep.engine.Indexer().Running()...)
 	}
 	return nil
 }

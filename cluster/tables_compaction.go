@@ -180,12 +180,14 @@ func (ops *tableOps) CompactionStats() (admin.CompactionStats, error) {
 	}
 	out.FifteenMinute = float64(recent) / min(rateWindow, max(up, time.Minute)).Minutes()
 	var left int64
-	for _, i := range m.Running() {
+	for _, i := range append(m.Running(), ops.engine.Indexer().Running()...) {
 		out.Active = append(out.Active, admin.ActiveCompaction{
 			ID: i.ID, Kind: i.Kind.String(), Keyspace: i.Keyspace, Table: i.Table, Completed: i.Completed, Total: i.Total, Unit: i.Unit,
 			SSTables: len(i.Tables), Directory: i.Directory,
 		})
-		left += i.Total - i.Completed
+		if i.Kind != compaction.IndexBuild {
+			left += i.Total - i.Completed
+		}
 	}
 	if rate := m.Throughput(); rate > 0 {
 		out.RemainingSeconds = int64(math.Ceil(float64(left) / float64(rate)))

@@ -126,6 +126,7 @@ func (ops *tableOps) Flush(ctx context.Context, tables []*schema.Table) error {
 // open.
 func (ops *tableOps) VerifyTables(ctx context.Context, v admin.Verify, tables []*schema.Table) error {
 	for _, t := range tables {
+		ops.engine.Indexer().Verify(t.ID)
 		live, err := ops.engine.Live(t.ID)
 		if err == nil {
 			err = ops.verifyFiles(ctx, v, t, live.Files)

@@ -67,7 +67,7 @@ func (c *cursor) acceptNot(k Kind) bool {
 	return c.six() && c.ahead(1) == k && c.accept(wordNot) && c.accept(k)
 }
 
-// addedRestriction parses BETWEEN, NOT IN or NOT CONTAINS after a column; added is false if none follows.
+// addedRestriction parses BETWEEN, NOT IN, NOT CONTAINS or a colon after a column; added is false if none follows.
 func (c *cursor) addedRestriction(r *ast.Relation) (added bool, err error) {
 	switch {
 	case c.acceptWord("#BETWEEN"):
@@ -78,6 +78,9 @@ func (c *cursor) addedRestriction(r *ast.Relation) (added bool, err error) {
 	case c.acceptNot(wordContains):
 		r.Op, r.Value, err = c.contained()
 		r.Op += ast.NotContains - ast.Contains
+	case c.six() && c.accept(kindColon):
+		r.Op = ast.Matches
+		r.Value, err = c.term()
 	case c.six() && c.accept(wordNot):
 		err = c.noViable()
 	default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 	"strconv"
+	"strings"
 
 	"github.com/alecthomas/participle/v2"
 	"github.com/alecthomas/participle/v2/lexer"
@@ -45,6 +46,8 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	if six && beginsTransaction(text, toks) {
 		return nil, errTransactions
 	}
+	explaining := explainWords(text, toks)
+	toks = toks[explaining:]
 	tree, err := runGrammar(&stream{text: text, toks: toks, broken: lexErr != nil, six: six})
 	if err != nil {
 		return nil, answerTo(err, text, toks, lexErr)
@@ -54,6 +57,9 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	if b.err != nil {
 		return nil, b.err
 	}
+	if s, ok := p.Statement.(*ast.Select); ok {
+		s.Explain, s.Analyze = explaining > 0, explaining > 1
+	}
 	p.Literals = literals(text, toks)
 	p.Shaped = shaped(p.Statement)
 	p.Markers = number(p.Statement)
@@ -61,6 +67,21 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 		return nil, cql.Invalidf("Too many markers(?). %d markers exceed the allowed maximum of %d", len(p.Markers), maxMarkers)
 	}
 	return p, nil
+}
+
+// explainWords returns the number of words of EXPLAIN [ANALYZE] before a SELECT. Before anything else they are the syntax
+// error that they are in Cassandra.
+func explainWords(text string, toks []Token) (n int) {
+	for _, word := range [...]string{"explain", "analyze"} {
+		if n == len(toks) || toks[n].Kind != kindIdent || !strings.EqualFold(text[toks[n].Start:toks[n].End], word) {
+			break
+		}
+		n++
+	}
+	if n == 0 || n == len(toks) || toks[n].Kind != wordKind("SELECT") {
+		return 0
+	}
+	return n
 }
 
 // runGrammar runs the grammar on the tokens. A text without tokens is an error too.

@@ -3,6 +3,10 @@ package planner
 import (
 	"slices"
 	"strings"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 // Explain says in a few words how the statement finds its rows.
@@ -10,8 +14,8 @@ func (p *SelectPlan) Explain() string {
 	w := p.Where
 	steps := []string{"one partition"}
 	switch {
-	case w.Index != nil:
-		steps[0] = "index " + w.Index.Name
+	case w.KeyRange && p.indexes() != nil:
+		steps[0] = "index " + strings.Join(p.indexes(), " and ")
 	case w.KeyRange && w.token != nil:
 		steps[0] = "token range scan"
 	case w.KeyRange:
@@ -27,10 +31,46 @@ func (p *SelectPlan) Explain() string {
 	add("clustering slices", len(w.slices) > 0)
 	add("reversed", p.Reversed)
 	for i := range w.filters {
-		add("filter on "+w.filters[i].column.Name, true)
+		add("filter on "+w.filters[i].column.Name, w.indexOf(&w.filters[i]) == nil)
 	}
 	add("nearest vectors", p.Nearest != nil)
 	add("aggregate", p.Group != nil)
 	add("sort", p.Sort != nil)
 	return strings.Join(steps, ", ")
+}
+
+// indexOf returns the index that finds the rows for a filter, or nil.
+func (r *Restrictions) indexOf(f *filterTerm) *schema.Index {
+	switch {
+	case r.Index != nil && f.column == r.Index.Column && f.op == r.indexTerm.op:
+		return r.Index
+	case r.Index != nil:
+		return nil
+	case f.like != nil:
+		return f.like[0]
+	case f.analyzed != nil:
+		return f.analyzed
+	}
+	return (&request.Filter{Column: f.column, Op: f.op}).IndexOf(r.Table)
+}
+
+// indexes returns the names of the indexes that serve the statement.
+func (p *SelectPlan) indexes() (names []string) {
+	if p.Nearest != nil {
+		names = append(names, p.Where.Table.AttachedOn(p.Nearest.column, schema.TargetSimple).Name)
+	}
+	for i := range p.Where.filters {
+		if x := p.Where.indexOf(&p.Where.filters[i]); x != nil && !slices.Contains(names, x.Name) {
+			names = append(names, x.Name)
+		}
+	}
+	return names
+}
+
+// explaining returns the plan of EXPLAIN. It needs what the statement needs.
+func (s *scope) explaining(of *Plan, analyze bool) *Plan {
+	p, body := *of, *of.Body.(*SelectPlan)
+	body.Explained, body.Analyze = of, analyze
+	p.Body, p.Result = &body, []Spec{s.named("name", types.TText), s.named("value", types.TText)}
+	return &p
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// Nearest is ORDER BY column ANN OF query: it returns the rows with the most similar vectors, closest first. All rows
-// that satisfy the restrictions are compared, so the result is exact. Source:
+// Nearest is ORDER BY column ANN OF query: it returns the rows with the most similar vectors, closest first. Each replica
+// sends its best rows, and the statement orders them. Source:
 // org.apache.cassandra.index.sai.plan.StorageAttachedIndexSearcher, VectorTopKProcessor.
 type Nearest struct {
 	column     *schema.Column
@@ -79,6 +79,9 @@ func (r *Restrictions) allAttached() bool {
 	}
 	return true
 }
+
+// Column returns the column of the vectors.
+func (n *Nearest) Column() *schema.Column { return n.column }
 
 // Query returns the query vector.
 func (n *Nearest) Query(env *Env) ([]byte, error) {

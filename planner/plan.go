@@ -113,6 +113,9 @@ func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers [
 	p.ShapeSafe = s.shapeSafe
 	p.Markers = s.markers
 	p.PKIndexes = s.pkIndexes(p.Table)
+	if st, ok := st.(*ast.Select); ok && st.Explain {
+		p = s.explaining(p, st.Analyze)
+	}
 	return p, nil
 }
 

@@ -41,6 +41,9 @@ type SelectPlan struct {
 	// StaticRow says that a partition without rows returns one row with its static columns.
 	StaticRow   bool
 	BypassCache bool
+	// Explained is the plan of the statement behind EXPLAIN, or nil. Analyze says that it is run.
+	Explained *Plan
+	Analyze   bool
 
 	allowFiltering, intersects bool // for guardrails
 }

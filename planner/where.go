@@ -38,7 +38,7 @@ type Restrictions struct {
 	Table *schema.Table
 	// KeyRange says that the partition key is not given, so partitions are determined by Range, not by AppendKeys.
 	KeyRange bool
-	// Index is the index that finds the rows of a KeyRange, or nil.
+	// Index is the classic index that finds the rows of a KeyRange, or nil.
 	Index *schema.Index
 	// usesIndex says whether Cassandra considers the statement to use an index. Some checks depend on it.
 	usesIndex bool
@@ -68,7 +68,7 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		if (rel.Op == ast.Contains || rel.Op == ast.ContainsKey || rel.Op >= ast.NotContains) && (kind == whereUpdate || kind == whereDelete) {
 			return nil, cql.Invalidf("Cannot use %s with %s", kind, operatorNames[rel.Op])
 		}
-		if rel.Op == ast.Like && s.env.Dialect == cql.Dialect6 {
+		if rel.Op == ast.Like && s.env.Dialect == cql.Dialect6 && likeIndexes(t, t.Visible(rel.Columns[0])) == nil {
 			if err := s.like(r, rel, kind, o); err != nil {
 				return nil, err
 			}
@@ -77,6 +77,9 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		x, err := s.relation(rel)
 		if err != nil {
 			return nil, err
+		}
+		if rel.Op == ast.Like && kind != whereSelect {
+			return nil, errLike(rel)
 		}
 		if err := r.add(x, kind, o.allowFiltering); err != nil {
 			return nil, err
@@ -188,7 +191,7 @@ func lastRestriction(list []*restriction) *restriction {
 // equality, CONTAINS, CONTAINS KEY and map entries. Source: SecondaryIndexManager, CassandraIndex.supportsExpression.
 func (r *Restrictions) supporting(x *restriction) *schema.Index {
 	for _, index := range r.Table.Indexes {
-		if index.Attached == nil && x.filterFor(index) != nil {
+		if x.servedBy(index) {
 			return index
 		}
 	}
@@ -204,15 +207,17 @@ func (r *Restrictions) attachedTo(x *restriction) *schema.Index {
 	c := x.columns[0]
 	switch x.kind {
 	case isEQ:
-		return cmp.Or(r.Table.AttachedOn(c, schema.TargetSimple), r.Table.AttachedOn(c, schema.TargetFull))
+		if index := cmp.Or(r.Table.AttachedOn(c, schema.TargetSimple), r.Table.AttachedOn(c, schema.TargetFull)); index != nil && !index.Analysis.Splits() {
+			return index
+		}
 	case isSlice:
 		if !ranged[c.Type.Kind] || x.except != nil {
 			return nil
 		}
 		return r.Table.AttachedOn(c, schema.TargetSimple)
 	case isContains:
-		var index *schema.Index
-		for i := range x.terms {
+		index := x.terms[0].analyzed
+		for i := 0; i < len(x.terms) && x.terms[i].analyzed == nil; i++ {
 			target, served := targetOf[x.terms[i].op]
 			if index = r.Table.AttachedOn(c, target); index == nil || !served {
 				return nil
@@ -339,6 +344,9 @@ type filterTerm struct {
 	component  int    // component of a tuple given as a single value; -1 for none
 	strict     bool   // a null in a list is an error
 	refusal    string // error if a filter is not possible
-	// analyzed is set if texts are compared in the normalised form of a storage-attached index.
-	analyzed *schema.Attached
+	// analyzed is set if texts are compared by the terms of an index, and how says in which way.
+	analyzed *schema.Index
+	how      request.Matcher
+	// like has the indexes among which a pattern chooses.
+	like []*schema.Index
 }

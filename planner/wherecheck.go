@@ -234,8 +234,8 @@ func (r *Restrictions) needsFiltering() bool {
 		}
 	}
 	for _, index := range r.Table.Indexes {
-		unsupported := func(x *restriction) bool { return len(x.columns) > 1 || x.filterFor(index) == nil }
-		if index.Attached == nil && !slices.ContainsFunc(filtered, unsupported) {
+		unsupported := func(x *restriction) bool { return len(x.columns) > 1 || !x.servedBy(index) }
+		if !slices.ContainsFunc(filtered, unsupported) {
 			return false
 		}
 	}
@@ -269,10 +269,7 @@ func (r *Restrictions) plan() {
 	}
 	r.filters = append(r.filters, r.likes...)
 	for i := range r.filters {
-		f := &r.filters[i]
-		if x := r.Table.AttachedOn(f.column, schema.TargetSimple); f.op == request.OpEQ && x != nil && x.Attached.Analyzes() {
-			f.op, f.analyzed = request.OpTerm, x.Attached
-		}
+		r.filters[i].analyze(r.Table)
 	}
 	if !r.KeyRange || !r.usesIndex {
 		return
@@ -282,7 +279,7 @@ func (r *Restrictions) plan() {
 			if x == nil {
 				continue
 			}
-			if index := r.supporting(x); index != nil && index.HasEntries() {
+			if index := r.supporting(x); index != nil && index.IsClassic() {
 				if r.indexTerm = x.filterFor(index); r.indexTerm != nil {
 					r.Index = index
 					return

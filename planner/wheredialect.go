@@ -123,7 +123,7 @@ func (r *Restrictions) likesOn(kind schema.ColumnKind) bool {
 }
 
 func checkLike(pattern []byte) error {
-	if text, _, _ := request.SplitLike(pattern); len(text) == 0 {
+	if text, _ := request.SplitLike(pattern); len(text) == 0 {
 		return cql.Invalidf("LIKE value can't be empty.")
 	}
 	return nil

@@ -391,10 +391,14 @@ func (f *filterTerm) eval(env *Env) (request.Filter, error) {
 	case v == nil:
 		return out, cql.Invalidf("Unsupported null value for column %s", f.column.Name)
 	}
-	if out.Value = v; f.analyzed != nil {
-		out.Value = f.analyzed.Term(v)
-	}
-	if f.op == request.OpLike {
+	switch out.Value = v; {
+	case f.like != nil:
+		return f.likeFilter(v)
+	case f.op == request.OpAnalyzed:
+		return request.Analyzed(f.analyzed, f.how, v), nil
+	case f.op == request.OpTerm:
+		out.Value = f.analyzed.Analysis.Term(v)
+	case f.op == request.OpLike:
 		return out, checkLike(v)
 	}
 	return out, nil

@@ -32,6 +32,9 @@ func mergeAt(list []*restriction, x *restriction) error {
 // merge combines two restrictions that have columns in common; old comes first in the statement. It returns an error if
 // they contradict each other. Source: mergeWith of SingleColumnRestriction and MultiColumnRestriction.
 func merge(old, x *restriction) (*restriction, error) {
+	if old.kind == isContains && old.terms[0].like != nil {
+		return nil, cql.Invalidf("%s cannot be restricted by more than one relation if it includes a LIKE", old.columns[0].Name)
+	}
 	if old.kind == isContains && !x.multi {
 		if x.kind != isContains {
 			return nil, cql.Invalidf(

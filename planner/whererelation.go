@@ -55,7 +55,7 @@ type tupleValue struct {
 var operatorNames = [...]string{
 	ast.EQ: "=", ast.LT: "<", ast.LE: "<=", ast.GT: ">", ast.GE: ">=", ast.NEQ: "!=", ast.IN: "IN", ast.Contains: "CONTAINS",
 	ast.ContainsKey: "CONTAINS KEY", ast.Like: "LIKE", ast.IsNotNull: "IS NOT", ast.Between: "BETWEEN", ast.NotIN: "NOT IN",
-	ast.NotContains: "NOT CONTAINS", ast.NotContainsKey: "NOT CONTAINS KEY",
+	ast.NotContains: "NOT CONTAINS", ast.NotContainsKey: "NOT CONTAINS KEY", ast.Matches: ":",
 }
 
 // relation prepares a relation of a WHERE clause. Source: org.apache.cassandra.cql3.Relation.toRestriction.
@@ -65,7 +65,7 @@ func (s *scope) relation(rel *ast.Relation) (*restriction, error) {
 		return nil, cql.Invalidf("Unsupported restriction: %s", relationText(rel))
 	case rel.Op == ast.NEQ && s.env.Dialect != cql.Dialect6:
 		return nil, cql.Invalidf(`Unsupported "!=" relation: %s`, relationText(rel))
-	case rel.Op == ast.NEQ || rel.Op >= ast.Between:
+	case rel.Op == ast.NEQ || rel.Op >= ast.Between && rel.Op != ast.Matches:
 		return s.addedRelation(rel)
 	}
 	return s.plainRelation(rel, rel.Op)
@@ -109,12 +109,8 @@ func (s *scope) columnRelation(rel *ast.Relation, c *schema.Column) (*restrictio
 		f.value, err = s.term(rel.Value, recv)
 		x.terms = []filterTerm{f}
 		return x, err
-	case ast.Like:
-		if _, err := s.term(rel.Value, recv); err != nil {
-			return nil, err
-		}
-		return nil, cql.Invalidf("LIKE restriction is only supported on properly indexed columns. %s is not valid.",
-			relationText(rel))
+	case ast.Like, ast.Matches:
+		return s.textRestriction(rel, c)
 	case ast.IN:
 		if rel.Values == nil {
 			x.kind = isIN

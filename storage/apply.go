@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -18,6 +19,7 @@ import (
 type scratch struct {
 	record   []byte
 	row      row.Row
+	attached attached.Scratch
 	mutation request.Mutation // used by replay
 }
 
@@ -97,7 +99,9 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 			if err = st.apply(&ms[i], seq, sc); err != nil {
 				break
 			}
-			st.metrics.writes.Add(1)
+			if st.metrics.writes.Add(1)%bloatCheck == 0 && e.dir == "" {
+				e.indexer.check(st)
+			}
 			if e.samplers.Active() {
 				e.samplers.Add(sampler.Writes, ms[i].Table, ms[i].Key, 1)
 				e.samplers.Add(sampler.WriteSize, ms[i].Table, ms[i].Key, int64(request.EncodedSize(ms[i:i+1])))
@@ -171,8 +175,8 @@ func (st *store) apply(m *request.Mutation, seq uint64, sc *scratch) error {
 	if err := d.mem.Apply(m); err != nil {
 		return err
 	}
-	if len(d.indexes) == 0 {
-		return nil
+	if err := d.mem.attached.Add(m, &sc.attached); err != nil || len(d.indexes) == 0 {
+		return err
 	}
 	// Index entries are added after the rows. Otherwise a reader could find an entry before its row, and remove it as
 	// stale.

@@ -200,6 +200,7 @@ type Engine struct {
 	throttle writeThrottle
 	flushes  flushQueue
 	obsolete obsoleteFiles
+	indexer  Indexer
 	saver    cacheSaver
 	archiver archiver
 	runs     runJournal
@@ -257,6 +258,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	e.throttle = writeThrottle{environment: env, wake: make(chan struct{}, 1)}
 	e.obsolete = obsoleteFiles{tableFolders: folders, wake: e.kick}
 	e.flushes = flushQueue{environment: env, flushOldest: e.flushOldest, idle: sync.Cond{L: &e.flushes.mu}}
+	e.indexer = Indexer{environment: env, stores: &e.stores, ready: &e.ready, graphing: make(chan struct{}, 1)}
 	e.hooks.Store(&Hooks{})
 	e.links = compaction.NewLimiter(int64(e.opts.Tuning.Get(tuning.SnapshotLinks)))
 	e.opts.Tuning.Watch(tuning.SnapshotLinks, func(rate int) { e.links.SetRate(int64(rate)) })
@@ -421,6 +423,9 @@ func (e *Engine) Close() error {
 func (st *store) close() {
 	st.swap(func(v *readState) { v.tables = nil })
 }
+
+// Indexer returns the builder of the indexes that are not classic.
+func (e *Engine) Indexer() *Indexer { return &e.indexer }
 
 // Tuning returns the settings that can change while the engine runs.
 func (e *Engine) Tuning() *tuning.Store { return e.opts.Tuning }

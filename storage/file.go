@@ -17,12 +17,13 @@ import (
 
 // File is a live SSTable: all files with one descriptor. It stays usable until the Live that returned it is released.
 type File struct {
-	fs     vfs.FS
-	store  *store
-	dir    string
-	reader *sstable.Reader
-	size   int64
-	opened time.Time
+	fs      vfs.FS
+	store   *store
+	dir     string
+	reader  *sstable.Reader
+	size    int64 // without the index file
+	indexes fileIndexes
+	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
 	// refs counts the read states that use the file.
@@ -53,6 +54,10 @@ func (e *Engine) openTable(st *store, d sstable.Descriptor, l liveTable) (*File,
 		r.Close()
 		return nil, err
 	}
+	if info, err := fsys.Stat(f.indexName()); err == nil {
+		f.size -= info.Size
+		f.indexes.size.Store(info.Size)
+	}
 	f.level.Store(int64(l.level))
 	f.repairedAt.Store(l.repairedAt)
 	f.refs.Store(1)
@@ -70,7 +75,7 @@ func (f *File) Dir() string { return f.dir }
 func (f *File) Descriptor() sstable.Descriptor { return f.reader.Descriptor() }
 
 // Size returns the total bytes of all components.
-func (f *File) Size() int64 { return f.size }
+func (f *File) Size() int64 { return f.size + f.indexes.size.Load() }
 
 // Level returns the table's level in leveled compaction.
 func (f *File) Level() int { return int(f.level.Load()) }

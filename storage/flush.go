@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -64,7 +65,7 @@ func (st *store) freezeLocked(next *flushable, seq uint64) *flushable {
 	st.swap(func(v *readState) {
 		// The table may have been altered since next was made.
 		if t := st.table.Load(); next.Layout().Table != t {
-			next.SetSchema(t)
+			next.redefine(t, attached.Of(t))
 		}
 		v.frozen = append(slices.Clip(v.frozen), m)
 		v.mem = next
@@ -172,6 +173,7 @@ func (e *Engine) publish(st *store, m *flushable, f *File) {
 		e.flushedHook(st, f)
 		f.unref()
 		e.compactions.Notify(st.id)
+		e.indexer.check(st)
 	}
 }
 
@@ -246,7 +248,11 @@ func (e *Engine) writeMemory(st *store, m *flushable) (*File, error) {
 	if err := w.Finish(); err != nil {
 		return abort(err)
 	}
-	return e.openTable(st, d, liveTable{})
+	f, err := e.openTable(st, d, liveTable{})
+	if err == nil {
+		e.indexer.prepare(f, false)
+	}
+	return f, err
 }
 
 // encodingOf returns the minimums that the file stores times relative to.

@@ -203,7 +203,7 @@ func (x *indexEntries) Page(dst []index.Entry, value []byte, from index.Entry, i
 func (e *Engine) newIndexes(t *schema.Table, dir string, old []*index.Index) []*index.Index {
 	var out []*index.Index
 	for _, def := range t.Indexes {
-		if !def.HasEntries() {
+		if !def.IsClassic() {
 			continue
 		}
 		var x *index.Index

@@ -107,6 +107,7 @@ func (e *Engine) exchange(st *store, removed []string, added []Written, void []s
 			return err
 		}
 		files = append(files, f)
+		e.indexer.prepare(f, hasGraphs(st, removed))
 	}
 	if err := e.ttls.save(st); err != nil {
 		return err
@@ -156,6 +157,7 @@ func (e *Engine) exchange(st *store, removed []string, added []Written, void []s
 		e.obsolete.add(f)
 	}
 	e.compactions.Notify(st.id)
+	e.indexer.check(st)
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (e *Engine) TableStats(table schema.UUID) (TableStats, error) {
 	for i := range v.tables {
 		f := v.tables[i].File
 		s.LiveSSTableCount++
-		s.LiveDiskSpaceUsed += f.size
+		s.LiveDiskSpaceUsed += f.Size()
 		s.EstimatedPartitionCount += f.reader.EstimatedKeys()
 		s.BloomFilterFalsePositives += f.filterFalse.Load()
 		s.BloomFilterTrue += f.filterTrue.Load()

@@ -87,7 +87,7 @@ func (o *obsoleteFiles) bytesIn(dir string) (size int64) {
 	defer o.mu.Unlock()
 	for _, f := range o.files {
 		if f.dir == dir {
-			size += f.size
+			size += f.Size()
 		}
 	}
 	return size

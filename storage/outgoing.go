@@ -61,7 +61,9 @@ func (e *Engine) Outgoing(ctx context.Context, id schema.UUID, ranges token.Rang
 			continue
 		}
 		p := Part{Written{t.Descriptor(), t.Level(), t.RepairedAt()}, whole && share == 1, max(int64(share*float64(t.size)), 1)}
-		if !p.Whole {
+		if p.Whole {
+			p.Bytes = t.Size()
+		} else {
 			p.Descriptor.Version, p.Descriptor.Format = "nb", "big"
 		}
 		o.Parts, o.tables = append(o.Parts, p), append(o.tables, t)
@@ -69,12 +71,12 @@ func (e *Engine) Outgoing(ctx context.Context, id schema.UUID, ranges token.Rang
 	return o, nil
 }
 
-// Send gives the i-th part to sink. Several parts can be sent at once.
-func (o *Outgoing) Send(i int, sink sstable.Sink) error {
+// Send gives the i-th part to sink. Several parts can be sent at once. indexes says that the receiver takes index files.
+func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
 	p, t := &o.Parts[i], o.tables[i]
 	switch {
 	case p.Whole:
-		return t.reader.Send(sink)
+		return t.reader.Send(sink, indexes)
 	case t.err != nil:
 		return t.err
 	}

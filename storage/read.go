@@ -32,13 +32,16 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 		begun = time.Now()
 	}
 	var it row.Iterator
-	if r.Index != nil {
-		var err error
-		if it, err = e.readIndex(ctx, r, st); err != nil {
-			return nil, err
-		}
+	var err error
+	if r.Index != nil && r.Index.IsClassic() {
+		it, err = e.readIndex(ctx, r, st)
+	} else if r.Nearest != nil || r.Indexed() {
+		it, err = e.readAttached(ctx, r, st)
 	} else if it = e.bounded(e.readStore(ctx, r, st), r); len(r.Filter) > 0 {
 		it = request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if measured {
 		it = &measuredRows{it, measurement{e: e, r: r, into: &st.metrics, times: times, begun: begun}}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/memtable"
 	"github.com/helenusdb/helenus/storage/row"
@@ -21,9 +22,10 @@ type readState struct {
 	// frozen holds memtables that are being flushed, oldest first.
 	frozen []*flushable
 	// tables holds the SSTables, ordered by descending maximum timestamp.
-	tables  []table
-	indexes []*index.Index
-	layout  *row.Layout
+	tables   []table
+	indexes  []*index.Index // the classic ones
+	attached []*attached.Index
+	layout   *row.Layout
 	// rebuilding says that the unbuilt indexes were usable before the last start and are being rebuilt.
 	rebuilding bool
 	// These are for the row cache, and 0 without one: rows and set identify the table definition and the set of
@@ -43,7 +45,8 @@ type table struct {
 // flushable is a memtable and the range of the log that it covers.
 type flushable struct {
 	*memtable.Table
-	born time.Time
+	attached attached.Memtable
+	born     time.Time
 	// filling is the time when the maintenance loop first saw data in the memtable, or last found it too small to flush.
 	filling time.Time
 	// first is the lowest sequence number of a log record with data in the memtable, or 0.
@@ -99,7 +102,18 @@ type attempt struct {
 }
 
 func newFlushable(t *schema.Table) *flushable {
-	return &flushable{Table: memtable.New(t), born: time.Now()}
+	m := &flushable{Table: memtable.New(t), born: time.Now()}
+	m.attached.Define(attached.Of(t), true)
+	return m
+}
+
+// Bytes returns the memory of the memtable and its attached indexes.
+func (m *flushable) Bytes() int64 { return m.Table.Bytes() + m.attached.Bytes() }
+
+// redefine gives the memtable a new definition of its table. Nobody writes meanwhile.
+func (m *flushable) redefine(t *schema.Table, indexes []*attached.Index) {
+	m.SetSchema(t)
+	m.attached.Define(indexes, m.empty())
 }
 
 // wrote notes that the log record seq has data in the memtable. 0 means data without a record.
@@ -155,7 +169,7 @@ func (v *readState) empty() bool { return v.onlyMemory() && v.mem.Partitions() =
 // copy returns a copy without users. It takes no references to the SSTables.
 func (v *readState) copy() *readState {
 	return &readState{
-		mem: v.mem, frozen: v.frozen, tables: v.tables, indexes: v.indexes, layout: v.layout, rebuilding: v.rebuilding,
+		mem: v.mem, frozen: v.frozen, tables: v.tables, indexes: v.indexes, attached: v.attached, layout: v.layout, rebuilding: v.rebuilding,
 		rows: v.rows, set: v.set, perPartition: v.perPartition,
 	}
 }

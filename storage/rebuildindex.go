@@ -14,6 +14,9 @@ func (e *Engine) RebuildIndex(ctx context.Context, table schema.UUID, name strin
 	if st == nil {
 		return ErrUnknownTable
 	}
+	if def := st.table.Load().Index(name); def != nil && !def.IsClassic() {
+		return e.indexer.rebuild(ctx, st)
+	}
 	var entries *store
 	var old []*File
 	if x := st.state.Load().index(name); x != nil && storeOf(x) != nil {

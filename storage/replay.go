@@ -83,6 +83,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		return stats, nil
 	}
 	e.adopt(&stats)
+	for _, st := range *e.stores.Load() {
+		e.indexer.check(st)
+	}
 	err := e.findWaitingWrites(&stats)
 	return stats, err
 }

@@ -232,7 +232,7 @@ func linkFiles(fsys vfs.FS, f *File, dir string) (int, error) {
 	}
 	for _, c := range components {
 		name := f.Descriptor().File(c)
-		if err := fsys.Link(path.Join(f.dir, name), path.Join(dir, name)); err != nil {
+		if err := fsys.Link(path.Join(f.dir, name), path.Join(dir, name)); err != nil && (c != sstable.CompAttached || !errors.Is(err, fs.ErrNotExist)) {
 			return 0, err
 		}
 	}

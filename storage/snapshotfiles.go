@@ -37,6 +37,9 @@ func (sn *snapshotter) SnapshotSSTables(s *Snapshot) ([]SnapshotSSTable, error) 
 			return nil, err
 		}
 		for _, c := range components {
+			if c == sstable.CompAttached { // it may change while the fingerprint stays, and a restore builds it anyway
+				continue
+			}
 			info, err := sn.opts.FS.Stat(path.Join(s.dir, d.File(c)))
 			if err != nil {
 				return nil, err

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -67,7 +68,7 @@ func newStoreAt(t *schema.Table, dir string) *store {
 
 // newReadState returns the state of an empty table without indexes.
 func newReadState(t *schema.Table) *readState {
-	return &readState{mem: newFlushable(t), layout: row.NewLayout(t)}
+	return &readState{mem: newFlushable(t), attached: attached.Of(t), layout: row.NewLayout(t)}
 }
 
 func (e *Engine) store(id schema.UUID) *store { return (*e.stores.Load())[id] }
@@ -170,6 +171,7 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	for st := range changed {
 		st.publishing.Unlock()
 		e.changeIndexes(indexes[st], st)
+		e.indexer.check(st)
 	}
 	e.adoptIndexes(fresh)
 	for _, st := range fresh {
@@ -192,17 +194,17 @@ func redefined(v *readState, t *schema.Table, indexes []*index.Index) func(*read
 	for i := range v.tables {
 		tables[i] = tableOf(v.tables[i].File, t)
 	}
-	layout := row.NewLayout(t)
+	layout, others := row.NewLayout(t), attached.Of(t)
 	return func(next *readState) {
-		next.mem.SetSchema(t)
+		next.mem.redefine(t, others)
 		for _, m := range next.frozen {
-			m.SetSchema(t)
+			m.redefine(t, others)
 		}
-		next.tables, next.indexes, next.layout = tables, indexes, layout
+		next.tables, next.indexes, next.attached, next.layout = tables, indexes, others, layout
 	}
 }
 
-// BuildIndex fills a new index from the table's data and returns when reads can use it.
+// BuildIndex fills a new classic index from the table's data and returns when reads can use it. The Indexer builds the others.
 func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string) error {
 	return e.fillIndex(ctx, table, name, false)
 }
@@ -216,7 +218,7 @@ func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, 
 	v := st.acquire()
 	defer v.release()
 	x := v.index(name)
-	if def := st.table.Load().Index(name); x == nil && def != nil && !def.HasEntries() {
+	if def := st.table.Load().Index(name); x == nil && def != nil && !def.IsClassic() {
 		return nil
 	}
 	if x == nil {
@@ -255,7 +257,7 @@ func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, 
 	return nil
 }
 
-// IndexBuilt reports whether reads can use an index.
+// IndexBuilt reports whether reads can use a classic index.
 func (e *Engine) IndexBuilt(table schema.UUID, name string) bool {
 	if st := e.store(table); st != nil {
 		if x := st.state.Load().index(name); x != nil {

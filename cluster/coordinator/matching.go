@@ -49,7 +49,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 }
 
 // candidates loosens rd so that at least one replica finds every row that matches after merging. It keeps the
-// restrictions on the key and only one other, because the newest values of two columns may be on different replicas.
+// restrictions on the key and only those on one other column, because the newest values of two columns may be on different replicas.
 // ofRows says that this restriction selects rows rather than partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd
@@ -61,18 +61,32 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 		case f.Column.IsPrimaryKey():
 			out.Filter = append(out.Filter, *f)
 			ofRows = ofRows || !f.OfPartition()
-		case one == nil || one.OfPartition() && !f.OfPartition():
+		case one == nil || merit(rd.Table, f) > merit(rd.Table, one):
 			one = f
 		}
 	}
 	if rd.Index != nil {
 		return &out, ofRows || !rd.Index.Column.IsPrimaryKey() && !ofPartition(rd.Index)
 	}
-	if one != nil {
-		out.Filter = append(out.Filter, *one)
-		ofRows = ofRows || !one.OfPartition()
+	if one == nil {
+		return &out, ofRows
 	}
-	return &out, ofRows
+	for i := range rd.Filter { // the newest value of one cell meets all its restrictions on one replica
+		if f := &rd.Filter[i]; f == one || f.Column == one.Column && !f.Column.Type.IsMultiCell() {
+			out.Filter = append(out.Filter, *f)
+		}
+	}
+	return &out, ofRows || !one.OfPartition()
+}
+
+// merit is higher for a filter that is likely to leave fewer candidates at less cost.
+func merit(t *schema.Table, f *request.Filter) (n int) {
+	for _, good := range [...]bool{f.IndexOf(t) != nil, !f.OfPartition(), f.Op < request.OpLT || f.Op > request.OpNEQ} {
+		if n *= 2; good {
+			n++
+		}
+	}
+	return n
 }
 
 func ofPartition(x *schema.Index) bool { return (&request.Filter{Column: x.Column}).OfPartition() }

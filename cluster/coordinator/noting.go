@@ -47,9 +47,13 @@ func (n *noting) written(ms []request.Mutation) {
 
 // reading emits the trace event for a read.
 func (n *noting) reading(rd *request.Read) {
+	index := rd.Index
+	for i := 0; i < len(rd.Filter) && index == nil; i++ {
+		index = rd.Filter[i].IndexOf(rd.Table)
+	}
 	switch {
-	case rd.Index != nil:
-		n.note(fmt.Sprintf("Executing read on %s.%s using index %s", rd.Table.Keyspace, rd.Table.Name, rd.Index.Name))
+	case index != nil:
+		n.note(fmt.Sprintf("Executing read on %s.%s using index %s", rd.Table.Keyspace, rd.Table.Name, index.Name))
 	case rd.Keys != nil:
 		n.note("Executing single-partition query on " + rd.Table.Name)
 	default:

@@ -36,7 +36,7 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	if rd, err = rd.Clone(); err != nil {
 		return nil, err
 	}
-	if len(rd.Filter) > 0 || rd.Index != nil {
+	if len(rd.Filter) > 0 || rd.Index != nil || rd.Nearest != nil {
 		if cl.IsSerial() && rd.Keys != nil {
 			if err := c.finishRounds(ctx, p, rd, cl); err != nil {
 				return nil, err
@@ -67,6 +67,20 @@ func (c *Coordinator) layoutOf(t *schema.Table) *row.Layout {
 func (c *Coordinator) IsLocal(p *ring.Placement, rd *request.Read, cl cql.Consistency) bool {
 	local, err := c.judge(p, rd, cl)
 	return local && err == nil
+}
+
+// Route returns the number of partitions or token ranges of rd, how many replicas of each are asked, and how many there
+// are at most. local is the result of IsLocal.
+func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool) {
+	for _, group := range c.asked(p, rd) {
+		replicas = max(replicas, len(group))
+	}
+	if units, local = len(rd.Keys), c.IsLocal(p, rd, cl); rd.Keys == nil && local {
+		units = 1
+	} else if rd.Keys == nil {
+		units = len((&scan{p: p, rd: rd}).split(rd.Range))
+	}
+	return units, p.BlockFor(cl, c.self.DC), replicas, local
 }
 
 // judge checks that enough replicas are up for rd, and reports whether the local replica alone can answer.

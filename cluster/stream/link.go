@@ -50,6 +50,7 @@ type message struct {
 	Parts   [][]storage.Part `json:"parts,omitempty"` // for each of Wants
 	Table   int              `json:"table,omitempty"` // Table and File are indexes of Parts
 	File    int              `json:"file,omitempty"`
+	Indexes bool             `json:"indexes,omitempty"` // the receiver takes the index file of an SSTable
 	Failure Failure          `json:"failure,omitzero"`
 }
 

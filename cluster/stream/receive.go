@@ -111,7 +111,7 @@ func (r *receiving) table(in *storage.Incoming, table int, parts []storage.Part)
 	for _, l := range r.data {
 		group.Go(func() error {
 			for i := int(next.Add(1) - 1); i < len(parts); i = int(next.Add(1) - 1) {
-				if err := r.file(l, in, parts[i], &message{Kind: kindFile, Table: table, File: i}); err != nil {
+				if err := r.file(l, in, parts[i], &message{Kind: kindFile, Table: table, File: i, Indexes: true}); err != nil {
 					next.Store(int64(len(parts)))
 					return err
 				}

@@ -34,12 +34,6 @@ type PerRead struct {
 	Max, P50, P99 float64
 }
 
-// AttachedIndex is a row of system_views.sai_column_indexes.
-type AttachedIndex struct {
-	Keyspace, Table, Name, Column, Analyzer string
-	Building, Text                          bool
-}
-
 // Query is a row of system_views.queries.
 type Query struct {
 	ID, Task string
@@ -79,17 +73,6 @@ func snapshots(s Source, yield func(record)) {
 			r["expires_at"] = long(x.Expires)
 		}
 		yield(r)
-	}
-}
-
-// attachedIndexes shows every index as queryable: while it is built, a query reads all rows.
-func attachedIndexes(s Source, yield func(record)) {
-	for _, x := range s.AttachedIndexes() {
-		yield(record{
-			"keyspace_name": text(x.Keyspace), "index_name": text(x.Name), "table_name": text(x.Table), "column_name": text(x.Column),
-			"analyzer": text(x.Analyzer), "is_building": types.AppendBool(nil, x.Building), "is_queryable": types.AppendBool(nil, true),
-			"is_string": types.AppendBool(nil, x.Text),
-		})
 	}
 }
 

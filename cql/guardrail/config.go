@@ -99,8 +99,6 @@ func (s Setting) LogsOnly() bool { return s.Rule == PartitionSize || s.Rule == P
 func (s Setting) Help() string {
 	help := rules[s.Rule].help
 	switch {
-	case s.Rule == SSTableIndexes:
-		return "Never reached: an index has no parts per SSTable."
 	case s.level == capacity:
 		return "The disk size that the percentages refer to. By default the data plus the free space."
 	case s.kind == flag:

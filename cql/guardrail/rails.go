@@ -73,6 +73,15 @@ func (r *Rails) SSTable() *Guard {
 	return &Guard{rails: r, config: r.Config()}
 }
 
+// Indexes judges the number of SSTables that a search asks. It holds for all roles. r may be nil.
+func (r *Rails) Indexes(n int) (warns, fails bool) {
+	if r == nil {
+		return false, false
+	}
+	v := &r.Config().values[SSTableIndexes]
+	return v[warn].on && int64(n) > v[warn].n, v[fail].on && int64(n) > v[fail].n
+}
+
 // linesPerMinute limits the log lines of each rule and level, because clients can cause any number of violations.
 const linesPerMinute = 20
 

@@ -130,7 +130,7 @@ var rules = [ruleCount]rule{
 	StringTermSize: {kind: size, stem: "sai_string_term_size", help: "the size of a text in a storage-attached index", text: valueText},
 	FrozenTermSize: {kind: size, stem: "sai_frozen_term_size", help: "the size of a frozen value in a storage-attached index", text: valueText},
 	VectorTermSize: {kind: size, stem: "sai_vector_term_size", help: "the size of a vector in a storage-attached index", text: valueText},
-	SSTableIndexes: {stem: "sai_sstable_indexes_per_query"},
+	SSTableIndexes: {stem: "sai_sstable_indexes_per_query", help: "the number of SSTables whose indexes a search without a partition key asks"},
 	PartitionSize: {kind: size, stem: "partition_size", help: "the size of a partition in a new SSTable",
 		text: "Partition $what has size $value" + exceeds, reason: "Too large partitions can cause performance problems."},
 	PartitionTombstones: {stem: "partition_tombstones", help: "the number of tombstones of a partition in a new SSTable",

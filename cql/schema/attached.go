@@ -1,16 +1,11 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
-
-	"golang.org/x/text/cases"
-	"golang.org/x/text/language"
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
@@ -21,8 +16,6 @@ import (
 type Attached struct {
 	// Similarity is the name of the similarity function for vectors, "" for other types.
 	Similarity string
-	// Differences to ignore when a text is looked up. Source: NonTokenizingOptions.
-	anyCase, normalize, ascii bool
 }
 
 // isAttached reports whether a class name means a storage-attached index. Only the short names ignore case.
@@ -31,33 +24,41 @@ func isAttached(class string) bool {
 		class == "org.apache.cassandra.index.sai.StorageAttachedIndex"
 }
 
-// attached returns the properties that follow from the options, which were validated when the index was created; nil
-// for other indexes.
-func (x *Index) attached() *Attached {
-	if x.Kind != "CUSTOM" || !isAttached(x.Options["class_name"]) {
-		return nil
-	}
-	a := &Attached{
-		anyCase: x.Options["case_sensitive"] == "false", normalize: x.Options["normalize"] == "true", ascii: x.Options["ascii"] == "true",
-	}
-	if x.Column.Type.Kind == types.Vector {
-		a.Similarity = "cosine"
-		if f := x.Options["similarity_function"]; f != "" {
-			a.Similarity = strings.ToLower(f)
+// derive sets the properties that follow from the options, which were validated when the index was created.
+func (x *Index) derive() {
+	x.Attached, x.SASI, x.Analysis = nil, nil, nil
+	switch class := x.Options["class_name"]; {
+	case x.IsClassic():
+	case class == sasiIndex:
+		x.SASI, x.Analysis = sasiOf(x)
+	case isAttached(class):
+		x.Attached = &Attached{}
+		if x.Column.Type.Kind == types.Vector {
+			x.Attached.Similarity = cmp.Or(strings.ToLower(x.Options["similarity_function"]), "cosine")
+		}
+		a := Analysis{lower: x.Options["case_sensitive"] == "false", normalize: x.Options["normalize"] == "true", ascii: x.Options["ascii"] == "true"}
+		if _, ok := x.Options[indexAnalyzer]; ok {
+			a = Analysis{words: true, lower: true}
+		}
+		if a != (Analysis{}) {
+			x.Analysis = &a
 		}
 	}
-	return a
 }
 
-// Analyzes reports whether texts are normalised before they are compared.
-func (a *Attached) Analyzes() bool { return a != nil && (a.anyCase || a.normalize || a.ascii) }
+// IsClassic reports whether the index is a hidden table. All others have structures beside each SSTable and memtable.
+func (x *Index) IsClassic() bool { return x.Kind != "CUSTOM" }
 
 // Analyzer describes the analyzer of a storage-attached index, as system_views.sai_column_indexes does.
 func (x *Index) Analyzer() string {
-	if a := x.Attached; a.Analyzes() {
-		return fmt.Sprintf("NonTokenizingAnalyzer{caseSensitive=%t, normalized=%t, ascii=%t}", !a.anyCase, a.normalize, a.ascii)
+	switch a := x.Analysis; {
+	case a == nil:
+		return "NoOpAnalyzer"
+	case a.words:
+		return "StandardAnalyzer"
+	default:
+		return fmt.Sprintf("NonTokenizingAnalyzer{caseSensitive=%t, normalized=%t, ascii=%t}", !a.lower, a.normalize, a.ascii)
 	}
-	return "NoOpAnalyzer"
 }
 
 // IsLiteral reports whether Cassandra would index the values as strings rather than as numbers.
@@ -72,56 +73,6 @@ func (x *Index) IsLiteral() bool {
 	return t.Kind == types.Text || t.Kind == types.Ascii || t.Kind == types.Boolean || len(t.Elems) > 0 && t.Kind != types.Vector
 }
 
-// Term returns the normalised form of a text.
-func (a *Attached) Term(v []byte) []byte {
-	s := string(v)
-	if a.anyCase && strings.ContainsAny(s, "Σİ") { // Java's lower case differs from Go's for these two
-		s = cases.Lower(language.Und).String(s)
-	} else if a.anyCase {
-		s = strings.ToLower(s)
-	}
-	if a.normalize {
-		s = norm.NFC.String(s)
-	}
-	if a.ascii {
-		s = foldASCII(s)
-	}
-	return []byte(s)
-}
-
-// letters maps letters that are not ASCII letters with a diacritic to their ASCII equivalents. Source:
-// org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter.
-var letters = map[rune]string{
-	'ß': "ss", 'æ': "ae", 'Æ': "AE", 'œ': "oe", 'Œ': "OE", 'ø': "o", 'Ø': "O", 'ł': "l", 'Ł': "L", 'đ': "d", 'Đ': "D", 'ð': "d", 'Ð': "D",
-	'þ': "th", 'Þ': "TH", 'ı': "i", 'ŋ': "n", 'Ŋ': "N", 'ħ': "h", 'Ħ': "H", 'ŧ': "t", 'Ŧ': "T", 'ẞ': "SS",
-	'‘': "'", '’': "'", '“': `"`, '”': `"`, '«': `"`, '»': `"`, '–': "-", '—': "-",
-}
-
-// foldASCII replaces letters by their ASCII equivalents.
-func foldASCII(s string) string {
-	var b strings.Builder
-	for _, r := range s {
-		if r < utf8.RuneSelf {
-			b.WriteRune(r)
-			continue
-		}
-		plain, ok := letters[r]
-		if !ok {
-			plain = strings.Map(func(r rune) rune {
-				if unicode.Is(unicode.Mn, r) {
-					return -1
-				}
-				return r
-			}, norm.NFKD.String(string(r)))
-		}
-		if strings.ContainsFunc(plain, func(r rune) bool { return r >= utf8.RuneSelf }) {
-			plain = string(r)
-		}
-		b.WriteString(plain)
-	}
-	return b.String()
-}
-
 // AttachedOn returns the storage-attached index on a column with the given target, or nil.
 func (t *Table) AttachedOn(c *Column, target IndexTarget) *Index {
 	for _, x := range t.Indexes {
@@ -130,20 +81,6 @@ func (t *Table) AttachedOn(c *Column, target IndexTarget) *Index {
 		}
 	}
 	return nil
-}
-
-// exact lists the types whose values are equal exactly if their bytes are.
-var exact = []types.Kind{
-	types.Ascii, types.Text, types.Int, types.Bigint, types.Smallint, types.Tinyint, types.UUID, types.Timeuuid, types.Boolean, types.Inet,
-	types.Date, types.Time, types.Timestamp,
-}
-
-// HasEntries reports whether the index has entries. A storage-attached index without entries is emulated by scanning
-// the rows.
-func (x *Index) HasEntries() bool {
-	t := x.Column.Type
-	return x.Attached == nil || !x.Attached.Analyzes() && (slices.Contains(exact, t.Kind) || t.IsCollection() && !t.Frozen &&
-		!slices.ContainsFunc(t.Elems, func(e *types.Type) bool { return !slices.Contains(exact, e.Kind) }))
 }
 
 // vectorWarning is returned by statements that create a vector index, or a table with one. Source:
@@ -169,7 +106,7 @@ var (
 )
 
 // attach validates and completes a storage-attached index. Source: StorageAttachedIndex.validateOptions.
-func attach(t *Table, x *Index, d *IndexDef) error {
+func attach(t *Table, x *Index, d *IndexDef, e *Env) error {
 	if len(d.Targets) != 1 {
 		var names []string
 		for _, target := range d.Targets {
@@ -203,14 +140,42 @@ func attach(t *Table, x *Index, d *IndexDef) error {
 	if err := checkAttached(x, analysis, vector); err != nil {
 		return err
 	}
+	known := slices.Concat(analyzerOptions, vectorOptions)
+	if e.Dialect == cql.Dialect6 {
+		if err := checkAdded(x, len(analysis) > 0); err != nil {
+			return err
+		}
+		known = append(known, indexAnalyzer, sourceModel)
+	}
 	var unknown []string
 	for name := range d.Options {
-		if !slices.Contains(analyzerOptions, name) && !slices.Contains(vectorOptions, name) {
+		if !slices.Contains(known, name) {
 			unknown = append(unknown, name)
 		}
 	}
 	if slices.Sort(unknown); len(unknown) > 0 {
 		return cql.Configf("Properties specified [%s] are not understood by StorageAttachedIndex", strings.Join(unknown, ", "))
+	}
+	return nil
+}
+
+// Options of DataStax's products, which frameworks send.
+const indexAnalyzer, sourceModel = "index_analyzer", "source_model"
+
+// checkAdded checks those options. The model only tells how to quantize, which a graph here finds out from its vectors.
+func checkAdded(x *Index, analyzed bool) error {
+	t := x.Column.Type
+	if _, ok := x.Options[sourceModel]; ok && t.Kind != types.Vector {
+		return cql.Invalidf("CQL type %s cannot have vector options", t)
+	}
+	switch name, ok := x.Options[indexAnalyzer]; {
+	case !ok:
+	case !t.IsString() || x.Column.IsPrimaryKey():
+		return cql.Invalidf("%s needs a text column outside of the primary key", indexAnalyzer)
+	case analyzed:
+		return cql.Invalidf("%s cannot be combined with %s", indexAnalyzer, strings.Join(analyzerOptions, ", "))
+	case !strings.EqualFold(name, "standard"):
+		return cql.Invalidf("The only %s that Helenus has is 'STANDARD'", indexAnalyzer)
 	}
 	return nil
 }

@@ -23,19 +23,25 @@ func FormatOf(c Change) byte {
 	case *PutNote:
 		return 4
 	case *PutTable:
-		if c.Table.extended() {
-			return 4
-		}
+		return formatOfTables(c.Table)
 	case *PutTables:
-		if slices.ContainsFunc(c.Tables, (*Table).extended) {
-			return 4
-		}
+		return formatOfTables(c.Tables...)
+	}
+	return 1
+}
+
+func formatOfTables(tables ...*Table) byte {
+	switch {
+	case slices.ContainsFunc(tables, func(t *Table) bool { return slices.ContainsFunc(t.Indexes, (*Index).isNewer) }):
+		return 5
+	case slices.ContainsFunc(tables, (*Table).extended):
+		return 4
 	}
 	return 1
 }
 
 // newestFormat is the greatest result of FormatOf.
-const newestFormat = 4
+const newestFormat = 5
 
 const (
 	opPutKeyspace = iota + 1

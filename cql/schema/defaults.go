@@ -1,5 +1,7 @@
 package schema
 
+import "github.com/helenusdb/helenus/cql"
+
 // Defaults holds the settings of a node for new tables and indexes.
 type Defaults struct {
 	// Compaction is default_compaction as the function Compaction returns it; nil means size-tiered.
@@ -10,6 +12,10 @@ type Defaults struct {
 	NoDefaultIndex bool
 	// Masking and DropCompact are dynamic_data_masking_enabled and drop_compact_storage_enabled.
 	Masking, DropCompact bool
+	// SASI is sasi_indexes_enabled.
+	SASI bool
+	// Dialect is cql_dialect.
+	Dialect cql.Dialect
 }
 
 // Compaction checks a compaction option and returns it as tables store it.

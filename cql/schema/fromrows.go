@@ -436,7 +436,10 @@ func (f *fromRecords) indexes(t *Table) error {
 		if x.Column = t.ByName[column]; x.Kind == "KEYS" { // of a compact table; indexes are built again from the rows
 			x.Kind = "COMPOSITES"
 		}
-		if x.Column == nil || x.Kind != "COMPOSITES" && x.attached() == nil {
+		if x.Column != nil {
+			x.derive()
+		}
+		if x.Column == nil || x.Kind != "COMPOSITES" && x.Attached == nil && (x.SASI == nil || checkAnalyzer(x) != nil) {
 			f.leave("indexes: %s.%s of %s", t.Keyspace, x.Name, strings.Join(slices.Sorted(maps.Values(x.Options)), ", "))
 			continue
 		}

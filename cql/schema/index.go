@@ -14,9 +14,6 @@ import (
 // legacyIndex is the default index implementation, unless a setting changes it.
 const legacyIndex = "legacy_local_table"
 
-// sasiIndex is always rejected.
-const sasiIndex = "org.apache.cassandra.index.sasi.SASIIndex"
-
 var targetNames = [...]string{
 	TargetSimple: "", TargetValues: "values", TargetKeys: "keys", TargetEntries: "entries", TargetFull: "full",
 }
@@ -26,8 +23,6 @@ func (t IndexTarget) String() string { return targetNames[t] }
 
 // CreateIndex executes CREATE INDEX.
 // Source: org.apache.cassandra.cql3.statements.schema.CreateIndexStatement.
-//
-// Deviation: SASI indexes are rejected.
 func CreateIndex(s *Snapshot, e *Env, d IndexDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "ALTER", tableResource(d.Keyspace, d.Table)); err != nil {
 		return Result{}, err
@@ -43,8 +38,8 @@ func CreateIndex(s *Snapshot, e *Env, d IndexDef) (Result, error) {
 	if !custom && len(d.Options) > 0 {
 		return Result{}, cql.Invalidf("Cannot specify options for a non-CUSTOM index")
 	}
-	if d.Using == sasiIndex {
-		return Result{}, refuseCustom(using)
+	if using == sasiIndex && !e.SASI {
+		return Result{}, cql.Invalidf("SASI indexes are disabled. Enable in cassandra.yaml to use.")
 	}
 	k := s.Keyspaces[d.Keyspace]
 	if k == nil {
@@ -101,22 +96,18 @@ func CreateIndex(s *Snapshot, e *Env, d IndexDef) (Result, error) {
 		return Result{}, cql.Configf("Illegal index name %s", x.Name)
 	}
 	if custom {
-		if !isAttached(using) {
-			return Result{}, refuseCustom(using)
-		}
-		for _, name := range []string{"class_name", "target"} {
-			if _, ok := d.Options[name]; ok {
-				return Result{}, cql.Invalidf("Cannot specify %s as a CUSTOM option", name)
-			}
-		}
-		if err := attach(t, x, &d); err != nil {
+		if err := checkCustom(t, x, &d, e); err != nil {
 			return Result{}, err
 		}
 	}
 	n := t.clone()
 	n.Indexes = append(n.Indexes, x)
 	n.Finish()
-	return done(&PutTable{n}, event("UPDATED", "TABLE", t.Keyspace, t.Name), n.vectorWarnings()...)
+	warnings := n.vectorWarnings()
+	if using == sasiIndex {
+		warnings = append(warnings, sasiWarning)
+	}
+	return done(&PutTable{n}, event("UPDATED", "TABLE", t.Keyspace, t.Name), warnings...)
 }
 
 // target returns the target as shown in system_schema.indexes.options.
@@ -128,12 +119,21 @@ func (x *Index) target() string {
 	return x.Target.String() + "(" + column + ")"
 }
 
-// refuseCustom returns the reason why an index class is not supported.
-func refuseCustom(class string) error {
-	if class[strings.LastIndexByte(class, '.')+1:] == "SASIIndex" {
-		return cql.Invalidf("SASI indexes are disabled. Enable in cassandra.yaml to use.")
+// checkCustom validates an index that has a class.
+func checkCustom(t *Table, x *Index, d *IndexDef, e *Env) error {
+	class := x.Options["class_name"]
+	if class != sasiIndex && !isAttached(class) {
+		return cql.Configf("Unable to find custom indexer class '%s'", class)
 	}
-	return cql.Configf("Unable to find custom indexer class '%s'", class)
+	for _, name := range []string{"class_name", "target"} {
+		if _, ok := d.Options[name]; ok {
+			return cql.Invalidf("Cannot specify %s as a CUSTOM option", name)
+		}
+	}
+	if class == sasiIndex {
+		return checkSASI(x, d)
+	}
+	return attach(t, x, d, e)
 }
 
 // checkTarget returns the column of a target, and which part of it is indexed.

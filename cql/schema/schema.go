@@ -92,8 +92,11 @@ type Index struct {
 	Options map[string]string
 	Column  *Column
 	Target  IndexTarget
-	// Attached is set for a storage-attached index.
+	// Attached is set for a storage-attached index, and SASI for an index of that class.
 	Attached *Attached
+	SASI     *SASI
+	// Analysis is nil if texts are found as they are.
+	Analysis *Analysis
 }
 
 // Table is a table, possibly virtual. It is immutable; each change creates a new one.

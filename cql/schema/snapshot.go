@@ -257,10 +257,10 @@ func (t *Table) Finish() {
 		t.Counter = t.Counter || c.Type.Kind == types.Counter
 	}
 	for i, x := range t.Indexes {
-		if c := t.ByID[x.Column.ID]; c != nil && (c != x.Column || x.Kind == "CUSTOM" && x.Attached == nil) {
+		if c := t.ByID[x.Column.ID]; c != nil && (c != x.Column || !x.IsClassic() && x.Attached == nil && x.SASI == nil) {
 			y := *x
 			y.Column = c
-			y.Attached = y.attached()
+			y.derive()
 			t.Indexes[i] = &y
 		}
 	}

@@ -159,6 +159,7 @@ const (
 	NotIN
 	NotContains
 	NotContainsKey
+	Matches // the colon
 )
 
 // Relation is a relation of a WHERE clause.
@@ -275,6 +276,8 @@ type Order struct {
 
 // Select is SELECT. Items is empty for *.
 type Select struct {
+	// Explain and Analyze are the words before it.
+	Explain, Analyze  bool
 	JSON, Distinct    bool
 	Items             []SelectItem
 	Table             Name

@@ -285,7 +285,7 @@ func (p *printer) enclosed(open string, items []Expr, closing string) {
 // operators holds the text of each operator.
 var operators = [...]string{
 	EQ: "=", LT: "<", LE: "<=", GT: ">", GE: ">=", NEQ: "!=", IN: "IN", Contains: "CONTAINS", ContainsKey: "CONTAINS KEY",
-	Like: "LIKE", IsNotNull: "IS NOT NULL", Between: "BETWEEN", NotIN: "NOT IN", NotContains: "NOT CONTAINS",
+	Matches: ":", Like: "LIKE", IsNotNull: "IS NOT NULL", Between: "BETWEEN", NotIN: "NOT IN", NotContains: "NOT CONTAINS",
 	NotContainsKey: "NOT CONTAINS KEY",
 }
 
@@ -427,6 +427,8 @@ func (s *SelectItem) String() string {
 // String returns the statement as CQL.
 func (s *Select) String() string {
 	return printed(func(p *printer) {
+		p.when(s.Explain, "EXPLAIN ")
+		p.when(s.Analyze, "ANALYZE ")
 		p.WriteString("SELECT ")
 		p.when(s.JSON, "JSON ")
 		p.when(s.Distinct, "DISTINCT ")

@@ -17,7 +17,7 @@ const (
 // Source: org.apache.cassandra.index.internal.CassandraIndex.validateIndexedValue.
 func checkIndexes(t *schema.Table, c *schema.Column, path, v []byte) error {
 	for _, x := range t.Indexes {
-		if x.Column != c || x.Attached != nil {
+		if x.Column != c || !x.IsClassic() {
 			continue
 		}
 		if size := indexedSize(x, path, v); size >= maxIndexed {

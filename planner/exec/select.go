@@ -73,6 +73,9 @@ var selectPool = sync.Pool{New: func() any { return &selecting{notes: new(reques
 // no rows. The warnings in the result are also valid after an error.
 // Source: org.apache.cassandra.cql3.statements.SelectStatement.execute.
 func Select(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, opts *Options, sink Sink) (Result, error) {
+	if p.Body.(*planner.SelectPlan).Explained != nil {
+		return explain(ctx, x, p, env, opts, sink)
+	}
 	s := selectPool.Get().(*selecting)
 	s.plan, s.table, s.env, s.opts, s.sink, s.columns = p.Body.(*planner.SelectPlan), p.Table, env, opts, sink, p.Result
 	s.fetched, s.kept = env.Memory.Account().Tab(), env.Memory.Account().Tab()
@@ -273,6 +276,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 		if rd.Term, err = w.IndexTerm(s.env); err != nil {
 			return false, err
 		}
+	}
+	if p.Nearest != nil {
+		rd.Nearest = &request.Nearest{Column: p.Nearest.Column(), Query: s.query, Limit: s.limit}
 	}
 	s.hints(rd)
 	if !rd.Narrow() {

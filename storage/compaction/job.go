@@ -65,8 +65,8 @@ func (j *Job) info() Info {
 // gregorian is the epoch of version 1 UUIDs, 15 October 1582, in seconds before 1970.
 const gregorian = 12219292800
 
-// newID returns the text of a time-based UUID with a random node.
-func newID(at time.Time) string {
+// NewID returns the text of a time-based UUID with a random node.
+func NewID(at time.Time) string {
 	var b [16]byte
 	rand.Read(b[8:])
 	ticks := uint64(at.Unix()+gregorian)*1e7 + uint64(at.Nanosecond()/100)

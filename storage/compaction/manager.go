@@ -360,7 +360,7 @@ func (m *Manager) inventoryLocked(st *member) *Inventory {
 // claimLocked creates the job of a task and marks its inputs as running.
 func (m *Manager) claimLocked(st *member, t *Task) *Job {
 	id := st.Schema().ID
-	job := &Job{id: newID(m.now()), kind: t.Kind, store: st.Store, started: m.now()}
+	job := &Job{id: NewID(m.now()), kind: t.Kind, store: st.Store, started: m.now()}
 	set := m.running[id]
 	if set == nil {
 		set = map[string]bool{}

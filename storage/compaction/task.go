@@ -26,6 +26,7 @@ const (
 	Verify
 	Relevel
 	Anticompaction
+	IndexBuild // the work of storage.Indexer
 )
 
 // kindNames holds the names for nodetool stop and the texts in compactionstats.
@@ -34,7 +35,7 @@ var kindNames = [...][2]string{
 	Tombstones:     {"TOMBSTONE_COMPACTION", "Tombstone Compaction"},
 	GarbageCollect: {"GARBAGE_COLLECT", "Remove deleted data"}, Cleanup: {"CLEANUP", "Cleanup"}, Scrub: {"SCRUB", "Scrub"},
 	Upgrade: {"UPGRADE_SSTABLES", "Upgrade sstables"}, Verify: {"VERIFY", "Verify"}, Relevel: {"RELEVEL", "Relevel"},
-	Anticompaction: {"ANTICOMPACTION", "Anticompaction after repair"},
+	Anticompaction: {"ANTICOMPACTION", "Anticompaction after repair"}, IndexBuild: {"INDEX_BUILD", "Secondary index build"},
 }
 
 // String returns the text shown by compactionstats and compactionhistory.

@@ -25,9 +25,10 @@ const (
 	V2 Version = 2 // moves in the metadata log; SSTables in several folders, which data.directories lists
 	V3 Version = 3 // user functions and aggregates in the schema
 	V4 Version = 4 // compact tables, masks, constraints, comments and labels in the schema
+	V5 Version = 5 // SASI indexes and index_analyzer in the schema
 
 	// Newest is the latest version that this program knows.
-	Newest = V4
+	Newest = V5
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

@@ -225,12 +225,12 @@ func (x *tree) compare(s *shard, ref uint32, value []byte, e Entry) int {
 	if c := bytes.Compare(v, value); c != 0 {
 		return c
 	}
-	return x.compareEntries(f, e)
+	return Compare(x.table, f, e)
 }
 
-// compareEntries orders two entries of a value by token, key and clustering. The entry of a partition comes before
+// Compare orders two entries by token, key and clustering. The entry of a partition comes before
 // those of its rows.
-func (x *tree) compareEntries(a, b Entry) int {
+func Compare(t *schema.Table, a, b Entry) int {
 	if a.Token.Prefix != b.Token.Prefix {
 		if a.Token.Prefix < b.Token.Prefix {
 			return -1
@@ -248,9 +248,9 @@ func (x *tree) compareEntries(a, b Entry) int {
 	}
 	var few [4][]byte
 	r := row.Reader{B: b.Clustering}
-	values := r.Values(few[:0], len(x.table.Clustering))
+	values := r.Values(few[:0], len(t.Clustering))
 	r.B = a.Clustering
-	return r.CompareEncoded(x.table, values)
+	return r.CompareEncoded(t, values)
 }
 
 // Page implements Entries.

@@ -62,6 +62,7 @@ func (r *Read) CQL(key []byte, format func(token.Token) string) string {
 var operators = [...]string{
 	OpEQ: "=", OpLT: "<", OpLE: "<=", OpGT: ">", OpGE: ">=", OpNEQ: "!=", OpIN: "IN", OpContains: "CONTAINS", OpContainsKey: "CONTAINS KEY", OpMapEntry: "=",
 	OpNotIN: "NOT IN", OpNotContains: "NOT CONTAINS", OpNotContainsKey: "NOT CONTAINS KEY", OpNotMapEntry: "!=", OpLike: "LIKE",
+	OpTerm: "=", OpAnalyzed: "MATCHES",
 }
 
 // cqlPrinter builds the text of a statement.
@@ -115,6 +116,8 @@ func (p *cqlPrinter) filter(f *Filter) {
 		p.element(f, elems[len(elems)-1])
 	case OpContainsKey, OpNotContainsKey:
 		p.element(f, elems[0])
+	case OpAnalyzed:
+		p.term(&schema.Column{Name: f.Column.Name, Type: types.TText}, operators[f.Op], nil, f.Values...)
 	case OpMapEntry, OpNotMapEntry:
 		p.add(p.joint, types.QuoteIdent(f.Column.Name), "[")
 		p.joint = " AND "

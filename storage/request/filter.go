@@ -18,7 +18,13 @@ func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 	case schema.PartitionKey:
 		return f.matchValue(KeyComponent(t, key, f.Column.Position))
 	case schema.Clustering:
-		return r != nil && f.Column.Position < len(r.Clustering) && f.matchValue(r.Clustering[f.Column.Position])
+		if r == nil || f.Column.Position >= len(r.Clustering) {
+			return false
+		}
+		if f.Op == OpAnalyzed {
+			return f.matchAnalyzed(t, row.Cell{Value: r.Clustering[f.Column.Position]})
+		}
+		return f.matchValue(r.Clustering[f.Column.Position])
 	case schema.Static:
 		of = static
 	default:
@@ -26,6 +32,9 @@ func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 	}
 	if of == nil {
 		return false
+	}
+	if f.Op == OpAnalyzed {
+		return f.matchAnalyzed(t, of.CellsOf(f.Column.ID)...)
 	}
 	if f.Column.Type.IsMultiCell() {
 		return f.matchCells(of.CellsOf(f.Column.ID))
@@ -36,7 +45,7 @@ func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 	}
 	if f.Op == OpTerm {
 		x := t.AttachedOn(f.Column, schema.TargetSimple)
-		return x != nil && bytes.Equal(x.Attached.Term(c.Value), f.Value)
+		return x != nil && x.Analysis != nil && bytes.Equal(x.Analysis.Term(c.Value), f.Value)
 	}
 	if f.Column.Type.Kind == types.Counter {
 		return f.matchValue(binary.BigEndian.AppendUint64(nil, uint64(row.CounterTotal(c.Value))))
@@ -68,7 +77,8 @@ func (f *Filter) matchValue(v []byte) bool {
 	case OpNotIN, OpNotContains, OpNotContainsKey:
 		return !f.opposite().matchValue(v)
 	case OpLike:
-		return matchLike(v, f.Value)
+		text, how := SplitLike(f.Value)
+		return how.matches(v, text)
 	}
 	return f.Value != nil && f.Op.holds(t.Compare(v, f.Value))
 }
@@ -78,25 +88,6 @@ func (f *Filter) opposite() *Filter {
 	g := *f
 	g.Op -= OpNotIN - OpIN
 	return &g
-}
-
-// SplitLike returns the text of a LIKE pattern, and whether anything may come before and after it.
-func SplitLike(pattern []byte) (text []byte, before, after bool) {
-	text, after = bytes.CutSuffix(pattern, []byte("%"))
-	text, before = bytes.CutPrefix(text, []byte("%"))
-	return text, before, after
-}
-
-func matchLike(v, pattern []byte) bool {
-	switch text, before, after := SplitLike(pattern); {
-	case before && after:
-		return bytes.Contains(v, text)
-	case before:
-		return bytes.HasSuffix(v, text)
-	case after:
-		return bytes.HasPrefix(v, text)
-	}
-	return bytes.Equal(v, pattern)
 }
 
 // holds reports whether the result of a comparison satisfies the operator.

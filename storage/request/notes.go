@@ -1,6 +1,9 @@
 package request
 
-import "sync"
+import (
+	"slices"
+	"sync"
+)
 
 // Notes collects messages for the client of a read, from the replica on the coordinator's own node. It serves one read
 // after another. It is safe for concurrent use.
@@ -8,6 +11,14 @@ type Notes struct {
 	mu    sync.Mutex // guards the rest
 	turn  int        // number of the current read
 	texts []string
+	cost  Cost
+}
+
+// Cost is what a replica has done for a read by indexes.
+type Cost struct {
+	// Indexes names those that it has asked, and Candidates counts the rows or partitions that it has read for them.
+	Indexes    []string
+	Candidates int
 }
 
 // Notebook receives the notes of one read. The zero value discards them.
@@ -21,19 +32,39 @@ func (n *Notes) Open() Notebook {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.turn++
-	n.texts = nil
+	n.texts, n.cost = nil, Cost{}
 	return Notebook{n, n.turn}
 }
 
 // Add adds a note, unless Take was already called: a replica that nobody waited for may finish late.
-func (b Notebook) Add(text string) {
+func (b Notebook) Add(text string) { b.write(func(n *Notes) { n.texts = append(n.texts, text) }) }
+
+// Used notes an index.
+func (b Notebook) Used(name string) {
+	b.write(func(n *Notes) {
+		if !slices.Contains(n.cost.Indexes, name) {
+			n.cost.Indexes = append(n.cost.Indexes, name)
+		}
+	})
+}
+
+// Candidates counts rows or partitions that an index has found.
+func (b Notebook) Candidates(count int) { b.write(func(n *Notes) { n.cost.Candidates += count }) }
+
+// Cost returns what was noted so far. It must come before Take.
+func (b Notebook) Cost() (c Cost) {
+	b.write(func(n *Notes) { c = n.cost })
+	return c
+}
+
+func (b Notebook) write(f func(*Notes)) {
 	if b.notes == nil {
 		return
 	}
 	b.notes.mu.Lock()
 	defer b.notes.mu.Unlock()
 	if b.turn == b.notes.turn {
-		b.notes.texts = append(b.notes.texts, text)
+		f(b.notes)
 	}
 }
 

@@ -2,6 +2,7 @@ package request
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -21,6 +22,8 @@ import (
 //	after   if readAfter: key with its length; values if readClustering
 //	filter  if readFilter: count, then each: column, operator byte, key and value as values, values
 //	index   if readIndex: its name and the term, with their lengths
+//
+// With readNearest the last filter is Nearest. Versions that ignore the flag read it as "has a vector".
 const (
 	readReversed = 1 << iota
 	readKeys
@@ -32,6 +35,7 @@ const (
 	readIndex
 	readDistinct
 	readBypassCache
+	readNearest
 
 	boundOpen      = 1
 	boundInclusive = 2
@@ -52,9 +56,13 @@ func appendToken(dst []byte, t token.Token) []byte {
 // AppendRead appends the encoding of r, see DecodeRead.
 func AppendRead(dst []byte, r *Read) []byte {
 	dst = append(dst, r.Table.ID[:]...)
-	flags := uint64(0)
+	flags, filters := uint64(0), r.Filter
+	if n := r.Nearest; n != nil {
+		limit := binary.BigEndian.AppendUint32(nil, uint32(n.Limit))
+		filters = append(slices.Clip(filters), Filter{Column: n.Column, Op: OpGE, Key: n.Query, Value: []byte{}, Values: [][]byte{limit}})
+	}
 	for i, on := range [...]bool{r.Reversed, r.Keys != nil, r.Slices != nil, r.Columns != nil, r.After != nil,
-		r.After != nil && r.After.Clustering != nil, r.Filter != nil, r.Index != nil, r.Distinct, r.BypassCache} {
+		r.After != nil && r.After.Clustering != nil, filters != nil, r.Index != nil, r.Distinct, r.BypassCache, r.Nearest != nil} {
 		if on {
 			flags |= 1 << i
 		}
@@ -86,10 +94,10 @@ func AppendRead(dst []byte, r *Read) []byte {
 			dst = row.AppendValues(dst, a.Clustering)
 		}
 	}
-	if r.Filter != nil {
-		dst = binary.AppendUvarint(dst, uint64(len(r.Filter)))
-		for i := range r.Filter {
-			f := &r.Filter[i]
+	if filters != nil {
+		dst = binary.AppendUvarint(dst, uint64(len(filters)))
+		for i := range filters {
+			f := &filters[i]
 			dst = append(binary.AppendUvarint(dst, uint64(f.Column.ID)), byte(f.Op))
 			dst = row.AppendValues(row.AppendValues(dst, [][]byte{f.Key, f.Value}), f.Values)
 		}
@@ -178,6 +186,9 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 			d.filter(&r.Filter[i])
 		}
 	}
+	if has(readNearest) && !d.Bad {
+		d.nearest(r)
+	}
 	if has(readIndex) {
 		if r.Index = r.Table.Index(string(d.Bytes())); r.Index == nil {
 			d.Fail()
@@ -217,12 +228,23 @@ func (d *readDecoder) bound() KeyBound {
 	return b
 }
 
+// nearest takes the last filter for what it is.
+func (d *readDecoder) nearest(r *Read) {
+	last := len(r.Filter) - 1
+	if last < 0 || len(r.Filter[last].Values) != 1 || len(r.Filter[last].Values[0]) != 4 {
+		d.Fail()
+		return
+	}
+	f := r.Filter[last]
+	r.Filter, r.Nearest = r.Filter[:last], &Nearest{f.Column, f.Key, int(min(binary.BigEndian.Uint32(f.Values[0]), maxReadList))}
+}
+
 func (d *readDecoder) filter(f *Filter) {
 	f.Column = d.table.ByID[schema.ColumnID(d.Uvarint())]
 	f.Op = Op(d.Byte())
 	pair := d.Values(nil, 2)
 	f.Values = d.Values(nil, maxReadList)
-	if f.Column == nil || len(pair) != 2 || f.Op > OpLike {
+	if f.Column == nil || len(pair) != 2 || f.Op > OpAnalyzed {
 		d.Fail()
 		return
 	}

@@ -63,7 +63,9 @@ type Read struct {
 	Columns []schema.ColumnID
 	// Filter drops the rows and partitions that do not match every term.
 	Filter []Filter
-	// Index, if set, finds the rows by a secondary index. Term is the value to look up; for an index on entries it is
+	// Nearest, if set, lets a replica leave out all rows but those with the most similar vectors.
+	Nearest *Nearest
+	// Index, if set, finds the rows by a classic secondary index; a replica chooses among the others by Filter. Term is the value to look up; for an index on entries it is
 	// the map key and value, encoded by IndexTerm.
 	Index *schema.Index
 	Term  []byte
@@ -91,6 +93,13 @@ type Read struct {
 	Memory ram.Account
 	// Tally is set for a piece of a Split. The read counts on from it, and leaves the warning to Split.End.
 	Tally *Tally
+}
+
+// Nearest asks for the Limit rows whose vectors are most similar to Query. They come in the usual order, and more may come.
+type Nearest struct {
+	Column *schema.Column
+	Query  []byte
+	Limit  int
 }
 
 // RepairState selects data by whether a repair has marked them as present on all replicas.
@@ -147,6 +156,7 @@ const (
 	OpNotContainsKey
 	OpNotMapEntry // the map has another value than Value at key Key
 	OpLike        // Value is a pattern, with % at its ends
+	OpAnalyzed    // see Analyzed
 )
 
 // Filter is one term of a row filter. It compares a column of any kind by the order of its type. A missing value never

@@ -24,6 +24,8 @@ const (
 	CompTOC         = "TOC.txt"
 	CompPartitions  = "Partitions.db"
 	CompRows        = "Rows.db"
+	// CompAttached holds the indexes of package attached. It comes and goes with them, so TOC.txt does not list it.
+	CompAttached = "Attached.db"
 )
 
 // Version is a format version: two letters, major and minor.
@@ -187,7 +189,7 @@ func WriteTOC(fsys vfs.FS, dir string, d Descriptor, components []string) error 
 
 // contents returns the content of TOC.txt, which also lists TOC.txt itself.
 func contents(components []string) []byte {
-	all := append(slices.Clone(components), CompTOC)
+	all := slices.DeleteFunc(append(slices.Clone(components), CompTOC), func(c string) bool { return c == CompAttached })
 	slices.Sort(all)
 	return []byte(strings.Join(all, "\n") + "\n")
 }

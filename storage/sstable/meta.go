@@ -1,6 +1,8 @@
 package sstable
 
 import (
+	"errors"
+	"fmt"
 	"path"
 
 	"github.com/helenusdb/helenus/cql/token"
@@ -32,6 +34,7 @@ func (r *Reader) DataSize() int64 { return r.data.size }
 // components lists the files that a table can have.
 var components = [...]string{
 	CompData, CompIndex, CompSummary, CompFilter, CompStatistics, CompCompression, CompCRC, CompDigest, CompTOC, CompPartitions, CompRows,
+	CompAttached,
 }
 
 // Size returns the size of all components on disk, by asking the file system.
@@ -46,6 +49,16 @@ func (r *Reader) Size() (int64, error) {
 		total += info.Size
 	}
 	return total, nil
+}
+
+// Identity returns a text that differs for SSTables with other content, whatever their names and levels.
+func (r *Reader) Identity() (string, error) {
+	digest, err := readSmall(r.fs, r.dir, r.desc.File(CompDigest), 64)
+	if err != nil && !isMissing(err) && !errors.Is(err, ErrCorrupt) {
+		return "", err
+	}
+	s := &r.stats.Stats
+	return fmt.Sprintf("%q %d %d %d %d", digest, r.data.size, r.data.length, s.MinTimestamp, s.MaxTimestamp), nil
 }
 
 // HasTombstones reports whether the table may contain tombstones or expiring data. If not, it cannot delete anything in

@@ -21,7 +21,8 @@ func IsComponent(name string) bool { return slices.Contains(components[:], name)
 const sendStep = 256 << 10
 
 // Send gives the table's files to sink unchanged, without TOC.txt. It fails if Data.db does not match its digest.
-func (r *Reader) Send(sink Sink) error {
+// Earlier versions refuse CompAttached, so it only goes with indexes set.
+func (r *Reader) Send(sink Sink, indexes bool) error {
 	list, err := Components(r.fs, r.dir, r.desc)
 	if err != nil {
 		return err
@@ -29,7 +30,7 @@ func (r *Reader) Send(sink Sink) error {
 	buf := make([]byte, min(max(r.data.size, indexPage), sendStep))
 	sum, digest := uint32(0), ""
 	for _, c := range list {
-		if c == CompTOC || !IsComponent(c) {
+		if c == CompTOC || !IsComponent(c) || c == CompAttached && !indexes {
 			continue
 		}
 		err := r.sendComponent(c, buf, func(c string, at int64, b []byte) error {
@@ -41,7 +42,7 @@ func (r *Reader) Send(sink Sink) error {
 			}
 			return sink(c, at, b)
 		})
-		if err != nil {
+		if err != nil && (c != CompAttached || !isMissing(err)) {
 			return r.note(err)
 		}
 	}

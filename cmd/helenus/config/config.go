@@ -90,7 +90,6 @@ type Config struct {
 	MaxConnectionsPerIP       int   // -1: no limit
 	Tuning                    tuning.Values
 	MaterializedViews         bool
-	Dialect                   cql.Dialect
 	DefaultIndex              string // default class for CREATE INDEX without USING; "" means regular indexes
 	StorageCompatibilityMode  string // CASSANDRA_4, UPGRADING or NONE
 	ExpirationOverflow        string // REJECT, CAP or CAP_NOWARN
@@ -122,7 +121,7 @@ type Config struct {
 // addresses.
 func Default() *Config {
 	return &Config{
-		Dialect:     cql.Dialect5,
+		Tables:      schema.Defaults{Dialect: cql.Dialect5},
 		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: 3, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
 		Internode: Internode{Compression: "dc", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true},

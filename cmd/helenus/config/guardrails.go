@@ -67,9 +67,7 @@ func (c *Config) idleGuardrails() (warnings []string) {
 	standard := guardrail.Default()
 	for _, g := range guardrail.Settings {
 		switch {
-		case c.Guardrails.Get(g) == standard.Get(g) || g.LogsOnly():
-		case g.Rule == guardrail.SSTableIndexes:
-			warnings = append(warnings, g.Name+" has no effect: an index has no parts per SSTable")
+		case c.Guardrails.Get(g) == standard.Get(g) || g.LogsOnly() || g.Rule == guardrail.SSTableIndexes:
 		case c.Authenticator == "AllowAllAuthenticator":
 			warnings = append(warnings, g.Name+" does not apply to statements: without an authenticator every client counts as a superuser")
 		}

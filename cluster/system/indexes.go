@@ -1,0 +1,73 @@
+package system
+
+import (
+	"maps"
+
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/attached"
+)
+
+// AttachedIndex is a row of system_views.sai_column_indexes.
+type AttachedIndex struct {
+	Keyspace, Table, Name, Column, Analyzer string
+	Building, Text                          bool
+	SSTables                                []SSTableIndex
+}
+
+// SSTableIndex is a row of system_views.sai_sstable_indexes.
+type SSTableIndex struct {
+	Name       string // the path of the data file
+	Start, End string // tokens
+	Segments   []attached.Segment
+	Shared     int64
+}
+
+// attachedIndexes shows every index as queryable: while it is built, a query reads all rows.
+func attachedIndexes(s Source, yield func(record)) {
+	for _, x := range s.AttachedIndexes() {
+		yield(record{
+			"keyspace_name": text(x.Keyspace), "index_name": text(x.Name), "table_name": text(x.Table), "column_name": text(x.Column),
+			"analyzer": text(x.Analyzer), "is_building": types.AppendBool(nil, x.Building), "is_queryable": types.AppendBool(nil, true),
+			"is_string": types.AppendBool(nil, x.Text),
+		})
+	}
+}
+
+// perSSTable calls f for each SSTable in which an index has entries, with the columns that both tables about those have.
+func perSSTable(s Source, f func(x *SSTableIndex, r record)) {
+	for _, x := range s.AttachedIndexes() {
+		for i := range x.SSTables {
+			if t := &x.SSTables[i]; len(t.Segments) > 0 {
+				f(t, record{
+					"keyspace_name": text(x.Keyspace), "index_name": text(x.Name), "table_name": text(x.Table), "column_name": text(x.Column),
+					"sstable_name": text(t.Name), "start_token": text(t.Start), "end_token": text(t.End),
+				})
+			}
+		}
+	}
+}
+
+func sstableIndexes(s Source, yield func(record)) {
+	perSSTable(s, func(x *SSTableIndex, r record) {
+		var cells, size int64
+		for _, p := range x.Segments {
+			cells, size = cells+p.Entries, size+p.Bytes
+		}
+		maps.Copy(r, record{
+			"cell_count": long(cells), "format_version": text("helenus"), "min_row_id": long(x.Segments[0].First),
+			"max_row_id": long(x.Segments[len(x.Segments)-1].Last), "per_column_disk_size": long(size), "per_table_disk_size": long(x.Shared),
+		})
+		yield(r)
+	})
+}
+
+// indexSegments leaves out the least and the greatest term, which would show stored values past permissions and masks.
+func indexSegments(s Source, yield func(record)) {
+	perSSTable(s, func(x *SSTableIndex, shared record) {
+		for _, p := range x.Segments {
+			r := record{"segment_row_id_offset": long(p.First), "cell_count": long(p.Entries), "min_sstable_row_id": long(p.First), "max_sstable_row_id": long(p.Last)}
+			maps.Copy(r, shared)
+			yield(r)
+		}
+	})
+}

@@ -1,0 +1,166 @@
+package exec
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Router is a Reader that can tell where a read goes.
+type Router interface {
+	// Route returns the number of partitions or token ranges of rd, how many replicas of each are asked at level cl, and
+	// how many there are. local says that this node answers alone.
+	Route(rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool)
+}
+
+// explanation stands between a statement and both its reader and its sink. It notes what passes.
+type explanation struct {
+	row.Iterator
+	reader  Reader
+	analyze bool
+	notes   request.Notebook
+
+	lines                      [][2]string
+	local                      bool
+	partitions, rows, returned int
+	cost                       request.Cost
+}
+
+// explain executes EXPLAIN. Without ANALYZE the statement runs too, but over no rows. So it has the same errors.
+func explain(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, opts *Options, sink Sink) (Result, error) {
+	body, whole := p.Body.(*planner.SelectPlan), *opts
+	e := &explanation{reader: x, analyze: body.Analyze}
+	e.add("plan", body.Explain())
+	whole.PageSize, whole.PagingState = 0, nil
+	begun := time.Now()
+	res, err := Select(ctx, e, body.Explained, env, &whole, e)
+	if err != nil {
+		return res, err
+	}
+	if len(e.lines) == 1 {
+		e.add("partitions", "0")
+	}
+	if e.analyze {
+		e.addCost(time.Since(begun))
+	}
+	err = sink.Begin(p.Result)
+	for i := 0; i < len(e.lines) && err == nil; i++ {
+		err = sink.Row([][]byte{[]byte(e.lines[i][0]), []byte(e.lines[i][1])})
+	}
+	return Result{Warnings: res.Warnings}, err
+}
+
+func (e *explanation) add(name, value string) {
+	e.lines = append(e.lines, [2]string{name, cmp.Or(value, "none")})
+}
+
+// Read implements Reader.
+func (e *explanation) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (_ row.Iterator, err error) {
+	e.addIndexes(rd)
+	switch {
+	case rd.Keys != nil:
+		e.add("partitions", strconv.Itoa(len(rd.Keys)))
+	case rd.Range.Start.Open && rd.Range.End.Open:
+		e.add("partitions", "all")
+	default:
+		e.add("partitions", "a token range")
+	}
+	if r, ok := e.reader.(Router); ok {
+		var units, asked, replicas int
+		units, asked, replicas, e.local = r.Route(rd, cl)
+		if rd.Keys == nil {
+			e.add("token ranges", strconv.Itoa(units))
+		}
+		e.add("replicas", fmt.Sprintf("%d of %d for each, at %s", asked, replicas, cl))
+	}
+	if !e.analyze {
+		return nothing{}, nil
+	}
+	e.notes = rd.Notes
+	e.Iterator, err = e.reader.Read(ctx, rd, cl)
+	return e, err
+}
+
+func (e *explanation) addIndexes(rd *request.Read) {
+	var indexes, filtered []string
+	note := func(list *[]string, name string) {
+		if !slices.Contains(*list, name) {
+			*list = append(*list, name)
+		}
+	}
+	if n := rd.Nearest; n != nil {
+		note(&indexes, rd.Table.AttachedOn(n.Column, schema.TargetSimple).Name)
+	}
+	for i := range rd.Filter {
+		f := &rd.Filter[i]
+		x := f.IndexOf(rd.Table)
+		if rd.Index != nil {
+			if term, _ := request.IndexFilter(rd.Index, rd.Term); term.Column == f.Column && term.Op == f.Op {
+				x = rd.Index
+			} else {
+				x = nil
+			}
+		}
+		if x != nil && len(rd.Keys) <= 1 {
+			note(&indexes, x.Name)
+		} else {
+			note(&filtered, f.Column.Name)
+		}
+	}
+	e.add("indexes", strings.Join(indexes, ", "))
+	e.add("filtering", strings.Join(filtered, ", "))
+}
+
+func (e *explanation) addCost(took time.Duration) {
+	if e.local {
+		e.add("indexes used", strings.Join(e.cost.Indexes, ", "))
+		e.add("candidates", strconv.Itoa(e.cost.Candidates))
+	}
+	e.add("partitions read", strconv.Itoa(e.partitions))
+	e.add("rows read", strconv.Itoa(e.rows))
+	e.add("rows returned", strconv.Itoa(e.returned))
+	e.add("time", fmt.Sprintf("%.3f ms", took.Seconds()*1e3))
+}
+
+// NextPartition implements row.Iterator.
+func (e *explanation) NextPartition() bool {
+	ok := e.Iterator.NextPartition()
+	if ok {
+		e.partitions++
+	}
+	return ok
+}
+
+// NextRow implements row.Iterator.
+func (e *explanation) NextRow() *row.Row {
+	r := e.Iterator.NextRow()
+	if r != nil {
+		e.rows++
+	}
+	return r
+}
+
+// Close implements row.Iterator.
+func (e *explanation) Close() {
+	e.Iterator.Close()
+	e.cost = e.notes.Cost()
+}
+
+// Begin implements Sink.
+func (e *explanation) Begin([]planner.Spec) error { return nil }
+
+// Row implements Sink.
+func (e *explanation) Row([][]byte) error {
+	e.returned++
+	return nil
+}

@@ -1,0 +1,57 @@
+package attached
+
+import (
+	"container/heap"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/index"
+)
+
+// cursor yields the candidates of one source in order. Their bytes stay valid.
+type cursor interface {
+	next() (p position, ok bool)
+}
+
+// cursors is a heap of the cursors that have not ended, by their next positions.
+type cursors struct {
+	table *schema.Table
+	list  []head
+}
+
+type head struct {
+	cursor
+	at position
+}
+
+// add needs a call of heap.Init after it.
+func (c *cursors) add(x cursor) {
+	if p, ok := x.next(); ok {
+		c.list = append(c.list, head{x, p})
+	}
+}
+
+// advance moves the first cursor on.
+func (c *cursors) advance() {
+	var ok bool
+	if c.list[0].at, ok = c.list[0].next(); ok {
+		heap.Fix(c, 0)
+	} else {
+		heap.Pop(c)
+	}
+}
+
+// Len implements heap.Interface, as the following do.
+func (c *cursors) Len() int { return len(c.list) }
+
+func (c *cursors) Less(i, j int) bool {
+	return index.Compare(c.table, c.list[i].at.Entry, c.list[j].at.Entry) < 0
+}
+
+func (c *cursors) Swap(i, j int) { c.list[i], c.list[j] = c.list[j], c.list[i] }
+
+func (c *cursors) Push(x any) { c.list = append(c.list, x.(head)) }
+
+func (c *cursors) Pop() any {
+	c.list = c.list[:len(c.list)-1]
+	return nil
+}

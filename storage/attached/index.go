@@ -1,0 +1,122 @@
+// Package attached implements the indexes that live and die with the data: storage-attached indexes and SASI. Each
+// memtable has a Memtable of this package, and each SSTable a File. Neither ever loses an entry, so they only tell where
+// to look: a Search yields candidates, and the engine reads each from all sources and tests it again.
+//
+// Source of the design: org.apache.cassandra.index.sai. The format is our own, and a File can always be built again.
+package attached
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Index is the definition of one index. It is immutable.
+type Index struct {
+	Def   *schema.Index
+	table *schema.Table
+	// signature is equal for indexes that have the same entries. It names the index in a File.
+	signature string
+	kind      kind
+}
+
+// kind is a kind of structure. request.Filter.IndexOf tells which operators it serves.
+type kind interface {
+	// newMemory returns the structure for a memtable.
+	newMemory() memory
+	// newWriter returns what writes the structure for an SSTable.
+	newWriter(w *writer) partWriter
+}
+
+// memory is safe for concurrent use.
+type memory interface {
+	add(r *written)
+	// size returns the number of entries, and their bytes.
+	size() (entries int, bytes int64)
+}
+
+// partWriter takes the rows of an SSTable in order, and writes them in parts.
+type partWriter interface {
+	add(id uint32, r *written)
+	// held returns the bytes that flush would free.
+	held() int
+	flush()
+	finish() []part
+}
+
+// Of returns the indexes of a table. Vectors are only indexed in regular columns; others are compared one by one.
+func Of(t *schema.Table) (list []*Index) {
+	for _, def := range t.Indexes {
+		c := def.Column
+		if def.IsClassic() || c.Type.Kind == types.Vector && (c.Kind != schema.Regular || def.Attached == nil) {
+			continue
+		}
+		x := &Index{Def: def, table: t, signature: signatureOf(def)}
+		if x.kind = (termKind{x}); c.Type.Kind == types.Vector {
+			x.kind = vectorKind{x}
+		}
+		list = append(list, x)
+	}
+	return list
+}
+
+func signatureOf(def *schema.Index) string {
+	c := def.Column
+	return fmt.Sprintf("%q %s %d %d %s %v %v %v", c.Name, c.Type, partsOf(c.Type), c.DroppedAt, def.Target, def.Analysis, def.Attached, request.HasGrams(def))
+}
+
+// partsOf counts the types within a type, which grow in number when a user type gets a field.
+func partsOf(t *types.Type) int {
+	n := len(t.Elems)
+	for _, e := range t.Elems {
+		n += partsOf(e)
+	}
+	return n
+}
+
+// Find returns the index of a list that has a name, or nil.
+func Find(list []*Index, name string) *Index {
+	if i := slices.IndexFunc(list, func(x *Index) bool { return x.Def.Name == name }); i >= 0 {
+		return list[i]
+	}
+	return nil
+}
+
+// ofPartition reports whether the index finds partitions, not rows.
+func (x *Index) ofPartition() bool {
+	return x.Def.Column.Kind == schema.PartitionKey || x.Def.Column.Kind == schema.Static
+}
+
+// written is a row on its way into the indexes. It stands for its partition if row is nil or the static row.
+type written struct {
+	position
+	row *row.Row
+	// terms is memory for the index that has the row at the moment.
+	terms []byte
+}
+
+// takes reports whether an index has entries for such a row.
+func (x *Index) takes(r *written) bool { return x.ofPartition() == (r.Clustering == nil) }
+
+// cells returns the values of the indexed column as cells.
+func (x *Index) cells(r *written, one *[1]row.Cell) []row.Cell {
+	var v []byte
+	switch c := x.Def.Column; {
+	case c.Kind == schema.PartitionKey:
+		v = request.KeyComponent(x.table, r.Key, c.Position)
+	case r.row == nil:
+	case c.Kind != schema.Clustering:
+		return r.row.CellsOf(c.ID)
+	case c.Position < len(r.row.Clustering):
+		v = r.row.Clustering[c.Position]
+	}
+	if v == nil {
+		return nil
+	}
+	one[0] = row.Cell{Value: v, Local: row.NoLocal}
+	return one[:]
+}

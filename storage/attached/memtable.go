@@ -1,0 +1,194 @@
+package attached
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Memtable holds the indexes of one memtable. The zero value has none. It is safe for concurrent use.
+//
+// A write goes to the memtable first and here second. Fill lets its new indexes take writes first and reads the memtable
+// second. So no row is missed.
+type Memtable struct {
+	fills sync.Mutex // held by Fill
+	mu    sync.Mutex // orders the changes of list
+	list  atomic.Pointer[[]*filling]
+}
+
+// filling is one index of a memtable.
+type filling struct {
+	*Index
+	memory
+	// whole is set once it has all rows. It had filled entries then.
+	whole  atomic.Bool
+	filled int
+}
+
+// staleSlack is how many entries an index may have beyond twice those of its last fill.
+const staleSlack = 1 << 14
+
+func (m *Memtable) all() []*filling {
+	if list := m.list.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+func (m *Memtable) change(f func([]*filling) []*filling) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.list.Store(new(f(slices.Clone(m.all()))))
+}
+
+// Define sets the indexes. Nobody writes meanwhile. empty says that the memtable has no rows; otherwise new indexes wait
+// for Fill.
+func (m *Memtable) Define(indexes []*Index, empty bool) {
+	if len(indexes) == 0 && m.all() == nil {
+		return
+	}
+	m.change(func(list []*filling) []*filling {
+		list = slices.DeleteFunc(list, func(f *filling) bool { return !slices.ContainsFunc(indexes, f.isSame) })
+		for _, x := range indexes {
+			if empty && !slices.ContainsFunc(list, func(f *filling) bool { return f.isSame(x) }) {
+				list = append(list, &filling{Index: x, memory: x.kind.newMemory()})
+				list[len(list)-1].whole.Store(true)
+			}
+		}
+		return list
+	})
+}
+
+func (f *filling) isSame(x *Index) bool {
+	return f.signature == x.signature && f.Def.Column.ID == x.Def.Column.ID
+}
+
+// of returns an index that has all rows, or nil.
+func (m *Memtable) of(x *Index) *filling {
+	for _, f := range m.all() {
+		if f.isSame(x) && f.whole.Load() {
+			return f
+		}
+	}
+	return nil
+}
+
+// Has reports whether searches can use an index.
+func (m *Memtable) Has(x *Index) bool { return m.of(x) != nil }
+
+// Bloated reports whether an index may have more entries of overwritten values than others.
+func (m *Memtable) Bloated(x *Index) bool {
+	f := m.of(x)
+	if f == nil {
+		return false
+	}
+	n, _ := f.size()
+	return n > 2*f.filled+staleSlack
+}
+
+// Fill builds an index anew from the rows of the memtable, which open returns. Searches use the former one meanwhile.
+func (m *Memtable) Fill(x *Index, open func() row.Source) error {
+	m.fills.Lock()
+	defer m.fills.Unlock()
+	next := &filling{Index: x, memory: x.kind.newMemory()}
+	m.change(func(list []*filling) []*filling { return append(list, next) })
+	src := open()
+	defer src.Close()
+	err := eachRow(x.table, src, func(r *written) error {
+		if x.takes(r) {
+			next.add(r)
+		}
+		return nil
+	})
+	next.filled, _ = next.size()
+	next.whole.Store(err == nil)
+	m.change(func(list []*filling) []*filling {
+		return slices.DeleteFunc(list, func(f *filling) bool { return f.isSame(x) && (f == next) == (err != nil) })
+	})
+	return err
+}
+
+// Bytes returns the memory in use.
+func (m *Memtable) Bytes() (sum int64) {
+	for _, f := range m.all() {
+		_, n := f.size()
+		sum += n
+	}
+	return sum
+}
+
+// Scratch is memory for Add.
+type Scratch struct {
+	written written
+	row     row.Row
+}
+
+// Add indexes a mutation that the memtable has.
+func (m *Memtable) Add(mutation *request.Mutation, s *Scratch) error {
+	list := m.all()
+	if len(list) == 0 {
+		return nil
+	}
+	r := &s.written
+	add := func(clustering []byte, x *row.Row) {
+		r.set(mutation.Table, mutation.Token, mutation.Key, clustering, x)
+		for _, f := range list {
+			if f.takes(r) {
+				f.add(r)
+			}
+		}
+	}
+	if slices.ContainsFunc(list, func(f *filling) bool { return f.Def.Column.IsPrimaryKey() && f.ofPartition() }) {
+		add(nil, nil)
+	}
+	c := mutation.Changes()
+	for c.Next() {
+		if !c.Row && !c.Static {
+			continue
+		}
+		in := row.Reader{B: c.Encoded}
+		var clustering []byte
+		if c.Row {
+			s.row.Clustering = in.Values(s.row.Clustering[:0], len(mutation.Table.Clustering))
+			clustering = c.Encoded[:len(c.Encoded)-len(in.B)]
+		}
+		in.Body(&s.row)
+		add(clustering, &s.row)
+	}
+	return c.Err()
+}
+
+func (r *written) set(t *schema.Table, tok token.Token, key, clustering []byte, of *row.Row) {
+	r.Entry, r.row, r.print = index.Entry{Token: tok, Key: key, Clustering: clustering}, of, 0
+	if clustering != nil {
+		r.print = printOf(t, key, of.Clustering, &r.terms)
+	}
+}
+
+// eachRow calls f for each partition of a source, with its static row, and then for each of its rows.
+func eachRow(t *schema.Table, src row.Source, f func(*written) error) error {
+	var r written
+	var clustering []byte
+	for p := src.Next(); p != nil; p = src.Next() {
+		r.set(t, p.Token, p.Key, nil, p.Static)
+		err := f(&r)
+		for u := p.Rows.Next(); u != nil && err == nil; u = p.Rows.Next() {
+			if u.Row != nil {
+				clustering = row.AppendValues(clustering[:0], u.Row.Clustering)
+				r.set(t, p.Token, p.Key, clustering, u.Row)
+				err = f(&r)
+			}
+		}
+		if err = cmp.Or(err, p.Rows.Err()); err != nil {
+			return err
+		}
+	}
+	return src.Err()
+}

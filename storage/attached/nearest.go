@@ -1,0 +1,230 @@
+package attached
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vector"
+)
+
+const (
+	// leastWidth is the narrowest beam for a graph. It is what reaches the recall of docs/indexes.md.
+	leastWidth = 96
+	// maxHits is the most hits of one source. If those are not enough, nearly all are dead and a scan is better.
+	maxHits = 1 << 15
+	// tieRows is how many more rows are read while their scores equal the last one, and tieMargin what counts as equal.
+	// The statement orders them by Cassandra's own arithmetic.
+	tieRows, tieMargin = 32, 2e-6
+	// siftShare is the share of the rows, as 1 in so many, below which a restriction comes before the vectors.
+	siftShare = 12
+)
+
+// hit is a candidate with the score of the vector that its row once had.
+type hit struct {
+	index.Entry
+	score float32
+}
+
+// ranking yields the vectors of one memtable or part, the best first.
+type ranking struct {
+	// best returns the limit best vectors, and whether those are all.
+	best  func(limit int) (hits []vector.Hit, all bool)
+	entry func(at uint32) index.Entry
+	file  *File // nil for a memtable
+
+	limit int
+	hits  []vector.Hit
+	all   bool
+}
+
+// VectorIndex returns the index for the read's Nearest, or nil if not all sources have one.
+func (s *Search) VectorIndex() *Index {
+	def := s.read.Table.AttachedOn(s.read.Nearest.Column, schema.TargetSimple)
+	if def == nil || s.err != nil || !s.usable || s.read.After != nil {
+		return nil
+	}
+	x := Find(s.sources.Indexes, def.Name)
+	if x == nil || x.signature != signatureOf(def) || !s.sources.Have(x) || len(s.read.Nearest.Query) != 4*def.Column.Type.Dim {
+		return nil
+	}
+	return x
+}
+
+// Nearest returns the rows with the best vectors, in the order of the ring. read returns the live data of a row if that
+// matches the read, else nil. A vector stays in its source when it is overwritten, so each row is scored again.
+// ok is false if the caller has to compare all rows.
+func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []index.Entry, ok bool, err error) {
+	x, wanted := s.VectorIndex(), s.read.Nearest.Limit
+	if x == nil || wanted == 0 {
+		return nil, false, nil
+	}
+	k, query := vectorKind{x}, vector.AppendFloats(nil, s.read.Nearest.Query)
+	s.use(x)
+	s.siftFirst()
+	rankings := s.rankings(k, query)
+	var best []hit // the best first
+	var current []float32
+	seen, ties := map[[2]string]bool{}, 0
+	for {
+		h, more := s.nextHit(rankings, wanted)
+		if s.err != nil || !more && slices.ContainsFunc(rankings, func(r *ranking) bool { return !r.all }) {
+			return nil, false, s.err
+		}
+		if len(best) >= wanted {
+			last := best[wanted-1].score
+			if ties++; !more || h.score < last-tieMargin*float32(math.Abs(float64(last))) || h.score <= last && ties > tieRows {
+				break
+			}
+		} else if !more {
+			break
+		}
+		key := [2]string{string(h.Key), string(h.Clustering)}
+		if seen[key] {
+			continue
+		}
+		seen[key] = true
+		s.Candidates++
+		r, err := read(h.Entry)
+		if err = cmp.Or(err, s.paid.Take(2*(len(h.Key)+len(h.Clustering))+128)); err != nil {
+			return nil, false, err
+		}
+		if r == nil || k.vectorOf(r) == nil {
+			continue
+		}
+		current = vector.AppendFloats(current[:0], k.vectorOf(r))
+		if h.score = k.newSet().Metric.Score(query, current); !math.IsNaN(float64(h.score)) &&
+			!slices.ContainsFunc(best, func(b hit) bool { return sameRow(s.read.Table, b.Entry, h.Entry) }) {
+			best = slices.Insert(best, sort.Search(len(best), func(i int) bool { return best[i].score < h.score }), h)
+			best = best[:min(len(best), wanted+tieRows)]
+		}
+	}
+	for _, h := range best {
+		if last := best[min(wanted, len(best))-1].score; h.score >= last-tieMargin*float32(math.Abs(float64(last))) || h.score == last {
+			found = append(found, h.Entry)
+		}
+	}
+	slices.SortFunc(found, func(a, b index.Entry) int { return index.Compare(s.read.Table, a, b) })
+	return found, true, nil
+}
+
+// siftFirst makes sieves of the restrictions that leave few rows. The others are tested on the rows that are read.
+func (s *Search) siftFirst() {
+	if s.driver == nil || s.driver.index.ofPartition() || s.read.Keys != nil || s.expected() > float64(s.rows()/siftShare+pageSize) {
+		return
+	}
+	for _, p := range append([]*probe{s.driver}, s.others...) {
+		s.sift(p)
+	}
+}
+
+// nextHit returns the best of what the rankings have left. more is false at the end, and if one has reached maxHits.
+func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
+	var first *ranking
+	for _, r := range rankings {
+		if len(r.hits) == 0 && !r.all {
+			if r.limit >= maxHits {
+				return h, false
+			}
+			// The earlier hits come again, and the caller skips them. A wider beam may have found better ones.
+			r.limit = max(4*r.limit, 2*wanted+4)
+			s.guardIn(r.file, func() { r.hits, r.all = r.best(r.limit) })
+		}
+		if len(r.hits) > 0 && (first == nil || r.hits[0].Score > first.hits[0].Score) {
+			first = r
+		}
+	}
+	if first == nil {
+		return h, false
+	}
+	s.guardIn(first.file, func() { h = hit{detach(first.entry(first.hits[0].At)), first.hits[0].Score} })
+	first.hits = first.hits[1:]
+	return h, true
+}
+
+func (s *Search) guardIn(f *File, work func()) {
+	if f == nil {
+		work()
+	} else {
+		s.guard(f, work)
+	}
+}
+
+func (s *Search) rankings(k vectorKind, query []float32) (list []*ranking) {
+	for _, m := range s.sources.Memtables {
+		if f := m.of(k.Index); f != nil {
+			list = append(list, s.rankMemory(f.memory.(*vectorMemory), query))
+		} else {
+			s.err = ErrDropped
+		}
+	}
+	for i, f := range s.sources.Files {
+		parts := f.Indexes[k.signature]
+		for j := range parts {
+			if w, p := s.windows[i], &parts[j]; p.End > w[0] && p.First < w[1] {
+				list = append(list, s.rankPart(f, f.vectors[p], w, query))
+			}
+		}
+	}
+	return list
+}
+
+func (s *Search) rankMemory(m *vectorMemory, query []float32) *ranking {
+	set, positions, chunks := m.view()
+	entry := func(at uint32) index.Entry { return stored(chunks.At(positions[at])).Entry }
+	whole := s.span.Start.Open && s.span.End.Open && len(s.sieves) == 0
+	return &ranking{entry: entry, best: func(limit int) ([]vector.Hit, bool) {
+		top := vector.Top{Limit: limit}
+		for at, ref := range positions {
+			if !whole {
+				if p := stored(chunks.At(ref)); !s.sieves.pass(p.print) || s.span.Before(p.Token, p.Key) || s.span.Behind(p.Token, p.Key) {
+					continue
+				}
+			}
+			top.Offer(uint32(at), set.Metric.Score(query, set.At(uint32(at))))
+		}
+		return top.Hits(), len(top.Hits()) < limit
+	}}
+}
+
+// rankPart walks the graph if the read leaves most of the vectors. Otherwise it compares those that are left.
+func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []float32) *ranking {
+	rows := rowMap{File: f}
+	entry := func(at uint32) index.Entry { return rows.entry(p.ids[at]) }
+	return &ranking{file: f, entry: entry, best: func(limit int) ([]vector.Hit, bool) {
+		first, end := 0, len(p.ids)
+		if window[0] > p.ids[0] || window[1] <= p.ids[end-1] {
+			first, _ = slices.BinarySearch(p.ids, window[0])
+			end, _ = slices.BinarySearch(p.ids, window[1])
+		}
+		top, left := vector.Top{Limit: limit}, end-first
+		if len(s.sieves) > 0 {
+			left = min(left, int(s.expected()))
+		} else if width := max(leastWidth, 2*limit) * (len(p.ids) / max(left, 1)); p.graph != nil && width*vector.Degree/2 < left && !isFew(left, p.set.Dim) {
+			p.graph.Search(query, width, uint32(first), uint32(end), &top)
+			if hits := top.Hits(); len(hits) >= limit/2 {
+				return hits, false
+			}
+			top = vector.Top{Limit: limit}
+		}
+		each := func(yield func(uint32) bool) {
+			for at := first; at < end; at++ {
+				if len(s.sieves) == 0 || s.sieves.pass(rows.print(p.ids[at])) {
+					yield(uint32(at))
+				}
+			}
+		}
+		if p.graph != nil && p.graph.Codes != nil && !isFew(left, p.set.Dim) && limit < left/8 {
+			p.graph.Sift(query, each, &top)
+		} else {
+			for at := range each {
+				top.Offer(at, p.set.Metric.Score(query, p.set.At(at)))
+			}
+		}
+		return top.Hits(), len(top.Hits()) < limit
+	}}
+}

@@ -1,0 +1,111 @@
+package attached
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// probe is a question to one index. Each row that matches the read has a term in one of its spans.
+type probe struct {
+	index *Index
+	spans []span
+	// ranged says that the one span comes from bounds on a single value, so further bounds narrow it.
+	ranged bool
+	// count estimates the entries.
+	count int
+}
+
+// maxProbes bounds the questions for one filter. More would hardly leave fewer rows.
+const maxProbes = 8
+
+// probesOf returns the probes for the filters of a read.
+func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
+	for i := range r.Filter {
+		f := &r.Filter[i]
+		def := f.IndexOf(r.Table)
+		if def == nil {
+			continue
+		}
+		// The read may have an older or newer schema than the engine.
+		x := Find(indexes, def.Name)
+		if x == nil || x.Def != def && x.signature != signatureOf(def) {
+			continue
+		}
+		if k := (termKind{x}); f.Op >= request.OpLT && f.Op <= request.OpGE {
+			list = k.narrow(list, f)
+		} else {
+			for _, spans := range k.spans(r, f) {
+				list = append(list, &probe{index: x, spans: spans})
+			}
+		}
+	}
+	return list
+}
+
+// narrow adds a bound to the index's range.
+func (k termKind) narrow(list []*probe, f *request.Filter) []*probe {
+	i := slices.IndexFunc(list, func(p *probe) bool { return p.index == k.Index && p.ranged })
+	if i < 0 {
+		i, list = len(list), append(list, &probe{index: k.Index, spans: make([]span, 1), ranged: true})
+	}
+	s := &list[i].spans[0]
+	term, exact := appendTerm([]byte{}, k.valueType(), f.Value)
+	if f.Op == request.OpLE || f.Op == request.OpGT && exact || f.Op == request.OpLT && !exact {
+		term = after(term)
+	}
+	switch lower := f.Op >= request.OpGT; {
+	case lower && bytes.Compare(term, s.low) > 0:
+		s.low = term
+	case !lower && !s.endsBefore(term):
+		s.high = term
+	}
+	return list
+}
+
+// spans returns the spans of each probe for a filter.
+func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
+	values, how := [][]byte{f.Value}, request.Matcher(0)
+	switch f.Op {
+	case request.OpMapEntry:
+		return [][]span{{only(k.appendEntry(nil, f.Key, f.Value))}}
+	case request.OpIN:
+		values = f.Values
+	case request.OpLike:
+		values[0], how = request.SplitLike(f.Value)
+	case request.OpAnalyzed:
+		_, how = f.Matcher(r.Table)
+		values = f.Values
+	}
+	if len(values) != 1 && (how&request.AllTerms == 0 || len(values) == 0) {
+		either := []span{}
+		for _, v := range values {
+			either = append(either, k.spansOfValue(v, how)[0])
+		}
+		return [][]span{either}
+	}
+	var each [][]span
+	for _, v := range values {
+		for _, s := range k.spansOfValue(v, how) {
+			each = append(each, []span{s})
+		}
+	}
+	return each[:min(len(each), maxProbes)]
+}
+
+// spansOfValue returns spans of which each has a term of every match.
+func (k termKind) spansOfValue(v []byte, how request.Matcher) (list []span) {
+	grams := request.HasGrams(k.Def)
+	switch {
+	case grams && len(v) >= gram:
+		for i, step := 0, len(v)/maxProbes+1; i+gram <= len(v); i += step {
+			list = append(list, only(v[i:i+gram]))
+		}
+		return list
+	case how&request.AnyAfter != 0 || grams && len(v) == 0 && how&request.AnyBefore != 0:
+		return []span{beginning(v)}
+	}
+	term, _ := appendTerm(nil, k.valueType(), v)
+	return []span{only(term)}
+}

@@ -1,0 +1,290 @@
+package attached
+
+import (
+	"cmp"
+	"container/heap"
+	"errors"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// ErrDropped fails a search whose index was dropped under it.
+var ErrDropped = errors.New("the index was dropped")
+
+// Sources holds the indexes of a table at one moment.
+type Sources struct {
+	Indexes     []*Index
+	Partitioner token.Partitioner
+	Memtables   []*Memtable
+	// Files has those of the SSTables that a read touches, nil for one without a file.
+	Files []*File
+}
+
+// Have reports whether all sources have an index.
+func (s *Sources) Have(x *Index) bool {
+	return !slices.ContainsFunc(s.Memtables, func(m *Memtable) bool { return !m.Has(x) }) &&
+		!slices.ContainsFunc(s.Files, func(f *File) bool { return !f.Has(x) })
+}
+
+const (
+	// pageSize is the most candidates in a page.
+	pageSize = 128
+	// The costs of testing a row in a scan and of reading a candidate, in entries of an index.
+	scanCost, candidateCost = 10, 200
+)
+
+// Search finds the candidates for a read, in order. The probe with the fewest entries drives it. Each other probe becomes a
+// sieve as soon as the candidates have cost as much as that does. For one goroutine.
+type Search struct {
+	sources Sources
+	read    *request.Read
+	span    request.KeyRange
+	start   index.Entry
+	// windows has the row ids of each file that are in the span.
+	windows [][2]uint32
+	usable  bool
+	// driver is nil if no probe is worth it. others are sorted by their counts.
+	driver *probe
+	others []*probe
+	sieves sieves
+	used   []*Index
+	paid   ram.Tab
+
+	cursors cursors
+	last    index.Entry
+	// Candidates counts what the search has yielded.
+	Candidates int
+	err        error
+}
+
+// NewSearch plans a read of a range or of one partition. The caller must call Close.
+func NewSearch(sources Sources, r *request.Read) *Search {
+	s := &Search{sources: sources, read: r, span: r.Range, paid: r.Memory.Tab()}
+	if r.Keys != nil {
+		b := request.KeyBound{Token: sources.Partitioner.Token(r.Keys[0]), Key: r.Keys[0], Inclusive: true}
+		s.span = request.KeyRange{Start: b, End: b}
+	}
+	if b := s.span.Start; !b.Open {
+		s.start = index.Entry{Token: b.Token, Key: b.Key}
+	}
+	if a := r.After; a != nil {
+		s.start = index.Entry{Token: sources.Partitioner.Token(a.Key), Key: a.Key}
+	}
+	probes := slices.DeleteFunc(probesOf(sources.Indexes, r), func(p *probe) bool { return !sources.Have(p.index) })
+	if len(probes) == 0 && r.Nearest == nil || slices.Contains(sources.Files, nil) {
+		return s
+	}
+	s.findWindows()
+	if r.Keys != nil && s.windowRows() < pageSize { // the partition is read faster than searched
+		return s
+	}
+	s.usable = true
+	for _, p := range probes {
+		s.count(p)
+	}
+	// A partition may have any number of rows, so an index of rows is taken first.
+	slices.SortStableFunc(probes, func(a, b *probe) int { return cmp.Compare(a.weight(), b.weight()) })
+	if len(probes) > 0 && s.err == nil {
+		s.driver = probes[0]
+		s.others = slices.DeleteFunc(probes[1:], func(p *probe) bool { return p.index.ofPartition() || s.driver.index.ofPartition() })
+	}
+	return s
+}
+
+func (p *probe) weight() int {
+	if p.index.ofPartition() && len(p.index.table.Clustering) > 0 {
+		return p.count * 16
+	}
+	return p.count
+}
+
+// Close gives the search's memory back.
+func (s *Search) Close() { s.paid.Close() }
+
+func (s *Search) guard(f *File, work func()) { s.err = cmp.Or(s.err, f.guard(work)) }
+
+func (s *Search) findWindows() {
+	s.windows = make([][2]uint32, len(s.sources.Files))
+	for i, f := range s.sources.Files {
+		s.guard(f, func() {
+			rows, w := rowMap{File: f}, &s.windows[i]
+			if w[1] = f.rowCount(); !s.span.Start.Open || s.read.After != nil {
+				w[0] = rows.search(func(e index.Entry) bool {
+					return !s.span.Before(e.Token, e.Key) && index.Compare(s.read.Table, e, s.start) >= 0
+				})
+			}
+			if !s.span.End.Open {
+				w[1] = max(w[0], rows.search(func(e index.Entry) bool { return s.span.Behind(e.Token, e.Key) }))
+			}
+		})
+	}
+}
+
+func (s *Search) windowRows() (n int) {
+	for _, w := range s.windows {
+		n += int(w[1] - w[0])
+	}
+	return n
+}
+
+// count estimates the entries of a probe in the memtables, and in the parts that the windows touch.
+func (s *Search) count(p *probe) {
+	for _, m := range s.sources.Memtables {
+		p.count += s.termMemory(m, p).count(p.spans)
+	}
+	for i, f := range s.sources.Files {
+		parts, w := f.Indexes[p.index.signature], s.windows[i]
+		s.guard(f, func() {
+			for j := range parts {
+				if x := &parts[j]; x.End > w[0] && x.First < w[1] {
+					p.count += f.termPart(x).count(p.spans)
+				}
+			}
+		})
+	}
+}
+
+// termMemory returns an empty one if the index has just been dropped, and fails the search.
+func (s *Search) termMemory(m *Memtable, p *probe) *termMemory {
+	if f := m.of(p.index); f != nil {
+		return f.memory.(*termMemory)
+	}
+	s.err = ErrDropped
+	return &termMemory{termKind: termKind{p.index}}
+}
+
+// rows estimates the rows among which the driver's entries were counted.
+func (s *Search) rows() (n int) {
+	for _, m := range s.sources.Memtables {
+		entries, _ := s.termMemory(m, s.driver).size()
+		n += entries
+	}
+	for i, f := range s.sources.Files {
+		for _, x := range f.Indexes[s.driver.index.signature] {
+			if w := s.windows[i]; x.End > w[0] && x.First < w[1] {
+				n += int(x.End - x.First)
+			}
+		}
+	}
+	return n
+}
+
+// Worthwhile reports whether reading the candidates is likely to cost less than testing all rows.
+func (s *Search) Worthwhile() bool {
+	switch p, r := s.driver, s.read; {
+	case p == nil || r.Reversed:
+		return false
+	case r.Keys != nil && !p.spansOneTerm():
+		return !p.index.ofPartition() && p.count < scanCost*s.windowRows()
+	case p.count <= 8*pageSize:
+		return true
+	case r.RowLimit > 0 && r.RowLimit <= 8*pageSize:
+		// A scan would end soon, unless the matches lie together. So it needs a wide margin.
+		return p.spansOneTerm() && len(s.others) == 0 || p.count < s.rows()/2
+	default:
+		return s.expected() < float64(s.rows())*scanCost/candidateCost
+	}
+}
+
+// expected estimates the candidates, as if the columns were independent.
+func (s *Search) expected() float64 {
+	n, rows := float64(s.driver.count), float64(max(s.rows(), 1))
+	for _, p := range s.others {
+		n *= min(float64(p.count)/rows, 1)
+	}
+	return n
+}
+
+func (p *probe) spansOneTerm() bool { return len(p.spans) == 1 && p.spans[0].isPoint() }
+
+// OfPartition reports whether the candidates are partitions.
+func (s *Search) OfPartition() bool { return s.driver.index.ofPartition() }
+
+// Used returns the indexes that the search has asked so far, the first one first.
+func (s *Search) Used() []*Index { return s.used }
+
+func (s *Search) use(x *Index) {
+	if !slices.Contains(s.used, x) {
+		s.used = append(s.used, x)
+	}
+}
+
+// sift adds the sieve of a probe.
+func (s *Search) sift(p *probe) {
+	into := newSieve(p.count)
+	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {
+		return
+	}
+	for _, m := range s.sources.Memtables {
+		s.termMemory(m, p).prints(p.spans, into)
+	}
+	for i, f := range s.sources.Files {
+		s.guard(f, func() { f.prints(p, s.windows[i][0], s.windows[i][1], into) })
+	}
+	s.sieves = append(s.sieves, into)
+	s.use(p.index)
+}
+
+func (s *Search) lastShard() int {
+	if s.span.End.Open {
+		return 1<<shardBits - 1
+	}
+	return shardOf(index.Entry{Token: s.span.End.Token})
+}
+
+// open makes a cursor for each source.
+func (s *Search) open() {
+	p, t := s.driver, s.read.Table
+	s.cursors = cursors{table: t, list: make([]head, 0, len(s.sources.Memtables)+len(s.sources.Files))}
+	a := s.read.After
+	if a != nil && a.Clustering != nil && !s.OfPartition() {
+		s.start.Clustering = row.AppendValues(nil, a.Clustering)
+		s.last = s.start
+		s.findWindows()
+	}
+	for _, m := range s.sources.Memtables {
+		s.cursors.add(&memoryCursor{termMemory: s.termMemory(m, p), search: s, spans: p.spans, shard: shardOf(s.start), from: s.start})
+	}
+	for i, f := range s.sources.Files {
+		s.cursors.add(&fileCursor{rowMap: rowMap{File: f}, search: s, spans: p.spans, parts: f.Indexes[p.index.signature], at: s.windows[i][0], end: s.windows[i][1]})
+	}
+	heap.Init(&s.cursors)
+}
+
+// Page appends the next candidates to dst, and none at the end. It is only for a search that is Worthwhile. Some may lie
+// just outside of the read's range.
+func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
+	size := pageSize
+	if limit := s.read.RowLimit; limit > 0 {
+		size = min(size, max(limit+1, s.Candidates))
+	}
+	s.use(s.driver.index)
+	for len(s.others) > 0 && s.others[0].count <= candidateCost*min(s.driver.count, s.Candidates+size) {
+		s.sift(s.others[0])
+		s.others = s.others[1:]
+	}
+	if s.cursors.table == nil {
+		s.open()
+	}
+	for n := 0; n < size && len(s.cursors.list) > 0 && s.err == nil; s.cursors.advance() {
+		e := s.cursors.list[0].at.Entry
+		if s.OfPartition() {
+			e.Clustering = nil
+		}
+		if s.span.Behind(e.Token, e.Key) {
+			s.cursors.list = nil
+			break
+		}
+		if s.last.Key == nil || !sameRow(s.read.Table, e, s.last) {
+			dst, s.last = append(dst, e), e
+			n++
+			s.Candidates++
+		}
+	}
+	return dst, s.err
+}

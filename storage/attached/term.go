@@ -1,0 +1,242 @@
+package attached
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"math"
+	"math/big"
+	"math/bits"
+	"slices"
+	"strconv"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// A term is a short string of bytes for a value. Equal values have equal terms. For types with ranges, a greater value
+// never has a smaller term. Different values may share one, because each candidate is tested again.
+
+const (
+	// maxTerm is the most bytes of a term. A longer one keeps keptBytes and gets a checksum of the whole.
+	maxTerm   = 64
+	keptBytes = maxTerm - 4
+	// gram is the most bytes of a part of a text, in an index that finds any part.
+	gram = 4
+	// maxDigits is how many digits of a decimal or varint count.
+	maxDigits = 18
+)
+
+// appendTerm appends the term of a value. exact says that no other value has it.
+func appendTerm(dst []byte, t *types.Type, v []byte) (out []byte, exact bool) {
+	n := len(dst)
+	if len(v) == 0 {
+		return dst, true
+	}
+	switch t.Kind {
+	case types.Boolean:
+		return append(dst, min(v[0], 1)), true
+	case types.Tinyint, types.Smallint, types.Int, types.Bigint, types.Timestamp:
+		dst = append(dst, v...)
+		dst[n] ^= 0x80
+	case types.Float, types.Double:
+		dst = appendFloat(dst, v)
+	case types.UUID, types.Timeuuid:
+		dst = appendUUID(dst, v, t.Kind)
+	case types.Varint:
+		return appendDecimal(dst, v, 0)
+	case types.Decimal:
+		if len(v) > 4 {
+			return appendDecimal(dst, v[4:], int64(types.Int32(v[:4])))
+		}
+	case types.List, types.Set, types.Map, types.Tuple, types.UDT, types.Vector:
+		return shorten(appendElements(dst, t, v), n), false
+	default:
+		dst = append(dst, v...)
+	}
+	return shorten(dst, n), len(v) < maxTerm
+}
+
+// shorten bounds the term that begins at start.
+func shorten(b []byte, start int) []byte {
+	if len(b)-start < maxTerm {
+		return b
+	}
+	return binary.BigEndian.AppendUint32(b[:start+keptBytes], crc32.Checksum(b[start:], castagnoli))
+}
+
+// appendFloat orders as Java does: -0 before 0, and each NaN last.
+func appendFloat(dst, v []byte) []byte {
+	n := len(dst)
+	switch dst = append(dst, v...); {
+	case len(v) == 4 && math.IsNaN(float64(types.Float32(v))), len(v) == 8 && math.IsNaN(types.Float64(v)):
+		return append(dst[:n], 0xff, 0xff, 0xff)
+	case v[0] < 0x80:
+		dst[n] ^= 0x80
+	default:
+		invert(dst[n:])
+	}
+	return dst
+}
+
+func invert(b []byte) {
+	for i := range b {
+		b[i] = ^b[i]
+	}
+}
+
+// appendUUID follows types.Type.Compare.
+func appendUUID(dst, v []byte, k types.Kind) []byte {
+	if len(v) != 16 {
+		return dst
+	}
+	high, low := binary.BigEndian.Uint64(v), binary.BigEndian.Uint64(v[8:])
+	version := high >> 12 & 0xf
+	if k == types.Timeuuid {
+		low ^= 0x8080808080808080
+	}
+	if k == types.Timeuuid || version == 1 {
+		high = high<<48 | high<<16&0xffff00000000 | high>>32
+	} else {
+		high = version<<60 | high>>16<<12 | high&0xfff
+	}
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, high), low)
+}
+
+// appendDecimal appends the sign, the exponent and the first digits of unscaled / 10^scale.
+func appendDecimal(dst, unscaled []byte, scale int64) (out []byte, exact bool) {
+	n, negative := new(big.Int).SetBytes(unscaled), unscaled[0] >= 0x80
+	if negative {
+		n.Sub(new(big.Int).Lsh(big.NewInt(1), uint(8*len(unscaled))), n)
+	}
+	if n.Sign() == 0 {
+		return append(dst, 0x80), true
+	}
+	digits := n.Append(nil, 10)
+	exponent := int64(len(digits)) - scale
+	digits = bytes.TrimRight(digits, "0")
+	first, _ := strconv.ParseUint((string(digits[:min(len(digits), maxDigits)]) + "000000000000000000")[:maxDigits], 10, 64)
+	// The exponent has 34 bits. Above them, 0xc0 puts the number after zero.
+	start, head := len(dst), uint64(exponent+1<<33)|0xc0<<32
+	dst = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(append(dst, byte(head>>32)), uint32(head)), first)
+	if negative {
+		invert(dst[start:])
+	}
+	return dst, false
+}
+
+// appendElements appends the terms of the elements or fields of a value. Nulls add nothing, so missing fields equal them.
+func appendElements(dst []byte, t *types.Type, v []byte) []byte {
+	if t.IsCollection() {
+		_, v, _ = types.Elements(v)
+	}
+	for i := 0; len(v) > 0 && (i < len(t.Elems) || t.IsCollection() || t.Kind == types.Vector); i++ {
+		var element []byte
+		ok := false
+		if t.Kind == types.Vector {
+			element, v, ok = t.NextItem(v)
+		} else {
+			element, v, ok, _ = types.NextField(v)
+		}
+		if !ok {
+			break
+		}
+		n := len(dst)
+		if dst, _ = appendTerm(dst, t.Elems[i%len(t.Elems)], element); len(dst) > n {
+			dst = append(dst, byte(i))
+		}
+	}
+	return dst
+}
+
+// prefixOf returns the first bytes of a term as a number, which decides most comparisons.
+func prefixOf(term []byte) uint64 {
+	var b [8]byte
+	copy(b[:], term)
+	return bits.ReverseBytes64(binary.LittleEndian.Uint64(b[:]))
+}
+
+// termKind is a sorted dictionary from terms to rows. It serves equality, ranges, elements of collections and texts.
+type termKind struct{ *Index }
+
+// valueType returns the type of the indexed values; for entries that of the map's values.
+func (k termKind) valueType() *types.Type {
+	switch t := k.Def.Column.Type; k.Def.Target {
+	case schema.TargetKeys:
+		return t.Elems[0]
+	case schema.TargetValues, schema.TargetEntries:
+		return t.Elems[len(t.Elems)-1]
+	default:
+		return t
+	}
+}
+
+func (k termKind) appendEntry(dst, key, value []byte) []byte {
+	n := len(dst)
+	dst, _ = appendTerm(dst, k.Def.Column.Type.Elems[0], key)
+	dst, _ = appendTerm(append(dst, 0), k.valueType(), value)
+	return shorten(dst, n)
+}
+
+// each calls yield with the terms of a row. A term is valid during the call, and may come several times.
+func (k termKind) each(r *written, yield func(term []byte)) {
+	var one [1]row.Cell
+	def, cells := k.Def, k.cells(r, &one)
+	for i := range cells {
+		c := &cells[i]
+		v := c.Value
+		if def.Target == schema.TargetKeys || def.Target == schema.TargetValues && def.Column.Type.Kind == types.Set {
+			v = c.Path
+		}
+		switch {
+		case c.IsTombstone():
+		case def.Target == schema.TargetEntries:
+			r.terms = k.appendEntry(r.terms[:0], c.Path, v)
+			yield(r.terms)
+		case def.Analysis == nil:
+			k.eachOfValue(r, v, yield)
+		default:
+			for text := range def.Analysis.Terms(v) {
+				k.eachOfValue(r, text, yield)
+			}
+		}
+	}
+}
+
+func (k termKind) eachOfValue(r *written, v []byte, yield func([]byte)) {
+	if !request.HasGrams(k.Def) || len(v) == 0 {
+		r.terms, _ = appendTerm(r.terms[:0], k.valueType(), v)
+		yield(r.terms)
+		return
+	}
+	for i := range v {
+		yield(v[i:min(i+gram, len(v))])
+	}
+}
+
+// span holds the terms from low to before high. A nil high has no limit.
+type span struct{ low, high []byte }
+
+// after returns the least term that is greater than term.
+func after(term []byte) []byte { return append(slices.Clip(term), 0) }
+
+func only(term []byte) span { return span{term, after(term)} }
+
+func (s span) isPoint() bool {
+	return len(s.high) == len(s.low)+1 && s.high[len(s.low)] == 0 && bytes.HasPrefix(s.high, s.low)
+}
+
+func (s span) endsBefore(term []byte) bool { return s.high != nil && bytes.Compare(s.high, term) <= 0 }
+
+// beginning returns the span of the texts with a prefix.
+func beginning(prefix []byte) span {
+	prefix = prefix[:min(len(prefix), keptBytes)]
+	for n := len(prefix) - 1; n >= 0; n-- {
+		if prefix[n] < 0xff {
+			return span{prefix, append(slices.Clip(prefix[:n]), prefix[n]+1)}
+		}
+	}
+	return span{low: prefix}
+}

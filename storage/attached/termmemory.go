@@ -1,0 +1,200 @@
+package attached
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/slab"
+)
+
+// shardBits is how many bits of the token choose the shard. So writers rarely meet, and a search sorts a shard at a time.
+const shardBits = 3
+
+// termMemory is termKind in a memtable.
+type termMemory struct {
+	termKind
+	shards [1 << shardBits]termShard
+}
+
+// termShard has a tree of entries, sorted by term and position. An entry is the token's prefix, the address of the
+// position, the length of the term and the term. Neither changes once it is written.
+type termShard struct {
+	mu    sync.RWMutex // guards the rest
+	arena slab.Arena
+	pool  slab.Pool
+	tree  slab.Tree
+}
+
+const entryHead = 13
+
+func entryPosition(b []byte) slab.Ref { return slab.Ref(binary.LittleEndian.Uint32(b[8:])) }
+
+func (k termKind) newMemory() memory { return &termMemory{termKind: k} }
+
+func shardOf(e index.Entry) int { return int(e.Token.Prefix >> (64 - shardBits)) }
+
+// compare returns the comparison of a shard's entries with a term at a position. A nil position is before all.
+func (m *termMemory) compare(s *termShard, term []byte, at *index.Entry) slab.Compare {
+	return func(ref uint32) int {
+		b := s.arena.At(slab.Ref(ref))
+		c := bytes.Compare(b[entryHead:][:b[entryHead-1]], term)
+		switch {
+		case c != 0:
+			return c
+		case at == nil:
+			return 1
+		}
+		if c = cmp.Compare(binary.LittleEndian.Uint64(b), at.Token.Prefix); c != 0 {
+			return c
+		}
+		return index.Compare(m.table, stored(s.arena.At(entryPosition(b))).Entry, *at)
+	}
+}
+
+func (m *termMemory) add(r *written) {
+	s := &m.shards[shardOf(r.Entry)]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var at slab.Ref
+	m.each(r, func(term []byte) {
+		e, found := s.pool.Insert(&s.tree, prefixOf(term), m.compare(s, term, &r.Entry))
+		if found {
+			return
+		}
+		if at == 0 {
+			at = r.store(&s.arena)
+		}
+		ref, b := s.arena.Alloc(entryHead + len(term))
+		b = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(b[:0], r.Token.Prefix), uint32(at))
+		_ = append(append(b, byte(len(term))), term...)
+		e.Ref = uint32(ref)
+	})
+}
+
+func (m *termMemory) size() (entries int, bytes int64) {
+	for i := range m.shards {
+		s := &m.shards[i]
+		s.mu.RLock()
+		entries, bytes = entries+s.tree.Len(), bytes+s.arena.Bytes()+s.pool.Bytes()
+		s.mu.RUnlock()
+	}
+	return entries, bytes
+}
+
+// walk calls yield with the entries of a shard in a span, until it returns false. from is a position within the first term.
+func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(ref slab.Ref) bool) {
+	if in.endsBefore(in.low) {
+		return
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	pos, _ := s.pool.Seek(&s.tree, prefixOf(in.low), m.compare(s, in.low, from))
+	var end slab.Pos
+	if in.high != nil {
+		end, _ = s.pool.Seek(&s.tree, prefixOf(in.high), m.compare(s, in.high, nil))
+	}
+	for pos.Valid() && pos != end && yield(slab.Ref(s.pool.Entry(pos).Ref)) {
+		pos = s.pool.Next(pos)
+	}
+}
+
+// countedEntries is how many entries of a shard count walks over.
+const countedEntries = 1024
+
+// count estimates the entries in spans. Where there are too many to count, it takes an eighth of the shard.
+func (m *termMemory) count(spans []span) (sum int) {
+	for i := range m.shards {
+		s, n := &m.shards[i], 0
+		for _, in := range spans {
+			m.walk(s, in, nil, func(slab.Ref) bool {
+				if n++; n == countedEntries {
+					n = max(n, s.tree.Len()/8)
+				}
+				return n < countedEntries
+			})
+		}
+		sum += n
+	}
+	return sum
+}
+
+func (m *termMemory) prints(spans []span, into *sieve) {
+	for i := range m.shards {
+		s := &m.shards[i]
+		for _, in := range spans {
+			m.walk(s, in, nil, func(ref slab.Ref) bool {
+				into.add(storedPrint(s.arena.At(entryPosition(s.arena.At(ref)))))
+				return true
+			})
+		}
+	}
+}
+
+// memoryCursor yields the positions of a memtable that a probe finds.
+type memoryCursor struct {
+	*termMemory
+	search *Search
+	spans  []span
+	shard  int
+	// from is where the shard goes on. found holds its next positions, which lie in chunks.
+	from   index.Entry
+	found  []foundEntry
+	chunks slab.Chunks
+}
+
+type foundEntry struct {
+	prefix uint64 // of the token
+	at     slab.Ref
+}
+
+func (c *memoryCursor) next() (p position, ok bool) {
+	for {
+		for len(c.found) > 0 {
+			p, c.found = stored(c.chunks.At(c.found[0].at)), c.found[1:]
+			if c.search.sieves.pass(p.print) && index.Compare(c.table, p.Entry, c.search.start) >= 0 {
+				return p, true
+			}
+		}
+		if c.shard > c.search.lastShard() {
+			return p, false
+		}
+		c.gather()
+	}
+}
+
+// gather fills found. The entries of one term are in order already, so they are taken a page at a time.
+func (c *memoryCursor) gather() {
+	s, start := &c.shards[c.shard], c.search.start.Token.Prefix
+	point := len(c.spans) == 1 && c.spans[0].isPoint()
+	var from *index.Entry
+	if point {
+		from = &c.from
+	}
+	more := false
+	for _, in := range c.spans {
+		c.walk(s, in, from, func(ref slab.Ref) bool {
+			b := s.arena.At(ref)
+			if more = point && len(c.found) == pageSize; more {
+				c.from = stored(s.arena.At(entryPosition(b))).Entry
+			} else if prefix := binary.LittleEndian.Uint64(b); prefix >= start {
+				c.found, c.chunks = append(c.found, foundEntry{prefix, entryPosition(b)}), s.arena.Chunks()
+			}
+			return !more
+		})
+	}
+	if !more {
+		c.shard++
+	}
+	if !point {
+		slices.SortFunc(c.found, func(a, b foundEntry) int {
+			if a.prefix != b.prefix {
+				return cmp.Compare(a.prefix, b.prefix)
+			}
+			return index.Compare(c.table, stored(c.chunks.At(a.at)).Entry, stored(c.chunks.At(b.at)).Entry)
+		})
+	}
+}

@@ -1,0 +1,226 @@
+package attached
+
+import (
+	"bufio"
+	"cmp"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/slab"
+	"github.com/helenusdb/helenus/storage/vector"
+)
+
+// vectorKind holds vectors in flat arrays. In a file, a large part also gets a graph. The blobs of a part are the
+// row id of each vector, and then the chunks of a vector.Set.
+type vectorKind struct{ *Index }
+
+// graphBlobs is a vector.Graph in a file. Center and Codes may be empty.
+type graphBlobs struct {
+	Center, Codes, Links, Twins blob
+	Scale, Longest              float32
+}
+
+// shape is what a file must know of a part with vectors.
+type shape struct {
+	Metric vector.Metric
+	Dim    int
+}
+
+func (k vectorKind) newSet() vector.Set {
+	return vector.Set{Metric: vector.Metric(k.Def.Attached.Similarity), Dim: k.Def.Column.Type.Dim}
+}
+
+// vectorOf returns the vector of a row, or nil.
+func (k vectorKind) vectorOf(r *row.Row) []byte {
+	if c := r.Cell(k.Def.Column.ID); c != nil && !c.IsTombstone() && len(c.Value) == 4*k.Def.Column.Type.Dim {
+		return c.Value
+	}
+	return nil
+}
+
+// vectorMemory is vectorKind in a memtable. It only grows, so a search needs the lock only to see how far.
+type vectorMemory struct {
+	vectorKind
+	mu        sync.RWMutex // guards the rest
+	set       vector.Set
+	positions []slab.Ref
+	arena     slab.Arena
+}
+
+func (k vectorKind) newMemory() memory { return &vectorMemory{vectorKind: k, set: k.newSet()} }
+
+func (m *vectorMemory) add(r *written) {
+	if v := m.vectorOf(r.row); v != nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.set.Append(v)
+		m.positions = append(m.positions, r.store(&m.arena))
+	}
+}
+
+func (m *vectorMemory) size() (entries int, bytes int64) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return len(m.positions), int64(len(m.positions))*4*int64(m.set.Dim+1) + m.arena.Bytes()
+}
+
+// view returns the vectors so far.
+func (m *vectorMemory) view() (vector.Set, []slab.Ref, slab.Chunks) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	set := m.set
+	set.Chunks = slices.Clone(set.Chunks)
+	return set, m.positions, m.arena.Chunks()
+}
+
+type vectorWriter struct {
+	vectorKind
+	*writer
+	parts  []part
+	chunk  vector.Set // the one that is not written yet
+	chunks []blob
+	ids    []uint32
+}
+
+func (k vectorKind) newWriter(w *writer) partWriter {
+	return &vectorWriter{vectorKind: k, writer: w, chunk: k.newSet()}
+}
+
+// held is nothing, because chunks are written as they fill.
+func (w *vectorWriter) held() int { return 0 }
+
+func (w *vectorWriter) add(id uint32, r *written) {
+	v := w.vectorOf(r.row)
+	if v == nil {
+		return
+	}
+	w.chunk.Append(v)
+	if w.ids = append(w.ids, id); len(w.ids)*w.chunk.GraphBytes() >= w.GraphMemory {
+		w.flush()
+	} else if w.chunk.Len() == w.chunk.PerChunk() {
+		w.flushChunk()
+	}
+}
+
+func (w *vectorWriter) flushChunk() {
+	if w.chunk.Len() > 0 {
+		w.chunks = append(w.chunks, w.blob(bytesOf(w.chunk.Chunks[0])))
+		w.chunk.Chunks = nil
+	}
+}
+
+func (w *vectorWriter) flush() {
+	if w.flushChunk(); len(w.ids) > 0 {
+		w.parts = append(w.parts, part{
+			First: w.ids[0], End: w.ids[len(w.ids)-1] + 1, Count: len(w.ids), Blobs: append([]blob{w.blob(bytesOf(w.ids))}, w.chunks...),
+			Vectors: &shape{w.chunk.Metric, w.chunk.Dim},
+		})
+		w.ids, w.chunks = nil, nil
+	}
+}
+
+func (w *vectorWriter) finish() []part {
+	w.flush()
+	return w.parts
+}
+
+// vectorPart is a part with its slices in the file.
+type vectorPart struct {
+	ids   []uint32
+	set   vector.Set
+	graph *vector.Graph // may be nil
+}
+
+func (f *File) openVectors() {
+	f.vectors = map[*part]*vectorPart{}
+	for _, parts := range f.Indexes {
+		for i := range parts {
+			if p := &parts[i]; p.Vectors != nil {
+				f.vectors[p] = f.openVectorPart(p)
+			}
+		}
+	}
+}
+
+func (f *File) openVectorPart(p *part) *vectorPart {
+	v := &vectorPart{ids: numbers[uint32](f, p.Blobs[0]), set: vector.Set{Metric: p.Vectors.Metric, Dim: p.Vectors.Dim}}
+	for _, b := range p.Blobs[1:] {
+		v.set.Chunks = append(v.set.Chunks, numbers[float32](f, b))
+	}
+	if g := p.Graph; g != nil {
+		v.graph = &vector.Graph{Set: &v.set, Codes: numbers[int8](f, g.Codes), Links: numbers[uint32](f, g.Links), Twins: numbers[uint32](f, g.Twins)}
+		if v.graph.Codes != nil {
+			v.graph.Quantizer = &vector.Quantizer{Center: numbers[float32](f, g.Center), Scale: g.Scale, Longest: g.Longest}
+		}
+	}
+	return v
+}
+
+// flatFloats is the work, in floats, up to which comparing all vectors is about as fast as a graph. Each vector costs
+// vectorOverhead more.
+const flatFloats, vectorOverhead = 1 << 20, 32
+
+// isFew reports whether so many vectors are best compared one by one.
+func isFew(count, dim int) bool { return count <= max(flatFloats/(dim+vectorOverhead), 1024) }
+
+func (p *part) lacksGraph() bool {
+	return p.Vectors != nil && p.Graph == nil && !p.Flat && !isFew(p.Count, p.Vectors.Dim)
+}
+
+// Graphs returns how many vectors are in graphs, and how many wait for one. f may be nil.
+func (f *File) Graphs() (linked, waiting int) {
+	if f == nil {
+		return 0, 0
+	}
+	for p := range f.vectors {
+		if p.Graph != nil {
+			linked += p.Count
+		} else if p.lacksGraph() {
+			waiting += p.Count
+		}
+	}
+	return linked, waiting
+}
+
+// Waits reports whether an index still lacks a graph.
+func (f *File) Waits(x *Index) bool {
+	return slices.ContainsFunc(f.Indexes[x.signature], func(p part) bool { return p.lacksGraph() })
+}
+
+// WriteGraphs writes a copy of Old that has all graphs.
+func (b *Build) WriteGraphs(to io.Writer) (err error) {
+	w := &writer{Build: b, out: bufio.NewWriterSize(to, writeBuffer)}
+	d := &directory{Of: b.Old.Of, Sum: b.Old.Sum, Indexes: map[string][]part{}}
+	if d.Rows, err = w.copyParts(b.Old.Rows); err != nil {
+		return err
+	}
+	for signature, old := range b.Old.Indexes {
+		parts, err := w.copyParts(old)
+		for i := 0; i < len(parts) && err == nil; i++ {
+			if parts[i].lacksGraph() {
+				err = w.addGraph(&parts[i], &b.Old.vectors[&old[i]].set)
+			}
+		}
+		if d.Indexes[signature] = parts; err != nil {
+			return err
+		}
+	}
+	return w.finish(d)
+}
+
+func (w *writer) addGraph(p *part, set *vector.Set) (err error) {
+	var g *vector.Graph
+	if fault := w.Old.guard(func() { g, err = vector.Build(set, w.Step) }); fault != nil || err != nil {
+		return cmp.Or(fault, err)
+	}
+	if p.Flat = g == nil; p.Flat {
+		return nil
+	}
+	p.Graph = &graphBlobs{Codes: w.blob(bytesOf(g.Codes)), Links: w.blob(bytesOf(g.Links)), Twins: w.blob(bytesOf(g.Twins))}
+	if z := g.Quantizer; z != nil {
+		p.Graph.Center, p.Graph.Scale, p.Graph.Longest = w.blob(bytesOf(z.Center)), z.Scale, z.Longest
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+package attached
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"hash/crc32"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Build describes the file for one SSTable.
+type Build struct {
+	// Of identifies the SSTable, and Rows returns its content.
+	Of   string
+	Rows func() row.Source
+
+	Table   *schema.Table
+	Indexes []*Index
+	// Old, unless nil, is the SSTable's former file. The indexes that it has are copied.
+	Old *File
+	// Memory bounds the bytes that Write holds, and GraphMemory those of WriteGraphs. Larger indexes get several parts.
+	Memory, GraphMemory int
+	// Step is told of progress, in rows or vectors, and ends the build with its error.
+	Step func(n int) error
+}
+
+// stepRows is the number of rows between two calls of Step.
+const stepRows = 1024
+
+const writeBuffer = 64 << 10
+
+// writer appends blobs to a file. Its first error stays.
+type writer struct {
+	*Build
+	out *bufio.Writer
+	at  int64
+	sum uint32
+}
+
+func (w *writer) write(b []byte) {
+	// Copying through the buffer makes a fault of mapped bytes happen here, and not in the system.
+	for piece := range slices.Chunk(b, w.out.Size()/2) {
+		if len(piece) > w.out.Available() {
+			_ = w.out.Flush() // the last one tells
+		}
+		_, _ = w.out.Write(piece)
+	}
+	w.at, w.sum = w.at+int64(len(b)), crc32.Update(w.sum, castagnoli, b)
+}
+
+func (w *writer) blob(b []byte) blob {
+	w.write(make([]byte, -w.at&(alignment-1)))
+	at := w.at
+	w.write(b)
+	return blob{at, int64(len(b))}
+}
+
+// copyParts copies parts of the old file.
+func (w *writer) copyParts(parts []part) (list []part, err error) {
+	list = slices.Clone(parts)
+	err = w.Old.guard(func() {
+		for i := range list {
+			p := &list[i]
+			if p.Blobs = slices.Clone(p.Blobs); p.Graph != nil {
+				p.Graph = new(*p.Graph)
+			}
+			for _, b := range p.blobs() {
+				*b = w.blob(w.Old.bytes(*b))
+			}
+		}
+	})
+	return list, err
+}
+
+func (w *writer) finish(d *directory) error {
+	b, err := json.Marshal(d)
+	order := binary.NativeEndian
+	w.write(order.AppendUint32(order.AppendUint64(nil, uint64(w.blob(b)[0])), magic))
+	w.write(order.AppendUint32(nil, w.sum))
+	return cmp.Or(err, w.out.Flush())
+}
+
+// ErrRenumbered says that Build.Old has other row ids, as after a column was dropped. The build must do without it.
+var ErrRenumbered = errors.New("the rows have other numbers than in the former index file")
+
+// Write writes the file. Vectors get no new graph, which takes much longer than the rest; see WriteGraphs.
+func (b *Build) Write(to io.Writer) error {
+	w := &writer{Build: b, out: bufio.NewWriterSize(to, writeBuffer)}
+	d := &directory{Of: b.Of, Indexes: map[string][]part{}}
+	var fresh []*Index
+	copied := false
+	for _, x := range b.Indexes {
+		var err error
+		if _, twice := d.Indexes[x.signature]; twice {
+			continue
+		}
+		if d.Indexes[x.signature] = nil; !b.Old.Has(x) {
+			fresh = append(fresh, x)
+			continue
+		}
+		if d.Indexes[x.signature], err = w.copyParts(b.Old.Indexes[x.signature]); err != nil {
+			return err
+		}
+		copied = true
+	}
+	if err := w.scan(d, fresh); err != nil {
+		return err
+	}
+	if copied && d.Sum != b.Old.Sum {
+		return ErrRenumbered
+	}
+	return w.finish(d)
+}
+
+// scan reads the rows, and writes the row map and some indexes. Each row has an id, and so has a partition with a static row.
+// What an index knows of a partition goes to the partition's first id.
+func (w *writer) scan(d *directory, indexes []*Index) error {
+	rows := rowWriter{writer: w}
+	writers := make([]partWriter, len(indexes))
+	for i, x := range indexes {
+		writers[i] = x.kind.newWriter(w)
+	}
+	src := w.Rows()
+	defer src.Close()
+	var head written // of a partition that has no id yet
+	waiting := false
+	add := func(r *written) {
+		for i, x := range indexes {
+			if x.takes(r) {
+				writers[i].add(rows.count, r)
+			}
+		}
+	}
+	err := eachRow(w.Table, src, func(r *written) error {
+		if r.Clustering == nil && r.row == nil {
+			head.position, waiting = r.position, true
+			return nil
+		}
+		if waiting && r.Clustering != nil {
+			add(&head)
+		}
+		waiting = false
+		add(r)
+		rows.add(&r.position)
+		w.relieve(writers)
+		switch {
+		case rows.count == math.MaxUint32:
+			return errors.New("the SSTable has too many rows for an index")
+		case rows.count%stepRows == 0:
+			return w.Step(stepRows)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for i, x := range indexes {
+		d.Indexes[x.signature] = writers[i].finish()
+	}
+	rows.flush()
+	d.Rows, d.Sum = rows.parts, rows.sum
+	return nil
+}
+
+// relieve ends the largest part if all together hold too much.
+func (w *writer) relieve(writers []partWriter) {
+	sum := 0
+	for _, x := range writers {
+		sum += x.held()
+	}
+	if sum > w.Memory {
+		slices.MaxFunc(writers, func(a, b partWriter) int { return a.held() - b.held() }).flush()
+	}
+}

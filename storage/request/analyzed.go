@@ -1,0 +1,82 @@
+package request
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Matcher says how the terms of a text are compared with those of a query. The zero value needs one equal pair.
+type Matcher byte
+
+// The flags of a Matcher.
+const (
+	AnyBefore Matcher = 1 << iota // the text's term may have more before the query's
+	AnyAfter
+	AllTerms // each term of the query must be found
+)
+
+// Analyzed returns the filter that compares the terms of an index's column with those of a text.
+func Analyzed(x *schema.Index, how Matcher, text []byte) Filter {
+	return Filter{Column: x.Column, Op: OpAnalyzed, Key: append([]byte{byte(how)}, x.Name...), Values: x.Analysis.List(text)}
+}
+
+// Matcher returns the index and the Matcher of a filter from Analyzed. The index is nil if it has been dropped.
+func (f *Filter) Matcher(t *schema.Table) (*schema.Index, Matcher) {
+	for _, x := range t.Indexes {
+		if len(f.Key) > 0 && x.Name == string(f.Key[1:]) && x.Column.ID == f.Column.ID {
+			return x, Matcher(f.Key[0])
+		}
+	}
+	return nil, 0
+}
+
+// matchAnalyzed compares the cells of a column.
+func (f *Filter) matchAnalyzed(t *schema.Table, cells ...row.Cell) bool {
+	x, how := f.Matcher(t)
+	if x == nil {
+		return false
+	}
+	missing := slices.Clone(f.Values)
+	for i := range cells {
+		text := cells[i].Value
+		if x.Target == schema.TargetKeys || x.Target == schema.TargetValues && x.Column.Type.Kind == types.Set {
+			text = cells[i].Path
+		}
+		for term := range x.Analysis.Terms(text) {
+			missing = slices.DeleteFunc(missing, func(wanted []byte) bool { return how.matches(term, wanted) })
+			if len(missing) < len(f.Values) && (how&AllTerms == 0 || len(missing) == 0) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (m Matcher) matches(term, wanted []byte) bool {
+	switch m &^ AllTerms {
+	case AnyBefore | AnyAfter:
+		return bytes.Contains(term, wanted)
+	case AnyBefore:
+		return bytes.HasSuffix(term, wanted)
+	case AnyAfter:
+		return bytes.HasPrefix(term, wanted)
+	}
+	return bytes.Equal(term, wanted)
+}
+
+// SplitLike returns the text of a LIKE pattern, and what may come around it.
+func SplitLike(pattern []byte) (text []byte, how Matcher) {
+	text, after := bytes.CutSuffix(pattern, []byte("%"))
+	text, before := bytes.CutPrefix(text, []byte("%"))
+	if before {
+		how |= AnyBefore
+	}
+	if after {
+		how |= AnyAfter
+	}
+	return text, how
+}

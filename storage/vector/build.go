@@ -1,0 +1,129 @@
+package vector
+
+import (
+	"cmp"
+	"hash/maphash"
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+	"unsafe"
+)
+
+const (
+	// buildWidth is the beam with which the neighbors of a new vector are searched.
+	buildWidth = 100
+	// buildStep is the number of vectors between two reports of progress.
+	buildStep = 256
+)
+
+// GraphBytes returns the memory that Build needs for each vector.
+func (s *Set) GraphBytes() int { return s.CodeSize() + 4*Degree*16/15 + 32 }
+
+// Build returns the graph of a set that is not empty, or nil if none would serve it. The same set gives the same graph.
+// step is told how many more vectors are done, and ends the build with its error.
+func Build(s *Set, step func(vectors int) error) (*Graph, error) {
+	n := s.Len()
+	g := &Graph{Set: s, Twins: make([]uint32, n)}
+	if g.Quantizer, g.Codes = quantize(s); g.Codes == nil && s.Metric == DotProduct {
+		return nil, step(n) // without the lift it is no distance
+	}
+	b := builder{walker: g.walker()}
+	g.Links = slices.Repeat([]uint32{none}, b.starts[len(b.starts)-1]*Degree)
+	order := b.chainTwins()[1:]
+	// Neighbors in the set may be neighbors in space, which would make poor links. The upper levels come first.
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	slices.SortStableFunc(order, func(x, y uint32) int { return b.levelOf(y) - b.levelOf(x) })
+	for some := range slices.Chunk(order, buildStep) {
+		for _, at := range some {
+			b.insert(at)
+		}
+		if err := step(len(some)); err != nil {
+			return nil, err
+		}
+	}
+	b.release()
+	return g, step(n - len(order))
+}
+
+type builder struct {
+	*walker
+	chosen, others, kept []near
+}
+
+func (b *builder) levelOf(at uint32) int {
+	return min(bits.TrailingZeros32(at)/levelBits, len(b.starts)-2)
+}
+
+// chainTwins fills Twins and returns the first vector of each chain. Linked, equal vectors would crowd out all other neighbors.
+func (b *builder) chainTwins() (firsts []uint32) {
+	bytesOf := func(at uint32) string {
+		p := b.pointOf(at)
+		if p.code != nil {
+			return unsafe.String((*byte)(unsafe.Pointer(&p.code[0])), len(p.code))
+		}
+		return unsafe.String((*byte)(unsafe.Pointer(&p.floats[0])), 4*len(p.floats))
+	}
+	seed, last := maphash.MakeSeed(), make(map[uint64]uint32, len(b.Twins))
+	for at := range uint32(len(b.Twins)) {
+		h := maphash.String(seed, bytesOf(at))
+		if twin, ok := last[h]; ok && bytesOf(twin) == bytesOf(at) {
+			b.Twins[twin] = at
+		} else {
+			firsts = append(firsts, at)
+		}
+		last[h] = at
+	}
+	return firsts
+}
+
+func (b *builder) insert(at uint32) {
+	p, top := b.pointOf(at), b.levelOf(at)
+	b.enter(&p, top)
+	for level := top; level >= 0; level-- {
+		b.walk(&p, level, buildWidth)
+		b.chosen = b.choose(b.chosen[:0], b.beam, Degree*3/4)
+		setLinks(b.links(level, at), b.chosen)
+		for _, x := range b.chosen {
+			b.link(level, x.at, near{at: at, distance: x.distance})
+		}
+	}
+}
+
+// choose appends at most limit of the sorted candidates. It skips those that are nearer to a chosen one than to the
+// origin, so that the links lead in all directions.
+func (b *builder) choose(dst, candidates []near, limit int) []near {
+	for _, c := range candidates {
+		p := b.pointOf(c.at)
+		if !slices.ContainsFunc(dst, func(x near) bool { return b.distance(&p, x.at) < c.distance }) {
+			if dst = append(dst, c); len(dst) == limit {
+				break
+			}
+		}
+	}
+	return dst
+}
+
+// link adds a neighbor to a vector. A full list is chosen anew, with room for the next ones.
+func (b *builder) link(level int, from uint32, to near) {
+	list := b.links(level, from)
+	if i := slices.Index(list, none); i >= 0 {
+		list[i] = to.at
+		return
+	}
+	p := b.pointOf(from)
+	b.others = append(b.others[:0], to)
+	for _, at := range list {
+		b.others = append(b.others, near{at: at, distance: b.distance(&p, at)})
+	}
+	slices.SortFunc(b.others, func(x, y near) int { return cmp.Compare(x.distance, y.distance) })
+	b.kept = b.choose(b.kept[:0], b.others, Degree-2)
+	setLinks(list, b.kept)
+}
+
+func setLinks(list []uint32, to []near) {
+	for i := range list {
+		if list[i] = none; i < len(to) {
+			list[i] = to[i].at
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package vector
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+func setOf(m Metric, dim, n int, draw func(v []float32)) *Set {
+	s, all := &Set{Metric: m, Dim: dim}, make([]float32, n*dim)
+	for v := range slices.Chunk(all, dim) {
+		draw(v)
+	}
+	s.Chunks = slices.Collect(slices.Chunk(all, s.PerChunk()*dim))
+	return s
+}
+
+// TestRecall searches sets of the shapes that trouble graphs and codes, and compares with all scores.
+func TestRecall(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	noise := func(v []float32, size float64) {
+		for i := range v {
+			v[i] += float32(size * random.NormFloat64())
+		}
+	}
+	around := func(centers int, spread float64) func([]float32) {
+		return func(v []float32) {
+			center := rand.New(rand.NewPCG(random.Uint64N(uint64(centers)), 0))
+			for i := range v {
+				v[i] = float32(center.NormFloat64())
+			}
+			noise(v, spread)
+		}
+	}
+	for _, c := range []struct {
+		name   string
+		metric Metric
+		dim    int
+		coded  bool
+		draw   func([]float32)
+	}{
+		{"clusters", Cosine, 48, true, around(40, 0.5)},
+		{"a plane", Euclidean, 2, true, around(1, 1)},
+		{"tight clusters", Euclidean, 8, false, around(20, 0.001)},
+		{"copies", Cosine, 24, true, around(150, 0)},
+		{"far from the origin", Euclidean, 16, true, func(v []float32) { noise(v, 1); v[0] += 1000 }},
+		{"outliers", Euclidean, 16, true, func(v []float32) { noise(v, 1+1000*float64(random.IntN(20000)/19999)) }},
+		{"many lengths", DotProduct, 16, true, func(v []float32) { noise(v, 1+random.Float64()) }},
+	} {
+		s := setOf(c.metric, c.dim, 3000, c.draw)
+		done := 0
+		g, err := Build(s, func(n int) error { done += n; return nil })
+		if err != nil || done != s.Len() || (g.Codes != nil) != c.coded {
+			t.Fatalf("%s: %d done, codes: %v, %v", c.name, done, g.Codes != nil, err)
+		}
+		const queries, limit = 50, 10
+		found := map[string]int{}
+		for range queries {
+			q := make([]float32, c.dim)
+			c.draw(q)
+			exact, walked, sifted := Top{Limit: limit}, Top{Limit: limit}, Top{Limit: limit}
+			g.Search(q, 100, 0, none, &walked)
+			g.Sift(q, func(yield func(uint32) bool) {
+				for at := range uint32(s.Len()) {
+					exact.Offer(at, c.metric.Score(q, s.At(at)))
+					yield(at)
+				}
+			}, &sifted)
+			for how, top := range map[string]*Top{"Search": &walked, "Sift": &sifted} {
+				found[how] += len(slices.DeleteFunc(top.Hits(), func(h Hit) bool { return h.Score < exact.Hits()[limit-1].Score }))
+			}
+		}
+		for how, n := range found {
+			if n < queries*limit*95/100 {
+				t.Errorf("%s: %s finds %d of %d", c.name, how, n, queries*limit)
+			}
+		}
+	}
+}

@@ -1,0 +1,55 @@
+// Package vector finds the nearest vectors: kernels that compare two, a Set that is searched exactly, and a Graph over
+// quantized vectors for large sets. It knows nothing of rows or files.
+package vector
+
+// kernels compare the first n elements of two vectors. n is a positive multiple of lanes, and for codes of codeLanes.
+type kernels struct {
+	name     string
+	lanes    int
+	dot      func(a, b *float32, n int) float32
+	distance func(a, b *float32, n int) float32
+	cosine   func(a, b *float32, n int) (dot, aa, bb float32)
+	codes    func(a, b *int8, n int) uint32
+}
+
+const codeLanes = 32
+
+// best is the first of the kernels that this processor can run.
+var best = append(available(), plain)[0]
+
+// Kernel names the instructions that are used.
+func Kernel() string { return best.name }
+
+// Dot returns the dot product. As in the following, b is at least as long as a.
+func (k *kernels) Dot(a, b []float32) (sum float32) {
+	b = b[:len(a)]
+	n := len(a) &^ (k.lanes - 1)
+	if n > 0 {
+		sum = k.dot(&a[0], &b[0], n)
+	}
+	return sum + plainDot(a[n:], b[n:])
+}
+
+// Distance returns the square of the Euclidean distance.
+func (k *kernels) Distance(a, b []float32) (sum float32) {
+	b = b[:len(a)]
+	n := len(a) &^ (k.lanes - 1)
+	if n > 0 {
+		sum = k.distance(&a[0], &b[0], n)
+	}
+	return sum + plainDistance(a[n:], b[n:])
+}
+
+// Cosine returns the dot product and the squares of both lengths.
+func (k *kernels) Cosine(a, b []float32) (dot, aa, bb float32) {
+	b = b[:len(a)]
+	n := len(a) &^ (k.lanes - 1)
+	if n > 0 {
+		dot, aa, bb = k.cosine(&a[0], &b[0], n)
+	}
+	x, y, z := plainCosine(a[n:], b[n:])
+	return dot + x, aa + y, bb + z
+}
+
+// Codes is Distance for quantized vectors, whose length is a positive multiple of codeLanes.
+func (k *kernels) Codes(a, b []int8) uint32 { return k.codes(&a[0], &b[:len(a)][0], len(a)) }

@@ -1,0 +1,131 @@
+#include "textflag.h"
+
+// The kernels of both widths are the same macros on other registers. SI and DI point into the vectors, and CX counts the
+// elements that are left. Four sums hide the latency of an addition.
+
+#define ARGUMENTS \
+	MOVQ a+0(FP), SI; MOVQ b+8(FP), DI; MOVQ n+16(FP), CX; \
+	VXORPS X0, X0, X0; VXORPS X1, X1, X1; VXORPS X2, X2, X2; VXORPS X3, X3, X3
+
+#define ADVANCE(floats) ADDQ $(4*floats), SI; ADDQ $(4*floats), DI; SUBQ $floats, CX
+
+#define PRODUCT(at, sum, x) VMOVUPS at(SI), x; VFMADD231PS at(DI), x, sum
+
+#define SQUARE(at, sum, x) VMOVUPS at(SI), x; VSUBPS at(DI), x, x; VFMADD231PS x, x, sum
+
+// SUM leaves the lanes of the result in r0.
+#define SUM(STEP, lanes, r0, r1, r2, r3, x) \
+four: \
+	CMPQ CX, $(4*lanes); JLT one; \
+	STEP(0, r0, x); STEP((4*lanes), r1, x); STEP((8*lanes), r2, x); STEP((12*lanes), r3, x); \
+	ADVANCE((4*lanes)); JMP four; \
+one: \
+	TESTQ CX, CX; JEQ done; \
+	STEP(0, r0, x); ADVANCE(lanes); JMP one; \
+done: \
+	VADDPS r1, r0, r0; VADDPS r3, r2, r2; VADDPS r2, r0, r0
+
+#define COSINE(lanes, ab, aa, bb, x, y) \
+next: \
+	VMOVUPS (SI), x; VMOVUPS (DI), y; \
+	VFMADD231PS x, y, ab; VFMADD231PS x, x, aa; VFMADD231PS y, y, bb; \
+	ADVANCE(lanes); JNE next
+
+// FOLD16 adds the upper half of a register to its lower half. FOLD8 adds all lanes into the first.
+#define FOLD16(z, y) VEXTRACTF64X4 $1, z, Y4; VADDPS Y4, y, y
+
+#define FOLD8(y, x) VEXTRACTF128 $1, y, X4; VADDPS X4, x, x; VHADDPS x, x, x; VHADDPS x, x, x
+
+TEXT ·dotAVX2(SB), NOSPLIT, $0-28
+	ARGUMENTS
+	SUM(PRODUCT, 8, Y0, Y1, Y2, Y3, Y4)
+	FOLD8(Y0, X0)
+	VZEROUPPER
+	MOVSS X0, ret+24(FP)
+	RET
+
+TEXT ·distanceAVX2(SB), NOSPLIT, $0-28
+	ARGUMENTS
+	SUM(SQUARE, 8, Y0, Y1, Y2, Y3, Y4)
+	FOLD8(Y0, X0)
+	VZEROUPPER
+	MOVSS X0, ret+24(FP)
+	RET
+
+TEXT ·cosineAVX2(SB), NOSPLIT, $0-36
+	ARGUMENTS
+	COSINE(8, Y0, Y1, Y2, Y4, Y5)
+	FOLD8(Y0, X0)
+	FOLD8(Y1, X1)
+	FOLD8(Y2, X2)
+	VZEROUPPER
+	MOVSS X0, dot+24(FP)
+	MOVSS X1, aa+28(FP)
+	MOVSS X2, bb+32(FP)
+	RET
+
+TEXT ·dotAVX512(SB), NOSPLIT, $0-28
+	ARGUMENTS
+	SUM(PRODUCT, 16, Z0, Z1, Z2, Z3, Z4)
+	FOLD16(Z0, Y0)
+	FOLD8(Y0, X0)
+	VZEROUPPER
+	MOVSS X0, ret+24(FP)
+	RET
+
+TEXT ·distanceAVX512(SB), NOSPLIT, $0-28
+	ARGUMENTS
+	SUM(SQUARE, 16, Z0, Z1, Z2, Z3, Z4)
+	FOLD16(Z0, Y0)
+	FOLD8(Y0, X0)
+	VZEROUPPER
+	MOVSS X0, ret+24(FP)
+	RET
+
+TEXT ·cosineAVX512(SB), NOSPLIT, $0-36
+	ARGUMENTS
+	COSINE(16, Z0, Z1, Z2, Z4, Z5)
+	FOLD16(Z0, Y0)
+	FOLD16(Z1, Y1)
+	FOLD16(Z2, Y2)
+	FOLD8(Y0, X0)
+	FOLD8(Y1, X1)
+	FOLD8(Y2, X2)
+	VZEROUPPER
+	MOVSS X0, dot+24(FP)
+	MOVSS X1, aa+28(FP)
+	MOVSS X2, bb+32(FP)
+	RET
+
+// The distance of two codes is below 256, so it is the greater less the smaller one as an unsigned byte.
+TEXT ·codesAVX2(SB), NOSPLIT, $0-28
+	ARGUMENTS
+
+next:
+	VMOVDQU    (SI), Y4
+	VMOVDQU    (DI), Y5
+	VPMAXSB    Y4, Y5, Y6
+	VPMINSB    Y4, Y5, Y4
+	VPSUBB     Y4, Y6, Y6
+	VPUNPCKLBW Y3, Y6, Y4
+	VPUNPCKHBW Y3, Y6, Y5
+	VPMADDWD   Y4, Y4, Y4
+	VPMADDWD   Y5, Y5, Y5
+	VPADDD     Y4, Y0, Y0
+	VPADDD     Y5, Y1, Y1
+	ADDQ       $32, SI
+	ADDQ       $32, DI
+	SUBQ       $32, CX
+	JNE        next
+
+	VPADDD       Y1, Y0, Y0
+	VEXTRACTI128 $1, Y0, X1
+	VPADDD       X1, X0, X0
+	VPSHUFD      $0x4e, X0, X1
+	VPADDD       X1, X0, X0
+	VPSHUFD      $0xb1, X0, X1
+	VPADDD       X1, X0, X0
+	VMOVD        X0, AX
+	VZEROUPPER
+	MOVL         AX, ret+24(FP)
+	RET

@@ -1,0 +1,18 @@
+package vector
+
+// available returns the kernels that this processor can run. Each of this architecture has NEON.
+func available() []*kernels {
+	return []*kernels{{"NEON", 4, dotNEON, distanceNEON, cosineNEON, codesNEON}}
+}
+
+//go:noescape
+func dotNEON(a, b *float32, n int) float32
+
+//go:noescape
+func distanceNEON(a, b *float32, n int) float32
+
+//go:noescape
+func cosineNEON(a, b *float32, n int) (dot, aa, bb float32)
+
+//go:noescape
+func codesNEON(a, b *int8, n int) uint32

@@ -1,0 +1,46 @@
+package vector
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+)
+
+// TestKernels compares each kernel that the processor has with the plain one, at every length and at odd addresses.
+// Small whole numbers add up without rounding, so there the results must be equal.
+func TestKernels(t *testing.T) {
+	for _, k := range available() {
+		t.Run(k.name, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(1, 2))
+			for n := range 2049 {
+				for _, whole := range []bool{true, false} {
+					a, b := make([]float32, n+1)[1:], make([]float32, n+3)[3:]
+					for i := range a {
+						if a[i], b[i] = 2*random.Float32()-1, 2*random.Float32()-1; whole {
+							a[i], b[i] = float32(random.IntN(41)-20), float32(random.IntN(41)-20)
+						}
+					}
+					results := func(k *kernels) [5]float32 {
+						dot, aa, bb := k.Cosine(a, b)
+						return [...]float32{k.Dot(a, b), k.Distance(a, b), dot, aa, bb}
+					}
+					got, want := results(k), results(plain)
+					for i := range got {
+						if d := math.Abs(float64(got[i] - want[i])); d > 0 && whole || !(d <= 2e-6*float64(n)) {
+							t.Fatalf("length %d: %v, want %v", n, got, want)
+						}
+					}
+				}
+				if n > 0 && n%codeLanes == 0 {
+					a, b := make([]int8, n+1)[1:], make([]int8, n)
+					for i := range a {
+						a[i], b[i] = int8(random.Uint32()), int8(random.Uint32())
+					}
+					if got, want := k.Codes(a, b), plain.Codes(a, b); got != want {
+						t.Fatalf("codes of length %d: %d, want %d", n, got, want)
+					}
+				}
+			}
+		})
+	}
+}

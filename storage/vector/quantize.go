@@ -1,0 +1,131 @@
+package vector
+
+import (
+	"math"
+	"slices"
+)
+
+// Quantizer turns a vector into one byte for each element. Whatever the metric, the nearer vector has the lower
+// Euclidean distance between the codes. Its fields are stored with the codes.
+type Quantizer struct {
+	// Center is subtracted from a vector, which is then multiplied by Scale. Its length is that of a code.
+	Center []float32
+	Scale  float32
+	// Longest is the greatest length of a vector, for DotProduct.
+	Longest float32
+}
+
+const (
+	maxCode = 127
+	// maxCoded is the most elements whose distance fits into 32 bits.
+	maxCoded = 1 << 16
+	// trainingSize is the most numbers from which a Quantizer is derived.
+	trainingSize = 1 << 18
+)
+
+// CodeSize returns the bytes of a code.
+func (s *Set) CodeSize() int {
+	n := (s.Dim + codeLanes - 1) &^ (codeLanes - 1)
+	if s.Metric == DotProduct {
+		n += codeLanes
+	}
+	return n
+}
+
+// lift writes v into the space where only distance counts. For Cosine all vectors get the same length. For DotProduct
+// further elements make up for what a vector lacks of the greatest length, and a query is stretched to it.
+func (z *Quantizer) lift(dst, v []float32, m Metric, query bool) {
+	clear(dst[copy(dst, v):])
+	length, factor := float32(math.Sqrt(float64(best.Dot(v, v)))), float32(1)
+	switch {
+	case m == Cosine:
+		factor = 1 / length
+	case m == DotProduct && query:
+		factor = z.Longest / length
+	case m == DotProduct:
+		rest := float32(math.Sqrt(float64(max(z.Longest*z.Longest-length*length, 0) / codeLanes)))
+		for i := len(dst) - codeLanes; i < len(dst); i++ {
+			dst[i] = rest
+		}
+	}
+	for i, x := range dst {
+		if dst[i] = x * factor; !isFinite(dst[i]) {
+			dst[i] = 0
+		}
+	}
+}
+
+func isFinite(x float32) bool { return math.Abs(float64(x)) <= math.MaxFloat32 }
+
+// encode writes the code of a lifted vector. It reports whether the code is close to it, which is not so for an outlier.
+func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
+	var lost, kept float32
+	for i, x := range lifted {
+		x = (x - z.Center[i]) * z.Scale
+		c := max(-maxCode, min(x, maxCode))
+		dst[i] = int8(int32(c+maxCode+0.5) - maxCode)
+		lost, kept = lost+(x-c)*(x-c), kept+c*c
+	}
+	return lost <= kept/50
+}
+
+// train derives a Quantizer from a sample of a set. The few largest elements are cut off rather than make all codes coarse.
+func train(s *Set) *Quantizer {
+	n, size := s.Len(), s.CodeSize()
+	z := &Quantizer{Center: make([]float32, size), Scale: 1}
+	for i := 0; i < n && s.Metric == DotProduct; i++ {
+		v := s.At(uint32(i))
+		if length := float32(math.Sqrt(float64(best.Dot(v, v)))); isFinite(length) {
+			z.Longest = max(z.Longest, length)
+		}
+	}
+	count := min(n, max(trainingSize/size, 16))
+	sample := make([]float32, count*size)
+	for i := range count {
+		v := sample[i*size:][:size]
+		z.lift(v, s.At(uint32(int64(i)*int64(n)/int64(count))), s.Metric, false)
+		for j, x := range v {
+			z.Center[j] += x / float32(count)
+		}
+	}
+	for i, x := range sample {
+		sample[i] = float32(math.Abs(float64(x - z.Center[i%size])))
+	}
+	slices.Sort(sample)
+	if edge := sample[len(sample)-1-count*s.Dim/10000]; isFinite(maxCode / edge) {
+		z.Scale = maxCode / edge
+	}
+	return z
+}
+
+// quantize returns the codes of a set, or nil if they cannot tell neighbors apart, as with few dimensions or tight clusters.
+func quantize(s *Set) (*Quantizer, []int8) {
+	n, size := s.Len(), s.CodeSize()
+	if size > maxCoded {
+		return nil, nil
+	}
+	z, codes, lifted := train(s), make([]int8, n*size), make([]float32, size)
+	for i := range n {
+		z.lift(lifted, s.At(uint32(i)), s.Metric, false)
+		z.encode(codes[i*size:][:size], lifted)
+	}
+	// Rounding moves each element by a square of 1/12 on average. The tenth neighbor should be far beyond that.
+	const probes, margin = 16, 4
+	coarse := 0
+	for p := range probes {
+		at := int(int64(p) * int64(n) / probes)
+		near, v := Top{Limit: 10}, s.At(uint32(at))
+		for i := range n {
+			if d := best.Codes(codes[at*size:][:size], codes[i*size:]); d > 0 || !slices.Equal(v, s.At(uint32(i))) {
+				near.Offer(uint32(i), -float32(d))
+			}
+		}
+		if hits := near.Hits(); len(hits) > 0 && -hits[len(hits)-1].Score < float32(margin*s.Dim) {
+			coarse++
+		}
+	}
+	if coarse > probes/8 {
+		return nil, nil
+	}
+	return z, codes
+}

@@ -1,0 +1,10 @@
+//go:build !unix
+
+package vfs
+
+import "errors"
+
+// canMap is false, because Windows cannot delete or replace a file that is mapped.
+const canMap = false
+
+func mapFile(osFile, int) ([]byte, func(), error) { return nil, nil, errors.ErrUnsupported }
