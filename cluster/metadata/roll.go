@@ -327,7 +327,7 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 }
 
 // follow forgets what was found when the log has news against it. The log may be newer; if it is not, the next call
-// finds the node again.
+// finds the node again. What the log says of this node or of its address is never newer.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {
 		for id, p := range r.found {
@@ -343,6 +343,9 @@ func (r *roll) follow(old, next *State) {
 	}
 	forget(func(id schema.UUID, _ place) bool { return old.Node(id) != nil && next.Node(id) == nil })
 	for _, n := range next.Topology.Nodes() {
+		if n.ID == r.m.disk.host || n.Internode == r.m.place().Internode {
+			continue
+		}
 		if was := old.Node(n.ID); !Displaced(n) && (was == nil || placeOf(was) != placeOf(n)) {
 			forget(func(id schema.UUID, p place) bool {
 				return id == n.ID && p != placeOf(n) || id != n.ID && p.Internode == n.Internode

@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/simulator"
+	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // formed returns a cluster of n nodes in which all voters are chosen.
@@ -179,4 +181,25 @@ func TestVouchForPresent(t *testing.T) {
 	r.await("the log has the address", 20*time.Second, func() bool {
 		return r.nodes[0].machine.State().Node(r.nodes[2].machine.HostID()).Internode == addr(9)
 	})
+}
+
+// TestOldNewsAfterSwap applies the entries of an earlier change of addresses after two nodes have swapped theirs. The other
+// node may be dead by then, so where it last answered must not be forgotten.
+func TestOldNewsAfterSwap(t *testing.T) {
+	self, other := schema.UUID{1}, schema.UUID{2}
+	at := func(last byte) netip.AddrPort {
+		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, last}), 7000)
+	}
+	logged := func(own, others byte) *State {
+		s := &State{}
+		s.arrange([]*ring.Node{{ID: self, Internode: at(own)}, {ID: other, Internode: at(others)}})
+		return s
+	}
+	m := &Machine{disk: &disk{host: self}}
+	m.opts.Self.Node.Internode = at(4)
+	r := newRoll(m)
+	r.found[other] = place{Internode: at(3)}
+	if r.follow(logged(1, 2), logged(3, 4)); r.found[other].Internode != at(3) {
+		t.Errorf("the other node is at %v", r.found[other].Internode)
+	}
 }

@@ -14,19 +14,29 @@ func (w *week) check() {
 		w.mustShow(through, level, h.name, h)
 	}
 	w.mustShow(through, level, "viewed WHERE tag = 1", t.viewed)
+	w.mustShow(through, level, "plain WHERE v > 0", t.plain)
 	w.willShow(through, level, "by_value", t.viewed, t.viewed.acknowledged)
 	for _, n := range w.running() {
-		if everywhere := func() mark { return t.plain.everywhere }; w.wounded {
-			w.willShow(n, cql.One, "plain", t.plain, everywhere)
-		} else {
-			w.mustRead(func() (*fault, error) { return scan(w.session, n.address, cql.One, "plain", t.plain, everywhere()) })
-		}
+		w.checkReplicas(n, "plain")
+	}
+	if len(t.plain.keys()) < 900 { // a search gives at most 1,000 rows, and the load goes on
+		w.checkReplicas(through, "plain ORDER BY e ANN OF [1, 1] LIMIT 1000")
 	}
 	if keys := t.locks.keys(); len(keys) > 0 {
 		w.checkLocks([]int{pick(w.rand, keys)})
 	}
 	w.checkWrites()
 	w.watch()
+}
+
+// checkReplicas reads the table plain at ONE, which must show what all replicas have.
+func (w *week) checkReplicas(n *node, from string) {
+	h := w.tables.plain
+	if everywhere := func() mark { return h.everywhere }; w.wounded {
+		w.willShow(n, cql.One, from, h, everywhere)
+	} else {
+		w.mustRead(func() (*fault, error) { return scan(w.session, n.address, cql.One, from, h, everywhere()) })
+	}
 }
 
 // mustRead ends the week unless the first answer to a read is right.

@@ -155,7 +155,7 @@ func (l *load) writePlain(address string) (*fault, error) {
 		return l.change(address, h, absent, []int{k}, "DELETE FROM week.plain %s WHERE p = %d AND k = %d", now(), k/rowsPerPartition, k)
 	}
 	k, v := l.key(h), l.nextValue()
-	return l.change(address, h, v, []int{k}, "INSERT INTO week.plain (p, k, v) VALUES (%d, %d, %d) %s", k/rowsPerPartition, k, v, now())
+	return l.change(address, h, v, []int{k}, "INSERT INTO week.plain (p, k, v, e) VALUES (%d, %d, %d, [%[3]d, 1]) %s", k/rowsPerPartition, k, v, now())
 }
 
 // deletePartition deletes a partition, or the rows from some key on.
@@ -177,8 +177,10 @@ func (l *load) writeBatch(address string) (*fault, error) {
 	h := l.tables.plain
 	a, v := l.key(h), l.nextValue()
 	b := a + rowsPerPartition
-	const insert = "INSERT INTO week.plain (p, k, v) VALUES (%d, %d, %d); "
-	return l.change(address, h, v, []int{a, b}, "BEGIN BATCH %s "+insert+insert+"APPLY BATCH", now(), a/rowsPerPartition, a, v, b/rowsPerPartition, b, v)
+	insert := func(k int) string {
+		return fmt.Sprintf("INSERT INTO week.plain (p, k, v, e) VALUES (%d, %d, %d, [%[3]d, 1]);", k/rowsPerPartition, k, v)
+	}
+	return l.change(address, h, v, []int{a, b}, "BEGIN BATCH %s %s %s APPLY BATCH", now(), insert(a), insert(b))
 }
 
 func (l *load) writeViewed(address string) (*fault, error) {

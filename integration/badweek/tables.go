@@ -13,8 +13,8 @@ const rowsPerPartition = 4
 
 // tables is the model of the keyspace.
 type tables struct {
-	// plain gets writes, deletions of rows and partitions, and batches; viewed has a view and an index; locks gets
-	// conditional writes.
+	// plain gets writes, deletions of rows and partitions, and batches, and has storage-attached indexes; viewed has a view
+	// and a classic index; locks gets conditional writes.
 	plain, viewed, locks, counters *history
 	// grace is gc_grace_seconds of plain and locks. Views need a long one, or their pending updates expire.
 	grace int
@@ -33,7 +33,10 @@ func (t *tables) create(h *history) []string {
 	table := "CREATE TABLE IF NOT EXISTS week." + h.name
 	switch h {
 	case t.plain:
-		return []string{fmt.Sprintf("%s (p int, k int, v int, PRIMARY KEY (p, k)) WITH gc_grace_seconds = %d AND read_repair = '%s'", table, t.grace, t.readRepair)}
+		return []string{
+			fmt.Sprintf("%s (p int, k int, v int, e vector<float, 2>, PRIMARY KEY (p, k)) WITH gc_grace_seconds = %d AND read_repair = '%s'", table, t.grace, t.readRepair),
+			"CREATE INDEX IF NOT EXISTS ranged ON week.plain (v) USING 'sai'", "CREATE INDEX IF NOT EXISTS near ON week.plain (e) USING 'sai'",
+		}
 	case t.locks:
 		return []string{fmt.Sprintf("%s (k int PRIMARY KEY, v int) WITH gc_grace_seconds = %d", table, t.grace)}
 	case t.counters:
