@@ -10,7 +10,7 @@ BIN       := bin/helenus
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-grow bench-storage restart wide model powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-grow bench-index bench-storage restart wide model powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -47,6 +47,9 @@ bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, a
 bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and the speed of a stream
 	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)
 	$(GO) test ./cluster/stream -run '^$$' -bench Pull -benchtime 3x
+
+bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
+	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)

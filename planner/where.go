@@ -344,9 +344,8 @@ type filterTerm struct {
 	component  int    // component of a tuple given as a single value; -1 for none
 	strict     bool   // a null in a list is an error
 	refusal    string // error if a filter is not possible
-	// analyzed is set if texts are compared by the terms of an index, and how says in which way.
+	// analyzed is set if texts are compared by the terms of an index.
 	analyzed *schema.Index
-	how      request.Matcher
 	// like has the indexes among which a pattern chooses.
 	like []*schema.Index
 }

@@ -19,7 +19,7 @@ func (s *scope) textRestriction(rel *ast.Relation, c *schema.Column) (*restricti
 	if rel.Op == ast.Like {
 		f.like = likeIndexes(s.table, c)
 	} else if x := s.table.AttachedOn(c, schema.TargetSimple); x != nil && x.Analysis.Splits() {
-		f.analyzed, f.how = x, request.AllTerms
+		f.analyzed = x
 	}
 	switch {
 	case f.like != nil || f.analyzed != nil:

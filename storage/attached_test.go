@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -160,7 +161,7 @@ func (w *indexedWorld) filter(x *schema.Index) request.Filter {
 	case c.Name == "part":
 		return request.Analyzed(x, request.Matcher(r.IntN(4)), f.Value[r.IntN(len(f.Value)/2+1):])
 	case c.Name == "words":
-		return request.Analyzed(x, request.AllTerms*request.Matcher(r.IntN(2)), f.Value)
+		return request.Analyzed(x, 0, f.Value)
 	case r.IntN(5) == 0:
 		f.Op, f.Values = request.OpIN, [][]byte{f.Value, w.value(c.Type), w.value(c.Type)}
 	case c.Name != "t":
@@ -369,4 +370,79 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestGraphsGiveLiveRows searches a table that is large enough for a graph, while its rows are overwritten, deleted and expire.
+func TestGraphsGiveLiveRows(t *testing.T) {
+	const rows, dim, now = 9000, 96, 1000
+	table := newTable("graph", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
+		col{"tag", schema.Regular, types.TInt, false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, dim), false})
+	table = indexedBy(table, attachedOn(table, "v", schema.TargetSimple), attachedOn(table, "tag", schema.TargetSimple))
+	dir, random := t.TempDir(), rand.New(rand.NewPCG(5, 6))
+	e, _ := mustOpen(t, dir, Options{}, table)
+	draw := func() (v []byte) {
+		for range 6 {
+			v = types.AppendFloat32(v, float32(random.NormFloat64()))
+		}
+		return bytes.Repeat(v, dim/6)
+	}
+	write := func(k int, c row.Cell) {
+		c.Column = table.ByName["v"].ID
+		key := int32Value(k)
+		tag := row.Cell{Column: table.ByName["tag"].ID, Timestamp: 1, Local: row.NoLocal, Value: int32Value(k % 100)}
+		if _, err := e.Apply([]request.Mutation{put(table, key, [][]byte{key}, c), put(table, key, [][]byte{key}, tag)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	settle := func() {
+		if err := errors.Join(e.Flush(t.Context()), e.Indexer().Await(t.Context(), table.ID)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	check := func(when string) {
+		linked := 0
+		for _, f := range e.store(table.ID).state.Load().files() {
+			n, _ := e.indexer.indexesOf(f).Graphs()
+			linked += n
+		}
+		if linked < rows*9/10 {
+			t.Fatalf("%s: %d vectors are in graphs", when, linked)
+		}
+		open := request.KeyBound{Open: true}
+		for _, filter := range [][]request.Filter{nil, {{Column: table.ByName["tag"], Value: int32Value(8)}}, {{Column: table.ByName["tag"], Op: request.OpLT, Value: int32Value(30)}}} {
+			rd := &request.Read{Table: table, Now: now, Range: request.KeyRange{Start: open, End: open}, Filter: filter}
+			all, found := filtered(t, e, rd), 0
+			for range 10 {
+				rd.Nearest = &request.Nearest{Column: table.ByName["v"], Query: draw(), Limit: 10}
+				it, err := e.Read(t.Context(), rd)
+				if err != nil {
+					t.Fatal(err)
+				}
+				got, want := collect(t, it, table, 0), bestOf(all, rd.Nearest, vector.Cosine)
+				if len(got) < 10 || len(got) > 12 {
+					t.Fatalf("%s: %d rows", when, len(got))
+				}
+				found += len(slices.DeleteFunc(got, func(r foundRow) bool {
+					return !slices.ContainsFunc(want, func(w foundRow) bool { return w.text == r.text })
+				}))
+			}
+			if found < 95 {
+				t.Errorf("%s, filter %v: %d of the 100 best rows", when, filter, found)
+			}
+		}
+	}
+	for k := range rows {
+		write(k, row.Cell{Timestamp: 1, Local: row.NoLocal, Value: draw()})
+	}
+	settle()
+	check("at first")
+	for k := 0; k < rows; k += 2 {
+		write(k, []row.Cell{{Timestamp: 2, Local: 1}, {Timestamp: 2, TTL: 5, Local: now - 1, Value: draw()}, {Timestamp: 2, Local: row.NoLocal, Value: draw()}}[min(k%44/2, 2)])
+	}
+	check("with changes in the memtable")
+	settle()
+	e.Close()
+	e, _ = mustOpen(t, dir, Options{}, table)
+	defer e.Close()
+	check("after a restart")
 }

@@ -63,9 +63,11 @@ var floors = map[string]string{
 	"storage/memtable":     "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/index":        "cql/schema cql/token cql/types storage/request storage/row storage/slab",
+	"storage/vector":       "storage/prefetch",
+	"storage/attached":     "cql/schema cql/token cql/types storage/index storage/request storage/row storage/slab storage/vector storage/vfs",
 	"storage/answer":       "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage": "cql cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/sampler " +
-		"storage/answer storage/cache storage/commitlog storage/compaction storage/format storage/index storage/materialized storage/memtable storage/merge storage/request " +
+		"storage/answer storage/attached storage/cache storage/commitlog storage/compaction storage/format storage/index storage/materialized storage/memtable storage/merge storage/request " +
 		"storage/row storage/rowcache storage/sstable storage/vfs",
 	"cluster/ring":        "cql cql/schema cql/token",
 	"cluster/cable":       "",
@@ -84,7 +86,7 @@ var floors = map[string]string{
 	"cluster/upkeep":      "cluster/ring cql/schema cql/token",
 	"cluster/stream":      "cql/schema cql/token storage storage/compaction storage/sstable",
 	"cluster/mover":       "cluster/coordinator cluster/messaging cluster/metadata cluster/refill cluster/ring cluster/stream cql/schema cql/token storage storage/compaction storage/request storage/vfs",
-	"cluster/system":      "cluster/admin cluster/gossip cluster/stream storage/compaction cql cql/schema cql/token cql/types storage/request storage/row",
+	"cluster/system":      "cluster/admin cluster/gossip cluster/stream storage/attached storage/compaction cql cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/metrics":     "cluster/admin cluster/system cql/latency cql/schema storage storage/cdc storage/compaction",
 	"cluster/admin":       "cql cql/audit cql/schema storage/cdc",
 	"cluster/sampling":    "cluster/admin cql/schema storage/request storage/sampler",

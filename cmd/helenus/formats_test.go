@@ -37,6 +37,9 @@ CREATE TABLE f.guarded (k int PRIMARY KEY, v text MASKED WITH mask_inner(1, 1), 
 COMMENT ON COLUMN f.guarded.v IS 'a secret'
 CREATE INDEX ON f.people (town)
 CREATE INDEX ON f.people (born) USING 'sai'
+CREATE CUSTOM INDEX ON f.kinds (t) USING 'org.apache.cassandra.index.sasi.SASIIndex' WITH OPTIONS = {'mode': 'CONTAINS'}
+CREATE INDEX words ON f.kinds (t) USING 'sai' WITH OPTIONS = {'index_analyzer': 'STANDARD'}
+CREATE INDEX ON f.kinds (v) USING 'sai'
 EACH INSERT INTO f.kinds (k, c, t, l, s, m, a, v, gone) VALUES (%[2]d, %[1]d, 'text %[1]d', ['a', 'b'], {%[1]d}, {'k': %[1]d}, {street: 's', zip: 1}, [0.5, 1], 1) USING TIMESTAMP %[1]d
 EACH INSERT INTO f.dense (k, a, v) VALUES (%[2]d, %[1]d, 'short')
 EACH INSERT INTO f.dense (k, a, b, v) VALUES (%[2]d, %[1]d, 0, 'whole')
@@ -68,6 +71,8 @@ var formatReads = []string{
 var laterReads = map[string]format.Version{
 	"SELECT zips(a) FROM f.kinds WHERE k = 1": format.V3, "SELECT * FROM system_schema.functions": format.V3, "SELECT * FROM system_schema.aggregates": format.V3,
 	"SELECT * FROM f.dense": format.V4, "SELECT * FROM f.static": format.V4, "SELECT * FROM system_schema.column_masks": format.V4, "DESCRIBE TABLE f.guarded": format.V4,
+	"SELECT c FROM f.kinds WHERE t LIKE '%xt 1%'": format.V5, "SELECT c FROM f.kinds WHERE t : '12'": format.V5,
+	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5,
 }
 
 func readsOf(v format.Version) []string {

@@ -13,6 +13,7 @@ func allowAllSchema(t *testing.T) {
 	t.Setenv("HELENUS_USER_DEFINED_FUNCTIONS_ENABLED", "true")
 	t.Setenv("HELENUS_DYNAMIC_DATA_MASKING_ENABLED", "true")
 	t.Setenv("HELENUS_CQL_DIALECT", "6.0")
+	t.Setenv("HELENUS_SASI_INDEXES_ENABLED", "true")
 }
 
 // TestSchemaKindsMove takes functions, compact tables, masks, constraints and comments through a compaction, a backup and

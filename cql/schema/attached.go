@@ -107,14 +107,10 @@ var (
 
 // attach validates and completes a storage-attached index. Source: StorageAttachedIndex.validateOptions.
 func attach(t *Table, x *Index, d *IndexDef, e *Env) error {
-	if len(d.Targets) != 1 {
-		var names []string
-		for _, target := range d.Targets {
-			names = append(names, types.QuoteIdent(target.Column))
-		}
-		if len(names) > 1 {
-			return cql.Invalidf("A storage-attached index cannot be created over multiple columns: %s", strings.Join(names, ", "))
-		}
+	switch {
+	case len(d.Targets) > 1:
+		return cql.Invalidf("A storage-attached index cannot be created over multiple columns: %s", d.targetNames())
+	case len(d.Targets) == 0:
 		return cql.Invalidf("Failed to retrieve target column for: ")
 	}
 	if t.AttachedOn(x.Column, x.Target) != nil {
@@ -199,6 +195,8 @@ func checkAttached(x *Index, analysis, vector map[string]string) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(analysis)) {
 		switch v := analysis[name]; {
+		case len(indexed) > 1:
+			return cql.Invalidf("CQL type 'org.apache.cassandra.db.marshal.CompositeType(%s,%s)' cannot be analyzed.", indexed[0].JavaName(), indexed[1].JavaName())
 		case indexed[0].Kind != types.Text && indexed[0].Kind != types.Ascii:
 			return cql.Invalidf("CQL type %s cannot be analyzed.", indexed[0])
 		case !strings.EqualFold(v, "true") && !strings.EqualFold(v, "false"):

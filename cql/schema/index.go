@@ -119,6 +119,14 @@ func (x *Index) target() string {
 	return x.Target.String() + "(" + column + ")"
 }
 
+func (d *IndexDef) targetNames() string {
+	var names []string
+	for _, target := range d.Targets {
+		names = append(names, types.QuoteIdent(target.Column))
+	}
+	return strings.Join(names, ", ")
+}
+
 // checkCustom validates an index that has a class.
 func checkCustom(t *Table, x *Index, d *IndexDef, e *Env) error {
 	class := x.Options["class_name"]

@@ -101,7 +101,7 @@ func sasiOf(x *Index) (*SASI, *Analysis) {
 func checkSASI(x *Index, d *IndexDef) error {
 	switch {
 	case len(d.Targets) != 1:
-		return cql.Configf("Unable to parse targets for index %s", x.Name)
+		return cql.Configf("failed to retrieve target column for: %s", d.targetNames())
 	case x.Column.Type.IsMultiCell():
 		return cql.Configf("complex columns are not yet supported by SASI")
 	case x.Column.Kind == PartitionKey:

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -scans, -sizes, -burst and -cores select the other measurements of docs/performance.md.
+// -scans, -index, -sizes, -burst and -cores select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -40,11 +40,13 @@ var (
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
 	value   = flag.Int("value", 100, "bytes of a value")
 	scans   = flag.Bool("scans", false, "measure reads of many rows")
-	only    = flag.String("only", "", "with -scans: the names of the reads to measure, with commas between")
+	only    = flag.String("only", "", "with -scans or -index: the names of what to measure, with commas between")
 	sizes   = flag.String("sizes", "", "measure tables of so many rows, such as 1e5,1e6,1e7")
 	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes")
 	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")
 	cores   = flag.Bool("cores", false, "measure with 1, 2, 4 and more cores")
+	indexes = flag.Bool("index", false, "measure indexes and vector searches")
+	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
@@ -84,7 +86,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *cores || *sizes != "" || *burst+*grow > 0) {
+	if *report != "" && (*scans || *indexes || *cores || *sizes != "" || *burst+*grow > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -117,6 +119,8 @@ func run(bin string) error {
 		return runSizes(bin, dir)
 	case *burst > 0:
 		return runBurst(bin, dir)
+	case *indexes:
+		return runIndexes(bin, dir)
 	case *cores:
 		return runCores(bin, dir)
 	}

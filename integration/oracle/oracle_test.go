@@ -28,6 +28,9 @@ func TestCompact(t *testing.T) {
 	judgeWith(t, "compact", "drop_compact_storage_enabled: true", "materialized_views_enabled: true")
 }
 
+// TestSASI does the same with the scripts about SASI indexes.
+func TestSASI(t *testing.T) { judgeWith(t, "sasi", "sasi_indexes_enabled: true") }
+
 // TestMasks does the same with the scripts about masked columns.
 func TestMasks(t *testing.T) {
 	judgeWith(t, "masks", append([]string{"dynamic_data_masking_enabled: true", "user_defined_functions_enabled: true"}, accessSettings...)...)

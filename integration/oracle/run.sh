@@ -43,6 +43,7 @@ with oracle/scripts/userfunctions 'user functions' 'user_defined_functions_enabl
 with oracle/scripts/auth 'roles' 'authenticator: PasswordAuthenticator' 'authorizer: CassandraAuthorizer' 'roles_validity: 0ms' \
   'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true'
 with oracle/scripts/compact 'compact tables' 'drop_compact_storage_enabled: true' 'materialized_views_enabled: true'
+with oracle/scripts/sasi 'SASI indexes' 'sasi_indexes_enabled: true'
 with oracle/scripts/masks 'masks' 'authenticator: PasswordAuthenticator' 'authorizer: CassandraAuthorizer' 'roles_validity: 0ms' \
   'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true' 'user_defined_functions_enabled: true' \
   'dynamic_data_masking_enabled: true'

@@ -13,8 +13,6 @@ import (
 )
 
 const (
-	// leastWidth is the narrowest beam for a graph. It is what reaches the recall of docs/indexes.md.
-	leastWidth = 96
 	// maxHits is the most hits of one source. If those are not enough, nearly all are dead and a scan is better.
 	maxHits = 1 << 15
 	// tieRows is how many more rows are read while their scores equal the last one, and tieMargin what counts as equal.
@@ -176,17 +174,20 @@ func (s *Search) rankings(k vectorKind, query []float32) (list []*ranking) {
 func (s *Search) rankMemory(m *vectorMemory, query []float32) *ranking {
 	set, positions, chunks := m.view()
 	entry := func(at uint32) index.Entry { return stored(chunks.At(positions[at])).Entry }
-	whole := s.span.Start.Open && s.span.End.Open && len(s.sieves) == 0
+	var pass func(uint32) bool
+	if !s.span.Start.Open || !s.span.End.Open || len(s.sieves) > 0 {
+		pass = func(at uint32) bool {
+			b := chunks.At(positions[at])
+			if !s.sieves.pass(storedPrint(b)) {
+				return false
+			}
+			p := stored(b)
+			return !s.span.Before(p.Token, p.Key) && !s.span.Behind(p.Token, p.Key)
+		}
+	}
 	return &ranking{entry: entry, best: func(limit int) ([]vector.Hit, bool) {
 		top := vector.Top{Limit: limit}
-		for at, ref := range positions {
-			if !whole {
-				if p := stored(chunks.At(ref)); !s.sieves.pass(p.print) || s.span.Before(p.Token, p.Key) || s.span.Behind(p.Token, p.Key) {
-					continue
-				}
-			}
-			top.Offer(uint32(at), set.Metric.Score(query, set.At(uint32(at))))
-		}
+		set.Scan(query, 0, uint32(len(positions)), pass, &top)
 		return top.Hits(), len(top.Hits()) < limit
 	}}
 }
@@ -195,6 +196,10 @@ func (s *Search) rankMemory(m *vectorMemory, query []float32) *ranking {
 func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []float32) *ranking {
 	rows := rowMap{File: f}
 	entry := func(at uint32) index.Entry { return rows.entry(p.ids[at]) }
+	var pass func(uint32) bool
+	if len(s.sieves) > 0 {
+		pass = func(at uint32) bool { return s.sieves.pass(rows.print(p.ids[at])) }
+	}
 	return &ranking{file: f, entry: entry, best: func(limit int) ([]vector.Hit, bool) {
 		first, end := 0, len(p.ids)
 		if window[0] > p.ids[0] || window[1] <= p.ids[end-1] {
@@ -204,26 +209,17 @@ func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []floa
 		top, left := vector.Top{Limit: limit}, end-first
 		if len(s.sieves) > 0 {
 			left = min(left, int(s.expected()))
-		} else if width := max(leastWidth, 2*limit) * (len(p.ids) / max(left, 1)); p.graph != nil && width*vector.Degree/2 < left && !isFew(left, p.set.Dim) {
-			p.graph.Search(query, width, uint32(first), uint32(end), &top)
+		} else if p.graph != nil && p.graph.WidthFor(limit, left) > 0 && !isFew(left, p.set.Dim) {
+			p.graph.Search(query, p.graph.WidthFor(limit, left), uint32(first), uint32(end), &top)
 			if hits := top.Hits(); len(hits) >= limit/2 {
 				return hits, false
 			}
 			top = vector.Top{Limit: limit}
 		}
-		each := func(yield func(uint32) bool) {
-			for at := first; at < end; at++ {
-				if len(s.sieves) == 0 || s.sieves.pass(rows.print(p.ids[at])) {
-					yield(uint32(at))
-				}
-			}
-		}
 		if p.graph != nil && p.graph.Codes != nil && !isFew(left, p.set.Dim) && limit < left/8 {
-			p.graph.Sift(query, each, &top)
+			p.graph.Sift(query, uint32(first), uint32(end), pass, &top)
 		} else {
-			for at := range each {
-				top.Offer(at, p.set.Metric.Score(query, p.set.At(at)))
-			}
+			p.set.Scan(query, uint32(first), uint32(end), pass, &top)
 		}
 		return top.Hits(), len(top.Hits()) < limit
 	}}

@@ -78,7 +78,7 @@ func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
 		_, how = f.Matcher(r.Table)
 		values = f.Values
 	}
-	if len(values) != 1 && (how&request.AllTerms == 0 || len(values) == 0) {
+	if f.Op == request.OpIN || len(values) == 0 {
 		either := []span{}
 		for _, v := range values {
 			either = append(either, k.spansOfValue(v, how)[0])

@@ -20,6 +20,7 @@ type vectorKind struct{ *Index }
 type graphBlobs struct {
 	Center, Codes, Links, Twins blob
 	Scale, Longest              float32
+	Width                       int
 }
 
 // shape is what a file must know of a part with vectors.
@@ -150,7 +151,9 @@ func (f *File) openVectorPart(p *part) *vectorPart {
 		v.set.Chunks = append(v.set.Chunks, numbers[float32](f, b))
 	}
 	if g := p.Graph; g != nil {
-		v.graph = &vector.Graph{Set: &v.set, Codes: numbers[int8](f, g.Codes), Links: numbers[uint32](f, g.Links), Twins: numbers[uint32](f, g.Twins)}
+		v.graph = &vector.Graph{
+			Set: &v.set, Width: g.Width, Codes: numbers[int8](f, g.Codes), Links: numbers[uint32](f, g.Links), Twins: numbers[uint32](f, g.Twins),
+		}
 		if v.graph.Codes != nil {
 			v.graph.Quantizer = &vector.Quantizer{Center: numbers[float32](f, g.Center), Scale: g.Scale, Longest: g.Longest}
 		}
@@ -218,7 +221,7 @@ func (w *writer) addGraph(p *part, set *vector.Set) (err error) {
 	if p.Flat = g == nil; p.Flat {
 		return nil
 	}
-	p.Graph = &graphBlobs{Codes: w.blob(bytesOf(g.Codes)), Links: w.blob(bytesOf(g.Links)), Twins: w.blob(bytesOf(g.Twins))}
+	p.Graph = &graphBlobs{Width: g.Width, Codes: w.blob(bytesOf(g.Codes)), Links: w.blob(bytesOf(g.Links)), Twins: w.blob(bytesOf(g.Twins))}
 	if z := g.Quantizer; z != nil {
 		p.Graph.Center, p.Graph.Scale, p.Graph.Longest = w.blob(bytesOf(z.Center)), z.Scale, z.Longest
 	}

@@ -9,17 +9,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Matcher says how the terms of a text are compared with those of a query. The zero value needs one equal pair.
+// Matcher says how a term of a text is compared with one of a query. The zero value needs them equal.
 type Matcher byte
 
 // The flags of a Matcher.
 const (
 	AnyBefore Matcher = 1 << iota // the text's term may have more before the query's
 	AnyAfter
-	AllTerms // each term of the query must be found
 )
 
-// Analyzed returns the filter that compares the terms of an index's column with those of a text.
+// Analyzed returns the filter for the rows that have all terms of a text in an index's column.
 func Analyzed(x *schema.Index, how Matcher, text []byte) Filter {
 	return Filter{Column: x.Column, Op: OpAnalyzed, Key: append([]byte{byte(how)}, x.Name...), Values: x.Analysis.List(text)}
 }
@@ -37,7 +36,7 @@ func (f *Filter) Matcher(t *schema.Table) (*schema.Index, Matcher) {
 // matchAnalyzed compares the cells of a column.
 func (f *Filter) matchAnalyzed(t *schema.Table, cells ...row.Cell) bool {
 	x, how := f.Matcher(t)
-	if x == nil {
+	if x == nil || len(f.Values) == 0 {
 		return false
 	}
 	missing := slices.Clone(f.Values)
@@ -48,7 +47,7 @@ func (f *Filter) matchAnalyzed(t *schema.Table, cells ...row.Cell) bool {
 		}
 		for term := range x.Analysis.Terms(text) {
 			missing = slices.DeleteFunc(missing, func(wanted []byte) bool { return how.matches(term, wanted) })
-			if len(missing) < len(f.Values) && (how&AllTerms == 0 || len(missing) == 0) {
+			if len(missing) == 0 {
 				return true
 			}
 		}
@@ -57,7 +56,7 @@ func (f *Filter) matchAnalyzed(t *schema.Table, cells ...row.Cell) bool {
 }
 
 func (m Matcher) matches(term, wanted []byte) bool {
-	switch m &^ AllTerms {
+	switch m {
 	case AnyBefore | AnyAfter:
 		return bytes.Contains(term, wanted)
 	case AnyBefore:

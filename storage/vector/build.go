@@ -41,6 +41,7 @@ func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 			return nil, err
 		}
 	}
+	g.Width = b.calibrate(order)
 	b.release()
 	return g, step(n - len(order))
 }
@@ -74,6 +75,47 @@ func (b *builder) chainTwins() (firsts []uint32) {
 		last[h] = at
 	}
 	return firsts
+}
+
+const (
+	leastWidth = 48
+	// The calibration wants to miss at most calibrationMisses of the ten nearest vectors of all its probes.
+	calibrationProbes, calibrationMisses = 100, 20
+)
+
+// calibrate returns Width. It searches for vectors of the set as if they were not in it.
+func (b *builder) calibrate(linked []uint32) int {
+	probes := linked[max(len(linked)-calibrationProbes, 0):] // the last ones have shaped the graph least
+	tenth := make([]float32, len(probes))
+	for i, at := range probes {
+		p, top := b.pointOf(at), Top{Limit: 11} // with itself
+		for other := range uint32(len(b.Twins)) {
+			top.Offer(other, -b.distance(&p, other))
+		}
+		tenth[i] = -top.Hits()[len(top.Hits())-1].Score
+	}
+	width := leastWidth
+	for ; width < len(b.Twins)/walkCost; width += width / 2 {
+		missed := 0
+		for i, at := range probes {
+			p, found := b.pointOf(at), 0
+			b.enter(&p, 0)
+			b.visit(at)
+			b.walk(&p, 0, width)
+			for _, x := range b.beam {
+				for twin := x.at; x.distance <= tenth[i] && found < 10; {
+					if found, twin = found+1, b.Twins[twin]; twin == 0 {
+						break
+					}
+				}
+			}
+			missed += 10 - found
+		}
+		if missed <= calibrationMisses {
+			break
+		}
+	}
+	return width
 }
 
 func (b *builder) insert(at uint32) {

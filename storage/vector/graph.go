@@ -20,6 +20,9 @@ type Graph struct {
 	Links []uint32
 	// Twins chains the vectors that the graph cannot tell apart. Only the first of them has links. 0 ends a chain.
 	Twins []uint32
+	// Width is the beam with which a search finds nearly all of the ten nearest vectors. It grows with how evenly they
+	// fill their space.
+	Width int
 }
 
 const (
@@ -197,6 +200,18 @@ func (w *walker) admit(x near, width int) int {
 // reranked returns how many of the nearest codes are scored by their vectors, to find the limit best.
 func reranked(limit int) int { return limit + limit/2 + 8 }
 
+// walkCost is the cost of a walk for each place in its beam, in vectors that Sift compares.
+const walkCost = 100
+
+// WidthFor returns the beam for the limit best vectors among a run of count. It is 0 if Sift is faster.
+func (g *Graph) WidthFor(limit, count int) int {
+	width := max(g.Width*(limit+24)/48, g.Width, 2*limit) * (len(g.Twins) / max(count, 1))
+	if width >= count/walkCost {
+		return 0
+	}
+	return width
+}
+
 // Search offers top the best of the vectors from first to before end that a walk with a beam of width finds.
 func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) {
 	w := g.walker()
@@ -224,12 +239,15 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 	w.release()
 }
 
-// Sift offers top the best of the vectors that each yields. It compares their codes first, which touches less memory.
-func (g *Graph) Sift(query []float32, each func(yield func(uint32) bool), top *Top) {
+// Sift offers top the best of the vectors from first to before end that pass; nil passes all. It compares their codes
+// first, which touches less memory.
+func (g *Graph) Sift(query []float32, first, end uint32, pass func(uint32) bool, top *Top) {
 	w := g.walker()
 	p, rough := w.query(query), Top{Limit: 2 * reranked(top.Limit)}
-	for at := range each {
-		rough.Offer(at, -w.distance(&p, at))
+	for at := first; at < end; at++ {
+		if pass == nil || pass(at) {
+			rough.Offer(at, -w.distance(&p, at))
+		}
 	}
 	for _, x := range rough.Hits() {
 		top.Offer(x.At, g.Set.Metric.Score(query, g.Set.At(x.At)))

@@ -60,12 +60,8 @@ func TestRecall(t *testing.T) {
 			c.draw(q)
 			exact, walked, sifted := Top{Limit: limit}, Top{Limit: limit}, Top{Limit: limit}
 			g.Search(q, 100, 0, none, &walked)
-			g.Sift(q, func(yield func(uint32) bool) {
-				for at := range uint32(s.Len()) {
-					exact.Offer(at, c.metric.Score(q, s.At(at)))
-					yield(at)
-				}
-			}, &sifted)
+			g.Sift(q, 0, uint32(s.Len()), nil, &sifted)
+			s.Scan(q, 0, uint32(s.Len()), nil, &exact)
 			for how, top := range map[string]*Top{"Search": &walked, "Sift": &sifted} {
 				found[how] += len(slices.DeleteFunc(top.Hits(), func(h Hit) bool { return h.Score < exact.Hits()[limit-1].Score }))
 			}

@@ -77,6 +77,15 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
+// Scan offers top the vectors from first to before end that pass; nil passes all.
+func (s *Set) Scan(query []float32, first, end uint32, pass func(uint32) bool, top *Top) {
+	for at := first; at < end; at++ {
+		if pass == nil || pass(at) {
+			top.Offer(at, s.Metric.Score(query, s.At(at)))
+		}
+	}
+}
+
 // Hit is a vector, by its place in a Set, and its score.
 type Hit struct {
 	At    uint32
