@@ -10,7 +10,7 @@ BIN       := bin/helenus
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-grow bench-index bench-storage restart wide model powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -62,6 +62,9 @@ wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: h
 
 model: ## the storage engine against a naive model for MODELTIME (10m), under many sets of options
 	HELENUS_MODEL=$(MODELTIME) $(GO) test -tags invariants ./storage -run 'TestModel$$' -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
+
+indexes: ## 100,000 random operations and 5,000 power cuts, after which indexes must give what filtering gives
+	HELENUS_INDEX_STEPS=100000 $(GO) test -tags invariants ./storage -run TestIndexesGive -count=1 -timeout 0
 
 powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened and compared
 	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
@@ -138,6 +141,14 @@ lint: ## go vet, staticcheck, formatting
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
 
+pylint: ## ruff and mypy for the Python of the benchmarks (needs Python 3)
+	test -x .cache/pylint/bin/mypy || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy; }
+	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench
+	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench
+
+neon: ## the vector kernels for arm64 against the plain ones (needs qemu-user)
+	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
+
 golangci: ## the further linters of .golangci.yml; the first run compiles them for minutes
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run
 	cd integration && $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run -c ../.golangci.yml
@@ -151,7 +162,7 @@ docs: build ## write the pages that the program knows itself
 ci: ## what CI runs
 	.ci/run
 
-nightly: planted badweek fuzz simulate model powercuts ## hours of planted bugs, fuzzing and simulation
+nightly: planted badweek fuzz simulate model indexes powercuts ## hours of planted bugs, fuzzing and simulation
 
 clean: ## remove what was built
 	rm -rf bin .cache integration/.cache

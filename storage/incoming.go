@@ -82,6 +82,12 @@ func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) error {
 	if err != nil || len(names) == 0 { // a part is empty if all its cells belong to dropped columns
 		return errors.Join(err, e.removeUnused(st, []Written{w}))
 	}
+	if len(st.state.Load().attached) > 0 { // here, because Commit holds up changes of the schema
+		if f, err := e.openTable(st, w.Descriptor, liveTable{}); err == nil { // else Commit tells
+			e.indexer.prepare(f, false)
+			f.unref()
+		}
+	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.received = append(in.received, w)

@@ -2,6 +2,8 @@
 // quantized vectors for large sets. It knows nothing of rows or files.
 package vector
 
+import "slices"
+
 // kernels compare the first n elements of two vectors. n is a positive multiple of lanes, and for codes of codeLanes.
 type kernels struct {
 	name     string
@@ -14,8 +16,27 @@ type kernels struct {
 
 const codeLanes = 32
 
-// best is the first of the kernels that this processor can run.
-var best = append(available(), plain)[0]
+// best has the fastest kernels that this processor runs right. No one machine can test them all, so each tests its own.
+var best = func() *kernels {
+	list := append(available(), plain)
+	return list[slices.IndexFunc(list, (*kernels).agree)]
+}()
+
+// agree compares the kernels with the plain ones, on numbers that add up without rounding.
+func (k *kernels) agree() bool {
+	const n = 7 * codeLanes
+	a, b, x, y := make([]float32, n), make([]float32, n), make([]int8, n), make([]int8, n)
+	for i := range n {
+		x[i], y[i] = int8(i*37), int8(i*i)
+		a[i], b[i] = float32(x[i]), float32(y[i])
+	}
+	return k.results(a, b) == plain.results(a, b) && k.Codes(x, y) == plain.Codes(x, y)
+}
+
+func (k *kernels) results(a, b []float32) [5]float32 {
+	dot, aa, bb := k.Cosine(a, b)
+	return [...]float32{k.Dot(a, b), k.Distance(a, b), dot, aa, bb}
+}
 
 // Kernel names the instructions that are used.
 func Kernel() string { return best.name }

@@ -20,11 +20,7 @@ func TestKernels(t *testing.T) {
 							a[i], b[i] = float32(random.IntN(41)-20), float32(random.IntN(41)-20)
 						}
 					}
-					results := func(k *kernels) [5]float32 {
-						dot, aa, bb := k.Cosine(a, b)
-						return [...]float32{k.Dot(a, b), k.Distance(a, b), dot, aa, bb}
-					}
-					got, want := results(k), results(plain)
+					got, want := k.results(a, b), plain.results(a, b)
 					for i := range got {
 						if d := math.Abs(float64(got[i] - want[i])); d > 0 && whole || !(d <= 2e-6*float64(n)) {
 							t.Fatalf("length %d: %v, want %v", n, got, want)
