@@ -395,7 +395,7 @@ func (f *filterTerm) eval(env *Env) (request.Filter, error) {
 	case f.like != nil:
 		return f.likeFilter(v)
 	case f.op == request.OpAnalyzed:
-		return request.Analyzed(f.analyzed, 0, v), nil
+		return analyzedFilter(f.analyzed, 0, v)
 	case f.op == request.OpTerm:
 		out.Value = f.analyzed.Analysis.Term(v)
 	case f.op == request.OpLike:

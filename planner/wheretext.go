@@ -53,11 +53,25 @@ func (f *filterTerm) likeFilter(pattern []byte) (request.Filter, error) {
 	text, how := request.SplitLike(pattern)
 	for _, x := range f.like {
 		if contains := x.SASI.Mode == schema.ModeContains; contains && (how != request.AnyAfter || !x.Analysis.Splits()) || !contains && how&request.AnyBefore == 0 {
-			return request.Analyzed(x, how, text), nil
+			return analyzedFilter(x, how, text)
 		}
 	}
 	shape := [...]string{"<term>", "%<term>", "<term>%", "%<term>%"}[how]
 	return request.Filter{}, cql.Invalidf("%s LIKE '%s' %s is only supported on properly indexed columns", f.column.Name, shape, text)
+}
+
+// maxSearchTerms bounds the terms of a query, because each is compared with each term of a row.
+const maxSearchTerms = 256
+
+func analyzedFilter(x *schema.Index, how request.Matcher, text []byte) (request.Filter, error) {
+	if err := checkIndexed(&request.Filter{Value: text}); err != nil {
+		return request.Filter{}, err
+	}
+	f := request.Analyzed(x, how, text)
+	if len(f.Values) > maxSearchTerms {
+		return f, cql.Invalidf("A search in column %s may have at most %d different words", x.Column.Name, maxSearchTerms)
+	}
+	return f, nil
 }
 
 // servedBy reports whether an index, classic or SASI, supports x by itself.

@@ -91,6 +91,9 @@ func (w *indexedWorld) value(t *types.Type) []byte {
 		return types.AppendFloat32(types.AppendFloat32(types.AppendFloat32(nil, r.Float32()-0.5), r.Float32()-0.5), r.Float32())
 	}
 	text := []byte{}
+	if r.IntN(300) == 0 {
+		text = bytes.Repeat([]byte("x"), 5000)
+	}
 	for range r.IntN(4) {
 		text = append(text, []string{"ab", "Ab", "b ", "é", " c", strings.Repeat("long", 16)}[r.IntN(6)]...)
 	}

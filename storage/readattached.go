@@ -73,12 +73,12 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 	defer a.noteDamage(sources)
 	if r.Nearest != nil {
 		found, ok, err := a.search.Nearest(a.matching)
-		if a.closeNear(); err != nil && r.Memory.Err() == nil && a.ctx.Err() == nil && slices.ContainsFunc(sources.Files, isDamaged) {
+		switch a.closeNear(); {
+		case errors.Is(err, attached.ErrUnusable), errors.Is(err, attached.ErrDropped):
 			return nil, nil
-		} else if err != nil {
+		case err != nil:
 			return nil, err
-		}
-		if ok {
+		case ok:
 			return e.newIndexScan(a.ctx, r, a.store, &nearest{a, found}), nil
 		}
 	}

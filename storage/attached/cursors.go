@@ -40,17 +40,21 @@ func (c *cursors) advance() {
 	}
 }
 
-// Len implements heap.Interface, as the following do.
+// Len implements heap.Interface.
 func (c *cursors) Len() int { return len(c.list) }
 
+// Less implements heap.Interface.
 func (c *cursors) Less(i, j int) bool {
 	return index.Compare(c.table, c.list[i].at.Entry, c.list[j].at.Entry) < 0
 }
 
+// Swap implements heap.Interface.
 func (c *cursors) Swap(i, j int) { c.list[i], c.list[j] = c.list[j], c.list[i] }
 
+// Push implements heap.Interface.
 func (c *cursors) Push(x any) { c.list = append(c.list, x.(head)) }
 
+// Pop implements heap.Interface.
 func (c *cursors) Pop() any {
 	c.list = c.list[:len(c.list)-1]
 	return nil

@@ -61,53 +61,81 @@ func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []inde
 	if x == nil || wanted == 0 {
 		return nil, false, nil
 	}
-	k, query := vectorKind{x}, vector.AppendFloats(nil, s.read.Nearest.Query)
+	l := &leaders{vectorKind: vectorKind{x}, wanted: wanted, query: vector.AppendFloats(nil, s.read.Nearest.Query)}
 	s.use(x)
 	s.siftFirst()
-	rankings := s.rankings(k, query)
-	var best []hit // the best first
-	var current []float32
-	seen, ties := map[[2]string]bool{}, 0
+	rankings, seen := s.rankings(l.vectorKind, l.query), map[[2]string]bool{}
 	for {
 		h, more := s.nextHit(rankings, wanted)
 		if s.err != nil || !more && slices.ContainsFunc(rankings, func(r *ranking) bool { return !r.all }) {
 			return nil, false, s.err
 		}
-		if len(best) >= wanted {
-			last := best[wanted-1].score
-			if ties++; !more || h.score < last-tieMargin*float32(math.Abs(float64(last))) || h.score <= last && ties > tieRows {
-				break
-			}
-		} else if !more {
-			break
+		if !more || l.areSafeFrom(h.score) {
+			return l.entries(), true, nil
 		}
 		key := [2]string{string(h.Key), string(h.Clustering)}
 		if seen[key] {
 			continue
 		}
 		seen[key] = true
-		s.Candidates++
+		s.read.Notes.Candidates(1)
 		r, err := read(h.Entry)
 		if err = cmp.Or(err, s.paid.Take(2*(len(h.Key)+len(h.Clustering))+128)); err != nil {
 			return nil, false, err
 		}
-		if r == nil || k.vectorOf(r) == nil {
-			continue
-		}
-		current = vector.AppendFloats(current[:0], k.vectorOf(r))
-		if h.score = k.newSet().Metric.Score(query, current); !math.IsNaN(float64(h.score)) &&
-			!slices.ContainsFunc(best, func(b hit) bool { return sameRow(s.read.Table, b.Entry, h.Entry) }) {
-			best = slices.Insert(best, sort.Search(len(best), func(i int) bool { return best[i].score < h.score }), h)
-			best = best[:min(len(best), wanted+tieRows)]
+		if r != nil {
+			l.offer(h.Entry, r)
 		}
 	}
-	for _, h := range best {
-		if last := best[min(wanted, len(best))-1].score; h.score >= last-tieMargin*float32(math.Abs(float64(last))) || h.score == last {
-			found = append(found, h.Entry)
+}
+
+// leaders holds the best rows so far by their current vectors, the best first.
+type leaders struct {
+	vectorKind
+	wanted         int
+	query, current []float32
+	list           []hit
+	ties           int
+}
+
+func (l *leaders) offer(e index.Entry, r *row.Row) {
+	v := l.vectorOf(r)
+	if v == nil || slices.ContainsFunc(l.list, func(h hit) bool { return sameRow(l.table, h.Entry, e) }) {
+		return
+	}
+	l.current = vector.AppendFloats(l.current[:0], v)
+	if score := l.newSet().Metric.Score(l.query, l.current); !math.IsNaN(float64(score)) {
+		l.list = slices.Insert(l.list, sort.Search(len(l.list), func(i int) bool { return l.list[i].score < score }), hit{e, score})
+		l.list = l.list[:min(len(l.list), l.wanted+tieRows)]
+	}
+}
+
+// beats reports whether the last wanted row is clearly better than a score.
+func (l *leaders) beats(score float32) bool {
+	if len(l.list) < l.wanted {
+		return false
+	}
+	last := l.list[l.wanted-1].score
+	return score < last-tieMargin*float32(math.Abs(float64(last)))
+}
+
+// areSafeFrom reports whether hits with this score and lower ones need not be read.
+func (l *leaders) areSafeFrom(score float32) bool {
+	if len(l.list) >= l.wanted && score <= l.list[l.wanted-1].score {
+		l.ties++
+	}
+	return l.beats(score) || l.ties > tieRows && score <= l.list[l.wanted-1].score
+}
+
+// entries returns the wanted rows and their ties, in the order of the ring.
+func (l *leaders) entries() (list []index.Entry) {
+	for _, h := range l.list {
+		if !l.beats(h.score) {
+			list = append(list, h.Entry)
 		}
 	}
-	slices.SortFunc(found, func(a, b index.Entry) int { return index.Compare(s.read.Table, a, b) })
-	return found, true, nil
+	slices.SortFunc(list, func(a, b index.Entry) int { return index.Compare(l.table, a, b) })
+	return list
 }
 
 // siftFirst makes sieves of the restrictions that leave few rows. The others are tested on the rows that are read.

@@ -37,6 +37,9 @@ func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
 			list = k.narrow(list, f)
 		} else {
 			for _, spans := range k.spans(r, f) {
+				if request.HasGrams(def) {
+					spans = append(spans, only(nil))
+				}
 				list = append(list, &probe{index: x, spans: spans})
 			}
 		}

@@ -57,9 +57,8 @@ type Search struct {
 
 	cursors cursors
 	last    index.Entry
-	// Candidates counts what the search has yielded.
-	Candidates int
-	err        error
+	yielded int
+	err     error
 }
 
 // NewSearch plans a read of a range or of one partition. The caller must call Close.
@@ -261,10 +260,10 @@ func (s *Search) open() {
 func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 	size := pageSize
 	if limit := s.read.RowLimit; limit > 0 {
-		size = min(size, max(limit+1, s.Candidates))
+		size = min(size, max(limit+1, s.yielded))
 	}
 	s.use(s.driver.index)
-	for len(s.others) > 0 && s.others[0].count <= candidateCost*min(s.driver.count, s.Candidates+size) {
+	for len(s.others) > 0 && s.others[0].count <= candidateCost*min(s.driver.count, s.yielded+size) {
 		s.sift(s.others[0])
 		s.others = s.others[1:]
 	}
@@ -282,8 +281,7 @@ func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 		}
 		if s.last.Key == nil || !sameRow(s.read.Table, e, s.last) {
 			dst, s.last = append(dst, e), e
-			n++
-			s.Candidates++
+			n, s.yielded = n+1, s.yielded+1
 		}
 	}
 	return dst, s.err

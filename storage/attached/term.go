@@ -6,7 +6,6 @@ import (
 	"hash/crc32"
 	"math"
 	"math/big"
-	"math/bits"
 	"slices"
 	"strconv"
 
@@ -24,7 +23,8 @@ const (
 	maxTerm   = 64
 	keptBytes = maxTerm - 4
 	// gram is the most bytes of a part of a text, in an index that finds any part.
-	gram = 4
+	// A text beyond maxGrammed has too many parts. It gets the empty term, and is a candidate for each search.
+	gram, maxGrammed = 4, 4 << 10
 	// maxDigits is how many digits of a decimal or varint count.
 	maxDigits = 18
 )
@@ -46,10 +46,10 @@ func appendTerm(dst []byte, t *types.Type, v []byte) (out []byte, exact bool) {
 	case types.UUID, types.Timeuuid:
 		dst = appendUUID(dst, v, t.Kind)
 	case types.Varint:
-		return appendDecimal(dst, v, 0)
+		return appendDecimal(dst, v, 0), false
 	case types.Decimal:
 		if len(v) > 4 {
-			return appendDecimal(dst, v[4:], int64(types.Int32(v[:4])))
+			return appendDecimal(dst, v[4:], int64(types.Int32(v[:4]))), false
 		}
 	case types.List, types.Set, types.Map, types.Tuple, types.UDT, types.Vector:
 		return shorten(appendElements(dst, t, v), n), false
@@ -106,13 +106,13 @@ func appendUUID(dst, v []byte, k types.Kind) []byte {
 }
 
 // appendDecimal appends the sign, the exponent and the first digits of unscaled / 10^scale.
-func appendDecimal(dst, unscaled []byte, scale int64) (out []byte, exact bool) {
+func appendDecimal(dst, unscaled []byte, scale int64) []byte {
 	n, negative := new(big.Int).SetBytes(unscaled), unscaled[0] >= 0x80
 	if negative {
 		n.Sub(new(big.Int).Lsh(big.NewInt(1), uint(8*len(unscaled))), n)
 	}
 	if n.Sign() == 0 {
-		return append(dst, 0x80), true
+		return append(dst, 0x80)
 	}
 	digits := n.Append(nil, 10)
 	exponent := int64(len(digits)) - scale
@@ -124,7 +124,7 @@ func appendDecimal(dst, unscaled []byte, scale int64) (out []byte, exact bool) {
 	if negative {
 		invert(dst[start:])
 	}
-	return dst, false
+	return dst
 }
 
 // appendElements appends the terms of the elements or fields of a value. Nulls add nothing, so missing fields equal them.
@@ -155,7 +155,7 @@ func appendElements(dst []byte, t *types.Type, v []byte) []byte {
 func prefixOf(term []byte) uint64 {
 	var b [8]byte
 	copy(b[:], term)
-	return bits.ReverseBytes64(binary.LittleEndian.Uint64(b[:]))
+	return binary.BigEndian.Uint64(b[:])
 }
 
 // termKind is a sorted dictionary from terms to rows. It serves equality, ranges, elements of collections and texts.
@@ -206,13 +206,16 @@ func (k termKind) each(r *written, yield func(term []byte)) {
 }
 
 func (k termKind) eachOfValue(r *written, v []byte, yield func([]byte)) {
-	if !request.HasGrams(k.Def) || len(v) == 0 {
+	switch {
+	case !request.HasGrams(k.Def):
 		r.terms, _ = appendTerm(r.terms[:0], k.valueType(), v)
 		yield(r.terms)
-		return
-	}
-	for i := range v {
-		yield(v[i:min(i+gram, len(v))])
+	case len(v) == 0 || len(v) > maxGrammed:
+		yield(nil)
+	default:
+		for i := range v {
+			yield(v[i:min(i+gram, len(v))])
+		}
 	}
 }
 

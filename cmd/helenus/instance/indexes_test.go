@@ -233,6 +233,7 @@ func TestExplain(t *testing.T) {
 	s.refused(c, "EXPLAIN SELECT * FROM ks.u WHERE plain = 1", cql.CodeInvalid, "ALLOW FILTERING")
 	s.refused(c, "EXPLAIN DELETE FROM ks.u WHERE k = 1", cql.CodeSyntax, "no viable alternative")
 	s.refused(c, "SELECT * FROM ks.u WHERE classic : 1", cql.CodeInvalid, "properly indexed")
+	s.refused(c, "SELECT * FROM ks.u WHERE body : '"+fmt.Sprint(rand.Perm(300))+"'", cql.CodeInvalid, "at most 256 different words")
 	s.run(c, "CREATE ROLE guest WITH LOGIN = true AND PASSWORD = 'guest'")
 	s.refused(s.login("guest"), "EXPLAIN SELECT * FROM ks.u", cql.CodeUnauthorized, "SELECT permission")
 }
