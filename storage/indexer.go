@@ -228,8 +228,9 @@ type indexJob struct {
 	how       updating
 	info      compaction.Info
 	completed atomic.Int64
-	// truncations is the table's count at the beginning.
+	// truncations and indexes are the table's counts at the beginning.
 	truncations int64
+	indexes     int
 }
 
 func (ix *Indexer) begin(f *File, total int64, unit string, how updating) *indexJob {
@@ -238,6 +239,7 @@ func (ix *Indexer) begin(f *File, total int64, unit string, how updating) *index
 		ID: compaction.NewID(now), Kind: compaction.IndexBuild, Keyspace: t.Keyspace, Table: t.Name, Total: total, Unit: unit, Started: now,
 		Tables: []string{f.Descriptor().String()}, Directory: f.dir,
 	}}
+	j.indexes = max(len(f.store.state.Load().attached), 1)
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	ix.running = append(ix.running, j)
@@ -255,7 +257,9 @@ func (j *indexJob) step(n int) error {
 	j.completed.Add(int64(n))
 	st := j.file.store
 	switch {
-	case j.stopped(), j.file.drop.Load() != nil, (*j.stores.Load())[st.id] != st, st.truncations.Load() != j.truncations, len(st.state.Load().attached) == 0:
+	case j.stopped(), j.file.drop.Load() != nil, (*j.stores.Load())[st.id] != st, st.truncations.Load() != j.truncations:
+		return errObsolete
+	case len(st.state.Load().attached) < j.indexes: // the drop has the table checked again
 		return errObsolete
 	case j.how.stop != nil:
 		return j.how.stop()

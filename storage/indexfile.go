@@ -67,8 +67,8 @@ type updating struct {
 	stop func() error
 }
 
-// errObsolete ends the work on an SSTable that nobody will read.
-var errObsolete = errors.New("the SSTable is no longer needed")
+// errObsolete ends the work on a file that nobody will read.
+var errObsolete = errors.New("the index file is no longer needed")
 
 // update makes the index file of an SSTable fit the table's indexes.
 func (ix *Indexer) update(f *File, how updating) error {

@@ -184,6 +184,9 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		e.discard(st)
 	}
 	e.admit(arrived)
+	for _, st := range arrived {
+		e.indexer.check(st)
+	}
 	e.kick() // flush periods may have changed
 }
 

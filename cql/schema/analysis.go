@@ -32,7 +32,12 @@ const maxWord = 255
 func (a *Analysis) Splits() bool { return a != nil && (a.words || a.delimiter != "") }
 
 // String tells analyses apart. Index files store it, so a change builds them again.
-func (a *Analysis) String() string { return fmt.Sprint(*a) }
+func (a *Analysis) String() string {
+	if a == nil {
+		return "none"
+	}
+	return fmt.Sprint(*a)
+}
 
 // Terms calls yield with each term of a text, until it returns false.
 func (a *Analysis) Terms(v []byte) func(yield func([]byte) bool) {

@@ -86,6 +86,14 @@ func Find(list []*Index, name string) *Index {
 	return nil
 }
 
+// match returns the index of a list for a read's definition, or nil. A read may have an older or newer schema than the engine.
+func match(list []*Index, def *schema.Index) *Index {
+	if x := Find(list, def.Name); x != nil && (x.Def == def || x.signature == signatureOf(def)) {
+		return x
+	}
+	return nil
+}
+
 // ofPartition reports whether the index finds partitions, not rows.
 func (x *Index) ofPartition() bool {
 	return x.Def.Column.Kind == schema.PartitionKey || x.Def.Column.Kind == schema.Static

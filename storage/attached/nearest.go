@@ -40,14 +40,14 @@ type ranking struct {
 	all   bool
 }
 
-// VectorIndex returns the index for the read's Nearest, or nil if not all sources have one.
-func (s *Search) VectorIndex() *Index {
+// vectorIndex returns the index for the read's Nearest, or nil if not all sources have one.
+func (s *Search) vectorIndex() *Index {
 	def := s.read.Table.AttachedOn(s.read.Nearest.Column, schema.TargetSimple)
 	if def == nil || s.err != nil || !s.usable || s.read.After != nil {
 		return nil
 	}
-	x := Find(s.sources.Indexes, def.Name)
-	if x == nil || x.signature != signatureOf(def) || !s.sources.Have(x) || len(s.read.Nearest.Query) != 4*def.Column.Type.Dim {
+	x := match(s.sources.Indexes, def)
+	if x == nil || !s.sources.Have(x) || len(s.read.Nearest.Query) != 4*def.Column.Type.Dim {
 		return nil
 	}
 	return x
@@ -57,7 +57,7 @@ func (s *Search) VectorIndex() *Index {
 // matches the read, else nil. A vector stays in its source when it is overwritten, so each row is scored again.
 // ok is false if the caller has to compare all rows.
 func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []index.Entry, ok bool, err error) {
-	x, wanted := s.VectorIndex(), s.read.Nearest.Limit
+	x, wanted := s.vectorIndex(), s.read.Nearest.Limit
 	if x == nil || wanted == 0 {
 		return nil, false, nil
 	}

@@ -28,9 +28,8 @@ func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
 		if def == nil {
 			continue
 		}
-		// The read may have an older or newer schema than the engine.
-		x := Find(indexes, def.Name)
-		if x == nil || x.Def != def && x.signature != signatureOf(def) {
+		x := match(indexes, def)
+		if x == nil {
 			continue
 		}
 		if k := (termKind{x}); f.Op >= request.OpLT && f.Op <= request.OpGE {

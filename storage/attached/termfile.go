@@ -304,12 +304,14 @@ func (f *File) prints(p *probe, first, end uint32, into *sieve) {
 		if x.End <= first || x.First >= end {
 			continue
 		}
-		var ids [256]uint32
-		all := f.termPart(x).rows(p.spans).ManyIterator()
-		for n := all.NextMany(ids[:]); n > 0; n = all.NextMany(ids[:]) {
-			for _, id := range ids[:n] {
-				into.add(rows.print(x.First + id))
+		f.termPart(x).each(p.spans, func(id uint32) { into.add(rows.print(x.First + id)) }, func(set *roaring.Bitmap) {
+			var ids [256]uint32
+			all := set.ManyIterator()
+			for n := all.NextMany(ids[:]); n > 0; n = all.NextMany(ids[:]) {
+				for _, id := range ids[:n] {
+					into.add(rows.print(x.First + id))
+				}
 			}
-		}
+		})
 	}
 }
