@@ -60,7 +60,7 @@ func newIndexedWorld(t *testing.T, seed uint64) *indexedWorld {
 		col{"part", schema.Regular, types.TText, false}, col{"words", schema.Regular, types.TText, false},
 		col{"m", schema.Regular, types.MapOf(types.TInt, types.TText, false), false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, 3), false})
 	w := &indexedWorld{t: t, r: rand.New(rand.NewPCG(seed, 26)), now: 1_000_000}
-	for _, name := range strings.Fields("a c s i f d u t v") {
+	for name := range strings.FieldsSeq("a c s i f d u t v") {
 		w.all = append(w.all, attachedOn(table, name, schema.TargetSimple))
 	}
 	w.all = append(w.all, attachedOn(table, "any", schema.TargetSimple, "case_sensitive", "false"),

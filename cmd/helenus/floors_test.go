@@ -64,7 +64,7 @@ var floors = map[string]string{
 	"storage/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/index":        "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/vector":       "storage/prefetch",
-	"storage/attached":     "cql/schema cql/token cql/types storage/index storage/request storage/row storage/slab storage/vector storage/vfs",
+	"storage/attached":     "cql/schema cql/token cql/types storage/index storage/prefetch storage/request storage/row storage/slab storage/vector storage/vfs",
 	"storage/answer":       "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage": "cql cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/sampler " +
 		"storage/answer storage/attached storage/cache storage/commitlog storage/compaction storage/format storage/index storage/materialized storage/memtable storage/merge storage/request " +

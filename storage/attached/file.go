@@ -19,8 +19,8 @@ import (
 // A file is a run of blobs, a directory as JSON, and a footer: the directory's offset in 8 bytes, the magic, and the CRC-32C of
 // all before. Numbers have the byte order of the machine, so the magic also tells a file from another kind of machine.
 const (
-	magic      uint32 = 0x48415801 // the last byte counts the changes of the format
-	footerSize        = 16
+	magic      = 0x48415801 // the last byte counts the changes of the format
+	footerSize = 16
 	// alignment is that of a blob: a cache line.
 	alignment = 64
 )

@@ -78,10 +78,10 @@ type sieve struct {
 // sieveBits is the logarithm of a sieve's greatest size in bits.
 const sieveBits = 26
 
-// newSieve returns a sieve with 64 to 128 bits for each of count prints.
+// newSieve returns a sieve with 32 to 64 bits for each of count prints.
 func newSieve(count int) *sieve {
 	n := 12
-	for n < sieveBits && 1<<(n-6) < count {
+	for n < sieveBits && 1<<(n-5) < count {
 		n++
 	}
 	return &sieve{make([]uint64, 1<<(n-6)), 32 - n}

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -85,6 +86,14 @@ func (m *rowMap) seek(id uint32) uint32 {
 func (m *rowMap) print(id uint32) uint32 {
 	i := m.seek(id)
 	return m.prints[i]
+}
+
+// expect asks for the prints of some rows at once. One after the other, each would wait for memory.
+func (m *rowMap) expect(base uint32, ids []uint32) {
+	for _, id := range ids {
+		i := m.seek(base + id)
+		prefetch.At(&m.prints[i])
+	}
 }
 
 // entry returns a row's position, which shares the file's memory.

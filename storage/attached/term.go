@@ -236,9 +236,9 @@ func (s span) endsBefore(term []byte) bool { return s.high != nil && bytes.Compa
 // beginning returns the span of the texts with a prefix.
 func beginning(prefix []byte) span {
 	prefix = prefix[:min(len(prefix), keptBytes)]
-	for n := len(prefix) - 1; n >= 0; n-- {
-		if prefix[n] < 0xff {
-			return span{prefix, append(slices.Clip(prefix[:n]), prefix[n]+1)}
+	for n, b := range slices.Backward(prefix) {
+		if b < 0xff {
+			return span{prefix, append(slices.Clip(prefix[:n]), b+1)}
 		}
 	}
 	return span{low: prefix}

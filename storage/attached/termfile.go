@@ -24,6 +24,8 @@ const (
 	blockTerms = 32
 	// listedRows is the most ids that are no bitmap.
 	listedRows = 256
+	// batchRows is the number of prints that are asked for at once.
+	batchRows = 32
 )
 
 type termWriter struct {
@@ -262,8 +264,10 @@ type fileCursor struct {
 	search *Search
 	spans  []span
 	parts  []part // those that were not begun
-	// ids has the rest of the current part, from its first id, base. at and end bound the ids that are left.
+	// batch and then ids have the rest of the current part, from its first id, base. at and end bound the ids that are left.
 	ids           roaring.IntPeekable
+	batch         []uint32
+	buf           [batchRows]uint32
 	base, at, end uint32
 }
 
@@ -274,11 +278,19 @@ func (c *fileCursor) next() (p position, ok bool) {
 	return p, ok
 }
 
+func (c *fileCursor) refill() bool {
+	for c.batch = c.buf[:0]; c.ids != nil && c.ids.HasNext() && len(c.batch) < batchRows; {
+		c.batch = append(c.batch, c.ids.Next())
+	}
+	c.expect(c.base, c.batch)
+	return len(c.batch) > 0
+}
+
 func (c *fileCursor) advance() (p position, ok bool) {
 	for {
-		for c.ids != nil && c.ids.HasNext() {
-			id := c.base + c.ids.Next()
-			if id >= c.end {
+		for len(c.batch) > 0 || c.refill() {
+			id := c.base + c.batch[0]
+			if c.batch = c.batch[1:]; id >= c.end {
 				return p, false
 			}
 			if c.at = id + 1; len(c.search.sieves) == 0 || c.search.sieves.pass(c.print(id)) {
@@ -305,9 +317,10 @@ func (f *File) prints(p *probe, first, end uint32, into *sieve) {
 			continue
 		}
 		f.termPart(x).each(p.spans, func(id uint32) { into.add(rows.print(x.First + id)) }, func(set *roaring.Bitmap) {
-			var ids [256]uint32
+			var ids [batchRows]uint32
 			all := set.ManyIterator()
 			for n := all.NextMany(ids[:]); n > 0; n = all.NextMany(ids[:]) {
+				rows.expect(x.First, ids[:n])
 				for _, id := range ids[:n] {
 					into.add(rows.print(x.First + id))
 				}

@@ -38,7 +38,7 @@ func TestPage(t *testing.T) {
 	for _, p := range []token.Partitioner{token.Murmur3{}, token.ByteOrdered{}} {
 		x := New(testTable(), &schema.Index{Column: column(schema.Regular, types.TInt)})
 		all := map[string][]Entry{}
-		less := func(a, b Entry) int { return x.entries.(*tree).compareEntries(a, b) }
+		less := func(a, b Entry) int { return Compare(x.table, a, b) }
 		for range 5000 {
 			value := fmt.Sprintf("value %d", r.IntN(40))
 			key := []byte(fmt.Sprintf("a long common beginning %d", r.IntN(60)))
