@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -337,6 +338,8 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 				return nil
 			}}
 			options := Options{FS: disk, SegmentSize: 256 << 10, MemtableSpace: 4 << 20}
+			// By the real clock, a compaction between two reads would remove what has not expired for them.
+			options.Compaction.Now = func() time.Time { return time.Unix(1_000_000, 0) }
 			e, _ := mustOpen(t, "/d", options, w.table)
 			inMemory, _ := mustOpen(t, "", Options{}, w.table)
 			twin, reads := newIndexedWorld(t, seed), 0

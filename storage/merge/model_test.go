@@ -130,6 +130,11 @@ func (g gen) cell(id schema.ColumnID, path []byte) row.Cell {
 	c := row.Cell{Column: id, Path: path, Timestamp: g.timestamp(), Local: row.NoLocal}
 	switch k := g.IntN(6); {
 	case k == 0 || g.counter && k == 1:
+		if g.counter {
+			// No deletion may cover it. What an increment then shows depends on the order of the merges, as in Cassandra;
+			// storage's TestCounterAfterTwoDeletions has those cases.
+			c.Timestamp += 100
+		}
 		c.Local = 100 + int64(g.IntN(2))
 		return c
 	case k == 1:
