@@ -144,7 +144,7 @@ func (s *Search) siftFirst() {
 		return
 	}
 	for _, p := range append([]*probe{s.driver}, s.others...) {
-		s.sift(p)
+		s.sift(p, s.rows())
 	}
 }
 

@@ -213,9 +213,9 @@ func (s *Search) use(x *Index) {
 	}
 }
 
-// sift adds the sieve of a probe.
-func (s *Search) sift(p *probe) {
-	into := newSieve(p.count)
+// sift adds the sieve of a probe. The more rows are tested, the larger it must be to let few pass by chance.
+func (s *Search) sift(p *probe, tested int) {
+	into := newSieve(max(p.count, tested/2))
 	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {
 		return
 	}
@@ -264,7 +264,7 @@ func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 	}
 	s.use(s.driver.index)
 	for len(s.others) > 0 && s.others[0].count <= candidateCost*min(s.driver.count, s.yielded+size) {
-		s.sift(s.others[0])
+		s.sift(s.others[0], s.driver.count)
 		s.others = s.others[1:]
 	}
 	if s.cursors.table == nil {
