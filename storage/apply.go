@@ -183,21 +183,9 @@ func (st *store) apply(m *request.Mutation, seq uint64, sc *scratch) error {
 	for _, x := range d.indexes {
 		x.AddPartition(m.Token, m.Key)
 	}
-	c := m.Changes()
-	for c.Next() {
-		if !c.Row && !c.Static {
-			continue
-		}
-		r := row.Reader{B: c.Encoded}
-		var clustering []byte
-		if c.Row {
-			sc.row.Clustering = r.Values(sc.row.Clustering[:0], len(m.Table.Clustering))
-			clustering = c.Encoded[:len(c.Encoded)-len(r.B)]
-		}
-		r.Body(&sc.row)
+	return m.EachRow(&sc.row, func(clustering []byte) {
 		for _, x := range d.indexes {
-			x.AddRow(m.Token, m.Key, c.Static, clustering, &sc.row)
+			x.AddRow(m.Token, m.Key, clustering == nil, clustering, &sc.row)
 		}
-	}
-	return c.Err()
+	})
 }

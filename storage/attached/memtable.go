@@ -148,21 +148,7 @@ func (m *Memtable) Add(mutation *request.Mutation, s *Scratch) error {
 	if slices.ContainsFunc(list, func(f *filling) bool { return f.Def.Column.IsPrimaryKey() && f.ofPartition() }) {
 		add(nil, nil)
 	}
-	c := mutation.Changes()
-	for c.Next() {
-		if !c.Row && !c.Static {
-			continue
-		}
-		in := row.Reader{B: c.Encoded}
-		var clustering []byte
-		if c.Row {
-			s.row.Clustering = in.Values(s.row.Clustering[:0], len(mutation.Table.Clustering))
-			clustering = c.Encoded[:len(c.Encoded)-len(in.B)]
-		}
-		in.Body(&s.row)
-		add(clustering, &s.row)
-	}
-	return c.Err()
+	return mutation.EachRow(&s.row, func(clustering []byte) { add(clustering, &s.row) })
 }
 
 func (r *written) set(t *schema.Table, tok token.Token, key, clustering []byte, of *row.Row) {

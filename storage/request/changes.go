@@ -122,3 +122,22 @@ func (m *Mutation) check(scratch *row.Row) error {
 	}
 	return c.Err()
 }
+
+// EachRow decodes each row that m writes into r, and calls f with its encoded clustering; nil for the static row.
+func (m *Mutation) EachRow(r *row.Row, f func(clustering []byte)) error {
+	c := m.Changes()
+	for c.Next() {
+		if !c.Row && !c.Static {
+			continue
+		}
+		in := row.Reader{B: c.Encoded}
+		var clustering []byte
+		if c.Row {
+			r.Clustering = in.Values(r.Clustering[:0], len(m.Table.Clustering))
+			clustering = c.Encoded[:len(c.Encoded)-len(in.B)]
+		}
+		in.Body(r)
+		f(clustering)
+	}
+	return c.Err()
+}
