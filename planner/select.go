@@ -46,6 +46,7 @@ type SelectPlan struct {
 	Analyze   bool
 
 	allowFiltering, intersects bool // for guardrails
+	leavesCells                bool // see AppendSpans
 }
 
 func (*SelectPlan) planBody() {}

@@ -142,7 +142,7 @@ func (s *scope) selection(p *SelectPlan, items *selectables, orders []ordering) 
 			p.Direct = append(p.Direct, i)
 		}
 	}
-	p.Fetch, p.Aggregates, p.checked = b.fetch, b.aggregates, b.checked
+	p.Fetch, p.Aggregates, p.checked, p.leavesCells = b.fetch, b.aggregates, b.checked, leavesCells(s.table, b.fetch)
 	return result, nil
 }
 

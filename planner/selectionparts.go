@@ -113,6 +113,10 @@ func keyReceiver(s *scope, name string, t *types.Type) Spec {
 }
 
 func (x *elementSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, error) {
+	if c := b.byParts(x.of); c != nil {
+		key, err := x.term(c.Type)
+		return &elementSelector{&columnSelector{b.read(Fetch{Column: c, Part: PartElement, Key: key}), c.Type}, key, x.of.name()}, err
+	}
 	of, err := x.of.build(b, nil)
 	if err != nil {
 		return nil, err
@@ -175,6 +179,10 @@ func (x *sliceSelectable) terms(t *types.Type) (from, to Term, err error) {
 }
 
 func (x *sliceSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, error) {
+	if c := b.byParts(x.of); c != nil {
+		from, to, err := x.terms(c.Type)
+		return &sliceSelector{&columnSelector{b.read(Fetch{Column: c, Part: PartSlice, From: from, To: to}), c.Type}, from, to, x.of.name()}, err
+	}
 	of, err := x.of.build(b, nil)
 	if err != nil {
 		return nil, err

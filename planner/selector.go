@@ -20,7 +20,7 @@ const (
 	FetchTTL               // int, remaining seconds; for a multi-cell column a list
 )
 
-// Part is the part of a column whose times are read.
+// Part is the part of a column that is needed. FetchValue may return more.
 type Part uint8
 
 // The parts.

@@ -19,9 +19,6 @@ func TestCounterAfterTwoDeletions(t *testing.T) {
 	column := table.ByName["n"].ID
 	for flushes := range 8 {
 		for _, whole := range []bool{false, true} {
-			if whole && flushes&3 == 0 {
-				continue
-			}
 			e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem()}, table)
 			for step := range 3 {
 				var b request.Builder

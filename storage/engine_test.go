@@ -471,11 +471,11 @@ func TestCounters(t *testing.T) {
 		b.CounterDelta(table.ByName["m"].ID, 3, clock+1)
 		b.CounterDelta(table.ByName["n"].ID, 1, clock+1)
 	}))
-	check(1, "n=9 ")
+	check(1, "n=9 m=3 ")
 	lead(inc(2, 1, "n", 1), inc(2, 1, "n", 2), inc(2, 1, "m", 2), inc(2, 0, "s", -4), inc(3, 1, "n", 1))
 	check(2, "s=-4 n=3 m=2 ")
 	restart()
-	check(1, "n=9 ")
+	check(1, "n=9 m=3 ")
 	check(2, "s=-4 n=3 m=2 ")
 	// Concurrent increments: none may be lost, whatever the clock says.
 	var wg sync.WaitGroup

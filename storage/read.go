@@ -37,6 +37,8 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 		it, err = e.readIndex(ctx, r, st)
 	} else if r.Nearest != nil || r.Indexed() {
 		it, err = e.readAttached(ctx, r, st)
+	} else if r.Spans != nil && len(r.Keys) == 1 && r.ByName() && len(r.Filter) == 0 && r.After == nil && st.state.Load().perPartition == 0 {
+		it = e.bounded(readPicked(ctx, e, r, st), r)
 	} else if it = e.bounded(e.readStore(ctx, r, st), r); len(r.Filter) > 0 {
 		it = request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter)
 	}

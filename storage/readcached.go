@@ -55,7 +55,7 @@ func (st *store) assignCacheIDs(old, next *readState) {
 // cached and the read begins at the first row, cached adds it. ok is false if the cache cannot serve the read.
 func (s *lookups) cached(tok token.Token, key []byte, slices []row.Slice) (p *row.Partition, ok bool) {
 	v, c := s.state, s.store.rows
-	if c == nil || v.perPartition == 0 || s.read.Keys == nil || s.read.BypassCache || len(v.tables) == 0 {
+	if c == nil || v.perPartition == 0 || s.read.Keys == nil || s.read.BypassCache || s.read.Picker != nil || len(v.tables) == 0 {
 		return nil, false
 	}
 	c.requests.Add(1)

@@ -270,7 +270,7 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	deleted := row.NoTimestamp // timestamp of the newest partition deletion
 	for i := range 1 + len(v.frozen) {
 		if m := v.flushable(i); !m.empty() {
-			deleted = s.add(m.LookupIn(s.read.Scratch, &s.meter, tok, key, slices, s.read.Reversed), deleted)
+			deleted = s.add(m.LookupIn(s.read, &s.meter, tok, key, slices, s.read.Reversed), deleted)
 		}
 	}
 	for i := range v.tables {
@@ -303,7 +303,7 @@ func (s *lookups) withMemory(onDisk *row.Partition, tok token.Token, key []byte,
 	s.parts = s.parts[:0]
 	for i := range 1 + len(s.state.frozen) {
 		if m := s.state.flushable(i); !m.empty() {
-			s.add(m.LookupIn(s.read.Scratch, &s.meter, tok, key, slices, s.read.Reversed), row.NoTimestamp)
+			s.add(m.LookupIn(s.read, &s.meter, tok, key, slices, s.read.Reversed), row.NoTimestamp)
 		}
 	}
 	s.add(onDisk, row.NoTimestamp)
@@ -316,7 +316,7 @@ func (s *lookups) lookupNames(n *merge.Names, tok token.Token, key []byte) *row.
 	s.meter.Copies = row.MergeCopies
 	for i := range 1 + len(v.frozen) {
 		if m := v.flushable(i); !m.empty() && s.err == nil {
-			s.err = n.Add(m.LookupIn(s.read.Scratch, &s.meter, tok, key, n.Slices(), false))
+			s.err = n.Add(m.LookupIn(s.read, &s.meter, tok, key, n.Slices(), false))
 		}
 	}
 	for i := range v.tables {
@@ -347,6 +347,7 @@ func (s *lookups) lookupTable(i int, key []byte, slices []row.Slice, reversed bo
 		s.find = append(s.find, new(sstable.Finder))
 	}
 	s.find[i].Meter(&s.meter)
+	s.find[i].Pick(s.read.Picker)
 	s.find[i].Spare(s.read.BypassCache)
 	p, err := s.find[i].Lookup(t.projection, key, slices, reversed)
 	if err != nil {
@@ -399,6 +400,7 @@ func (s *lookups) Close() {
 		f.parts = f.parts[:0]
 		for _, x := range f.find {
 			x.Meter(nil)
+			x.Pick(nil)
 		}
 		if s.meter.Tab.Mark() <= maxPooledRows {
 			s.engine.finders.Put(f)

@@ -190,15 +190,19 @@ func (p *writeParams) index(o *planner.Operation, b *request.Builder, key []byte
 
 // discard deletes the list elements that equal one in v.
 func (p *writeParams) discard(o *planner.Operation, v []byte, b *request.Builder, key []byte, clustering [][]byte) error {
-	cells := p.stored(o, key, clustering)
-	return eachElement(v, func(e []byte) error {
-		for i := range cells {
-			if bytes.Equal(cells[i].Value, e) {
-				p.cell(o, b, cells[i].Path, nil)
-			}
+	unwanted := map[string]bool{}
+	if err := eachElement(v, func(e []byte) error {
+		unwanted[string(e)] = true
+		return p.st.built.Take(len(e) + 32)
+	}); err != nil {
+		return err
+	}
+	for _, c := range p.stored(o, key, clustering) {
+		if unwanted[string(c.Value)] {
+			p.cell(o, b, c.Path, nil)
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // compute adds v to an existing number or text. If there is none, it does nothing. Later operations of the statement

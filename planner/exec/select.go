@@ -40,6 +40,7 @@ type selecting struct {
 	keys      [][]byte
 	slices    []row.Slice
 	filters   []request.Filter
+	spans     []row.Span
 
 	// resumed is the paging state of the previous page, nil for the first.
 	resumed *page
@@ -105,6 +106,7 @@ func (s *selecting) release() {
 	clear(s.keys)
 	clear(s.slices)
 	clear(s.filters)
+	clear(s.spans)
 	clear(s.cells)
 	clear(s.in.Values)
 	s.fetched.Close()
@@ -113,7 +115,7 @@ func (s *selecting) release() {
 		return // do not keep the memory of a huge row
 	}
 	*s = selecting{
-		keys: s.keys[:0], slices: s.slices[:0], filters: s.filters[:0], cells: s.cells[:0], scratch: s.scratch[:0], json: s.json[:0],
+		keys: s.keys[:0], slices: s.slices[:0], filters: s.filters[:0], spans: s.spans[:0], cells: s.cells[:0], scratch: s.scratch[:0], json: s.json[:0],
 		in: planner.Input{Values: s.in.Values[:0]}, group: s.group.emptied(), notes: s.notes, iterators: s.iterators,
 	}
 	selectPool.Put(s)
@@ -279,6 +281,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	}
 	if p.Nearest != nil {
 		rd.Nearest = &request.Nearest{Column: p.Nearest.Column(), Query: s.query, Limit: s.limit}
+	}
+	if rd.Spans = p.AppendSpans(s.spans[:0], s.env); rd.Spans != nil {
+		s.spans = rd.Spans
 	}
 	s.hints(rd)
 	if !rd.Narrow() {

@@ -32,33 +32,26 @@ func (s *shard) collect(l *row.Layout) {
 }
 
 func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
+	v := s.view(p, old)
 	p.key = s.putKey(readKey(old, p.key))
 	if p.static != 0 {
-		p.static, p.statics = s.moveVersion(l, old, p.static, true), 1
+		p.static, p.statics = s.moveVersion(l, v, p.static, true), 1
 	}
-	if at := p.del; at != 0 {
+	if p.del != 0 {
 		p.del = 0
-		s.putDeletion(p, readDeletion(old, at))
+		s.putDeletion(p, v.del)
 	}
 	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
 		e := s.pool.Entry(pos)
-		e.Ref, e.Mark = uint32(s.moveVersion(l, old, slab.Ref(e.Ref), false)), 1
+		e.Ref, e.Mark = uint32(s.moveVersion(l, v, slab.Ref(e.Ref), false)), 1
 	}
 	s.pool.Refresh(&p.rows)
 }
 
 // moveVersion copies a row from old memory, with its versions merged.
-func (s *shard) moveVersion(l *row.Layout, chunks slab.Chunks, ref slab.Ref, static bool) slab.Ref {
-	b := chunks.At(ref)
-	if versionPrev(b) == 0 {
-		return s.writeVersion(0, versionData(b))
+func (s *shard) moveVersion(l *row.Layout, old view, ref slab.Ref, static bool) slab.Ref {
+	if b := old.chunks.At(ref); versionPrev(b) == 0 {
+		return s.writeVersion(l, 0, versionData(b), static)
 	}
-	merged := s.folder.fold(l, chunks, ref, static)
-	s.buf = s.buf[:0]
-	if !static {
-		s.buf = row.AppendValues(s.buf, merged.Clustering)
-	}
-	s.buf = row.AppendBody(s.buf, merged)
-	defer s.shed()
-	return s.writeVersion(0, s.buf)
+	return s.mergeVersions(l, old, chain{newest: ref, static: static})
 }

@@ -35,12 +35,10 @@ type Iterator struct {
 	passed bool
 
 	// The current partition.
-	shard   *shard
-	tok     token.Token
-	key     []byte
-	chunks  slab.Chunks
-	del     row.Deletion
-	ranges  *row.Ranges
+	shard *shard
+	tok   token.Token
+	key   []byte
+	view
 	static  slab.Ref
 	resumed bool
 	// The rows of the current partition: refs holds the addresses of a page, i the next of them. The other fields say
@@ -177,17 +175,9 @@ func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
 // pageLocked notes a page of rows, and the parts of the partition that may have changed since the last page.
 func (it *Iterator) pageLocked(p *partition) {
 	s := it.shard
-	it.chunks = s.arena.Chunks()
-	it.del, it.static = readDeletion(it.chunks, p.del), p.static
-	it.ranges = nil
-	if p.ranges != 0 {
-		it.ranges = s.ranges[p.ranges-1]
-	}
+	it.view, it.static = s.view(p, s.arena.Chunks()), p.static
 	it.refs, it.i, it.more = it.refs[:0], 0, false
-	slices := it.read.Slices
-	if slices == nil {
-		slices = everything
-	}
+	slices := it.slices()
 	for ; it.slice < len(slices); it.slice++ {
 		n := it.slice
 		if it.read.Reversed {
@@ -198,6 +188,13 @@ func (it *Iterator) pageLocked(p *partition) {
 			return
 		}
 	}
+}
+
+func (it *Iterator) slices() []row.Slice {
+	if it.read.Slices == nil {
+		return everything
+	}
+	return it.read.Slices
 }
 
 // sliceLocked notes the rows of a slice until the page is full. It reports whether it reached the end of the slice.
@@ -286,11 +283,7 @@ func (it *Iterator) NextRow() *row.Row {
 			if r == nil {
 				return nil
 			}
-			d := it.del
-			if it.ranges != nil {
-				d = d.Max(it.ranges.Covering(r.Clustering))
-			}
-			if it.hide(r, d); !r.IsEmpty() {
+			if it.hide(r, it.cover(r, false)); !r.IsEmpty() {
 				return r
 			}
 		}

@@ -48,10 +48,10 @@ type shard struct {
 type partition struct {
 	key     slab.Ref
 	static  slab.Ref // newest version of the static row
-	statics uint32   // number of versions of the static row
+	statics uint32   // versions of the static row since their last merge
 	del     slab.Ref // deletion
 	ranges  uint32   // index in shard.ranges, plus one
-	// rows holds the newest version of each row. Its Mark is the number of versions.
+	// rows holds the newest version of each row. Its Mark counts the versions since their last merge.
 	rows slab.Tree
 }
 
@@ -141,20 +141,21 @@ func (s *shard) partition(tok token.Token, key []byte) *partition {
 	return p
 }
 
-// row returns the address of a row's newest version, or 0, and the memory to read it from.
-func (s *shard) row(l *row.Layout, tok token.Token, key []byte, static bool, clustering [][]byte) (slab.Ref, slab.Chunks) {
+// row returns the address of a row's newest version, or 0, and the view to read it with.
+func (s *shard) row(l *row.Layout, tok token.Token, key []byte, static bool, clustering [][]byte) (slab.Ref, view) {
 	p := s.find(tok, key)
 	if p == nil {
-		return 0, slab.Chunks{}
+		return 0, view{}
 	}
-	if static {
-		return p.static, s.arena.Chunks()
+	ref := p.static
+	if !static {
+		pos, found := s.pool.Seek(&p.rows, prefixOf(l, clustering), func(ref uint32) int { return s.compareRow(l, ref, clustering) })
+		if !found {
+			return 0, view{}
+		}
+		ref = slab.Ref(s.pool.Entry(pos).Ref)
 	}
-	pos, found := s.pool.Seek(&p.rows, prefixOf(l, clustering), func(ref uint32) int { return s.compareRow(l, ref, clustering) })
-	if !found {
-		return 0, slab.Chunks{}
-	}
-	return slab.Ref(s.pool.Entry(pos).Ref), s.arena.Chunks()
+	return ref, s.view(p, s.arena.Chunks())
 }
 
 func prefixOf(l *row.Layout, clustering [][]byte) uint64 {
@@ -186,7 +187,7 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 		case c.Row:
 			s.putRow(l, p, c.Encoded, newest)
 		case c.Static:
-			p.static, p.statics = s.putVersion(l, p.static, p.statics, c.Encoded, true)
+			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)
 		case c.Range:
 			s.putRange(l, p, row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion})
 		default:
@@ -211,7 +212,7 @@ func (s *shard) putRow(l *row.Layout, p *partition, encoded []byte, newest bool)
 		s.garbage += int64(e.Mark) * int64(versionHeader+len(encoded)) // an estimate, to avoid reading the old versions
 		e.Ref, e.Mark = 0, 0
 	}
-	ref, length := s.putVersion(l, slab.Ref(e.Ref), e.Mark, encoded, false)
+	ref, length := s.putVersion(l, p, slab.Ref(e.Ref), e.Mark, encoded, false)
 	e.Ref, e.Mark = uint32(ref), length
 }
 
@@ -223,8 +224,11 @@ func (s *shard) replaces(l *row.Layout, versions *slab.Entry, encoded []byte, bo
 		return false
 	}
 	// Equal clusterings can differ in their bytes, and the first one written must be kept.
-	return prefixDecides(l.Table, clustering) || versions.Mark == 1 &&
-		bytes.HasPrefix(versionData(s.arena.At(slab.Ref(versions.Ref))), encoded[:len(encoded)-len(body.B)])
+	if prefixDecides(l.Table, clustering) {
+		return true
+	}
+	old := s.arena.At(slab.Ref(versions.Ref))
+	return versionPrev(old) == 0 && bytes.HasPrefix(versionData(old), encoded[:len(encoded)-len(body.B)])
 }
 
 // putDeletion writes a partition deletion.

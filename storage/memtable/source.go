@@ -31,11 +31,11 @@ func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice, meter *row.Mete
 // that reaches into a slice is opened by a marker at the start of the slice, and closed at its end. With reversed set,
 // rows and markers come in reverse order.
 func (m *Table) Lookup(tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
-	return m.LookupIn(nil, nil, tok, key, slices, reversed)
+	return m.LookupIn(&request.Read{}, nil, tok, key, slices, reversed)
 }
 
-// LookupIn is Lookup with the memory of scratch. meter pays for its rows.
-func (m *Table) LookupIn(scratch *row.Scratch, meter *row.Meter, tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
+// LookupIn is Lookup with the scratch and the picker of a read. meter pays for its rows.
+func (m *Table) LookupIn(r *request.Read, meter *row.Meter, tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
 	s := m.shard(tok)
 	s.mu.RLock()
 	p := s.find(tok, key)
@@ -43,8 +43,8 @@ func (m *Table) LookupIn(scratch *row.Scratch, meter *row.Meter, tok token.Token
 		s.mu.RUnlock()
 		return nil
 	}
-	src := row.New[tableSource](scratch)
-	src.read.Slices, src.read.Reversed = slices, reversed
+	src := row.New[tableSource](r.Scratch)
+	src.read.Slices, src.read.Reversed, src.read.Picker = slices, reversed, r.Picker
 	it := &src.rows.it
 	it.open(context.Background(), m, &src.read)
 	it.meter = meter
@@ -87,9 +87,8 @@ func (s *tableSource) partition() *row.Partition {
 	r := &s.rows
 	it := &r.it
 	s.part = row.Partition{Key: it.key, Token: it.tok, Deletion: it.del, Rows: r}
-	r.head, r.del, r.ranges = it.del, it.del, it.ranges
-	r.open, r.ahead, r.ended = row.Live, nil, false
-	r.next, r.markers = 0, r.mark(r.markers, it.ranges)
+	r.del, r.ranges, r.ahead, r.ended = it.del, it.ranges, nil, false
+	r.markers.start(it)
 	if it.static != 0 {
 		if static := it.fold(&it.statics, it.static, true); static != nil {
 			if r.hide(static, row.Live); !static.IsEmpty() {
@@ -103,15 +102,10 @@ func (s *tableSource) partition() *row.Partition {
 // partitionRows returns the rows and markers of the iterator's current partition.
 type partitionRows struct {
 	it Iterator
-	// head is the partition deletion that was returned. del and ranges are the deletions from which markers was
-	// computed.
-	head, del row.Deletion
-	ranges    *row.Ranges
-	// markers are in reading order; those before next were returned. open is the deletion that the last returned marker
-	// opened.
-	markers []row.Marker
-	next    int
-	open    row.Deletion
+	// del and ranges are the deletions that markers knows.
+	del     row.Deletion
+	ranges  *row.Ranges
+	markers markers
 	ahead   *row.Row // the next row; markers may come before it
 	ended   bool     // there is no next row
 	out     row.Unfiltered
@@ -123,10 +117,8 @@ func (r *partitionRows) Next() *row.Unfiltered {
 		r.ahead = r.fetch()
 		r.ended = r.ahead == nil
 	}
-	if r.next < len(r.markers) && (r.ended || r.before(&r.markers[r.next])) {
-		r.out = row.Unfiltered{Marker: r.markers[r.next]}
-		r.open = r.out.Marker.Opened
-		r.next++
+	if m := r.markers.peek(); m != nil && (r.ended || r.before(m)) {
+		r.out = row.Unfiltered{Marker: r.markers.take()}
 		return &r.out
 	}
 	if r.ended {
@@ -186,58 +178,13 @@ func (r *partitionRows) hide(x *row.Row, d row.Deletion) {
 	}
 }
 
-// mark returns the markers of the range tombstones within the slices, in reading order. It reuses dst. If a range
-// continues from one slice into an adjacent one, no markers are needed between them.
-func (r *partitionRows) mark(dst []row.Marker, ranges *row.Ranges) []row.Marker {
-	dst = dst[:0]
-	if ranges == nil {
-		return dst
-	}
-	slices := r.it.read.Slices
-	if slices == nil {
-		slices = everything
-	}
-	for i := range slices {
-		dst = ranges.Markers(dst, row.StartCut(slices[i].Start), row.EndCut(slices[i].End), r.head)
-	}
-	if r.it.read.Reversed {
-		for i, j := 0, len(dst)-1; i <= j; i, j = i+1, j-1 {
-			dst[i], dst[j] = dst[j].Backwards(), dst[i].Backwards()
-		}
-	}
-	return dst
-}
-
-// change applies deletions written since the last page. Markers up to that point stay as they were; then one marker
-// switches from the open deletion to the new one. A new partition deletion appears as a range deletion.
+// change applies deletions written since the last page. A new partition deletion appears as a range deletion.
 func (r *partitionRows) change() {
 	it := &r.it
-	t := it.layout.Table
 	r.ranges, r.del = it.ranges, it.del
 	now := it.ranges
-	if it.del.Supersedes(r.head) {
-		now = now.Add(t, row.RangeTombstone{Slice: row.All, Deletion: it.del})
+	if it.del.Supersedes(r.markers.under) {
+		now = now.Add(it.layout.Table, row.RangeTombstone{Slice: row.All, Deletion: it.del})
 	}
-	here := row.Cut{Values: it.behind, After: !it.read.Reversed}
-	passed := func(m *row.Marker) int {
-		c := row.CompareCuts(t, m.Cut, here)
-		if it.read.Reversed {
-			return -c
-		}
-		return c
-	}
-	var markers []row.Marker
-	open := r.open
-	for i := r.next; i < len(r.markers) && passed(&r.markers[i]) < 0; i++ {
-		markers = append(markers, r.markers[i])
-		open = r.markers[i].Opened
-	}
-	all, opened := r.mark(nil, now), row.Live
-	for len(all) > 0 && passed(&all[0]) <= 0 {
-		opened, all = all[0].Opened, all[1:]
-	}
-	if opened != open {
-		markers = append(markers, row.Marker{Cut: here, Closed: open, Opened: opened})
-	}
-	r.markers, r.next = append(markers, all...), 0
+	r.markers.change(row.Cut{Values: it.behind, After: !it.read.Reversed}, now)
 }

@@ -2,7 +2,7 @@
 // clustering order. The garbage collector does not scan this memory. Main types: Table and Iterator.
 //
 // A table is split into shards by token, each with a lock. A write copies the encoded rows of its mutation. If a row
-// exists already, the new version is linked to the older ones, and a long chain is merged into one version. Versions
+// exists already, the new version is linked to the older ones, and those of like size are merged. Versions
 // are immutable, so a reader only needs the lock to note the addresses of a page of rows. Source:
 // org.apache.cassandra.db.memtable.
 package memtable
@@ -109,19 +109,19 @@ func (m *Table) Operations() int64 {
 }
 
 // Raw merges all versions of a row, or of the static row if static is set, into out, and reports whether there are any.
-// It ignores partition and range deletions, and keeps deleted counter cells, because the leader of a counter continues
+// It keeps what partition and range deletions hide, and deleted counter cells, because the leader of a counter continues
 // from its last count. out shares the table's memory.
 func (m *Table) Raw(tok token.Token, key []byte, static bool, clustering [][]byte, out *row.Row) bool {
 	l := m.layout.Load()
 	s := m.shard(tok)
 	s.mu.RLock()
-	ref, chunks := s.row(l, tok, key, static, clustering)
+	ref, v := s.row(l, tok, key, static, clustering)
 	s.mu.RUnlock()
 	if ref == 0 {
 		return false
 	}
 	var f folder
-	*out = *f.fold(l, chunks, ref, static)
+	*out = *f.fold(l, &v, chain{newest: ref, static: static}, nil)
 	return true
 }
 
@@ -133,18 +133,12 @@ func (m *Table) Visit(tok token.Token, key []byte, static bool, clustering [][]b
 	it := Iterator{table: m, layout: l, shard: s}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	ref, chunks := s.row(l, tok, key, static, clustering)
+	ref, v := s.row(l, tok, key, static, clustering)
 	if ref == 0 {
 		f(nil)
 		return
 	}
-	p := s.find(tok, key)
-	it.chunks, it.del = chunks, readDeletion(chunks, p.del)
-	r := it.rows.fold(l, chunks, ref, static)
-	d := it.del
-	if !static && p.ranges != 0 {
-		d = d.Max(s.ranges[p.ranges-1].Covering(r.Clustering))
-	}
-	it.hide(r, d)
+	r := it.rows.fold(l, &v, chain{newest: ref, static: static}, nil)
+	it.hide(r, v.cover(r, static))
 	f(r)
 }

@@ -61,6 +61,10 @@ type Read struct {
 	Reversed bool
 	// Columns lists the requested regular and static columns; nil means all.
 	Columns []schema.ColumnID
+	// Spans, if set, are the only cells of regular columns that the reader looks at. AppendRead does not encode them.
+	// Picker is set by the storage engine alone, while it makes use of them.
+	Spans  []row.Span
+	Picker *row.Picker
 	// Filter drops the rows and partitions that do not match every term.
 	Filter []Filter
 	// Nearest, if set, lets a replica leave out all rows but those with the most similar vectors.
@@ -114,10 +118,14 @@ const (
 
 // Narrow reports whether a read selects only single rows of simple columns in a partition, so it scans little data.
 func (r *Read) Narrow() bool {
+	return r.ByName() && !slices.ContainsFunc(r.Table.Regular, isMultiCell) && !slices.ContainsFunc(r.Table.Static, isMultiCell)
+}
+
+// ByName reports whether a read selects one row in each of a list of partitions.
+func (r *Read) ByName() bool {
 	n := len(r.Table.Clustering)
 	return r.Keys != nil && (n == 0 || len(r.Slices) == 1 && len(r.Slices[0].Start.Values) == n &&
-		slices.EqualFunc(r.Slices[0].Start.Values, r.Slices[0].End.Values, bytes.Equal)) &&
-		!slices.ContainsFunc(r.Table.Regular, isMultiCell) && !slices.ContainsFunc(r.Table.Static, isMultiCell)
+		slices.EqualFunc(r.Slices[0].Start.Values, r.Slices[0].End.Values, bytes.Equal))
 }
 
 // WantsStatic reports whether a read requests static columns.

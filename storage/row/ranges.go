@@ -185,6 +185,26 @@ func (rs *Ranges) Covering(clustering [][]byte) Deletion {
 	return Live
 }
 
+// From returns the deletion that holds just beyond a position in reading order, or Live, and where that may change.
+func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
+	until = Cut{After: !reversed}
+	for n := rs.root; n != nil; {
+		near, far, earlier, later, sign := n.start, n.end, n.left, n.right, 1
+		if reversed {
+			near, far, earlier, later, sign = far, near, later, earlier, -1
+		}
+		switch {
+		case sign*CompareCuts(rs.table, far, c) <= 0:
+			n = later
+		case sign*CompareCuts(rs.table, near, c) > 0:
+			until, n = near, earlier
+		default:
+			return n.Deletion, far
+		}
+	}
+	return Live, until
+}
+
 // Markers appends to dst the markers of the tombstones between two positions, in order. A tombstone that extends beyond
 // start or end is opened or closed there. Tombstones superseded by under are left out. If dst is not empty, its last
 // marker must be at or before start; if it is at start, it is joined with the first new one. The markers share the

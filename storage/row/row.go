@@ -94,28 +94,29 @@ type Row struct {
 
 // Cell returns the cell of a simple column, or nil.
 func (r *Row) Cell(id schema.ColumnID) *Cell {
-	for i := range r.Cells {
-		if c := &r.Cells[i]; c.Column >= id {
-			if c.Column == id {
-				return c
-			}
-			return nil
-		}
+	if i := firstCell(r.Cells, id); i < len(r.Cells) && r.Cells[i].Column == id {
+		return &r.Cells[i]
 	}
 	return nil
 }
 
 // CellsOf returns the cells of one column as a sub-slice of r.Cells.
 func (r *Row) CellsOf(id schema.ColumnID) []Cell {
-	i := 0
-	for i < len(r.Cells) && r.Cells[i].Column < id {
-		i++
+	rest := r.Cells[firstCell(r.Cells, id):]
+	return rest[:firstCell(rest, id+1)]
+}
+
+// firstCell returns the index of the first cell whose column is not below id.
+func firstCell(cells []Cell, id schema.ColumnID) int {
+	i, j := 0, len(cells)
+	for i < j {
+		if m := int(uint(i+j) / 2); cells[m].Column < id {
+			i = m + 1
+		} else {
+			j = m
+		}
 	}
-	j := i
-	for j < len(r.Cells) && r.Cells[j].Column == id {
-		j++
-	}
-	return r.Cells[i:j]
+	return i
 }
 
 // Bound is one end of a slice: a prefix of clustering values. An empty prefix means the start or end of the partition.

@@ -64,6 +64,9 @@ type decoder struct {
 	// meter pays for large rows; paidBytes and paidCells are what it has paid.
 	meter                *row.Meter
 	paidBytes, paidCells int
+	// picker, if set, needs only some cells. sketch, if set, gets the outline of the row that is decoded.
+	picker *row.Picker
+	sketch *sketch
 	// Initial memory for the reused slices.
 	values [4][]byte
 	cells  [8]row.Cell
@@ -135,7 +138,11 @@ func (d *decoder) begin(c *cursor) (done bool) {
 // rest decodes the remainder of a row after begin.
 func (d *decoder) rest(c *cursor) {
 	d.body(c, d.flags, &d.row, &d.v.regular)
-	// Old materialized views have shadowable deletions, which are void if the row has a newer marker.
+	d.unshadow()
+}
+
+// unshadow drops the shadowable deletion of an old materialized view, which is void if the row has a newer marker.
+func (d *decoder) unshadow() {
 	if d.ext&flagShadowable != 0 && d.row.Liveness.Timestamp > d.row.Deletion.Timestamp {
 		d.row.Deletion = row.Live
 	}
@@ -204,8 +211,8 @@ func (d *decoder) staticRow(c *cursor) *row.Row {
 	return &d.static
 }
 
-// body decodes a row after its clustering and sizes.
-func (d *decoder) body(c *cursor, flags byte, r *row.Row, cs *columns) {
+// times empties r, and decodes its marker and its deletion.
+func (d *decoder) times(c *cursor, flags byte, r *row.Row) {
 	r.Liveness, r.Deletion, r.Complex, r.Cells = row.NoLiveness, row.Live, r.Complex[:0], r.Cells[:0]
 	if flags&flagTimestamp != 0 {
 		r.Liveness.Timestamp = d.timestamp(c)
@@ -217,6 +224,20 @@ func (d *decoder) body(c *cursor, flags byte, r *row.Row, cs *columns) {
 	if flags&flagDeletion != 0 {
 		r.Deletion = d.deletion(c)
 	}
+}
+
+// columnDeletion decodes what comes before the number of a multi-cell column's cells.
+func (d *decoder) columnDeletion(c *cursor, flags byte, r *row.Row, col *column) {
+	if flags&flagComplex != 0 {
+		if del := d.deletion(c); col.id != 0 && !del.IsLive() && del.Timestamp > col.droppedAt {
+			r.Complex = append(r.Complex, row.ComplexDeletion{Column: col.id, Deletion: del})
+		}
+	}
+}
+
+// body decodes a row after its clustering and sizes.
+func (d *decoder) body(c *cursor, flags byte, r *row.Row, cs *columns) {
+	d.times(c, flags, r)
 	present := d.subset(c, flags&flagAll != 0, len(cs.list))
 	for i := range cs.list {
 		if present != nil && !present[i] {
@@ -226,15 +247,14 @@ func (d *decoder) body(c *cursor, flags byte, r *row.Row, cs *columns) {
 			return
 		}
 		col := &cs.list[i]
+		if d.sketch != nil {
+			d.sketch.add(c.at(), i, nil)
+		}
 		if !col.complex {
 			d.cell(c, r, col)
 			continue
 		}
-		if flags&flagComplex != 0 {
-			if del := d.deletion(c); col.id != 0 && !del.IsLive() && del.Timestamp > col.droppedAt {
-				r.Complex = append(r.Complex, row.ComplexDeletion{Column: col.id, Deletion: del})
-			}
-		}
+		d.columnDeletion(c, flags, r, col)
 		n := c.count(1)
 		if len(r.Cells)+n > row.SmallRow/row.CellBytes && c.err == nil {
 			if c.err = d.meter.RaiseCells(&d.paidCells, len(r.Cells)+n, min(len(r.Complex), 1)); c.err != nil {
@@ -242,13 +262,23 @@ func (d *decoder) body(c *cursor, flags byte, r *row.Row, cs *columns) {
 			}
 			r.Cells = slices.Grow(r.Cells, min(n, maxForeseen))
 		}
-		for range n {
-			if d.cell(c, r, col); c.err != nil {
+		for k := range n {
+			at := c.at()
+			path := d.cell(c, r, col)
+			if c.err != nil {
 				return
+			}
+			if d.sketch != nil {
+				d.sketch.cell(at, i, k == 0, path)
 			}
 		}
 	}
 	d.finish(c)
+	cs.sort(r)
+}
+
+// sort brings a row from the order of the file into that of the columns' ids.
+func (cs *columns) sort(r *row.Row) {
 	if !cs.sorted {
 		slices.SortStableFunc(r.Cells, func(a, b row.Cell) int { return int(a.Column) - int(b.Column) })
 		slices.SortStableFunc(r.Complex, func(a, b row.ComplexDeletion) int { return int(a.Column) - int(b.Column) })
@@ -302,8 +332,8 @@ func (d *decoder) subset(c *cursor, all bool, n int) []bool {
 	return d.present
 }
 
-// cell decodes a cell and appends it to r, unless its column was dropped.
-func (d *decoder) cell(c *cursor, r *row.Row, col *column) {
+// cell decodes a cell and appends it to r, unless its column was dropped. It returns the cell's path.
+func (d *decoder) cell(c *cursor, r *row.Row, col *column) []byte {
 	at := c.i
 	flags := c.u8()
 	n := len(r.Cells)
@@ -319,7 +349,7 @@ func (d *decoder) cell(c *cursor, r *row.Row, col *column) {
 	case cell.Timestamp == row.NoTimestamp:
 		c.i = at
 		c.fail("a cell with the timestamp of a row that has none")
-		return
+		return nil
 	}
 	if flags&(cellDeleted|cellExpiring) != 0 {
 		if flags&cellRowTTL != 0 {
@@ -346,9 +376,10 @@ func (d *decoder) cell(c *cursor, r *row.Row, col *column) {
 		flags&cellDeleted != 0 && (flags&cellExpiring != 0 || cell.Local == row.NoLocal) ||
 		flags&cellExpiring != 0 && (cell.Local == row.NoLocal || cell.TTL == 0) {
 		c.fail("%02x are not the flags of a cell", flags)
-		return
+		return nil
 	}
 	if col.id == 0 || cell.Timestamp <= col.droppedAt {
 		r.Cells = r.Cells[:n]
 	}
+	return cell.Path
 }

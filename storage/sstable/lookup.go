@@ -37,6 +37,9 @@ func (f *Finder) Meter(m *row.Meter) {
 	}
 }
 
+// Pick lets further lookups leave out the cells of large rows that p does not need. Nil ends that.
+func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
+
 // Spare says whether further lookups must not add rows to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing = on }
 

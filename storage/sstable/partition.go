@@ -132,21 +132,12 @@ func (p *partition) skip() { p.pos = p.d.end }
 func (p *partition) rest() *unfiltered {
 	u := &p.d.u
 	if u.Row != nil {
-		c := &p.w.c
-		if n := int(p.d.end - p.pos); p.d.end > c.base+int64(len(c.b)) {
-			if p.err = p.d.meter.Raise(&p.d.paidBytes, n); p.err != nil {
-				return nil
-			}
-			if c = p.w.at(p.pos, n); c.err == nil {
-				p.d.begin(c)
-			}
+		if p.d.picker != nil && p.outlines() {
+			p.err = p.pick()
+		} else {
+			p.err = p.whole()
 		}
-		// A row must not read beyond its end.
-		c.b = c.b[:max(min(int(p.d.end-c.base), len(c.b)), c.i)]
-		if p.d.rest(c); c.err == errShort { //nolint:errorlint // it comes as it was made, and this is asked for every row
-			c.err = c.tooShort()
-		}
-		if p.err = c.err; p.err != nil {
+		if p.err != nil {
 			return nil
 		}
 	}
@@ -160,6 +151,25 @@ func (p *partition) rest() *unfiltered {
 		return nil
 	}
 	return u
+}
+
+// whole decodes all the rest of a row.
+func (p *partition) whole() error {
+	c := &p.w.c
+	if n := int(p.d.end - p.pos); p.d.end > c.base+int64(len(c.b)) {
+		if err := p.d.meter.Raise(&p.d.paidBytes, n); err != nil {
+			return err
+		}
+		if c = p.w.at(p.pos, n); c.err == nil {
+			p.d.begin(c)
+		}
+	}
+	// A row must not read beyond its end.
+	c.b = c.b[:max(min(int(p.d.end-c.base), len(c.b)), c.i)]
+	if p.d.rest(c); c.err == errShort { //nolint:errorlint // it comes as it was made, and this is asked for every row
+		c.err = c.tooShort()
+	}
+	return c.err
 }
 
 // forward returns the next row or marker of the file. It skips rows of which the schema leaves nothing.

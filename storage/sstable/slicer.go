@@ -22,20 +22,19 @@ type slicer struct {
 	ended    bool         // the partition is at its end
 	open     row.Deletion // open range deletion at the current position
 	edge     unfiltered   // marker at the end of a slice
-	// Only in reverse order: the items of the current slice and block that are still to be returned, the current block,
-	// the one where the slice begins, and memory for the copies.
-	buffer      []unfiltered
-	block       block
-	first, last int64
-	rows        []row.Row
-	cells       []row.Cell
-	values      [][]byte
+	// Only in reverse order: the current block, and the ones where the slice begins and ends. items holds the positions of
+	// the block's rows and markers that are still to be returned. atEnd and atStart are the deletions that are open at
+	// the ends of the slice, until their markers are returned.
+	block          block
+	first, last    int64
+	items          []int64
+	atStart, atEnd row.Deletion
 }
 
 // start prepares s for the slices of a partition.
 func (s *slicer) start(v *Projection, p *partition, blocks blockIndex, slices []row.Slice, reversed bool) {
-	*s = slicer{v: v, p: p, blocks: blocks, reversed: reversed, open: row.Live, slices: s.slices[:0], buffer: s.buffer[:0],
-		rows: s.rows[:0], cells: s.cells[:0], values: s.values[:0]}
+	*s = slicer{v: v, p: p, blocks: blocks, reversed: reversed, open: row.Live, slices: s.slices[:0], items: s.items[:0],
+		atStart: row.Live, atEnd: row.Live}
 	for i := range slices {
 		c := cuts{row.StartCut(slices[i].Start), row.EndCut(slices[i].End)}
 		if v.compare(c.start.Values, side(c.start), c.end.Values, side(c.end)) < 0 {
@@ -134,17 +133,25 @@ func (s *slicer) forward() *unfiltered {
 	return nil
 }
 
-// backward implements partition.next for reading in reverse. It goes through the blocks from the last to the first,
-// reads each forward and returns its items in reverse.
+// backward implements partition.next for reading in reverse. It goes through the blocks from the last to the first. It
+// finds the items of each, and decodes them from the last one on.
 func (s *slicer) backward() *unfiltered {
 	for s.p.err == nil {
-		if n := len(s.buffer); n > 0 {
-			u := &s.buffer[n-1]
-			s.buffer = s.buffer[:n-1]
-			if u.Row == nil {
-				u.Marker.Closed, u.Marker.Opened = u.Marker.Opened, u.Marker.Closed
+		if d := s.atEnd; !d.IsLive() {
+			s.atEnd = row.Live
+			return s.marker(s.slices[s.i].end, row.Live, d)
+		}
+		if n := len(s.items) - 1; n >= 0 {
+			s.p.seek(s.items[n])
+			s.items = s.items[:n]
+			if u := s.item(); u != nil {
+				return u
 			}
-			return u
+			continue
+		}
+		if d := s.atStart; !d.IsLive() {
+			s.atStart = row.Live
+			return s.marker(s.slices[s.i].start, d, row.Live)
 		}
 		if s.inside {
 			if s.fill(); s.p.err != nil {
@@ -169,100 +176,52 @@ func (s *slicer) backward() *unfiltered {
 	return nil
 }
 
-// fill reads the current block forward and keeps its items that are inside the slice.
+// item decodes one row or marker for reading in reverse. It returns nil if nothing is left of it.
+func (s *slicer) item() *unfiltered {
+	if s.p.plain() {
+		return &s.p.d.u
+	}
+	if s.p.head() == nil {
+		return nil
+	}
+	u := s.p.rest()
+	if u != nil && u.Row == nil {
+		u.Marker = u.Marker.Backwards()
+	}
+	return u
+}
+
+// fill reads the current block forward and notes its items that are inside the slice.
 func (s *slicer) fill() {
 	c, b := &s.slices[s.i], &s.block
-	last := b.start == s.last
-	inside := b.start > s.first
-	open := b.open
-	s.buffer, s.rows, s.cells, s.values = s.buffer[:0], s.rows[:0], s.cells[:0], s.values[:0]
-	enter := func() {
-		if inside = true; !open.IsLive() {
-			s.keep(s.marker(c.start, row.Live, open))
-		}
-	}
+	last, inside, open := b.start == s.last, b.start > s.first, b.open
 	s.p.seek(b.start)
-	done := false
 	for b.last || s.p.pos < s.p.start+b.end {
 		u := s.p.head()
 		if u == nil {
-			break
-		}
-		if !inside && s.place(u, c.start) <= 0 {
-			if u.Row == nil {
-				open = u.Marker.Opened
+			if !open.IsLive() {
+				s.p.fail("a range deletion is open at the end of its partition")
 			}
-			s.p.skip()
-			continue
-		}
-		if !inside {
-			enter()
-		}
-		if last && s.place(u, c.end) >= 0 {
-			done = true
 			break
 		}
-		if u = s.p.rest(); s.p.err != nil {
-			return
+		if !inside && s.place(u, c.start) > 0 {
+			inside, s.atStart = true, open
 		}
-		if u == nil {
-			continue
+		if inside && last && s.place(u, c.end) >= 0 {
+			break
+		}
+		if inside {
+			s.items = append(s.items, s.p.pos-s.p.start)
 		}
 		if u.Row == nil {
 			open = u.Marker.Opened
 		}
-		s.keep(u)
+		s.p.skip()
 	}
-	if s.p.err != nil {
-		return
+	if !inside { // the slice begins between this block and the next
+		s.atStart = open
 	}
-	if b.last && !done && !open.IsLive() {
-		s.p.fail("a range deletion is open at the end of its partition")
-		return
+	if last {
+		s.atEnd = open
 	}
-	if !inside {
-		// The slice begins between this block and the next, and a range deletion may be open there.
-		enter()
-	}
-	if last && !open.IsLive() {
-		s.keep(s.marker(c.end, open, row.Live))
-	}
-}
-
-// keep appends a copy to the buffer. It also copies the values, unless they remain valid.
-func (s *slicer) keep(u *unfiltered) {
-	k := *u
-	if k.Row == nil {
-		k.Marker.Values = s.keepValues(k.Marker.Values)
-		s.buffer = append(s.buffer, k)
-		return
-	}
-	if !s.p.w.lasts() {
-		k.Row = k.Row.Clone()
-		s.buffer = append(s.buffer, k)
-		return
-	}
-	n := len(s.cells)
-	s.cells = append(s.cells, u.Row.Cells...)
-	r := *u.Row
-	r.Cells = s.cells[n:len(s.cells):len(s.cells)]
-	r.Complex = append([]row.ComplexDeletion(nil), r.Complex...)
-	if r.Clustering != nil {
-		r.Clustering = s.keepValues(r.Clustering)
-	}
-	// If s.rows grows, the buffered items still point to the old memory, which stays valid.
-	s.rows = append(s.rows, r)
-	k.Row = &s.rows[len(s.rows)-1]
-	s.buffer = append(s.buffer, k)
-}
-
-// keepValues returns a copy of a clustering or prefix.
-func (s *slicer) keepValues(values [][]byte) [][]byte {
-	n := len(s.values)
-	s.values = append(s.values, values...)
-	kept := s.values[n:len(s.values):len(s.values)]
-	if !s.p.w.lasts() {
-		cloneValues(kept)
-	}
-	return kept
 }

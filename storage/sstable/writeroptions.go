@@ -21,8 +21,9 @@ type EncodingStats struct {
 // DefaultEncodingStats is for data without timestamps, deletions and TTLs.
 var DefaultEncodingStats = EncodingStats{MinTimestamp: epochMicros, MinLocal: epochSeconds}
 
-// defaultColumnIndexSize is the default of column_index_size.
-const defaultColumnIndexSize = 64 << 10
+// defaultColumnIndexSize is the default of column_index_size, as in cassandra_latest.yaml. A read of one row passes over
+// half a block.
+const defaultColumnIndexSize = 4 << 10
 
 // WriterOptions configure a Writer. It also uses the options of Table for compression, the Bloom filter and the
 // summary.
@@ -36,7 +37,7 @@ type WriterOptions struct {
 	Partitioner string
 	// ExpectedKeys sizes the Bloom filter. If it is 0, the writer keeps 16 bytes per partition until Finish.
 	ExpectedKeys int64
-	// ColumnIndexSize is the size in bytes of the blocks in the index of a wide partition; 0 means 64 KiB.
+	// ColumnIndexSize is the size in bytes of the blocks in the index of a wide partition; 0 means 4 KiB.
 	ColumnIndexSize int
 	Compression     CompressionChoice
 	Level           int32

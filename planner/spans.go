@@ -1,0 +1,59 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// byParts returns the column that x is, if its elements can be read without the others. A mask needs all of them.
+func (b *selectionBuilder) byParts(x selectable) *schema.Column {
+	if c, ok := x.(*columnSelectable); ok && c.column.Type.IsMultiCell() && !b.s.masks.covers(c.column) {
+		return c.column
+	}
+	return nil
+}
+
+// leavesCells reports whether t has a multi-cell regular column that is not read whole.
+func leavesCells(t *schema.Table, fetch []Fetch) bool {
+	return slices.ContainsFunc(t.Regular, func(c *schema.Column) bool {
+		return c.Type.IsMultiCell() && !slices.ContainsFunc(fetch, func(f Fetch) bool { return f.Column == c && f.Part == PartAll })
+	})
+}
+
+// AppendSpans appends the cells of regular columns that the selection looks at. It returns nil if it needs all elements
+// of all collections.
+func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
+	if !p.leavesCells {
+		return nil
+	}
+	dst = slices.Grow(dst, 1)
+	for i := range p.Fetch {
+		f := &p.Fetch[i]
+		if f.Column.Kind != schema.Regular {
+			continue
+		}
+		s := row.Span{Column: f.Column.ID}
+		if f.Column.Type.IsMultiCell() {
+			if s.From, s.To = fixedPath(f.From, env), fixedPath(f.To, env); f.Part == PartElement {
+				s.From = fixedPath(f.Key, env)
+				s.To = s.From
+			}
+		}
+		dst = append(dst, s)
+	}
+	return dst
+}
+
+// fixedPath returns the value of a constant or a marker. Nil leaves a span open: a function may give another value for
+// the row, and the selector reports an error.
+func fixedPath(t Term, env *Env) []byte {
+	switch t.(type) {
+	case *literalTerm, *markerTerm:
+		if v, unset, err := t.Eval(env); !unset && err == nil {
+			return v
+		}
+	}
+	return nil
+}

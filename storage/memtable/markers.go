@@ -1,0 +1,112 @@
+package memtable
+
+import (
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// markers finds the markers of range tombstones within slices one by one, so that a read only pays for those that it
+// passes. If a range continues from one slice into an adjacent one, no marker comes between them.
+type markers struct {
+	table    *schema.Table
+	slices   []row.Slice
+	reversed bool
+	under    row.Deletion // ranges that do not supersede it are left out
+	ranges   *row.Ranges
+	// The search goes on in the slice with this number in reading order: at its start, or if inside is set at the
+	// position at. open is the deletion that the last marker found has opened.
+	slice  int
+	inside bool
+	at     row.Cut
+	open   row.Deletion
+	// found holds the markers that were found and not taken.
+	found []row.Marker
+	room  [1]row.Marker
+}
+
+// start goes to the start of a partition.
+func (m *markers) start(it *Iterator) {
+	*m = markers{table: it.layout.Table, slices: it.slices(), reversed: it.read.Reversed, under: it.del, ranges: it.ranges, open: row.Live}
+}
+
+// peek returns the next marker, or nil.
+func (m *markers) peek() *row.Marker {
+	if len(m.found) == 0 {
+		if m.found = m.room[:0]; m.ranges == nil || !m.find() {
+			return nil
+		}
+	}
+	return &m.found[0]
+}
+
+// take removes the marker that peek has returned.
+func (m *markers) take() row.Marker {
+	next := m.found[0]
+	m.found = m.found[1:]
+	return next
+}
+
+func (m *markers) compare(a, b row.Cut) int {
+	if m.reversed {
+		a, b = b, a
+	}
+	return row.CompareCuts(m.table, a, b)
+}
+
+// ends returns where a slice begins and ends in reading order.
+func (m *markers) ends(i int) (from, to row.Cut) {
+	if m.reversed {
+		s := &m.slices[len(m.slices)-1-i]
+		return row.EndCut(s.End), row.StartCut(s.Start)
+	}
+	return row.StartCut(m.slices[i].Start), row.EndCut(m.slices[i].End)
+}
+
+// find appends a marker to found, and reports whether there was one.
+func (m *markers) find() bool {
+	for m.slice < len(m.slices) {
+		from, to := m.ends(m.slice)
+		if !m.inside && m.compare(from, to) < 0 {
+			if !m.open.IsLive() && m.compare(m.at, from) != 0 {
+				return m.mark(m.at, row.Live)
+			}
+			m.at, m.inside = from, true
+		}
+		if !m.inside || m.compare(m.at, to) >= 0 {
+			m.slice, m.inside = m.slice+1, false
+			continue
+		}
+		here := m.at
+		d, until := m.ranges.From(here, m.reversed)
+		if m.at = until; m.compare(until, to) > 0 {
+			m.at = to
+		}
+		if !d.Supersedes(m.under) {
+			d = row.Live
+		}
+		if d != m.open {
+			return m.mark(here, d)
+		}
+	}
+	return !m.open.IsLive() && m.mark(m.at, row.Live)
+}
+
+func (m *markers) mark(at row.Cut, opened row.Deletion) bool {
+	m.found, m.open = append(m.found, row.Marker{Cut: at, Closed: m.open, Opened: opened}), opened
+	return true
+}
+
+// change switches to newer ranges at a position just beyond a row. The markers before it stay as they were.
+func (m *markers) change(here row.Cut, ranges *row.Ranges) {
+	for m.ranges != nil && (len(m.found) == 0 || m.compare(m.found[len(m.found)-1].Cut, here) < 0) && m.find() {
+	}
+	for n := len(m.found); n > 0 && m.compare(m.found[n-1].Cut, here) >= 0; n-- {
+		m.found, m.open = m.found[:n-1], m.found[n-1].Closed
+	}
+	for m.slice = 0; m.slice < len(m.slices)-1; m.slice++ {
+		if _, to := m.ends(m.slice); m.compare(here, to) <= 0 {
+			break
+		}
+	}
+	m.ranges, m.at, m.inside = ranges, here, true
+}

@@ -1,0 +1,38 @@
+package memtable
+
+import (
+	"testing"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// TestGrowingRow counts the bytes that puts into one map copy, and the versions that a reader must merge.
+func TestGrowingRow(t *testing.T) {
+	const puts = 20_000
+	m := New(testTable(false))
+	s, copied := &m.shards[0], int64(0)
+	var b request.Builder
+	for i := range puts {
+		b.Reset(m.Layout().Table, num(0), token.Token{})
+		b.Row([][]byte{num(0)})
+		b.Cell(row.Cell{Column: 5, Path: num(i * 7919 % puts), Value: num(i), Timestamp: int64(i), Local: row.NoLocal})
+		before := s.garbage
+		if err := m.Apply(new(b.Mutation())); err != nil {
+			t.Fatal(err)
+		}
+		copied += max(s.garbage-before, 0)
+		versions := 0
+		for ref, v := s.row(m.Layout(), token.Token{}, num(0), false, [][]byte{num(0)}); ref != 0; ref = versionPrev(v.chunks.At(ref)) {
+			versions++
+		}
+		if versions > 16 {
+			t.Fatalf("%d versions after %d puts", versions, i)
+		}
+	}
+	var x row.Row
+	if m.Raw(token.Token{}, num(0), false, [][]byte{num(0)}, &x); len(x.Cells) != puts || copied > 500*puts {
+		t.Errorf("%d cells, and %d bytes copied for each", len(x.Cells), copied/puts)
+	}
+}

@@ -1,0 +1,159 @@
+package row
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"sort"
+
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// Span is the cells of a column whose paths lie between From and To, both included. Nil leaves an end open.
+type Span struct {
+	Column   schema.ColumnID
+	From, To []byte
+}
+
+// Picker lets the sources of a read leave out those cells of a large row that are in no span. A source that does so
+// calls Omit. From then on, only the cells inside the spans are right: others may lack their tombstones. For one goroutine.
+type Picker struct {
+	layout *Layout
+	spans  []Span // by column and From
+	// omitted says that a source left cells out. witnesses names one of each such source.
+	omitted   bool
+	witnesses []Span
+	tab       ram.Tab
+	err       error
+	room      [4]Span
+}
+
+// Reset prepares p for a read, whose account pays for the picked cells.
+func (p *Picker) Reset(l *Layout, spans []Span, account ram.Account) {
+	*p = Picker{layout: l, tab: account.Tab()}
+	p.spans = p.room[:0]
+	p.add(spans)
+}
+
+// Close gives the memory back.
+func (p *Picker) Close() { p.tab.Close() }
+
+func (p *Picker) add(spans []Span) {
+	p.spans = append(p.spans, spans...)
+	slices.SortFunc(p.spans, func(a, b Span) int {
+		if a.Column != b.Column || a.From == nil || b.From == nil {
+			return cmp.Or(cmp.Compare(a.Column, b.Column), boolCompare(a.From != nil, b.From != nil))
+		}
+		return p.layout.CompareCells(&Cell{Column: a.Column, Path: a.From}, &Cell{Column: b.Column, Path: b.From})
+	})
+}
+
+// Of returns the spans of a column, ordered by their starts. They may overlap.
+func (p *Picker) Of(id schema.ColumnID) []Span {
+	first := sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Column >= id })
+	end := sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Column > id })
+	return p.spans[first:end]
+}
+
+// Place returns 0 for a cell inside a span, less for one before it, and more for one after it.
+func (p *Picker) Place(s *Span, c *Cell) int {
+	switch {
+	case c.Column != s.Column:
+		return cmp.Compare(c.Column, s.Column)
+	case s.From != nil && p.layout.CompareCells(c, &Cell{Column: s.Column, Path: s.From}) < 0:
+		return -1
+	case s.To != nil && p.layout.CompareCells(c, &Cell{Column: s.Column, Path: s.To}) > 0:
+		return 1
+	}
+	return 0
+}
+
+// Stretches returns those of n consecutive stretches of cells that may reach into a span. first returns the first cell of one.
+func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end int) {
+	place := func(i int) int {
+		c := first(i)
+		return p.Place(s, &c)
+	}
+	from = sort.Search(n, func(i int) bool { return place(i) >= 0 })
+	for end = from; end < n && place(end) == 0; end++ {
+	}
+	return max(from-1, 0), end
+}
+
+// Pay charges for stretches of cells, and reports whether a source may decode them.
+func (p *Picker) Pay(stretches, bytes int) bool {
+	if p.err == nil {
+		p.err = p.tab.Take(bytes + ram.Times(stretches, Stretch*CellBytes*(1+MergeCopies)))
+	}
+	return p.err == nil
+}
+
+// Err returns why Pay refused.
+func (p *Picker) Err() error { return p.err }
+
+// Omit notes that a source leaves cells out. witness is one of the source's cells.
+func (p *Picker) Omit(witness Cell) {
+	path := slices.Clone(witness.Path)
+	p.omitted, p.witnesses = true, append(p.witnesses, Span{witness.Column, path, path})
+}
+
+// Settles reports whether the merged row, which may be nil, is enough to tell whether the stored row is live at now.
+func (p *Picker) Settles(r *Row, now int64) bool {
+	if !p.omitted || r == nil {
+		return !p.omitted
+	}
+	return r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool {
+		return c.IsLive(now) && slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, &c) == 0 })
+	})
+}
+
+// Widen adds the witnesses to the spans, for another try: one of them is likely to be live.
+func (p *Picker) Widen() {
+	p.add(p.witnesses)
+	p.omitted, p.witnesses = false, nil
+}
+
+// Stretch is the number of cells from one landmark of a large row to the next.
+const Stretch = 32
+
+// AppendLandmarks appends where each stretch of an encoded body begins: the distance from its end, as 4 bytes.
+func AppendLandmarks(dst, body []byte) []byte {
+	var x Row
+	var c Cell
+	r := Reader{B: body}
+	base := r.head(&x)
+	for i := range r.count(3) {
+		if i%Stretch == 0 {
+			dst = binary.LittleEndian.AppendUint32(dst, uint32(len(r.B)))
+		}
+		r.cell(&c, base, &x.Liveness)
+	}
+	return dst
+}
+
+// PickedBody is Body for the stretches that p needs. The body must fill r, and have at least one landmark.
+func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
+	base, n := r.head(dst), len(landmarks)/4
+	from := func(i int) Reader { return Reader{B: r.B[len(r.B)-int(binary.LittleEndian.Uint32(landmarks[4*i:])):]} }
+	first := func(i int) (c Cell) {
+		in := from(i)
+		in.cell(&c, base, &dst.Liveness)
+		return c
+	}
+	p.Omit(first(n - 1))
+	dst.Cells = dst.Cells[:0]
+	done := 0
+	for i := range p.spans {
+		start, end := p.Stretches(&p.spans[i], n, first)
+		if start = max(start, done); start >= end || !p.Pay(end-start, 0) {
+			continue
+		}
+		in := from(start)
+		for k := (end - start) * Stretch; k > 0 && len(in.B) > 0; k-- {
+			dst.Cells = append(dst.Cells, Cell{})
+			in.cell(&dst.Cells[len(dst.Cells)-1], base, &dst.Liveness)
+		}
+		done = end
+	}
+}
