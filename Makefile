@@ -10,7 +10,7 @@ BIN       := bin/helenus
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -40,6 +40,9 @@ fuzz: ## each fuzz target for FUZZTIME (30s)
 
 bench: build ## Helenus, Cassandra and the floor in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-shapes: build ## 31 shapes of work beside Cassandra in one run, each also at ten times its size (BENCHFLAGS='-only slice,view' for some)
+	cd integration && $(GO) run ./bench -shapes -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, as ratios
 	cd integration && $(GO) run ./bench -ring $(BENCHFLAGS) $(CURDIR)/$(BIN)

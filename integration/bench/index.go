@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -10,16 +9,12 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	gocql "github.com/apache/cassandra-gocql-driver/v2"
-	"golang.org/x/sync/errgroup"
 )
 
 // indexRun measures indexes on Helenus and, if it is there, on Cassandra.
 type indexRun struct {
-	targets  []*target
-	sessions map[*target]*gocql.Session
-	dir      string
+	targets []*target
+	dir     string
 }
 
 const (
@@ -36,7 +31,7 @@ func runIndexes(bin, dir string) error {
 		return err
 	}
 	defer helenus.stop()
-	r := &indexRun{targets: []*target{helenus}, sessions: map[*target]*gocql.Session{}, dir: dir}
+	r := &indexRun{targets: []*target{helenus}, dir: dir}
 	if cassandra, why := launchCassandra(indexSettings); cassandra != nil {
 		defer cassandra.stop()
 		r.targets = append(r.targets, cassandra)
@@ -44,13 +39,11 @@ func runIndexes(bin, dir string) error {
 		fmt.Printf("Cassandra is absent: %s\n", why)
 	}
 	for _, t := range r.targets {
-		config := gocql.NewCluster(t.addr)
-		config.Timeout, config.Consistency, config.DisableInitialHostLookup, config.Logger = 2*time.Minute, gocql.One, true, gocql.NewLogger(gocql.LogLevelNone)
-		if r.sessions[t], err = config.CreateSession(); err != nil {
+		if t.driver, err = t.connect(nil); err != nil {
 			return err
 		}
-		defer r.sessions[t].Close()
-		if err := r.define(t, "CREATE KEYSPACE "+keyspace+" WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"); err != nil {
+		defer t.driver.Close()
+		if err := t.define(createKeyspace(keyspace)); err != nil {
 			return err
 		}
 	}
@@ -61,15 +54,6 @@ func runIndexes(bin, dir string) error {
 		}
 	}
 	return r.vectors()
-}
-
-func (r *indexRun) define(t *target, statements ...string) error {
-	for _, text := range statements {
-		if err := r.sessions[t].Query(text).Exec(); err != nil {
-			return fmt.Errorf("%s on %s: %w", text, t.name, err)
-		}
-	}
-	return nil
 }
 
 // line prints a figure of each server.
@@ -96,26 +80,16 @@ func (r *indexRun) cost(t *target, work func() error) (float64, error) {
 // fill runs a statement count times, flushes, and waits until the server has nothing left to build. It returns the
 // microseconds for each row.
 func (r *indexRun) fill(t *target, count int, text string, values func(i int) []any) (float64, error) {
-	const workers = 64
 	took, err := r.cost(t, func() error {
-		g, ctx := errgroup.WithContext(context.Background())
-		for w := range workers {
-			g.Go(func() (err error) {
-				for i := w; i < count && err == nil; i += workers {
-					err = r.sessions[t].Query(text, values(i)...).ExecContext(ctx)
-				}
-				return err
-			})
-		}
-		return errors.Join(g.Wait(), t.nodetool("flush", keyspace), r.awaitBuilds(t))
+		return errors.Join(t.fill(count, text, values), t.nodetool("flush", keyspace), r.awaitBuilds(t))
 	})
 	return took / float64(count), err
 }
 
 func (r *indexRun) awaitBuilds(t *target) error {
 	for ; ; time.Sleep(200 * time.Millisecond) {
-		building, err := r.sessions[t].Query("SELECT is_building FROM system_views.sai_column_indexes").Iter().SliceMap()
-		tasks := r.sessions[t].Query("SELECT kind FROM system_views.sstable_tasks").Iter()
+		building, err := t.driver.Query("SELECT is_building FROM system_views.sai_column_indexes").Iter().SliceMap()
+		tasks := t.driver.Query("SELECT kind FROM system_views.sstable_tasks").Iter()
 		busy := tasks.NumRows() > 0 || slices.ContainsFunc(building, func(row map[string]any) bool { return row["is_building"] == true })
 		if err = errors.Join(err, tasks.Close()); err != nil || !busy {
 			return err
@@ -148,8 +122,7 @@ func (r *indexRun) perQuery(targets []*target, ask func(t *target, i int) error)
 	}
 	medians := make([]float64, len(targets))
 	for i, list := range all {
-		slices.Sort(list)
-		medians[i] = list[len(list)/2]
+		medians[i] = median(list)
 	}
 	return medians, nil
 }
@@ -169,7 +142,7 @@ func indexBytes(t *target, table string) (sum float64) {
 // a prefix in Cassandra.
 func (r *indexRun) fillTerms(t *target, suffix string, n int) (float64, error) {
 	const sai = "CREATE INDEX ON bench.terms%s (%s) USING 'sai'"
-	err := r.define(t, "CREATE TABLE bench.terms"+suffix+" (k int PRIMARY KEY, few int, number int, tag int, rest text)",
+	err := t.define("CREATE TABLE bench.terms"+suffix+" (k int PRIMARY KEY, few int, number int, tag int, rest text)",
 		fmt.Sprintf(sai, suffix, "few"), fmt.Sprintf(sai, suffix, "number"), fmt.Sprintf(sai, suffix, "tag"),
 		"CREATE TABLE bench.names"+suffix+" (k int PRIMARY KEY, name text)",
 		"CREATE CUSTOM INDEX ON bench.names"+suffix+" (name) USING 'org.apache.cassandra.index.sasi.SASIIndex'")
@@ -222,7 +195,7 @@ func (r *indexRun) terms() error {
 		}{{"", *rows, r.targets}, {"_tenth", *rows / 10, r.targets[:1]}} {
 			text := "SELECT * FROM bench." + fmt.Sprintf(q.text, size.suffix)
 			costs, err := r.perQuery(size.targets, func(t *target, _ int) error {
-				it := r.sessions[t].Query(text, q.values(size.rows)...).Iter()
+				it := t.driver.Query(text, q.values(size.rows)...).Iter()
 				if err := it.Close(); err != nil || it.NumRows() != found {
 					return fmt.Errorf("%s on %s: %d rows: %w", text, t.name, it.NumRows(), err)
 				}

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -scans, -index, -sizes, -burst and -cores select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -burst and -cores select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -27,6 +27,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 )
 
 var (
@@ -40,11 +42,12 @@ var (
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
 	value   = flag.Int("value", 100, "bytes of a value")
 	scans   = flag.Bool("scans", false, "measure reads of many rows")
-	only    = flag.String("only", "", "with -scans or -index: the names of what to measure, with commas between")
+	only    = flag.String("only", "", "the names of the loads, shapes, scans or indexes to measure, with commas between")
 	sizes   = flag.String("sizes", "", "measure tables of so many rows, such as 1e5,1e6,1e7")
 	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes")
 	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")
 	cores   = flag.Bool("cores", false, "measure with 1, 2, 4 and more cores")
+	shaped  = flag.Bool("shapes", false, "measure many shapes of work, each also at ten times its size")
 	indexes = flag.Bool("index", false, "measure indexes and vector searches")
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans")
@@ -72,6 +75,7 @@ type target struct {
 	ready             time.Duration // from exec to the first accepted connection
 	idleRSS           float64       // MiB, just after the start
 	stop              func()
+	driver            *gocql.Session // nil until a load needs it
 	got               map[string][]figures
 	// nodetool runs a nodetool command on the server; data is the folder of its SSTables.
 	nodetool func(args ...string) error
@@ -86,7 +90,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *indexes || *cores || *sizes != "" || *burst+*grow > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *burst+*grow > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -94,8 +98,8 @@ func main() {
 	}
 }
 
-// asText marks a workload of unprepared statements.
-const asText = "-text"
+// asText marks a workload of unprepared statements, byDriver one that gocql sends.
+const asText, byDriver = "-text", "-gocql"
 
 var workloads = []string{"write", "read", "mixed"}
 
@@ -121,6 +125,8 @@ func run(bin string) error {
 		return runBurst(bin, dir)
 	case *indexes:
 		return runIndexes(bin, dir)
+	case *shaped:
+		return runShapes(bin, dir)
 	case *cores:
 		return runCores(bin, dir)
 	}
@@ -146,12 +152,13 @@ func run(bin string) error {
 	if *scans {
 		return runScans(targets[1:], bin, dir)
 	}
-	workloads = append(workloads, "write"+asText, "read"+asText)
+	workloads = slices.Concat([]string{"write" + byDriver, "read" + byDriver, "mixed" + byDriver}, workloads, []string{"write" + asText, "read" + asText})
+	workloads = slices.DeleteFunc(workloads, func(w string) bool { return !wanted(w) })
 	if cassandra, why := launchCassandra(""); cassandra != nil {
 		defer cassandra.stop()
 		targets = append(targets, cassandra)
-		for _, w := range []string{"write", "mixed"} {
-			if _, err := cassandra.measure(bin, dir, w, *warmup/2); err != nil {
+		for _, w := range []string{"write", "mixed", "mixed" + byDriver} {
+			if _, err := cassandra.measure(bin, dir, w, *warmup/3); err != nil {
 				return err
 			}
 		}
@@ -193,7 +200,7 @@ func takeTurns(targets []*target, bin, dir string) error {
 				if err != nil {
 					return err
 				}
-				fmt.Fprintf(os.Stderr, "round %d %-5s %-9s %8.0f op/s  p99 %6.0f us  CPU %6.1f us/op  RSS %6.0f MiB\n",
+				fmt.Fprintf(os.Stderr, "round %d %-11s %-9s %8.0f op/s  p99 %6.0f us  CPU %6.1f us/op  RSS %6.0f MiB\n",
 					round+1, w, t.name, f.PerSecond, f.P99, f.CPU, f.RSS)
 				t.got[w] = append(t.got[w], f)
 			}
@@ -361,6 +368,9 @@ func launchCassandra(yaml string) (*target, string) {
 
 // measure loads a server with 64 workers on 4 connections and measures its processor time.
 func (t *target) measure(bin, dir, workload string, seconds int) (figures, error) {
+	if verb, ok := strings.CutSuffix(workload, byDriver); ok {
+		return t.clustered(verb, seconds)
+	}
 	verb, text := strings.CutSuffix(workload, asText)
 	fill := verb != "write" && t.got[verb] == nil && t.name != "floor"
 	return t.load(bin, dir, verb, seconds, fmt.Sprint("--unprepared=", text), fmt.Sprint("--fill=", fill))
@@ -411,14 +421,15 @@ func (t *target) load(bin, dir, workload string, seconds int, flags ...string) (
 	return f, err
 }
 
+func median(list []float64) float64 { return slices.Sorted(slices.Values(list))[len(list)/2] }
+
 func (t *target) median(workload string) figures {
 	at := func(f func(figures) float64) float64 {
 		var v []float64
 		for _, x := range t.got[workload] {
 			v = append(v, f(x))
 		}
-		slices.Sort(v)
-		return v[len(v)/2]
+		return median(v)
 	}
 	return figures{
 		at(func(f figures) float64 { return f.PerSecond }), at(func(f figures) float64 { return f.P50 }), at(func(f figures) float64 { return f.P99 }),
@@ -432,11 +443,11 @@ func print(targets []*target) {
 		level = "three nodes, QUORUM of 3"
 	}
 	fmt.Printf("\n64 workers on 4 connections, %d-byte values, %s, median of %d rounds of %d s\n\n", *value, level, *rounds, *seconds)
-	fmt.Println("workload   server        op/s   p50 us   p99 us  p99.9 us  CPU us/op  RSS MiB")
+	fmt.Println("workload    server        op/s   p50 us   p99 us  p99.9 us  CPU us/op  RSS MiB")
 	for _, w := range workloads {
 		for _, t := range targets {
 			f := t.median(w)
-			fmt.Printf("%-10s %-10s %7.0f  %7.0f  %7.0f  %8.0f  %9.1f  %7.0f\n", w, t.name, f.PerSecond, f.P50, f.P99, f.P999, f.CPU, f.RSS)
+			fmt.Printf("%-11s %-10s %7.0f  %7.0f  %7.0f  %8.0f  %9.1f  %7.0f\n", w, t.name, f.PerSecond, f.P50, f.P99, f.P999, f.CPU, f.RSS)
 		}
 	}
 	fmt.Println("\nserver      ready ms  idle RSS MiB")
@@ -456,7 +467,7 @@ func print(targets []*target) {
 	for _, w := range workloads {
 		h := by["helenus"].median(w)
 		against := func(name string, f figures) {
-			fmt.Printf("\n%-10s against %-10s op/s %.2fx, p99 %.2fx, CPU %.2fx", w, name+":", h.PerSecond/f.PerSecond, h.P99/f.P99, h.CPU/f.CPU)
+			fmt.Printf("\n%-11s against %-10s op/s %.2fx, p99 %.2fx, CPU %.2fx", w, name+":", h.PerSecond/f.PerSecond, h.P99/f.P99, h.CPU/f.CPU)
 		}
 		for _, t := range targets {
 			if t.name != "helenus" {

@@ -116,7 +116,7 @@ func (r *indexRun) vectorSet(s *vectorSet) error {
 	insert := "INSERT INTO " + table + " (k, tag, v) VALUES (?, ?, ?)"
 	var builds, sizes []float64
 	for _, t := range r.targets {
-		err := r.define(t, fmt.Sprintf("CREATE TABLE %s (k int PRIMARY KEY, tag int, v vector<float, %d>)", table, dim),
+		err := t.define(fmt.Sprintf("CREATE TABLE %s (k int PRIMARY KEY, tag int, v vector<float, %d>)", table, dim),
 			"CREATE INDEX ON "+table+" (v) USING 'sai'", "CREATE INDEX ON "+table+" (tag) USING 'sai'")
 		if err != nil {
 			return err
@@ -144,7 +144,7 @@ func (r *indexRun) vectorSet(s *vectorSet) error {
 	if _, err := r.fill(r.targets[0], len(s.base)/2, insert, func(i int) []any { return []any{changed(i), changed(i) % 100, s.base[changed(i)]} }); err != nil {
 		return err
 	}
-	return errors.Join(r.search("half were overwritten", r.targets[:1], s, table, s.truth(1)), r.define(r.targets[len(r.targets)-1], "DROP TABLE "+table))
+	return errors.Join(r.search("half were overwritten", r.targets[:1], s, table, s.truth(1)), r.targets[len(r.targets)-1].define("DROP TABLE "+table))
 }
 
 func (r *indexRun) search(name string, targets []*target, s *vectorSet, from string, truth [][]int) error {
@@ -152,7 +152,7 @@ func (r *indexRun) search(name string, targets []*target, s *vectorSet, from str
 	recalls := make([]float64, len(targets))
 	for i, t := range targets {
 		for j, q := range s.queries {
-			it, k := r.sessions[t].Query(text, q).Iter(), 0
+			it, k := t.driver.Query(text, q).Iter(), 0
 			for it.Scan(&k) {
 				if slices.Contains(truth[j], k) {
 					recalls[i] += 1.0 / nearest / queries
@@ -163,7 +163,7 @@ func (r *indexRun) search(name string, targets []*target, s *vectorSet, from str
 			}
 		}
 	}
-	costs, err := r.perQuery(targets, func(t *target, i int) error { return r.sessions[t].Query(text, s.queries[i%queries]).Exec() })
+	costs, err := r.perQuery(targets, func(t *target, i int) error { return t.driver.Query(text, s.queries[i%queries]).Exec() })
 	line(name, "us", costs)
 	line(name, "recall", recalls)
 	return err

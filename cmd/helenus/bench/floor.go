@@ -8,6 +8,7 @@ import (
 	"net"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -64,10 +65,14 @@ func serveFloor(c net.Conn, row []byte) {
 				answer = row
 			}
 		case wire.OpQuery:
-			if bytes.HasPrefix(body[4:], []byte("SELECT")) {
+			if bytes.HasPrefix(body[4:], []byte("SELECT *")) {
+				answer = floorSystem(body, c.LocalAddr())
+			} else if bytes.HasPrefix(body[4:], []byte("SELECT")) {
 				answer = row
 			}
-		case wire.OpStartup:
+		case wire.OpOptions:
+			op, answer = wire.OpSupported, wire.AppendSupported(nil)
+		case wire.OpStartup, wire.OpRegister:
 			op, answer = wire.OpReady, nil
 		case wire.OpPrepare:
 			answer = floorPrepared(body)
@@ -83,17 +88,24 @@ func serveFloor(c net.Conn, row []byte) {
 	}
 }
 
-// floorPrepared answers PREPARE with an id that starts with r for a SELECT and with w for anything else.
+// floorPrepared answers PREPARE with an id that starts with r for a SELECT and with w for anything else. The markers
+// are the first columns of the load's table.
 func floorPrepared(body []byte) []byte {
-	id := []byte("w-floor")
+	columns := []wire.ColumnSpec{{Name: "pk", Type: types.TBigint}, {Name: "ck", Type: types.TBigint}, {Name: "v", Type: types.TBlob}}
+	p := wire.Prepared{ID: []byte("w-floor"), Variables: wire.NewMetadata(columns[:min(bytes.Count(body[4:], []byte("?")), len(columns))])}
 	if bytes.HasPrefix(body[4:], []byte("SELECT")) {
-		id[0] = 'r'
+		p.ID[0], p.Result = 'r', wire.NewMetadata(columns)
 	}
-	b := wire.AppendInt(nil, 4) // prepared
-	b = wire.AppendShortBytes(b, id)
-	b = wire.AppendInt(b, 0)
-	b = wire.AppendInt(b, 0)
-	b = wire.AppendInt(b, 0)
-	b = wire.AppendInt(b, 4)
-	return wire.AppendInt(b, 0)
+	return wire.AppendPrepared(nil, cql.V4, &p)
+}
+
+// floorSystem answers what a driver asks when it connects: one row of system.local, and none of other tables.
+func floorSystem(body []byte, at net.Addr) []byte {
+	columns := []wire.ColumnSpec{{Name: "rpc_address", Type: types.TInet}, {Name: "host_id", Type: types.TUUID}, {Name: "release_version", Type: types.TText}}
+	b := wire.AppendRowsMetadata(wire.AppendInt(nil, int32(wire.KindRows)), cql.V4, wire.NewMetadata(columns), wire.RowsOptions{})
+	if !bytes.Contains(body, []byte("system.local")) {
+		return wire.AppendInt(b, 0)
+	}
+	b = wire.AppendBytes(wire.AppendInt(b, 1), at.(*net.TCPAddr).AddrPort().Addr().Unmap().AsSlice())
+	return wire.AppendBytes(wire.AppendBytes(b, bytes.Repeat([]byte{1}, 16)), []byte("5.0.6"))
 }
