@@ -164,7 +164,7 @@ type lookups struct {
 }
 
 // maxPooledRows bounds the memory for rows that pooled finders keep.
-const maxPooledRows = 256 << 10
+const maxPooledRows = 1 << 20
 
 // finders holds the reusable buffers of lookups. The engine pools them.
 type finders struct {

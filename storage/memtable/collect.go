@@ -50,8 +50,18 @@ func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
 
 // moveVersion copies a row from old memory, with its versions merged.
 func (s *shard) moveVersion(l *row.Layout, old view, ref slab.Ref, static bool) slab.Ref {
-	if b := old.chunks.At(ref); versionPrev(b) == 0 {
-		return s.writeVersion(l, 0, versionData(b), static)
+	b := old.chunks.At(ref)
+	if versionPrev(b) != 0 {
+		return s.mergeVersions(l, old, chain{newest: ref, static: static})
 	}
-	return s.mergeVersions(l, old, chain{newest: ref, static: static})
+	size := versionHeader + len(versionData(b))
+	if landmarks := versionLandmarks(b); landmarks != nil {
+		size += 4 + len(landmarks)
+	}
+	if ref = s.arena.Adopt(old.chunks, ref, size); ref == 0 {
+		var to []byte
+		ref, to = s.arena.Alloc(size)
+		copy(to, b[:size])
+	}
+	return ref
 }

@@ -1,6 +1,7 @@
 package memtable
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -60,5 +61,27 @@ func BenchmarkCollect(b *testing.B) {
 		}
 		b.StartTimer()
 		m.shards[0].collect(m.Layout())
+	}
+}
+
+func TestCollectMovesLargeValuesUncopied(t *testing.T) {
+	m := New(testTable(false))
+	value := func(k int) []byte { return bytes.Repeat(num(k), 20_000*k) }
+	address := func(k int) *byte {
+		var x row.Row
+		if m.Raw(token.Token{Prefix: token.Murmur3{}.Token(num(k)).Prefix >> 20}, num(k), false, [][]byte{num(0)}, &x); !bytes.Equal(x.Cells[0].Value, value(k)) {
+			t.Fatalf("the value of %d has changed", k)
+		}
+		return &x.Cells[0].Value[0]
+	}
+	for k := 1; k < 6; k++ {
+		overwrite(t, m, k, num(0), value(k), 1)
+	}
+	small, large := address(1), address(5)
+	for range 2 {
+		m.shards[0].collect(m.Layout())
+	}
+	if address(2); address(1) == small || address(5) != large {
+		t.Error("only small values should be copied")
 	}
 }

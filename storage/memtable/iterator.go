@@ -2,9 +2,11 @@ package memtable
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/slab"
@@ -205,31 +207,37 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 		if c := (row.Cut{Values: it.behind}); it.behind != nil && row.CompareCuts(t, c, end) < 0 {
 			end = c
 		}
-		pos := s.pool.Prev(it.seekLocked(p, end))
-		for ; pos.Valid(); pos = s.pool.Prev(pos) {
-			e := s.pool.Entry(pos)
-			if len(start.Values) > 0 && it.compareLocked(start, e.Ref) < 0 {
-				return true
-			}
-			if len(it.refs) == it.limit {
-				return false
-			}
-			it.refs = append(it.refs, slab.Ref(e.Ref))
-		}
-		return true
+		return it.noteLocked(s.pool.Prev(it.seekLocked(p, end)), start, -1)
 	}
 	if c := (row.Cut{Values: it.behind, After: true}); it.behind != nil && row.CompareCuts(t, start, c) < 0 {
 		start = c
 	}
-	for pos := it.seekLocked(p, start); pos.Valid(); pos = s.pool.Next(pos) {
-		e := s.pool.Entry(pos)
-		if len(end.Values) > 0 && it.compareLocked(end, e.Ref) > 0 {
-			return true
+	return it.noteLocked(it.seekLocked(p, start), end, 1)
+}
+
+// noteLocked notes the rows from pos on in a direction, 1 or -1, and reports whether the page has held all before the
+// cut. Where prefixes decide it does not look at the rows, which are rarely in the processor's cache.
+func (it *Iterator) noteLocked(pos slab.Pos, until row.Cut, direction int) bool {
+	pool, prefix := &it.shard.pool, prefixOf(it.layout, until.Values)
+	for pos.Valid() {
+		e := pool.Entry(pos)
+		if len(until.Values) > 0 {
+			c := cmp.Compare(e.Prefix, prefix)
+			if c == 0 {
+				c = it.compareLocked(until, e.Ref)
+			}
+			if c*direction > 0 {
+				return true
+			}
 		}
 		if len(it.refs) == it.limit {
 			return false
 		}
-		it.refs = append(it.refs, slab.Ref(e.Ref))
+		if it.refs = append(it.refs, slab.Ref(e.Ref)); direction > 0 {
+			pos = pool.Next(pos)
+		} else {
+			pos = pool.Prev(pos)
+		}
 	}
 	return true
 }
@@ -247,9 +255,14 @@ func (it *Iterator) seekLocked(p *partition, c row.Cut) slab.Pos {
 		return pos
 	}
 	prefix := clusteringPrefix(it.layout.Table, c.Values[0])
-	pos, _ := pool.Seek(&p.rows, prefix, func(ref uint32) int { return it.compareLocked(c, ref) })
+	pos, _ := pool.Seek(&p.rows, prefix, func(ref uint32) int {
+		prefetch.All(head(it.chunks.At(slab.Ref(ref)))) // it is probably the wanted row
+		return it.compareLocked(c, ref)
+	})
 	return pos
 }
+
+func head(version []byte) []byte { return version[:min(len(version), touchBytes)] }
 
 // compareLocked orders a row and a cut.
 func (it *Iterator) compareLocked(c row.Cut, ref uint32) int {

@@ -53,9 +53,11 @@ type partition struct {
 	ranges  uint32   // index in shard.ranges, plus one
 	// rows holds the newest version of each row. Its Mark counts the versions since their last merge.
 	rows slab.Tree
+	// latest is the greatest timestamp written. Clients' clocks disagree too often for that of the shard to help.
+	latest int64
 }
 
-const partitionSize = 32
+const partitionSize = 40
 
 func (s *shard) bytes() int64 {
 	return s.arena.Bytes() + s.pool.Bytes() + int64(len(s.parts))*blockParts*partitionSize + s.rangeBytes
@@ -136,7 +138,7 @@ func (s *shard) partition(tok token.Token, key []byte) *partition {
 	}
 	s.count++
 	p := s.part(e.Ref)
-	p.key = s.putKey(tok, key)
+	p.key, p.latest = s.putKey(tok, key), row.NoTimestamp
 	e.Mark = uint32(p.key)
 	return p
 }
@@ -177,7 +179,8 @@ func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 // apply writes a mutation.
 func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	p := s.partition(m.Token, m.Key)
-	newest := m.Stats.MinTimestamp > s.stats.MaxTimestamp
+	newest := m.Stats.MinTimestamp > p.latest
+	p.latest = max(p.latest, m.Stats.MaxTimestamp)
 	s.stats.Add(&m.Stats)
 	c := m.Changes()
 	for c.Next() {
@@ -200,7 +203,7 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	return c.Err()
 }
 
-// putRow writes an encoded row: clustering and body. newest says that it is newer than everything else in the shard.
+// putRow writes an encoded row: clustering and body. newest says that it is newer than everything else in the partition.
 func (s *shard) putRow(l *row.Layout, p *partition, encoded []byte, newest bool) {
 	r := row.Reader{B: encoded}
 	s.values = r.Values(s.values[:0], len(l.Table.Clustering))

@@ -15,7 +15,7 @@ const (
 	landmarked    = 1 << 31
 )
 
-// smallVersion is the size in bytes up to which a version takes part in every merge.
+// smallVersion is the size in bytes up to which a version takes part in every merge, and has no landmarks.
 const smallVersion = 512
 
 // putVersion adds a version to the chain of a row, whose newest version is at prev (0 if none), and returns the new
@@ -59,7 +59,7 @@ func (s *shard) mergeVersions(l *row.Layout, v view, c chain) slab.Ref {
 func (s *shard) writeVersion(l *row.Layout, prev slab.Ref, encoded []byte, static bool) slab.Ref {
 	size := uint32(len(encoded))
 	var landmarks []byte
-	if size > row.SmallRow && !l.Plain && !static {
+	if size > smallVersion && !l.Plain && !static {
 		r := row.Reader{B: encoded}
 		r.Values(nil, len(l.Table.Clustering))
 		if landmarks = row.AppendLandmarks(make([]byte, 4), r.B); len(landmarks) > 8 {

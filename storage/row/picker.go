@@ -21,18 +21,17 @@ type Span struct {
 type Picker struct {
 	layout *Layout
 	spans  []Span // by column and From
-	// omitted says that a source left cells out. witnesses names one of each such source.
-	omitted   bool
+	// witnesses names a cell of each source that has left cells out.
 	witnesses []Span
 	tab       ram.Tab
 	err       error
-	room      [4]Span
+	room      [2][8]Span
 }
 
 // Reset prepares p for a read, whose account pays for the picked cells.
 func (p *Picker) Reset(l *Layout, spans []Span, account ram.Account) {
 	*p = Picker{layout: l, tab: account.Tab()}
-	p.spans = p.room[:0]
+	p.spans, p.witnesses = p.room[0][:0], p.room[1][:0]
 	p.add(spans)
 }
 
@@ -92,30 +91,29 @@ func (p *Picker) Pay(stretches, bytes int) bool {
 // Err returns why Pay refused.
 func (p *Picker) Err() error { return p.err }
 
-// Omit notes that a source leaves cells out. witness is one of the source's cells.
+// Omit notes that a source leaves cells out. witness is one of the source's cells; its path must stay valid.
 func (p *Picker) Omit(witness Cell) {
-	path := slices.Clone(witness.Path)
-	p.omitted, p.witnesses = true, append(p.witnesses, Span{witness.Column, path, path})
+	p.witnesses = append(p.witnesses, Span{witness.Column, witness.Path, witness.Path})
+}
+
+func (p *Picker) wants(c *Cell) bool {
+	return slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, c) == 0 })
 }
 
 // Settles reports whether the merged row, which may be nil, is enough to tell whether the stored row is live at now.
 func (p *Picker) Settles(r *Row, now int64) bool {
-	if !p.omitted || r == nil {
-		return !p.omitted
-	}
-	return r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool {
-		return c.IsLive(now) && slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, &c) == 0 })
-	})
+	return len(p.witnesses) == 0 ||
+		r != nil && (r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.IsLive(now) && p.wants(&c) }))
 }
 
 // Widen adds the witnesses to the spans, for another try: one of them is likely to be live.
 func (p *Picker) Widen() {
 	p.add(p.witnesses)
-	p.omitted, p.witnesses = false, nil
+	p.witnesses = p.witnesses[:0]
 }
 
 // Stretch is the number of cells from one landmark of a large row to the next.
-const Stretch = 32
+const Stretch = 16
 
 // AppendLandmarks appends where each stretch of an encoded body begins: the distance from its end, as 4 bytes.
 func AppendLandmarks(dst, body []byte) []byte {
@@ -132,7 +130,7 @@ func AppendLandmarks(dst, body []byte) []byte {
 	return dst
 }
 
-// PickedBody is Body for the stretches that p needs. The body must fill r, and have at least one landmark.
+// PickedBody is Body for the cells that p needs. The body must fill r, and have at least one landmark.
 func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 	base, n := r.head(dst), len(landmarks)/4
 	from := func(i int) Reader { return Reader{B: r.B[len(r.B)-int(binary.LittleEndian.Uint32(landmarks[4*i:])):]} }
@@ -143,17 +141,23 @@ func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 	}
 	p.Omit(first(n - 1))
 	dst.Cells = dst.Cells[:0]
-	done := 0
+	var c Cell
 	for i := range p.spans {
-		start, end := p.Stretches(&p.spans[i], n, first)
-		if start = max(start, done); start >= end || !p.Pay(end-start, 0) {
+		span := &p.spans[i]
+		start, end := p.Stretches(span, n, first)
+		if start == end || !p.Pay(end-start, 0) {
 			continue
 		}
-		in := from(start)
-		for k := (end - start) * Stretch; k > 0 && len(in.B) > 0; k-- {
-			dst.Cells = append(dst.Cells, Cell{})
-			in.cell(&dst.Cells[len(dst.Cells)-1], base, &dst.Liveness)
+		for in := from(start); len(in.B) > 0; {
+			c = Cell{}
+			in.cell(&c, base, &dst.Liveness)
+			place := p.Place(span, &c)
+			if place > 0 {
+				break
+			}
+			if last := len(dst.Cells) - 1; place == 0 && (last < 0 || p.layout.CompareCells(&dst.Cells[last], &c) < 0) {
+				dst.Cells = append(dst.Cells, c)
+			}
 		}
-		done = end
 	}
 }

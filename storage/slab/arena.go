@@ -10,53 +10,71 @@ package slab
 type Ref uint32
 
 // A chunk has at most chunkSize bytes unless it holds a single larger object. Offsets count granules of eight bytes.
-// With 15 bits for the chunk number, an arena can hold 32 GiB.
+// With 15 bits for the chunk number, an arena can hold 16 to 32 GiB.
 const (
 	granule    = 8
 	chunkBits  = 17
 	chunkSize  = granule << chunkBits
 	firstChunk = 1 << 10
 	maxChunks  = 1 << (32 - chunkBits)
+	// An object of largeObject bytes has a chunk of its own, until half of the chunk numbers are taken.
+	largeObject = 128 << 10
 )
 
 // Arena allocates bytes and never frees them. They do not move.
 type Arena struct {
 	chunks [][]byte
-	used   int   // used bytes of the last chunk
-	bytes  int64 // size of all chunks
+	open   int    // number of the chunk that takes small objects
+	free   []byte // the rest of that chunk
+	bytes  int64  // size of all chunks
 }
 
 // Alloc returns n zeroed bytes and their address, which is never 0.
 func (a *Arena) Alloc(n int) (Ref, []byte) {
-	n = (n + granule - 1) &^ (granule - 1)
-	if last := len(a.chunks) - 1; last < 0 || a.used+n > len(a.chunks[last]) {
+	if n = (n + granule - 1) &^ (granule - 1); a.alone(n) {
+		b := make([]byte, n)
+		populate(b)
+		return a.add(b), b
+	}
+	if n > len(a.free) {
 		a.grow(n)
 	}
-	last := len(a.chunks) - 1
-	ref := Ref(last<<chunkBits | a.used/granule)
-	b := a.chunks[last][a.used : a.used+n : a.used+n]
-	a.used += n
+	ref, b := Ref(a.open<<chunkBits|(len(a.chunks[a.open])-len(a.free))/granule), a.free[:n:n]
+	a.free = a.free[n:]
 	return ref, b
 }
 
-// grow adds a chunk for at least n bytes. Chunk sizes double from firstChunk to chunkSize, so that small tables use
+// alone reports whether a new object gets a chunk of its own. The first chunk holds the address 0.
+func (a *Arena) alone(n int) bool {
+	return n >= largeObject && len(a.chunks) > 0 && len(a.chunks) < maxChunks/2
+}
+
+// Adopt takes over an immutable object of n bytes from another arena without a copy. It returns 0 if it cannot.
+func (a *Arena) Adopt(from Chunks, ref Ref, n int) Ref {
+	if b := from.chunks[ref>>chunkBits]; a.alone(n) && ref&(1<<chunkBits-1) == 0 && len(b)-n < granule {
+		return a.add(b)
+	}
+	return 0
+}
+
+func (a *Arena) add(chunk []byte) Ref {
+	if len(a.chunks) == maxChunks {
+		panic("slab: an arena has no chunk numbers left")
+	}
+	a.chunks = append(a.chunks, chunk)
+	a.bytes += int64(len(chunk))
+	return Ref((len(a.chunks) - 1) << chunkBits)
+}
+
+// grow opens a chunk for at least n bytes. Chunk sizes double from firstChunk to chunkSize, so that small tables use
 // little memory.
 func (a *Arena) grow(n int) {
-	if len(a.chunks) == maxChunks {
-		panic("slab: an arena holds at most 32 GiB")
+	size, first := firstChunk, granule // address 0 means none
+	if len(a.chunks) > 0 {
+		size, first = min(2*len(a.chunks[a.open]), chunkSize), 0
 	}
-	size := firstChunk
-	if last := len(a.chunks) - 1; last >= 0 {
-		size = min(2*len(a.chunks[last]), chunkSize)
-	}
-	first := 0
-	if len(a.chunks) == 0 {
-		first = granule // address 0 means none
-	}
-	size = max(size, n+first)
-	a.chunks = append(a.chunks, make([]byte, size))
-	a.used = first
-	a.bytes += int64(size)
+	chunk := make([]byte, max(size, n+first))
+	a.open, a.free = int(a.add(chunk)>>chunkBits), chunk[first:]
 }
 
 // Bytes returns the size of all chunks.

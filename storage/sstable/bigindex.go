@@ -222,7 +222,7 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 }
 
 // passEntries returns the position after the entries that can be skipped without decoding: they begin before end, are for
-// other keys, have no block index, and are completely in the window.
+// other keys, and are completely in the window.
 func passEntries(w *window, pos, end int64, key []byte) int64 {
 	i := pos - w.base
 	if i < 0 || i > int64(len(w.buf)) || len(key) == 0 {
@@ -234,10 +234,14 @@ func passEntries(w *window, pos, end int64, key []byte) int64 {
 		if len(b) < n+10 || b[n-1] == last && bytes.Equal(b[2:n], key) {
 			break
 		}
-		if n += 1 + bits.LeadingZeros8(^b[n]); b[n] != 0 {
+		if n += 1 + bits.LeadingZeros8(^b[n]); b[n] == 0 {
+			n++
+		} else if size, at := uvintAt(b, n); holds(b, at, size) {
+			n = at + int(size)
+		} else {
 			break
 		}
-		b, pos = b[n+1:], pos+int64(n+1)
+		b, pos = b[n:], pos+int64(n)
 	}
 	return pos
 }
@@ -265,6 +269,7 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
+	found   int // the result of the last search; -1 for none
 }
 
 // indexBlock is the index entry of one block in a partition.
@@ -276,7 +281,7 @@ type indexBlock struct {
 
 // open reads the head of the block index. From then on w belongs to p.
 func (p *promoted) open(x *bigIndex, v *Projection, w *window, e *cache.Entry) error {
-	*p = promoted{x: x, v: v, w: w, last: -1, block: p.block}
+	*p = promoted{x: x, v: v, w: w, last: -1, block: p.block, found: -1}
 	w.open(x.pages, 1)
 	for n := 1; n > 0; n = w.again() {
 		c := w.at(e.Index, n)
@@ -375,8 +380,12 @@ func (p *promoted) at(i int) (block, error) {
 
 func (p *promoted) floor(cut row.Cut) (block, error) {
 	i, j := 0, p.n
-	for i < j {
+	near := [...]int{p.found + 1, p.found, p.found + 2} // the slices of a read tend to lie close together
+	for try := 0; i < j; try++ {
 		m := int(uint(i+j) / 2)
+		if p.found >= 0 && try < len(near) && i <= near[try] && near[try] < j {
+			m = near[try]
+		}
 		b, err := p.read(m)
 		if err != nil {
 			return block{}, err
@@ -387,7 +396,8 @@ func (p *promoted) floor(cut row.Cut) (block, error) {
 			i = m + 1
 		}
 	}
-	return p.at(max(i-1, 0))
+	p.found = max(i-1, 0)
+	return p.at(p.found)
 }
 
 func (p *promoted) before(b *block) (block, error) { return p.at(max(b.number-1, 0)) }

@@ -44,8 +44,8 @@ func (p *paged) load(dst []byte, i int64, chance float64) ([]byte, error) {
 	return dst, err
 }
 
-// passingPage is a page that the cache did not want.
-type passingPage struct {
+// heldPage is a page that a window holds.
+type heldPage struct {
 	b      []byte // empty if there is none
 	number int64
 }
@@ -56,7 +56,12 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	if len(own.b) > 0 && own.number == i {
 		return own.b, true, nil
 	}
+	if w.before.number == i && w.before.b != nil {
+		w.before, w.latest = w.latest, w.before
+		return w.latest.b, false, nil
+	}
 	if b := p.cache.Page(p.id, i); b != nil {
+		w.before, w.latest = w.latest, heldPage{b, i}
 		return b, false, nil
 	}
 	if !w.sparing && p.cache.Wants(p.id, i, p.step) {
@@ -112,10 +117,12 @@ type window struct {
 	base    int64 // position of buf[0]
 	mine    bool  // buf belongs to the window and changes when it moves
 	own     []byte
-	passing [2]passingPage // two, for what crosses from one to the next
-	raw     rawReader
-	c       cursor // the cursor returned by at
-	start   int    // where the cursor began in its bytes
+	passing [2]heldPage // pages that the cache did not want; two, for what crosses from one to the next
+	// latest and before are the last two pages from the cache. A search in an index goes back and forth between two.
+	latest, before heldPage
+	raw            rawReader
+	c              cursor // the cursor returned by at
+	start          int    // where the cursor began in its bytes
 }
 
 // scanAhead is the read-ahead for scans of whole tables, in bytes.
@@ -125,6 +132,7 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
+	w.latest.b, w.before.b = nil, nil
 	for i := range w.passing {
 		w.passing[i].b = w.passing[i].b[:0]
 	}

@@ -101,11 +101,12 @@ func floorPrepared(body []byte) []byte {
 
 // floorSystem answers what a driver asks when it connects: one row of system.local, and none of other tables.
 func floorSystem(body []byte, at net.Addr) []byte {
-	columns := []wire.ColumnSpec{{Name: "rpc_address", Type: types.TInet}, {Name: "host_id", Type: types.TUUID}, {Name: "release_version", Type: types.TText}}
+	columns := []wire.ColumnSpec{{Name: "rpc_address", Type: types.TInet}, {Name: "host_id", Type: types.TUUID},
+		{Name: "release_version", Type: types.TText}, {Name: "rack", Type: types.TText}}
 	b := wire.AppendRowsMetadata(wire.AppendInt(nil, int32(wire.KindRows)), cql.V4, wire.NewMetadata(columns), wire.RowsOptions{})
 	if !bytes.Contains(body, []byte("system.local")) {
 		return wire.AppendInt(b, 0)
 	}
 	b = wire.AppendBytes(wire.AppendInt(b, 1), at.(*net.TCPAddr).AddrPort().Addr().Unmap().AsSlice())
-	return wire.AppendBytes(wire.AppendBytes(b, bytes.Repeat([]byte{1}, 16)), []byte("5.0.6"))
+	return wire.AppendBytes(wire.AppendBytes(wire.AppendBytes(b, bytes.Repeat([]byte{1}, 16)), []byte("5.0.6")), []byte("rack1"))
 }
