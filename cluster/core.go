@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -74,7 +73,7 @@ type state struct {
 	cluster    metadata.Cluster
 	snapshot   *schema.Snapshot
 	topology   *ring.Topology
-	placements map[string]*ring.Placement // by keyspace
+	placements metadata.Placements
 }
 
 // network connects this node to its peers.
@@ -119,17 +118,17 @@ func (n *core) metadata() *metadata.State { return n.state.Load().meta }
 
 // publish installs a metadata state together with the placements of its keyspaces.
 func (n *core) publish(s *metadata.State) error {
+	var known metadata.Placements
 	if old := n.state.Load(); old != nil {
+		known = old.placements
 		invariant.Check(!s.Precedes(old.meta), "epoch %d follows epoch %d", s.Epoch, old.epoch)
 		invariant.Check(s.Cluster.ID == old.cluster.ID, "the metadata are those of cluster %v, not %v", s.Cluster.ID, old.cluster.ID)
 	}
-	st := &state{epoch: s.Epoch, meta: s, replaced: make(chan struct{}), cluster: s.Cluster, snapshot: s.Schema, topology: s.Topology, placements: make(map[string]*ring.Placement, len(s.Schema.Keyspaces))}
-	for name, ks := range s.Schema.Keyspaces {
-		var err error
-		if st.placements[name], err = s.Placement(ks, n.self); err != nil {
-			return fmt.Errorf("keyspace %s: %w", name, err)
-		}
+	placements, err := s.Placements(n.self, known)
+	if err != nil {
+		return err
 	}
+	st := &state{epoch: s.Epoch, meta: s, replaced: make(chan struct{}), cluster: s.Cluster, snapshot: s.Schema, topology: s.Topology, placements: placements}
 	if old := n.state.Swap(st); old != nil {
 		close(old.replaced)
 	}
@@ -138,12 +137,12 @@ func (n *core) publish(s *metadata.State) error {
 
 // placementOf returns nil for a table of a dropped keyspace.
 func (n *core) placementOf(t *schema.Table) *ring.Placement {
-	return n.state.Load().placements[t.Keyspace]
+	return n.state.Load().placements.Of(t.Keyspace)
 }
 
 // placement returns the replicas of a table's keyspace, or an InvalidRequest error if the keyspace was dropped.
 func (n *core) placement(t *schema.Table) (*ring.Placement, error) {
-	if p := n.state.Load().placements[t.Keyspace]; p != nil {
+	if p := n.state.Load().placements.Of(t.Keyspace); p != nil {
 		return p, nil
 	}
 	return nil, cql.Invalidf("keyspace %s does not exist", t.Keyspace)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,10 +21,8 @@ import (
 
 // tablesOf returns the tables and materialized views of a keyspace.
 func tablesOf(s *schema.Snapshot, keyspace string) (out []*schema.Table) {
-	for _, t := range s.ByID {
-		if t.Keyspace == keyspace {
-			out = append(out, t)
-		}
+	if k := s.Keyspaces.At(keyspace); k != nil {
+		out = slices.Collect(k.Tables.Values())
 	}
 	return out
 }
@@ -40,7 +39,7 @@ func ids(tables []*schema.Table) []schema.UUID {
 // withViews returns the ids of a table and its materialized views.
 func (n *core) withViews(table schema.UUID) []schema.UUID {
 	ids := []schema.UUID{table}
-	if t := n.Schema().ByID[table]; t != nil {
+	if t := n.Schema().ByID.At(table); t != nil {
 		for _, v := range t.Views {
 			ids = append(ids, v.ID)
 		}
@@ -87,7 +86,7 @@ func (n *core) load() (bytes int64, err error) {
 // moment.
 func (n *core) hasData(s *schema.Snapshot) bool {
 	e := n.opened.Load()
-	for _, t := range s.ByID {
+	for _, t := range s.ByID.All() {
 		if !t.Virtual && !schema.IsSystem(t.Keyspace) || t.Keyspace == "system_auth" && e != nil && e.Holds(t.ID) {
 			return true
 		}
@@ -130,7 +129,7 @@ func (n *core) purged(t *schema.Table, at token.Token) int64 {
 // snapshotOptions returns the options for a snapshot taken now.
 func (n *core) snapshotOptions(ttl time.Duration) storage.SnapshotOptions {
 	o := storage.SnapshotOptions{Now: time.Now(), CQL: func(t *schema.Table) string {
-		return schema.SnapshotCQL(n.Schema().Keyspaces[t.Keyspace], t)
+		return schema.SnapshotCQL(n.Schema().Keyspaces.At(t.Keyspace), t)
 	}}
 	if ttl > 0 {
 		o.Expires = o.Now.Add(ttl)

@@ -241,7 +241,7 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 		if err := n.CreateMissing(ctx, &schema.PutTable{Table: t}); err != nil {
 			return err
 		}
-		if n.Schema().ByID[t.ID] == nil {
+		if n.Schema().ByID.At(t.ID) == nil {
 			return fmt.Errorf("another table %s.%s exists, so the files in %s are not loaded", t.Keyspace, t.Name, storage.TableDir(n.opts.Dir, t))
 		}
 		if _, err := n.engine.Refresh(ctx, t.ID); err != nil {

@@ -66,10 +66,10 @@ func (f *Foreign) HasRoles() bool {
 func (f *Foreign) Elsewhere(s *schema.Snapshot, dc string) (keyspaces []string) {
 	for _, c := range f.changes {
 		put, ok := c.(*schema.PutKeyspace)
-		if !ok || s.Keyspaces[put.Name] == nil {
+		if !ok || s.Keyspaces.At(put.Name) == nil {
 			continue
 		}
-		strategy, err := ring.ParseStrategy(s.Keyspaces[put.Name].Replication)
+		strategy, err := ring.ParseStrategy(s.Keyspaces.At(put.Name).Replication)
 		if err == nil && strategy.Kind == ring.NetworkTopology && strategy.PerDC[dc] == 0 {
 			keyspaces = append(keyspaces, put.Name)
 		}

@@ -65,7 +65,7 @@ func TestForeignSchema(t *testing.T) {
 			t.Errorf("%s: %d views", format, len(views))
 		}
 		for _, d := range descs {
-			for statement := range strings.SplitSeq(d.Create, ";") {
+			for statement := range strings.SplitSeq(d.Create(), ";") {
 				statement = strings.TrimSpace(strings.TrimSuffix(statement[max(0, strings.LastIndex(statement, "CREATE ")):], "*/"))
 				switch {
 				case statement == "" || strings.HasPrefix(statement, "CREATE KEYSPACE"):

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,8 @@ type gossipService struct {
 	*core
 	// off is the switch of a standalone node. It has no effect there, but operators' scripts set it and read it back.
 	off atomic.Bool
+	// announcing keeps an older version of the schema from being published after a newer one.
+	announcing sync.Mutex
 }
 
 // ExchangeDisks announces the state of this node's disk, and returns the states of all nodes. It returns nil if no node
@@ -42,7 +45,7 @@ func (gs *gossipService) ExchangeDisks(own guardrail.Disk) guardrail.Disks {
 		return nil
 	}
 	return func(keyspace string, key []byte) (fullest guardrail.Disk) {
-		if placement := gs.state.Load().placements[keyspace]; placement != nil {
+		if placement := gs.state.Load().placements.Of(keyspace); placement != nil {
 			for _, x := range placement.Writers(gs.opts.Partitioner.Token(key)) {
 				fullest = max(fullest, above[x.Internode])
 			}
@@ -72,7 +75,11 @@ func (gs *gossipService) SwitchGossip(on bool) error {
 // endpoints returns the gossip state of all nodes. A single node does not gossip, so its state is built here.
 func (gs *gossipService) endpoints() []gossip.Endpoint {
 	if gs.peers != nil {
-		return gs.peers.gossip.Endpoints()
+		all := gs.peers.gossip.Endpoints()
+		for i := range all { // Cassandra has no such state
+			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool { return v.State == gossip.SchemaDigest })
+		}
+		return all
 	}
 	e := gossip.Endpoint{Addr: gs.self.Internode, Generation: int32(gs.started.Unix()), Heartbeat: int32(time.Since(gs.started).Seconds())}
 	for state, text := range gs.localGossipState() {
@@ -113,8 +120,11 @@ const (
 
 // gossipStates publishes this node's gossip state.
 func (gs *gossipService) gossipStates() {
+	gs.gossipSchema()
 	for state, text := range gs.localGossipState() {
-		gs.peers.gossip.Set(state, text)
+		if state != gossip.Schema {
+			gs.peers.gossip.Set(state, text)
+		}
 	}
 }
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -23,14 +22,14 @@ func (mb *membership) Rebuild(ctx context.Context, o admin.RebuildOptions) error
 		return admin.Argument("Cannot set source data center to be local data center, when excludeLocalDataCenter flag is set")
 	case o.Tokens != "" && o.Keyspace == "":
 		return admin.Argument("Cannot specify tokens without keyspace.")
-	case o.Keyspace != "" && mb.Schema().Keyspaces[o.Keyspace] == nil:
+	case o.Keyspace != "" && mb.Schema().Keyspaces.At(o.Keyspace) == nil:
 		return admin.Argument("Keyspace %s does not exist", o.Keyspace)
 	}
 	ranges, err := mb.parseRanges(o.Tokens)
 	if err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(mb.Schema().Keyspaces)) {
+	for _, name := range slices.Sorted(mb.Schema().Keyspaces.Keys()) {
 		if o.Keyspace != "" && o.Keyspace != name {
 			continue
 		}
@@ -46,7 +45,7 @@ func (mb *membership) Rebuild(ctx context.Context, o admin.RebuildOptions) error
 
 func (mb *membership) rebuildKeyspace(ctx context.Context, name string, ranges token.Ranges, o *admin.RebuildOptions) error {
 	s, by := mb.state.Load(), mb.opts.Partitioner
-	p := s.placements[name]
+	p := s.placements.Of(name)
 	if p == nil {
 		return nil // it was dropped meanwhile
 	}

@@ -185,7 +185,7 @@ func (m *moving) check() {
 	for k := range movingKeys {
 		want := m.last[k].Load()
 		got := valueAt(t, m.any(), m.table, keyOf(k), cql.Quorum)
-		replicas := m.nodes[0].state.Load().placements["k"].Replicas(token.Murmur3{}.Token(keyOf(k)))
+		replicas := m.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k)))
 		var strange []string
 		for _, n := range m.nodes {
 			if !slices.ContainsFunc(replicas, func(r *ring.Node) bool { return r.ID == n.self.ID }) && localValue(t, n, m.table, keyOf(k)) != 0 {
@@ -301,7 +301,7 @@ func TestRemoveDead(t *testing.T) {
 	}
 	m.check()
 	for k := range movingKeys { // three copies again, so that any one is enough
-		for _, x := range g.nodes[0].state.Load().placements["k"].Replicas(token.Murmur3{}.Token(keyOf(k))) {
+		for _, x := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
 			i := slices.IndexFunc(g.nodes, func(n *Node) bool { return n.self.ID == x.ID })
 			if i < 0 {
 				t.Fatalf("%v has partitions and is no node", x.Internode)

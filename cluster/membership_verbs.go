@@ -128,7 +128,7 @@ func (mb *membership) checkReplicasRemain(force bool) error {
 			near++
 		}
 	}
-	for name, p := range s.placements {
+	for name, p := range s.placements.All() {
 		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere || schema.IsSystem(name) {
 			continue
 		}

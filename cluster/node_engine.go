@@ -59,7 +59,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	token := n.opts.Partitioner.Token
 	options := replica.Options{
 		Engine: engine, Host: n.self.ID, Micros: n.clock.next, Now: time.Now, Token: token,
-		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID[id] }, Placement: n.placementOf, DC: n.self.DC,
+		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
 	}
 	if n.opts.Peers == nil {
@@ -77,7 +77,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Self:  n.self, Replica: local, Net: n.net, Clock: wallClock{}, Token: token, Micros: n.clock.next, Random: rand.Int64N, NewID: n.uuids.next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
 		Timeouts:  n.opts.Timeouts,
-		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID[id] },
+		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
 		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.fence,
 	})
 	n.following.Lock()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -31,7 +30,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		n.engine.SetSchema(next.Schema) // first: whoever sees the new schema must find its tables
 	}
 	for _, d := range drops {
-		if next.Schema.ByID[d.Table] == nil {
+		if next.Schema.ByID.At(d.Table) == nil {
 			continue
 		}
 		if err := n.engine.Truncate(d.Table); err != nil {
@@ -44,10 +43,10 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 	n.buildIndexes(old, next.Schema)
 	n.buildViews(next.Schema)
-	if p := n.peers; p != nil && old != next.Schema {
-		p.gossip.Set(gossip.Schema, next.Schema.Version.String())
+	n.gossipSchema()
+	if len(drops) > 0 {
+		n.ledger.Forget(next.Schema.ByID.Has)
 	}
-	n.ledger.Forget(func(id schema.UUID) bool { return next.Schema.ByID[id] != nil })
 	n.checkNodeEvents()
 	if m := n.moves.Load(); m != nil {
 		m.loop.Post(m.Look)

@@ -24,6 +24,7 @@ func (n *Node) newPeers() *peers {
 	p.gossip = gossip.New(p.Messenger, gossip.Options{
 		Self: n.opts.Internode, Peers: n.directory, Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
 		Changed: func(e gossip.Event) {
+			n.gossipSchema()
 			if n.peerChanged(e); e.Up {
 				n.deliverHints()
 			}
@@ -31,6 +32,8 @@ func (n *Node) newPeers() *peers {
 		StateChanged: func(c gossip.Change) {
 			if c.State == gossip.RPCReady {
 				n.checkNodeEvents()
+			} else if c.State == gossip.Schema || c.State == gossip.SchemaDigest {
+				n.gossipSchema()
 			}
 		},
 	})

@@ -89,9 +89,9 @@ func TestChangeWithoutNode(t *testing.T) {
 	if err != nil || len(res.Warnings) > 0 || len(nodes[0].livePeers()) != 1 || time.Since(begun) > 8*time.Second {
 		t.Errorf("%v, warnings %q after %v, when %v are up", err, res.Warnings, time.Since(begun), nodes[0].livePeers())
 	}
-	if nodes[1].Schema().Keyspaces["late"] == nil {
+	if nodes[1].Schema().Keyspaces.At("late") == nil {
 		t.Error("a node that is up does not have it")
 	}
 	cables[2].Plug()
-	await(t, "the node has the change when it is back", func() bool { return nodes[2].Schema().Keyspaces["late"] != nil })
+	await(t, "the node has the change when it is back", func() bool { return nodes[2].Schema().Keyspaces.At("late") != nil })
 }

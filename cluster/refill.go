@@ -137,7 +137,7 @@ func (rf *refillService) startRefills() {
 
 // checkNoGaps implements stream.Options.Whole.
 func (rf *refillService) checkNoGaps(w stream.Want) error {
-	if t := rf.Schema().ByID[w.Table]; t != nil && len(rf.gaps.Of(t).Within(w.Ranges)) > 0 {
+	if t := rf.Schema().ByID.At(w.Table); t != nil && len(rf.gaps.Of(t).Within(w.Ranges)) > 0 {
 		return errors.New(strings.Join(rf.filler.Waits(), " "))
 	}
 	return nil

@@ -141,7 +141,7 @@ func TestDamageIsMended(t *testing.T) {
 			})
 			d.awaitWhole(n)
 			for k := range manyKeys {
-				if ring.Has(n.state.Load().placements["k"].Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
+				if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
 					d.expect(k, k+1, 1, n)
 				}
 			}

@@ -185,7 +185,7 @@ func (rs *repairService) repairKeyspace(run *repairRun, o *admin.RepairOptions, 
 		return err
 	}
 	s := rs.state.Load()
-	p := s.placements[ks]
+	p := s.placements.Of(ks)
 	switch {
 	case p == nil:
 		return fmt.Errorf("keyspace %s does not exist", ks)

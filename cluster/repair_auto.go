@@ -72,9 +72,9 @@ func (rs *repairService) ownedRepairRanges() map[upkeep.Part]time.Duration {
 		return nil
 	}
 	out := map[upkeep.Part]time.Duration{}
-	for name, ks := range s.snapshot.Keyspaces {
-		p := s.placements[name]
-		if p == nil || p.Strategy.Kind == ring.Local || len(ks.Tables) == 0 || slices.Contains(unscheduled, name) {
+	for name, ks := range s.snapshot.Keyspaces.All() {
+		p := s.placements.Of(name)
+		if p == nil || p.Strategy.Kind == ring.Local || ks.Tables.Len() == 0 || slices.Contains(unscheduled, name) {
 			continue
 		}
 		graces := map[int32]bool{}
@@ -114,7 +114,7 @@ func (rs *repairService) lastRepairs() map[upkeep.Part]time.Time {
 }
 
 func (rs *repairService) partReady(p upkeep.Part) bool {
-	x := rs.state.Load().placements[p.Keyspace]
+	x := rs.state.Load().placements.Of(p.Keyspace)
 	return x != nil && !slices.ContainsFunc(x.Replicas(p.Range.End), func(r *ring.Node) bool { return !rs.alive(r) })
 }
 
@@ -127,7 +127,7 @@ func (rs *repairService) repairPart(ctx context.Context, p upkeep.Part, late boo
 	defer cancel()
 	defer context.AfterFunc(rs.life, cancel)()
 	s := rs.state.Load()
-	placement := s.placements[p.Keyspace]
+	placement := s.placements.Of(p.Keyspace)
 	tables := tablesOfPart(s.snapshot, p)
 	if placement == nil || len(tables) == 0 {
 		return nil // it was dropped

@@ -44,7 +44,7 @@ func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err
 	c.rs.repairs.commands++
 	c.number = c.rs.repairs.commands
 	c.rs.repairs.mu.Unlock()
-	local, err := c.own(s.topology, s.placements[c.ks])
+	local, err := c.own(s.topology, s.placements.Of(c.ks))
 	if err != nil {
 		return "", err
 	}
@@ -205,7 +205,7 @@ func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*rep
 func (c *repairCommand) carryOut(ctx context.Context, before *state, local []token.Range) (result string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	sessions, err := c.sessions(before.placements[c.ks], local)
+	sessions, err := c.sessions(before.placements.Of(c.ks), local)
 	if err == nil && len(sessions) == 0 {
 		return c.skipped(), nil
 	}
@@ -375,7 +375,7 @@ func (c *repairCommand) table(ctx context.Context, s *repairSession, t *schema.T
 
 // awaitDrop reports whether a repair has failed because its table was dropped. A replica may know that before this node.
 func (rs *repairService) awaitDrop(ctx context.Context, t *schema.Table, err error) bool {
-	gone := func(s *metadata.State) bool { return s.Schema.ByID[t.ID] == nil }
+	gone := func(s *metadata.State) bool { return s.Schema.ByID.At(t.ID) == nil }
 	if !errors.Is(err, storage.ErrUnknownTable) && messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema {
 		return gone(rs.metadata())
 	}

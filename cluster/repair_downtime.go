@@ -32,9 +32,9 @@ func (rs *repairService) checkAbsence() error {
 		return err
 	}
 	s, away := rs.state.Load(), time.Since(info.ModTime)-heartbeatEvery
-	for _, t := range s.snapshot.ByID {
+	for _, t := range s.snapshot.ByID.All() {
 		grace := time.Duration(t.Options.GCGraceSeconds) * time.Second
-		if grace > 0 && away > grace && !schema.IsSystem(t.Keyspace) && len(rs.ledger.Shared(s.placements[t.Keyspace])) > 0 {
+		if grace > 0 && away > grace && !schema.IsSystem(t.Keyspace) && len(rs.ledger.Shared(s.placements.Of(t.Keyspace))) > 0 {
 			return fmt.Errorf("this node was down for %v, longer than gc_grace_seconds of %s.%s, so it could bring deleted rows back: start it "+
 				"with an empty folder and --replace-address %v. If all nodes were down, delete %s and start it again",
 				away.Round(time.Minute), t.Keyspace, t.Name, rs.self.Internode.Addr(), name)

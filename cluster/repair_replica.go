@@ -73,7 +73,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	}
 	ranges, grace := token.Union(rs.opts.Partitioner, note.Ranges...), int32(usualGrace)
 	for _, id := range note.Tables {
-		t := rs.Schema().ByID[id]
+		t := rs.Schema().ByID.At(id)
 		if t == nil {
 			continue
 		}
@@ -95,7 +95,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 // markCovered marks the SSTables that full repairs have covered entirely, if the table has repaired SSTables already.
 // Otherwise, once incremental repairs stop, new tombstones would never be compacted with the data that they hide.
 func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error {
-	split, p := false, rs.state.Load().placements[t.Keyspace]
+	split, p := false, rs.state.Load().placements.Of(t.Keyspace)
 	if err := rs.eachLive(t, func(f *storage.File) { split = split || f.RepairedAt() != 0 }); err != nil || !split || p == nil {
 		return err
 	}
@@ -213,7 +213,7 @@ func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession,
 func (rs *repairService) RepairSummary(tables []*schema.Table) ([]admin.RepairSummary, error) {
 	out := []admin.RepairSummary{}
 	for _, t := range tables {
-		p := rs.state.Load().placements[t.Keyspace]
+		p := rs.state.Load().placements.Of(t.Keyspace)
 		if p == nil || p.Strategy.Kind == ring.Local {
 			continue
 		}
@@ -271,5 +271,5 @@ func (rs *repairService) newLedger() *upkeep.Ledger {
 }
 
 func (rs *repairService) purgeLimit(t *schema.Table) int64 {
-	return max(rs.ledger.PurgeLimit(t, rs.state.Load().placements[t.Keyspace]), answer.LongAgo+1)
+	return max(rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace)), answer.LongAgo+1)
 }

@@ -217,7 +217,7 @@ func TestJoinLater(t *testing.T) {
 	}
 	d.must(n.Join(t.Context()))
 	for k := range 300 {
-		if ring.Has(n.state.Load().placements["k"].Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
+		if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
 			d.expect(k, k+1, 1, n)
 		}
 	}

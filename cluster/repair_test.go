@@ -17,7 +17,7 @@ import (
 func repaired(t *testing.T, n *Node, o admin.RepairOptions) (text string, err string) {
 	t.Helper()
 	var tables []*schema.Table
-	for _, x := range n.Schema().Keyspaces[o.Keyspace].Tables {
+	for _, x := range n.Schema().Keyspaces.At(o.Keyspace).Tables.All() {
 		tables = append(tables, x)
 	}
 	id, refused := n.Repair(o, tables)

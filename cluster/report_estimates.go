@@ -27,7 +27,7 @@ func (s systemSource) Estimates() (out []system.Estimate) {
 		}
 	}
 	for _, t := range s.rep.engine.Tables() {
-		p := st.placements[t.Keyspace]
+		p := st.placements.Of(t.Keyspace)
 		if p == nil || p.Strategy.Kind == ring.Local {
 			continue
 		}

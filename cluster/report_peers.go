@@ -113,7 +113,7 @@ func (s systemSource) Latencies() (out []system.TableLatencies) {
 			Keyspace: t.Keyspace, Table: t.Name, LocalRead: row(local.Read, counts.ReadCount), LocalScan: row(local.Scan, counts.ScanCount), LocalWrite: row(local.Write, counts.WriteCount),
 			ProxyRead: row(read, read.Count), ProxyWrite: row(write, write.Count), ProxyScan: row(scan, scan.Count),
 		}
-		if p := s.rep.state.Load().placements[t.Keyspace]; !s.rep.HasPeers() || p != nil && p.Strategy.Kind == ring.Local {
+		if p := s.rep.state.Load().placements.Of(t.Keyspace); !s.rep.HasPeers() || p != nil && p.Strategy.Kind == ring.Local {
 			l.ProxyRead, l.ProxyScan, l.ProxyWrite = row(read, counts.ReadCount), row(scan, counts.ScanCount), row(write, counts.WriteCount)
 		}
 		out = append(out, l)

@@ -25,7 +25,7 @@ func (rep *reporter) Tokens() []admin.RingToken {
 // Ranges implements admin.Ringer. Source: StorageService.describeRing.
 func (rep *reporter) Ranges(keyspace string) ([]admin.RingRange, error) {
 	s := rep.state.Load()
-	p := s.placements[keyspace]
+	p := s.placements.Of(keyspace)
 	if p == nil || p.Strategy.Kind == ring.Local {
 		return nil, admin.Failed("There is no ring for the keyspace: %s", keyspace)
 	}
@@ -71,8 +71,8 @@ func (rep *reporter) DescribeCluster() admin.Cluster {
 			c.Schemas[v] = append(c.Schemas[v], m.Address)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.snapshot.Keyspaces)) {
-		ks := s.snapshot.Keyspaces[name]
+	for _, name := range slices.Sorted(s.snapshot.Keyspaces.Keys()) {
+		ks := s.snapshot.Keyspaces.At(name)
 		if ks.Virtual {
 			continue
 		}

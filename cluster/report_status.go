@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 
@@ -22,7 +21,7 @@ func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 		}
 	}
 	var shares map[*ring.Node]float64
-	if p := s.placements[keyspace]; p != nil && p.Strategy.Kind == ring.Local {
+	if p := s.placements.Of(keyspace); p != nil && p.Strategy.Kind == ring.Local {
 		out.Note = "Ownership values for keyspaces with LocalStrategy are meaningless"
 	} else if p != nil {
 		out.Effective = true
@@ -50,8 +49,8 @@ func compareAddresses(a, b string) int {
 func (rep *reporter) keyspaceForOwnership() string {
 	first, text := "", ""
 	keyspaces := rep.Schema().Keyspaces
-	for _, name := range slices.Sorted(maps.Keys(keyspaces)) {
-		ks := keyspaces[name]
+	for _, name := range slices.Sorted(keyspaces.Keys()) {
+		ks := keyspaces.At(name)
 		if ks.Virtual || schema.IsSystem(name) {
 			continue
 		}

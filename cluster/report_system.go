@@ -48,12 +48,18 @@ func (s systemSource) Local() system.Local {
 	return system.Local{
 		Bootstrapped: bootstrapped, Broadcast: s.rep.self.Internode, Listen: listen, RPC: s.rep.self.Native,
 		ClusterName: c.Name, DataCenter: s.rep.self.DC, Rack: s.rep.self.Rack, GossipGeneration: int32(s.rep.started.Unix()),
-		HostID: s.rep.self.ID, Partitioner: c.Partitioner, Tokens: tokenTexts(s.rep.opts.Partitioner, s.rep.inRing()), TruncatedAt: s.rep.events.Truncations(),
+		HostID: s.rep.self.ID, Partitioner: c.Partitioner, Tokens: tokenTexts(s.rep.opts.Partitioner, s.rep.inRing()),
+		SchemaVersion: s.rep.SchemaVersion(s.rep.Schema()),
 	}
+}
+
+func (s systemSource) Truncations() map[schema.UUID][]byte {
+	return s.rep.events.Truncations(s.rep.Schema())
 }
 
 func (s systemSource) Peers() []system.Peer {
 	st := s.rep.state.Load()
+	version := s.rep.SchemaVersion(st.snapshot)
 	var out []system.Peer
 	for _, x := range st.topology.Nodes() {
 		if x.ID == s.rep.self.ID || len(x.Tokens) == 0 || metadata.Displaced(x) { // drivers must not take these for peers
@@ -61,7 +67,7 @@ func (s systemSource) Peers() []system.Peer {
 		}
 		out = append(out, system.Peer{
 			Peer: x.Internode, Native: x.Native, DataCenter: x.DC, Rack: x.Rack, HostID: x.ID, ReleaseVersion: cql.ReleaseVersion,
-			SchemaVersion: st.snapshot.Version, Tokens: tokenTexts(s.rep.opts.Partitioner, x),
+			SchemaVersion: version, Tokens: tokenTexts(s.rep.opts.Partitioner, x),
 		})
 	}
 	return out

@@ -52,7 +52,7 @@ func (s systemSource) Snapshots() (out []admin.Snapshot) {
 
 // AttachedIndexes implements system.Source.
 func (s systemSource) AttachedIndexes() (out []system.AttachedIndex) {
-	for _, t := range s.rep.Schema().ByID {
+	for _, t := range s.rep.Schema().ByID.All() {
 		for _, x := range t.Indexes {
 			if x.Attached != nil {
 				state := s.rep.engine.Indexer().State(t.ID, x.Name)
@@ -92,7 +92,7 @@ func (s systemSource) BuiltViews() []system.BuiltView {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, done := range b.done {
-		if t := s.rep.Schema().ByID[id]; done && t != nil {
+		if t := s.rep.Schema().ByID.At(id); done && t != nil {
 			out = append(out, system.BuiltView{Keyspace: t.Keyspace, Name: t.Name})
 		}
 	}

@@ -66,7 +66,7 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 		c := &metadata.Command{ID: ss.TimeUUID(), Schema: &metadata.SchemaChange{
 			Base: old.snapshot.Epoch, Change: schema.AppendChange(nil, res.Change), Events: res.Events, Step: step,
 		}, Spread: spread && ss.HasPeers()} // a single node has nothing to copy, and may have no mover
-		if put, ok := res.Change.(*schema.PutTable); ok && old.snapshot.ByID[put.Table.ID] == nil && put.Table.ID != fresh {
+		if put, ok := res.Change.(*schema.PutTable); ok && old.snapshot.ByID.At(put.Table.ID) == nil && put.Table.ID != fresh {
 			c.Schema.Reuses = &put.Table.ID
 		}
 		o, err := ss.meta.Propose(ctx, c)
@@ -113,17 +113,17 @@ type indexBuild struct {
 
 // buildIndexes starts to build the indexes that are in next but not in old.
 func (ss *schemaService) buildIndexes(old, next *schema.Snapshot) {
-	if old == next {
-		return
-	}
-	for id, t := range next.ByID {
+	for was, t := range next.ByID.Diff(old.ByID) {
+		if was == nil || t == nil {
+			continue
+		}
 		for _, x := range t.Indexes {
-			if o := old.ByID[id]; o != nil && o != t && o.Index(x.Name) == nil {
+			if was.Index(x.Name) == nil {
 				b := &indexBuild{name: x.Name, done: make(chan struct{})}
 				ss.indexes.Store(b, nil)
 				ss.background.Go(func() {
 					defer close(b.done)
-					b.err = ss.engine.BuildIndex(ss.life, id, x.Name)
+					b.err = ss.engine.BuildIndex(ss.life, t.ID, x.Name)
 				})
 			}
 		}
@@ -162,10 +162,10 @@ func (ss *schemaService) CreateMissing(ctx context.Context, c schema.Change) err
 		var err error
 		switch c := c.(type) {
 		case *schema.PutKeyspace:
-			e.Target, e.Keyspace, exists = "KEYSPACE", c.Name, s.Keyspaces[c.Name] != nil
+			e.Target, e.Keyspace, exists = "KEYSPACE", c.Name, s.Keyspaces.At(c.Name) != nil
 			_, err = ring.ParseStrategy(c.Replication)
 		case *schema.PutType:
-			k := s.Keyspaces[c.Type.Keyspace]
+			k := s.Keyspaces.At(c.Type.Keyspace)
 			e.Target, e.Keyspace, e.Name, exists = "TYPE", c.Type.Keyspace, c.Type.Name, k != nil && k.Types[c.Type.Name] != nil
 		case *schema.PutTable:
 			t := c.Table
@@ -173,9 +173,9 @@ func (ss *schemaService) CreateMissing(ctx context.Context, c schema.Change) err
 			err = checkNewTable(s, env, t)
 		case *schema.PutFunction:
 			f := c.Function
-			e, exists = f.Event("CREATED"), s.Keyspaces[f.Keyspace].Function(f.Name, f.Args) != nil
+			e, exists = f.Event("CREATED"), s.Keyspaces.At(f.Keyspace).Function(f.Name, f.Args) != nil
 		case *schema.PutNote:
-			k := s.Keyspaces[c.Keyspace]
+			k := s.Keyspaces.At(c.Keyspace)
 			e, exists = c.Event(), k != nil && k.Notes[c.Of] != schema.Note{}
 		default:
 			err = admin.Argument("the change creates nothing")
@@ -199,14 +199,14 @@ func plainName(name string) bool {
 }
 
 func checkNewTable(s *schema.Snapshot, env *schema.Env, t *schema.Table) error {
-	switch other := s.ByID[t.ID]; {
+	switch other := s.ByID.At(t.ID); {
 	case !plainName(t.Name) || slices.ContainsFunc(t.Indexes, func(x *schema.Index) bool { return !plainName(x.Name) }):
 		return admin.Argument("table %q or one of its indexes has an invalid name", t.Name)
 	case other != nil:
 		return admin.Refused("%s.%s has the id of %s.%s", t.Keyspace, t.Name, other.Keyspace, other.Name)
 	case t.View != nil && !env.Views:
 		return admin.Refused("%s.%s is a materialized view: set materialized_views_enabled", t.Keyspace, t.Name)
-	case t.View != nil && s.ByID[t.View.Base] == nil:
+	case t.View != nil && s.ByID.At(t.View.Base) == nil:
 		return admin.Refused("the base table of %s.%s does not exist", t.Keyspace, t.Name)
 	}
 	return nil

@@ -67,7 +67,7 @@ func TestSpread(t *testing.T) {
 	missing := 0
 	for k := range movingKeys {
 		want := m.last[k].Load()
-		for _, r := range g.nodes[0].state.Load().placements["k"].Replicas(token.Murmur3{}.Token(keyOf(k))) {
+		for _, r := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
 			for _, n := range g.nodes {
 				if n.self.ID == r.ID && localValue(t, n, m.table, keyOf(k)) < want {
 					missing++
@@ -88,7 +88,7 @@ func TestSpreadWithoutNode(t *testing.T) {
 	d.put(0, 100, 1, d.nodes...)
 	d.kill(victim)
 	d.awaitUp()
-	copies := func() int { return n.state.Load().placements["k"].Strategy.Factor }
+	copies := func() int { return n.state.Load().placements.Of("k").Strategy.Factor }
 	if d.must(replicate(t, n, 2)); copies() != 2 {
 		t.Errorf("%d copies after the reduction", copies())
 	}

@@ -361,7 +361,7 @@ func TestReplaceBesideDead(t *testing.T) {
 	dead, down := d.nodes[3], d.nodes[4]
 	var keys []int
 	for k := range 200 {
-		if replicas := dead.state.Load().placements["k"].Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, dead.self.ID) && ring.Has(replicas, down.self.ID) {
+		if replicas := dead.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, dead.self.ID) && ring.Has(replicas, down.self.ID) {
 			keys = append(keys, k)
 			d.put(k, k+1, 1, dead, down)
 		}

@@ -29,7 +29,7 @@ func (ops *tableOps) Layout() admin.Layout {
 	for _, c := range s.snapshot.Changes() {
 		l.Schema = append(l.Schema, schema.AppendChange(nil, c))
 	}
-	for name, p := range s.placements {
+	for name, p := range s.placements.All() {
 		if !schema.IsOwnSystem(name) {
 			l.Spans[name] = ops.ownSpans(p)
 		}
@@ -72,7 +72,7 @@ func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err erro
 		return nil, err
 	}
 	for _, s := range all {
-		if t := ops.Schema().ByID[s.ID]; s.Tag != tag || t != nil && t.View != nil {
+		if t := ops.Schema().ByID.At(s.ID); s.Tag != tag || t != nil && t.View != nil {
 			continue
 		}
 		list, err := ops.engine.SnapshotSSTables(&s)
@@ -107,11 +107,11 @@ func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int6
 // restoreStaging returns a table and the place where a restore collects its files. A truncation or a change of the node's ranges begins a new attempt.
 func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *storage.Staging, error) {
 	s := ops.state.Load()
-	t := s.snapshot.ByID[r.TableID]
+	t := s.snapshot.ByID.At(r.TableID)
 	if t == nil {
 		return nil, nil, admin.Refused("table %s does not exist", r.TableID)
 	}
-	if !s.meta.AtRest() || r.Spans != admin.HashSpans(ops.ownSpans(s.placements[t.Keyspace])) {
+	if !s.meta.AtRest() || r.Spans != admin.HashSpans(ops.ownSpans(s.placements.Of(t.Keyspace))) {
 		return nil, nil, admin.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
 	area, err := ops.engine.Staging(t.ID, r.Backup, fmt.Sprintf("%s_%d", r.Spans, ops.events.EmptiedAt(t.ID)))

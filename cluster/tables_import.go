@@ -133,7 +133,7 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 		}
 		t := put.Table
 		tables = append(tables, t)
-		switch old := before.ByID[t.ID]; {
+		switch old := before.ByID.At(t.ID); {
 		case old != nil && (old.Keyspace != t.Keyspace || old.Name != t.Name):
 			return fmt.Errorf("table id %s of %s.%s is already used by %s.%s", uuidText(t.ID), t.Keyspace, t.Name, old.Keyspace, old.Name)
 		case old == nil && before.Table(t.Keyspace, t.Name) != nil:
@@ -146,15 +146,15 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 		if _, err := ops.schemas.ApplySchema(ctx, func(s *schema.Snapshot, _ *schema.Env) (schema.Result, error) {
 			switch c := c.(type) {
 			case *schema.PutKeyspace:
-				if s.Keyspaces[c.Name] != nil {
+				if s.Keyspaces.At(c.Name) != nil {
 					return schema.Result{NoOp: true}, nil
 				}
 			case *schema.PutFunction:
-				if f := c.Function; s.Keyspaces[f.Keyspace].Function(f.Name, f.Args) != nil {
+				if f := c.Function; s.Keyspaces.At(f.Keyspace).Function(f.Name, f.Args) != nil {
 					return schema.Result{NoOp: true}, nil
 				}
 			case *schema.PutType:
-				if k := s.Keyspaces[c.Type.Keyspace]; k != nil && k.Types[c.Type.Name] != nil {
+				if k := s.Keyspaces.At(c.Type.Keyspace); k != nil && k.Types[c.Type.Name] != nil {
 					return schema.Result{NoOp: true}, nil
 				}
 			}
@@ -165,14 +165,14 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 	}
 	if o.Roles {
 		for _, folder := range f.folders {
-			if t := before.ByID[folder.ID]; t != nil && t.Keyspace == authKeyspace && !slices.Contains(tables, t) {
+			if t := before.ByID.At(folder.ID); t != nil && t.Keyspace == authKeyspace && !slices.Contains(tables, t) {
 				tables = append(tables, t)
 			}
 		}
 	}
 	for _, t := range tables {
 		count := 0
-		o.Import.Again = before.ByID[t.ID] != nil
+		o.Import.Again = before.ByID.At(t.ID) != nil
 		for _, folder := range f.folders {
 			if folder.ID != t.ID {
 				continue

@@ -87,7 +87,7 @@ func (ops *tableOps) DataPaths(t *schema.Table) []string {
 // KeySample implements admin.Maintainer.
 func (ops *tableOps) KeySample() (out []string) {
 	for _, t := range ops.engine.Tables() {
-		p := ops.state.Load().placements[t.Keyspace]
+		p := ops.state.Load().placements.Of(t.Keyspace)
 		if p == nil || p.Strategy.Kind == ring.Local {
 			continue
 		}

@@ -116,7 +116,7 @@ func (tr *truncator) truncationStep(body []byte) error {
 // truncate removes this node's rows of a table and its materialized views. It records the time, so that older hints,
 // batches and conditional writes cannot bring the rows back.
 func (tr *truncator) truncate(table schema.UUID) error {
-	if tr.Schema().ByID[table] == nil {
+	if tr.Schema().ByID.At(table) == nil {
 		return storage.ErrUnknownTable
 	}
 	ids := tr.withViews(table)

@@ -15,8 +15,11 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 	if old == nil || old.Schema == next.Schema {
 		return nil
 	}
-	for id := range old.Schema.ByID {
-		if next.Schema.ByID[id] == nil {
+	for was, is := range next.Schema.ByID.Diff(old.Schema.ByID) {
+		if was == nil {
+			continue
+		}
+		if id := was.ID; is == nil {
 			list = append(list, tableevents.Drop{Table: id, Epoch: next.Schema.Epoch, Generation: next.Generation, Exact: next.Schema.Epoch == old.Schema.Epoch+1})
 		} else if made := next.Reused[id]; made > old.Schema.Epoch && made != old.Reused[id] {
 			list = append(list, tableevents.Drop{Table: id, Epoch: made - 1, Generation: next.Generation, Exact: false})

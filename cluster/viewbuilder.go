@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
@@ -30,6 +31,7 @@ type viewBuilder struct {
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
+	seen *persistent.Map[schema.UUID, *schema.Table] // the views that the maps stand for; nil before the first schema
 }
 
 func newViewBuilder(n *core, px *proxy) *viewBuilder {
@@ -81,8 +83,13 @@ func (vb *viewBuilder) noteView(e *storage.Engine, id schema.UUID, built bool) {
 func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 	vb.mu.Lock()
 	defer vb.mu.Unlock()
+	views := s.Views()
+	if vb.seen != nil && *vb.seen == views {
+		return
+	}
+	vb.seen = &views
 	for id := range vb.done {
-		if t := s.ByID[id]; t != nil {
+		if t := s.ByID.At(id); t != nil {
 			vb.keys[id] = statusKey(t)
 			continue
 		}
@@ -99,8 +106,8 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 			}
 		})
 	}
-	for id, t := range s.ByID {
-		if _, known := vb.done[id]; t.View == nil || known {
+	for id, t := range views.All() {
+		if _, known := vb.done[id]; known {
 			continue
 		}
 		ctx, stop := context.WithCancel(vb.life)

@@ -37,11 +37,11 @@ func (s *scope) createTrigger(w *wordReader) error {
 	if err != nil {
 		return err
 	}
-	k := s.snap.Keyspaces[ks]
+	k := s.snap.Keyspaces.At(ks)
 	switch {
 	case k == nil:
 		return cql.Invalidf("Keyspace '%s' doesn't exist", ks)
-	case k.Tables[table] == nil:
+	case k.Tables.At(table) == nil:
 		return cql.Invalidf("Table '%s' doesn't exist", table)
 	}
 	w.skip("using")

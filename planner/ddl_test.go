@@ -47,8 +47,8 @@ func TestSchemaStatements(t *testing.T) {
 		"CREATE TABLE t (k int, c int, s int STATIC, v u, w vector<float, 3>, PRIMARY KEY (k, c)) WITH CLUSTERING ORDER BY (c DESC) AND comment = 'x' AND gc_grace_seconds = 5",
 		"ALTER TABLE t ADD (m map<int, text>, x int)", "ALTER TABLE t DROP x USING TIMESTAMP 7", "ALTER TABLE t RENAME c TO cc",
 		"CREATE INDEX i ON t (values(m))", "ALTER TABLE t WITH default_time_to_live = 9")
-	k := snap.Keyspaces["ks"]
-	tbl := k.Tables["t"]
+	k := snap.Keyspaces.At("ks")
+	tbl := k.Tables.At("t")
 	switch {
 	case k.DurableWrites:
 		t.Error("durable writes")

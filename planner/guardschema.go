@@ -66,7 +66,7 @@ func (c *schemaGuard) before(st ast.Statement) ast.Statement {
 		c.limit(guardrail.Keyspaces, keyspaces+1, st.Name)
 		c.use(guardrail.SimpleStrategy, hasClass(st.With, "replication", "SimpleStrategy"))
 	case *ast.AlterKeyspace:
-		c.use(guardrail.SimpleStrategy, c.snap.Keyspaces[st.Name] != nil && hasClass(st.With, "replication", "SimpleStrategy"))
+		c.use(guardrail.SimpleStrategy, c.snap.Keyspaces.At(st.Name) != nil && hasClass(st.With, "replication", "SimpleStrategy"))
 	case *ast.DropKeyspace:
 		c.use(guardrail.DropKeyspace, true)
 	case *ast.DropTable:
@@ -158,16 +158,17 @@ func (c *schemaGuard) changedTable(st ast.Statement, t *schema.Table) {
 	case *ast.CreateIndex:
 		c.limit(guardrail.Indexes, len(t.Indexes), strings.TrimSpace(st.Name+" on table "+t.Name))
 	case *ast.CreateView:
-		base := c.snap.ByID[t.View.Base]
+		base := c.snap.ByID.At(t.View.Base)
 		c.limit(guardrail.Views, len(base.Views)+1, t.Name+" on table "+base.Name)
 	}
 }
 
 // counts returns the numbers of user keyspaces and of their tables and views.
 func (c *schemaGuard) counts() (keyspaces, tables int) {
-	for name, k := range c.snap.Keyspaces {
-		if !schema.IsSystem(name) {
-			keyspaces, tables = keyspaces+1, tables+len(k.Tables)
+	keyspaces, tables = c.snap.Keyspaces.Len(), c.snap.ByID.Len()
+	for name := range schema.SystemKeyspaces() {
+		if k := c.snap.Keyspaces.At(name); k != nil {
+			keyspaces, tables = keyspaces-1, tables-k.Tables.Len()
 		}
 	}
 	return keyspaces, tables

@@ -40,7 +40,7 @@ func (s *scope) beginMasks() {
 		if !s.env.Masking {
 			break
 		}
-		if s.masks.maskers[c.ID] = newMasker(s.snap.Keyspaces[c.Keyspace], c); c.IsPrimaryKey() {
+		if s.masks.maskers[c.ID] = newMasker(s.snap.Keyspaces.At(c.Keyspace), c); c.IsPrimaryKey() {
 			s.masks.OfKey = c.Mask
 		}
 	}

@@ -127,10 +127,8 @@ func (s *scope) viewNeed(of ast.Name) (n auth.Need, ok bool) {
 // indexNeed returns the permission for dropping an index: ALTER on its table.
 func (s *scope) indexNeed(of ast.Name) (n auth.Need, ok bool) {
 	ks, name, _ := s.qualify(of)
-	if k := s.snap.Keyspaces[ks]; k != nil {
-		if t := k.IndexTable(name); t != nil {
-			return auth.Need{Permission: auth.Alter, On: auth.Table(ks, t.Name)}, true
-		}
+	if t := s.snap.IndexTable(ks, name); t != nil {
+		return auth.Need{Permission: auth.Alter, On: auth.Table(ks, t.Name)}, true
 	}
 	return n, false
 }

@@ -182,7 +182,7 @@ func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
 	if ks == "" {
 		return nil, cql.Invalidf("No keyspace has been specified. USE a keyspace, or explicitly specify keyspace.tablename")
 	}
-	k := s.snap.Keyspaces[ks]
+	k := s.snap.Keyspaces.At(ks)
 	if k == nil {
 		return nil, cql.Invalidf("keyspace %s does not exist", ks)
 	}
@@ -191,7 +191,7 @@ func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
 			return t, nil
 		}
 	}
-	t := k.Tables[n.Name]
+	t := k.Tables.At(n.Name)
 	if t == nil {
 		return nil, cql.Invalidf("table %s does not exist", n.Name)
 	}

@@ -87,7 +87,7 @@ func (s *scope) functionResource(r *ast.Resource) (auth.Resource, error) {
 		return "", cql.Invalidf("In this context function name must be explictly qualified by a keyspace") //nolint:misspell // Cassandra's text
 	case ks == "system":
 		return "", errBuiltin
-	case s.snap.Keyspaces[ks] == nil:
+	case s.snap.Keyspaces.At(ks) == nil:
 		return "", cql.Configf("Keyspace %s doesn't exist", ks)
 	}
 	args, err := schema.ResolveTypes(s.snap, ks, typeRefs(r.Args))

@@ -105,7 +105,7 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	s.masks.noteTested(func(c *schema.Column) bool { return p.Where.restricts(c) || near != nil && near.column == c })
 	p.StaticRow = !p.Where.HasClustering() && !p.Where.HasRegular() && near == nil
 	p.allowFiltering = st.AllowFiltering
-	p.intersects = !t.Virtual && p.Where.intersects() && schema.ReplicationFactor(s.snap.Keyspaces[t.Keyspace].Replication) > 1
+	p.intersects = !t.Virtual && p.Where.intersects() && schema.ReplicationFactor(s.snap.Keyspaces.At(t.Keyspace).Replication) > 1
 	if st.JSON {
 		p.Named = result
 		result = []Spec{s.named("[json]", types.TText)}

@@ -16,7 +16,7 @@ import (
 func (s *scope) resolveFunction(ks, name string, args []function.Arg, recv *types.Type) (*function.Function, error) {
 	var users []*function.Function
 	if s.table != nil {
-		users = function.Users(s.snap.Keyspaces[cmp.Or(ks, s.table.Keyspace)], name)
+		users = function.Users(s.snap.Keyspaces.At(cmp.Or(ks, s.table.Keyspace)), name)
 	}
 	if s.env.Dialect == cql.Dialect6 {
 		added, err := function.Added(ks, name, args, recv)
@@ -117,7 +117,7 @@ func (s *scope) existing(ks, name string, args ...*ast.TypeName) *schema.Functio
 	if err != nil {
 		return nil
 	}
-	return s.snap.Keyspaces[ks].Function(name, resolved)
+	return s.snap.Keyspaces.At(ks).Function(name, resolved)
 }
 
 // functionNeeds returns the permissions for a statement about a function or aggregate; ok is false for others.
@@ -145,7 +145,7 @@ func (s *scope) functionNeeds(st ast.Statement) (needs []auth.Need, ok bool) {
 		add(auth.Execute, s.existing(ks, st.FinalFunc, st.StateType))
 	case *ast.DropFunction:
 		ks, name, _ := s.qualify(st.Name)
-		for _, f := range s.snap.Keyspaces[ks].Overloads(name) {
+		for _, f := range s.snap.Keyspaces.At(ks).Overloads(name) {
 			if !st.HasTypes || f == s.existing(ks, name, st.Types...) {
 				add(auth.Drop, f)
 			}

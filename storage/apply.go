@@ -65,14 +65,14 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 	}
 	e.gate.RLock()
 	defer e.gate.RUnlock()
-	stores := *e.stores.Load()
+	stores := e.stores.Load()
 	var sampled *store
 	var begun time.Time
 	for i := range ms {
 		if ms[i].Counter {
 			return Commit{}, false, errors.New("a counter mutation must go through ApplyCounter")
 		}
-		st := stores[ms[i].Table.ID]
+		st := stores.At(ms[i].Table.ID)
 		if st == nil {
 			return Commit{}, false, unknownTable(ms[i].Table)
 		}
@@ -95,7 +95,7 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 	}
 	if err == nil {
 		for i := range ms {
-			st := stores[ms[i].Table.ID]
+			st := stores.At(ms[i].Table.ID)
 			if err = st.apply(&ms[i], seq, sc); err != nil {
 				break
 			}
@@ -171,6 +171,7 @@ func (e *Engine) tooLarge(ms []request.Mutation, size int) error {
 func (st *store) apply(m *request.Mutation, seq uint64, sc *scratch) error {
 	d := st.state.Load()
 	d.mem.wrote(seq)
+	st.noteBusy()
 	st.ttl.note(m.Stats.MaxTTL, m.Stats.MinTTL != row.NoStats.MinTTL)
 	if err := d.mem.Apply(m); err != nil {
 		return err

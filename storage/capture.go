@@ -88,8 +88,8 @@ func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 	if e.changes == nil || !e.ready.Load() {
 		return
 	}
-	for id, st := range *e.stores.Load() {
-		if old, t := st.table.Load(), next.ByID[id]; old != t && (cdc.Captured(old) || cdc.Captured(t)) {
+	for was, is := range next.ByID.Diff(e.listed) {
+		if st := e.store(cmp.Or(was, is).ID); st != nil && (cdc.Captured(st.table.Load()) || cdc.Captured(is)) {
 			e.report(e.changes.Checkpoint(e.log.LastSequence()), "checkpoint of captured changes")
 			return
 		}

@@ -73,7 +73,7 @@ func (e *Engine) Compactions() *compaction.Manager { return e.compactions }
 
 // startCompactions registers all tables with the compaction manager and starts it.
 func (e *Engine) startCompactions() {
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		for _, s := range append(st.state.Load().entryStores(), st) {
 			e.compactions.Add(compactionStore{e, s})
 		}
@@ -83,22 +83,18 @@ func (e *Engine) startCompactions() {
 
 // compactSchema tells the compaction manager which tables a schema change added, changed or dropped. When it returns,
 // compactions of dropped tables have ended.
-func (e *Engine) compactSchema(old, next map[schema.UUID]*store, changed map[*store]*schema.Table) {
+func (e *Engine) compactSchema(added, dropped []*store, changed map[*store]*schema.Table) {
 	if e.compactions == nil || !e.ready.Load() {
 		return
 	}
-	for id, st := range next {
-		if old[id] == nil {
-			e.compactions.Add(compactionStore{e, st})
-		}
+	for _, st := range added {
+		e.compactions.Add(compactionStore{e, st})
 	}
 	for st := range changed {
 		e.compactions.Notify(st.id)
 	}
-	for id := range old {
-		if next[id] == nil {
-			e.compactions.Remove(id)
-		}
+	for _, st := range dropped {
+		e.compactions.Remove(st.id)
 	}
 }
 

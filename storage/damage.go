@@ -42,7 +42,7 @@ func (e *Engine) Damaged() (out []*schema.Table) {
 		return nil
 	}
 	bad := e.compactions.Damaged()
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		if slices.ContainsFunc(append(st.state.Load().entryStores(), st), func(s *store) bool { return hasTable(bad, s.id) }) {
 			out = append(out, st.table.Load())
 		}

@@ -45,7 +45,7 @@ func (e *Engine) Drain(ctx context.Context) error {
 // dirty reports whether a memtable holds a write that is not on disk. Entries of an index under construction do not
 // count, because the next start rebuilds it.
 func (e *Engine) dirty() bool {
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		if v := st.state.Load(); !v.mem.clean() || len(v.frozen) > 0 {
 			return true
 		}

@@ -200,6 +200,7 @@ type Engine struct {
 	throttle writeThrottle
 	flushes  flushQueue
 	obsolete obsoleteFiles
+	busy     busyStores
 	indexer  Indexer
 	saver    cacheSaver
 	archiver archiver
@@ -226,7 +227,7 @@ type Engine struct {
 	columnIndex atomic.Int64  // column_index_size, in bytes
 	router      atomic.Pointer[ViewRouter]
 	hooks       atomic.Pointer[Hooks]
-	stores      atomic.Pointer[map[schema.UUID]*store]
+	stores      atomic.Pointer[storeMap]
 	pool        sync.Pool     // *scratch
 	finders     sync.Pool     // *finders
 	wakeCleaner chan struct{} // capacity 1
@@ -247,6 +248,7 @@ type Engine struct {
 	before     *Run
 	generation uint64
 	waiting    map[schema.UUID]bool
+	listed     tableMap // the tables of the last SetSchema
 }
 
 // Open opens an engine's folder and creates what is missing. With dir "" everything stays in memory. The caller must
@@ -271,7 +273,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	if err := e.opts.validate(); err != nil {
 		return nil, err
 	}
-	e.stores.Store(&map[schema.UUID]*store{})
+	e.stores.Store(&storeMap{})
 	e.pool.New = func() any { return new(scratch) }
 	e.finders.New = func() any { return new(finders) }
 	if dir == "" {
@@ -371,7 +373,7 @@ func (e *Engine) Sync() error {
 // MemoryBytes returns the bytes that memtables and indexes hold.
 func (e *Engine) MemoryBytes() int64 {
 	var n int64
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		v := st.state.Load()
 		n += v.mem.Bytes()
 		for _, m := range v.frozen {
@@ -407,7 +409,7 @@ func (e *Engine) Close() error {
 	if e.manifest != nil {
 		errs = append(errs, e.manifest.close())
 	}
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		for _, s := range append(st.state.Load().entryStores(), st) {
 			s.close()
 		}

@@ -95,7 +95,7 @@ func (e *Engine) flushOldest(st *store) error {
 	if err == nil {
 		st.metrics.flushed(begun)
 		e.flushes.clearFailure(st)
-		e.kick()
+		e.relieved()
 		return nil
 	}
 	err = fmt.Errorf("flush of %s.%s: %w", v.layout.Table.Keyspace, v.layout.Table.Name, err)
@@ -281,7 +281,7 @@ func (e *Engine) Flush(ctx context.Context, tables ...schema.UUID) error {
 	}
 	var stores []*store
 	if len(tables) == 0 {
-		for _, st := range *e.stores.Load() {
+		for st := range e.stores.Load().Values() {
 			stores = append(stores, st)
 		}
 	}

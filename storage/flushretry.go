@@ -80,7 +80,7 @@ func (v *readState) held() int64 {
 func (e *Engine) stuck() error {
 	held := int64(0)
 	var worst error
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		t := st.flushFailure.Load()
 		if t == nil {
 			continue

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -40,19 +41,25 @@ func (e *Engine) flushedHook(st *store, f *File) {
 // discardTimeout limits the flush before Discard.
 const discardTimeout = time.Minute
 
-// beforeDiscard calls the hooks that precede the loss of a store's data.
-func (e *Engine) beforeDiscard(st *store, dropped bool) {
+// beforeDiscard calls the hooks that precede the loss of the stores' data.
+func (e *Engine) beforeDiscard(list []*store, dropped bool) {
 	h := e.hooks.Load()
 	if e.log == nil || h.Discard == nil {
 		return
 	}
-	t := st.table.Load()
-	if h.FlushBeforeDiscard != nil && h.FlushBeforeDiscard(t, dropped) {
+	flushed := slices.DeleteFunc(slices.Clone(list), func(st *store) bool {
+		return h.FlushBeforeDiscard == nil || !h.FlushBeforeDiscard(st.table.Load(), dropped)
+	})
+	e.freeze(flushed...) // so that they are written side by side
+	for _, st := range flushed {
 		ctx, cancel := context.WithTimeout(context.Background(), discardTimeout)
+		t := st.table.Load()
 		e.report(e.flushStores(ctx, []*store{st}), "flush of "+t.Keyspace+"."+t.Name)
 		cancel()
 	}
-	v := st.acquire()
-	defer v.release()
-	h.Discard(t, v.files(), dropped)
+	for _, st := range list {
+		v := st.acquire()
+		h.Discard(st.table.Load(), v.files(), dropped)
+		v.release()
+	}
 }

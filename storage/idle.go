@@ -24,7 +24,7 @@ type idle struct {
 // checkIdle freezes old memtables and empties an idle cache. It returns the time until the next check.
 func (e *Engine) checkIdle(now time.Time) time.Duration {
 	next := idlePeriod
-	for _, st := range *e.stores.Load() {
+	for _, st := range e.busy.all() {
 		v := st.state.Load()
 		bytes, dirty := v.active()
 		if !dirty {

@@ -20,7 +20,7 @@ import (
 // that misses a structure tests all rows.
 type Indexer struct {
 	*environment
-	stores *atomic.Pointer[map[schema.UUID]*store]
+	stores *atomic.Pointer[storeMap]
 	ready  *atomic.Bool
 	// graphing holds a value while a graph is built. One at a time bounds the memory.
 	graphing chan struct{}
@@ -148,7 +148,7 @@ func (ix *Indexer) rebuild(ctx context.Context, st *store) error {
 
 // Await returns when all indexes of a table are complete, graphs too.
 func (ix *Indexer) Await(ctx context.Context, table schema.UUID) error {
-	st := (*ix.stores.Load())[table]
+	st := ix.stores.Load().At(table)
 	if st == nil {
 		return ErrUnknownTable
 	}
@@ -157,7 +157,7 @@ func (ix *Indexer) Await(ctx context.Context, table schema.UUID) error {
 
 // Verify checks the index files of a table against their checksums. Damaged ones are built again in the background.
 func (ix *Indexer) Verify(table schema.UUID) {
-	if st := (*ix.stores.Load())[table]; st != nil {
+	if st := ix.stores.Load().At(table); st != nil {
 		_ = eachFile(st, func(f *File) error {
 			if f.indexes.writing.TryLock() { // else it is being written anew
 				defer f.indexes.writing.Unlock()
@@ -186,7 +186,7 @@ type SSTableIndex struct {
 
 // State describes an index.
 func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
-	st := (*ix.stores.Load())[id]
+	st := ix.stores.Load().At(id)
 	if st == nil {
 		return s
 	}
@@ -257,7 +257,7 @@ func (j *indexJob) step(n int) error {
 	j.completed.Add(int64(n))
 	st := j.file.store
 	switch {
-	case j.stopped(), j.file.drop.Load() != nil, (*j.stores.Load())[st.id] != st, st.truncations.Load() != j.truncations:
+	case j.stopped(), j.file.drop.Load() != nil, j.stores.Load().At(st.id) != st, st.truncations.Load() != j.truncations:
 		return errObsolete
 	case len(st.state.Load().attached) < j.indexes: // the drop has the table checked again
 		return errObsolete

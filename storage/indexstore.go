@@ -151,7 +151,12 @@ func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Bui
 	put(b, x.engine.tick.Add(1))
 	m := b.Mutation()
 	mem := x.store.state.Load().mem
-	mem.wrote(1)
+	first := mem.clean()
+	if mem.wrote(1); first { // a build or a read writes entries, although the table has no write
+		if base := x.engine.store(x.base.ID); base != nil {
+			base.noteBusy()
+		}
+	}
 	x.engine.report(mem.Apply(&m), "write of an index")
 }
 
@@ -306,7 +311,7 @@ func (e *Engine) dropIndexes(old, next []*index.Index) {
 		was.finish(e)
 		s.publishing.Unlock()
 	}
-	e.kick()
+	e.relieved()
 }
 
 // emptyIndexes returns new, empty replacements of indexes. They count as built.

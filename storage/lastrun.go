@@ -1,12 +1,14 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"io/fs"
 	"path"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
@@ -14,9 +16,21 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// RunName is a journal in the engine's folder. Its last record is a Run. It is not part of the manifest, because
-// earlier versions must be able to open that. They ignore this file.
+// RunName is a journal in the engine's folder. Each record is a Run, or says how one differs from the one before. It is
+// not part of the manifest, because the first release must be able to open that. It ignores this file.
 const RunName = "run.journal"
+
+// A record has the generation, the epoch, one of these kinds, and ids of tables.
+const (
+	runWhole   = iota // all tables
+	runFlushed        // the same, at the end of a run with all its writes in SSTables
+	// runChanged has the tables that have come or gone since the previous record. Earlier releases read only the last
+	// record, and take this for a runWhole: they learn the epoch, and keep the data of the tables that it does not name.
+	runChanged
+)
+
+// shortRun is the number of tables up to which each record names them all. They fit into a page of the disk.
+const shortRun = 250
 
 // Run is what a start has to know of the previous run.
 type Run struct {
@@ -24,10 +38,13 @@ type Run struct {
 	// compared.
 	Generation, Epoch uint64
 	// tables are those of that schema, and those that it has just dropped.
-	tables map[schema.UUID]bool
+	tables idSet
 	// flushed says that the run ended with all its writes in SSTables.
 	flushed bool
 }
+
+// idSet maps the ids that it holds to themselves.
+type idSet = persistent.Map[schema.UUID, schema.UUID]
 
 // LastRun returns the previous run in an engine's folder, or nil if none is recorded. It changes nothing.
 func LastRun(fsys vfs.FS, dir string) (*Run, error) {
@@ -35,44 +52,62 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) { // without it a start only knows less
 		return nil, nil
 	}
-	if err != nil || len(records) == 0 {
-		return nil, err
+	var run *Run
+	for _, b := range records {
+		run = decodeRun(b, run)
 	}
-	return decodeRun(records[len(records)-1]), nil
+	return run, err
 }
 
-func (r *Run) encode() []byte {
+// encode returns the record that follows the one of before, which may be nil.
+func (r *Run) encode(before *Run) []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, r.Generation), r.Epoch)
-	if b = append(b, 0); r.flushed {
-		b[len(b)-1] = 1
+	var since idSet
+	switch {
+	case r.flushed:
+		b = append(b, runFlushed)
+	case before == nil || r.tables.Len() <= shortRun,
+		r.Generation != before.Generation || r.Epoch < before.Epoch: // earlier releases would take the tables that have gone for dropped
+		b = append(b, runWhole)
+	default:
+		b, since = append(b, runChanged), before.tables
 	}
-	for id := range r.tables {
+	for was, is := range r.tables.Diff(since) {
+		id := cmp.Or(was, is)
 		b = append(b, id[:]...)
 	}
 	return b
 }
 
-// decodeRun returns nil if b is not a Run.
-func decodeRun(b []byte) *Run {
+// decodeRun returns nil if b is not a record that can follow the one of before, which may be nil.
+func decodeRun(b []byte, before *Run) *Run {
 	in := row.Reader{B: b}
-	r := &Run{Generation: in.Uvarint(), Epoch: in.Uvarint(), flushed: in.Byte() == 1, tables: map[schema.UUID]bool{}}
+	r := &Run{Generation: in.Uvarint(), Epoch: in.Uvarint()}
+	kind := in.Byte()
 	const size = len(schema.UUID{})
-	if in.Bad || len(in.B)%size != 0 {
+	if in.Bad || len(in.B)%size != 0 || kind == runChanged && before == nil {
 		return nil
 	}
+	if r.flushed = kind == runFlushed; kind == runChanged {
+		r.tables = before.tables
+	}
 	for ; len(in.B) > 0; in.B = in.B[size:] {
-		r.tables[schema.UUID(in.B)] = true
+		if id := schema.UUID(in.B); r.Had(id) {
+			r.tables = r.tables.Without(id)
+		} else {
+			r.tables = r.tables.With(id, id)
+		}
 	}
 	return r
 }
 
 // Had reports whether the run's last schema had a table, or had just dropped it.
-func (r *Run) Had(table schema.UUID) bool { return r.tables[table] }
+func (r *Run) Had(table schema.UUID) bool { return r.tables.Has(table) }
 
 // dropped reports whether a table that a schema lacks is known to be dropped: the run had it, and that schema is a
 // later one. r may be nil.
 func (r *Run) dropped(table schema.UUID, generation, epoch uint64) bool {
-	return r != nil && r.tables[table] && generation == r.Generation && epoch >= r.Epoch
+	return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch
 }
 
 // runJournal records the current run. Its methods are safe for concurrent use.
@@ -90,8 +125,9 @@ func (j *runJournal) begin(r Run) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	r.flushed = j.run != nil && j.run.flushed
+	before := j.run
 	j.run = &r
-	return j.write()
+	return j.write(before)
 }
 
 // noteFlushed records that all writes are in SSTables, and that none follows.
@@ -102,16 +138,17 @@ func (j *runJournal) noteFlushed() error {
 		return nil
 	}
 	j.run.flushed = true
-	return j.write()
+	return j.write(nil)
 }
 
-func (j *runJournal) write() (err error) {
-	b := j.run.encode()
-	if j.journal != nil && j.journal.Size() <= max(rewriteSize, 16*int64(len(b))) && j.journal.Append(b) == nil {
+// write appends the record that follows the one of before, or begins the journal anew.
+func (j *runJournal) write(before *Run) (err error) {
+	whole := int64(j.run.tables.Len() * len(schema.UUID{}))
+	if j.journal != nil && j.journal.Size() <= max(rewriteSize, 4*whole) && j.journal.Append(j.run.encode(before)) == nil {
 		return nil
 	}
 	j.close()
-	j.journal, err = commitlog.ReplaceJournal(j.fs, j.name, format.V1, [][]byte{b})
+	j.journal, err = commitlog.ReplaceJournal(j.fs, j.name, format.V1, [][]byte{j.run.encode(nil)})
 	return err
 }
 

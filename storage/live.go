@@ -38,8 +38,8 @@ func (l *Live) Release() { l.v.release() }
 // Tables returns the tables of the schema, in no order. It leaves out those whose files only wait for their table.
 func (e *Engine) Tables() []*schema.Table {
 	stores := *e.stores.Load()
-	out := make([]*schema.Table, 0, len(stores))
-	for _, st := range stores {
+	out := make([]*schema.Table, 0, stores.Len())
+	for st := range stores.Values() {
 		if !st.unlisted.Load() {
 			out = append(out, st.table.Load())
 		}

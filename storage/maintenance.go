@@ -20,11 +20,21 @@ func (e *Engine) Pressed() bool { return e.throttle.pressure.Load() != nil }
 
 // kick wakes the maintenance loop and the cleaner.
 func (e *Engine) kick() {
-	for _, c := range [...]chan struct{}{e.throttle.wake, e.wakeCleaner} {
-		select {
-		case c <- struct{}{}:
-		default:
-		}
+	wake(e.throttle.wake)
+	wake(e.wakeCleaner)
+}
+
+// relieved is kick for a memtable that has gone. That is news for the maintenance loop only if it holds writes back.
+func (e *Engine) relieved() {
+	if wake(e.wakeCleaner); e.Pressed() {
+		wake(e.throttle.wake)
+	}
+}
+
+func wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }
 
@@ -108,7 +118,7 @@ func (e *Engine) checkMemory() int64 {
 	}
 	var list []sized
 	var active, frozen int64
-	for _, st := range *e.stores.Load() {
+	for _, st := range e.busy.all() {
 		v := st.state.Load()
 		for _, m := range v.frozen {
 			frozen += m.size()
@@ -135,7 +145,7 @@ func (e *Engine) checkMemory() int64 {
 // replace it.
 func (e *Engine) freezeAll() {
 	var stores []*store
-	for _, st := range *e.stores.Load() {
+	for _, st := range e.busy.all() {
 		if _, dirty := st.state.Load().active(); dirty {
 			stores = append(stores, st)
 		}
@@ -152,7 +162,7 @@ func (e *Engine) checkLog() {
 		return
 	}
 	var stores []*store
-	for _, st := range *e.stores.Load() {
+	for _, st := range e.busy.all() {
 		if first := st.state.Load().mem.first.Load(); first != 0 && first <= seq {
 			stores = append(stores, st)
 		}
@@ -165,7 +175,7 @@ func (e *Engine) checkLog() {
 // checkPeriods freezes memtables that are due by memtable_flush_period_in_ms and returns the time until the next one, 0
 // for none.
 func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
-	for _, st := range *e.stores.Load() {
+	for _, st := range e.busy.all() {
 		period := time.Duration(st.table.Load().Options.MemtableFlushPeriodMs) * time.Millisecond
 		if period <= 0 {
 			continue
@@ -258,12 +268,13 @@ func (e *Engine) releaseLog() error {
 	if _, some := e.log.Releasable(limit); !some {
 		return nil
 	}
-	seq, ok := e.log.Releasable(min(limit, e.flushedUpTo()))
+	seq, ok := e.log.Releasable(min(limit, e.flushedUpTo(e.busy.all)))
 	if !ok {
 		return nil
 	}
 	if invariant.Enabled {
-		invariant.Check(seq <= e.flushedUpTo(), "the commit log is released up to record %d, which is in no SSTable", seq)
+		all := func() []*store { return slices.Collect(e.stores.Load().Values()) }
+		invariant.Check(seq <= e.flushedUpTo(all), "the commit log is released up to record %d, which is in no SSTable", seq)
 	}
 	if e.changes != nil {
 		if err := e.changes.Checkpoint(seq); err != nil {
@@ -276,12 +287,13 @@ func (e *Engine) releaseLog() error {
 	return e.log.Release(seq)
 }
 
-// flushedUpTo returns the sequence number up to which the log is no longer needed.
-func (e *Engine) flushedUpTo() uint64 {
+// flushedUpTo returns the sequence number up to which the log is no longer needed by the stores that list returns
+// while nobody writes.
+func (e *Engine) flushedUpTo(list func() []*store) uint64 {
 	e.gate.Lock()
 	seq := e.sequence()
-	views := make([]*readState, 0, len(*e.stores.Load()))
-	for _, st := range *e.stores.Load() {
+	var views []*readState
+	for _, st := range list() {
 		views = append(views, st.state.Load())
 	}
 	// A memtable that is clean now holds nothing up to seq: later writes have higher sequence numbers.

@@ -31,6 +31,7 @@ type manifest struct {
 	// writing is held while the file is written. Take it before mu.
 	writing sync.Mutex
 	journal *commitlog.Journal // nil after a failure
+	content int64              // bytes of the state when it was last encoded
 	mu      sync.Mutex
 	state   manifestState
 	later   edit // in effect in memory; written with the next edit
@@ -289,8 +290,8 @@ func (s *manifestState) encode() edit {
 	return e
 }
 
-// A file below rewriteSize bytes is not rewritten; a larger one is when it exceeds rewriteFactor times the size of its
-// live content.
+// A file below rewriteSize bytes is not rewritten; a larger one is when it exceeds rewriteFactor times the size that
+// its content had at the start or at the last rewrite.
 const (
 	rewriteSize   = 64 << 10
 	rewriteFactor = 4
@@ -303,19 +304,34 @@ func (m *manifest) commit(e edit) error {
 	defer m.writing.Unlock()
 	m.mu.Lock()
 	err := m.state.apply(e)
-	full := m.state.encode()
 	e = append(m.later, e...)
 	m.later = nil
 	m.mu.Unlock()
 	if err != nil || len(e) == 0 && m.journal != nil {
 		return err
 	}
-	if m.journal != nil && m.journal.Size() <= max(rewriteSize, rewriteFactor*int64(len(full))) {
-		if err := m.journal.Append(e); err == nil {
-			return nil
-		}
+	if m.journal != nil && !m.bloated() && m.journal.Append(e) == nil {
+		return nil
 	}
-	return m.replace(full)
+	return m.replace()
+}
+
+// bloated reports whether the file is due to be rewritten. The caller holds writing.
+func (m *manifest) bloated() bool {
+	over := func() bool { return m.journal.Size() > max(rewriteSize, rewriteFactor*m.content) }
+	if m.content == 0 && over() {
+		m.encode()
+	}
+	return over()
+}
+
+// encode returns the whole state. The caller holds writing.
+func (m *manifest) encode() edit {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	full := m.state.encode()
+	m.content = int64(len(full))
+	return full
 }
 
 // sync makes durable the edits whose commit failed.
@@ -325,14 +341,12 @@ func (m *manifest) sync() error {
 	if m.journal != nil {
 		return nil
 	}
-	m.mu.Lock()
-	full := m.state.encode()
-	m.mu.Unlock()
-	return m.replace(full)
+	return m.replace()
 }
 
 // replace rewrites the file.
-func (m *manifest) replace(full edit) error {
+func (m *manifest) replace() error {
+	full := m.encode()
 	if m.journal != nil {
 		m.folder.Leave(m.journal)
 		_ = m.journal.Close() // full has its content

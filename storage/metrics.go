@@ -122,7 +122,7 @@ type RowCacheStats struct{ Budget, Bytes, Entries, Requests, Hits int64 }
 // Stats returns the figures of the engine.
 func (e *Engine) Stats() EngineStats {
 	s := EngineStats{MemtableSpace: e.opts.MemtableSpace, LogSpace: e.opts.LogSpace}
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		v := st.state.Load()
 		s.MemtableBytes += v.mem.Bytes()
 		for _, m := range v.frozen {

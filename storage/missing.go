@@ -19,7 +19,7 @@ func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 			}
 		}
 	}
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		if names := e.missing(st); len(names) > 0 {
 			for _, name := range names {
 				e.compactions.MarkDamaged(st.id, name)
@@ -30,7 +30,7 @@ func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 			drop(st, names)
 		}
 	}
-	for id, st := range *e.stores.Load() {
+	for id, st := range e.stores.Load().All() {
 		indexes := st.state.Load().indexes
 		for i, x := range indexes {
 			if names := e.missing(storeOf(x)); len(names) > 0 {

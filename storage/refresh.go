@@ -61,7 +61,7 @@ func (e *Engine) Refresh(ctx context.Context, table schema.UUID) (int, error) {
 // adopt imports the SSTables that were put into table folders before the start. It leaves those that cannot be imported
 // where they are.
 func (e *Engine) adopt(stats *Stats) {
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		fresh, err := e.unlisted(st)
 		if err != nil {
 			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.dir, err))

@@ -83,7 +83,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		return stats, nil
 	}
 	e.adopt(&stats)
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		e.indexer.check(st)
 	}
 	err := e.findWaitingWrites(&stats)
@@ -179,7 +179,7 @@ type replayItem struct {
 
 func newReplay(e *Engine, s *schema.Snapshot) *replay {
 	r := &replay{engine: e, tables: map[schema.UUID]*replayTable{}, strays: strays{e, s, map[schema.UUID]*stray{}}}
-	for id, st := range *e.stores.Load() {
+	for id, st := range e.stores.Load().All() {
 		t := &replayTable{id: id, number: uint32(len(r.list)), store: st, table: st.table.Load()}
 		e.manifest.visit(id, func(s *tableState) { t.done = max(s.flushed, s.truncated) })
 		r.tables[id], r.list = t, append(r.list, t)

@@ -35,7 +35,7 @@ type cacheSaver struct {
 	*environment
 	cache     *cache.Cache
 	rows      *rowCache // nil for none
-	stores    *atomic.Pointer[map[schema.UUID]*store]
+	stores    *atomic.Pointer[storeMap]
 	readStore func(context.Context, *request.Read, *store) row.Iterator
 }
 
@@ -120,7 +120,7 @@ func (c *cacheSaver) savedDir() string {
 // saveKeys saves the key cache.
 func (c *cacheSaver) saveKeys() error {
 	numbers, tables := map[uint32]uint64{}, map[uint64]*File{}
-	for _, st := range *c.stores.Load() {
+	for st := range c.stores.Load().Values() {
 		v := st.acquire()
 		for _, f := range v.files() {
 			id := f.reader.CacheID()
@@ -147,7 +147,7 @@ func (c *cacheSaver) saveKeys() error {
 // saveRows saves the partition keys in the row cache.
 func (c *cacheSaver) saveRows() error {
 	tables := map[uint64]schema.UUID{}
-	for id, st := range *c.stores.Load() {
+	for id, st := range c.stores.Load().All() {
 		if v := st.state.Load(); v.rows != 0 {
 			tables[v.rows] = id
 		}
@@ -261,7 +261,7 @@ func (c *cacheSaver) loadSaved(name string, take func(schema.UUID, *row.Reader) 
 // loadKeys loads a block of keys.cache.
 func (c *cacheSaver) loadKeys(id schema.UUID, r *row.Reader) bool {
 	name := string(r.Bytes())
-	st := (*c.stores.Load())[id]
+	st := c.stores.Load().At(id)
 	if st == nil || st.touched {
 		return true
 	}
@@ -284,7 +284,7 @@ func (c *cacheSaver) loadKeys(id schema.UUID, r *row.Reader) bool {
 
 // loadRows loads a block of rows.cache by reading the partitions, until the cache is full.
 func (c *cacheSaver) loadRows(ctx context.Context, id schema.UUID, r *row.Reader) bool {
-	st := (*c.stores.Load())[id]
+	st := c.stores.Load().At(id)
 	if st == nil {
 		return true
 	}

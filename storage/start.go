@@ -21,7 +21,7 @@ const lostDir = "lost+found"
 // writes. emptied says that the operator has emptied the commit log.
 func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) error {
 	known := map[schema.UUID]bool{}
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		list := st.state.Load().entryStores()
 		for _, s := range append(list, st) {
 			known[s.id] = true
@@ -267,7 +267,7 @@ func (e *Engine) buildIndexes() {
 		cancel()
 	})
 	e.kept.Go(func() {
-		for id, st := range *e.stores.Load() {
+		for id, st := range e.stores.Load().All() {
 			if !st.state.Load().rebuilding {
 				continue
 			}

@@ -1,11 +1,15 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/index"
@@ -26,6 +30,9 @@ type store struct {
 	publishing sync.Mutex
 	gone       atomic.Bool // the table was dropped
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
+	// busy says that watchers lists the store.
+	busy     atomic.Bool
+	watchers *busyStores // nil for the store of an index
 	// queued says that the store is in the flush queue. Guarded by the queue's lock.
 	queued bool
 	// flushFailure is set while flushes fail.
@@ -44,13 +51,19 @@ type store struct {
 	adopting sync.Mutex
 }
 
+// tableMap holds tables by their ids.
+type tableMap = persistent.Map[schema.UUID, *schema.Table]
+
+// storeMap holds stores by the ids of their tables.
+type storeMap = persistent.Map[schema.UUID, *store]
+
 func (e *Engine) newStore(t *schema.Table) *store {
 	dir := ""
 	if e.dir != "" {
 		dir = tableDir(e.dir, t)
 	}
 	st := newStoreAt(t, dir)
-	st.rows = e.rows
+	st.rows, st.watchers = e.rows, &e.busy
 	st.ttl.note(e.ttls.of(t.ID), false)
 	v := st.state.Load()
 	v.indexes = e.newIndexes(t, dir, nil)
@@ -71,14 +84,14 @@ func newReadState(t *schema.Table) *readState {
 	return &readState{mem: newFlushable(t), attached: attached.Of(t), layout: row.NewLayout(t)}
 }
 
-func (e *Engine) store(id schema.UUID) *store { return (*e.stores.Load())[id] }
+func (e *Engine) store(id schema.UUID) *store { return e.stores.Load().At(id) }
 
 // storeOrIndex returns the store of a table, or of a hidden table from IndexTables; nil if there is none.
 func (e *Engine) storeOrIndex(id schema.UUID) *store {
 	if st := e.store(id); st != nil {
 		return st
 	}
-	for _, st := range *e.stores.Load() {
+	for st := range e.stores.Load().Values() {
 		for _, s := range st.state.Load().entryStores() {
 			if s.id == id {
 				return s
@@ -109,42 +122,36 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	e.change.Lock()
 	defer e.change.Unlock()
 	e.checkpointChanges(s)
-	old := *e.stores.Load()
-	next := make(map[schema.UUID]*store, len(s.ByID))
+	next := *e.stores.Load()
 	changed := map[*store]*schema.Table{}
 	var fresh, arrived, dropped []*store
-	for id, t := range s.ByID {
-		if t.Virtual {
-			continue
-		}
-		st := old[id]
+	for was, t := range s.ByID.Diff(e.listed) {
+		id := cmp.Or(t, was).ID
+		st := next.At(id)
 		switch {
+		case t == nil || t.Virtual:
+			if st != nil && e.isDropped(id, s) {
+				next, dropped = next.Without(id), append(dropped, st)
+			} else if st != nil {
+				st.unlisted.Store(true)
+			}
+			continue
 		case st == nil && e.waiting[id]:
 			st = e.newStore(t)
 			e.report(e.openWaiting(st), "opening of "+t.Keyspace+"."+t.Name)
-			arrived = append(arrived, st)
+			next, arrived = next.With(id, st), append(arrived, st)
 		case st == nil:
 			st = e.newStore(t)
-			fresh = append(fresh, st)
+			next, fresh = next.With(id, st), append(fresh, st)
 		case st.table.Load() != t:
 			changed[st] = t
 		}
 		st.unlisted.Store(false)
-		next[id] = st
-	}
-	for id, st := range old {
-		switch {
-		case next[id] != nil:
-		case e.isDropped(id, s):
-			dropped = append(dropped, st)
-		default:
-			st.unlisted.Store(true)
-			next[id] = st
-		}
 	}
 	if e.ready.Load() {
 		e.noteSchema(s, dropped)
 	}
+	e.listed = s.ByID
 	// The SSTables must not change while the states are replaced.
 	for st := range changed {
 		st.publishing.Lock()
@@ -156,11 +163,7 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		indexes[st] = v.indexes
 		views[st] = redefined(v, t, e.newIndexes(t, st.dir, v.indexes))
 	}
-	viewed := false
-	for _, t := range s.ByID {
-		viewed = viewed || t.View != nil
-	}
-	e.viewed.Store(viewed)
+	e.viewed.Store(s.Views().Len() > 0)
 	e.gate.Lock()
 	for st, t := range changed {
 		st.swap(views[st])
@@ -179,15 +182,19 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 			e.report(e.opts.FS.MkdirAll(st.dir), "folder of a table")
 		}
 	}
-	e.compactSchema(old, next, changed)
-	for _, st := range dropped {
-		e.discard(st)
-	}
+	added := slices.Concat(fresh, arrived)
+	e.compactSchema(added, dropped, changed)
+	e.discard(dropped)
 	e.admit(arrived)
 	for _, st := range arrived {
 		e.indexer.check(st)
 	}
-	e.kick() // flush periods may have changed
+	for _, st := range slices.AppendSeq(added, maps.Keys(changed)) {
+		if st.flushesByTime() {
+			st.noteBusy()
+			e.kick()
+		}
+	}
 }
 
 // redefined returns the function that changes state v to a new definition of its table. Until it is applied, only
@@ -285,9 +292,7 @@ func (e *Engine) Truncate(table schema.UUID) error {
 			list = append(list, s)
 		}
 	}
-	for _, st := range list {
-		e.beforeDiscard(st, false)
-	}
+	e.beforeDiscard(list, false)
 	err := e.empty(list, false)
 	if e.manifest != nil {
 		e.obsolete.deleteUnused() // an operator may restore a snapshot with the same file names
@@ -295,17 +300,24 @@ func (e *Engine) Truncate(table schema.UUID) error {
 	return err
 }
 
-// discard frees the store of a dropped table. If the manifest cannot be written now, the next start sees that the table
-// was dropped and deletes its files.
-func (e *Engine) discard(st *store) {
-	e.beforeDiscard(st, true)
-	for _, s := range st.state.Load().entryStores() {
-		e.compactions.Remove(s.id)
+// discard frees the stores of dropped tables. If the manifest cannot be written now, the next start sees that they were
+// dropped and deletes their files.
+func (e *Engine) discard(list []*store) {
+	if len(list) == 0 {
+		return
 	}
-	e.report(e.empty([]*store{st}, true), "drop of a table")
-	if st.dir != "" {
+	e.beforeDiscard(list, true)
+	for _, st := range list {
+		for _, s := range st.state.Load().entryStores() {
+			e.compactions.Remove(s.id)
+		}
+	}
+	e.report(e.empty(list, true), "drop of a table")
+	if e.dir != "" {
 		e.obsolete.deleteUnused()
-		removeEmpty(e.opts.FS, st.dir)
+		for _, st := range list {
+			removeEmpty(e.opts.FS, st.dir)
+		}
 	}
 }
 
@@ -347,7 +359,7 @@ func (e *Engine) empty(list []*store, gone bool) error {
 			e.report(e.ttls.forget(all[i].id), "record of TTLs")
 		}
 	}
-	e.kick()
+	e.relieved()
 	return err
 }
 

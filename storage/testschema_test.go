@@ -61,11 +61,7 @@ func indexOn(t *schema.Table, column string, target schema.IndexTarget) *schema.
 }
 
 func snapshotOf(tables ...*schema.Table) *schema.Snapshot {
-	s := &schema.Snapshot{ByID: map[schema.UUID]*schema.Table{}}
-	for _, t := range tables {
-		s.ByID[t.ID] = t
-	}
-	return s
+	return schema.SnapshotOf(tables...)
 }
 
 func int32Value(v int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v)) }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -46,21 +47,23 @@ func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*store) {
 	if e.dir == "" {
 		return
 	}
-	tables := func() map[schema.UUID]bool {
-		ids := make(map[schema.UUID]bool, len(s.ByID))
-		for id, t := range s.ByID {
-			if !t.Virtual {
-				ids[id] = true
-			}
+	run := Run{Generation: e.generation, Epoch: s.Epoch}
+	var since tableMap
+	if e.ready.Load() {
+		run.tables, since = e.before.tables, e.listed
+	}
+	for was, is := range s.ByID.Diff(since) {
+		if is == nil || is.Virtual {
+			run.tables = run.tables.Without(cmp.Or(was, is).ID)
+		} else if was == nil || was.Virtual {
+			run.tables = run.tables.With(is.ID, is.ID)
 		}
-		return ids
 	}
-	e.before = &Run{Generation: e.generation, Epoch: s.Epoch, tables: tables()}
-	stored := Run{Generation: e.generation, Epoch: s.Epoch, tables: tables()}
+	e.before = new(run)
 	for _, st := range dropped {
-		stored.tables[st.id] = true
+		run.tables = run.tables.With(st.id, st.id)
 	}
-	e.report(e.runs.begin(stored), "record of the schema's epoch")
+	e.report(e.runs.begin(run), "record of the schema's epoch")
 }
 
 // strays takes the replayed mutations of tables that the schema lacks.

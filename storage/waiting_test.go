@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"path"
-	"reflect"
 	"slices"
 	"testing"
 
@@ -123,10 +122,17 @@ func TestDropWhileDown(t *testing.T) {
 }
 
 func FuzzRun(f *testing.F) {
-	f.Add((&Run{Generation: 1, Epoch: 300, tables: map[schema.UUID]bool{{1}: true}, flushed: true}).encode())
+	f.Add((&Run{Generation: 1, Epoch: 300, tables: idSet{}.With(schema.UUID{1}, schema.UUID{1}), flushed: true}).encode(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if r := decodeRun(b); r != nil && !reflect.DeepEqual(r, decodeRun(r.encode())) {
+		if r := decodeRun(b, nil); r != nil && !sameRun(r, decodeRun(r.encode(nil), nil)) {
 			t.Errorf("%+v is not read back", r)
 		}
 	})
+}
+
+func sameRun(a, b *Run) bool {
+	for range a.tables.Diff(b.tables) {
+		return false
+	}
+	return a.Generation == b.Generation && a.Epoch == b.Epoch && a.flushed == b.flushed
 }

@@ -30,12 +30,15 @@ type fakeNode struct {
 }
 
 func newFake() *fakeNode {
-	ks := &schema.Keyspace{Name: "ks", Tables: map[string]*schema.Table{}}
+	ks := &schema.Keyspace{Name: "ks"}
 	for _, name := range []string{"b", "a", "seen"} {
-		ks.Tables[name] = &schema.Table{Keyspace: "ks", Name: name, Virtual: name == "seen"}
+		ks.Tables = ks.Tables.With(name, &schema.Table{Keyspace: "ks", Name: name, Virtual: name == "seen"})
 	}
-	other := &schema.Keyspace{Name: "other", Tables: map[string]*schema.Table{"c": {Keyspace: "other", Name: "c"}}}
-	return &fakeNode{schema: &schema.Snapshot{Keyspaces: map[string]*schema.Keyspace{"ks": ks, "other": other}}}
+	other := &schema.Keyspace{Name: "other"}
+	other.Tables = other.Tables.With("c", &schema.Table{Keyspace: "other", Name: "c"})
+	s := &schema.Snapshot{}
+	s.Keyspaces = s.Keyspaces.With("ks", ks).With("other", other)
+	return &fakeNode{schema: s}
 }
 
 func (f *fakeNode) IndexTables(*schema.Table) []*schema.Table { return nil }

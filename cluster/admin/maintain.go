@@ -208,8 +208,8 @@ type ImportArguments struct {
 
 func importTables(ctx context.Context, n Maintainer, a ImportArguments) (ImportResult, error) {
 	var t *schema.Table
-	if ks := n.Schema().Keyspaces[a.Keyspace]; ks != nil {
-		t = ks.Tables[a.Table]
+	if ks := n.Schema().Keyspaces.At(a.Keyspace); ks != nil {
+		t = ks.Tables.At(a.Table)
 	}
 	if t == nil {
 		return ImportResult{}, Argument(unknownTable, a.Keyspace, a.Table)

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -26,12 +25,12 @@ const unknownTable = "Unknown keyspace/cf pair (%s.%s)"
 func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any) error) ([]*schema.Table, error) {
 	if n.Keyspace == "" {
 		var out []*schema.Table
-		for _, ks := range slices.Sorted(maps.Keys(s.Keyspaces)) {
-			out = append(out, stored(s.Keyspaces[ks])...)
+		for _, ks := range slices.Sorted(s.Keyspaces.Keys()) {
+			out = append(out, stored(s.Keyspaces.At(ks))...)
 		}
 		return out, nil
 	}
-	ks := s.Keyspaces[n.Keyspace]
+	ks := s.Keyspaces.At(n.Keyspace)
 	if ks == nil {
 		return nil, Argument("Keyspace [%s] does not exist.", n.Keyspace)
 	}
@@ -40,7 +39,7 @@ func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any
 	}
 	var out []*schema.Table
 	for _, name := range n.Tables {
-		t := ks.Tables[name]
+		t := ks.Tables.At(name)
 		if t == nil {
 			return nil, missing(unknownTable, n.Keyspace, name)
 		}
@@ -54,8 +53,8 @@ func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any
 // stored returns the tables of a keyspace that have data, sorted by name.
 func stored(ks *schema.Keyspace) []*schema.Table {
 	var out []*schema.Table
-	for _, name := range slices.Sorted(maps.Keys(ks.Tables)) {
-		if t := ks.Tables[name]; !t.Virtual {
+	for _, name := range slices.Sorted(ks.Tables.Keys()) {
+		if t := ks.Tables.At(name); !t.Virtual {
 			out = append(out, t)
 		}
 	}

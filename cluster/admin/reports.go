@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -86,7 +85,7 @@ func (a *StatsArguments) named(s *schema.Snapshot) (map[*schema.Table]bool, erro
 	out := map[*schema.Table]bool{}
 	for _, name := range a.Names {
 		ksName, table, one := strings.Cut(name, ".")
-		ks := s.Keyspaces[ksName]
+		ks := s.Keyspaces.At(ksName)
 		switch {
 		case ks == nil:
 			return nil, Argument("Unknown keyspace: %s", ksName)
@@ -94,10 +93,10 @@ func (a *StatsArguments) named(s *schema.Snapshot) (map[*schema.Table]bool, erro
 			for _, t := range stored(ks) {
 				out[t] = true
 			}
-		case ks.Tables[table] == nil:
+		case ks.Tables.At(table) == nil:
 			return nil, Argument("Unknown tables: [%s] in keyspace: %s", table, ksName)
 		default:
-			out[ks.Tables[table]] = true
+			out[ks.Tables.At(table)] = true
 		}
 	}
 	return out, nil
@@ -118,15 +117,15 @@ func tableHistograms(_ context.Context, n Reporter, a HistogramsArguments) (AllH
 	s := n.Schema()
 	var tables []*schema.Table
 	if a.Keyspace == "" && a.Table == "" {
-		for _, name := range slices.Sorted(maps.Keys(s.Keyspaces)) {
-			tables = append(tables, stored(s.Keyspaces[name])...)
+		for _, name := range slices.Sorted(s.Keyspaces.Keys()) {
+			tables = append(tables, stored(s.Keyspaces.At(name))...)
 		}
 	} else {
-		ks := s.Keyspaces[a.Keyspace]
-		if ks == nil || ks.Tables[a.Table] == nil {
+		ks := s.Keyspaces.At(a.Keyspace)
+		if ks == nil || ks.Tables.At(a.Table) == nil {
 			return AllHistograms{}, Argument("Unknown table %s.%s", a.Keyspace, a.Table)
 		}
-		tables = append(tables, ks.Tables[a.Table])
+		tables = append(tables, ks.Tables.At(a.Table))
 	}
 	out := AllHistograms{Tables: []TableHistograms{}}
 	for _, t := range tables {

@@ -17,6 +17,8 @@ type Ringer interface {
 	// Ranges returns the ranges of a keyspace's ring with their replicas.
 	Ranges(keyspace string) ([]RingRange, error)
 	DescribeCluster() Cluster
+	// SchemaVersion returns the version of a schema as the other nodes know it.
+	SchemaVersion(*schema.Snapshot) schema.UUID
 	// Gossip returns each node's gossip state and Phi its suspicion level, both ordered by address.
 	Gossip() []GossipEndpoint
 	Phi() []Phi
@@ -71,7 +73,7 @@ type KeyspaceArguments struct {
 }
 
 func status(_ context.Context, n Ringer, a KeyspaceArguments) (Status, error) {
-	if a.Keyspace != "" && n.Schema().Keyspaces[a.Keyspace] == nil {
+	if a.Keyspace != "" && n.Schema().Keyspaces.At(a.Keyspace) == nil {
 		return Status{}, Argument("The keyspace %s, does not exist", a.Keyspace)
 	}
 	return n.Status(a.Keyspace)
@@ -121,8 +123,8 @@ type Endpoint struct {
 }
 
 func describeRing(_ context.Context, n Ringer, a KeyspaceArguments) (RingDescription, error) {
-	d := RingDescription{SchemaVersion: n.Schema().Version.String()}
-	if n.Schema().Keyspaces[a.Keyspace] == nil {
+	d := RingDescription{SchemaVersion: n.SchemaVersion(n.Schema()).String()}
+	if n.Schema().Keyspaces.At(a.Keyspace) == nil {
 		return RingDescription{}, Failed("No such keyspace: %s", a.Keyspace)
 	}
 	var err error
@@ -204,11 +206,11 @@ type Endpoints struct {
 }
 
 func getEndpoints(_ context.Context, n Ringer, a KeyArguments) (Endpoints, error) {
-	ks := n.Schema().Keyspaces[a.Keyspace]
+	ks := n.Schema().Keyspaces.At(a.Keyspace)
 	if ks == nil {
 		return Endpoints{}, Argument("Unknown keyspace '%s'", a.Keyspace)
 	}
-	t := ks.Tables[a.Table]
+	t := ks.Tables.At(a.Table)
 	if t == nil {
 		return Endpoints{}, Argument("Unknown table '%s' in keyspace '%s'", a.Table, a.Keyspace)
 	}
@@ -229,11 +231,11 @@ type KeyFile struct {
 }
 
 func getSSTables(_ context.Context, n Ringer, a KeyArguments) (KeyFiles, error) {
-	ks := n.Schema().Keyspaces[a.Keyspace]
-	if ks == nil || ks.Tables[a.Table] == nil {
+	ks := n.Schema().Keyspaces.At(a.Keyspace)
+	if ks == nil || ks.Tables.At(a.Table) == nil {
 		return KeyFiles{}, Refused("ColumnFamilyStore for %s/%s not found.", a.Keyspace, a.Table)
 	}
-	t := ks.Tables[a.Table]
+	t := ks.Tables.At(a.Table)
 	list, err := n.KeyFiles(t, a.Key, a.Hex)
 	return KeyFiles{list, strings.HasSuffix(t.Options.Compaction["class"], "LeveledCompactionStrategy")}, err
 }

@@ -88,16 +88,16 @@ func (a *SnapshotArguments) tables(s *schema.Snapshot) ([]*schema.Table, error) 
 	}
 	var out []*schema.Table
 	for _, name := range a.Keyspaces {
-		ks := s.Keyspaces[name]
+		ks := s.Keyspaces.At(name)
 		switch {
 		case ks == nil:
 			return nil, Argument("Keyspace %s does not exist", name)
 		case a.Table == "":
 			out = append(out, stored(ks)...)
-		case ks.Tables[a.Table] == nil:
+		case ks.Tables.At(a.Table) == nil:
 			return nil, Argument(unknownTable, name, a.Table)
 		default:
-			out = append(out, ks.Tables[a.Table])
+			out = append(out, ks.Tables.At(a.Table))
 		}
 	}
 	return out, nil

@@ -23,7 +23,7 @@ const (
 	RemovalCoordinator
 	InternalIP
 	RPCAddress
-	_
+	SchemaDigest // ours, in the place of X_11_PADDING: how the node can compute Schema
 	Severity
 	NetVersion
 	HostID

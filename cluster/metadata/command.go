@@ -153,7 +153,7 @@ func (s *State) apply(c *Command) (*State, Outcome) {
 			o.Stale = r.stale
 		}
 	}
-	next.outcomes = remember(s.outcomes, o)
+	next.outcomes = s.outcomes.with(o)
 	return &next, o
 }
 
@@ -179,7 +179,7 @@ func (c *SchemaChange) apply(s *State) error {
 	if c.Reuses != nil {
 		reused := map[schema.UUID]uint64{}
 		maps.Copy(reused, s.Reused)
-		maps.DeleteFunc(reused, func(id schema.UUID, _ uint64) bool { return s.Schema.ByID[id] == nil })
+		maps.DeleteFunc(reused, func(id schema.UUID, _ uint64) bool { return s.Schema.ByID.At(id) == nil })
 		reused[*c.Reuses], s.Reused = s.Schema.Epoch, reused
 	}
 	if _, ok := change.(*schema.PutKeyspace); ok && !s.independent() {

@@ -16,20 +16,20 @@ func eventsBetween(old, next *State) []schema.Event {
 	var events []schema.Event
 	compare := func(target, keyspace string, was, is []string, same func(name string) bool) {
 		for _, n := range is {
-			if !slices.Contains(was, n) {
+			if _, found := slices.BinarySearch(was, n); !found {
 				events = append(events, schema.Event{Change: "CREATED", Target: target, Keyspace: keyspace, Name: n})
 			} else if !same(n) {
 				events = append(events, schema.Event{Change: "UPDATED", Target: target, Keyspace: keyspace, Name: n})
 			}
 		}
 		for _, n := range was {
-			if !slices.Contains(is, n) {
+			if _, found := slices.BinarySearch(is, n); !found {
 				events = append(events, schema.Event{Change: "DROPPED", Target: target, Keyspace: keyspace, Name: n})
 			}
 		}
 	}
 	for _, name := range next.Schema.KeyspaceNames() {
-		k, o := next.Schema.Keyspaces[name], old.Schema.Keyspaces[name]
+		k, o := next.Schema.Keyspaces.At(name), old.Schema.Keyspaces.At(name)
 		if o == nil {
 			events = append(events, schema.Event{Change: "CREATED", Target: "KEYSPACE", Keyspace: name})
 			o = &schema.Keyspace{}
@@ -40,12 +40,12 @@ func eventsBetween(old, next *State) []schema.Event {
 			return sameChange(&schema.PutType{Type: o.Types[n]}, &schema.PutType{Type: k.Types[n]})
 		})
 		compare("TABLE", name, o.TableNames(), k.TableNames(), func(n string) bool {
-			return o.Tables[n] == k.Tables[n] || sameChange(&schema.PutTable{Table: o.Tables[n]}, &schema.PutTable{Table: k.Tables[n]})
+			return o.Tables.At(n) == k.Tables.At(n) || sameChange(&schema.PutTable{Table: o.Tables.At(n)}, &schema.PutTable{Table: k.Tables.At(n)})
 		})
 		events = append(events, schema.FunctionEvents(o, k)...)
 	}
 	for _, name := range old.Schema.KeyspaceNames() {
-		if next.Schema.Keyspaces[name] == nil {
+		if next.Schema.Keyspaces.At(name) == nil {
 			events = append(events, schema.Event{Change: "DROPPED", Target: "KEYSPACE", Keyspace: name})
 		}
 	}

@@ -67,7 +67,7 @@ func faults(t *testing.T, seed uint64) (trace uint64, acknowledged int) {
 			}
 			name := fmt.Sprint("x", next)
 			next++
-			d, there := createKeyspace(name), func(s *schema.Snapshot) bool { return s.Keyspaces[name] != nil }
+			d, there := createKeyspace(name), func(s *schema.Snapshot) bool { return s.Keyspaces.At(name) != nil }
 			switch random.IntN(5) {
 			case 0:
 				d, there = createTable(name, random.IntN(comment+1)), func(s *schema.Snapshot) bool { return s.Table("ks", name) != nil }

@@ -66,7 +66,7 @@ func TestLargeChanges(t *testing.T) {
 		}
 		made := 0
 		for i := range 5 {
-			if r.nodes[0].machine.State().Schema.Keyspaces[fmt.Sprint("k", i)] != nil {
+			if r.nodes[0].machine.State().Schema.Keyspaces.At(fmt.Sprint("k", i)) != nil {
 				made++
 			}
 		}
@@ -115,7 +115,7 @@ func TestFullOfWaiting(t *testing.T) {
 	for range 2 {
 		n.start(r.options(0))
 		r.world.Run(5 * time.Second)
-		if s := n.machine.State(); n.machine.broken != nil || s == nil || s.Schema.Keyspaces["kept"] == nil || len(s.Topology.Nodes()) != 3 {
+		if s := n.machine.State(); n.machine.broken != nil || s == nil || s.Schema.Keyspaces.At("kept") == nil || len(s.Topology.Nodes()) != 3 {
 			t.Fatalf("%v, %+v", n.machine.broken, s)
 		}
 		n.host.Crash()

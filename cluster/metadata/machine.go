@@ -417,7 +417,7 @@ func (m *Machine) install(s *raftpb.Snapshot) error {
 	}
 	clear(m.heard) // the snapshot has newer addresses
 	m.publish(old, eventsBetween(old, m.state))
-	for _, o := range m.state.outcomes {
+	for _, o := range m.state.outcomes.all() {
 		m.answerProposer(o)
 	}
 	return nil
@@ -490,10 +490,14 @@ func (m *Machine) answerProposer(o Outcome) {
 	}
 }
 
+// The log file grows by at least 1/rewritePart of the state before it is rewritten, so that a change pays for no more of
+// a large state than of a small one.
+const rewritePart = 2
+
 // compact rewrites the log file when it has grown, and replaces the applied entries with a snapshot. If none were
 // applied since the last snapshot, that snapshot stays.
 func (m *Machine) compact() error {
-	if m.disk.grown < m.opts.Limits.Rewrite || m.state == nil || m.members == nil {
+	if m.disk.grown < max(m.opts.Limits.Rewrite, m.disk.size/rewritePart) || m.state == nil || m.members == nil {
 		return nil
 	}
 	if m.applied > m.disk.snapshotAt() {

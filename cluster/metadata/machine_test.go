@@ -80,7 +80,7 @@ func (n *node) applied(old, next *State, events []schema.Event) {
 	if old != nil && next.Epoch <= old.Epoch {
 		n.ring.t.Fatalf("%v: epoch %d after %d", n.host.Addr(), next.Epoch, old.Epoch)
 	}
-	made := slices.DeleteFunc(slices.Clone(next.outcomes), func(o Outcome) bool { return o.Refused != "" }) // rejected commands do not advance the epoch
+	made := slices.DeleteFunc(next.outcomes.all(), func(o Outcome) bool { return o.Refused != "" }) // rejected commands do not advance the epoch
 	is := fmt.Sprint(next.Schema.Version, next.Schema.Epoch, len(next.Topology.Ranges()), made[len(made)-1])
 	if first, ok := n.ring.states[next.Epoch]; !ok {
 		n.ring.states[next.Epoch] = is
@@ -236,7 +236,7 @@ func TestRestart(t *testing.T) {
 			n.host.Crash()
 			n.host.Restart()
 			n.start(o)
-			if s := n.machine.State(); s == nil || s.Schema.Keyspaces[fmt.Sprint("k", i)] == nil || s.Epoch != uint64(i+2) {
+			if s := n.machine.State(); s == nil || s.Schema.Keyspaces.At(fmt.Sprint("k", i)) == nil || s.Epoch != uint64(i+2) {
 				t.Fatalf("after crash %d: %+v", i, s)
 			}
 		}
@@ -274,7 +274,7 @@ func TestRecover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if l.State.Schema.Keyspaces["before"] == nil || l.Host != first.machine.HostID() {
+	if l.State.Schema.Keyspaces.At("before") == nil || l.Host != first.machine.HostID() {
 		t.Errorf("the log of %v has keyspaces %v", l.Host, l.State.Schema.Keyspaces)
 	}
 	if err := errors.Join(l.Recover(), l.Close()); err != nil {
@@ -293,7 +293,7 @@ func TestRecover(t *testing.T) {
 	}
 	for _, n := range r.nodes {
 		for _, name := range []string{"before", "after", "after_too"} {
-			if n.machine.State().Schema.Keyspaces[name] == nil {
+			if n.machine.State().Schema.Keyspaces.At(name) == nil {
 				t.Errorf("%v lacks keyspace %s", n.host.Addr(), name)
 			}
 		}

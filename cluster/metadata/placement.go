@@ -69,7 +69,7 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	before := s.ringOf(s.Topology.Nodes(), func(x *Move) bool { return x.ID != m.ID && done(x) })
 	after := s.ringOf(s.Topology.Nodes(), func(x *Move) bool { return x.ID == m.ID || done(x) })
 	out, byReplication := Shifts{}, Shifts{}
-	for name, ks := range s.Schema.Keyspaces {
+	for name, ks := range s.Schema.Keyspaces.All() {
 		r := s.replication(ks)
 		key := fmt.Sprint(r)
 		if _, known := byReplication[key]; !known {
@@ -93,7 +93,7 @@ func (s *State) between(before, after *ring.Topology, from, to map[string]string
 // replicates returns the keyspace with tables whose replication a schema change alters, and the new replication.
 func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string) {
 	if put, ok := c.(*schema.PutKeyspace); ok {
-		if ks := s.Schema.Keyspaces[put.Name]; ks != nil && len(ks.Tables) > 0 && !maps.Equal(ks.Replication, put.Replication) {
+		if ks := s.Schema.Keyspaces.At(put.Name); ks != nil && ks.Tables.Len() > 0 && !maps.Equal(ks.Replication, put.Replication) {
 			return ks, put.Replication
 		}
 	}

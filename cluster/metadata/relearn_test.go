@@ -24,7 +24,7 @@ func (r *testRing) putBack(i int, disk *vfs.Mem) {
 func (r *testRing) allHave(names ...string) bool {
 	for _, n := range r.up() {
 		for _, name := range names {
-			if n.machine.State().Schema.Keyspaces[name] == nil {
+			if n.machine.State().Schema.Keyspaces.At(name) == nil {
 				return false
 			}
 		}
@@ -239,7 +239,7 @@ func TestSecondNode(t *testing.T) {
 		r.restart(1, alone)
 		r.world.Run(delay)
 		r.restart(0, alone)
-		if r.nodes[0].machine.State().Schema.Keyspaces["k"] == nil {
+		if r.nodes[0].machine.State().Schema.Keyspaces.At("k") == nil {
 			t.Fatalf("restarted after %v, the node lacks its keyspace", delay)
 		}
 	}

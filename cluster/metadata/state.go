@@ -10,7 +10,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -46,7 +45,7 @@ type State struct {
 	// other is the ring on the other side of all moves, nil while no node moves.
 	other *ring.Topology
 	// outcomes are the last commands and what became of them: one that comes twice counts once.
-	outcomes []Outcome
+	outcomes outcomes
 }
 
 // Outcome is what became of a command: an epoch, or why it was refused.
@@ -57,9 +56,6 @@ type Outcome struct {
 	// Stale says that the command may succeed if it is made again: the schema has changed, or it must wait for a move.
 	Stale bool `json:"stale,omitempty"`
 }
-
-// maxOutcomes limits how many commands are remembered. A proposer gives up long before so many others are applied.
-const maxOutcomes = 1024
 
 // Node returns the node of an id, or nil.
 func (s *State) Node(id schema.UUID) *ring.Node {
@@ -78,10 +74,8 @@ func (s *State) Precedes(other *State) bool {
 
 // outcome returns what became of a command, if it is remembered.
 func (s *State) outcome(id schema.UUID) (Outcome, bool) {
-	for _, o := range slices.Backward(s.outcomes) {
-		if o.Command == id {
-			return o, true
-		}
+	if o := s.outcomes.byCommand.At(id); o != nil {
+		return *o, true
 	}
 	return Outcome{}, false
 }
@@ -132,7 +126,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 
 // encode returns the state as decodeState reads it.
 func (s *State) encode() ([]byte, error) {
-	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes, Motion: s.Motion, Reused: s.Reused}
+	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
 	r.Format = s.Format
 	for _, n := range s.Topology.Nodes() {
 		r.Nodes = append(r.Nodes, recordOf(n, s.partitioner))
@@ -153,7 +147,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: r.Outcomes, Motion: r.Motion, Reused: r.Reused}
+	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
 	s.Format = r.Format
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
@@ -170,12 +164,4 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	}
 	s.Schema, err = schema.Restore(base, changes, r.SchemaEpoch)
 	return s, err
-}
-
-// remember returns the outcomes with o, the oldest gone when there are too many.
-func remember(all []Outcome, o Outcome) []Outcome {
-	if len(all) >= maxOutcomes {
-		all = all[len(all)-maxOutcomes+1:]
-	}
-	return append(slices.Clip(all), o)
 }

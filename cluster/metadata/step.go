@@ -316,7 +316,7 @@ func (s *State) beginWaiting() {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Placed)) {
-		ks, m := s.Schema.Keyspaces[name], s.moveOfKeyspace(name)
+		ks, m := s.Schema.Keyspaces.At(name), s.moveOfKeyspace(name)
 		if m != nil && (ks == nil || !switched(m) && !maps.Equal(m.Replication, ks.Replication)) {
 			s.end(m)
 			m = nil

@@ -136,7 +136,7 @@ func (x *steps) apply(c *Command) string {
 	if err != nil {
 		x.t.Fatal(err)
 	}
-	p, err := x.s.Placement(x.s.Schema.Keyspaces["copies"], nil)
+	p, err := x.s.Placement(x.s.Schema.Keyspaces.At("copies"), nil)
 	if err != nil || o.Refused != "" {
 		return fmt.Sprint(o.Refused, err)
 	}

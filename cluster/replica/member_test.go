@@ -99,7 +99,7 @@ func (m *member) propose(c *metadata.Command, done func(metadata.Outcome)) {
 }
 
 func (m *member) place(s *metadata.State) {
-	if ks := s.Schema.Keyspaces["ks"]; ks != nil {
+	if ks := s.Schema.Keyspaces.At("ks"); ks != nil {
 		p, err := s.Placement(ks, m.self)
 		if err != nil {
 			m.ring.t.Fatal(err)

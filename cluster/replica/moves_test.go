@@ -111,7 +111,7 @@ func (c *changing) found(copies int) {
 func (c *changing) add(dc string, replace netip.AddrPort) {
 	a := netip.MustParseAddrPort(fmt.Sprintf("127.0.0.%d:7000", len(c.nodes)+1))
 	m := &member{node: &node{ring: c.testRing, host: c.world.AddHost(a)}, cluster: c, options: metadata.Options{
-		Path: "metadata.log", Base: schema.NewSnapshot(), Replace: replace, HasData: func(s *schema.Snapshot) bool { return s.Keyspaces["ks"] != nil },
+		Path: "metadata.log", Base: schema.NewSnapshot(), Replace: replace, HasData: func(s *schema.Snapshot) bool { return s.Keyspaces.At("ks") != nil },
 		Self: metadata.Register{
 			Cluster: "c", Partitioner: token.Murmur3{}.Class(), NumTokens: c.tokens, Copies: 3, Node: metadata.NodeRecord{Internode: a, Native: a, DC: dc, Rack: "r"},
 		},

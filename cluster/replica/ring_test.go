@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"net/netip"
 	"os"
@@ -149,7 +150,7 @@ func (n *node) start() {
 		},
 	})
 	if err == nil {
-		_, err = e.Replay(&schema.Snapshot{ByID: n.ring.tables()})
+		_, err = e.Replay(schema.SnapshotOf(slices.Collect(maps.Values(n.ring.tables()))...))
 	}
 	if err != nil {
 		n.ring.t.Fatal(err)

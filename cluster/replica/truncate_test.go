@@ -22,7 +22,7 @@ func TestCommitAfterTruncation(t *testing.T) {
 	tables := map[schema.UUID]*schema.Table{table.ID: table, paxosTable.ID: paxosTable, batchTable.ID: batchTable}
 	e, err := storage.Open("", storage.Options{})
 	if err == nil {
-		_, err = e.Replay(&schema.Snapshot{ByID: tables})
+		_, err = e.Replay(schema.SnapshotOf(table, paxosTable, batchTable))
 	}
 	if err != nil {
 		t.Fatal(err)

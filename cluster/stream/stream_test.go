@@ -53,7 +53,7 @@ func must(t testing.TB, err error) {
 func openEngine(t testing.TB, fs vfs.FS, dir string) *storage.Engine {
 	e, err := storage.Open(dir, storage.Options{FS: fs, SegmentSize: 1 << 20, Compaction: storage.CompactionOptions{Paused: true}})
 	must(t, err)
-	_, err = e.Replay(&schema.Snapshot{ByID: map[schema.UUID]*schema.Table{table.ID: table}})
+	_, err = e.Replay(schema.SnapshotOf(table))
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Close()) })
 	return e

@@ -34,7 +34,7 @@ func Keyspaces() []*schema.Keyspace {
 	var all []*schema.Keyspace
 	for _, k := range parsed() {
 		c := *k
-		c.Replication, c.Tables, c.Types = maps.Clone(k.Replication), maps.Clone(k.Tables), map[string]*schema.UserType{}
+		c.Replication, c.Types = maps.Clone(k.Replication), map[string]*schema.UserType{}
 		all = append(all, &c)
 	}
 	return all
@@ -64,13 +64,13 @@ func parseDefinitions(text string) (all []*schema.Keyspace, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", line, err)
 		}
-		k.Tables[t.Name] = t
+		k.Tables = k.Tables.With(t.Name, t)
 	}
 	return all, nil
 }
 
 func newKeyspace(name, strategy string, options []string) *schema.Keyspace {
-	k := &schema.Keyspace{Name: name, DurableWrites: true, Tables: map[string]*schema.Table{}}
+	k := &schema.Keyspace{Name: name, DurableWrites: true}
 	if strategy == "virtual" {
 		k.Virtual = true
 		return k

@@ -39,8 +39,8 @@ func compare(t *testing.T, got, want []string) {
 func TestColumns(t *testing.T) {
 	var got []string
 	n := schema.NewSnapshot(Keyspaces()...)
-	real, _ := schema.SystemRows(n, "columns")
-	virtual, _ := schema.VirtualRows(n, "columns")
+	real := schema.CatalogOf("system_schema", "columns").Rows(n)
+	virtual := schema.CatalogOf("system_virtual_schema", "columns").Rows(n)
 	for _, r := range append(real, virtual...) {
 		if string(r[2]) != string(r[4]) {
 			t.Errorf("column_name_bytes of %s is %q", r[2], r[4])
@@ -54,7 +54,7 @@ func TestColumns(t *testing.T) {
 func TestIDs(t *testing.T) {
 	var got []string
 	for _, k := range Keyspaces() {
-		for _, table := range k.Tables {
+		for _, table := range k.Tables.All() {
 			if !k.Virtual {
 				got = append(got, k.Name+"."+table.Name+" "+table.ID.String())
 			}
@@ -75,7 +75,7 @@ func TestDescribe(t *testing.T) {
 			}
 			how := map[bool]string{false: "plain ", true: "internals "}[internals]
 			for _, r := range rows {
-				got = append(got, how+strings.Join([]string{r.Keyspace, r.Type, r.Name, strings.ReplaceAll(r.Create, "\n", `\n`)}, " | "))
+				got = append(got, how+strings.Join([]string{r.Keyspace, r.Type, r.Name, strings.ReplaceAll(r.Create(), "\n", `\n`)}, " | "))
 			}
 		}
 	}
@@ -93,7 +93,7 @@ func TestDescribe(t *testing.T) {
 // TestStored checks which tables the engine keeps.
 func TestStored(t *testing.T) {
 	for _, k := range Keyspaces() {
-		for _, table := range k.Tables {
+		for _, table := range k.Tables.All() {
 			want := slices.Contains([]string{"system_auth", "system_distributed", "system_traces"}, k.Name)
 			if Stored(table) != want {
 				t.Errorf("%s.%s: stored %t", k.Name, table.Name, !want)

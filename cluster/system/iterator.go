@@ -22,8 +22,12 @@ type partition struct {
 	rows  []*row.Row
 }
 
+// generated has the methods in which the iterators of generated tables do not differ.
+type generated struct{}
+
 // iterator walks partitions that are in memory.
 type iterator struct {
+	generated
 	partitions []partition
 	// at is the current partition, -1 before the first; next its next row.
 	at, next int
@@ -64,11 +68,7 @@ func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator 
 		for i := range all {
 			byKey[string(all[i].key)] = &all[i]
 		}
-		keys := r.Keys
-		if after != nil {
-			keys = keys[max(slices.IndexFunc(keys, func(k []byte) bool { return bytes.Equal(k, after.key) }), 0):]
-		}
-		for _, k := range keys {
+		for _, k := range keysLeft(r) {
 			if part := byKey[string(k)]; part != nil {
 				take(part)
 			}
@@ -82,6 +82,14 @@ func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator 
 		}
 	}
 	return it
+}
+
+// keysLeft returns the keys of a read without those that earlier pages have finished.
+func keysLeft(r *request.Read) [][]byte {
+	if r.After == nil {
+		return r.Keys
+	}
+	return r.Keys[max(slices.IndexFunc(r.Keys, func(k []byte) bool { return bytes.Equal(k, r.After.Key) }), 0):]
 }
 
 // group makes partitions of rows.
@@ -99,9 +107,13 @@ func group(p token.Partitioner, t *schema.Table, rows []Row) []partition {
 		all[i].rows = append(all[i].rows, makeRow(t, values))
 	}
 	for i := range all {
-		slices.SortStableFunc(all[i].rows, func(a, b *row.Row) int { return row.CompareClustering(t, a.Clustering, b.Clustering) })
+		sortRows(t, all[i].rows)
 	}
 	return all
+}
+
+func sortRows(t *schema.Table, rows []*row.Row) {
+	slices.SortStableFunc(rows, func(a, b *row.Row) int { return row.CompareClustering(t, a.Clustering, b.Clustering) })
 }
 
 // partitionKey serializes the key of a row: the value itself, or for several columns each with a uint16 length before
@@ -188,15 +200,19 @@ func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 
 // wanted reports whether a row is in the slices, after position (nil for none) and matches the filter.
 func wanted(r *request.Read, key []byte, one *row.Row, position [][]byte) bool {
-	if position != nil {
-		d := row.CompareClustering(r.Table, one.Clustering, position)
-		if d == 0 || d < 0 != r.Reversed {
-			return false
-		}
+	sliced := r.Slices == nil || slices.ContainsFunc(r.Slices, func(s row.Slice) bool { return inSlice(r.Table, s, one.Clustering) })
+	return sliced && follows(r, one, position) && matches(r, key, one)
+}
+
+func follows(r *request.Read, one *row.Row, position [][]byte) bool {
+	if position == nil {
+		return true
 	}
-	if r.Slices != nil && !slices.ContainsFunc(r.Slices, func(s row.Slice) bool { return inSlice(r.Table, s, one.Clustering) }) {
-		return false
-	}
+	d := row.CompareClustering(r.Table, one.Clustering, position)
+	return d != 0 && d < 0 == r.Reversed
+}
+
+func matches(r *request.Read, key []byte, one *row.Row) bool {
 	for i := range r.Filter {
 		if !r.Filter[i].Match(r.Table, key, nil, one) {
 			return false
@@ -225,10 +241,10 @@ func (it *iterator) Key() []byte { return it.partitions[it.at].key }
 func (it *iterator) Token() token.Token { return it.partitions[it.at].token }
 
 // PartitionDeletion implements row.Iterator.
-func (it *iterator) PartitionDeletion() row.Deletion { return row.Live }
+func (generated) PartitionDeletion() row.Deletion { return row.Live }
 
 // Static implements row.Iterator; generated tables have no static columns.
-func (it *iterator) Static() *row.Row { return nil }
+func (generated) Static() *row.Row { return nil }
 
 // NextRow implements row.Iterator.
 func (it *iterator) NextRow() *row.Row {
@@ -243,7 +259,7 @@ func (it *iterator) NextRow() *row.Row {
 }
 
 // Err implements row.Iterator.
-func (it *iterator) Err() error { return nil }
+func (generated) Err() error { return nil }
 
 // Close implements row.Iterator.
-func (it *iterator) Close() {}
+func (generated) Close() {}

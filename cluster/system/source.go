@@ -14,6 +14,8 @@ import (
 type Source interface {
 	Schema() *schema.Snapshot
 	Local() Local
+	// Truncations returns the values of system.local.truncated_at, by the ids of tables.
+	Truncations() map[schema.UUID][]byte
 	Peers() []Peer
 	// Settings are the values that differ from tuning.Defaults, by name.
 	Settings() map[string]string
@@ -43,8 +45,8 @@ type Local struct {
 	GossipGeneration int32 // seconds since 1970 of the start
 	HostID           schema.UUID
 	Partitioner      string // the full Java class
+	SchemaVersion    schema.UUID
 	Tokens           []string
-	TruncatedAt      map[schema.UUID][]byte
 }
 
 // Peer is a row of system.peers and peers_v2.

@@ -21,20 +21,27 @@ import (
 // form.
 type Row [][]byte
 
-// Tables makes the rows of the tables that are not stored. It has no state of its own and is safe for concurrent use.
+// Tables makes the rows of the tables that are not stored. It is safe for concurrent use.
 type Tables struct {
-	source Source
-	ring   token.Partitioner
+	source    Source
+	ring      token.Partitioner
+	keyspaces keyspaceOrder
 }
 
 // New returns the tables of a node; p is the cluster's partitioner.
-func New(source Source, p token.Partitioner) *Tables { return &Tables{source, p} }
+func New(source Source, p token.Partitioner) *Tables { return &Tables{source: source, ring: p} }
 
 // Read answers a read of a generated or virtual table. It checks ctx only before it starts.
 func (t *Tables) Read(ctx context.Context, r *request.Read) (row.Iterator, error) {
+	if c := schema.CatalogOf(r.Table.Keyspace, r.Table.Name); c != nil && ctx.Err() == nil {
+		return t.readCatalog(c, r), nil
+	}
 	rows, err := t.Rows(ctx, r.Table)
 	if err != nil {
 		return nil, err
+	}
+	if r.Table.Keyspace == "system" && r.Table.Name == "local" {
+		addTruncations(t.source, r, rows[0])
 	}
 	return NewIterator(t.ring, rows, r), nil
 }
@@ -47,13 +54,8 @@ func (t *Tables) Rows(ctx context.Context, table *schema.Table) ([]Row, error) {
 	if Stored(table) {
 		return nil, cql.Serverf("%s.%s is not generated", table.Keyspace, table.Name)
 	}
-	switch table.Keyspace {
-	case "system_schema":
-		rows, _ := schema.SystemRows(t.source.Schema(), table.Name)
-		return asRows(rows), nil
-	case "system_virtual_schema":
-		rows, _ := schema.VirtualRows(t.source.Schema(), table.Name)
-		return asRows(rows), nil
+	if c := schema.CatalogOf(table.Keyspace, table.Name); c != nil {
+		return asRows(c.Rows(t.source.Schema())), nil
 	}
 	if kind := slices.Index(schema.NoteTables[:], table); kind >= 0 {
 		return asRows(schema.NoteRows(t.source.Schema(), schema.NoteKind(kind))), nil
@@ -150,7 +152,6 @@ var makers = map[string]func(Source, func(record)){
 
 func local(s Source, yield func(record)) {
 	l := s.Local()
-	version := s.Schema().Version
 	yield(record{
 		"key":                     []byte("local"),
 		"bootstrapped":            text(l.Bootstrapped),
@@ -169,9 +170,8 @@ func local(s Source, yield func(record)) {
 		"release_version":         text(cql.ReleaseVersion),
 		"rpc_address":             inet(l.RPC),
 		"rpc_port":                port(l.RPC),
-		"schema_version":          version[:],
+		"schema_version":          l.SchemaVersion[:],
 		"tokens":                  textSet(l.Tokens),
-		"truncated_at":            truncations(l.TruncatedAt),
 	})
 }
 
@@ -214,7 +214,7 @@ func peersV2(s Source, yield func(record)) {
 func indexInfo(s Source, yield func(record)) {
 	snapshot := s.Schema()
 	for _, n := range snapshot.KeyspaceNames() {
-		for _, t := range snapshot.Keyspaces[n].Tables {
+		for _, t := range snapshot.Keyspaces.At(n).Tables.All() {
 			for _, x := range t.Indexes {
 				if !schema.IsSystem(n) {
 					yield(record{"table_name": []byte(n), "index_name": []byte(x.Name)})
@@ -349,6 +349,15 @@ func batchMetrics(s Source, yield func(record)) {
 	m := s.Metrics()
 	for _, b := range m.Batches {
 		yield(record{"name": []byte("partitions_per_" + b.Kind + "_batch"), "max": long(b.Max), "p50th": double(b.P50), "p99th": double(b.P99), "p999th": double(b.P999)})
+	}
+}
+
+// addTruncations fills system.local.truncated_at if a read needs it. It can be long, and drivers read other columns of
+// this row after each change of the schema.
+func addTruncations(s Source, r *request.Read, local Row) {
+	c := r.Table.ByName["truncated_at"]
+	if r.Columns == nil || len(r.Filter) > 0 || slices.Contains(r.Columns, c.ID) {
+		local[slices.Index(r.Table.AllColumns(), c)] = truncations(s.Truncations())
 	}
 }
 

@@ -28,13 +28,17 @@ type node struct{ snapshot *schema.Snapshot }
 
 func (n node) Schema() *schema.Snapshot { return n.snapshot }
 
-func (node) Local() Local {
+func (node) Truncations() map[schema.UUID][]byte {
+	return map[schema.UUID][]byte{{2}: {1, 2}, {1}: {3}}
+}
+
+func (n node) Local() Local {
 	return Local{
 		Bootstrapped: "COMPLETED", Broadcast: netip.MustParseAddrPort("127.0.0.1:7000"),
 		Listen: netip.MustParseAddrPort("127.0.0.1:7000"), RPC: netip.MustParseAddrPort("127.0.0.1:9042"),
 		ClusterName: "Test", DataCenter: "dc1", Rack: "r1", GossipGeneration: 7,
 		HostID: schema.UUID{1}, Partitioner: token.Murmur3{}.Class(), Tokens: []string{"5", "-3", "10"},
-		TruncatedAt: map[schema.UUID][]byte{{2}: {1, 2}, {1}: {3}},
+		SchemaVersion: n.Schema().Version,
 	}
 }
 
@@ -132,8 +136,8 @@ func read(t *testing.T, tables *Tables, r *request.Read) (rows []string) {
 func TestEveryTable(t *testing.T) {
 	tables, s := newNode()
 	filled := 0
-	for _, k := range s.Keyspaces {
-		for _, table := range k.Tables {
+	for _, k := range s.Keyspaces.All() {
+		for _, table := range k.Tables.All() {
 			rows, err := tables.Rows(context.Background(), table)
 			if Stored(table) {
 				if err == nil {
@@ -274,6 +278,14 @@ func randomRead(rnd *rand.Rand, table *schema.Table, rows []Row) *request.Read {
 			one.Start, one.End = row.Bound{Values: prefix, Inclusive: true}, row.Bound{Values: prefix, Inclusive: true}
 		}
 		r.Slices = []row.Slice{one}
+	} else if rnd.IntN(2) == 0 { // IN: some columns of one table, or some tables
+		first, length := rnd.IntN(len(rows)), 1+rnd.IntN(2)
+		for _, x := range rows[first:min(first+12, len(rows))] {
+			b := row.Bound{Values: x[1 : 1+length], Inclusive: true}
+			if n := len(r.Slices); rnd.IntN(2) == 0 && (n == 0 || row.CompareClustering(table, r.Slices[n-1].End.Values, b.Values) < 0) {
+				r.Slices = append(r.Slices, row.Slice{Start: b, End: b})
+			}
+		}
 	}
 	if rnd.IntN(3) == 0 {
 		r.Filter = []request.Filter{{Column: table.ByName["kind"], Value: []byte("regular")}}
@@ -350,6 +362,7 @@ func naive(r *request.Read, rows []Row) (lines []string) {
 				continue
 			}
 		}
+		sliced := r.Slices == nil
 		for _, s := range r.Slices {
 			full := bytes.Join(it.row[1:3], []byte{0})
 			cut := func(b row.Bound) int {
@@ -359,13 +372,10 @@ func naive(r *request.Read, rows []Row) (lines []string) {
 				}
 				return bytes.Compare(full, p)
 			}
-			if c := cut(s.Start); c < 0 || c == 0 && !s.Start.Inclusive {
-				it.row = nil
-			} else if c := cut(s.End); c > 0 || c == 0 && !s.End.Inclusive {
-				it.row = nil
-			}
+			start, end := cut(s.Start), cut(s.End)
+			sliced = sliced || (start > 0 || start == 0 && s.Start.Inclusive) && (end < 0 || end == 0 && s.End.Inclusive)
 		}
-		if it.row == nil || r.Filter != nil && string(it.row[5]) != "regular" {
+		if !sliced || r.Filter != nil && string(it.row[5]) != "regular" {
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("%q %q", it.row[0], it.row[1:3]))

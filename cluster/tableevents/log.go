@@ -59,7 +59,7 @@ func (g *Log) Load(ctx context.Context) error {
 	if err := it.Err(); err != nil {
 		return err
 	}
-	for id := range all[repaired] {
+	for id := range all[repaired].Keys() {
 		for _, x := range all.repairs(id) {
 			g.repairs.Record(id, x)
 		}
@@ -96,15 +96,13 @@ func (g *Log) noteWith(kind Kind, head []byte, millis int64, tables ...schema.UU
 	defer g.mu.Unlock()
 	next := Records{}
 	maps.Copy(next, g.Records())
-	values := map[schema.UUID][]byte{}
-	maps.Copy(values, next[kind])
-	next[kind] = values
 	var err error
 	for _, id := range tables {
 		if millis >= next.Millis(kind, id) {
-			values[id] = timeValue(millis)
-			copy(values[id], head)
-			err = errors.Join(err, g.store(kind, id, values[id]))
+			value := timeValue(millis)
+			copy(value, head)
+			next[kind] = next[kind].With(id, string(value))
+			err = errors.Join(err, g.store(kind, id, value))
 		}
 	}
 	g.known.Store(&next)
@@ -144,8 +142,17 @@ func (g *Log) NoteDrop(d Drop, at time.Time) error {
 	return errors.Join(err, g.store(repaired, table, nil))
 }
 
-// Truncations returns the values of system.local.truncated_at, by the ids of tables.
-func (g *Log) Truncations() map[schema.UUID][]byte { return g.Records()[Truncated] }
+// Truncations returns the values of system.local.truncated_at, by the ids of tables. As in Cassandra, a table that has
+// left the schema has none.
+func (g *Log) Truncations(s *schema.Snapshot) map[schema.UUID][]byte {
+	all := map[schema.UUID][]byte{}
+	for id, value := range g.Records()[Truncated].All() {
+		if s.ByID.Has(id) {
+			all[id] = []byte(value)
+		}
+	}
+	return all
+}
 
 // Recall takes a repair that is stored elsewhere, as earlier versions did.
 func (g *Log) Recall(table schema.UUID, r upkeep.Repaired) { g.repairs.Record(table, r) }

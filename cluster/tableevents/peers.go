@@ -31,18 +31,18 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 // Learn takes over the truncations and drops from before this node's time.
 func (g *Log) Learn(theirs Records) (err error) {
 	for _, kind := range []Kind{Truncated, Dropped} {
-		for id := range theirs[kind] {
+		for id := range theirs[kind].Keys() {
 			if g.Records().Millis(kind, id) == 0 { // else its own time is the right one, whatever the other clock said
 				err = errors.Join(err, g.Note(kind, theirs.Millis(kind, id), id))
 			}
 		}
 	}
-	for id := range theirs[TruncationCompleted] {
+	for id := range theirs[TruncationCompleted].Keys() {
 		if at := theirs.Millis(TruncationCompleted, id); at > g.Records().Millis(TruncationCompleted, id) {
 			err = errors.Join(err, g.Note(TruncationCompleted, at, id))
 		}
 	}
-	for id := range theirs[repaired] {
+	for id := range theirs[repaired].Keys() {
 		for _, x := range theirs.repairs(id) {
 			if at, ok := g.elsewhere.Load(id); !ok || x.At.After(at.(time.Time)) {
 				g.elsewhere.Store(id, x.At)

@@ -3,10 +3,10 @@ package tableevents
 import (
 	"encoding/binary"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/upkeep"
+	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -39,11 +39,11 @@ type Drop struct {
 }
 
 // Records holds values by kind and table.
-type Records map[Kind]map[schema.UUID][]byte
+type Records map[Kind]persistent.Map[schema.UUID, string]
 
 // Millis returns the time of an event, or 0.
 func (f Records) Millis(kind Kind, table schema.UUID) int64 {
-	if b := f[kind][table]; len(b) >= 8 {
+	if b := []byte(f[kind].At(table)); len(b) >= 8 {
 		return int64(binary.BigEndian.Uint64(b[len(b)-8:]))
 	}
 	return 0
@@ -52,26 +52,23 @@ func (f Records) Millis(kind Kind, table schema.UUID) int64 {
 // Drop returns the last drop of a table. Its epoch is 0 if none is known.
 func (f Records) Drop(table schema.UUID) Drop {
 	d := Drop{Table: table}
-	if b := f[Dropped][table]; len(b) > 8 {
+	if b := []byte(f[Dropped].At(table)); len(b) > 8 {
 		d.Epoch, d.Exact = binary.BigEndian.Uint64(b), b[8] == 1
 	}
 	return d
 }
 
 func (f Records) repairs(table schema.UUID) (list []upkeep.Repaired) {
-	if json.Unmarshal(f[repaired][table], &list) != nil {
+	if json.Unmarshal([]byte(f[repaired].At(table)), &list) != nil {
 		return nil
 	}
 	return list
 }
 
 func (f Records) add(kind Kind, r *row.Row, column schema.ColumnID) {
-	if f[kind] == nil {
-		f[kind] = map[schema.UUID][]byte{}
-	}
 	for _, c := range r.CellsOf(column) {
 		if len(c.Path) == len(schema.UUID{}) && c.IsLive(time.Now().Unix()) {
-			f[kind][schema.UUID(c.Path)] = slices.Clone(c.Value)
+			f[kind] = f[kind].With(schema.UUID(c.Path), string(c.Value))
 		}
 	}
 }

@@ -15,7 +15,8 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // floors lists, for each package, what it may import of ours (ARCHITECTURE.md shows the picture). Everyone may import
-// cql/invariant, cql/ram and cql/tuning. A package without a row here fails the test: give it its floor before its code.
+// cql/invariant, cql/persistent, cql/ram and cql/tuning. A package without a row here fails the test: give it its floor
+// before its code.
 var floors = map[string]string{
 	"cql":                  "",
 	"cql/invariant":        "",
@@ -24,6 +25,7 @@ var floors = map[string]string{
 	"cql/textfile":         "",
 	"cql/latency":          "",
 	"cql/ram":              "cql",
+	"cql/persistent":       "",
 	"cql/crew":             "",
 	"cql/socket":           "",
 	"cql/types":            "cql",
@@ -158,7 +160,7 @@ func TestFloors(t *testing.T) {
 				return err
 			}
 			ours, ok := strings.CutPrefix(name, module+"/")
-			if ok && !slices.Contains(strings.Fields(allowed+" cql/invariant cql/ram cql/tuning"), ours) {
+			if ok && !slices.Contains(strings.Fields(allowed+" cql/invariant cql/persistent cql/ram cql/tuning"), ours) {
 				t.Errorf("%s imports %s, which is not on a floor below %s", rel, ours, pkg)
 			}
 		}

@@ -179,7 +179,7 @@ func planChange(s *schema.Snapshot, p token.Partitioner, text string) (func(*sch
 }
 
 func hasMasks(s *schema.Snapshot) bool {
-	for _, t := range s.ByID {
+	for _, t := range s.ByID.All() {
 		if slices.ContainsFunc(t.AllColumns(), func(c *schema.Column) bool { return c.Mask != nil }) {
 			return true
 		}

@@ -87,12 +87,12 @@ func dumpMetadata(w io.Writer, l *cluster.MetadataLog) error {
 	for _, n := range s.Topology.Nodes() {
 		out.Nodes = append(out.Nodes, node{n.ID, n.Internode.String(), n.Native.String(), n.DC, n.Rack, len(n.Tokens), l.Votes(n.ID)})
 	}
-	for name := range s.Schema.Keyspaces {
+	for name := range s.Schema.Keyspaces.All() {
 		if !schema.IsSystem(name) {
 			out.Tables[name] = []string{}
 		}
 	}
-	for _, t := range s.Schema.ByID {
+	for _, t := range s.Schema.ByID.All() {
 		if list, ok := out.Tables[t.Keyspace]; ok {
 			out.Tables[t.Keyspace] = append(list, t.Name)
 		}

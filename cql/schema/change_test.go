@@ -61,11 +61,11 @@ func TestApplyShares(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if next.Keyspaces["system"] != n.Keyspaces["system"] || next.Table("k", "n") != n.Table("k", "n") {
+	if next.Keyspaces.At("system") != n.Keyspaces.At("system") || next.Table("k", "n") != n.Table("k", "n") {
 		t.Error("what the type does not touch was copied")
 	}
 	before, after := n.Table("k", "t"), next.Table("k", "t")
-	if before == after || next.ByID[after.ID] != after || after.ID != before.ID {
+	if before == after || next.ByID.At(after.ID) != after || after.ID != before.ID {
 		t.Fatal("the table that uses the type was not replaced")
 	}
 	for name, fields := range map[string]int{"m": 3, "x": 3, "y": 3} {
@@ -80,7 +80,7 @@ func TestApplyShares(t *testing.T) {
 			t.Errorf("%s: %d fields, frozen %t", name, len(typ.Fields), typ.Frozen)
 		}
 	}
-	if len(before.ByName["x"].Type.Fields) != 2 || len(next.Keyspaces["k"].Types["w"].Elems[0].Fields) != 3 {
+	if len(before.ByName["x"].Type.Fields) != 2 || len(next.Keyspaces.At("k").Types["w"].Elems[0].Fields) != 3 {
 		t.Error("the old snapshot changed, or the other type did not")
 	}
 	if x := after.Indexes[0]; x.Column != after.ByName["m"] {
@@ -141,10 +141,10 @@ func TestRestore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Version != n.Version || r.Epoch != n.Epoch || len(r.ByID) != len(n.ByID) {
-		t.Errorf("version %v, epoch %d, %d tables; want %v, %d, %d", r.Version, r.Epoch, len(r.ByID), n.Version, n.Epoch, len(n.ByID))
+	if r.Version != n.Version || r.Epoch != n.Epoch || r.ByID.Len() != n.ByID.Len() {
+		t.Errorf("version %v, epoch %d, %d tables; want %v, %d, %d", r.Version, r.Epoch, r.ByID.Len(), n.Version, n.Epoch, n.ByID.Len())
 	}
-	if r.Keyspaces["system_auth"].Replication["replication_factor"] != "3" || r.Table("system_auth", "roles") == nil {
+	if r.Keyspaces.At("system_auth").Replication["replication_factor"] != "3" || r.Table("system_auth", "roles") == nil {
 		t.Error("system_auth is not what it was")
 	}
 }
@@ -207,7 +207,7 @@ func TestViews(t *testing.T) {
 		t.Errorf("version %v and not %v, %d views", r.Version, n.Version, len(r.Table("k", "p").Views))
 	}
 	const want = "CREATE MATERIALIZED VIEW k.v AS\n    SELECT *\n    FROM k.p\n    WHERE (aa) IN (1, 2) AND b IS NOT NULL\n    PRIMARY KEY (b, aa)\n"
-	if d, err := schema.Describe(r, schema.DescribeDef{Kind: schema.DescribeView, Keyspace: "k", Name: "v"}); err != nil || !strings.HasPrefix(d[0].Create, want) {
+	if d, err := schema.Describe(r, schema.DescribeDef{Kind: schema.DescribeView, Keyspace: "k", Name: "v"}); err != nil || !strings.HasPrefix(d[0].Create(), want) {
 		t.Errorf("%v, %v", d, err)
 	}
 }
@@ -279,8 +279,8 @@ func FuzzDecodeChange(f *testing.F) {
 		}
 		if n, err := schema.Apply(schema.NewSnapshot(&schema.Keyspace{Name: "k"}), c); err == nil {
 			_, _ = schema.Describe(n, schema.DescribeDef{Kind: schema.DescribeSchema, Full: true, Internals: true})
-			_, _ = schema.SystemRows(n, "columns")
-			_, _ = schema.SystemRows(n, "tables")
+			_ = schema.CatalogOf("system_schema", "columns").Rows(n)
+			_ = schema.CatalogOf("system_schema", "tables").Rows(n)
 		}
 	})
 }

@@ -29,11 +29,11 @@ func CopyTable(s *Snapshot, env *Env, d CopyDef) (Result, error) {
 	if err == nil {
 		err = p.allow(tableOptions)
 	}
-	from, k := s.Table(d.FromKeyspace, d.From), s.Keyspaces[d.Keyspace]
+	from, k := s.Table(d.FromKeyspace, d.From), s.Keyspaces.At(d.Keyspace)
 	switch {
 	case err != nil:
 		return Result{}, err
-	case s.Keyspaces[d.FromKeyspace] == nil || s.Keyspaces[d.FromKeyspace].Virtual:
+	case s.Keyspaces.At(d.FromKeyspace) == nil || s.Keyspaces.At(d.FromKeyspace).Virtual:
 		return Result{}, cql.Invalidf("Source Keyspace '%s' doesn't exist", d.FromKeyspace)
 	case from == nil:
 		return Result{}, cql.Invalidf("Source Table '%s.%s' doesn't exist", d.FromKeyspace, d.From)
@@ -41,9 +41,9 @@ func CopyTable(s *Snapshot, env *Env, d CopyDef) (Result, error) {
 		return Result{}, cql.Invalidf("Cannot use CREATE TABLE LIKE on a materialized view '%s.%s'.", d.FromKeyspace, d.From)
 	case k == nil:
 		return Result{}, cql.Invalidf("Target Keyspace '%s' doesn't exist", d.Keyspace)
-	case k.Tables[d.Name] != nil && d.IfNotExists:
+	case k.Tables.At(d.Name) != nil && d.IfNotExists:
 		return noOp()
-	case k.Tables[d.Name] != nil:
+	case k.Tables.At(d.Name) != nil:
 		return Result{}, cql.TableExists(d.Keyspace, d.Name)
 	}
 	t, err := copyColumns(from, k, d.Name)
@@ -68,7 +68,7 @@ func CopyTable(s *Snapshot, env *Env, d CopyDef) (Result, error) {
 		t.Notes = withNote(t.Notes, id, n)
 	}
 	if d.Indexes {
-		copyIndexes(from, k, t)
+		copyIndexes(s, from, t)
 	}
 	t.Finish()
 	return done(&PutTable{t}, event("CREATED", "TABLE", d.Keyspace, d.Name))
@@ -142,15 +142,15 @@ func (k *Keyspace) differentType(t *types.Type) string {
 	return t.Name
 }
 
-// copyIndexes gives t the indexes of from, under names that are free in k.
-func copyIndexes(from *Table, k *Keyspace, t *Table) {
+// copyIndexes gives t the indexes of from, under names that are free in its keyspace.
+func copyIndexes(s *Snapshot, from, t *Table) {
 	for _, x := range from.Indexes {
 		n, base := *x, x.Name
 		if strings.HasPrefix(x.Name, wordChars(from.Name+"_"+x.Column.Name+"_idx")) {
 			base = wordChars(t.Name + "_" + x.Column.Name + "_idx")
 		}
 		n.Name = base
-		for i := 1; k.IndexTable(n.Name) != nil || t.Index(n.Name) != nil; i++ {
+		for i := 1; s.IndexTable(t.Keyspace, n.Name) != nil || t.Index(n.Name) != nil; i++ {
 			n.Name = base + "_" + strconv.Itoa(i)
 		}
 		t.Indexes = append(t.Indexes, &n)

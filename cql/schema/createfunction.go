@@ -93,7 +93,7 @@ func (d *RoutineDef) resolve(s *Snapshot, what string, result *TypeRef) (*Keyspa
 	if err := cmp.Or(checkUnfrozen("Argument", d.Keyspace, d.Args...), checkUnfrozen(what, d.Keyspace, result)); err != nil {
 		return nil, nil, err
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	switch {
 	case k == nil:
 		return nil, nil, cql.Invalidf("Keyspace '%s' doesn't exist", d.Keyspace)
@@ -198,7 +198,7 @@ func CreateAggregate(s *Snapshot, d AggregateDef) (Result, error) {
 	switch err := checkRoutineKeyspace(d.Keyspace, "CREATE"); {
 	case err != nil:
 		return Result{}, err
-	case s.Keyspaces[d.Keyspace] == nil:
+	case s.Keyspaces.At(d.Keyspace) == nil:
 		return Result{}, cql.Configf("Keyspace %s doesn't exist", d.Keyspace)
 	case d.OrReplace && d.IfNotExists:
 		return Result{}, errBothDirectives
@@ -269,7 +269,7 @@ func DropFunction(s *Snapshot, d DropFunctionDef) (Result, error) {
 	if err := checkRoutineKeyspace(d.Keyspace, ""); err != nil {
 		return Result{}, err
 	}
-	what, name, k := "Function", d.Keyspace+"."+d.Name, s.Keyspaces[d.Keyspace]
+	what, name, k := "Function", d.Keyspace+"."+d.Name, s.Keyspaces.At(d.Keyspace)
 	if d.Aggregate {
 		what = "Aggregate"
 	}

@@ -30,11 +30,11 @@ func CreateTable(s *Snapshot, env *Env, d TableDef) (Result, error) {
 	if err := setOptions(env, p, &options, true); err != nil {
 		return Result{}, err
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	if k == nil {
 		return Result{}, cql.Invalidf("Keyspace '%s' doesn't exist", d.Keyspace)
 	}
-	if k.Tables[d.Name] != nil {
+	if k.Tables.At(d.Name) != nil {
 		if d.IfNotExists {
 			return noOp()
 		}
@@ -120,7 +120,7 @@ func tableID(s *Snapshot, env *Env, p properties, text string) (UUID, error) {
 	}
 	var id UUID
 	err := id.Parse(text)
-	if old := s.ByID[id]; err == nil && old != nil {
+	if old := s.ByID.At(id); err == nil && old != nil {
 		return id, cql.Invalidf("Table id %s is already used by %s.%s", text, old.Keyspace, old.Name)
 	}
 	return id, err

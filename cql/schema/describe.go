@@ -44,17 +44,48 @@ type DescribeDef struct {
 }
 
 // Description is a row of DESCRIBE. Names are quoted if CQL requires it. Type is "keyspace", "type", "table", "index",
-// "materialized_view", "function" or "aggregate". Create is the create_statement; it is empty in listings, which do not have this column.
-type Description struct{ Keyspace, Type, Name, Create string }
+// "materialized_view", "function" or "aggregate".
+type Description struct {
+	Keyspace, Type, Name string
+	create               func() string
+}
 
-// Describe returns the rows of any DESCRIBE except DESCRIBE CLUSTER, in Cassandra's order. Source:
-// org.apache.cassandra.cql3.statements.DescribeStatement.
+// Create prints the create_statement. It is empty in listings, which do not have this column.
+func (d Description) Create() string {
+	if d.create == nil {
+		return ""
+	}
+	return d.create()
+}
+
+// described is the result of a DESCRIBE.
+type described struct {
+	def  DescribeDef
+	rows []Description
+}
+
+// Describe returns the rows of any DESCRIBE except DESCRIBE CLUSTER, in Cassandra's order. The slice is shared: s keeps
+// the last long one for its further pages. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
 func Describe(s *Snapshot, d DescribeDef) ([]Description, error) {
+	if last := s.described.Load(); last != nil && last.def == d {
+		return last.rows, nil
+	}
+	rows, err := describe(s, d)
+	if len(rows) >= longDescription {
+		s.described.Store(&described{d, rows})
+	}
+	return rows, err
+}
+
+// longDescription is the number of rows from which a result is worth keeping.
+const longDescription = 32
+
+func describe(s *Snapshot, d DescribeDef) ([]Description, error) {
 	w := &describer{s: s, d: d}
 	switch d.Kind {
 	case DescribeKeyspaces:
 		for _, k := range s.sortedKeyspaces() {
-			w.row(k, "keyspace", k.Name, "")
+			w.row(k, "keyspace", k.Name, nil)
 		}
 		return w.rows, nil
 	case DescribeTables, DescribeTypes, DescribeFunctions, DescribeAggregates:
@@ -69,7 +100,7 @@ func Describe(s *Snapshot, d DescribeDef) ([]Description, error) {
 	case DescribeKeyspace:
 		return w.named(d.Name + d.Keyspace)
 	case DescribeGeneric:
-		if d.Keyspace == "" && s.Keyspaces[d.Name] != nil {
+		if d.Keyspace == "" && s.Keyspaces.At(d.Name) != nil {
 			return w.named(d.Name)
 		}
 	}
@@ -83,7 +114,7 @@ type describer struct {
 	rows []Description
 }
 
-func (w *describer) row(k *Keyspace, kind, name, create string) {
+func (w *describer) row(k *Keyspace, kind, name string, create func() string) {
 	w.rows = append(w.rows, Description{types.QuoteIdent(k.Name), kind, types.QuoteIdent(name), create})
 }
 
@@ -95,7 +126,7 @@ func (w *describer) named(name string) ([]Description, error) {
 	if name == "" {
 		return nil, cql.Invalidf("No keyspace specified and no current keyspace")
 	}
-	k := w.s.Keyspaces[name]
+	k := w.s.Keyspaces.At(name)
 	if k == nil {
 		return nil, cql.Invalidf("'%s' not found in keyspaces", name)
 	}
@@ -108,7 +139,7 @@ func (w *describer) named(name string) ([]Description, error) {
 func (w *describer) listing() ([]Description, error) {
 	keyspaces := w.s.sortedKeyspaces()
 	if w.d.Current != "" {
-		k := w.s.Keyspaces[w.d.Current]
+		k := w.s.Keyspaces.At(w.d.Current)
 		if k == nil {
 			return nil, cql.Invalidf("'%s' not found in keyspaces", w.d.Current)
 		}
@@ -118,13 +149,13 @@ func (w *describer) listing() ([]Description, error) {
 		switch w.d.Kind {
 		case DescribeTables:
 			for _, n := range ignoringCase(k.TableNames()) {
-				if k.Tables[n].View == nil {
-					w.row(k, "table", n, "")
+				if k.Tables.At(n).View == nil {
+					w.row(k, "table", n, nil)
 				}
 			}
 		case DescribeTypes:
 			for _, n := range ignoringCase(k.TypeNames()) {
-				w.row(k, "type", n, "")
+				w.row(k, "type", n, nil)
 			}
 		case DescribeFunctions:
 			w.functions(k, "function", k.Functions)
@@ -148,11 +179,11 @@ func (w *describer) element() ([]Description, error) {
 		}
 		return nil, cql.Invalidf("No keyspace specified and no current keyspace")
 	}
-	k := w.s.Keyspaces[ks]
+	k := w.s.Keyspaces.At(ks)
 	if k == nil {
 		return nil, cql.Invalidf("'%s' not found in keyspaces", ks)
 	}
-	t, indexed := k.Tables[d.Name], k.IndexTable(d.Name)
+	t, indexed := k.Tables.At(d.Name), w.s.IndexTable(ks, d.Name)
 	switch d.Kind {
 	case DescribeTable:
 		if t == nil || t.View != nil {
@@ -168,7 +199,7 @@ func (w *describer) element() ([]Description, error) {
 		if k.Types[d.Name] == nil {
 			return nil, cql.Invalidf("User defined type '%s' not found in '%s'", d.Name, ks)
 		}
-		w.row(k, "type", d.Name, k.describeType(k.Types[d.Name]))
+		w.row(k, "type", d.Name, func() string { return k.describeType(k.Types[d.Name]) })
 	case DescribeView:
 		if t != nil && t.View != nil {
 			w.view(k, t)
@@ -197,24 +228,26 @@ func (w *describer) element() ([]Description, error) {
 
 // keyspace describes k and, except for ONLY KEYSPACE, its content.
 func (w *describer) keyspace(k *Keyspace) {
-	w.row(k, "keyspace", k.Name, createKeyspace(k)+k.Notes[Subject{}].statements("KEYSPACE", types.QuoteIdent(k.Name)))
+	w.row(k, "keyspace", k.Name, func() string {
+		return createKeyspace(k) + k.Notes[Subject{}].statements("KEYSPACE", types.QuoteIdent(k.Name))
+	})
 	if w.d.Only {
 		return
 	}
 	for _, t := range k.typesInOrder() {
-		w.row(k, "type", t.Name, k.describeType(t))
+		w.row(k, "type", t.Name, func() string { return k.describeType(t) })
 	}
 	w.functions(k, "function", k.Functions)
 	w.functions(k, "aggregate", k.Functions)
 	for _, n := range ignoringCase(k.TableNames()) {
-		if t := k.Tables[n]; t.View == nil {
+		if t := k.Tables.At(n); t.View == nil {
 			w.table(k, t)
 		}
 	}
 }
 
 func (w *describer) table(k *Keyspace, t *Table) {
-	w.row(k, "table", t.Name, createTable(t, w.d.Internals)+t.noteStatements())
+	w.row(k, "table", t.Name, func() string { return createTable(t, w.d.Internals) + t.noteStatements() })
 	names := make([]string, len(t.Indexes))
 	for i, x := range t.Indexes {
 		names[i] = x.Name
@@ -228,18 +261,18 @@ func (w *describer) table(k *Keyspace, t *Table) {
 }
 
 func (w *describer) view(k *Keyspace, t *Table) {
-	w.row(k, "materialized_view", t.Name, createView(t, w.s.ByID[t.View.Base], w.d.Internals))
+	w.row(k, "materialized_view", t.Name, func() string { return createView(t, w.s.ByID.At(t.View.Base), w.d.Internals) })
 }
 
 func (w *describer) index(k *Keyspace, t *Table, x *Index) {
-	w.row(k, "index", x.Name, createIndex(t, x))
+	w.row(k, "index", x.Name, func() string { return createIndex(t, x) })
 }
 
 // sortedKeyspaces returns all keyspaces in the order of DESCRIBE.
 func (s *Snapshot) sortedKeyspaces() []*Keyspace {
 	var all []*Keyspace
 	for _, n := range ignoringCase(s.KeyspaceNames()) {
-		all = append(all, s.Keyspaces[n])
+		all = append(all, s.Keyspaces.At(n))
 	}
 	return all
 }

@@ -46,13 +46,13 @@ func TestFunctionsAreStored(t *testing.T) {
 		decoded = append(decoded, d)
 	}
 	again, err := Restore(NewSnapshot(), decoded, 0)
-	if err != nil || again.Version != s.Version || again.Keyspaces["k"].Functions[0].Aggregate.Initial == nil {
+	if err != nil || again.Version != s.Version || again.Keyspaces.At("k").Functions[0].Aggregate.Initial == nil {
 		t.Errorf("restored: %v", err)
 	}
 	if other := withFunctions(t, "return null;"); other.Version == s.Version {
 		t.Error("the version does not depend on a body")
 	}
-	step := s.Keyspaces["k"].Functions[1]
+	step := s.Keyspaces.At("k").Functions[1]
 	if _, err := Apply(s, &RemoveFunction{"k", step.Name, step.Args}); err == nil {
 		t.Error("the function of an aggregate was removed")
 	}
@@ -60,14 +60,14 @@ func TestFunctionsAreStored(t *testing.T) {
 
 func TestFunctionFollowsItsTypes(t *testing.T) {
 	s := withFunctions(t, "return s;")
-	s.Keyspaces["k"].Functions[1].Compiled(func() any { return "old" })
+	s.Keyspaces.At("k").Functions[1].Compiled(func() any { return "old" })
 	wider := &UserType{Kind: types.UDT, Keyspace: "k", Name: "point", Fields: []string{"x", "y"}, Elems: []*types.Type{types.TInt, types.TInt}}
 	next, err := Apply(s, &PutType{wider})
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := next.Keyspaces["k"].Functions[1]
-	if !f.Args[1].Equal(wider) || f.Compiled(func() any { return "new" }) != "new" || len(s.Keyspaces["k"].Functions[1].Args[1].Fields) != 1 {
+	f := next.Keyspaces.At("k").Functions[1]
+	if !f.Args[1].Equal(wider) || f.Compiled(func() any { return "new" }) != "new" || len(s.Keyspaces.At("k").Functions[1].Args[1].Fields) != 1 {
 		t.Errorf("after ALTER TYPE: %+v", f)
 	}
 }
@@ -75,7 +75,7 @@ func TestFunctionFollowsItsTypes(t *testing.T) {
 // TestBodyStaysText checks that no body can end the statement that DESCRIBE prints.
 func TestBodyStaysText(t *testing.T) {
 	for body, want := range map[string]string{`"$$" + 'a'`: `AS '"$$" + ''a''';`, "// $": "AS '// $';", "$ '": "AS $$$ '$$;"} {
-		if got := createFunction(withFunctions(t, body).Keyspaces["k"].Functions[1]); !strings.HasSuffix(got, want) {
+		if got := createFunction(withFunctions(t, body).Keyspaces.At("k").Functions[1]); !strings.HasSuffix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
 	}

@@ -121,9 +121,9 @@ func (w *describer) functions(k *Keyspace, kind string, all []*Function) bool {
 		return strings.Compare(strings.ToLower(a.Signature()), strings.ToLower(b.Signature()))
 	})
 	for _, f := range all {
-		d := Description{types.QuoteIdent(k.Name), kind, types.QuoteIdent(f.Name) + f.Signature()[len(f.Name):], ""}
+		d := Description{types.QuoteIdent(k.Name), kind, types.QuoteIdent(f.Name) + f.Signature()[len(f.Name):], nil}
 		if !w.d.Kind.IsListing() {
-			d.Create = createFunction(f)
+			d.create = func() string { return createFunction(f) }
 		}
 		w.rows = append(w.rows, d)
 	}

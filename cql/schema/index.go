@@ -41,15 +41,15 @@ func CreateIndex(s *Snapshot, e *Env, d IndexDef) (Result, error) {
 	if using == sasiIndex && !e.SASI {
 		return Result{}, cql.Invalidf("SASI indexes are disabled. Enable in cassandra.yaml to use.")
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	if k == nil {
 		return Result{}, cql.Invalidf("Keyspace '%s' doesn't exist", d.Keyspace)
 	}
-	t := k.Tables[d.Table]
+	t := k.Tables.At(d.Table)
 	if t == nil {
 		return Result{}, cql.Invalidf("Table '%s' doesn't exist", d.Table)
 	}
-	if d.Name != "" && k.IndexTable(d.Name) != nil {
+	if d.Name != "" && s.IndexTable(k.Name, d.Name) != nil {
 		if d.IfNotExists {
 			return noOp()
 		}
@@ -73,7 +73,7 @@ func CreateIndex(s *Snapshot, e *Env, d IndexDef) (Result, error) {
 		}
 	}
 	if x.Name = d.Name; x.Name == "" {
-		x.Name = k.newIndexName(t, d.Targets)
+		x.Name = s.newIndexName(t, d.Targets)
 	}
 	x.Options = map[string]string{}
 	if custom {
@@ -197,25 +197,15 @@ func checkDuration(t *types.Type) error {
 	return cql.Invalidf("Secondary indexes are not supported on duration columns")
 }
 
-// IndexTable returns the table with an index of the given name, or nil.
-func (k *Keyspace) IndexTable(name string) *Table {
-	for _, n := range k.TableNames() {
-		if k.Tables[n].Index(name) != nil {
-			return k.Tables[n]
-		}
-	}
-	return nil
-}
-
 // newIndexName returns the name of an index that was created without one.
-func (k *Keyspace) newIndexName(t *Table, targets []TargetDef) string {
+func (s *Snapshot) newIndexName(t *Table, targets []TargetDef) string {
 	base := t.Name + "_"
 	if len(targets) == 1 {
 		base += targets[0].Column + "_"
 	}
 	base = wordChars(base + "idx")
 	name := base
-	for i := 1; k.IndexTable(name) != nil; i++ {
+	for i := 1; s.IndexTable(t.Keyspace, name) != nil; i++ {
 		name = base + "_" + strconv.Itoa(i)
 	}
 	return name
@@ -226,10 +216,7 @@ func DropIndex(s *Snapshot, d DropDef) (Result, error) {
 	if lower := strings.ToLower(d.Keyspace); isLocalSystem(lower) || IsVirtualSystem(lower) {
 		return Result{}, cql.Invalidf("System keyspace '%s' is not user-modifiable", d.Keyspace)
 	}
-	var t *Table
-	if k := s.Keyspaces[d.Keyspace]; k != nil {
-		t = k.IndexTable(d.Name)
-	}
+	t := s.IndexTable(d.Keyspace, d.Name)
 	if t == nil {
 		return missing(d.IfExists, "Index '%s.%s' doesn't exist'", d.Keyspace, d.Name)
 	}

@@ -70,7 +70,7 @@ func CreateKeyspace(s *Snapshot, env *Env, d KeyspaceDef) (Result, error) {
 	if err := checkLocalStrategy(given); err != nil {
 		return Result{}, err
 	}
-	if s.Keyspaces[d.Name] != nil {
+	if s.Keyspaces.At(d.Name) != nil {
 		if d.If {
 			return noOp()
 		}
@@ -100,7 +100,7 @@ func AlterKeyspace(s *Snapshot, env *Env, d KeyspaceDef) (Result, error) {
 	if err := p.allow(" replication durable_writes "); err != nil {
 		return Result{}, err
 	}
-	old := s.Keyspaces[d.Name]
+	old := s.Keyspaces.At(d.Name)
 	if old == nil {
 		return missing(d.If, "Keyspace '%s' doesn't exist", d.Name)
 	}
@@ -152,7 +152,7 @@ func DropKeyspace(s *Snapshot, d DropDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "DROP", keyspaceResource(d.Keyspace)); err != nil {
 		return Result{}, err
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	if k == nil {
 		return missing(d.IfExists, "Keyspace '%s' doesn't exist", d.Keyspace)
 	}

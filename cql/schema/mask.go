@@ -81,7 +81,7 @@ func (t *Table) Masked() (masked []*Column) {
 // tablesMaskedBy returns the names of the tables with a mask of the name of f. As in Cassandra, it may be another overload.
 func (k *Keyspace) tablesMaskedBy(f *Function) []string {
 	return slices.DeleteFunc(k.TableNames(), func(name string) bool {
-		t := k.Tables[name]
+		t := k.Tables.At(name)
 		return t.View != nil || !slices.ContainsFunc(t.Masked(), func(c *Column) bool { return c.Mask.Keyspace == f.Keyspace && c.Mask.Name == f.Name })
 	})
 }
@@ -103,23 +103,21 @@ func (a *alteration) mask() (err error) {
 	return err
 }
 
-func maskRows(k *Keyspace) (rows [][][]byte) {
-	for _, n := range k.TableNames() {
-		masked := k.Tables[n].Masked()
-		slices.SortFunc(masked, func(a, b *Column) int { return bytes.Compare([]byte(a.Name), []byte(b.Name)) })
-		for _, c := range masked {
-			m := c.Mask
-			nulls, values := types.AppendCount(nil, len(m.Values)), make([]string, len(m.Values))
-			for i, v := range m.Values {
-				if nulls = types.AppendElement(nulls, boolValue(v == nil)); v != nil {
-					values[i] = string(m.Types[i].AppendText(nil, v))
-				}
+func maskRows(k *Keyspace, t *Table) (rows [][][]byte) {
+	masked := t.Masked()
+	slices.SortFunc(masked, func(a, b *Column) int { return bytes.Compare([]byte(a.Name), []byte(b.Name)) })
+	for _, c := range masked {
+		m := c.Mask
+		nulls, values := types.AppendCount(nil, len(m.Values)), make([]string, len(m.Values))
+		for i, v := range m.Values {
+			if nulls = types.AppendElement(nulls, boolValue(v == nil)); v != nil {
+				values[i] = string(m.Types[i].AppendText(nil, v))
 			}
-			rows = append(rows, [][]byte{
-				[]byte(k.Name), []byte(n), []byte(c.Name), nulls, types.AppendTexts(nil, printEach(m.Types, (*types.Type).String)),
-				types.AppendTexts(nil, values), []byte(m.Keyspace), []byte(m.Name),
-			})
 		}
+		rows = append(rows, [][]byte{
+			[]byte(k.Name), []byte(t.Name), []byte(c.Name), nulls, types.AppendTexts(nil, printEach(m.Types, (*types.Type).String)),
+			types.AppendTexts(nil, values), []byte(m.Keyspace), []byte(m.Name),
+		})
 	}
 	return rows
 }

@@ -54,7 +54,7 @@ func SetNote(s *Snapshot, d NoteDef) (r Result, err error) {
 	if d.Text != nil {
 		text = *d.Text
 	}
-	k, length := s.Keyspaces[d.Keyspace], len(utf16.Encode([]rune(text)))
+	k, length := s.Keyspaces.At(d.Keyspace), len(utf16.Encode([]rune(text)))
 	switch {
 	case d.Text != nil && text == "":
 		return r, cql.Invalidf("Cannot set %s to empty string", noteNames[d.Kind])
@@ -74,7 +74,7 @@ func SetNote(s *Snapshot, d NoteDef) (r Result, err error) {
 }
 
 func (d *NoteDef) onTable(k *Keyspace, text string) (Result, error) {
-	old := k.Tables[d.Name]
+	old := k.Tables.At(d.Name)
 	switch {
 	case old == nil:
 		return Result{}, cql.Invalidf("Table '%s.%s' doesn't exist", k.Name, d.Name)
@@ -221,9 +221,9 @@ func noteTable(what string) *Table {
 	return t
 }
 
-// NoteRows returns the rows of one of NoteTables, as SystemRows does.
+// NoteRows returns the rows of one of NoteTables, in the form of a Catalog.
 func NoteRows(s *Snapshot, kind NoteKind) (rows [][][]byte) {
-	for name, k := range s.Keyspaces {
+	for name, k := range s.Keyspaces.All() {
 		add := func(n Note, on, table, column, udt, field string) {
 			if n[kind] != "" && !IsSystem(name) {
 				rows = append(rows, [][]byte{[]byte(on), []byte(name), []byte(table), []byte(column), []byte(udt), []byte(field), []byte(n[kind])})
@@ -239,7 +239,7 @@ func NoteRows(s *Snapshot, kind NoteKind) (rows [][][]byte) {
 				add(n, "FIELD", "", "", of.Type, k.Types[of.Type].Fields[of.Field-1])
 			}
 		}
-		for _, t := range k.Tables {
+		for _, t := range k.Tables.All() {
 			if t.View == nil {
 				add(Note{t.Options.Comment, t.Notes[0][Label]}, "TABLE", t.Name, "", "", "")
 			}

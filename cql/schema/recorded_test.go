@@ -160,7 +160,7 @@ func applied(t *testing.T, n *schema.Snapshot, c schema.Change) *schema.Snapshot
 		t.Errorf("%T leaves the version as it was", c)
 	}
 	for _, name := range n.KeyspaceNames() {
-		if next.Keyspaces[name] != n.Keyspaces[name] && name != keyspaceOf(c) {
+		if next.Keyspaces.At(name) != n.Keyspaces.At(name) && name != keyspaceOf(c) {
 			t.Errorf("%T copies keyspace %s", c, name)
 		}
 	}
@@ -223,7 +223,7 @@ func describeLines(n *schema.Snapshot, def schema.DescribeDef) (lines []string) 
 	for _, r := range rows {
 		l := "row " + r.Keyspace + " | " + r.Type + " | " + r.Name
 		if !def.Kind.IsListing() {
-			l += " | " + escape(r.Create)
+			l += " | " + escape(r.Create())
 		}
 		lines = append(lines, l)
 	}
@@ -249,7 +249,7 @@ func selectLines(n *schema.Snapshot, s *script) (lines []string) {
 		wanted[c] = s.next()
 	}
 	of := n.Table(ks, table)
-	rows, _ := schema.SystemRows(n, table)
+	rows := schema.CatalogOf("system_schema", table).Rows(n)
 	for _, values := range rows {
 		byName := map[string]string{}
 		for i, c := range of.AllColumns() {

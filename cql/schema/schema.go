@@ -4,8 +4,11 @@
 package schema
 
 import (
+	"slices"
 	"sort"
+	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -185,7 +188,7 @@ type Keyspace struct {
 	DurableWrites bool
 	// Replication is the map as shown in system_schema: the full name of the class, then the strategy's options.
 	Replication map[string]string
-	Tables      map[string]*Table
+	Tables      persistent.Map[string, *Table]
 	Types       map[string]*UserType
 	// Functions holds the user functions and aggregates, sorted by name and types of arguments.
 	Functions []*Function
@@ -193,6 +196,10 @@ type Keyspace struct {
 	Notes map[Subject]Note
 	// Virtual says that all tables of the keyspace are virtual.
 	Virtual bool
+
+	// sorted belongs to one state of Tables, and rest identifies one state of all else. Apply sets them.
+	sorted *lazy[[]*Table]
+	rest   *byte
 }
 
 // Snapshot is the complete schema at one epoch. It is immutable.
@@ -202,24 +209,34 @@ type Snapshot struct {
 	Epoch   uint64
 	Version UUID
 	// Keyspaces contains all keyspaces, including system and virtual ones.
-	Keyspaces map[string]*Keyspace
+	Keyspaces persistent.Map[string, *Keyspace]
 	// ByID maps table ids to tables.
-	ByID map[UUID]*Table
+	ByID persistent.Map[UUID, *Table]
+
+	byTrait   persistent.Map[trait, tableSet]
+	digest    digest
+	whole     lazy[UUID]
+	described atomic.Pointer[described]
 }
 
 // Table returns a table, or nil if the keyspace or table does not exist.
 func (s *Snapshot) Table(ks, name string) *Table {
-	if k := s.Keyspaces[ks]; k != nil {
-		return k.Tables[name]
+	if k := s.Keyspaces.At(ks); k != nil {
+		return k.Tables.At(name)
 	}
 	return nil
 }
 
 // KeyspaceNames returns all names, sorted.
-func (s *Snapshot) KeyspaceNames() []string { return sortedKeys(s.Keyspaces) }
+func (s *Snapshot) KeyspaceNames() []string { return slices.Sorted(s.Keyspaces.Keys()) }
+
+// SortedTables returns k's tables and views, ordered by name. The slice is shared.
+func (k *Keyspace) SortedTables() []*Table {
+	return k.sorted.get(func() []*Table { return sortedTables(k.Tables.Values()) })
+}
 
 // TableNames returns the names of k's tables, sorted.
-func (k *Keyspace) TableNames() []string { return sortedKeys(k.Tables) }
+func (k *Keyspace) TableNames() []string { return slices.Sorted(k.Tables.Keys()) }
 
 // TypeNames returns the names of k's user types, sorted.
 func (k *Keyspace) TypeNames() []string { return sortedKeys(k.Types) }

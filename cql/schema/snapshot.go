@@ -1,9 +1,9 @@
 package schema
 
 import (
-	"crypto/md5"
 	"encoding/binary"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"sort"
@@ -14,26 +14,36 @@ import (
 
 // NewSnapshot returns the schema of epoch 0 with the given keyspaces, which it does not copy.
 func NewSnapshot(keyspaces ...*Keyspace) *Snapshot {
-	s := &Snapshot{Keyspaces: make(map[string]*Keyspace, len(keyspaces)), ByID: make(map[UUID]*Table)}
+	empty := &Snapshot{}
+	s := empty.successor(0)
 	for _, k := range keyspaces {
-		s.Keyspaces[k.Name] = k
-		for _, t := range k.Tables {
-			s.ByID[t.ID] = t
+		s.Keyspaces = s.Keyspaces.With(k.Name, k)
+		for t := range k.Tables.Values() {
+			s.list(t)
 		}
 	}
-	s.Version = s.version()
+	s.updateVersion(empty)
 	return s
+}
+
+// SnapshotOf returns a schema with tables and no keyspaces, which is enough for a storage engine.
+func SnapshotOf(tables ...*Table) *Snapshot {
+	s := &Snapshot{}
+	for _, t := range tables {
+		s.list(t)
+	}
+	return s
+}
+
+// successor returns a copy of s for editing.
+func (s *Snapshot) successor(epoch uint64) *Snapshot {
+	return &Snapshot{Epoch: epoch, Keyspaces: s.Keyspaces, ByID: s.ByID, byTrait: s.byTrait, digest: s.digest}
 }
 
 // Apply returns the snapshot after c, with the next epoch. s stays unchanged, and both share everything that c does not
 // affect. An error means that c was not created for s. It is not meant for clients.
 func Apply(s *Snapshot, c Change) (*Snapshot, error) {
-	n := &Snapshot{Epoch: s.Epoch + 1, Keyspaces: copyOf(s.Keyspaces), ByID: s.ByID}
-	if err := n.apply(c); err != nil {
-		return nil, err
-	}
-	n.Version = n.version()
-	return n, nil
+	return Restore(s, []Change{c}, s.Epoch+1)
 }
 
 // Changes returns the changes that create s from the schema of a new node, for Restore. They leave out the server's own
@@ -41,8 +51,8 @@ func Apply(s *Snapshot, c Change) (*Snapshot, error) {
 func (s *Snapshot) Changes() []Change {
 	var all []Change
 	for _, name := range s.KeyspaceNames() {
-		k := s.Keyspaces[name]
-		if k.Virtual || isLocalSystem(name) {
+		k := s.Keyspaces.At(name)
+		if !k.agreed() {
 			continue
 		}
 		all = append(all, &PutKeyspace{k.Name, k.DurableWrites, k.Replication})
@@ -52,8 +62,8 @@ func (s *Snapshot) Changes() []Change {
 		for _, n := range k.TypeNames() {
 			all = append(all, &PutType{k.Types[n]})
 		}
-		for _, n := range k.TableNames() {
-			all = append(all, &PutTable{k.Tables[n]})
+		for _, t := range k.SortedTables() {
+			all = append(all, &PutTable{t})
 		}
 		for _, f := range k.FunctionsInOrder() {
 			all = append(all, &PutFunction{f})
@@ -67,65 +77,65 @@ func (s *Snapshot) Changes() []Change {
 
 // Restore applies changes to base, the schema of a new node, and returns the result with the given epoch.
 func Restore(base *Snapshot, changes []Change, epoch uint64) (*Snapshot, error) {
-	s := &Snapshot{Epoch: epoch, Keyspaces: copyOf(base.Keyspaces), ByID: copyOf(base.ByID)}
+	s := base.successor(epoch)
 	for _, c := range changes {
 		if err := s.apply(c); err != nil {
 			return nil, err
 		}
 	}
-	s.Version = s.version()
+	s.updateVersion(base)
 	return s, nil
 }
 
 func (s *Snapshot) apply(c Change) error {
 	if p, ok := c.(*PutKeyspace); ok {
-		k := &Keyspace{Name: p.Name, Tables: map[string]*Table{}, Types: map[string]*UserType{}}
-		if old := s.Keyspaces[p.Name]; old != nil {
+		k := &Keyspace{Name: p.Name, Types: map[string]*UserType{}}
+		if old := s.Keyspaces.At(p.Name); old != nil {
 			*k = *old
 		}
-		k.DurableWrites, k.Replication = p.DurableWrites, p.Replication
-		s.Keyspaces[p.Name] = k
+		k.DurableWrites, k.Replication, k.rest = p.DurableWrites, p.Replication, new(byte)
+		s.Keyspaces = s.Keyspaces.With(p.Name, k)
 		return nil
 	}
 	name := changed(c)
-	old := s.Keyspaces[name]
+	old := s.Keyspaces.At(name)
 	if old == nil {
 		return fmt.Errorf("schema change of unknown keyspace %q", name)
 	}
 	k := *old
+	k.rest = new(byte)
 	switch c := c.(type) {
 	case *RemoveKeyspace:
-		delete(s.Keyspaces, name)
-		s.ByID = maps.Clone(s.ByID)
-		for _, t := range k.Tables {
-			delete(s.ByID, t.ID)
+		s.Keyspaces = s.Keyspaces.Without(name)
+		for t := range k.Tables.Values() {
+			s.unlist(t)
 		}
 		return nil
 	case *PutTable:
-		s.replace(&k, []*Table{c.Table})
+		k.rest = old.rest
+		s.put(&k, c.Table)
 	case *PutTables:
-		s.replace(&k, c.Tables)
+		k.rest = old.rest
+		s.put(&k, c.Tables...)
 	case *RemoveTable:
-		t := k.Tables[c.Name]
+		t := k.Tables.At(c.Name)
 		if t == nil {
 			return fmt.Errorf("schema change drops unknown table %q.%q", name, c.Name)
 		}
-		k.Tables, s.ByID = maps.Clone(k.Tables), maps.Clone(s.ByID)
-		delete(k.Tables, c.Name)
-		delete(s.ByID, t.ID)
+		k.rest, k.Tables, k.sorted = old.rest, k.Tables.Without(c.Name), new(lazy[[]*Table])
+		s.unlist(t)
+		s.link(&k, t)
 	case *PutType:
 		k.Types = copyOf(k.Types)
 		for n, u := range k.Types {
 			k.Types[n] = replaceUDT(u, c.Type)
 		}
 		k.Types[c.Type.Name] = c.Type
-		var users []*Table
-		for _, t := range k.Tables {
-			if r := t.withUDT(c.Type); r != t {
-				users = append(users, r)
-			}
+		users := s.usersOf(c.Type)
+		for i, t := range users {
+			users[i] = t.withUDT(c.Type)
 		}
-		s.replace(&k, users)
+		s.put(&k, users...)
 		k.renewFunctions(c.Type)
 	case *RemoveType:
 		if k.Types[c.Name] == nil {
@@ -150,24 +160,32 @@ func (s *Snapshot) apply(c Change) error {
 		}
 		k.removeFunction(c.Name, c.Args)
 	}
-	s.link(&k)
-	s.Keyspaces[name] = &k
+	s.Keyspaces = s.Keyspaces.With(name, &k)
 	return nil
 }
 
-// replace replaces tables in k, after copying its map.
-func (s *Snapshot) replace(k *Keyspace, tables []*Table) {
-	if len(tables) == 0 {
-		return
-	}
-	k.Tables, s.ByID = copyOf(k.Tables), copyOf(s.ByID)
+// put adds or replaces tables in k, and links views and their tables.
+func (s *Snapshot) put(k *Keyspace, tables ...*Table) {
+	touched := slices.Clone(tables)
 	for _, t := range tables {
-		if old := k.Tables[t.Name]; old != nil && old.ID != t.ID {
-			delete(s.ByID, old.ID)
+		if old := s.replace(k, t); old != nil {
+			touched = append(touched, old)
 		}
-		k.Tables[t.Name] = t
-		s.ByID[t.ID] = t
 	}
+	for _, t := range touched {
+		s.link(k, t)
+	}
+}
+
+// replace puts t into k and returns the table that had its name, or nil.
+func (s *Snapshot) replace(k *Keyspace, t *Table) *Table {
+	old := k.Tables.At(t.Name)
+	if old != nil {
+		s.unlist(old)
+	}
+	k.Tables, k.sorted = k.Tables.With(t.Name, t), new(lazy[[]*Table])
+	s.list(t)
+	return old
 }
 
 // copyOf returns a writable copy of m, which may be nil.
@@ -202,34 +220,6 @@ func changed(c Change) string {
 		return c.Keyspace
 	}
 	return ""
-}
-
-// version returns a name-based UUID of everything on which nodes must agree. It ignores virtual keyspaces and the two
-// local ones. Source: org.apache.cassandra.schema.SchemaKeyspace.calculateSchemaDigest, which hashes other data.
-func (s *Snapshot) version() UUID {
-	h := md5.New()
-	var buf []byte
-	for _, name := range s.KeyspaceNames() {
-		k := s.Keyspaces[name]
-		if k.Virtual || isLocalSystem(name) {
-			continue
-		}
-		buf = AppendChange(buf[:0], &PutKeyspace{k.Name, k.DurableWrites, k.Replication})
-		for _, n := range k.TypeNames() {
-			buf = AppendChange(buf, &PutType{k.Types[n]})
-		}
-		for _, n := range k.TableNames() {
-			buf = AppendChange(buf, &PutTable{k.Tables[n]})
-		}
-		for _, f := range k.Functions {
-			buf = AppendChange(buf, &PutFunction{f})
-		}
-		for _, n := range k.NoteChanges() {
-			buf = AppendChange(buf, n)
-		}
-		h.Write(buf)
-	}
-	return nameUUID(h.Sum(nil))
 }
 
 // clone returns a copy of t that can be edited. It has its own slices and maps, and shares columns and indexes.
@@ -362,4 +352,9 @@ func IsOwnSystem(name string) bool { return isLocalSystem(name) || IsVirtualSyst
 // IsSystem reports whether name is one of the server's own keyspaces.
 func IsSystem(name string) bool {
 	return IsOwnSystem(name) || isReplicatedSystem(name)
+}
+
+// SystemKeyspaces yields the names for which IsSystem holds.
+func SystemKeyspaces() iter.Seq[string] {
+	return strings.FieldsSeq(localSystem + virtualSystem + replicatedSystem)
 }

@@ -35,7 +35,7 @@ func SnapshotCQL(k *Keyspace, t *Table) string {
 		}
 	}
 	if t.View != nil && k != nil {
-		s := createView(t, k.Tables[t.View.BaseName], true)
+		s := createView(t, k.Tables.At(t.View.BaseName), true)
 		b.WriteString(strings.Replace(s, "CREATE MATERIALIZED VIEW ", "CREATE MATERIALIZED VIEW IF NOT EXISTS ", 1) + "\n")
 		return b.String()
 	}

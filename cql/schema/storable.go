@@ -19,25 +19,26 @@ func CheckStorable(s *Snapshot, c Change) error {
 		return cql.Invalidf("The change cannot be stored: %v", err)
 	}
 	put, ok := c.(*PutType)
-	if !ok || s.Keyspaces[put.Type.Keyspace] == nil || s.Keyspaces[put.Type.Keyspace].Types[put.Type.Name] == nil {
+	if !ok || s.Keyspaces.At(put.Type.Keyspace) == nil || s.Keyspaces.At(put.Type.Keyspace).Types[put.Type.Name] == nil {
 		return nil
 	}
 	next, err := Apply(s, c)
 	if err != nil {
 		return err
 	}
-	left := maxStored
-	var b []byte
-	for _, x := range next.Changes() {
+	changes := next.Keyspaces.At(put.Type.Keyspace).restChanges()
+	for _, t := range next.usersOf(put.Type) {
+		changes = append(changes, &PutTable{t})
+	}
+	for _, x := range changes {
 		for _, t := range typesOf(x) {
 			if t.ReferencesUserType(put.Type.Keyspace, put.Type.Name) && depthOf(t) > maxTypeDepth {
 				return cql.Invalidf("Types may not be nested more than %d deep, and %s would be", maxTypeDepth, qualified(t))
 			}
-			b = appendType(b[:0], t)
-			if left -= len(b); left < 0 {
-				return cql.Invalidf("The types of all tables would take more than %d MiB in the schema", maxStored>>20)
-			}
 		}
+	}
+	if next.digest.bytes > maxStored {
+		return cql.Invalidf("The types of all tables would take more than %d MiB in the schema", maxStored>>20)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func TestStorable(t *testing.T) {
 					t.Fatalf("%T is not read back: %v", x, err)
 				}
 			}
-			for _, u := range after.Keyspaces["k"].Types {
+			for _, u := range after.Keyspaces.At("k").Types {
 				if _, err := types.ParseJavaName(u.Freeze().JavaName()); err != nil {
 					t.Fatalf("an SSTable with type %s is not read back: %v", u.Name, err)
 				}

@@ -57,7 +57,7 @@ func (r *TypeRef) isCollection() bool  { return r.is("list") || r.is("set") || r
 // org.apache.cassandra.cql3.CQL3Type.Raw.prepare.
 func ResolveType(s *Snapshot, keyspace string, ref *TypeRef) (*types.Type, error) {
 	var udts map[string]*UserType
-	if k := s.Keyspaces[keyspace]; k != nil {
+	if k := s.Keyspaces.At(keyspace); k != nil {
 		udts = k.Types
 	}
 	t, err := resolveType(udts, keyspace, ref, false, 0)

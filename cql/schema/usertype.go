@@ -16,7 +16,7 @@ func CreateType(s *Snapshot, d TypeDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "CREATE", allTablesResource(d.Keyspace)); err != nil {
 		return Result{}, err
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	if k == nil {
 		return Result{}, cql.Invalidf("Keyspace '%s' doesn't exist", d.Keyspace)
 	}
@@ -67,7 +67,7 @@ func AlterType(s *Snapshot, d TypeAlterDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "ALTER", allTablesResource(d.Keyspace)); err != nil {
 		return Result{}, err
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	var old *UserType
 	if k != nil {
 		old = k.Types[d.Name]
@@ -100,9 +100,9 @@ func AlterType(s *Snapshot, d TypeAlterDef) (Result, error) {
 			r.Events = append(r.Events, event("UPDATED", "TYPE", k.Name, n))
 		}
 	}
-	for _, n := range k.TableNames() {
-		if k.Tables[n].uses(&t, k.Tables[n].AllColumns()) {
-			r.Events = append(r.Events, event("UPDATED", "TABLE", k.Name, n))
+	for _, x := range s.usersOf(&t) {
+		if x.uses(&t, x.AllColumns()) {
+			r.Events = append(r.Events, event("UPDATED", "TABLE", k.Name, x.Name))
 		}
 	}
 	for _, f := range k.FunctionsInOrder() {
@@ -139,9 +139,9 @@ func addField(s *Snapshot, k *Keyspace, t *UserType, d TypeAlterDef) (bool, erro
 			types.QuoteIdent(d.Field), qualified(e), name)
 	}
 	var tables []string
-	for _, n := range k.TableNames() {
-		if k.Tables[n].uses(t, k.Tables[n].PartitionKey) {
-			tables = append(tables, t.Keyspace+"."+n)
+	for _, x := range s.usersOf(t) {
+		if x.uses(t, x.PartitionKey) {
+			tables = append(tables, t.Keyspace+"."+x.Name)
 		}
 	}
 	if len(tables) > 0 {
@@ -219,7 +219,7 @@ func DropType(s *Snapshot, d DropDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "DROP", allTablesResource(d.Keyspace)); err != nil {
 		return Result{}, err
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	var t *UserType
 	if k != nil {
 		t = k.Types[d.Name]
@@ -244,9 +244,9 @@ func DropType(s *Snapshot, d DropDef) (Result, error) {
 	if len(users) > 0 {
 		return Result{}, cql.Invalidf("Cannot drop user type '%s.%s' as it is still used by user types %s", k.Name, t.Name, join(users))
 	}
-	for _, n := range k.TableNames() {
-		if k.Tables[n].View == nil && k.Tables[n].uses(t, k.Tables[n].AllColumns()) {
-			users = append(users, n)
+	for _, x := range s.usersOf(t) {
+		if x.View == nil && x.uses(t, x.AllColumns()) {
+			users = append(users, x.Name)
 		}
 	}
 	if len(users) > 0 {

@@ -95,15 +95,15 @@ func CreateView(s *Snapshot, env *Env, d ViewDef) (Result, error) {
 	if !env.Views {
 		return Result{}, cql.Invalidf("Materialized views are disabled. Enable in cassandra.yaml to use.")
 	}
-	k := s.Keyspaces[d.Keyspace]
+	k := s.Keyspaces.At(d.Keyspace)
 	if k == nil {
 		return Result{}, cql.Invalidf("Keyspace '%s' doesn't exist", d.Keyspace)
 	}
-	base := k.Tables[d.Base]
+	base := k.Tables.At(d.Base)
 	if base == nil || base.View != nil {
 		return Result{}, cql.Invalidf("Base table '%s' doesn't exist", d.Base)
 	}
-	if old := k.Tables[d.Name]; old != nil {
+	if old := k.Tables.At(d.Name); old != nil {
 		switch {
 		case old.View == nil:
 			return Result{}, cql.Invalidf("Cannot create materialized view '%s' - a table with the same name already exists", d.Name)
@@ -298,25 +298,18 @@ func (b *viewBuilder) where() error {
 	return nil
 }
 
-// link sets the Views of the tables in k.
-func (s *Snapshot) link(k *Keyspace) {
-	views := map[UUID][]*Table{}
-	for _, t := range k.Tables {
-		if t.View != nil {
-			views[t.View.Base] = append(views[t.View.Base], t)
-		}
+// link updates the Views of a table in k, after a change of that table or of one of its views.
+func (s *Snapshot) link(k *Keyspace, changed *Table) {
+	id := changed.ID
+	if changed.View != nil {
+		id = changed.View.Base
 	}
-	var changed []*Table
-	for _, t := range k.Tables {
-		of := views[t.ID]
-		slices.SortFunc(of, func(a, b *Table) int { return strings.Compare(a.Name, b.Name) })
-		if t.View == nil && !slices.Equal(of, t.Views) {
-			n := *t
-			n.Views = of
-			changed = append(changed, &n)
-		}
+	base, views := s.ByID.At(id), s.having(viewOf(k.Name, id))
+	if base != nil && base.Keyspace == k.Name && base.View == nil && !slices.Equal(views, base.Views) {
+		n := *base
+		n.Views = views
+		s.replace(k, &n)
 	}
-	s.replace(k, changed)
 }
 
 // view returns a materialized view, or nil.

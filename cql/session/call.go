@@ -286,7 +286,7 @@ func (k *call) keyspace(p *wire.QueryParams) (string, error) {
 		k.space = k.c.current()
 		return k.space, nil
 	}
-	if k.h.o.Backend.Schema().Keyspaces[p.Keyspace] == nil {
+	if k.h.o.Backend.Schema().Keyspaces.At(p.Keyspace) == nil {
 		return "", cql.Invalidf("Keyspace '%s' does not exist", p.Keyspace)
 	}
 	k.space = p.Keyspace

@@ -177,7 +177,7 @@ func (k *call) use(keyspace string) error {
 	if k.h.o.NoUse {
 		return cql.Invalidf("USE statements prohibited. (see use_statements_enabled in cassandra.yaml)")
 	}
-	if k.h.o.Backend.Schema().Keyspaces[keyspace] == nil {
+	if k.h.o.Backend.Schema().Keyspaces.At(keyspace) == nil {
 		return cql.Invalidf("Keyspace '%s' does not exist", keyspace)
 	}
 	k.c.use(keyspace)

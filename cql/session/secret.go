@@ -30,9 +30,14 @@ func (k *call) namesMasked(text string) bool {
 	if !k.h.o.Masking || k.discreet {
 		return k.discreet
 	}
-	text = strings.ToLower(text)
-	for _, t := range k.h.o.Backend.Schema().ByID {
-		k.discreet = k.discreet || t.Masked() != nil && strings.Contains(text, strings.ToLower(t.Name))
+	lower := ""
+	for t := range k.h.o.Backend.Schema().MaskedTables() {
+		if lower == "" {
+			lower = strings.ToLower(text)
+		}
+		if k.discreet = strings.Contains(lower, strings.ToLower(t.Name)); k.discreet {
+			break
+		}
 	}
 	return k.discreet
 }

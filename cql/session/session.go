@@ -92,6 +92,7 @@ type Handler struct {
 	node     planner.Env
 	prepared *cache[[16]byte]
 	plans    *cache[string]
+	followed atomic.Pointer[schema.Snapshot] // of the last SchemaChanged
 	scans    *scans
 	counters counters
 	slow     slowLog
@@ -128,8 +129,24 @@ func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
 // SchemaChanged removes the prepared statements that a schema change has invalidated. Source:
 // QueryProcessor.StatementInvalidatingListener.
 func (h *Handler) SchemaChanged(snap *schema.Snapshot) {
-	h.prepared.retain(func(st *statement) bool { return !stale(st.plan.Table, snap) })
+	old := h.followed.Swap(snap)
+	if old == snap { // a change has many events
+		return
+	}
+	if old == nil || altersTables(old, snap) {
+		h.prepared.retain(func(st *statement) bool { return !stale(st.plan.Table, snap) })
+	}
 	h.plans.retain(func(st *statement) bool { return false })
+}
+
+// altersTables reports whether a table of old is different or missing in next.
+func altersTables(old, next *schema.Snapshot) bool {
+	for was := range next.ByID.Diff(old.ByID) {
+		if was != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // stale reports whether statements on t must be prepared again: the table was dropped or recreated, or its columns or

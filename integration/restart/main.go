@@ -1,5 +1,6 @@
 // Command restart measures the time from a node's start until clients can connect, with many SSTables and a full commit
-// log: make restart. It writes the SSTables itself and drives the helenus command from outside.
+// log: make restart. It writes the SSTables itself and drives the helenus command from outside. With -schema it
+// measures a node with many tables instead: its schema changes, its reads of the schema and its start.
 package main
 
 import (
@@ -7,6 +8,7 @@ import (
 	"encoding/binary"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -36,6 +38,9 @@ func main() {
 	flag.IntVar(&m.runs, "runs", 3, "how often to start")
 	flag.StringVar(&m.env, "env", "", "settings of the node, NAME=value separated by commas")
 	flag.BoolVar(&m.keep, "keep", false, "keep the folder")
+	flag.IntVar(&m.schema, "schema", 0, "measure a node with so many empty tables instead, beside one with 100")
+	flag.IntVar(&m.perKeyspace, "per-keyspace", math.MaxInt, "with -schema: tables in each keyspace")
+	flag.BoolVar(&m.idle, "idle", false, "with -schema: also watch the idle node for a minute")
 	flag.Parse()
 	if flag.NArg() != 1 {
 		fmt.Fprintln(os.Stderr, "usage: restart [flags] path/of/helenus")
@@ -54,7 +59,8 @@ type measure struct {
 	gib                 float64
 	tables, value, runs int
 	load                time.Duration
-	keep                bool
+	keep, idle          bool
+	schema, perKeyspace int
 }
 
 func (m *measure) run() error {
@@ -67,6 +73,9 @@ func (m *measure) run() error {
 	}
 	if !m.keep {
 		defer os.RemoveAll(m.dir)
+	}
+	if m.schema > 0 {
+		return m.runSchema()
 	}
 	if _, err := os.Stat(filepath.Join(m.dir, "data")); err != nil {
 		if err := m.fill(); err != nil {

@@ -43,9 +43,5 @@ func New(keyspace, name string, columns ...Column) *schema.Table {
 
 // Snapshot returns a schema with these tables, as the storage engine expects it.
 func Snapshot(list ...*schema.Table) *schema.Snapshot {
-	s := &schema.Snapshot{ByID: map[schema.UUID]*schema.Table{}}
-	for _, t := range list {
-		s.ByID[t.ID] = t
-	}
-	return s
+	return schema.SnapshotOf(list...)
 }

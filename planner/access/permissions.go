@@ -120,14 +120,14 @@ func (c *call) exists(r auth.Resource) (bool, error) {
 	name, args, isFunction := r.Function()
 	switch ks := r.Keyspace(); {
 	case isFunction:
-		return snap.Keyspaces[ks].Function(name, args) != nil, nil
+		return snap.Keyspaces.At(ks).Function(name, args) != nil, nil
 	case r.Role() != "":
 		_, ok, err := c.role(c.ctx, r.Role())
 		return ok, err
 	case r.Table() != "":
 		return snap.Table(ks, r.Table()) != nil, nil
 	case ks != "":
-		return snap.Keyspaces[ks] != nil, nil
+		return snap.Keyspaces.At(ks) != nil, nil
 	}
 	_, above := r.Parent()
 	return !above || r.BeanExists(), nil

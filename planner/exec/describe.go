@@ -40,7 +40,7 @@ func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current stri
 	if def.Kind.IsListing() {
 		specs = specs[:3]
 	}
-	start, err := describeStart(o.PagingState, snap.Version, len(list))
+	start, err := describeStart(o.PagingState, snap, len(list))
 	if err != nil {
 		return Result{}, err
 	}
@@ -52,7 +52,7 @@ func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current stri
 		return Result{}, err
 	}
 	for _, d := range list[start:end] {
-		cells := [][]byte{[]byte(d.Keyspace), []byte(d.Type), []byte(d.Name), []byte(d.Create)}
+		cells := [][]byte{[]byte(d.Keyspace), []byte(d.Type), []byte(d.Name), []byte(d.Create())}
 		if d.Keyspace == "" {
 			cells[0] = nil
 		}
@@ -63,20 +63,22 @@ func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current stri
 	var res Result
 	if o.PageSize > 0 && end-start == o.PageSize {
 		// After a full page there is always another one, which may be empty.
-		res.PagingState = binary.BigEndian.AppendUint32(append([]byte(nil), snap.Version[:]...), uint32(end))
+		version := w.SchemaVersion(snap)
+		res.PagingState = binary.BigEndian.AppendUint32(version[:], uint32(end))
 	}
 	return res, nil
 }
 
 // describeStart decodes a paging state. n is the total number of rows.
-func describeStart(state []byte, version schema.UUID, n int) (int, error) {
+func describeStart(state []byte, snap *schema.Snapshot, n int) (int, error) {
 	if state == nil {
 		return 0, nil
 	}
+	var version schema.UUID
 	if len(state) != len(version)+4 {
 		return 0, cql.Protocolf("Invalid value for the paging state")
 	}
-	if !slices.Equal(state[:len(version)], version[:]) {
+	if version = schema.UUID(state); version != snap.Version && version != snap.WholeVersion() {
 		return 0, errDescribeChanged
 	}
 	start := binary.BigEndian.Uint32(state[len(version):])

@@ -32,6 +32,8 @@ type Writer interface {
 	TimeUUID() schema.UUID
 	// Describe returns the content of DESCRIBE CLUSTER.
 	Describe() ClusterInfo
+	// SchemaVersion returns the version of a schema as the other nodes know it.
+	SchemaVersion(*schema.Snapshot) schema.UUID
 }
 
 // ClusterInfo is the content of DESCRIBE CLUSTER: the cluster's name, the class names of partitioner and snitch without

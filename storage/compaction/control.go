@@ -33,7 +33,7 @@ func (m *Manager) Concurrent() int {
 func (m *Manager) SetAuto(table schema.UUID, on bool) {
 	m.mu.Lock()
 	if st := m.stores[table]; st != nil {
-		st.auto, st.look = on, true
+		st.auto, m.due[table] = on, true
 	}
 	m.mu.Unlock()
 	m.poke()

@@ -74,6 +74,7 @@ type Manager struct {
 	// changed is signalled when a job ends or a limit changes.
 	changed    *sync.Cond
 	stores     map[schema.UUID]*member
+	due        map[schema.UUID]bool // the stores that may have work
 	jobs       map[*Job]bool
 	concurrent int
 	// active counts the slots in use. waiting counts the operations that wait for a slot; they go before background
@@ -97,8 +98,7 @@ type member struct {
 	// schema is the definition for which strategies were created.
 	schema     *schema.Table
 	strategies *Strategies
-	// look is set when there may be work; retry is the time of the next check after a failure.
-	look  bool
+	// retry is the time of the next check after a failure.
 	retry time.Time
 	// turn is the number of the store's last background task.
 	turn uint64
@@ -119,7 +119,7 @@ func NewManager(o Options) *Manager {
 	}
 	m := &Manager{
 		opts: o, limit: NewLimiter(o.Throughput), wake: make(chan struct{}, 1), stores: map[schema.UUID]*member{},
-		jobs: map[*Job]bool{}, concurrent: o.Concurrent, running: map[schema.UUID]map[string]bool{},
+		due: map[schema.UUID]bool{}, jobs: map[*Job]bool{}, concurrent: o.Concurrent, running: map[schema.UUID]map[string]bool{},
 		damaged: map[schema.UUID]map[string]bool{},
 		rand:    rand.New(rand.NewPCG(uint64(o.Now().UnixNano()), 1)),
 	}
@@ -160,7 +160,7 @@ func (m *Manager) Close() {
 func (m *Manager) Add(s Store) {
 	t := s.Schema()
 	m.mu.Lock()
-	m.stores[t.ID] = &member{Store: s, auto: !m.opts.Paused, look: true}
+	m.stores[t.ID], m.due[t.ID] = &member{Store: s, auto: !m.opts.Paused}, true
 	m.mu.Unlock()
 	m.poke()
 }
@@ -178,7 +178,7 @@ func (m *Manager) Remove(table schema.UUID) {
 func (m *Manager) Notify(table schema.UUID) {
 	m.mu.Lock()
 	if st := m.stores[table]; st != nil {
-		st.look, st.retry = true, time.Time{}
+		m.due[table], st.retry = true, time.Time{}
 	}
 	m.mu.Unlock()
 	m.poke()
@@ -241,8 +241,8 @@ func (m *Manager) loop() {
 func (m *Manager) lookAgain() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, st := range m.stores {
-		st.look = true
+	for id := range m.stores {
+		m.due[id] = true
 	}
 }
 
@@ -254,10 +254,15 @@ func (m *Manager) background() bool {
 		return false
 	}
 	var candidates []*member
-	for _, st := range m.stores {
-		if st.auto && st.look && st.held == 0 && !m.now().Before(st.retry) {
+	for id := range m.due {
+		if st := m.stores[id]; st == nil || !st.auto {
+			delete(m.due, id)
+		} else if st.held == 0 && !m.now().Before(st.retry) {
 			candidates = append(candidates, st)
 		}
+	}
+	if len(m.due) == 0 {
+		m.due = map[schema.UUID]bool{} // a walk of a map costs what it once held
 	}
 	// Stores take turns, so that one with many tasks does not block the others.
 	slices.SortFunc(candidates, func(a, b *member) int { return cmp.Compare(a.turn, b.turn) })
@@ -295,8 +300,7 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 	if m.closed || st.held > 0 || !st.auto || m.stores[st.Schema().ID] != st {
 		return nil, nil
 	}
-	// Any later change sets look again.
-	st.look = false
+	delete(m.due, st.Schema().ID) // any later change makes it due again
 	if !AutoCompaction(st.Schema()) {
 		return nil, nil
 	}
@@ -305,7 +309,7 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 		return nil, nil
 	}
 	m.turns++
-	st.look, st.turn = true, m.turns
+	m.due[st.Schema().ID], st.turn = true, m.turns
 	return m.claimLocked(st, task), task
 }
 

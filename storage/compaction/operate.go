@@ -72,7 +72,7 @@ func (m *Manager) hold(table schema.UUID) (st *member, release func(), err error
 	return st, func() {
 		m.mu.Lock()
 		st.held--
-		st.look = true
+		m.due[table] = true
 		m.mu.Unlock()
 		m.poke()
 	}, nil

@@ -21,7 +21,7 @@ func (m *Manager) SetThresholds(table schema.UUID, low, high int) {
 	t := *st.schema
 	t.Options.Compaction = maps.Clone(t.Options.Compaction)
 	t.Options.Compaction["min_threshold"], t.Options.Compaction["max_threshold"] = strconv.Itoa(low), strconv.Itoa(high)
-	st.strategies, st.look = NewStrategies(&t), true
+	st.strategies, m.due[table] = NewStrategies(&t), true
 }
 
 // Thresholds returns the thresholds in force for a table.

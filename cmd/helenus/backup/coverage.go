@@ -90,7 +90,7 @@ func coverage(from *cluster.ForeignCluster, keyspaces []string) (warnings []stri
 func mismatches(n *cluster.ForeignNode, s *schema.Snapshot, keyspaces []string) (warnings []string) {
 	var lacked []string
 	for _, name := range keyspaces {
-		for _, t := range baseTables(s.Keyspaces[name]) {
+		for _, t := range baseTables(s.Keyspaces.At(name)) {
 			if name != authKeyspace && !slices.ContainsFunc(n.Folders, func(f storage.FolderOf) bool { return f.ID == t.ID }) {
 				lacked = append(lacked, name+"."+t.Name)
 			}
@@ -100,8 +100,8 @@ func mismatches(n *cluster.ForeignNode, s *schema.Snapshot, keyspaces []string) 
 		warnings = append(warnings, fmt.Sprintf("%s has nothing of %s", n.Dir, strings.Join(lacked, ", ")))
 	}
 	for _, f := range n.Folders {
-		k := s.Keyspaces[f.Keyspace]
-		if s.ByID[f.ID] != nil || f.Keyspace == authKeyspace || !slices.Contains(keyspaces, f.Keyspace) || k.Tables[f.Table] != nil && k.Tables[f.Table].View != nil {
+		k := s.Keyspaces.At(f.Keyspace)
+		if s.ByID.At(f.ID) != nil || f.Keyspace == authKeyspace || !slices.Contains(keyspaces, f.Keyspace) || k.Tables.At(f.Table) != nil && k.Tables.At(f.Table).View != nil {
 			continue
 		}
 		if found, _ := sstable.List(vfs.OS{}, f.Dir); len(found) > 0 {

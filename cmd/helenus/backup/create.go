@@ -275,7 +275,7 @@ func (m *Manifest) describe() (*bytes.Buffer, error) {
 	text := bytes.NewBufferString("-- Backup " + m.Name + "\n")
 	for _, r := range rows {
 		if slices.Contains(m.Keyspaces, r.Keyspace) {
-			fmt.Fprintf(text, "\n%s\n", r.Create)
+			fmt.Fprintf(text, "\n%s\n", r.Create())
 		}
 	}
 	return text, err

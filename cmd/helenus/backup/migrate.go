@@ -74,7 +74,7 @@ func (r *restorer) describe(from *cluster.ForeignCluster, s *schema.Snapshot) (w
 		}
 		warnings = append(warnings, mismatches(n, s, keyspaces)...)
 		for _, f := range n.Folders {
-			t := s.ByID[f.ID]
+			t := s.ByID.At(f.ID)
 			if t == nil || t.View != nil || !slices.Contains(keyspaces, t.Keyspace) {
 				continue
 			}

@@ -82,11 +82,11 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 		return nil, err
 	}
 	for _, name := range r.Keyspaces {
-		k := r.saved.Keyspaces[name]
+		k := r.saved.Keyspaces.At(name)
 		if k == nil {
 			return nil, fmt.Errorf("the manifest has no schema of keyspace %s", name)
 		}
-		more, err := r.missingSchema(k, r.current.Keyspaces[name])
+		more, err := r.missingSchema(k, r.current.Keyspaces.At(name))
 		if err != nil {
 			return nil, err
 		}

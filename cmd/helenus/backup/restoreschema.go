@@ -31,7 +31,7 @@ func (r *restorer) missingSchema(k, have *schema.Keyspace) (changes []schema.Cha
 		}
 	}
 	for _, t := range baseTables(k) {
-		old := have.Tables[t.Name]
+		old := have.Tables.At(t.Name)
 		if old == nil {
 			changes = append(changes, &schema.PutTable{Table: t})
 		} else if err := checkColumns(t, old); err != nil {
@@ -39,7 +39,7 @@ func (r *restorer) missingSchema(k, have *schema.Keyspace) (changes []schema.Cha
 		}
 		for _, v := range t.Views {
 			switch {
-			case have.Tables[v.Name] != nil:
+			case have.Tables.At(v.Name) != nil:
 			case old == nil || sameChange(&schema.PutTable{Table: t}, &schema.PutTable{Table: old}):
 				changes = append(changes, &schema.PutTable{Table: v})
 			default:
@@ -74,7 +74,7 @@ func sameChange(a, b schema.Change) bool {
 // baseTables returns the tables of a keyspace without its views, ordered by name.
 func baseTables(k *schema.Keyspace) (out []*schema.Table) {
 	for _, name := range k.TableNames() {
-		if t := k.Tables[name]; t.View == nil {
+		if t := k.Tables.At(name); t.View == nil {
 			out = append(out, t)
 		}
 	}

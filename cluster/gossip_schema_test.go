@@ -1,0 +1,33 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// TestVersionBesideEarlierRelease lets one node gossip as earlier releases do. The others must show its kind of
+// version for as long as it does.
+func TestVersionBesideEarlierRelease(t *testing.T) {
+	nodes := openRing(t, 3)
+	testKeyspace(t, nodes[0], 1)
+	agree := func(version schema.UUID) func() bool {
+		return func() bool {
+			return all(nodes[:2], func(n *Node) bool {
+				return len(n.DescribeCluster().Schemas[version.String()]) == 3 && systemSource{n.reporter}.Local().SchemaVersion == version
+			})
+		}
+	}
+	s, old := nodes[0].Schema(), nodes[2]
+	await(t, "all agree", agree(s.Version))
+	func() {
+		old.announcing.Lock()
+		defer old.announcing.Unlock()
+		old.peers.gossip.Set(gossip.SchemaDigest, "")
+		old.peers.gossip.Set(gossip.Schema, s.WholeVersion().String())
+		await(t, "the others follow the earlier release", agree(s.WholeVersion()))
+	}()
+	old.gossipSchema()
+	await(t, "all agree after the upgrade", agree(s.Version))
+}

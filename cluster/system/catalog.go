@@ -1,0 +1,159 @@
+package system
+
+import (
+	"bytes"
+	"slices"
+	"sort"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// catalogIterator reads a table of system_schema or system_virtual_schema. It makes the rows of a described table or
+// type only when the reader comes to them, and only if the slices name it.
+type catalogIterator struct {
+	generated
+	read    *request.Read
+	catalog *schema.Catalog
+	schema  *schema.Snapshot
+	// ahead holds the partitions after the current one, without rows.
+	ahead []partition
+
+	partition // the current one, with the rows that are made and not yet read
+	keyspace  *schema.Keyspace
+	position  [][]byte    // the row after which the partition is continued, or nil
+	slices    []row.Slice // those not yet begun, in stored order
+	slice     row.Slice
+	groups    schema.Groups // what is left of slice
+}
+
+func (t *Tables) readCatalog(c *schema.Catalog, r *request.Read) row.Iterator {
+	it := &catalogIterator{read: r, catalog: c, schema: t.source.Schema()}
+	if r.Keys != nil {
+		for _, key := range keysLeft(r) {
+			it.ahead = append(it.ahead, partition{key: key, token: t.ring.Token(key)})
+		}
+		return it
+	}
+	it.ahead = t.keyspaces.sorted(it.schema, t.ring, r.Table)
+	if r.After != nil {
+		after := &partition{key: r.After.Key, token: t.ring.Token(r.After.Key)}
+		it.ahead = it.ahead[sort.Search(len(it.ahead), func(i int) bool { return comparePartitions(r.Table, &it.ahead[i], after) >= 0 }):]
+	}
+	return it
+}
+
+// keyspaceOrder keeps the keyspaces of one schema in the order of a range read, for its further pages.
+type keyspaceOrder struct {
+	last atomic.Pointer[sortedKeyspaces]
+}
+
+type sortedKeyspaces struct {
+	schema     *schema.Snapshot
+	virtual    bool
+	partitions []partition
+}
+
+// sorted returns a partition without rows for each keyspace. The slice is shared.
+func (o *keyspaceOrder) sorted(s *schema.Snapshot, p token.Partitioner, t *schema.Table) []partition {
+	if x := o.last.Load(); x != nil && x.schema == s && x.virtual == t.Virtual {
+		return x.partitions
+	}
+	all := make([]partition, 0, s.Keyspaces.Len())
+	for name := range s.Keyspaces.Keys() {
+		key := []byte(name)
+		all = append(all, partition{key: key, token: p.Token(key)})
+	}
+	slices.SortFunc(all, func(a, b partition) int { return comparePartitions(t, &a, &b) })
+	o.last.Store(&sortedKeyspaces{s, t.Virtual, all})
+	return all
+}
+
+// NextPartition implements row.Iterator. It passes over keyspaces without wanted rows.
+func (it *catalogIterator) NextPartition() bool {
+	for r := it.read; len(it.ahead) > 0; {
+		it.partition, it.ahead = it.ahead[0], it.ahead[1:]
+		it.keyspace, it.position, it.groups = it.schema.Keyspaces.At(string(it.key)), nil, schema.Groups{}
+		if it.keyspace == nil || r.Keys == nil && !inRange(r, &it.partition) {
+			continue
+		}
+		if r.After != nil && bytes.Equal(it.key, r.After.Key) {
+			if it.position = r.After.Clustering; it.position == nil {
+				continue
+			}
+		}
+		if it.slices = r.Slices; r.Slices == nil {
+			it.slices = []row.Slice{{}}
+		}
+		if it.fill() {
+			return true
+		}
+	}
+	it.rows, it.slices, it.groups = nil, nil, schema.Groups{}
+	return false
+}
+
+// fill makes the next rows of the partition, unless there are some, and reports whether there are.
+func (it *catalogIterator) fill() bool {
+	r := it.read
+	for len(it.rows) == 0 {
+		made, ok := it.groups.Next(r.Reversed)
+		if !ok {
+			if len(it.slices) == 0 {
+				return false
+			}
+			it.nextSlice()
+		}
+		for _, values := range made {
+			if one := makeRow(r.Table, values); inSlice(r.Table, it.slice, one.Clustering) && follows(r, one, it.position) && matches(r, it.key, one) {
+				it.rows = append(it.rows, one)
+			}
+		}
+		if sortRows(r.Table, it.rows); r.Reversed {
+			slices.Reverse(it.rows)
+		}
+	}
+	return true
+}
+
+func (it *catalogIterator) nextSlice() {
+	if last := len(it.slices) - 1; it.read.Reversed {
+		it.slice, it.slices = it.slices[last], it.slices[:last]
+	} else {
+		it.slice, it.slices = it.slices[0], it.slices[1:]
+	}
+	from, to := firstName(it.slice.Start.Values), firstName(it.slice.End.Values)
+	switch at := firstName(it.position); {
+	case at == nil:
+	case !it.read.Reversed && (from == nil || *from < *at):
+		from = at
+	case it.read.Reversed && (to == nil || *to > *at):
+		to = at
+	}
+	it.groups = it.catalog.Groups(it.keyspace, from, to)
+}
+
+// firstName returns the first value of a clustering, or nil.
+func firstName(clustering [][]byte) *string {
+	if len(clustering) == 0 {
+		return nil
+	}
+	return new(string(clustering[0]))
+}
+
+// NextRow implements row.Iterator.
+func (it *catalogIterator) NextRow() (next *row.Row) {
+	if it.fill() {
+		next, it.rows = it.rows[0], it.rows[1:]
+	}
+	return next
+}
+
+// Key implements row.Iterator.
+func (it *catalogIterator) Key() []byte { return it.key }
+
+// Token implements row.Iterator.
+func (it *catalogIterator) Token() token.Token { return it.token }

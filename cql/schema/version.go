@@ -1,0 +1,105 @@
+package schema
+
+import (
+	"crypto/md5"
+	"encoding/binary"
+)
+
+// digest sums up everything on which nodes must agree: all but the virtual keyspaces and the two local ones. It adds
+// the hashes of the elements, so it depends on the content alone and a change hashes only what it touches.
+type digest struct {
+	sum [2]uint64
+	// bytes is the length of the elements' encodings.
+	bytes int
+}
+
+// add adds an encoded element with sign 1, and removes it with -1.
+func (d *digest) add(sign int, encoded []byte) {
+	h := md5.Sum(encoded)
+	d.sum[0] += uint64(sign) * binary.BigEndian.Uint64(h[:])
+	d.sum[1] += uint64(sign) * binary.BigEndian.Uint64(h[8:])
+	d.bytes += sign * len(encoded)
+}
+
+// updateVersion sets the version of s, which was made from old.
+func (s *Snapshot) updateVersion(old *Snapshot) {
+	var buf []byte
+	add := func(sign int, k *Keyspace, c Change) {
+		if k != nil && k.agreed() {
+			buf = AppendChange(buf[:0], c)
+			s.digest.add(sign, buf)
+		}
+	}
+	for was, is := range s.ByID.Diff(old.ByID) {
+		if was != nil {
+			add(-1, old.Keyspaces.At(was.Keyspace), &PutTable{was})
+		}
+		if is != nil {
+			add(1, s.Keyspaces.At(is.Keyspace), &PutTable{is})
+		}
+	}
+	for was, is := range s.Keyspaces.Diff(old.Keyspaces) {
+		if was != nil && is != nil && was.rest != nil && was.rest == is.rest {
+			continue
+		}
+		for _, c := range was.restChanges() {
+			add(-1, was, c)
+		}
+		for _, c := range is.restChanges() {
+			add(1, is, c)
+		}
+	}
+	s.Version = nameUUID(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, s.digest.sum[0]), s.digest.sum[1]))
+}
+
+// agreed reports whether k is the same on all nodes.
+func (k *Keyspace) agreed() bool { return !k.Virtual && !isLocalSystem(k.Name) }
+
+// restChanges returns the changes that create all of k but its tables. k may be nil.
+func (k *Keyspace) restChanges() []Change {
+	if k == nil {
+		return nil
+	}
+	all := []Change{&PutKeyspace{k.Name, k.DurableWrites, k.Replication}}
+	for _, n := range k.TypeNames() {
+		all = append(all, &PutType{k.Types[n]})
+	}
+	for _, f := range k.Functions {
+		all = append(all, &PutFunction{f})
+	}
+	for _, n := range k.NoteChanges() {
+		all = append(all, n)
+	}
+	return all
+}
+
+// WholeVersion returns the version that earlier releases give this schema: one hash of all of it. The first call takes
+// time in proportion to the schema. Source: org.apache.cassandra.schema.SchemaKeyspace.calculateSchemaDigest, which
+// hashes other data.
+func (s *Snapshot) WholeVersion() UUID {
+	return s.whole.get(func() UUID {
+		h := md5.New()
+		var buf []byte
+		for _, name := range s.KeyspaceNames() {
+			k := s.Keyspaces.At(name)
+			if !k.agreed() {
+				continue
+			}
+			buf = AppendChange(buf[:0], &PutKeyspace{k.Name, k.DurableWrites, k.Replication})
+			for _, n := range k.TypeNames() {
+				buf = AppendChange(buf, &PutType{k.Types[n]})
+			}
+			for _, t := range k.SortedTables() {
+				buf = AppendChange(buf, &PutTable{t})
+			}
+			for _, f := range k.Functions {
+				buf = AppendChange(buf, &PutFunction{f})
+			}
+			for _, n := range k.NoteChanges() {
+				buf = AppendChange(buf, n)
+			}
+			h.Write(buf)
+		}
+		return nameUUID(h.Sum(nil))
+	})
+}

@@ -1,0 +1,36 @@
+package schema_test
+
+import (
+	"testing"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// TestWholeVersion compares with what earlier releases compute. A ring of mixed releases depends on it.
+func TestWholeVersion(t *testing.T) {
+	n, _ := build(t, schema.NewSnapshot(), sample...)
+	if got, want := n.WholeVersion().String(), "6c853dc0-2c5e-38ab-9d10-196cf6cf426c"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+// TestVersionFollowsContent checks that each change alters the version, and that the way to a schema does not.
+func TestVersionFollowsContent(t *testing.T) {
+	_, changes := build(t, schema.NewSnapshot(), append(sample[:len(sample):len(sample)],
+		"alter type k.u add c int", "alter keyspace k with durable_writes = false", "drop table k.t", "drop type k.w", "drop keyspace k")...)
+	s, seen := schema.NewSnapshot(), map[schema.UUID]bool{}
+	for i, c := range changes {
+		var err error
+		if s, err = schema.Apply(s, c); err != nil {
+			t.Fatal(err)
+		}
+		restored, err := schema.Restore(schema.NewSnapshot(), s.Changes(), 0)
+		if err != nil || restored.Version != s.Version || seen[s.Version] {
+			t.Fatalf("change %d: version %v, restored %v, seen before: %t, %v", i, s.Version, restored.Version, seen[s.Version], err)
+		}
+		seen[s.Version] = true
+	}
+	if s.Version != schema.NewSnapshot().Version {
+		t.Error("the dropped keyspace has left a trace")
+	}
+}

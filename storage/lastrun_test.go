@@ -1,0 +1,40 @@
+package storage
+
+import (
+	"fmt"
+	"path"
+	"testing"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// TestLongRun changes a schema with many tables. Each record must be short and give the whole Run. An earlier release,
+// which reads only the last record, must never take a table for dropped that only waits.
+func TestLongRun(t *testing.T) {
+	var tables []*schema.Table
+	for i := range shortRun + 20 {
+		tables = append(tables, kvTable(fmt.Sprint("t", i)))
+	}
+	o := Options{FS: vfs.NewMem()}
+	e, _ := openAt(t, o, schemaAt(10, tables[:shortRun+10]...))
+	defer func() { errorsOf(t, e.Close()) }()
+	for _, step := range []struct {
+		epoch         uint64
+		listed, named int // the tables of the schema, and of the Run
+		short         bool
+	}{{11, 11, 11, true}, {12, 20, 20, true}, {13, 19, 20, true}, {14, 19, 19, true}, {5, 10, 10, false}, {6, 11, 11, true}} {
+		e.SetSchema(schemaAt(step.epoch, tables[:shortRun+step.listed]...))
+		run, err := LastRun(o.FS, "/d")
+		errorsOf(t, err)
+		if run.Epoch != step.epoch || run.tables.Len() != shortRun+step.named || !run.Had(tables[shortRun+step.named-1].ID) {
+			t.Errorf("%+v: epoch %d with %d tables", step, run.Epoch, run.tables.Len())
+		}
+		records, err := commitlog.ReadJournal(o.FS, path.Join("/d", RunName))
+		errorsOf(t, err)
+		if size := len(records[len(records)-1]); size < 200 != step.short {
+			t.Errorf("%+v: a record of %d bytes", step, size)
+		}
+	}
+}
