@@ -41,7 +41,7 @@ fuzz: ## each fuzz target for FUZZTIME (30s)
 bench: build ## Helenus, Cassandra and the floor in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-bench-shapes: build ## 31 shapes of work beside Cassandra in one run, each also at ten times its size (BENCHFLAGS='-only slice,view' for some)
+bench-shapes: build ## over 30 shapes of work beside Cassandra in one run, each also at ten times its size (BENCHFLAGS='-only slice,view' for some)
 	cd integration && $(GO) run ./bench -shapes -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, as ratios

@@ -111,7 +111,7 @@ func (s *scope) selection(p *SelectPlan, items *selectables, orders []ordering) 
 		}
 		for i := range b.fetch {
 			if c := b.fetch[i].Column; !c.IsPrimaryKey() {
-				p.Columns = appendColumn(p.Columns, c.ID)
+				p.Columns = withColumn(p.Columns, c.ID)
 			}
 		}
 		if p.Columns == nil {
@@ -133,7 +133,7 @@ func (s *scope) selection(p *SelectPlan, items *selectables, orders []ordering) 
 	if n := p.Nearest; n != nil {
 		i := b.read(Fetch{Column: n.column})
 		if p.Columns != nil {
-			p.Columns = appendColumn(p.Columns, n.column.ID)
+			p.Columns = withColumn(p.Columns, n.column.ID)
 		}
 		p.Sort = []SortKey{{Cell: p.Visible, Column: &schema.Column{Name: "similarity", Type: types.TFloat}, Reversed: true}}
 		if p.Items != nil {
@@ -146,12 +146,12 @@ func (s *scope) selection(p *SelectPlan, items *selectables, orders []ordering) 
 	return result, nil
 }
 
-// appendColumn appends id unless list contains it.
-func appendColumn(list []schema.ColumnID, id schema.ColumnID) []schema.ColumnID {
-	if slices.Contains(list, id) {
-		return list
+// withColumn adds id to an ascending list, unless it is there.
+func withColumn(list []schema.ColumnID, id schema.ColumnID) []schema.ColumnID {
+	if i, found := slices.BinarySearch(list, id); !found {
+		return slices.Insert(list, i, id)
 	}
-	return append(list, id)
+	return list
 }
 
 // selectItems builds the items of a selection other than *.

@@ -15,9 +15,9 @@ func (b *selectionBuilder) byParts(x selectable) *schema.Column {
 	return nil
 }
 
-// leavesCells reports whether t has a multi-cell regular column that is not read whole.
+// leavesCells reports whether t has a multi-cell column that is not read whole.
 func leavesCells(t *schema.Table, fetch []Fetch) bool {
-	return slices.ContainsFunc(t.Regular, func(c *schema.Column) bool {
+	return slices.ContainsFunc(t.AllColumns(), func(c *schema.Column) bool {
 		return c.Type.IsMultiCell() && !slices.ContainsFunc(fetch, func(f Fetch) bool { return f.Column == c && f.Part == PartAll })
 	})
 }

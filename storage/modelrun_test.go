@@ -183,6 +183,7 @@ func (w *world) check(x *modelled, between func()) {
 				r.Columns = append(r.Columns, c.ID)
 			}
 		}
+		slices.Sort(r.Columns)
 		r.RowLimit = 0
 		w.checkParts(x, r, want)
 		if r.Columns != nil {

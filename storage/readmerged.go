@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"sort"
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -72,10 +73,10 @@ type sliced struct {
 // NextRow implements row.Iterator.
 func (s *sliced) NextRow() *row.Row {
 	for r := s.Iterator.NextRow(); r != nil; r = s.Iterator.NextRow() {
-		for i := range s.read.Slices {
-			if sl := &s.read.Slices[i]; !sl.BeforeStart(s.read.Table, r.Clustering) && !sl.AfterEnd(s.read.Table, r.Clustering) {
-				return r
-			}
+		t, list := s.read.Table, s.read.Slices
+		i := sort.Search(len(list), func(i int) bool { return !list[i].AfterEnd(t, r.Clustering) })
+		if i < len(list) && !list[i].BeforeStart(t, r.Clustering) {
+			return r
 		}
 	}
 	return nil

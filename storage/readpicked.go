@@ -24,7 +24,7 @@ func readPicked(ctx context.Context, e *Engine, r *request.Read, st *store) row.
 	p := row.New[pickedRow](r.Scratch)
 	p.read = *r
 	p.read.Picker = &p.picker
-	p.picker.Reset(st.state.Load().layout, r.Spans, r.Memory)
+	p.picker.Reset(st.state.Load().layout, r.Spans, r.WantsStatic(), r.Memory)
 	for range 2 {
 		p.Iterator, p.row = e.readStore(ctx, &p.read, st), nil
 		if p.found = p.Iterator.NextPartition(); p.found {

@@ -28,7 +28,8 @@ type largeRow struct {
 func newLargeRow(t *testing.T, cache int64) *largeRow {
 	x := &largeRow{T: t, cells: map[[2]int]int{}}
 	x.table = newTable("large", col{"p", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
-		col{"z", schema.Regular, mapOfInts, false}, col{"a", schema.Regular, mapOfInts, false}, col{"v", schema.Regular, types.TInt, false})
+		col{"z", schema.Regular, mapOfInts, false}, col{"a", schema.Regular, mapOfInts, false}, col{"v", schema.Regular, types.TInt, false},
+		col{"s", schema.Static, types.TInt, false})
 	x.columns = []schema.ColumnID{x.table.ByName["z"].ID, x.table.ByName["a"].ID, x.table.ByName["v"].ID}
 	x.e, _ = mustOpen(t, "/d", Options{FS: vfs.NewMem(), CacheSize: cache, Compaction: CompactionOptions{Paused: true}}, x.table)
 	t.Cleanup(func() { _ = x.e.Close() })
@@ -39,6 +40,8 @@ func (x *largeRow) write(change func(b *request.Builder, d row.Deletion)) {
 	var b request.Builder
 	x.clock++
 	b.Reset(x.table, int32Value(1), token.Murmur3{}.Token(int32Value(1)))
+	b.Static()
+	b.Cell(row.Cell{Column: x.table.Static[0].ID, Value: int32Value(1), Timestamp: x.clock, Local: row.NoLocal})
 	b.Row([][]byte{int32Value(1)})
 	change(&b, row.Deletion{Timestamp: x.clock, Local: 1})
 	if _, err := x.e.Apply([]request.Mutation{b.Mutation()}); err != nil {
@@ -76,14 +79,19 @@ func (x *largeRow) read(spans ...row.Span) (got map[[2]int]int) {
 	for _, s := range spans {
 		r.Columns = append(r.Columns, s.Column)
 	}
+	slices.Sort(r.Columns)
 	it, err := x.e.Read(x.Context(), r)
 	if err != nil {
 		x.Fatal(err)
 	}
 	defer it.Close()
 	for live := row.LiveFilter(it, x.table, r.Now); live.NextPartition(); {
+		found := live.NextRow()
+		if found == nil {
+			continue
+		}
 		got = map[[2]int]int{}
-		for _, c := range live.NextRow().Cells {
+		for _, c := range found.Cells {
 			place := [2]int{slices.Index(x.columns, c.Column)}
 			if c.Path != nil {
 				place[1] = int(types.Int32(c.Path))

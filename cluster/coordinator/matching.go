@@ -43,6 +43,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		for i := range terms {
 			again.Columns = append(again.Columns, terms[i].Column.ID)
 		}
+		slices.Sort(again.Columns)
 	}
 	v := &verified{found: found, rd: &again, ofRows: ofRows}
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil

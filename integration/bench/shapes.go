@@ -50,6 +50,17 @@ var shapes = []shape{
 	}},
 	{name: "batch", size: 20, own: true, prepare: func(s *subject) operation { return batch(s, gocql.UnloggedBatch, 0) }},
 	{name: "logged-batch", size: 10, own: true, prepare: func(s *subject) operation { return batch(s, gocql.LoggedBatch, 1) }},
+	{name: "conditional-batch", size: 50, own: true, workers: 1, prepare: func(s *subject) operation {
+		s.partition(s.n, 1)
+		text := s.text("UPDATE @.t SET v = ? WHERE k = 0 AND c = ? IF EXISTS")
+		return func(int) error {
+			b := s.via.Batch(gocql.UnloggedBatch)
+			for j := range s.n {
+				b.Query(text, small, j)
+			}
+			return b.Exec()
+		}
+	}},
 	{name: "in-keys", size: 20, own: true, prepare: func(s *subject) operation {
 		s.create(keyed)
 		s.load(10_000, insertKeyed, func(i int) []any { return []any{i, small} })
@@ -59,6 +70,11 @@ var shapes = []shape{
 		s.partition(10_000, 1)
 		s.flush()
 		return s.asks(s.n, "SELECT * FROM @.t WHERE k = 0 AND c IN ?", func(int) []any { return []any{series(rand.IntN(5_000), s.n, 7)} })
+	}},
+	{name: "in-filter", size: 200, own: true, prepare: func(s *subject) operation {
+		s.create("CREATE TABLE @.t (k int, c int, v int, PRIMARY KEY (k, c))")
+		s.load(s.n, "INSERT INTO @.t (k, c, v) VALUES (0, ?, ?)", func(i int) []any { return []any{i, i} })
+		return s.asks(s.n/2, "SELECT * FROM @.t WHERE k = 0 AND v IN ? ALLOW FILTERING", func(int) []any { return []any{series(0, s.n, 2)} })
 	}},
 	{name: "wide-write", size: 100, own: true, prepare: func(s *subject) operation {
 		insert, values := s.wide()

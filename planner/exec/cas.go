@@ -97,15 +97,9 @@ type casRequest struct {
 	// updatesRows and updatesStatic say what the statements write.
 	updatesRows, updatesStatic bool
 	// found holds the rows read in the last call of Decide.
-	found casRows
+	found readRows
 	// warned is the number of guardrail warnings before the first call of Decide.
 	warned int
-}
-
-// casRows holds the rows that were read from a partition, in clustering order.
-type casRows struct {
-	static *row.Row
-	rows   []*row.Row
 }
 
 func newCAS(m *Modifier, env *planner.Env) *casRequest { return &casRequest{m: m, env: env} }
@@ -236,21 +230,13 @@ func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowConditio
 		}
 		return c.static, isNew
 	}
-	i := 0
-	for ; i < len(c.rows); i++ {
-		order := row.CompareClustering(c.table, c.rows[i].clustering, clustering)
-		if order == 0 {
-			return c.rows[i], false
-		}
-		if order > 0 {
-			break
-		}
+	i, found := slices.BinarySearchFunc(c.rows, clustering, func(r *rowCondition, at [][]byte) int {
+		return row.CompareClustering(c.table, r.clustering, at)
+	})
+	if !found {
+		c.rows = slices.Insert(c.rows, i, &rowCondition{clustering: clustering})
 	}
-	r = &rowCondition{clustering: clustering}
-	c.rows = append(c.rows, nil)
-	copy(c.rows[i+1:], c.rows[i:])
-	c.rows[i] = r
-	return r, true
+	return c.rows[i], !found
 }
 
 // Read returns a read for the rows that conditions and operations need. If all conditions are on the static row, it
@@ -280,34 +266,25 @@ func (c *casRequest) Read() *request.Read {
 
 // Decide tests the conditions and computes the change.
 func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error) {
-	c.found = casRows{}
+	c.found = readRows{}
 	c.env.Guard.Rewind(c.warned)
 	st := c.st
 	ctx, level := st.ctx, st.level
 	st.end()
 	st.begin(ctx, c.env, level, ballot)
-	var before []readRow
 	for current.NextPartition() {
-		p := writeParams{st: st}
-		if err := p.keep(current); err != nil {
+		var err error
+		if c.found, err = st.keep(current); err != nil {
 			return nil, false, err
 		}
-		before = append(before, p.before...)
 	}
 	if err := cmp.Or(c.env.Memory.Account().Err(), current.Err()); err != nil {
 		return nil, false, err
 	}
-	for i := range before {
-		switch r := &before[i]; {
-		case r.static:
-			c.found.static = r.row
-		default:
-			c.found.rows = append(c.found.rows, r.row)
-		}
-	}
 	if applied, err = c.holds(); err != nil || !applied {
 		return nil, false, err
 	}
+	before := map[string]readRows{string(c.key): c.found}
 	for _, s := range c.statements {
 		st.env = s.env
 		if err := st.conditionalStatement(s.plan, before); err != nil {
@@ -319,7 +296,7 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 
 // conditionalStatement adds the changes of a statement whose conditions are met. They get the ballot's timestamp,
 // whatever the statement specifies.
-func (st *writeState) conditionalStatement(p *planner.ModificationPlan, before []readRow) error {
+func (st *writeState) conditionalStatement(p *planner.ModificationPlan, before map[string]readRows) error {
 	keys, err := st.partitionKeys(p)
 	if err != nil {
 		return err
@@ -334,16 +311,6 @@ func (st *writeState) conditionalStatement(p *planner.ModificationPlan, before [
 	}
 	st.params.timestamp = st.timestamp
 	return st.change(p, keys[0], &t)
-}
-
-// row returns the row with a clustering, or nil.
-func (f *casRows) row(t *schema.Table, clustering [][]byte) *row.Row {
-	for _, r := range f.rows {
-		if row.CompareClustering(t, r.Clustering, clustering) == 0 {
-			return r
-		}
-	}
-	return nil
 }
 
 // holds tests all conditions on the rows found.

@@ -31,7 +31,7 @@ type writeParams struct {
 	ttl         int32 // seconds; 0 if cells do not expire
 	now         int64 // seconds
 	// before holds the rows that operations need to read.
-	before []readRow
+	before map[string]readRows // by partition key
 	// pending is a copy of the current row while operations must see those before them, else nil.
 	pending *row.Row
 	// refused is the error about a cell that was added.

@@ -13,11 +13,19 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// readRow is a row as it was before the statement. static says that it is the static row.
-type readRow struct {
-	key    []byte
-	static bool
-	row    *row.Row
+// readRows is what a statement has read of a partition before it writes. The rows are in stored order.
+type readRows struct {
+	static *row.Row
+	rows   []*row.Row
+}
+
+// row returns the row with a clustering, or nil.
+func (f *readRows) row(t *schema.Table, clustering [][]byte) *row.Row {
+	i, found := slices.BinarySearchFunc(f.rows, clustering, func(r *row.Row, at [][]byte) int { return row.CompareClustering(t, r.Clustering, at) })
+	if !found {
+		return nil
+	}
+	return f.rows[i]
 }
 
 // readBefore reads the columns that operations need. Source: ModificationStatement.readRequiredLists.
@@ -39,13 +47,15 @@ func (st *writeState) readBefore(p *planner.ModificationPlan, keys [][]byte, t *
 			}
 		}
 	}
+	slices.Sort(rd.Columns)
 	it, err := st.w.Read(st.ctx, rd, st.level)
 	if err != nil {
 		return err
 	}
 	defer it.Close()
+	st.params.before = map[string]readRows{}
 	for it.NextPartition() {
-		if err := st.params.keep(it); err != nil {
+		if st.params.before[string(it.Key())], err = st.keep(it); err != nil {
 			return err
 		}
 	}
@@ -65,25 +75,20 @@ func rowSlices(t *schema.Table, clusterings [][][]byte) []row.Slice {
 	return slices
 }
 
-// keep stores the rows of the iterator's current partition.
-func (p *writeParams) keep(it row.Iterator) error {
-	key := bytes.Clone(it.Key())
-	add := func(r *row.Row, static bool) error {
-		r, err := p.st.clone(r)
-		p.before = append(p.before, readRow{key, static, r})
-		return err
-	}
+// keep copies the rows of the iterator's current partition.
+func (st *writeState) keep(it row.Iterator) (kept readRows, err error) {
 	if s := it.Static(); s != nil {
-		if err := add(s, true); err != nil {
-			return err
+		if kept.static, err = st.clone(s); err != nil {
+			return kept, err
 		}
 	}
 	for r := it.NextRow(); r != nil; r = it.NextRow() {
-		if err := add(r, false); err != nil {
-			return err
+		if r, err = st.clone(r); err != nil {
+			return kept, err
 		}
+		kept.rows = append(kept.rows, r)
 	}
-	return nil
+	return kept, nil
 }
 
 // clone pays for a copy of a row and makes it.
@@ -143,14 +148,11 @@ func (p *writeParams) storedRow(o *planner.Operation, key []byte, clustering [][
 		}
 		return p.pending
 	}
-	static := o.Column.Kind == schema.Static
-	for i := range p.before {
-		r := &p.before[i]
-		if r.static == static && bytes.Equal(r.key, key) && (static || row.CompareClustering(p.table, r.row.Clustering, clustering) == 0) {
-			return r.row
-		}
+	before := p.before[string(key)]
+	if o.Column.Kind == schema.Static {
+		return before.static
 	}
-	return nil
+	return before.row(p.table, clustering)
 }
 
 // index sets or deletes a list element at a position.

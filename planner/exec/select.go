@@ -300,7 +300,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 // readsStatics reports whether static columns are read.
 func (s *selecting) readsStatics() bool {
 	return slices.ContainsFunc(s.table.Static, func(c *schema.Column) bool {
-		return s.plan.Columns == nil || slices.Contains(s.plan.Columns, c.ID)
+		return row.Requested(s.plan.Columns, c.ID)
 	})
 }
 

@@ -1,7 +1,9 @@
 package exec
 
 import (
+	"bytes"
 	"encoding/binary"
+	"sort"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -144,10 +146,9 @@ func appendFields(dst []byte, t *types.Type, cells []row.Cell, now int64) []byte
 
 // fieldCell returns the cell of field i, or nil.
 func fieldCell(cells []row.Cell, i int) *row.Cell {
-	for j := range cells {
-		if p := cells[j].Path; len(p) == 2 && int(binary.BigEndian.Uint16(p)) == i {
-			return &cells[j]
-		}
+	path := [2]byte{byte(i >> 8), byte(i)}
+	if j, found := sort.Find(len(cells), func(j int) int { return bytes.Compare(path[:], cells[j].Path) }); found {
+		return &cells[j]
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package answer
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -105,7 +104,7 @@ func (d *differ) row(m, t *row.Row, open func()) {
 	j := 0
 	for i := range m.Cells {
 		c := &m.Cells[i]
-		if d.columns != nil && !slices.Contains(d.columns, c.Column) {
+		if !row.Requested(d.columns, c.Column) {
 			continue
 		}
 		for j < len(t.Cells) && d.l.CompareCells(&t.Cells[j], c) < 0 {

@@ -181,5 +181,5 @@ func (e *encoder) visible(buf, r *row.Row) *row.Row {
 }
 
 func (e *encoder) asked(c schema.ColumnID) bool {
-	return e.rd.Columns == nil || slices.Contains(e.rd.Columns, c)
+	return row.Requested(e.rd.Columns, c)
 }

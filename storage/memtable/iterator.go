@@ -177,7 +177,9 @@ func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
 // pageLocked notes a page of rows, and the parts of the partition that may have changed since the last page.
 func (it *Iterator) pageLocked(p *partition) {
 	s := it.shard
-	it.view, it.static = s.view(p, s.arena.Chunks()), p.static
+	if it.view, it.static = s.view(p, s.arena.Chunks()), p.static; it.read.Picker.SkipsStatic() {
+		it.static = 0
+	}
 	it.refs, it.i, it.more = it.refs[:0], 0, false
 	slices := it.slices()
 	for ; it.slice < len(slices); it.slice++ {

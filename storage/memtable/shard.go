@@ -179,7 +179,8 @@ func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 // apply writes a mutation.
 func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	p := s.partition(m.Token, m.Key)
-	newest := m.Stats.MinTimestamp > p.latest
+	earlier := p.latest // at least every timestamp before the current change
+	newest := m.Stats.MinTimestamp > earlier
 	p.latest = max(p.latest, m.Stats.MaxTimestamp)
 	s.stats.Add(&m.Stats)
 	c := m.Changes()
@@ -194,8 +195,11 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 		case c.Range:
 			s.putRange(l, p, row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion})
 		default:
-			s.putDeletion(p, c.Deletion)
+			if s.putDeletion(p, c.Deletion); c.Deletion.Timestamp > earlier && !l.Counter {
+				s.dropRows(p)
+			}
 		}
+		earlier = p.latest
 	}
 	if s.garbage > collectMin && s.garbage > s.arena.Bytes()/2 {
 		s.collect(l)
@@ -246,6 +250,14 @@ func (s *shard) putDeletion(p *partition, d row.Deletion) {
 	b := s.arena.At(p.del)
 	binary.LittleEndian.PutUint64(b, uint64(d.Timestamp))
 	binary.LittleEndian.PutUint64(b[8:], uint64(d.Local))
+}
+
+// dropRows forgets the rows of a partition that are all deleted, so that reads need not pass over them.
+func (s *shard) dropRows(p *partition) {
+	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
+		s.garbage += int64(versionHeader + len(versionData(s.arena.At(slab.Ref(s.pool.Entry(pos).Ref)))))
+	}
+	s.pool.Clear(&p.rows)
 }
 
 func readDeletion(v slab.Chunks, ref slab.Ref) row.Deletion {

@@ -2,6 +2,7 @@ package memtable
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/slab"
@@ -28,17 +29,32 @@ func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length ui
 	}
 	// A merge stops before a version that is twice as large as the newer ones together. So a byte of a growing row is
 	// copied a logarithmic number of times, and the chain has a logarithmic length.
-	rest, size := ref, 0
+	v, rest, size := s.view(p, s.arena.Chunks()), ref, 0
 	for n := uint32(0); rest != 0; n++ {
 		b := s.arena.At(rest)
 		next := len(versionData(b))
-		if n >= length && next > max(smallVersion, 2*size) {
+		if n >= length && next > max(smallVersion, 2*size) && !s.outdates(l, &v, chain{ref, rest, static}) {
 			break
 		}
 		rest, size = versionPrev(b), size+versionHeader+next
 	}
 	s.garbage += int64(size)
-	return s.mergeVersions(l, s.view(p, s.arena.Chunks()), chain{ref, rest, static}), 1
+	return s.mergeVersions(l, v, chain{ref, rest, static}), 1
+}
+
+// outdates reports whether a chain deletes the middle cell of the version at its end. Most of that is then likely to be
+// deleted too, and a merge spares readers from passing over it.
+func (s *shard) outdates(l *row.Layout, v *view, c chain) bool {
+	b := v.chunks.At(c.end)
+	landmarks := versionLandmarks(b)
+	if landmarks == nil {
+		return false
+	}
+	r := row.Reader{B: versionData(b)}
+	r.Values(nil, len(l.Table.Clustering))
+	middle, newer := r.MiddleCell(landmarks), s.folder.fold(l, v, c, nil)
+	return !l.Counter && (newer.Deletion.Deletes(middle.Timestamp) ||
+		slices.ContainsFunc(newer.Complex, func(d row.ComplexDeletion) bool { return d.Column == middle.Column && d.Deletes(middle.Timestamp) }))
 }
 
 // mergeVersions writes one version in place of a chain.

@@ -36,3 +36,45 @@ func TestGrowingRow(t *testing.T) {
 		t.Errorf("%d cells, and %d bytes copied for each", len(x.Cells), copied/puts)
 	}
 }
+
+// TestDeletedDataIsDropped holds that readers need not pass over a deleted collection or partition.
+func TestDeletedDataIsDropped(t *testing.T) {
+	m, clock := New(testTable(false)), int64(0)
+	write := func(change func(b *request.Builder)) {
+		var b request.Builder
+		clock++
+		b.Reset(m.Layout().Table, num(0), token.Token{})
+		change(&b)
+		if err := m.Apply(new(b.Mutation())); err != nil {
+			t.Fatal(err)
+		}
+	}
+	set := func(at, entries int) {
+		write(func(b *request.Builder) {
+			b.Row([][]byte{num(at)})
+			b.DeleteComplex(5, row.Deletion{Timestamp: clock - 1, Local: 1})
+			for i := range entries {
+				b.Cell(row.Cell{Column: 5, Path: num(i), Value: num(i), Timestamp: clock, Local: row.NoLocal})
+			}
+		})
+	}
+	set(0, 5000)
+	for range maxChain {
+		set(0, 1)
+	}
+	s := &m.shards[0]
+	if ref, v := s.row(m.Layout(), token.Token{}, num(0), false, [][]byte{num(0)}); versionPrev(v.chunks.At(ref)) != 0 {
+		t.Error("the overwritten map is still there")
+	}
+	var memory int64
+	for round := range 3 {
+		for i := range 5000 {
+			set(i, 1)
+		}
+		write(func(b *request.Builder) { b.DeletePartition(row.Deletion{Timestamp: clock, Local: 1}) })
+		if n := s.find(token.Token{}, num(0)).rows.Len(); n > 0 || round > 0 && s.pool.Bytes() > memory {
+			t.Errorf("%d rows are left, and the trees have grown from %d to %d bytes", n, memory, s.pool.Bytes())
+		}
+		memory = s.pool.Bytes()
+	}
+}

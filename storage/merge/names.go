@@ -124,10 +124,10 @@ func isName(t *schema.Table, s *row.Slice) bool {
 // wanted returns the columns with the given ids.
 func wanted(list []*schema.Column, ids []schema.ColumnID) []*schema.Column {
 	for _, c := range list {
-		if !slices.Contains(ids, c.ID) {
+		if !row.Requested(ids, c.ID) {
 			out := make([]*schema.Column, 0, len(list))
 			for _, c := range list {
-				if slices.Contains(ids, c.ID) {
+				if row.Requested(ids, c.ID) {
 					out = append(out, c)
 				}
 			}

@@ -3,6 +3,7 @@ package request
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -66,6 +67,10 @@ func (f *Filter) matchValue(v []byte) bool {
 	t := f.Column.Type
 	switch f.Op {
 	case OpIN:
+		if f.sorted {
+			_, found := slices.BinarySearchFunc(f.Values, v, t.Compare)
+			return found
+		}
 		for _, w := range f.Values {
 			if w != nil && t.Compare(v, w) == 0 {
 				return true
@@ -81,6 +86,17 @@ func (f *Filter) matchValue(v []byte) bool {
 		return how.matches(v, text)
 	}
 	return f.Value != nil && f.Op.holds(t.Compare(v, f.Value))
+}
+
+// fewValues is the length up to which a list is searched from its start.
+const fewValues = 8
+
+// sort prepares a long IN or NOT IN for many rows.
+func (f *Filter) sort() {
+	if (f.Op == OpIN || f.Op == OpNotIN) && len(f.Values) > fewValues {
+		f.Values, f.sorted = slices.DeleteFunc(slices.Clone(f.Values), func(v []byte) bool { return v == nil }), true
+		slices.SortFunc(f.Values, f.Column.Type.Compare)
+	}
 }
 
 // opposite returns the filter that a negation negates.

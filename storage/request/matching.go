@@ -63,7 +63,7 @@ type filtered struct {
 func Matching(it row.Iterator, r *Read, terms []Filter) row.Iterator {
 	f := &filtered{Iterator: it, read: r}
 	for _, t := range terms {
-		if t.OfPartition() {
+		if t.sort(); t.OfPartition() {
 			f.ofPartition = append(f.ofPartition, t)
 		} else {
 			f.ofRow = append(f.ofRow, t)

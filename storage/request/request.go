@@ -59,7 +59,7 @@ type Read struct {
 	// row.
 	Slices   []row.Slice
 	Reversed bool
-	// Columns lists the requested regular and static columns; nil means all.
+	// Columns lists the requested regular and static columns in ascending order; nil means all.
 	Columns []schema.ColumnID
 	// Spans, if set, are the only cells of regular columns that the reader looks at. AppendRead does not encode them.
 	// Picker is set by the storage engine alone, while it makes use of them.
@@ -130,7 +130,7 @@ func (r *Read) ByName() bool {
 
 // WantsStatic reports whether a read requests static columns.
 func (r *Read) WantsStatic() bool {
-	return r.Columns == nil || slices.ContainsFunc(r.Table.Static, func(c *schema.Column) bool { return slices.Contains(r.Columns, c.ID) })
+	return r.Columns == nil || slices.ContainsFunc(r.Table.Static, func(c *schema.Column) bool { return row.Requested(r.Columns, c.ID) })
 }
 
 func isMultiCell(c *schema.Column) bool { return c.Type.IsMultiCell() }
@@ -175,6 +175,7 @@ type Filter struct {
 	Key    []byte
 	Value  []byte
 	Values [][]byte
+	sorted bool // Values are in order, and none is nil
 }
 
 // Between returns the keys in a range that does not wrap around. If it starts at the lowest token it includes that one,

@@ -23,17 +23,21 @@ type Picker struct {
 	spans  []Span // by column and From
 	// witnesses names a cell of each source that has left cells out.
 	witnesses []Span
+	statics   bool // the static row is needed
 	tab       ram.Tab
 	err       error
 	room      [2][8]Span
 }
 
 // Reset prepares p for a read, whose account pays for the picked cells.
-func (p *Picker) Reset(l *Layout, spans []Span, account ram.Account) {
-	*p = Picker{layout: l, tab: account.Tab()}
+func (p *Picker) Reset(l *Layout, spans []Span, statics bool, account ram.Account) {
+	*p = Picker{layout: l, statics: statics, tab: account.Tab()}
 	p.spans, p.witnesses = p.room[0][:0], p.room[1][:0]
 	p.add(spans)
 }
+
+// SkipsStatic reports whether sources may leave the static row out. p may be nil.
+func (p *Picker) SkipsStatic() bool { return p != nil && !p.statics }
 
 // Close gives the memory back.
 func (p *Picker) Close() { p.tab.Close() }
@@ -130,12 +134,25 @@ func AppendLandmarks(dst, body []byte) []byte {
 	return dst
 }
 
+// from returns a reader at the start of a stretch of the body that fills r.
+func (r *Reader) from(landmarks []byte, stretch int) Reader {
+	return Reader{B: r.B[len(r.B)-int(binary.LittleEndian.Uint32(landmarks[4*stretch:])):]}
+}
+
+// MiddleCell returns a cell near the middle of the body that fills r.
+func (r *Reader) MiddleCell(landmarks []byte) (c Cell) {
+	var x Row
+	base := r.head(&x)
+	in := r.from(landmarks, len(landmarks)/8)
+	in.cell(&c, base, &x.Liveness)
+	return c
+}
+
 // PickedBody is Body for the cells that p needs. The body must fill r, and have at least one landmark.
 func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 	base, n := r.head(dst), len(landmarks)/4
-	from := func(i int) Reader { return Reader{B: r.B[len(r.B)-int(binary.LittleEndian.Uint32(landmarks[4*i:])):]} }
 	first := func(i int) (c Cell) {
-		in := from(i)
+		in := r.from(landmarks, i)
 		in.cell(&c, base, &dst.Liveness)
 		return c
 	}
@@ -148,7 +165,7 @@ func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 		if start == end || !p.Pay(end-start, 0) {
 			continue
 		}
-		for in := from(start); len(in.B) > 0; {
+		for in := r.from(landmarks, start); len(in.B) > 0; {
 			c = Cell{}
 			in.cell(&c, base, &dst.Liveness)
 			place := p.Place(span, &c)

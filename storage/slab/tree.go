@@ -283,6 +283,24 @@ func (p *Pool) Insert(t *Tree, prefix uint64, cmp Compare) (e *Entry, found bool
 	return &run[1+i], false
 }
 
+// Clear empties a tree. Other trees can use its memory.
+func (p *Pool) Clear(t *Tree) {
+	if t.height > 0 {
+		p.releaseNode(t.root, t.height)
+	} else if t.count > 0 {
+		p.release(t.root, t.class)
+	}
+	*t = Tree{}
+}
+
+func (p *Pool) releaseNode(at uint32, height uint8) {
+	_, entries := p.node(at)
+	for i := 0; height > 1 && i < len(entries); i++ {
+		p.releaseNode(entries[i].Mark, height-1)
+	}
+	p.release(at, classes-1)
+}
+
 // Refresh brings the inner nodes up to date after the user has changed Refs and the old ones have become invalid.
 func (p *Pool) Refresh(t *Tree) {
 	if t.height > 1 {

@@ -192,7 +192,8 @@ func (d *decoder) marker(c *cursor, start int) {
 	d.u.Row, d.u.Marker, d.u.kind = nil, m, kind
 }
 
-// staticRow decodes the static row after a partition's deletion. It returns nil for an empty one.
+// staticRow decodes the static row after a partition's deletion. It returns nil for an empty one, and if it is not
+// needed. The row ends at d.end.
 func (d *decoder) staticRow(c *cursor) *row.Row {
 	start := c.i
 	flags := c.u8()
@@ -203,7 +204,9 @@ func (d *decoder) staticRow(c *cursor) *row.Row {
 	if c.err == nil && (flags&(flagEnd|flagMarker) != 0 || ext&^flagShadowable != flagStatic) {
 		c.fail("%02x %02x are not the flags of a static row", flags, ext)
 	}
-	d.size(c, start)
+	if d.size(c, start); d.picker.SkipsStatic() {
+		return nil
+	}
 	d.body(c, flags, &d.static, &d.v.static)
 	if d.static.IsEmpty() {
 		return nil

@@ -89,11 +89,11 @@ func (p *partition) openHead(v *Projection) error {
 		c := w.at(p.start, n)
 		key := c.sbytes()
 		p.Deletion = readDeletion(c, d.ver)
-		if p.Static = nil; len(v.static.list) > 0 && c.err == nil {
+		if p.Static, d.end = nil, c.at(); len(v.static.list) > 0 && c.err == nil {
 			p.Static = d.staticRow(c)
 		}
 		if c.err == nil {
-			p.Key, p.rows = append(p.Key[:0], key...), c.at()
+			p.Key, p.rows = append(p.Key[:0], key...), d.end
 		}
 	}
 	if p.err = w.c.err; p.err != nil {
