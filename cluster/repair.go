@@ -283,7 +283,7 @@ func (rs *repairService) Repairs() []admin.RepairSession {
 		last := run.lines[len(run.lines)-1].At
 		out = append(out, admin.RepairSession{
 			ID: uuidText(run.session), State: "REPAIRING", LastActivity: (time.Now().UnixMilli() - last) / 1000,
-			Coordinator: rs.self.Internode.String(), Participants: slices.Clone(run.nodes),
+			Coordinator: rs.self.Internode.String(), Participants: slices.Clone(run.nodes), Done: run.done, Total: run.total,
 		})
 	}
 	return out

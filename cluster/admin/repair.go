@@ -115,6 +115,9 @@ type RepairSession struct {
 	LastActivity int64    `json:"last_activity"` // seconds ago
 	Coordinator  string   `json:"coordinator"`
 	Participants []string `json:"participants"`
+	// Done and Total count the tables of the whole repair, also parts of one.
+	Done  float64 `json:"done,omitempty"`
+	Total float64 `json:"total,omitempty"`
 }
 
 // RepairSessions is the answer to repairs.
