@@ -3,7 +3,9 @@ package session
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,11 +18,22 @@ import (
 type slowLog struct {
 	lines   *rate.Limiter
 	skipped atomic.Int64
+
+	mu   sync.Mutex // guards last
+	last []SlowRead
+}
+
+// SlowRead is a SELECT that was logged as slow. Its text may show values of rows.
+type SlowRead struct {
+	At          time.Time
+	Took        time.Duration
+	Plan, Query string
 }
 
 const (
 	slowPerSecond, slowBurst = 1, 50
 	maxSlowText              = 1000
+	slowKept                 = 20
 )
 
 // logIfSlow logs a SELECT that has taken longer than SlowQuery since it arrived.
@@ -38,8 +51,10 @@ func (k *call) logIfSlow(p *planner.SelectPlan, err error) {
 	if len(text) > maxSlowText {
 		text = strings.ToValidUTF8(text[:maxSlowText], "") + "..."
 	}
+	plan := p.Explain()
+	h.slow.keep(SlowRead{k.r.Arrived, took, plan, strings.Clone(text)})
 	attrs := []slog.Attr{
-		slog.Int64("took_ms", took.Milliseconds()), slog.String("table", t.Keyspace+"."+t.Name), slog.String("plan", p.Explain()),
+		slog.Int64("took_ms", took.Milliseconds()), slog.String("table", t.Keyspace+"."+t.Name), slog.String("plan", plan),
 		slog.Any("rows", k.out.rows.Count()), slog.Any("consistency", k.opts.Consistency), slog.Any("client", k.c.c.RemoteAddr()), slog.String("query", text),
 	}
 	if err != nil {
@@ -49,4 +64,17 @@ func (k *call) logIfSlow(p *planner.SelectPlan, err error) {
 		attrs = append(attrs, slog.Int64("not_logged", n))
 	}
 	h.o.Log.LogAttrs(context.Background(), slog.LevelInfo, "Slow query", attrs...)
+}
+
+func (l *slowLog) keep(r SlowRead) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.last = append(l.last[max(len(l.last)-slowKept+1, 0):], r)
+}
+
+// SlowReads returns the last slow reads that were logged, oldest first.
+func (h *Handler) SlowReads() []SlowRead {
+	h.slow.mu.Lock()
+	defer h.slow.mu.Unlock()
+	return slices.Clone(h.slow.last)
 }
