@@ -17,6 +17,7 @@ func (sh *shell) newCompleter(more []string) *complete.Completer {
 	described := strings.Fields("AGGREGATE AGGREGATES CLUSTER FULL FUNCTION FUNCTIONS INDEX KEYSPACE KEYSPACES MATERIALIZED ONLY SCHEMA TABLE TABLES TYPE TYPES")
 	return &complete.Completer{
 		Session: sh.session,
+		Files:   true,
 		First:   slices.Concat(cqlVerbs, []string{"APPLY"}, commands, more),
 		Commands: map[string][]string{
 			"CONSISTENCY": strings.Fields("ALL ANY EACH_QUORUM LOCAL_ONE LOCAL_QUORUM LOCAL_SERIAL ONE QUORUM SERIAL THREE TWO"),

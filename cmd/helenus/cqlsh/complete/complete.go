@@ -23,6 +23,8 @@ type Completer struct {
 	Commands map[string][]string
 	// CopyOptions holds the options of COPY for FROM and for TO.
 	CopyOptions map[string][]string
+	// Files offers the names of this machine's files, where a command takes one.
+	Files bool
 }
 
 // Complete returns the word that before ends with, and what may replace it. after is the text behind the cursor.
@@ -30,7 +32,7 @@ func (c *Completer) Complete(ctx context.Context, before, after string) (word st
 	tokens := statementOf(script.Tokens(before))
 	if n := len(tokens) - 1; n >= 0 && tokens[n].End == len(before) && tokens[n].Kind != script.Mark {
 		last := tokens[n]
-		if last.Kind == script.String && last.Closer == "'" && slices.ContainsFunc([]string{"SOURCE", "CAPTURE", "COPY"}, tokens[0].Is) {
+		if c.Files && last.Kind == script.String && last.Closer == "'" && slices.ContainsFunc([]string{"SOURCE", "CAPTURE", "COPY"}, tokens[0].Is) {
 			return last.Text[1:], files(last.Text[1:])
 		}
 		word, tokens, before = last.Text, tokens[:n], before[:last.Start]
