@@ -3,7 +3,7 @@
 // A verb is a POST of a JSON object, its arguments, to /v1/ and its name; the answer is a JSON object. GET /v1/ lists the verbs.
 // An error is {"error": text, "kind": kind}, the kind being one of the constants below.
 //
-// gate.go says who may call.
+// gate.go says who may call, and console.go who may use the web console.
 //
 // Floor: above cql/schema. Source: org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
 package admin
@@ -16,7 +16,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"mime"
 	"net"
 	"net/http"
 	"net/netip"
@@ -95,6 +94,8 @@ type Options struct {
 	Extra []Handler
 	// Monitor answers /metrics, /health and /ready. It may be nil.
 	Monitor http.Handler
+	// Console is nil if there is none.
+	Console Console
 }
 
 // Server is the endpoint of one node.
@@ -162,6 +163,9 @@ func (s *Server) Close(ctx context.Context) error {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.serveConsole(w, r) {
+		return
+	}
 	select {
 	case s.requests <- struct{}{}:
 		defer func() { <-s.requests }()
@@ -201,7 +205,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, http.StatusMethodNotAllowed, &Error{KindArgument, "verbs are called by POST"})
 		return
 	}
-	if t, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || t != "application/json" {
+	if !hasJSON(r) {
 		s.refuse(w, http.StatusUnsupportedMediaType, &Error{KindArgument, "arguments are application/json"})
 		return
 	}

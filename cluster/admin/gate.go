@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"mime"
 	"net"
 	"net/http"
 	"net/netip"
@@ -53,7 +54,7 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 		if !ok {
 			given = password
 		}
-		if subtle.ConstantTimeCompare([]byte(given), []byte(s.opts.Token)) == 1 {
+		if s.isToken(given) {
 			return 0, nil
 		}
 	} else {
@@ -82,14 +83,27 @@ func checkLocal(r *http.Request, from netip.Addr) error {
 	if !from.IsLoopback() {
 		return errors.New("without a token only this machine may call the admin endpoint")
 	}
-	host := r.Host
+	if site := r.Header.Get("Sec-Fetch-Site"); !isLocalHost(r.Host) || r.Header.Get("Origin") != "" || site != "" && site != "none" {
+		return errors.New("web pages may not call the admin endpoint")
+	}
+	return nil
+}
+
+// isLocalHost reports whether a Host header is localhost or a loopback address.
+func isLocalHost(host string) bool {
 	if h, _, err := net.SplitHostPort(host); err == nil {
 		host = h
 	}
 	a, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	ours := host == "localhost" || err == nil && a.IsLoopback()
-	if site := r.Header.Get("Sec-Fetch-Site"); !ours || r.Header.Get("Origin") != "" || site != "" && site != "none" {
-		return errors.New("web pages may not call the admin endpoint")
-	}
-	return nil
+	return host == "localhost" || err == nil && a.IsLoopback()
+}
+
+func (s *Server) isToken(given string) bool {
+	return subtle.ConstantTimeCompare([]byte(given), []byte(s.opts.Token)) == 1
+}
+
+// hasJSON reports whether a request's body is declared as JSON, which a form cannot do.
+func hasJSON(r *http.Request) bool {
+	t, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return err == nil && t == "application/json"
 }
