@@ -150,6 +150,7 @@ func (d *demo) greet(out io.Writer, took time.Duration) {
 		fmt.Fprintf(out, "  node %d  CQL %-15s  helenus nodetool -h %s -p %d status\n", x.Number, x.Address(), x.Host(), x.AdminPort())
 	}
 	fmt.Fprintf(out, "Look:    SELECT * FROM shop.items;        (here, or in %s)\n", cqlsh)
+	fmt.Fprintf(out, "Console: %s        (in a browser: the ring, the schema, queries, the load)\n", first.ConsoleURL())
 	fmt.Fprintf(out, "Drivers: contact point %s, local data center %q, no login\n", first.Address(), first.Datacenter())
 	fmt.Fprintf(out, "Try:     kill 2 | revive 2 | add | remove 1 | status | help        (Ctrl-C ends the demo)\n")
 }

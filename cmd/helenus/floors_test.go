@@ -99,10 +99,11 @@ var floors = map[string]string{
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",
 	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/cqlsh cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/nodetool cmd/helenus/progressbar cql cql/auth cql/certs cql/schema cql/textfile cql/token parser planner storage storage/disks storage/format storage/request storage/sstable storage/vfs",
-	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/vfs",
+	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/vfs",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",
+	"cmd/helenus/console":   "cluster/admin cluster/metrics cmd/helenus/cqlsh/complete cmd/helenus/cqlsh/remote cql cql/client cql/latency cql/session cql/types cql/wire",
 	"cmd/helenus/config":    "cql cql/audit cql/auth cql/guardrail cql/schema cql/textfile",
 	"cmd/helenus/nodetool":  "cluster/admin cmd/helenus/progressbar cql cql/audit cql/certs cql/guardrail cql/textfile cql/types",
 	"cmd/helenus/backup":    "cluster cluster/admin cluster/ring cluster/system cmd/helenus/nodetool cmd/helenus/progressbar cql/schema cql/token storage storage/merge storage/row storage/sstable storage/vfs",
@@ -132,7 +133,7 @@ func TestFloors(t *testing.T) {
 			return err
 		}
 		if d.IsDir() {
-			if name := d.Name(); rel != "." && (strings.HasPrefix(name, ".") || name == "testdata") || rel == "integration" {
+			if name := d.Name(); rel != "." && (strings.HasPrefix(name, ".") || name == "testdata" || name == "node_modules") || rel == "integration" {
 				return filepath.SkipDir
 			}
 			return nil

@@ -59,7 +59,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err := files.run(ctx, r, accept); err != nil {
 		return err
 	}
-	banner(cfg, f, r.Address(), r.AdminAddress(), time.Since(began))
+	banner(cfg, f, r.Address(), r.AdminAddress(), r.ConsoleURL(), time.Since(began))
 	if err := accept(); err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 }
 
 // banner says in a few lines what was started and how to reach it.
-func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator string, took time.Duration) {
+func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, console string, took time.Duration) {
 	data := "in memory, gone when the process ends"
 	if !f.Memory {
 		data = cfg.DataDir
@@ -111,6 +111,9 @@ func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator s
 	if operator != "" {
 		host, port, _ := net.SplitHostPort(operator)
 		fmt.Printf("  Admin %s      helenus nodetool -h %s -p %s info\n", operator, host, port)
+	}
+	if console != "" {
+		fmt.Printf("  Web   %s      the console, in a browser\n", console)
 	}
 	fmt.Printf("Stop with Ctrl-C. Next: helenus bench write | helenus --help\n")
 }

@@ -57,6 +57,7 @@ func (r *release) collectLicences(systems []string) ([]byte, error) {
 		return nil, fmt.Errorf("the licence of Go is not in %s: %w", strings.TrimSpace(goroot), err)
 	}
 	files["The Go standard library"] = own
+	files["The libraries of the web console"] = []string{filepath.Join(r.root, "cmd/helenus/console/dist/LICENSES.txt")}
 	var b bytes.Buffer
 	b.WriteString("Helenus contains these modules. Each stands under its own terms, which follow.\n\n")
 	names := make([]string, 0, len(files))

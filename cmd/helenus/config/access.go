@@ -86,6 +86,7 @@ func accessSettings() []setting {
 		secret(text("superuser_password", func(c *Config) *string { return &c.Superuser.Password })),
 		text("superuser_password_file", func(c *Config) *string { return &c.Superuser.PasswordFile }),
 		truth("admin_allow_local_users", func(c *Config) *bool { return &c.AdminForAllUsers }),
+		truth("console_enabled", func(c *Config) *bool { return &c.Console }),
 		encryption("admin_encryption_options", func(c *Config) *Encryption { return &c.AdminEncryption }),
 		atLeast(0, "native_transport_max_auth_threads", func(c *Config) *int { return &c.Clients.ParallelLogins }),
 	}

@@ -51,6 +51,7 @@ type Config struct {
 	ClientEncryption          Encryption
 	AdminEncryption           Encryption
 	AdminForAllUsers          bool // of the machine, although the node has logins
+	Console                   bool // on the admin port
 	Access                    auth.Settings
 	CommitlogSync             string // periodic, batch or group
 	CommitlogSyncPeriod       time.Duration
@@ -138,7 +139,7 @@ func Default() *Config {
 		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
 		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour,
 		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
-		Functions: defaultFunctions,
+		Functions: defaultFunctions, Console: true,
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cmd/helenus/console"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -89,6 +90,7 @@ type Instance struct {
 	Node           *cluster.Node
 	native         *nativeTransport
 	operator       *adminEndpoint
+	console        *console.Console // nil if it is off
 	monitor        monitor
 	accepting      chan struct{} // closed by Accept
 	log            *slog.Logger
@@ -165,6 +167,21 @@ func (r *Instance) AdminAddress() string {
 	return r.operator.address
 }
 
+// ConsoleURL returns where a browser on this machine finds the console, "" for nowhere.
+func (r *Instance) ConsoleURL() string {
+	at, err := netip.ParseAddrPort(r.AdminAddress())
+	if r.console == nil || err != nil {
+		return ""
+	}
+	if at.Addr().IsUnspecified() {
+		at = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), at.Port())
+	}
+	if r.native.adminCerts != nil {
+		return "https://" + at.String() + "/"
+	}
+	return "http://" + at.String() + "/"
+}
+
 // Failed receives an error if the CQL server stops unexpectedly.
 func (r *Instance) Failed() <-chan error { return r.native.failed }
 
@@ -204,6 +221,10 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		endpoint := admin.Options{Extra: r.native.controls.verbs(), Monitor: &r.monitor, Log: r.log}
 		if l, ok := r.native.options.Auth.(*logins); ok && !cfg.AdminForAllUsers {
 			endpoint.Login = l.superuser
+		}
+		if cfg.Console {
+			r.console = newConsole(cfg, r.Node, r.native)
+			endpoint.Console = r.console
 		}
 		r.operator, err = startAdmin(f, r.Node, endpoint, r.native.adminCerts)
 	}
@@ -254,6 +275,9 @@ func (r *Instance) Close() error {
 	r.monitor.stop()
 	if r.operator != nil {
 		r.operator.stop()
+	}
+	if r.console != nil {
+		r.console.Close()
 	}
 	defer r.native.close()
 	if r.Node == nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/session"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -23,6 +24,7 @@ type nativeTransport struct {
 	superuser  string // the name of the first role
 	open       func(address string) (net.Listener, error)
 	options    server.Options
+	sessions   *session.Handler
 	controls   controls
 	history    server.History
 	onlyV5     atomic.Bool
@@ -33,10 +35,11 @@ type nativeTransport struct {
 	log        *slog.Logger
 	failed     chan error // receives the error of an unexpected stop
 
-	mu           sync.Mutex   // held while it is turned on or off; guards the next three
+	mu           sync.Mutex   // held while it is turned on or off; guards the next four
 	listener     net.Listener // refuses clients until the first start; nil afterwards
 	stopRefusing func()
 	serving      sync.WaitGroup
+	pipes        *pipeListener                 // of the running server, for the console; nil until it is needed
 	server       atomic.Pointer[server.Server] // nil while it is off
 }
 
@@ -84,6 +87,23 @@ func (t *nativeTransport) Start() error {
 	return nil
 }
 
+// connect opens a connection to the running server for a client that came by another port.
+func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
+	t.mu.Lock()
+	srv := t.server.Load()
+	if srv != nil && t.pipes == nil {
+		l := newPipeListener()
+		t.pipes = l
+		t.serving.Go(func() { _ = srv.Serve(l) }) // it ends only with the server
+	}
+	pipes := t.pipes
+	t.mu.Unlock()
+	if pipes == nil {
+		return nil, errNoCQL
+	}
+	return pipes.connect(ctx, from)
+}
+
 // Stop implements cluster.NativeTransport: it returns when clients have their answers, or ctx ends.
 func (t *nativeTransport) Stop(ctx context.Context) error {
 	return t.end(func(s *server.Server) error { return s.Shutdown(ctx) })
@@ -110,6 +130,7 @@ func (t *nativeTransport) end(how func(*server.Server) error) error {
 	t.serving.Wait()
 	t.log.Info("Stop listening for CQL clients")
 	t.server.Store(nil)
+	t.pipes = nil
 	return err
 }
 

@@ -261,6 +261,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		}[cfg.ExpirationOverflow],
 		Trace: func(s session.TraceStart) session.Trace { return node.NewTrace(s.Client, s.Request, s.Parameters) },
 	})
+	native.sessions = sessions
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,

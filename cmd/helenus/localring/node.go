@@ -44,6 +44,12 @@ func (x *Node) Address() netip.AddrPort {
 // AdminPort returns the port for nodetool, 0 for none.
 func (x *Node) AdminPort() int { return x.options.AdminPort }
 
+// ConsoleURL returns where the node's console is. It is "" for a dead node, and for one without a console.
+func (x *Node) ConsoleURL() (url string) {
+	x.with(func() { url = x.run.ConsoleURL() })
+	return url
+}
+
 // Datacenter returns the name of the node's data center.
 func (x *Node) Datacenter() string { return x.cfg.DC }
 

@@ -1,0 +1,100 @@
+// The calls to the node. The page has no cookies, so no other site can act with its login.
+
+/** Refusal is an error that the node has answered with. Its kinds are those of console.go. */
+export class Refusal extends Error {
+  constructor(readonly kind: string, message: string) {
+    super(message);
+  }
+}
+
+export interface Session { key: string; role: string; superuser: boolean }
+
+/** The token and the session last as long as the browser's tab. */
+export const access = {
+  token: sessionStorage.getItem("token") ?? "",
+  session: JSON.parse(sessionStorage.getItem("session") ?? "null") as Session | null,
+  /** Whether the node has logins. */
+  logins: false,
+  changed: (): void => {},
+};
+
+export function setToken(token: string): void {
+  sessionStorage.setItem("token", (access.token = token));
+}
+
+function setSession(session: Session | null): void {
+  sessionStorage.setItem("session", JSON.stringify((access.session = session)));
+  access.changed();
+}
+
+export async function call<T>(name: string, args: object = {}, signal?: AbortSignal): Promise<T> {
+  const headers = new Headers({ "Content-Type": "application/json", "Console-Session": access.session?.key ?? "" });
+  if (access.token) headers.set("Authorization", `Bearer ${access.token}`);
+  const response = await fetch(`console/${name}`, { method: "POST", headers, body: JSON.stringify(args), signal }).catch(() => {
+    throw new Error(signal?.aborted ? "Stopped. The statement may still have had its effect." : "The node does not answer.");
+  });
+  const answer = (await response.json()) as { error?: string; kind: string };
+  if (answer.error !== undefined) throw new Refusal(response.status === 401 ? "token" : answer.kind, answer.error);
+  return answer as T;
+}
+
+export async function logIn(role: string, password: string): Promise<void> {
+  setSession({ ...(await call<Session>("login", { role, password })), role });
+}
+
+export async function logOut(): Promise<void> {
+  const ended = call("logout");
+  sessionStorage.clear();
+  location.replace("#cluster");
+  await ended.finally(() => location.reload());
+}
+
+let opening: Promise<void> | undefined;
+
+/** inSession is call for what needs a session. Without logins, it begins one whenever there is none. */
+export async function inSession<T>(name: string, args: object = {}, signal?: AbortSignal): Promise<T> {
+  const session = access.session;
+  try {
+    if (session || access.logins) return await call<T>(name, args, signal);
+  } catch (e) {
+    if (!(e instanceof Refusal && e.kind === "login")) throw e;
+    if (access.session === session) setSession(null);
+    if (access.logins) throw e;
+  }
+  if (!access.session) await (opening ??= logIn("", "").finally(() => (opening = undefined)));
+  return call<T>(name, args, signal);
+}
+
+/** A cell is null, a text, or another value as people read it and as JSON. */
+export type Cell = null | string | [text: string, json: string];
+
+export interface Column { name: string; type: string }
+
+export interface Page { columns: Column[]; rows: Cell[][]; next?: string; warnings?: string[]; trace?: string; keyspace: string }
+
+export interface Statement { text: string; rows: number; consistency?: string; page?: string; trace?: boolean }
+
+export const maxPageRows = 5000;
+
+export function textOf(cell: Cell | undefined): string {
+  return typeof cell === "string" ? cell : (cell?.[0] ?? "");
+}
+
+export function query(statement: Statement, signal?: AbortSignal): Promise<Page> {
+  return inSession<Page>("query", statement, signal);
+}
+
+/** lookUp returns all rows of a statement as texts. */
+export async function lookUp(text: string): Promise<string[][]> {
+  const rows: string[][] = [];
+  let page: string | undefined;
+  do {
+    const answer = await query({ text, rows: maxPageRows, page });
+    rows.push(...answer.rows.map((row) => row.map(textOf)));
+    page = answer.next;
+  } while (page);
+  return rows;
+}
+
+/** Size is what a table takes on this node, in bytes. */
+export interface Size { keyspace: string; table: string; disk: number; sstables: number; memtable: number; largest: number }

@@ -1,0 +1,76 @@
+// What the page knows of CQL's text. The grammar is the server's business.
+
+const comment = /(?:--|\/\/).*|\/\*[^]*?(?:\*\/|$)/g;
+const string = /'[^']*(?:''[^']*)*'?|\$\$[^]*?(?:\$\$|$)/g;
+const quoted = /"[^"]*(?:""[^"]*)*"?/g;
+
+/** grammar colours the editor. */
+export const grammar = {
+  comment,
+  string,
+  name: quoted,
+  number: /\b(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|0x[\da-f]*|\d+(?:\.\d+)?(?:e[+-]?\d+)?|true|false|null|nan|infinity)\b/i,
+  keyword: new RegExp(`\\b(?:${(
+    "add aggregate all allow alter analyze and ann apply as asc batch begin between by called clustering contains create custom delete desc describe distinct " +
+    "drop exists explain filtering from function grant group if in index input insert into is json key keyspace keyspaces language like limit login masked " +
+    "materialized modify not of on or order partition password per permissions primary rename replace returns revoke role roles schema select set static " +
+    "superuser table tables to token truncate ttl type unlogged update use using values view where with"
+  ).replaceAll(" ", "|")})\\b`, "i"),
+  type: /\b(?:ascii|bigint|blob|boolean|counter|date|decimal|double|duration|float|frozen|inet|int|list|map|smallint|text|time(?:stamp|uuid)?|tinyint|tuple|uuid|varchar|varint|vector)\b/i,
+};
+
+/** Span is text[start:end]. */
+export interface Span { start: number; end: number }
+
+export interface Piece extends Span { text: string }
+
+/** tokens yields the words, literals and marks of a text, without its comments. */
+export function* tokens(text: string): Generator<Piece> {
+  for (const m of text.matchAll(new RegExp(`(${comment.source})|${string.source}|${quoted.source}|\\w+|\\S`, "gu"))) {
+    if (m[1] === undefined) yield { text: m[0], start: m.index, end: m.index + m[0].length };
+  }
+}
+
+/** statements cuts a text at the semicolons outside of batches. The pieces lack them. */
+export function statements(text: string): Piece[] {
+  const spans: Span[] = [];
+  let open: Span | undefined;
+  let inBatch = false;
+  for (const t of tokens(text)) {
+    if (t.text === ";" && !inBatch) {
+      open = undefined;
+    } else if (open) {
+      open.end = t.end;
+      inBatch &&= !/^apply$/i.test(t.text);
+    } else {
+      spans.push((open = { start: t.start, end: t.end }));
+      inBatch = /^begin$/i.test(t.text);
+    }
+  }
+  return spans.map((s) => ({ ...s, text: text.slice(s.start, s.end) }));
+}
+
+/** placeOf returns the part of a statement that an error is about. That is all of it if the message does not tell. */
+export function placeOf(statement: string, message: string): Span {
+  const all = [...tokens(statement)];
+  const [, line, column] = /^line (\d+):(-?\d+) /.exec(message)?.map(Number) ?? [];
+  if (line !== undefined && column !== undefined) {
+    const at = line === 0 ? Infinity : statement.split("\n", line - 1).reduce((sum, l) => sum + l.length + 1, column);
+    return all.find((t) => t.end > at) ?? all.at(-1) ?? { start: 0, end: 0 };
+  }
+  const name = /(?:[Uu]ndefined column name|^[Tt]able|^[Kk]eyspace|[Uu]nknown (?:function|identifier|type)) '?("(?:[^"]|"")+"|[\w.]+)/.exec(message)?.[1]?.split(".").at(-1);
+  const named = all.find((t) => t.text === name || t.text === `"${name}"` || t.text.toLowerCase() === name);
+  return named ?? { start: 0, end: statement.length };
+}
+
+// Source: cql/ident.go.
+const reserved = new Set((
+  "add allow alter and apply asc authorize batch begin by columnfamily create delete desc describe drop entries execute from full grant if in index " +
+  "infinity insert into is keyspace limit materialized modify nan norecursive not null of on or order primary rename revoke schema select set table to " +
+  "token truncate unlogged update use using view where with"
+).split(" "));
+
+/** ident quotes a name where CQL needs that. */
+export function ident(name: string): string {
+  return /^[a-z][a-z\d_]*$/.test(name) && !reserved.has(name) ? name : `"${name.replaceAll('"', '""')}"`;
+}

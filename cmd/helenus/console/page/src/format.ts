@@ -1,0 +1,26 @@
+export function bytes(n: number): string {
+  const unit = Math.min(Math.floor(Math.log2(Math.max(n, 1)) / 10), 4);
+  return `${Number((n / 1024 ** unit).toFixed(unit ? 2 : 0))} ${["bytes", "KiB", "MiB", "GiB", "TiB"][unit]}`;
+}
+
+/** number keeps three digits of a small number, and the whole part of a large one. */
+export function number(n: number): string {
+  return n.toLocaleString("en", n < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 });
+}
+
+export function count(n: number, noun: string): string {
+  return `${number(n)} ${noun}${n === 1 ? "" : "s"}`;
+}
+
+export function clock(ms: number): string {
+  return new Date(ms).toLocaleTimeString("en-GB");
+}
+
+/** cut shortens a text to about so many characters. */
+export function cut(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length).replace(/[\ud800-\udbff]$/, "")}…` : text;
+}
+
+export function messageOf(e: unknown): string {
+  return e instanceof Error ? e.message : String(e);
+}

@@ -1,0 +1,72 @@
+// What several views are made of.
+import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { cut, messageOf } from "./format";
+
+/** pollTime is the pause between two questions of a live view, in milliseconds. */
+export const pollTime = 2000;
+
+export interface Answer<T> { value?: T; error?: string }
+
+/** useAnswer asks again when the inputs change, and after each pause if there is one. An error keeps the last value. */
+export function useAnswer<T>(ask: () => Promise<T>, inputs: unknown[], pause?: number): Answer<T> {
+  const [answer, setAnswer] = useState<Answer<T>>({});
+  useEffect(() => {
+    let wanted = true;
+    let timer: number | undefined;
+    const round = async (): Promise<void> => {
+      const news = await ask().then((value) => ({ value, error: undefined }), (e) => ({ error: messageOf(e) }));
+      if (!wanted) return;
+      setAnswer((old) => ({ ...old, ...news }));
+      if (pause) timer = window.setTimeout(() => void round(), pause);
+    };
+    void round();
+    return () => {
+      wanted = false;
+      clearTimeout(timer);
+    };
+  }, inputs);
+  return answer;
+}
+
+export function Problem({ text }: { text?: string }): VNode | null {
+  return text ? <p class="problem" role="alert">{cut(text, 2000)}</p> : null;
+}
+
+/** Card is a part of a view. same is the CQL or nodetool line that tells the same. */
+export function Card({ title, same, tools, children }: { title: string; same?: string; tools?: ComponentChildren; children?: ComponentChildren }): VNode {
+  return (
+    <section class="card" aria-label={title}>
+      <header><h2>{title}</h2>{tools}</header>
+      {children}
+      {same && <footer>Same as <code>{same}</code></footer>}
+    </section>
+  );
+}
+
+export function Progress({ label, done, total, detail }: { label: string; done: number; total: number; detail: string }): VNode {
+  return (
+    <label class="progress">
+      <span>{label}</span>
+      <span class="faint">{detail}</span>
+      {total > 0 ? <progress value={done} max={total} /> : <progress />}
+    </label>
+  );
+}
+
+/** Table is a list with heads. A head that begins with # is that of a column of numbers. */
+export function Table({ heads, rows, none }: { heads: string[]; rows: ComponentChildren[][]; none: string }): VNode {
+  if (rows.length === 0) return <p class="faint">{none}</p>;
+  const kind = (i: number): string | undefined => (heads[i]?.startsWith("#") ? "number" : undefined);
+  return (
+    <table class="list">
+      <thead><tr>{heads.map((head, i) => <th class={kind(i)}>{head.replace("#", "")}</th>)}</tr></thead>
+      <tbody>{rows.map((row) => <tr>{row.map((cell, i) => <td class={kind(i)}>{cell}</td>)}</tr>)}</tbody>
+    </table>
+  );
+}
+
+/** colour returns the class that gives the n-th node or line its colour. */
+export function colour(n: number): string {
+  return `colour${n % 8}`;
+}

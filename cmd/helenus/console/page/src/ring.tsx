@@ -1,0 +1,35 @@
+import type { VNode } from "preact";
+import { colour } from "./parts";
+
+export interface Token { token: string; host_id: string }
+
+/** Owner is a node in the picture. Its index gives its colour. */
+export interface Owner { host_id: string; address: string; up: boolean; index: number }
+
+/** turnOf returns where a token is on the ring, from 0 to 1. It is undefined where tokens have no bounds. */
+function turnOf(token: string, partitioner: string): number | undefined {
+  if (partitioner.endsWith("Murmur3Partitioner")) return Number(token) / 2 ** 64 + 0.5;
+  if (partitioner.endsWith("RandomPartitioner")) return Number(token) / 2 ** 127;
+}
+
+function arc(from: number, to: number): string {
+  const point = (turn: number): string => `${(84 * Math.sin(2 * Math.PI * turn)).toFixed(2)} ${(-84 * Math.cos(2 * Math.PI * turn)).toFixed(2)}`;
+  const gap = Math.min(0.001, (to - from) / 8);
+  return `M${point(from + gap)}A84 84 0 ${to - from - 2 * gap > 0.5 ? 1 : 0} 1 ${point(to - gap)}`;
+}
+
+/** Ring draws the tokens of one data center. The range before a token has the colour of the token's node. */
+export function Ring({ owners, tokens, partitioner }: { owners: Owner[]; tokens: Token[]; partitioner: string }): VNode {
+  const paths = new Map(owners.map((o) => [o.host_id, ""]));
+  const here = tokens.filter((t) => paths.has(t.host_id));
+  const turns = here.map((t, i) => turnOf(t.token, partitioner) ?? (i + 1) / here.length);
+  here.forEach((t, i) => paths.set(t.host_id, paths.get(t.host_id) + arc(turns.at(i - 1)! - (i ? 0 : 1), turns[i]!)));
+  const up = owners.filter((o) => o.up).length;
+  return (
+    <svg class="ring" viewBox="-100 -100 200 200" role="img" aria-label={`The ring: ${here.length} tokens, ${up} of ${owners.length} nodes up`}>
+      {owners.map((o) => <path class={`${colour(o.index)} ${o.up ? "" : "down"}`} d={paths.get(o.host_id)}><title>{o.address}</title></path>)}
+      <text y="2" class="large">{up} of {owners.length}</text>
+      <text y="22">{owners.length === 1 ? "node" : "nodes"} up</text>
+    </svg>
+  );
+}

@@ -1,0 +1,54 @@
+import type { VNode } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type Page, textOf } from "./api";
+import { cut, number } from "./format";
+
+/** A cell shows so many characters. The rest is a click away. */
+const shownLength = 200;
+
+const numeric = /^(?:(?:big|small|tiny|var)?int|counter|decimal|double|float)$/;
+
+function WholeValue({ name, text, close }: { name: string; text: string; close: () => void }): VNode {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => dialog.current?.showModal(), []);
+  // A browser needs a minute to lay out a million characters of mixed scripts. Of pieces it lays out only the visible.
+  const pieces = text.match(/[^]{1,4000}$|[^]{0,4000}\n|[^]{1,4000}/gu) ?? [];
+  return (
+    <dialog ref={dialog} class="card" aria-label="Whole value" onClose={close}>
+      <header><h2>{cut(name, shownLength)}</h2><button onClick={() => dialog.current?.close()}>Close</button></header>
+      <pre tabIndex={0}>{pieces.map((piece) => <span>{piece}</span>)}</pre>
+    </dialog>
+  );
+}
+
+export function Rows({ page }: { page: Page }): VNode {
+  const [whole, setWhole] = useState<{ name: string; text: string }>();
+  const kinds = page.columns.map((c) => (numeric.test(c.type) ? "number" : undefined));
+  return (
+    <>
+      <div class="rows" tabIndex={0} role="region" aria-label="Rows">
+        <table>
+          <thead><tr>{page.columns.map((c, i) => <th class={kinds[i]}><span>{cut(c.name, shownLength)}</span><small>{cut(c.type, shownLength)}</small></th>)}</tr></thead>
+          <tbody>
+            {page.rows.map((row) => (
+              <tr>
+                {row.map((cell, i) => {
+                  const text = textOf(cell);
+                  return (
+                    <td class={kinds[i]}>
+                      {cell === null ? <i>null</i> : <span>{cut(text, shownLength)}</span>}
+                      {text.length > shownLength && (
+                        <button class="link" onClick={() => setWhole({ name: page.columns[i]!.name, text })}>All {number(text.length)} characters</button>
+                      )}
+                    </td>
+                  );
+                })}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {whole && <WholeValue {...whole} close={() => setWhole(undefined)} />}
+    </>
+  );
+}

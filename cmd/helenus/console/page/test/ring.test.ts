@@ -1,0 +1,219 @@
+// Each view against a ring of three under load. The tests share the ring, and run in order.
+import assert from "node:assert/strict";
+import { after, afterEach, before, test } from "node:test";
+import type { Page } from "playwright-core";
+import { card, cells, eventually, run, saved, show, Site } from "./site";
+
+let site: Site;
+let page: Page;
+
+const settings = { HELENUS_SLOW_QUERY_LOG_TIMEOUT: "5ms", HELENUS_WRITE_REQUEST_TIMEOUT: "20s", HELENUS_READ_REQUEST_TIMEOUT: "20s" };
+const replication = "WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}";
+
+const bench = (load: string, ...more: string[]): string[] => ["bench", load, `--addr=${site.host(1)}:${site.ports.cql}`, "--consistency=QUORUM", "--quiet", ...more];
+
+before(async () => {
+  site = await Site.open();
+  for (const n of [1, 2, 3]) {
+    site.start(n, { ...settings, HELENUS_USER_DEFINED_FUNCTIONS_ENABLED: "true", HELENUS_MATERIALIZED_VIEWS_ENABLED: "true" });
+    await site.ready(n);
+  }
+  await site.cqlsh(`CONSISTENCY ALL; CREATE KEYSPACE bench ${replication}; CREATE KEYSPACE shop ${replication};
+    CREATE TYPE shop.size (width int, unit text);
+    CREATE TABLE shop.items (kind text, id bigint, name text, price decimal, tags set<text>, PRIMARY KEY (kind, id));
+    CREATE INDEX by_name ON shop.items (name);
+    CREATE MATERIALIZED VIEW shop.by_id AS SELECT * FROM shop.items WHERE kind IS NOT NULL AND id IS NOT NULL PRIMARY KEY (id, kind);
+    CREATE FUNCTION shop.plus (a int, b int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS 'return a + b;';
+    CREATE AGGREGATE shop.total (int) SFUNC plus STYPE int INITCOND 0;
+    ${Array.from({ length: 250 }, (_, i) => `INSERT INTO shop.items (kind, id, name, price, tags) VALUES ('tools', ${2n ** 62n + BigInt(i)}, 'n${i}', ${i}.50, {'a', 'b'});`).join("\n")}`);
+  await site.nodetool(1, "flush shop");
+  site.background(bench("mixed", "--rate=200", "--rows=10000", "--value=2000", "--fill", "--duration=9m"));
+  page = await site.visit();
+});
+afterEach(() => assert.deepEqual(site.errors.splice(0), []));
+after(() => site.close());
+
+/** sameRing waits until the page shows the nodes as nodetool status does, in the given states. */
+function sameRing(states: string): Promise<void> {
+  return eventually(async () => {
+    const status = await site.nodetool(1, "status shop");
+    const told = [...status.matchAll(/^([UD][NJ]) +(\S+) +(\?|\S+ \S+) +(\d+) +(\S+) +(\S+) +(\S+)/gm)].map((m) => m.slice(1));
+    const shown = await page.locator(".node").evaluateAll((nodes) => nodes.map((node) => {
+      const [title = "", state = "", owns, load, tokens, id] = [...node.querySelectorAll("h4, .state, dd, code")].map((e) => e.textContent);
+      const letters = state.split(", ").map((word) => word[0]).join("").toUpperCase();
+      return [letters, title.split(" ")[0]!, load, tokens, owns, id, node.closest(".rack")!.querySelector("h3")!.textContent.replace("Rack ", "")];
+    }));
+    assert.equal(told.map((node) => node[0]).join(" "), states);
+    assert.deepEqual(shown.sort((a, b) => a[1]!.localeCompare(b[1]!)), told);
+  });
+}
+
+test("the schema has the CQL, the rows and the sizes that cqlsh and nodetool tell", async () => {
+  await show(page, "Schema");
+  const list = page.getByRole("listbox");
+  for (const id of ["ONLY KEYSPACE shop", "TYPE shop.size", "INDEX shop.by_name", "MATERIALIZED VIEW shop.by_id", "FUNCTION shop.plus", "AGGREGATE shop.total", "TABLE shop.items"]) {
+    await list.selectOption(id.replace("ONLY ", ""));
+    const described = (await site.cqlsh(`DESCRIBE ${id};`)).trim();
+    await eventually(async () => assert.equal(await card(page, /^CQL of/).locator("pre").textContent(), described));
+  }
+  const rows = await site.select("SELECT * FROM shop.items LIMIT 20");
+  assert.equal(rows.length, 20);
+  await eventually(async () => assert.deepEqual(await cells(card(page, "First rows")), rows));
+  const stats = await site.nodetool(1, "tablestats -H shop.items");
+  const figure = (name: string): string | undefined => new RegExp(`Table: items\\n[^]*?${name}: (.*)`).exec(stats)?.[1];
+  await eventually(async () => assert.deepEqual((await cells(card(page, "Size on this node")))[0]?.slice(0, 3), ["items", figure("Space used \\(live\\)"), figure("SSTable count")]));
+});
+
+test("a result comes in pages, and is saved whole", async () => {
+  await show(page, "Query");
+  await run(page, "USE shop; -- a comment; with a semicolon\nSELECT * FROM items WHERE kind = 'tools';");
+  const rows = await site.select("SELECT * FROM shop.items");
+  assert.deepEqual(await cells(card(page, "Result")), rows.slice(0, 100));
+  await page.getByRole("button", { name: "Next" }).click();
+  await page.getByText("Rows 101 to 200").waitFor();
+  assert.deepEqual(await cells(card(page, "Result")), rows.slice(100, 200));
+  const csv = rows.map(([kind, id, name, price, tags]) => `"${kind}",${id},"${name}",${price},"${tags}"\r\n`);
+  assert.equal(await saved(page, "Save CSV"), `\ufeff"kind","id","name","price","tags"\r\n${csv.join("")}`);
+  const json = (await site.cqlsh("PAGING OFF; SELECT JSON * FROM shop.items;")).match(/\{.*\}/g);
+  assert.equal(await saved(page, "Save JSON"), `[\n${json?.join(",\n")}\n]\n`);
+});
+
+test("an error is marked at its place, and ends the run", async () => {
+  const marked = (): Promise<string> => page.evaluate(() => [...CSS.highlights.get("wrong")!].map((range) => (range as Range).toString()).join());
+  await run(page, "USE shop;\nSELECT * FROM items\n  WHER id = 1; DROP TABLE items;");
+  assert.match(await page.getByRole("alert").innerText(), /^Line 3, column 3: no viable alternative at input 'WHER'/);
+  assert.equal(await marked(), "WHER");
+  await run(page, "SELECT id, colour FROM items");
+  assert.match(await page.getByRole("alert").innerText(), /^Line 1, column 12: Undefined column name colour/);
+  assert.equal(await marked(), "colour");
+});
+
+test("EXPLAIN and a trace tell what cqlsh tells", async () => {
+  await page.getByLabel("Consistency").selectOption("QUORUM");
+  await run(page, "SELECT * FROM shop.items WHERE name = 'n7'", "Explain");
+  assert.deepEqual(await cells(card(page, "Result")), await site.select("EXPLAIN SELECT * FROM shop.items WHERE name = 'n7'"));
+  await page.getByLabel("Consistency").selectOption("ALL");
+  await page.getByLabel("Trace").check();
+  await run(page, "SELECT * FROM shop.items WHERE kind = 'tools' LIMIT 1");
+  await page.locator(".timeline").waitFor();
+  assert.deepEqual((await page.locator(".lane b").allTextContents()).sort(), [1, 2, 3].map((n) => site.host(n)));
+  const events = await site.select(await card(page, "Trace").locator("footer code").innerText());
+  assert.deepEqual(await page.locator(".step > :first-child").allTextContents(), events.map(([, source, , activity]) => `${source} ${activity}`));
+  await page.getByRole("checkbox", { name: "Trace" }).uncheck();
+});
+
+test("the keyboard alone reaches each view, completes, runs and recalls", async () => {
+  const page = await site.visit();
+  const keys = async (...names: string[]): Promise<void> => {
+    for (const name of names) await page.keyboard.press(name);
+  };
+  await page.locator(".ring").waitFor();
+  await keys("Tab", "Tab", "Enter");
+  await page.getByRole("listbox").waitFor();
+  await keys("Tab", "Tab", "Tab");
+  await page.keyboard.type("shop.");
+  await page.getByRole("option", { name: "shop.items" }).waitFor();
+  await keys("Tab", "ArrowDown");
+  await card(page, "CQL of materialized view by_id").waitFor();
+  await keys("Shift+Tab", "Shift+Tab", "Shift+Tab", "Enter");
+  await page.locator("textarea:focus").waitFor();
+  for (const [typed, offered] of [["sel", "SELECT"], ["* fr", "FROM"], ["sho", "shop."], ["it", "items"], ["where ki", "kind"]]) {
+    await page.keyboard.type(typed!);
+    await page.locator(".pce-ac-row[aria-selected]", { hasText: offered }).waitFor();
+    await keys("Tab");
+  }
+  await page.keyboard.type(" = 'tools' LIMIT 2");
+  const text = "SELECT * FROM shop.items where kind = 'tools' LIMIT 2";
+  assert.equal(await page.getByLabel("Statements").inputValue(), text);
+  assert.deepEqual(await page.locator(".editor .token.keyword").allTextContents(), ["SELECT", "FROM", "where", "LIMIT"]);
+  await keys("Control+Enter");
+  await page.getByText("2 rows").waitFor();
+  await keys("Control+a", "Delete", ...Array<string>(8).fill("Tab"), "Enter", "Tab", "Enter");
+  assert.equal(await page.getByLabel("Statements").inputValue(), text);
+  await keys("Shift+Tab", "Enter");
+  await card(page, "Memory").waitFor();
+  await page.close();
+});
+
+test("the load shows its requests, its slow queries and its partitions", async () => {
+  await show(page, "Load");
+  const figures = async (title: string): Promise<number[]> => (await card(page, title).locator("dd").allTextContents()).map((t) => parseFloat(t.replace(",", "")));
+  await eventually(async () => {
+    const [reads = 0, writes = 0] = await figures("Requests a second");
+    assert.ok(Math.abs(reads + writes - 200) < 30 && reads > 60 && writes > 60, `${reads} reads and ${writes} writes of 200 requests`);
+    for (const title of ["Read latency", "Write latency", "Memory"]) assert.ok((await figures(title)).slice(0, 2).every((n) => n > 0), title);
+  });
+  const stats = await site.nodetool(1, "tablestats -H shop.items");
+  const largest = /Table: items\n[^]*?partition maximum bytes: (\d+)/.exec(stats)?.[1];
+  assert.deepEqual((await cells(card(page, "Large partitions"))).find((row) => row[0] === "shop.items"), ["shop.items", `${Number((Number(largest) / 1024).toFixed(2))} KiB`]);
+  const sample = page.getByRole("button", { name: "Sample for" });
+  await eventually(async () => {
+    await sample.click();
+    await site.cqlsh("SELECT * FROM shop.items WHERE kind = 'tools' LIMIT 1;".repeat(50));
+    await sample.waitFor();
+    assert.deepEqual((await cells(card(page, "Hot partitions")))[0]?.slice(0, 2), ["shop.items", "tools"]);
+  });
+  // On a busy machine the load's own reads are slow too, and may crowd the scan out.
+  await site.cqlsh("CONSISTENCY ALL; SELECT count(*) FROM bench.data;");
+  await card(page, "Slow queries").getByText(/^SELECT .* FROM bench\.data/).first().waitFor();
+});
+
+test("each nodetool line that a view names runs", async () => {
+  for (const [view, title] of Object.entries({ Cluster: "Moves", Schema: "Size on this node", Load: "Memory" })) {
+    await show(page, view);
+    const lines = page.locator("footer code", { hasText: /^nodetool / });
+    await card(page, title).waitFor();
+    assert.notEqual(await lines.count(), 0);
+    for (const line of new Set(await lines.allTextContents())) await site.nodetool(1, line.replace("nodetool ", ""));
+  }
+});
+
+test("the cluster follows a node that joins while another is killed", async () => {
+  await show(page, "Cluster");
+  await page.getByLabel("Ownership of").selectOption("shop");
+  await sameRing("UN UN UN");
+  const throttle = (mebibits: number, nodes: number[]): Promise<unknown> =>
+    Promise.all(nodes.flatMap((n) => [site.nodetool(n, `setstreamthroughput ${mebibits}`), site.nodetool(n, `setstreamthroughput -e ${mebibits}`)]));
+  await throttle(1, [1, 2, 3]);
+  site.start(4, settings);
+  await sameRing("UN UN UN UJ");
+  await card(page, "Moves").getByRole("progressbar", { name: `to ${site.host(4)}` }).first().waitFor();
+  assert.match(await site.nodetool(1, "netstats"), /Bootstrap/);
+
+  await site.kill(3);
+  await sameRing("UN UN DN UJ");
+  await eventually(async () => {
+    const wait = await card(page, "Waits").locator("p").innerText();
+    assert.ok(wait.includes(site.host(3)) && (await site.nodetool(1, "status")).includes(wait), wait);
+  });
+  assert.match(await card(page, "Waits").locator("p code").innerText(), /^nodetool removenode [\da-f-]{36}$/);
+  assert.equal(await page.locator(".ring path.down title").textContent(), site.host(3));
+
+  await show(page, "Query");
+  await run(page, "SELECT * FROM shop.items");
+  assert.match(await page.getByRole("alert").innerText(), /Cannot achieve consistency level ALL/);
+  await show(page, "Load");
+  await eventually(async () => {
+    await assert.rejects(site.cqlsh("CONSISTENCY ALL; SELECT * FROM shop.items WHERE kind = 'tools';"));
+    assert.ok(Number(await card(page, "Errors a second").locator("dd").nth(1).innerText()) > 0);
+  });
+
+  await show(page, "Cluster");
+  await page.getByLabel("Ownership of").selectOption("shop");
+  await throttle(0, [1, 2]);
+  site.start(3, settings);
+  await site.ready(4);
+  await sameRing("UN UN UN UN");
+  assert.equal(await card(page, "Waits").count(), 0);
+  const arcs = await page.locator(".ring path").evaluateAll((paths) => paths.map((p) => p.getAttribute("d")!.split("A").length - 1));
+  assert.deepEqual(arcs, [16, 16, 16, 16]);
+});
+
+test("a repair shows its progress", async () => {
+  // A repair may end between two looks of the page, so they follow each other until one is seen.
+  let seen = false;
+  const bar = card(page, "Repairs").getByRole("progressbar", { name: "of 1 table" }).waitFor().finally(() => (seen = true));
+  while (!seen) await site.nodetool(1, "repair --full bench");
+  await bar;
+  await page.getByText("This node leads no repair now.").waitFor();
+});
