@@ -7,10 +7,11 @@ SEEDS     ?= 2000
 WEEKS     ?= 500
 OLDER     ?= 1ae8548
 BIN       := bin/helenus
+PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -148,6 +149,18 @@ pylint: ## ruff and mypy for the Python of the benchmarks (needs Python 3)
 	test -x .cache/pylint/bin/mypy || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy; }
 	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench
 	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench
+
+console: $(PAGE)/node_modules ## build the web console's page, which is committed so that Go alone builds the program (needs Node.js)
+	cd $(PAGE) && npm run -s build
+
+console-lint: $(PAGE)/node_modules ## the page's build against its source, the type checker and eslint (needs Node.js)
+	cd $(PAGE) && npm run -s check
+
+console-test: build $(PAGE)/node_modules ## each view of the console in Chromium, against real nodes (needs Node.js and chromium)
+	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN) npm test
+
+$(PAGE)/node_modules: $(PAGE)/package-lock.json
+	cd $(PAGE) && npm ci --ignore-scripts --no-audit --no-fund
 
 neon: ## the vector kernels for arm64 against the plain ones (needs qemu-user)
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
