@@ -41,6 +41,10 @@ type block struct {
 	asked []contact // asked[i] belongs to replicas[i]
 	stop  func()    // stops the speculative retry timer; may be nil
 	done  func(*answer.Answer, error)
+
+	// Room for the usual numbers of replicas and contacts.
+	three [3]*ring.Node
+	two   [2]contact
 }
 
 // contact is the state of the request to one replica.
@@ -54,7 +58,7 @@ type contact struct {
 // startBlock reads rd from replicas and calls done with the merged answer. rd must not use filters or an index.
 func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	b := &block{c: c, ctx: ctx, rd: rd, epoch: p.Epoch, begun: c.clock.Now(), done: done}
-	b.replicas = c.candidates(replicas, cl)
+	b.replicas = c.appendCandidates(b.three[:0], replicas, cl)
 	b.acks = newAcks(p, cl, c.self.DC, b.replicas)
 	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
 		b.replicas = ofEach(b.replicas, b.acks.quotas)
@@ -64,21 +68,23 @@ func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *req
 		return
 	}
 	b.mu.Lock()
-	b.asked = make([]contact, 0, b.need)
-	ask := make([]func(), 0, 4)
-	for range b.need {
-		ask = append(ask, b.nextLocked())
+	for b.asked = b.two[:0]; len(b.asked) < b.need; {
+		b.asked = append(b.asked, contact{data: len(b.asked) == 0})
 	}
 	b.speculateLocked()
 	b.mu.Unlock()
-	for _, f := range slices.Backward(ask) { // nearest last: a local read blocks, and the others can work meanwhile
-		f()
+	for i := b.need - 1; i >= 0; i-- { // nearest last: a local read blocks, and the others can work meanwhile
+		b.send(i, i == 0)
 	}
 }
 
 // candidates returns the live replicas whose answers count at a level, the nearest first.
 func (c *Coordinator) candidates(replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
-	out := make([]*ring.Node, 0, len(replicas))
+	return c.appendCandidates(make([]*ring.Node, 0, len(replicas)), replicas, cl)
+}
+
+// appendCandidates is candidates into an empty slice.
+func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
 	for _, n := range replicas {
 		if c.alive(n) && (!cl.IsLocal() || n.DC == c.self.DC) {
 			out = append(out, n)
@@ -111,13 +117,16 @@ func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.data && x.err == nil })
 	b.asked = append(b.asked, contact{data: data})
+	return func() { b.send(i, data) }
+}
+
+// send asks the i-th replica for data, or else for a digest.
+func (b *block) send(i int, data bool) {
 	kind := AskDigest
 	if data {
 		kind = AskData
 	}
-	return func() {
-		b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
-	}
+	b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
 }
 
 // ask sends a read to one replica. A local read runs synchronously. epoch is the epoch of the placement.

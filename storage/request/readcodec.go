@@ -141,7 +141,12 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	if len(b) < 16 {
 		return nil, row.ErrEncoding
 	}
-	r := &Read{Table: lookup(schema.UUID(b[:16]))}
+	room := &struct { // most reads have one key and one slice
+		Read
+		key   [1][]byte
+		slice [1]row.Slice
+	}{Read: Read{Table: lookup(schema.UUID(b[:16]))}}
+	r := &room.Read
 	if r.Table == nil {
 		return r, nil
 	}
@@ -152,7 +157,7 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	r.Now = d.Varint()
 	r.RowLimit, r.PartitionLimit = d.limit(), d.limit()
 	if has(readKeys) {
-		r.Keys = make([][]byte, d.count())
+		r.Keys = append(room.key[:0], make([][]byte, d.count())...)
 		for i := range r.Keys {
 			r.Keys[i] = d.Bytes()
 		}
@@ -160,7 +165,7 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 		r.Range = KeyRange{d.bound(), d.bound()}
 	}
 	if has(readSlices) {
-		r.Slices = make([]row.Slice, d.count())
+		r.Slices = append(room.slice[:0], make([]row.Slice, d.count())...)
 		for i := range r.Slices {
 			r.Slices[i] = d.Slice(len(r.Table.Clustering))
 		}
