@@ -30,7 +30,7 @@ func BenchmarkShape(b *testing.B) {
 			var shape []byte
 			var lits []Literal
 			for b.Loop() {
-				shape, lits, _ = Shape(s.text, shape[:0], lits[:0])
+				shape, lits, _ = Shape(s.text, shape[:0], lits[:0], nil)
 			}
 		})
 	}
@@ -58,7 +58,7 @@ func TestShapeIsFree(t *testing.T) {
 	for _, s := range typical {
 		if n := testing.AllocsPerRun(100, func() {
 			toks, _ = Lex(s.text, toks[:0])
-			shape, lits, _ = Shape(s.text, shape[:0], lits[:0])
+			shape, lits, _ = Shape(s.text, shape[:0], lits[:0], nil)
 		}); n != 0 {
 			t.Errorf("%s: %v allocations", s.name, n)
 		}

@@ -50,7 +50,7 @@ func FuzzParse(f *testing.F) {
 func FuzzShape(f *testing.F) {
 	seeds(f)
 	f.Fuzz(func(t *testing.T, text string) {
-		shape, lits, err := Shape(text, nil, nil)
+		shape, lits, err := Shape(text, nil, nil, nil)
 		p, parseErr := Parse(text)
 		if parseErr != nil {
 			return
@@ -70,7 +70,7 @@ func FuzzShape(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%q has the shape of %q, but %v", other, text, err)
 		}
-		if shape2, _, _ := Shape(other, nil, nil); string(shape2) != string(shape) {
+		if shape2, _, _ := Shape(other, nil, nil, nil); string(shape2) != string(shape) {
 			t.Fatalf("%q has shape %q, not %q", other, shape2, shape)
 		}
 		takeLiterals(q.Statement, p.Literals)
@@ -109,6 +109,9 @@ func fill(shape string) (string, bool) {
 			continue
 		}
 		i++
+		if shape[i] != 'N' { // those after an integer become floats, and the other way round
+			filling['N'] = filling[map[byte]byte{'I': 'F', 'F': 'I'}[shape[i]]]
+		}
 		out = append(out, filling[shape[i]]...)
 	}
 	return string(out), !quoted
@@ -118,7 +121,7 @@ func fill(shape string) (string, bool) {
 func takeLiterals(s ast.Statement, lits []Literal) {
 	ast.Walk(s, func(e ast.Expr) {
 		if l, ok := e.(*ast.Literal); ok && l.Slot >= 0 {
-			l.Text = lits[l.Slot].Text
+			l.Kind, l.Text = lits[l.Slot].Kind, lits[l.Slot].Text
 		}
 	})
 }

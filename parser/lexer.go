@@ -83,10 +83,15 @@ func lex(text string, toks []Token) ([]Token, *lexError) {
 			return toks, nil
 		}
 		if len(toks)-first >= maxTokens {
-			return toks, &lexError{start, "Statement has more than " + strconv.Itoa(maxTokens) + " tokens", boundError}
+			return toks, tooManyTokens(start)
 		}
 		toks = append(toks, Token{kind, uint32(start), uint32(s.pos)})
 	}
+}
+
+// tooManyTokens returns the error for the token after maxTokens.
+func tooManyTokens(offset int) *lexError {
+	return &lexError{offset, "Statement has more than " + strconv.Itoa(maxTokens) + " tokens", boundError}
 }
 
 // newScanner checks the length and encoding of text.
@@ -426,9 +431,6 @@ func (s *scanner) negative(start int, word string) Kind {
 // tooLarge reports whether a floating point literal exceeds the range of a double. Cassandra detects this while
 // parsing, because it converts the literal to find the best type.
 func tooLarge(literal string) bool {
-	if len(literal) < 300 && !strings.ContainsAny(literal, "eE") {
-		return false
-	}
 	f, _ := strconv.ParseFloat(literal, 64)
 	return math.IsInf(f, 0)
 }

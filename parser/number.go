@@ -48,6 +48,9 @@ func (s *scanner) floatLikeUUID(first int) bool {
 	return digits > 4 || digits == 4 && next != '-' || digits > 0 && digits < 4 && !isHex(next)
 }
 
+// fewDigits before the dot are within the range of a double.
+const fewDigits = 300
+
 // fraction scans a number from its dot: 1. and 1.5 are floats, 1..2 is an integer and a range.
 func (s *scanner) fraction(start, dot int) Kind {
 	if s.at(dot+1) == '.' {
@@ -63,6 +66,9 @@ func (s *scanner) fraction(start, dot int) Kind {
 		if end = s.power(end); end < 0 {
 			return kindEOF
 		}
+	} else if dot-start < fewDigits {
+		s.pos = end
+		return kindFloat
 	}
 	return s.float(start, end)
 }

@@ -38,7 +38,7 @@ func Parse(text string) (*Parsed, error) { return ParseIn(cql.Dialect5, text) }
 
 // ParseIn is Parse for a dialect.
 func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
-	toks, lexErr := lex(text, nil)
+	toks, lexErr := lex(text, make([]Token, 0, min(len(text)/4, 1024)))
 	if lexErr != nil && lexErr.class == boundError {
 		return nil, lexErr.answer(text)
 	}

@@ -1,6 +1,11 @@
 package parser
 
-import "strings"
+import (
+	"bytes"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/ram"
+)
 
 // Shape appends the shape of a statement to dst, and its literals to lits. In the shape, each literal is replaced by $
 // and a letter for its kind, words are in lower case, comments and trailing semicolons are removed, and tokens are
@@ -8,9 +13,12 @@ import "strings"
 // texts of literals. A literal's index in lits is its Slot in the tree. So plans can be cached by shape if
 // Parsed.Shaped is set. A shape is not valid CQL.
 //
-// Shape does not allocate if dst and lits are large enough and no string has doubled quotes. It returns the same errors
-// as Lex; only Parse detects others.
-func Shape(text string, dst []byte, lits []Literal) ([]byte, []Literal, error) {
+// In a list of numbers with both integers and floats, as many languages print a vector, all but the first are $N. Each
+// has the same receiver, which must accept both kinds.
+//
+// Shape does not allocate if dst and lits are large enough and no string has doubled quotes. It charges tab, which may
+// be nil, for the tokens of a long statement. Otherwise it returns the same errors as Lex; only Parse detects others.
+func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Literal, error) {
 	s, err := newScanner(text)
 	if err != nil {
 		return dst, lits, err.answer(text)
@@ -18,7 +26,8 @@ func Shape(text string, dst []byte, lits []Literal) ([]byte, []Literal, error) {
 	s.literalsOnly = true
 	first := len(dst)
 	semicolons := 0
-	for {
+	var list numberList
+	for n := 1; ; n++ {
 		kind, start := s.next()
 		if s.err != nil {
 			return dst, lits, s.err.answer(text)
@@ -26,6 +35,15 @@ func Shape(text string, dst []byte, lits []Literal) ([]byte, []Literal, error) {
 		if kind == kindEOF {
 			return dst, lits, nil
 		}
+		if n > maxTokens {
+			return dst, lits, tooManyTokens(start).answer(text)
+		}
+		if n%chargeEvery == 0 {
+			if err := tab.Take(chargeEvery * shapeBytes); err != nil {
+				return dst, lits, err
+			}
+		}
+		list.see(kind, dst)
 		if kind == kindSemicolon {
 			semicolons++
 			continue
@@ -54,7 +72,40 @@ func Shape(text string, dst []byte, lits []Literal) ([]byte, []Literal, error) {
 	}
 }
 
-// Count returns how many tokens of a statement Shape or Parse may keep. It does not allocate.
+// Shape charges shapeBytes for a token: for its part of the shape, its Literal, and the caller's copies of both. It does
+// so after each chargeEvery tokens, for the next as many.
+const shapeBytes, chargeEvery = 96, 1024
+
+// numberList follows the tokens of a statement to find lists of numbers.
+type numberList struct {
+	from             int // where the tokens after the bracket begin in the shape; 0 outside of such a list
+	integers, floats bool
+}
+
+// see takes the next token, which is not in the shape yet.
+func (l *numberList) see(kind Kind, shape []byte) {
+	switch kind {
+	case kindInteger:
+		l.integers = true
+	case kindFloat:
+		l.floats = true
+	case kindComma:
+	case kindLBracket:
+		*l = numberList{from: len(shape) + 1}
+	default:
+		if kind == kindRBracket && l.from > 0 && l.integers && l.floats {
+			marks := shape[l.from:]
+			for i := bytes.IndexByte(marks, '$') + 2; i < len(marks); i++ {
+				if marks[i-1] == '$' {
+					marks[i] = 'N'
+				}
+			}
+		}
+		l.from = 0
+	}
+}
+
+// Count returns how many tokens of a statement Parse may keep. It does not allocate.
 func Count(text string) (n int) {
 	s, err := newScanner(text)
 	s.literalsOnly = true

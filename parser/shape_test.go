@@ -16,9 +16,10 @@ func TestShape(t *testing.T) {
 		"BEGIN BATCH a; b;; APPLY BATCH;":                   "begin batch a ; b ; ; apply batch |",
 		"SELECT null, ?, :X, 1h, 0xFF FROM t":               "select null , ? , : x , $D , $H from t | 1h FF",
 		"12345678-9abc-def0-1234-56789abcdef0 -Infinity 1.": "$U $F $F | 12345678-9abc-def0-1234-56789abcdef0 -Infinity 1.",
+		"[1, 0.5, 2] [0.5, 0, 1.] [1, 2] [1, 0.5, 'a']":     "[ $I , $N , $N ] [ $F , $N , $N ] [ $I , $I ] [ $I , $F , $S ] | 1 0.5 2 0.5 0 1. 1 2 1 0.5 a",
 		"EXPR(a) expr(a)":                                   "expr ( a ) expr( a ) |",
 	} {
-		shape, lits, err := Shape(text, nil, nil)
+		shape, lits, err := Shape(text, nil, nil, nil)
 		got := string(shape) + " |"
 		for _, l := range lits {
 			got += " " + l.Text

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
 )
@@ -21,6 +22,8 @@ type BatchPlan struct {
 	Kind       BatchKind
 	Timestamp  Term // of the whole batch, microseconds, else nil
 	Statements []*ModificationPlan
+	// Slots is nil unless each statement counts its literals from 0. Then it has the batch's slot of each one's first.
+	Slots []int
 }
 
 func (*BatchPlan) planBody() {}
@@ -44,11 +47,7 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 			return nil, errTimeoutInBatch
 		}
 		b.Statements = append(b.Statements, m)
-		if i == 0 || p.Table == m.Table {
-			p.Table = m.Table
-		} else {
-			p.Table = nil
-		}
+		p.noteTable(i, m.Table)
 	}
 	var err error
 	if b.Timestamp, err = attribute(st.Using.Timestamp, "[timestamp]", types.TBigint); err != nil {
@@ -73,6 +72,37 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 		}
 	}
 	return p, nil
+}
+
+// JoinBatch returns the plan of a batch from that of the batch without statements, and those of its statements. slots
+// becomes BatchPlan.Slots. It returns nil if the batch is invalid, or has more than plain statements.
+func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
+	head, ok := empty.Body.(*BatchPlan)
+	if !ok || len(empty.Markers) > 0 {
+		return nil
+	}
+	p, b := *empty, *head
+	p.Body, p.Needs, b.Slots = &b, nil, slots
+	for i, st := range statements {
+		m, ok := st.Body.(*ModificationPlan)
+		if !ok || len(st.Markers) > 0 || st.Timeout != nil || st.Masks != nil || st.CallsUsers {
+			return nil
+		}
+		b.Statements, p.Needs, p.ShapeSafe = append(b.Statements, m), m.needs(p.Needs), p.ShapeSafe && st.ShapeSafe
+		p.noteTable(i, m.Table)
+	}
+	if empty.CallsUsers || CheckBatch(b.Kind, b.Statements, b.Timestamp != nil) != nil {
+		return nil
+	}
+	return &p
+}
+
+// noteTable takes the table of a batch's i-th statement.
+func (p *Plan) noteTable(i int, t *schema.Table) {
+	if i > 0 && p.Table != t {
+		t = nil
+	}
+	p.Table = t
 }
 
 // CheckBatch returns an error if statements cannot be combined in a batch. timestamp says that the batch has a USING

@@ -93,6 +93,14 @@ func (t *literalTerm) Eval(env *Env) ([]byte, bool, error) {
 	return v, false, err
 }
 
+// appendNumber appends the value of a literal of type float or double, which takes no memory of its own.
+func (t *literalTerm) appendNumber(dst []byte, env *Env) (_ []byte, ok bool) {
+	if t.kind == ast.HexLiteral || t.slot < 0 || t.slot >= len(env.Literals) {
+		return dst, false
+	}
+	return t.typ.AppendParsedFloat(dst, env.Literals[t.slot])
+}
+
 // literal prepares a constant. Source: org.apache.cassandra.cql3.Constants.Literal.prepare.
 func (s *scope) literal(e *ast.Literal, recv Spec) (Term, error) {
 	if e.Kind == ast.NullLiteral {
@@ -101,7 +109,7 @@ func (s *scope) literal(e *ast.Literal, recv Spec) (Term, error) {
 		}
 		return &nullTerm{recv.Type}, nil
 	}
-	if literalMatch(e, recv.Type) == types.NotAssignable {
+	if !literalFits(e, recv.Type) {
 		return nil, cql.Invalidf("Invalid %s constant (%s) for \"%s\" of type %s",
 			types.ConstKind(e.Kind), literalRaw(e), recv.Name, recv.Type)
 	}

@@ -107,12 +107,17 @@ func hintMatch(t, recv *types.Type) types.Assignability {
 // literalMatch says how well a constant fits t. The match is exact if t is the type that the constant has on its own.
 func literalMatch(e *ast.Literal, t *types.Type) types.Assignability {
 	switch {
-	case t.AcceptsConstant(types.ConstKind(e.Kind)) == types.NotAssignable:
+	case !literalFits(e, t):
 		return types.NotAssignable
-	case e.Kind != ast.NullLiteral && t.Kind == preferredType(e).Kind:
+	case e.Kind != ast.NullLiteral && t.Kind != types.Float && t.Kind == preferredType(e).Kind: // no constant is a float on its own
 		return types.ExactMatch
 	}
 	return types.WeaklyAssignable
+}
+
+// literalFits reports whether t accepts a constant of that kind.
+func literalFits(e *ast.Literal, t *types.Type) bool {
+	return t.AcceptsConstant(types.ConstKind(e.Kind)) != types.NotAssignable
 }
 
 // preferredType returns the type that a constant has on its own, which matters for resolving calls. Source:

@@ -33,26 +33,30 @@ type collectionTerm struct {
 func (t *collectionTerm) Type() *types.Type { return t.typ }
 
 func (t *collectionTerm) Eval(env *Env) ([]byte, bool, error) {
+	v, err := t.join(env)
+	if err == nil && t.typ.Kind != types.List {
+		v, err = t.typ.Normalize(v)
+	}
+	return v, false, err
+}
+
+// join returns the collection with its elements in the order of the text.
+func (t *collectionTerm) join(env *Env) ([]byte, error) {
 	elems := make([][]byte, len(t.items))
 	for i, item := range t.items {
 		v, _, err := item.Eval(env)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		if v == nil {
-			return nil, false, cql.Invalidf("null is not supported inside collections")
+			return nil, cql.Invalidf("null is not supported inside collections")
 		}
 		elems[i] = v
 	}
 	if err := env.chargeJoined(elems, 2); err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	v := t.typ.AppendCollection(nil, elems)
-	if t.typ.Kind == types.List {
-		return v, false, nil
-	}
-	v, err := t.typ.Normalize(v)
-	return v, false, err
+	return t.typ.AppendCollection(nil, elems), nil
 }
 
 // collection prepares the elements of a literal. Like Cassandra, it rejects nulls here if all elements are constants.
@@ -71,12 +75,14 @@ func (s *scope) collection(word string, recv Spec, items []ast.Expr, recvs ...Sp
 		t.items[i] = item
 		constant = constant && isConstant(item)
 	}
-	if constant {
-		if _, _, err := t.Eval(&Env{}); err != nil {
-			return nil, err
-		}
+	if !constant {
+		return t, nil
 	}
-	return t, nil
+	v, err := t.join(&Env{})
+	if err == nil && recv.Type.Kind != types.List {
+		err = recv.Type.Validate(v)
+	}
+	return t, err
 }
 
 // isConstant reports whether t has the same value in every execution, apart from the texts of literals.
@@ -161,6 +167,9 @@ func (s *scope) listLiteral(e *ast.List, recv Spec) (Term, error) {
 // checkItems returns an error about the first item with a wrong type.
 func (s *scope) checkItems(word, part string, recv Spec, items []ast.Expr, spec Spec) error {
 	for _, item := range items {
+		if l, ok := item.(*ast.Literal); ok && literalFits(l, spec.Type) {
+			continue // how well it fits is dear to find out
+		}
 		m, err := s.assignable(item, spec)
 		if err != nil {
 			return err
@@ -193,16 +202,17 @@ func (s *scope) mapLiteral(e *ast.Map, recv Spec) (Term, error) {
 		return nil, cql.Invalidf("Invalid map literal for %s of type %s", recv.Name, recv.Type)
 	}
 	items := make([]ast.Expr, 0, 2*len(e.Keys))
+	key, value := keyOf(recv), valueOf(recv)
 	for i, k := range e.Keys {
-		if err := s.checkItems("map", "key", recv, e.Keys[i:i+1], keyOf(recv)); err != nil {
+		if err := s.checkItems("map", "key", recv, e.Keys[i:i+1], key); err != nil {
 			return nil, err
 		}
-		if err := s.checkItems("map", "value", recv, e.Values[i:i+1], valueOf(recv)); err != nil {
+		if err := s.checkItems("map", "value", recv, e.Values[i:i+1], value); err != nil {
 			return nil, err
 		}
 		items = append(items, k, e.Values[i])
 	}
-	return s.collection("map", recv, items, keyOf(recv), valueOf(recv))
+	return s.collection("map", recv, items, key, value)
 }
 
 // vectorTerm is a literal vector. Its items can contain bind markers.
@@ -214,8 +224,17 @@ type vectorTerm struct {
 func (t *vectorTerm) Type() *types.Type { return t.typ }
 
 func (t *vectorTerm) Eval(env *Env) ([]byte, bool, error) {
-	var v []byte
+	const size = 8 // of the longest number
+	if err := env.Memory.Take(size * len(t.items)); err != nil {
+		return nil, false, err
+	}
+	v := make([]byte, 0, size*len(t.items))
 	for _, item := range t.items {
+		if l, ok := item.(*literalTerm); ok {
+			if v, ok = l.appendNumber(v, env); ok {
+				continue
+			}
+		}
 		b, _, err := item.Eval(env)
 		if err != nil {
 			return nil, false, err
@@ -236,13 +255,14 @@ func (s *scope) vectorLiteral(e *ast.List, recv Spec) (Term, error) {
 		return nil, cql.Invalidf("Invalid vector literal for %s of type %s; expected %d elements, but given %d",
 			recv.Name, recv.Type, recv.Type.Dim, len(e.Items))
 	}
-	if err := s.checkItems("vector", "value", recv, e.Items, valueOf(recv)); err != nil {
+	value := valueOf(recv)
+	if err := s.checkItems("vector", "value", recv, e.Items, value); err != nil {
 		return nil, err
 	}
 	t := &vectorTerm{recv.Type, make([]Term, len(e.Items))}
 	for i, item := range e.Items {
 		var err error
-		if t.items[i], err = s.term(item, valueOf(recv)); err != nil {
+		if t.items[i], err = s.term(item, value); err != nil {
 			return nil, err
 		}
 	}

@@ -19,8 +19,8 @@ const (
 	largeBody, bodyCopies = 64 << 10, 3
 	// Up to smallText bytes a statement's tokens are not counted.
 	smallText = 2 << 10
-	// The memory for a token: to find the plan of its statement, and to make that plan.
-	shapeBytes, parseBytes = 96, 640
+	// parseBytes is the memory for a token while its statement is planned.
+	parseBytes = 640
 	// boundBytes is the memory for a statement of a BATCH message, and for a bound value.
 	boundBytes = 256
 )
@@ -44,12 +44,12 @@ func (k *call) chargeBody() error {
 	return k.tab.Take(2 * len(k.r.Body)) // texts are copied
 }
 
-// chargeText charges some bytes for each token of a statement.
-func chargeText(t *ram.Tab, text string, perToken int) error {
+// chargeText charges the planning of a statement.
+func chargeText(t *ram.Tab, text string) error {
 	if len(text) <= smallText {
 		return nil
 	}
-	return t.Take(parser.Count(text) * perToken)
+	return t.Take(parser.Count(text) * parseBytes)
 }
 
 // chargeSpecs charges the descriptions of columns, which spell out each type.

@@ -238,37 +238,47 @@ func (k *call) serve() {
 	}
 }
 
-// statementOf returns the plan of a text. It first looks for a cached plan with the same shape. It appends the literals
-// to lits.
+// statementOf returns the plan of a text, and gives k its literals.
 func (h *Handler) statementOf(keyspace, text string, k *call) (*statement, error) {
-	snap := h.o.Backend.Schema()
-	if err := chargeText(&k.tab, text, shapeBytes); err != nil {
-		return nil, err
-	}
+	return h.statementAt(h.o.Backend.Schema(), keyspace, text, k)
+}
+
+// statementAt is statementOf for a given schema. It first looks for a cached plan with the same shape.
+func (h *Handler) statementAt(snap *schema.Snapshot, keyspace, text string, k *call) (*statement, error) {
 	k.key = append(append(k.key[:0], keyspace...), 0)
-	shape, lits, shapeErr := parser.Shape(text, k.key, k.lits[:0])
+	shape, lits, shapeErr := parser.Shape(text, k.key, k.lits[:0], &k.tab)
+	var st *statement
+	var key string
 	if shapeErr == nil {
 		k.key, k.lits = shape, lits
 		if st := getBytes(h.plans, shape); st != nil && st.plan.SchemaEpoch == snap.Epoch {
 			k.literals(lits)
 			return st, nil
 		}
+		key = string(shape)
+		st = h.joinedBatch(snap, keyspace, text, k)
+	} else if e, _ := wire.AsError(shapeErr); e.Code == cql.CodeOverloaded {
+		return nil, shapeErr
 	}
-	st, p, err := h.compile(snap, keyspace, text, &k.tab)
-	if err != nil {
-		return nil, err
+	if st == nil {
+		var p *parser.Parsed
+		var err error
+		if st, p, err = h.compile(snap, keyspace, text, &k.tab); err != nil {
+			return nil, err
+		}
+		k.literals(p.Literals)
+		st.shared = shapeErr == nil && p.Shaped && st.plan.ShapeSafe && st.plan.Kind != planner.KindOther
 	}
-	k.literals(p.Literals)
-	weight := st.weigh(len(text), len(p.Literals)) // the plan keeps the text of its literals
-	if shapeErr == nil && p.Shaped && st.plan.ShapeSafe && st.plan.Kind != planner.KindOther && int64(weight) < h.o.PlanBytes {
-		h.plans.put(string(shape), st, weight)
+	// The plan keeps the text of its literals.
+	if weight := st.weigh(len(text), len(k.env.Literals)); st.shared && int64(weight) < h.o.PlanBytes {
+		h.plans.put(key, st, weight)
 	}
 	return st, nil
 }
 
 // compile parses and plans a text.
 func (h *Handler) compile(snap *schema.Snapshot, keyspace, text string, tab *ram.Tab) (*statement, *parser.Parsed, error) {
-	if err := chargeText(tab, text, parseBytes); err != nil {
+	if err := chargeText(tab, text); err != nil {
 		return nil, nil, err
 	}
 	p, err := parser.ParseIn(h.o.Dialect, text)

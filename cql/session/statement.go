@@ -26,6 +26,8 @@ type statement struct {
 	literals []string
 	// qualified says that the statement names its keyspace.
 	qualified bool
+	// shared says that the plan holds for all statements with the same shape.
+	shared bool
 	// heavy is set after an execution returned many rows.
 	heavy atomic.Bool
 	// event classifies the statement. audited caches the record of its executions.

@@ -14,7 +14,7 @@ import (
 )
 
 // snapshot returns the schema that the given statements create.
-func snapshot(t *testing.T, texts ...string) *schema.Snapshot {
+func snapshot(t testing.TB, texts ...string) *schema.Snapshot {
 	t.Helper()
 	snap := schema.NewSnapshot()
 	ids := byte(0)

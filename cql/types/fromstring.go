@@ -182,6 +182,24 @@ func ParseDecimal(s string) (d BigDecimal, ok bool) {
 	return BigDecimal{n, int32(scale)}, ok
 }
 
+// AppendParsedFloat appends what FromString returns for a float or double. ok is false, and dst unchanged, for other
+// types and for a text that is no number.
+func (t *Type) AppendParsedFloat(dst []byte, s string) (_ []byte, ok bool) {
+	if t.Kind == Float {
+		if f, ok := parseShortFloat(s); ok {
+			return AppendFloat32(dst, f), true
+		}
+		if f, ok := parseFloat(s, 32); ok {
+			return AppendFloat32(dst, float32(f)), true
+		}
+	} else if t.Kind == Double {
+		if f, ok := parseFloat(s, 64); ok {
+			return AppendFloat64(dst, f), true
+		}
+	}
+	return dst, false
+}
+
 // parseFloat parses a float like Java: with surrounding blanks, a suffix f or d, and hexadecimal forms. Values out of
 // range become infinite.
 func parseFloat(s string, bits int) (float64, bool) {

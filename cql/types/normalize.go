@@ -2,6 +2,7 @@ package types
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 )
 
@@ -131,10 +132,14 @@ func (t *Type) canonicalElements(v []byte) []byte {
 // sortEntries sorts entries by their first value; each has width values. Of equal entries it keeps the first key and
 // the last value.
 func sortEntries(key *Type, elems [][]byte, width int) [][]byte {
-	entries := slices.Collect(slices.Chunk(elems, width))
-	slices.SortStableFunc(entries, func(a, b [][]byte) int { return key.Compare(a[0], b[0]) })
+	starts := make([]int, len(elems)/width)
+	for i := range starts {
+		starts[i] = i * width
+	}
+	slices.SortFunc(starts, func(a, b int) int { return cmp.Or(key.Compare(elems[a], elems[b]), a-b) })
 	out := make([][]byte, 0, len(elems))
-	for _, e := range entries {
+	for _, at := range starts {
+		e := elems[at : at+width]
 		if n := len(out) - width; n >= 0 && key.Compare(out[n], e[0]) == 0 {
 			if width > 1 {
 				out[n+1] = e[1]

@@ -48,8 +48,13 @@ func (m *Modifier) Batch(
 // BatchText executes the plan of a BEGIN BATCH statement.
 func (m *Modifier) BatchText(ctx context.Context, p *planner.BatchPlan, env *planner.Env, o *Options, sink Sink) (Result, error) {
 	list := make([]batchStatement, len(p.Statements))
+	envs := make([]planner.Env, len(p.Slots))
 	for i, s := range p.Statements {
 		list[i] = batchStatement{s, env}
+		if p.Slots != nil {
+			envs[i], list[i].env = *env, &envs[i]
+			envs[i].Literals = env.Literals[p.Slots[i]:]
+		}
 	}
 	return m.batch(ctx, p.Kind, list, p.Timestamp, env, o, sink)
 }

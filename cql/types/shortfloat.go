@@ -1,0 +1,37 @@
+package types
+
+import "math"
+
+// parseShortFloat parses a float32 such as -0.0123, with at most 19 significant digits and no exponent, in a third of
+// the time of strconv.ParseFloat: vectors have hundreds. ok is false for other texts, and where it could round wrongly.
+func parseShortFloat(s string) (f float32, ok bool) {
+	negative := s != "" && s[0] == '-'
+	if negative {
+		s = s[1:]
+	}
+	const exactPowers = 22 // of ten, in a double
+	if s == "" || len(s) > exactPowers+2 || s[0] == '.' {
+		return 0, false
+	}
+	var digits uint64
+	decimals, dotted := 0, false
+	for i := range len(s) {
+		if d := s[i] - '0'; d <= 9 && digits < 1e18 {
+			digits = digits*10 + uint64(d)
+		} else if s[i] == '.' && !dotted {
+			decimals, dotted = len(s)-1-i, true
+		} else {
+			return 0, false
+		}
+	}
+	// The quotient is off by at most two of its last bits. That matters only next to the middle between two floats.
+	x := float64(digits) / math.Pow10(decimals)
+	const middle = 1 << 28 // a double has 29 bits more
+	if rest := math.Float64bits(x) % (2 * middle); rest >= middle-4 && rest <= middle+4 {
+		return 0, false
+	}
+	if negative {
+		x = -x
+	}
+	return float32(x), true
+}

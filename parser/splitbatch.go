@@ -1,0 +1,40 @@
+package parser
+
+// SplitBatch cuts the text of a batch into its statements and the batch without them, so that each can be planned by
+// its own shape. It returns no statements unless the text looks like a batch of several without a ?. Only if
+// all pieces parse does the whole.
+func SplitBatch(text string) (empty string, statements []string) {
+	s, err := newScanner(text)
+	if err != nil {
+		return "", nil
+	}
+	if kind, _ := s.next(); kind != wordKind("BEGIN") {
+		return "", nil
+	}
+	insert, update, remove, apply := wordKind("INSERT"), wordKind("UPDATE"), wordKind("DELETE"), wordKind("APPLY")
+	head, from := "", 0 // from is where the current statement begins
+	for {
+		before := s.last
+		switch kind, start := s.next(); kind {
+		case kindEOF, kindMarker:
+			return "", nil
+		case kindSemicolon:
+			if from == 0 || before == kindSemicolon {
+				return "", nil
+			}
+		case insert, update, remove, apply:
+			if from == 0 {
+				head = text[:start]
+			} else {
+				statements = append(statements, text[from:start])
+			}
+			if from = start; kind != apply {
+				continue
+			}
+			if len(statements) < 2 {
+				return "", nil
+			}
+			return head + text[start:], statements
+		}
+	}
+}
