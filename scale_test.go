@@ -112,3 +112,57 @@ func TestPagesOfSchema(t *testing.T) {
 	m.steady(func() { create(40, 1000) },
 		"DESCRIBE SCHEMA", "SELECT * FROM system_schema.columns", "SELECT * FROM system_schema.tables WHERE keyspace_name = 'k' AND table_name > 't2'")
 }
+
+// TestManyRoles checks the statements about a role with many roles and permissions, and those that it runs itself.
+func TestManyRoles(t *testing.T) {
+	db := open(t, helenus.Options{Memory: true, Settings: map[string]string{
+		"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer", "permissions_validity": "1h", "roles_validity": "1h",
+	}})
+	admin := newMeter(t, db, client.Options{User: "cassandra", Password: "cassandra"})
+	for _, text := range []string{keyspace, "CREATE ROLE app WITH LOGIN = true AND PASSWORD = 'p'", "GRANT CREATE ON KEYSPACE k TO app", "CREATE ROLE one"} {
+		admin.run(text, 0)
+	}
+	grow := func(from, to int) func() {
+		return func() {
+			for n := from; n < to; n++ {
+				for _, text := range []string{"CREATE ROLE r#", "GRANT r# TO app", "GRANT ALTER ON ROLE r# TO app"} {
+					admin.run(text, n)
+				}
+			}
+		}
+	}
+	app := newMeter(t, db, client.Options{User: "app", Password: "p"})
+	app.steady(grow(0, 300), "CREATE TABLE k.t (k int PRIMARY KEY)", "SELECT * FROM k.t", "DROP TABLE k.t")
+	admin.steady(grow(300, 1200), "GRANT one TO app", "REVOKE one FROM app", "GRANT SELECT ON KEYSPACE k TO app", "REVOKE SELECT ON KEYSPACE k FROM app")
+	for text, want := range map[string]string{
+		"GRANT r7 TO app": "app is a member of r7", "GRANT app TO r7": "app is a member of r7", "REVOKE one FROM app": "app is not a member of one",
+	} {
+		if _, err := admin.conn.Query(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", text, err, want)
+		}
+	}
+	admin.run("CREATE TABLE k.t (k int PRIMARY KEY)", 0)
+	if _, err := app.conn.Query("SELECT * FROM k.t"); err == nil {
+		t.Error("the permissions on a dropped table hold for its successor")
+	}
+}
+
+// TestTextsOfOneShape checks that statements get their own literals from plans that others have left in the cache.
+func TestTextsOfOneShape(t *testing.T) {
+	m := newMeter(t, open(t, helenus.Options{Memory: true}), client.Options{})
+	m.run(keyspace, 0)
+	m.run("CREATE TABLE k.t (k int PRIMARY KEY, v vector<float, 3>)", 0)
+	for n, batch := range []string{
+		"INSERT INTO k.t (k, v) VALUES (1, [1, 0.5, 2]) UPDATE k.t SET v = [3, 4, 0.25] WHERE k = 2",
+		"UPDATE k.t SET v = [5, 1e1, 6] WHERE k = 3 INSERT INTO k.t (k, v) VALUES (4, [7, 8, -0.5])",
+		"UPDATE k.t SET v = [9, 2, 1.5] WHERE k = 5 INSERT INTO k.t (k, v) VALUES (6, [0, 2.5, 3])",
+	} {
+		m.run("BEGIN BATCH USING TIMESTAMP # "+batch+" APPLY BATCH", n)
+	}
+	res, err := m.conn.Query("SELECT JSON v, writetime(v) AS t FROM k.t WHERE k IN (1, 2, 3, 4, 5, 6)")
+	got := strings.NewReplacer(`{"v": `, "", `, "t":`, "", "}", "", ", ", " ").Replace(fmt.Sprintf("%s", res.Rows))
+	const want = "[[[1.0 0.5 2.0] 0] [[3.0 4.0 0.25] 0] [[5.0 10.0 6.0] 1] [[7.0 8.0 -0.5] 1] [[9.0 2.0 1.5] 2] [[0.0 2.5 3.0] 2]]"
+	if err != nil || got != want {
+		t.Errorf("%s, %v", got, err)
+	}
+}

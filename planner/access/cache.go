@@ -131,6 +131,24 @@ func (c *cache[V]) invalidate(names ...string) {
 	}
 }
 
+// amend makes a change and edits the entries to match, so that they need not be read again. All are
+// removed if the change fails, or if it overlaps another whose order to it is unknown.
+func (c *cache[V]) amend(change func() error, edit func(V) V) error {
+	epoch := c.epoch.Load()
+	err := change()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	alone := c.epoch.Add(1) == epoch+1
+	for name, found := range c.entries.Range {
+		if e := found.(*entry[V]); alone && err == nil {
+			c.entries.Store(name, &entry[V]{value: new(edit(*e.value)), read: e.read})
+		} else {
+			c.remove(name)
+		}
+	}
+	return err
+}
+
 // keys returns the names of the valid entries.
 func (c *cache[V]) keys() (names []string) {
 	for name, e := range c.entries.Range {

@@ -61,7 +61,7 @@ func (m *Manager) CachedResources() map[string][]string {
 	all := map[string][]string{}
 	for _, name := range m.permissions.keys() {
 		if e, ok := m.permissions.entries.Load(name); ok {
-			for r := range *e.(*entry[grantSet]).value {
+			for r := range e.(*entry[grantSet]).value.on.Keys() {
 				all[name] = append(all[name], string(r))
 			}
 		}

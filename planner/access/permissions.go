@@ -41,13 +41,12 @@ func (m *Manager) grants(ctx context.Context, role string) ([]granted, error) {
 
 // grantedOn returns the permissions on a resource that are granted directly to a role.
 func (m *Manager) grantedOn(ctx context.Context, role string, on auth.Resource) (auth.Permissions, error) {
-	list, err := m.grants(ctx, role)
-	for _, g := range list {
-		if g.on == on {
-			return g.permissions, err
-		}
+	rows, err := m.own.ask(ctx, "SELECT permissions FROM system_auth.role_permissions WHERE role = ? AND resource = ?", []byte(role), []byte(on))
+	if err != nil || len(rows) == 0 {
+		return 0, err
 	}
-	return 0, err
+	names, err := types.Texts(rows[0][0])
+	return auth.ParsePermissions(names), err
 }
 
 // names encodes permissions as a set<text>.
@@ -60,8 +59,17 @@ func names(p auth.Permissions) []byte {
 	return types.AppendTexts(nil, list)
 }
 
+// grant keeps the cached permissions: a role that has created many tables has many, and gets more with the next.
 func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
-	defer m.Forget()
+	return m.permissions.amend(func() error { return m.storeGrant(ctx, role, on, p) }, func(g grantSet) grantSet {
+		if g.roles[role] {
+			g.on = g.on.With(on, g.on.At(on)|p)
+		}
+		return g
+	})
+}
+
+func (m *Manager) storeGrant(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
 	_, err := m.own.ask(ctx, "INSERT INTO system_auth.resource_role_permissons_index (resource, role) VALUES (?, ?)", []byte(on), []byte(role))
 	if err == nil {
 		_, err = m.own.ask(ctx, "UPDATE system_auth.role_permissions SET permissions = permissions + ? WHERE role = ? AND resource = ?",
@@ -71,7 +79,7 @@ func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p au
 }
 
 func (m *Manager) revoke(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
-	defer m.Forget()
+	defer m.permissions.invalidate()
 	_, err := m.own.ask(ctx, "UPDATE system_auth.role_permissions SET permissions = permissions - ? WHERE role = ? AND resource = ?",
 		names(p), []byte(role), []byte(on))
 	if err != nil {
@@ -86,7 +94,13 @@ func (m *Manager) revoke(ctx context.Context, role string, on auth.Resource, p a
 
 // revokeAllOn removes all permissions on a dropped resource.
 func (m *Manager) revokeAllOn(ctx context.Context, on auth.Resource) error {
-	defer m.Forget()
+	return m.permissions.amend(func() error { return m.deleteGrants(ctx, on) }, func(g grantSet) grantSet {
+		g.on = g.on.Without(on)
+		return g
+	})
+}
+
+func (m *Manager) deleteGrants(ctx context.Context, on auth.Resource) error {
 	rows, err := m.own.ask(ctx, "SELECT role FROM system_auth.resource_role_permissons_index WHERE resource = ?", []byte(on))
 	for _, x := range rows {
 		if err == nil {
@@ -122,8 +136,7 @@ func (c *call) exists(r auth.Resource) (bool, error) {
 	case isFunction:
 		return snap.Keyspaces.At(ks).Function(name, args) != nil, nil
 	case r.Role() != "":
-		_, ok, err := c.role(c.ctx, r.Role())
-		return ok, err
+		return c.hasRole(c.ctx, r.Role())
 	case r.Table() != "":
 		return snap.Table(ks, r.Table()) != nil, nil
 	case ks != "":
@@ -147,7 +160,7 @@ func (c *call) change(st *ast.Grant, on auth.Resource, p auth.Permissions) ([]st
 	if c.user == "" {
 		return nil, errAnonymous
 	}
-	if _, ok, err := c.role(c.ctx, st.Role); !ok {
+	if ok, err := c.hasRole(c.ctx, st.Role); !ok {
 		return nil, cmp.Or(err, error(cql.Invalidf("Role %s doesn't exist", st.Role)))
 	}
 	if ok, err := c.exists(on); !ok {

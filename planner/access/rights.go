@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 )
@@ -40,15 +41,16 @@ func (m *Manager) rolesOf(ctx context.Context, name string, all bool) ([]role, e
 	if err != nil || !ok {
 		return nil, err
 	}
-	out := []role{first}
+	out, seen := []role{first}, map[string]bool{name: true}
 	for i := 0; i < len(out); i++ {
 		if i > 0 && !all {
 			break
 		}
 		for _, above := range out[i].memberOf {
-			if slices.ContainsFunc(out, func(r role) bool { return r.name == above }) {
+			if seen[above] {
 				continue
 			}
+			seen[above] = true
 			r, ok, err := m.role(ctx, above)
 			if err != nil {
 				return nil, err
@@ -61,6 +63,46 @@ func (m *Manager) rolesOf(ctx context.Context, name string, all bool) ([]role, e
 	return out, nil
 }
 
+// hasRole reports whether a role exists, without reading the roles that it is a member of.
+func (m *Manager) hasRole(ctx context.Context, name string) (bool, error) {
+	if name == "" {
+		return false, nil
+	}
+	rows, err := m.own.ask(ctx, "SELECT can_login FROM system_auth.roles WHERE role = ?", []byte(name))
+	return len(rows) > 0, err
+}
+
+// isMember reports whether member is the role called of, or a member of it, also through other roles.
+func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error) {
+	if may, err := m.mayHaveMember(ctx, of, member); !may || err != nil {
+		return false, err
+	}
+	list, err := m.rolesOf(ctx, member, true)
+	return slices.ContainsFunc(list, func(r role) bool { return r.name == of }), err
+}
+
+// fewMembers is how many direct and indirect members mayHaveMember looks at.
+const fewMembers = 32
+
+// mayHaveMember returns false if a role has few members and member is none of them. That spares a look at the roles of
+// member, which may be many. True is no proof: a statement that failed may have left its row in role_members.
+func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool, error) {
+	below := []string{role}
+	for i := 0; i < len(below); i++ {
+		if below[i] == member || len(below) > fewMembers {
+			return true, nil
+		}
+		rows, err := m.own.ask(ctx, "SELECT member FROM system_auth.role_members WHERE role = ? LIMIT ?", []byte(below[i]), types.AppendInt32(nil, fewMembers))
+		if err != nil {
+			return false, err
+		}
+		for _, x := range rows {
+			below = append(below, string(x[0]))
+		}
+	}
+	return false, nil
+}
+
 // profile holds the properties of a role, including those from the roles that it is a member of.
 type profile struct {
 	name                string
@@ -71,7 +113,10 @@ type profile struct {
 }
 
 // grantSet holds the permissions of a role, including inherited ones.
-type grantSet map[auth.Resource]auth.Permissions
+type grantSet struct {
+	roles map[string]bool // whose permissions these are
+	on    persistent.Map[auth.Resource, auth.Permissions]
+}
 
 // rights says what a role may do.
 type rights struct {
@@ -107,15 +152,16 @@ func (m *Manager) readProfile(ctx context.Context, name string) (*profile, error
 }
 
 func (m *Manager) readGranted(ctx context.Context, name string) (*grantSet, error) {
-	all := grantSet{}
+	all := grantSet{roles: map[string]bool{}}
 	list, err := m.rolesOf(ctx, name, true)
 	for _, x := range list {
 		grants, err := m.grants(ctx, x.name)
 		if err != nil {
 			return nil, err
 		}
+		all.roles[x.name] = true
 		for _, g := range grants {
-			all[g.on] |= g.permissions
+			all.on = all.on.With(g.on, all.on.At(g.on)|g.permissions)
 		}
 	}
 	return &all, err
@@ -141,7 +187,7 @@ func (r *rights) may(p auth.Permission, on auth.Resource) bool {
 	}
 	system := schema.IsSystem(on.Keyspace())
 	for ok := true; ok; on, ok = on.Parent() {
-		if r.granted[on].Has(p) && !(system && on == auth.AllKeyspaces) {
+		if r.granted.on.At(on).Has(p) && !(system && on == auth.AllKeyspaces) {
 			return true
 		}
 	}

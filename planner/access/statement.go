@@ -86,7 +86,7 @@ func (c *call) createRole(st *ast.Role) error {
 	if c.user == "" {
 		return errAnonymous
 	}
-	if _, ok, err := c.role(c.ctx, st.Name); ok || err != nil {
+	if ok, err := c.hasRole(c.ctx, st.Name); ok || err != nil {
 		if ok && !st.If {
 			err = cql.Invalidf("%s already exists", st.Name)
 		}
@@ -147,7 +147,7 @@ func (c *call) alterRole(st *ast.Role) error {
 	if c.user == "" {
 		return errAnonymous
 	}
-	if _, ok, err := c.role(c.ctx, st.Name); !ok {
+	if ok, err := c.hasRole(c.ctx, st.Name); !ok {
 		if err == nil && !st.If {
 			err = cql.Invalidf("Role %s doesn't exist", st.Name)
 		}
@@ -274,39 +274,48 @@ func (c *call) changeMember(st *ast.Member) error {
 	if c.user == "" {
 		return errAnonymous
 	}
-	var of [2][]role
-	for i, name := range []string{st.Role, st.Member} {
-		var err error
-		if of[i], err = c.rolesOf(c.ctx, name, !st.Revoke); err != nil || len(of[i]) == 0 {
+	for _, name := range []string{st.Role, st.Member} {
+		if ok, err := c.hasRole(c.ctx, name); !ok {
 			return cmp.Or(err, error(cql.Invalidf("%s doesn't exist", name)))
 		}
 	}
-	has := func(list []role, name string) bool {
-		return slices.ContainsFunc(list, func(r role) bool { return r.name == name })
+	if st.Revoke {
+		rows, err := c.own.ask(c.ctx, "SELECT member_of[?] FROM system_auth.roles WHERE role = ?", []byte(st.Role), []byte(st.Member))
+		if len(rows) == 0 || rows[0][0] == nil {
+			return cmp.Or(err, error(cql.Invalidf("%s is not a member of %s", st.Member, st.Role)))
+		}
+		return c.setMember(st.Role, st.Member, false)
 	}
-	switch {
-	case st.Revoke && !slices.Contains(of[1][0].memberOf, st.Role):
-		return cql.Invalidf("%s is not a member of %s", st.Member, st.Role)
-	case !st.Revoke && has(of[1], st.Role):
-		return cql.Invalidf("%s is a member of %s", st.Member, st.Role)
-	case !st.Revoke && has(of[0], st.Member):
-		return cql.Invalidf("%s is a member of %s", st.Role, st.Member)
+	for _, pair := range [][2]string{{st.Member, st.Role}, {st.Role, st.Member}} {
+		if is, err := c.isMember(c.ctx, pair[0], pair[1]); is || err != nil {
+			return cmp.Or(err, error(cql.Invalidf("%s is a member of %s", pair[0], pair[1])))
+		}
 	}
-	return c.setMember(st.Role, st.Member, !st.Revoke)
+	return c.setMember(st.Role, st.Member, true)
 }
 
 // setMember stores whether a role has a member.
 func (c *call) setMember(role, member string, is bool) error {
 	defer c.Forget()
-	list, add := "INSERT INTO system_auth.role_members (role, member) VALUES (?, ?)", "+"
-	if !is {
-		list, add = "DELETE FROM system_auth.role_members WHERE role = ? AND member = ?", "-"
+	list := func(text string) error {
+		_, err := c.own.ask(c.ctx, text, []byte(role), []byte(member))
+		return err
 	}
-	_, err := c.own.ask(c.ctx, "UPDATE system_auth.roles SET member_of = member_of "+add+" ? WHERE role = ?", types.AppendTexts(nil, []string{role}), []byte(member))
-	if err == nil {
-		_, err = c.own.ask(c.ctx, list, []byte(role), []byte(member))
+	update := func(op string) error {
+		_, err := c.own.ask(c.ctx, "UPDATE system_auth.roles SET member_of = member_of "+op+" ? WHERE role = ?", types.AppendTexts(nil, []string{role}), []byte(member))
+		return err
 	}
-	return err
+	// In this order role_members has each membership even after a failure, as mayHaveMember needs.
+	if is {
+		if err := list("INSERT INTO system_auth.role_members (role, member) VALUES (?, ?)"); err != nil {
+			return err
+		}
+		return update("+")
+	}
+	if err := update("-"); err != nil {
+		return err
+	}
+	return list("DELETE FROM system_auth.role_members WHERE role = ? AND member = ?")
 }
 
 const dropIdentity = "DELETE FROM system_auth.identity_to_role WHERE identity = ?"
@@ -339,7 +348,7 @@ func (c *call) changeIdentity(st *ast.Identity) error {
 		_, err = c.own.ask(c.ctx, dropIdentity, []byte(st.Identity))
 		return err
 	}
-	if _, ok, err := c.role(c.ctx, st.Role); !ok {
+	if ok, err := c.hasRole(c.ctx, st.Role); !ok {
 		return cmp.Or(err, error(cql.Invalidf("Can not add identity for non-existent role '%s'", st.Role)))
 	}
 	if len(rows) > 0 {
@@ -364,7 +373,7 @@ func (c *call) listRoles(st *ast.ListRoles, sink exec.Sink) error {
 		return errAnonymous
 	}
 	if st.Of != nil {
-		if _, ok, err := c.role(c.ctx, *st.Of); !ok {
+		if ok, err := c.hasRole(c.ctx, *st.Of); !ok {
 			return cmp.Or(err, error(cql.Invalidf("%s doesn't exist", auth.RoleNamed(*st.Of))))
 		}
 	}
