@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // tableFolders keeps the files in the folders of tables in step with the manifest: it names new SSTables, and tells
@@ -29,11 +30,13 @@ func (tf *tableFolders) makeDir(st *store) error {
 	if err := fsys.MkdirAll(st.dir); err != nil {
 		return err
 	}
+	var above []string
 	for d := st.dir; d != tf.dir; {
 		d = path.Dir(d)
-		if err := fsys.SyncDir(d); err != nil {
-			return err
-		}
+		above = append(above, d)
+	}
+	if err := vfs.SyncDirs(fsys, above...); err != nil {
+		return err
 	}
 	st.made.Store(true)
 	return nil

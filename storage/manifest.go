@@ -410,3 +410,10 @@ func (m *manifest) isLive(table schema.UUID, d sstable.Descriptor) (live bool) {
 	m.visit(table, func(t *tableState) { _, live = t.live[d] })
 	return live
 }
+
+// hasReached reports whether the log is known to be durable up to a sequence number.
+func (m *manifest) hasReached(seq uint64) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return seq <= m.state.reached
+}

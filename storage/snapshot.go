@@ -155,14 +155,10 @@ func (sn *snapshotter) snapshotFiles(ctx context.Context, tag string, o Snapshot
 	if err := sn.makeSnapshot(ctx, dir, o, t, files); err != nil {
 		return errors.Join(err, vfs.RemoveAll(fsys, dir))
 	}
-	for _, d := range []string{path.Join(parent, snapshotsDir), parent, path.Dir(parent), sn.dir} {
-		if err := fsys.SyncDir(d); err != nil {
-			return err
-		}
-	}
-	return nil
+	return vfs.SyncDirs(fsys, dir, path.Join(parent, snapshotsDir), parent, path.Dir(parent), sn.dir)
 }
 
+// makeSnapshot fills a folder, which the caller syncs.
 func (sn *snapshotter) makeSnapshot(ctx context.Context, dir string, o SnapshotOptions, t *schema.Table, files []*File) error {
 	fsys := sn.opts.FS
 	if err := fsys.MkdirAll(dir); err != nil {
@@ -193,10 +189,11 @@ func (sn *snapshotter) makeSnapshot(ctx context.Context, dir string, o SnapshotO
 			return err
 		}
 	}
-	if o.CQL != nil {
-		if err := vfs.WriteFile(fsys, path.Join(dir, snapshotSchema), []byte(o.CQL(t))); err != nil {
-			return err
+	writeSchema := func() error {
+		if o.CQL == nil {
+			return nil
 		}
+		return vfs.WriteFile(fsys, path.Join(dir, snapshotSchema), []byte(o.CQL(t)))
 	}
 	created := o.Now.UTC().Truncate(time.Millisecond)
 	m.Created = &created
@@ -204,24 +201,24 @@ func (sn *snapshotter) makeSnapshot(ctx context.Context, dir string, o SnapshotO
 		expires := o.Expires.UTC().Truncate(time.Millisecond)
 		m.Expires = &expires
 	}
-	return m.write(fsys, dir)
+	return m.write(fsys, dir, writeSchema)
 }
 
-// write completes the snapshot in a folder.
-func (m *manifestFile) write(fsys vfs.FS, dir string) error {
+// write completes the snapshot in a folder, which the caller syncs. others write further files.
+func (m *manifestFile) write(fsys vfs.FS, dir string, others ...func() error) error {
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err
 	}
-	// The manifest is written last, because a folder without one is not a snapshot.
+	name := path.Join(dir, snapshotManifest)
+	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", append(b, '\n')) })...); err != nil {
+		return err
+	}
+	// The manifest gets its name last, because a folder without one is not a snapshot.
 	if err := fsys.SyncDir(dir); err != nil {
 		return err
 	}
-	name := path.Join(dir, snapshotManifest)
-	if err := vfs.WriteFile(fsys, name+".tmp", append(b, '\n')); err != nil {
-		return err
-	}
-	return errors.Join(fsys.Rename(name+".tmp", name), fsys.SyncDir(dir))
+	return fsys.Rename(name+".tmp", name)
 }
 
 // linkFiles hard-links the components of an SSTable into a folder, and returns their number.

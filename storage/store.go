@@ -370,8 +370,10 @@ func (e *Engine) voidUpTo(all []*store, seq uint64) error {
 		return nil
 	}
 	// The recorded sequence number must not belong to a record that a crash can lose: the number would be used again.
-	if err := e.syncLog(); err != nil {
-		return err
+	if !e.manifest.hasReached(seq) {
+		if err := e.syncLog(); err != nil {
+			return err
+		}
 	}
 	var ed edit
 	for _, s := range all {

@@ -134,8 +134,10 @@ func (s sinkFS) Create(name string) (vfs.File, error) {
 
 func (sinkFS) Remove(string) error  { return nil }
 func (sinkFS) SyncDir(string) error { return nil }
-func (sinkFile) Sync() error        { return nil }
-func (sinkFile) Close() error       { return nil }
+
+func (sinkFS) Together(calls ...func() error) error { return vfs.InOrder(calls...) }
+func (sinkFile) Sync() error                        { return nil }
+func (sinkFile) Close() error                       { return nil }
 
 func (f sinkFile) WriteAt(b []byte, offset int64) (int, error) {
 	if f.component == CompTOC {

@@ -106,28 +106,20 @@ func (w *Writer) finish() error {
 	if err := w.data.finish(); err != nil {
 		return err
 	}
-	if err := w.index.out.finish(); err != nil {
+	if err := w.index.out.flush(); err != nil {
 		return err
 	}
 	w.summarize()
+	calls := []func() error{w.data.out.finish, w.data.side.finish, w.index.out.finish}
 	if head, bits, ok := w.filter.finish(); ok {
-		if err := w.component(CompFilter, head, bits); err != nil {
-			return err
-		}
+		calls = append(calls, w.component(CompFilter, head, bits))
 	}
-	for _, c := range []struct {
-		component string
-		content   []byte
-	}{
-		{CompSummary, w.index.summary()},
-		{CompStatistics, appendStatistics(nil, &w.stats)},
-		{CompDigest, w.data.digest()},
-	} {
-		if err := w.component(c.component, c.content); err != nil {
-			return err
-		}
+	calls = append(calls, w.component(CompSummary, w.index.summary()), w.component(CompStatistics, appendStatistics(nil, &w.stats)),
+		w.component(CompDigest, w.data.digest()))
+	if err := w.fs.Together(calls...); err != nil {
+		return err
 	}
-	if err := w.component(CompTOC, contents(w.made)); err != nil {
+	if err := w.component(CompTOC, contents(w.made))(); err != nil {
 		return err
 	}
 	return w.fs.SyncDir(w.dir)
@@ -145,21 +137,23 @@ func (w *Writer) summarize() {
 	s.MinClustering, s.MaxClustering = w.lowest.values, w.highest.values
 }
 
-// component writes a complete file.
-func (w *Writer) component(name string, parts ...[]byte) error {
+// component notes a file, and returns the call that writes all of it.
+func (w *Writer) component(name string, parts ...[]byte) func() error {
 	w.made = append(w.made, name)
-	out := output{}
-	if err := out.create(w.fs, w.dir, w.desc.File(name)); err != nil {
-		return err
-	}
-	defer func() { _ = out.close() }() // only relevant after an error; finish has closed it otherwise
-	for _, p := range parts {
-		out.buf = p
-		if err := out.flush(); err != nil {
+	return func() error {
+		out := output{}
+		if err := out.create(w.fs, w.dir, w.desc.File(name)); err != nil {
 			return err
 		}
+		defer func() { _ = out.close() }() // only relevant after an error; finish has closed it otherwise
+		for _, p := range parts {
+			out.buf = p
+			if err := out.flush(); err != nil {
+				return err
+			}
+		}
+		return out.finish()
 	}
-	return out.finish()
 }
 
 // Abort deletes the files. It can be called after Finish has failed, and repeatedly.

@@ -167,8 +167,9 @@ func sortKeys(keys []benchKey) {
 // discard is a file system that stores nothing, to measure only the writer.
 type discard struct{ vfs.FS }
 
-func (discard) Create(string) (vfs.File, error) { return discardFile{}, nil }
-func (discard) SyncDir(string) error            { return nil }
+func (discard) Create(string) (vfs.File, error)      { return discardFile{}, nil }
+func (discard) Together(calls ...func() error) error { return vfs.InOrder(calls...) }
+func (discard) SyncDir(string) error                 { return nil }
 
 type discardFile struct{ vfs.File }
 

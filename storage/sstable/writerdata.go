@@ -2,6 +2,7 @@ package sstable
 
 import (
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
 	"path"
 	"strconv"
@@ -196,10 +197,7 @@ func (d *dataWriter) finish() error {
 			return ioError(d.side.name, 0, err)
 		}
 	}
-	if err := d.out.finish(); err != nil {
-		return err
-	}
-	return d.side.finish()
+	return errors.Join(d.out.flush(), d.side.flush())
 }
 
 // ratio returns the compression ratio for the statistics, -1 if the file is not compressed.

@@ -381,6 +381,9 @@ func (m *Mem) List(dir string) ([]string, error) {
 	return names, nil
 }
 
+// Together implements FS.
+func (*Mem) Together(calls ...func() error) error { return InOrder(calls...) }
+
 // SyncDir implements FS.
 func (m *Mem) SyncDir(dir string) error {
 	dir = path.Clean(dir)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"sync"
 	"syscall"
 )
 
@@ -74,6 +75,17 @@ func (OS) List(dir string) ([]string, error) {
 
 // SyncDir implements FS. File systems that cannot sync folders are assumed to make changes durable by themselves.
 func (OS) SyncDir(dir string) error { return syncDir(dir) }
+
+// Together implements FS.
+func (OS) Together(calls ...func() error) error {
+	errs := make([]error, len(calls))
+	var running sync.WaitGroup
+	for i, call := range calls {
+		running.Go(func() { errs[i] = call() })
+	}
+	running.Wait()
+	return errors.Join(errs...)
+}
 
 // Size implements File.
 func (f osFile) Size() (int64, error) {

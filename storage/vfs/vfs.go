@@ -42,6 +42,9 @@ type FS interface {
 	// Lock locks a file, which it creates if necessary, until the result is closed. It fails if another process holds
 	// the lock.
 	Lock(name string) (io.Closer, error)
+	// Together makes calls that do not depend on each other and returns their errors. A disk takes syncs that run side
+	// by side in about the time of one. File systems for tests use InOrder, so that a seed replays a run.
+	Together(calls ...func() error) error
 }
 
 // File is an open file. Writes beyond its end fill the gap with zeros.
@@ -95,4 +98,23 @@ func RemoveAll(fsys FS, dir string) error {
 		}
 	}
 	return fsys.RemoveDir(dir)
+}
+
+// InOrder implements FS.Together by making one call after the other. It stops at the first error.
+func InOrder(calls ...func() error) error {
+	for _, call := range calls {
+		if err := call(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SyncDirs syncs several folders together.
+func SyncDirs(fsys FS, dirs ...string) error {
+	calls := make([]func() error, len(dirs))
+	for i, dir := range dirs {
+		calls[i] = func() error { return fsys.SyncDir(dir) }
+	}
+	return fsys.Together(calls...)
 }
