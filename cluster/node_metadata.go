@@ -51,7 +51,9 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	if m := n.moves.Load(); m != nil {
 		m.loop.Post(m.Look)
 	}
-	if x := n.schedule.Load(); x != nil {
+	if x := n.schedule.Load(); x != nil && old != next.Schema && next.AtRest() {
+		x.loop.Post(x.lookSoon)
+	} else if x != nil {
 		x.loop.Post(x.Look)
 	}
 	for _, e := range events {

@@ -21,6 +21,7 @@ import (
 type schedule struct {
 	*upkeep.Scheduler
 	loop *loop.Loop
+	due  bool // lookSoon has set its timer
 }
 
 const (
@@ -38,6 +39,17 @@ const (
 
 // unscheduled lists the keyspaces that the schedule skips. They hold histories and traces, which expire.
 var unscheduled = []string{onlyWhenNamed, "system_traces"}
+
+// lookSoon has the schedule follow the schema within a second. A look costs by the number of tables, so changes share one.
+func (s *schedule) lookSoon() {
+	if !s.due {
+		s.due = true
+		s.loop.AfterFunc(time.Second, func() {
+			s.due = false
+			s.Look()
+		})
+	}
+}
 
 // openSchedule starts this node's scheduled repairs.
 func (rs *repairService) openSchedule() error {

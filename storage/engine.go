@@ -228,10 +228,11 @@ type Engine struct {
 	router      atomic.Pointer[ViewRouter]
 	hooks       atomic.Pointer[Hooks]
 	stores      atomic.Pointer[storeMap]
-	pool        sync.Pool     // *scratch
-	finders     sync.Pool     // *finders
-	wakeCleaner chan struct{} // capacity 1
-	idle        idle          // belongs to the maintenance loop
+	indexed     atomic.Pointer[storeMap] // the stores of tables by the ids of their indexes
+	pool        sync.Pool                // *scratch
+	finders     sync.Pool                // *finders
+	wakeCleaner chan struct{}            // capacity 1
+	idle        idle                     // belongs to the maintenance loop
 
 	locks [1024]sync.Mutex // partition locks, by hash (LockPartition)
 	// bases are the partition locks of writes to tables with materialized views. They are separate from locks, which
@@ -274,6 +275,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 		return nil, err
 	}
 	e.stores.Store(&storeMap{})
+	e.indexed.Store(&storeMap{})
 	e.pool.New = func() any { return new(scratch) }
 	e.finders.New = func() any { return new(finders) }
 	if dir == "" {

@@ -91,7 +91,7 @@ func (e *Engine) storeOrIndex(id schema.UUID) *store {
 	if st := e.store(id); st != nil {
 		return st
 	}
-	for st := range e.stores.Load().Values() {
+	if st := e.indexed.Load().At(id); st != nil {
 		for _, s := range st.state.Load().entryStores() {
 			if s.id == id {
 				return s
@@ -151,6 +151,7 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	if e.ready.Load() {
 		e.noteSchema(s, dropped)
 	}
+	e.indexed.Store(e.indexedAfter(s, next))
 	e.listed = s.ByID
 	// The SSTables must not change while the states are replaced.
 	for st := range changed {
@@ -195,6 +196,20 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 			e.kick()
 		}
 	}
+}
+
+// indexedAfter returns the next value of e.indexed. The caller holds change.
+func (e *Engine) indexedAfter(s *schema.Snapshot, stores storeMap) *storeMap {
+	next := *e.indexed.Load()
+	for was, is := range s.ByID.Diff(e.listed) {
+		for i := 0; was != nil && i < len(was.Indexes); i++ {
+			next = next.Without(indexID(was, was.Indexes[i]))
+		}
+		for i := 0; is != nil && i < len(is.Indexes); i++ {
+			next = next.With(indexID(is, is.Indexes[i]), stores.At(is.ID))
+		}
+	}
+	return &next
 }
 
 // redefined returns the function that changes state v to a new definition of its table. Until it is applied, only
