@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -61,6 +62,11 @@ func TestDemo(t *testing.T) {
 	}()
 	address := func(line string) string { return strings.Fields(line)[3] }
 	first, second := address(d.say("", "node 1")), address(d.say("", "node 2"))
+	page, err := http.Get(strings.Fields(d.say("", "Console:"))[1])
+	if err != nil || page.StatusCode != http.StatusOK {
+		t.Fatal("the console:", page, err)
+	}
+	page.Body.Close()
 	write := func(address string, level cql.Consistency) error {
 		return bench.Execute(t.Context(), address, level, "INSERT INTO shop.items (category, id, name) VALUES ('toys', 9, 'ball')")
 	}

@@ -51,6 +51,13 @@ export async function logOut(): Promise<void> {
 
 let opening: Promise<void> | undefined;
 
+function openSession(): Promise<void> {
+  return logIn("", "").catch((e) => {
+    if (e instanceof Refusal && e.kind === "login") location.reload(); // the node has restarted with logins
+    throw e;
+  });
+}
+
 /** inSession is call for what needs a session. Without logins, it begins one whenever there is none. */
 export async function inSession<T>(name: string, args: object = {}, signal?: AbortSignal): Promise<T> {
   const session = access.session;
@@ -61,7 +68,7 @@ export async function inSession<T>(name: string, args: object = {}, signal?: Abo
     if (access.session === session) setSession(null);
     if (access.logins) throw e;
   }
-  if (!access.session) await (opening ??= logIn("", "").finally(() => (opening = undefined)));
+  if (!access.session) await (opening ??= openSession().finally(() => (opening = undefined)));
   return call<T>(name, args, signal);
 }
 

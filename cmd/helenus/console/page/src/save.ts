@@ -2,6 +2,8 @@ import { type Cell, type Column, maxPageRows, type Page, query, type Statement }
 
 /** The browser holds a file in memory until it is whole. */
 const maxLength = 256 << 20;
+/** The node holds a page in memory several times, so wide rows come in pages of about this length. */
+const pageLength = 1 << 20;
 
 /** field quotes a cell. A spreadsheet would run one that begins like a formula, so that gets an apostrophe. */
 function field(cell: Cell): string {
@@ -39,7 +41,10 @@ export async function save(kind: keyof typeof formats, statement: Statement, pag
     return page.next;
   };
   let next = pages.map(add).at(-1);
-  while (next) next = add(await query({ ...statement, rows: maxPageRows, page: next, trace: false }, signal));
+  while (next) {
+    const rows = Math.min(Math.ceil((pageLength * (parts.length + 1)) / (length + 1)), maxPageRows);
+    next = add(await query({ ...statement, rows, page: next, trace: false }, signal));
+  }
   const link = document.createElement("a");
   link.download = `result.${kind}`;
   link.href = URL.createObjectURL(new Blob([format.head(pages[0]!.columns), ...parts, format.tail]));
