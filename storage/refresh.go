@@ -62,6 +62,9 @@ func (e *Engine) Refresh(ctx context.Context, table schema.UUID) (int, error) {
 // where they are.
 func (e *Engine) adopt(stats *Stats) {
 	for st := range e.stores.Load().Values() {
+		if st.tidy {
+			continue
+		}
 		fresh, err := e.unlisted(st)
 		if err != nil {
 			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.dir, err))

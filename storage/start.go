@@ -65,6 +65,9 @@ func (e *Engine) recallIndexes(st *store, list []*store) error {
 	} else if err := e.noteBuilt(v.indexes, true); err != nil {
 		return err
 	}
+	if st.tidy {
+		return nil
+	}
 	return removeIndexes(e.opts.FS, st.dir, list)
 }
 
@@ -136,13 +139,17 @@ func (tf *tableFolders) sweep(st *store, stats *Stats) (map[sstable.Descriptor]b
 	if err != nil {
 		return nil, err
 	}
-	here := map[sstable.Descriptor]bool{}
+	here, tidy := map[sstable.Descriptor]bool{}, true
 	for _, n := range names {
 		if d, _, err := sstable.ParseFile(n); err == nil {
 			here[d] = true
 			tf.manifest.atLeast(st.id, generationOf(d))
+			tidy = tidy && tf.manifest.isLive(st.id, d)
+		} else {
+			tidy = tidy && (n == snapshotsDir || n == backupsDir)
 		}
 	}
+	st.tidy = tidy
 	void := map[sstable.Descriptor]bool{} // value: true if the SSTable was only begun
 	// A restore has replaced the folder unless it has live SSTables, and all of them. Its files may have their old times.
 	replaced := false

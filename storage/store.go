@@ -39,6 +39,7 @@ type store struct {
 	flushFailure atomic.Pointer[flushFailure]
 	made         atomic.Bool // the folder exists
 	touched      bool        // an operator replaced live files before the start
+	tidy         bool        // at the start the folder had only live SSTables, snapshots and backups
 	metrics      Metrics
 	ttl          ttlRecord
 	rows         *rowCache // nil for none

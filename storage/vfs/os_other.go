@@ -11,7 +11,18 @@ import (
 // IsFull reports whether an error means that the disk or the user's quota is full.
 func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-func openFile(name string, flag int) (*os.File, error) { return os.OpenFile(name, flag, 0o600) }
+// openFile is os.OpenFile without its attempt to have the file polled, which takes four more system calls.
+func openFile(name string, flag int) (*os.File, error) {
+	for {
+		fd, err := syscall.Open(name, flag|syscall.O_CLOEXEC, 0o600)
+		if err == nil {
+			return os.NewFile(uintptr(fd), name), nil
+		}
+		if !errors.Is(err, syscall.EINTR) {
+			return nil, &os.PathError{Op: "open", Path: name, Err: err}
+		}
+	}
+}
 
 func rename(from, to string) error { return os.Rename(from, to) }
 
