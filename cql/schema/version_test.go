@@ -1,6 +1,7 @@
 package schema_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -16,7 +17,7 @@ func TestWholeVersion(t *testing.T) {
 
 // TestVersionFollowsContent checks that each change alters the version, and that the way to a schema does not.
 func TestVersionFollowsContent(t *testing.T) {
-	_, changes := build(t, schema.NewSnapshot(), append(sample[:len(sample):len(sample)],
+	_, changes := build(t, schema.NewSnapshot(), append(slices.Clip(sample),
 		"alter type k.u add c int", "alter keyspace k with durable_writes = false", "drop table k.t", "drop type k.w", "drop keyspace k")...)
 	s, seen := schema.NewSnapshot(), map[schema.UUID]bool{}
 	for i, c := range changes {
