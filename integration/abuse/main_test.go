@@ -229,8 +229,7 @@ func closed(t *testing.T, p *peer, within time.Duration) {
 }
 
 // own starts a node for one test. The test fails if the node grows beyond limit MiB, keeps files open or panics. The
-// node gets a memory limit of limit/1.1, since without one the garbage collector may leave as much garbage as there is
-// data.
+// node gets a memory limit of limit/1.1.
 func own(t *testing.T, limit int, args ...string) *start.Node {
 	t.Helper()
 	n, err := start.Helenus(append([]string{"--memory-limit", fmt.Sprint(limit*10/11, "MiB")}, args...)...)

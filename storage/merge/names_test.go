@@ -232,7 +232,7 @@ func TestNewNames(t *testing.T) {
 	open := v(1, 2)
 	open.Inclusive = false
 	l := row.NewLayout(testTable(false))
-	simple := []schema.ColumnID{colA, colStatic}
+	simple := []schema.ColumnID{colStatic, colA}
 	plain := testTable(false)
 	plain.Clustering, plain.Static, plain.Regular = nil, nil, plain.Regular[:2]
 	for name, x := range map[string]struct {
