@@ -134,8 +134,9 @@ func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, err
 	if e.log == nil {
 		return 0, Commit{}, nil
 	}
-	sc.record = request.EncodeMutations(sc.record[:0], ms)
-	seq, commit, err := e.log.Append(sc.record)
+	var tail []byte
+	sc.record, tail = request.EncodeInTwo(sc.record[:0], ms)
+	seq, commit, err := e.log.Append(sc.record, tail)
 	switch {
 	case errors.Is(err, commitlog.ErrTooLarge):
 		err = e.tooLarge(ms, total)

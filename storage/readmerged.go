@@ -262,7 +262,8 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	} else if s.err != nil {
 		return nil
 	}
-	if !s.whole && len(v.tables) > 0 && (len(slices) > 0 || slices == nil && len(v.layout.Table.Clustering) == 0) {
+	// Names copies all rows but the last, which only pays if it can spare a source.
+	if !s.whole && len(v.tables) > 0 && (len(slices) < 2 || len(v.tables) > 1) && (len(slices) > 0 || slices == nil && len(v.layout.Table.Clustering) == 0) {
 		if s.names.Reset(v.layout, slices, s.read.Columns, s.read.Now) {
 			return s.lookupNames(&s.names, tok, key)
 		}

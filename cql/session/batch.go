@@ -1,6 +1,8 @@
 package session
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -56,11 +58,13 @@ func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 	if err := k.tab.Take(2 * boundBytes * len(k.batch.Items)); err != nil {
 		return nil, false, err
 	}
-	items = make([]exec.BatchItem, len(k.batch.Items))
+	n := len(k.batch.Items)
+	k.items, k.envs, k.values = slices.Grow(k.items[:0], n)[:n], slices.Grow(k.envs[:0], n)[:n], k.values[:0]
 	for i := range k.batch.Items {
 		it := &k.batch.Items[i]
 		var st *statement
-		env := &planner.Env{Partitioner: k.env.Partitioner}
+		env := &k.envs[i]
+		*env = planner.Env{Partitioner: k.env.Partitioner}
 		if it.Prepared {
 			if st, err = k.byID(it.ID); err == nil {
 				env.Literals = st.literals
@@ -84,9 +88,10 @@ func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 			return nil, false, err
 		}
 		k.parts = append(k.parts, st)
-		env.Values = appendValues(nil, it.Values)
-		items[i] = exec.BatchItem{Plan: st.plan, Env: env}
+		k.values = appendValues(k.values, it.Values)
+		env.Values = slices.Clip(k.values[len(k.values)-len(it.Values):])
+		k.items[i] = exec.BatchItem{Plan: st.plan, Env: env}
 		waits = waits || k.h.heavy(st) || k.h.waits(st)
 	}
-	return items, waits, nil
+	return k.items, waits, nil
 }

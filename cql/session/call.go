@@ -29,6 +29,8 @@ type call struct {
 	env      planner.Env
 	opts     exec.Options
 	values   []planner.Value
+	items    []exec.BatchItem
+	envs     []planner.Env // of items
 	lits     []parser.Literal
 	texts    []string // the texts of lits. Never the literals of a prepared statement, which are shared
 	key      []byte   // keyspace, a zero byte, shape
@@ -99,14 +101,18 @@ func (k *call) drop() {
 	}
 	clear(k.values)
 	clear(k.batch.Items)
+	clear(k.items)
+	clear(k.envs)
+	k.items, k.envs = k.items[:0], k.envs[:0]
 	clear(k.texts)
 	clear(k.lits)
 	clear(k.parts)
 	k.queried, k.st, k.parts = "", nil, k.parts[:0]
 	k.env.Values, k.env.Literals, k.opts.PagingState, k.opts.Cores, k.env.Calls = nil, nil, nil, nil, nil
 	k.out = sink{}
-	if cap(k.key) > maxKept || cap(k.lits)+cap(k.values)+cap(k.batch.Items) > maxKept/boundBytes {
+	if cap(k.key) > maxKept || cap(k.lits)+cap(k.values)+2*cap(k.batch.Items) > maxKept/boundBytes {
 		k.key, k.lits, k.texts, k.values, k.parts, k.batch = nil, nil, nil, nil, nil, wire.Batch{}
+		k.items, k.envs = nil, nil
 	}
 }
 

@@ -56,7 +56,7 @@ func (p *writeParams) cell(o *planner.Operation, b *request.Builder, path, v []b
 	case p.ttl > 0:
 		c.TTL, c.Local = p.ttl, p.expiry()
 	}
-	if b.Cell(c); p.pending != nil && o.Column.Type.Kind == types.List && o.Column.Type.IsMultiCell() {
+	if b.Lend(c); p.pending != nil && o.Column.Type.Kind == types.List && o.Column.Type.IsMultiCell() {
 		p.notePending(o, c)
 	}
 }

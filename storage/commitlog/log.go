@@ -227,14 +227,17 @@ func (l *Log) LastSequence() uint64 {
 	return l.seq - 1
 }
 
-// Append copies a record into the log and returns its sequence number. After a failed write or sync all later appends
-// fail, because the content of the disk is then unknown.
-func (l *Log) Append(body []byte) (uint64, Commit, error) {
-	if len(body) > l.MaxRecord() {
+// Append copies a record, given in pieces, into the log and returns its sequence number. After a failed write or sync all
+// later appends fail, because the content of the disk is then unknown.
+func (l *Log) Append(pieces ...[]byte) (uint64, Commit, error) {
+	length, sum := 0, uint32(0)
+	for _, b := range pieces {
+		length, sum = length+len(b), crc32.Update(sum, castagnoli, b)
+	}
+	if length > l.MaxRecord() {
 		return 0, Commit{}, ErrTooLarge
 	}
-	sum := crc32.Checksum(body, castagnoli)
-	size := align(recordHeader + len(body))
+	size := align(recordHeader + length)
 
 	l.mu.Lock()
 	if err := l.awaitRoomLocked(size); err != nil {
@@ -243,14 +246,16 @@ func (l *Log) Append(body []byte) (uint64, Commit, error) {
 	}
 	p := l.partLocked()
 	seq := l.seq
-	sum = l.sums.sum(sum, l.segment, uint32(l.pos), uint32(len(body)), seq, uint32(l.synced))
+	sum = l.sums.sum(sum, l.segment, uint32(l.pos), uint32(length), seq, uint32(l.synced))
 	buf := p.buf
-	buf = binary.LittleEndian.AppendUint32(buf, uint32(len(body)))
+	buf = binary.LittleEndian.AppendUint32(buf, uint32(length))
 	buf = binary.LittleEndian.AppendUint32(buf, sum)
 	buf = binary.LittleEndian.AppendUint64(buf, seq)
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(l.synced))
 	buf = append(buf, 0, 0, 0, 0)
-	buf = append(buf, body...)
+	for _, b := range pieces {
+		buf = append(buf, b...)
+	}
 	for len(buf)%alignment != 0 {
 		buf = append(buf, 0)
 	}

@@ -183,13 +183,17 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	newest := m.Stats.MinTimestamp > earlier
 	p.latest = max(p.latest, m.Stats.MaxTimestamp)
 	s.stats.Add(&m.Stats)
+	var passed uint64 // the greatest prefix of the mutation's rows so far
 	c := m.Changes()
-	for c.Next() {
-		newest = newest && !c.More() // one change in a mutation may be older than another
+	for first := true; c.Next(); first = false {
 		s.operations++
 		switch {
 		case c.Row:
-			s.putRow(l, p, c.Encoded, newest)
+			body := row.Reader{B: c.Encoded}
+			s.values = body.Values(s.values[:0], len(l.Table.Clustering))
+			prefix := prefixOf(l, s.values)
+			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed)) // else the mutation may have the row twice
+			passed = max(passed, prefix)
 		case c.Static:
 			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)
 		case c.Range:
@@ -207,15 +211,13 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	return c.Err()
 }
 
-// putRow writes an encoded row: clustering and body. newest says that it is newer than everything else in the partition.
-func (s *shard) putRow(l *row.Layout, p *partition, encoded []byte, newest bool) {
-	r := row.Reader{B: encoded}
-	s.values = r.Values(s.values[:0], len(l.Table.Clustering))
+// putRow writes an encoded row, whose clustering is in s.values. newest says that it is newer than all versions of it.
+func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byte, body row.Reader, newest bool) {
 	values := s.values
-	e, found := s.pool.Insert(&p.rows, prefixOf(l, values), func(ref uint32) int { return s.compareRow(l, ref, values) })
+	e, found := s.pool.Insert(&p.rows, prefix, func(ref uint32) int { return s.compareRow(l, ref, values) })
 	if !found {
 		e.Ref = 0
-	} else if newest && s.replaces(l, e, encoded, r, values) {
+	} else if newest && s.replaces(l, e, encoded, body, values) {
 		s.garbage += int64(e.Mark) * int64(versionHeader+len(encoded)) // an estimate, to avoid reading the old versions
 		e.Ref, e.Mark = 0, 0
 	}
@@ -270,24 +272,23 @@ func readDeletion(v slab.Chunks, ref slab.Ref) row.Deletion {
 
 // putRange writes a range deletion. It copies the bounds.
 func (s *shard) putRange(l *row.Layout, p *partition, rt row.RangeTombstone) {
-	rt.Start.Values, rt.End.Values = cloneValues(rt.Start.Values), cloneValues(rt.End.Values)
 	const entryBytes = 192 // a tombstone may split another one
-	s.rangeBytes += entryBytes
-	for _, v := range slices.Concat(rt.Start.Values, rt.End.Values) {
-		s.rangeBytes += 32 + int64(len(v))
+	values := slices.Concat(rt.Start.Values, rt.End.Values)
+	all := bytes.Join(values, nil)
+	s.rangeBytes += int64(entryBytes + 32*len(values) + len(all))
+	for i, v := range values {
+		if len(v) > 0 {
+			values[i], all = all[:len(v):len(v)], all[len(v):]
+		} else {
+			values[i] = bytes.Clone(v)
+		}
 	}
+	n := len(rt.Start.Values)
+	rt.Start.Values, rt.End.Values = values[:n:n], values[n:]
 	if p.ranges == 0 {
 		s.ranges = append(s.ranges, nil)
 		p.ranges = uint32(len(s.ranges))
 	}
 	at := &s.ranges[p.ranges-1]
 	*at = (*at).Add(l.Table, rt)
-}
-
-func cloneValues(values [][]byte) [][]byte {
-	out := make([][]byte, len(values))
-	for i, v := range values {
-		out[i] = bytes.Clone(v)
-	}
-	return out
 }

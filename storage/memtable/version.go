@@ -27,13 +27,13 @@ func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length ui
 	if length < maxChain {
 		return ref, length + 1
 	}
-	// A merge stops before a version that is twice as large as the newer ones together. So a byte of a growing row is
+	// A merge stops before a version that is four times as large as the newer ones together. So a byte of a growing row is
 	// copied a logarithmic number of times, and the chain has a logarithmic length.
 	v, rest, size := s.view(p, s.arena.Chunks()), ref, 0
 	for n := uint32(0); rest != 0; n++ {
 		b := s.arena.At(rest)
 		next := len(versionData(b))
-		if n >= length && next > max(smallVersion, 2*size) && !s.outdates(l, &v, chain{ref, rest, static}) {
+		if n >= length && next > max(smallVersion, 4*size) && !s.outdates(l, &v, chain{ref, rest, static}) {
 			break
 		}
 		rest, size = versionPrev(b), size+versionHeader+next

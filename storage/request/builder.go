@@ -38,6 +38,7 @@ func (b *Builder) Reset(t *schema.Table, key []byte, tok token.Token) {
 
 func (b *Builder) clearRow() {
 	b.row.Liveness, b.row.Deletion = row.NoLiveness, row.Live
+	clear(b.row.Cells) // a pooled builder must not keep what it was lent
 	b.row.Cells, b.row.Complex = b.row.Cells[:0], b.row.Complex[:0]
 }
 
@@ -86,6 +87,12 @@ func (b *Builder) DeleteRow(d row.Deletion) { b.row.Deletion = b.row.Deletion.Ma
 // Cell adds a cell to the open row.
 func (b *Builder) Cell(c row.Cell) {
 	c.Path, c.Value = b.keep(c.Path), b.keep(c.Value)
+	b.row.Cells = append(b.row.Cells, c)
+}
+
+// Lend is Cell without a copy of the value, which must not change while the row is open.
+func (b *Builder) Lend(c row.Cell) {
+	c.Path = b.keep(c.Path)
 	b.row.Cells = append(b.row.Cells, c)
 }
 

@@ -22,10 +22,16 @@ func EncodeMutations(dst []byte, ms []Mutation) []byte {
 	if dst == nil {
 		dst = make([]byte, 0, EncodedSize(ms))
 	}
+	head, tail := EncodeInTwo(dst, ms)
+	return append(head, tail...)
+}
+
+// EncodeInTwo is EncodeMutations without a copy of the last mutation's data, which may be large. That is tail.
+func EncodeInTwo(dst []byte, ms []Mutation) (head, tail []byte) {
 	dst = binary.AppendUvarint(dst, uint64(len(ms)))
 	for i := range ms {
 		m := &ms[i]
-		dst = append(dst, m.Table.ID[:]...)
+		dst = append(append(dst, tail...), m.Table.ID[:]...)
 		flags := byte(0)
 		if m.Counter {
 			flags = 1
@@ -37,9 +43,9 @@ func EncodeMutations(dst []byte, ms []Mutation) []byte {
 		dst = binary.AppendUvarint(dst, uint64(len(m.Key)))
 		dst = append(dst, m.Key...)
 		dst = binary.AppendUvarint(dst, uint64(len(m.Data)))
-		dst = append(dst, m.Data...)
+		tail = m.Data
 	}
-	return dst
+	return dst, tail
 }
 
 // EncodedSize returns the number of bytes that EncodeMutations appends.

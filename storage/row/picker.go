@@ -1,6 +1,7 @@
 package row
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"slices"
@@ -61,12 +62,15 @@ func (p *Picker) Of(id schema.ColumnID) []Span {
 
 // Place returns 0 for a cell inside a span, less for one before it, and more for one after it.
 func (p *Picker) Place(s *Span, c *Cell) int {
-	switch {
-	case c.Column != s.Column:
+	if c.Column != s.Column {
 		return cmp.Compare(c.Column, s.Column)
-	case s.From != nil && p.layout.CompareCells(c, &Cell{Column: s.Column, Path: s.From}) < 0:
-		return -1
-	case s.To != nil && p.layout.CompareCells(c, &Cell{Column: s.Column, Path: s.To}) > 0:
+	}
+	if s.From != nil {
+		if order := p.layout.CompareCells(c, &Cell{Column: s.Column, Path: s.From}); order < 0 || s.To != nil && bytes.Equal(s.From, s.To) {
+			return order
+		}
+	}
+	if s.To != nil && p.layout.CompareCells(c, &Cell{Column: s.Column, Path: s.To}) > 0 {
 		return 1
 	}
 	return 0

@@ -269,7 +269,9 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
-	found   int // the result of the last search; -1 for none
+	// found is the result of the last search, for the position sought. Its end is 0 before the first.
+	found  block
+	sought row.Cut
 }
 
 // indexBlock is the index entry of one block in a partition.
@@ -281,7 +283,7 @@ type indexBlock struct {
 
 // open reads the head of the block index. From then on w belongs to p.
 func (p *promoted) open(x *bigIndex, v *Projection, w *window, e *cache.Entry) error {
-	*p = promoted{x: x, v: v, w: w, last: -1, block: p.block, found: -1}
+	*p = promoted{x: x, v: v, w: w, last: -1, block: p.block}
 	w.open(x.pages, 1)
 	for n := 1; n > 0; n = w.again() {
 		c := w.at(e.Index, n)
@@ -380,11 +382,15 @@ func (p *promoted) at(i int) (block, error) {
 
 func (p *promoted) floor(cut row.Cut) (block, error) {
 	i, j := 0, p.n
-	near := [...]int{p.found + 1, p.found, p.found + 2} // the slices of a read tend to lie close together
+	// The slices of a read ascend, and often lie close together.
+	onward := p.found.end > 0 && p.v.compare(p.sought.Values, side(p.sought), cut.Values, side(cut)) <= 0
+	if onward {
+		i = p.found.number + 1
+	}
 	for try := 0; i < j; try++ {
 		m := int(uint(i+j) / 2)
-		if p.found >= 0 && try < len(near) && i <= near[try] && near[try] < j {
-			m = near[try]
+		if onward && try < 2 {
+			m = i
 		}
 		b, err := p.read(m)
 		if err != nil {
@@ -396,8 +402,11 @@ func (p *promoted) floor(cut row.Cut) (block, error) {
 			i = m + 1
 		}
 	}
-	p.found = max(i-1, 0)
-	return p.at(p.found)
+	var err error
+	if p.sought = cut; !onward || i-1 != p.found.number {
+		p.found, err = p.at(max(i-1, 0))
+	}
+	return p.found, err
 }
 
 func (p *promoted) before(b *block) (block, error) { return p.at(max(b.number-1, 0)) }
