@@ -46,7 +46,7 @@ const (
 const (
 	minLimit     = 64 << 20
 	smallLimit   = 512 << 20
-	codeSize     = 16 << 20 // the resident part of the binary
+	codeSize     = 32 << 20 // the resident part of the binary
 	maxMemtables = 1 << 30  // a start may replay this much commit log, at about 500 MB/s
 	maxCache     = 8 << 30
 	maxRequests  = 256 << 20
@@ -115,7 +115,8 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	if b.compactors <= 0 {
 		b.compactors = min(max(runtime.GOMAXPROCS(0), 2), 8, int(max(b.limit/compactionPart/compactionCost, 1)))
 	}
-	b.heap = b.limit - codeSize - min(b.work/4, maxOvershoot)
+	// The smallest limits cannot spare all of the code's size. The system drops the pages of code that are not in use.
+	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
 	return b, nil
 }
 
