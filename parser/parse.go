@@ -139,7 +139,7 @@ func number(s ast.Statement) []string {
 // shaped reports whether the tree only depends on literals through their slots.
 func shaped(s ast.Statement) bool {
 	switch s.(type) {
-	case *ast.Select, *ast.Insert, *ast.Update, *ast.Delete, *ast.Batch, *ast.Use, *ast.Truncate:
+	case *ast.Select, *ast.Insert, *ast.Update, *ast.Delete, *ast.Batch, *ast.Use, *ast.Truncate, *ast.Describe:
 	default:
 		return false
 	}

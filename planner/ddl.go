@@ -281,6 +281,7 @@ func (s *scope) prepareOther(st ast.Statement) (*Plan, error) {
 			Kind: schema.DescribeKind(st.Kind), Full: st.Full, Only: st.Only, Internals: st.Internals,
 			Keyspace: st.Target.Keyspace, Name: st.Target.Name, Current: s.keyspace,
 		}
+		s.shapeSafe = true
 		return &Plan{Kind: KindOther, Body: &DescribePlan{def}}, nil
 	case *ast.Other:
 		return s.prepareAbsent(st)

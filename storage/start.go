@@ -257,12 +257,17 @@ func removeTables(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// removeEmpty deletes a folder if it is empty.
-func removeEmpty(fsys vfs.FS, dir string) {
-	if names, err := fsys.List(dir); err == nil && len(names) == 0 {
-		if fsys.RemoveDir(dir) == nil {
-			_ = fsys.SyncDir(path.Dir(dir)) // if a crash restores the empty folder, that does no harm
+// removeEmpty deletes those of the folders that are empty.
+func removeEmpty(fsys vfs.FS, dirs ...string) {
+	var parents []string
+	for _, dir := range dirs {
+		if names, err := fsys.List(dir); err == nil && len(names) == 0 && fsys.RemoveDir(dir) == nil {
+			parents = append(parents, path.Dir(dir))
 		}
+	}
+	slices.Sort(parents)
+	for _, dir := range slices.Compact(parents) {
+		_ = fsys.SyncDir(dir) // if a crash restores an empty folder, that does no harm
 	}
 }
 

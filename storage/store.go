@@ -331,9 +331,11 @@ func (e *Engine) discard(list []*store) {
 	e.report(e.empty(list, true), "drop of a table")
 	if e.dir != "" {
 		e.obsolete.deleteUnused()
-		for _, st := range list {
-			removeEmpty(e.opts.FS, st.dir)
+		dirs := make([]string, len(list))
+		for i, st := range list {
+			dirs[i] = st.dir
 		}
+		removeEmpty(e.opts.FS, dirs...)
 	}
 }
 

@@ -247,7 +247,7 @@ func (w *describer) keyspace(k *Keyspace) {
 }
 
 func (w *describer) table(k *Keyspace, t *Table) {
-	w.row(k, "table", t.Name, func() string { return createTable(t, w.d.Internals) + t.noteStatements() })
+	w.row(k, "table", t.Name, func() string { return w.printTable(t) })
 	names := make([]string, len(t.Indexes))
 	for i, x := range t.Indexes {
 		names[i] = x.Name
@@ -258,6 +258,18 @@ func (w *describer) table(k *Keyspace, t *Table) {
 	for _, v := range t.Views {
 		w.view(k, v)
 	}
+}
+
+// printTable keeps the text only for DESCRIBE TABLE, so that one DESCRIBE SCHEMA does not fill the memory with all.
+func (w *describer) printTable(t *Table) string {
+	if w.d.Kind != DescribeTable || w.d.Internals {
+		return createTable(t, w.d.Internals) + t.noteStatements()
+	}
+	text, ok := w.s.printed.Load(t)
+	if !ok {
+		text, _ = w.s.printed.LoadOrStore(t, createTable(t, false)+t.noteStatements())
+	}
+	return text.(string)
 }
 
 func (w *describer) view(k *Keyspace, t *Table) {

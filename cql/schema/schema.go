@@ -6,6 +6,7 @@ package schema
 import (
 	"slices"
 	"sort"
+	"sync"
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/persistent"
@@ -217,6 +218,7 @@ type Snapshot struct {
 	digest    digest
 	whole     lazy[UUID]
 	described atomic.Pointer[described]
+	printed   sync.Map // from a *Table to its CREATE TABLE, once DESCRIBE TABLE has asked for it
 }
 
 // Table returns a table, or nil if the keyspace or table does not exist.

@@ -75,6 +75,7 @@ type Conn struct {
 	in        *chunk
 	r, w      int       // in.b[r:w] was read but not processed yet
 	arrived   time.Time // time of that read
+	previous  int       // bytes that the previous message took of in
 	backlog   backlog
 	mark      int64
 	got       int // bytes since mark
@@ -229,7 +230,7 @@ func (c *Conn) loop() (linger bool) {
 		c.r += n
 		switch {
 		case err == nil:
-			if !c.dispatch(&e) {
+			if c.previous = n; !c.dispatch(&e) {
 				return true
 			}
 			c.trim()

@@ -57,6 +57,7 @@ func (c *Conn) shrink() {
 		c.in, c.r, c.w = newChunk(1), 0, 0
 		c.holdChunk(0)
 	}
+	c.previous = 0
 	c.dec.Trim(0)
 	c.trim()
 	if c.req != nil {
@@ -80,7 +81,11 @@ func (c *Conn) read() (int, error) {
 	if len(c.in.b) > 1<<minChunkBits || c.dec.Held() > 0 {
 		c.parked.Store(now)
 	}
-	n, err := c.net.Read(c.in.b[c.w:min(len(c.in.b), c.w+mostRead)])
+	end := min(len(c.in.b), c.w+mostRead)
+	if rest := c.r + c.dec.Need(); c.dec.Need() > busyChunk && rest > c.w {
+		end = min(end, rest) // the beginning of the next message would have to be moved
+	}
+	n, err := c.net.Read(c.in.b[c.w:end])
 	c.inFrame.Store(0)
 	c.parked.Store(0)
 	c.w += n
@@ -91,7 +96,7 @@ func (c *Conn) read() (int, error) {
 }
 
 // makeRoom makes space after w. If the next message does not fit into the chunk, it grows at most to twice the size of
-// what was received.
+// what was received, or of the previous message.
 func (c *Conn) makeRoom() error {
 	need := c.dec.Need()
 	if c.in == nil {
@@ -127,7 +132,7 @@ func (c *Conn) makeRoom() error {
 	}
 	size := 1
 	if have > 0 {
-		size = max(have+1, min(need, 2*max(len(c.in.b), have)))
+		size = max(have+1, min(need, 2*max(len(c.in.b), have, c.previous)))
 	}
 	if !c.dec.Limited {
 		size = max(size, busyChunk)

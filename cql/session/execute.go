@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -32,6 +33,8 @@ func (h *Handler) heavy(st *statement) bool {
 		return body.If.Any()
 	case *planner.UsePlan:
 		return false
+	case *planner.DescribePlan:
+		return body.Def.Kind != schema.DescribeTable
 	}
 	return true
 }

@@ -267,7 +267,7 @@ func (h *Handler) statementAt(snap *schema.Snapshot, keyspace, text string, k *c
 			return nil, err
 		}
 		k.literals(p.Literals)
-		st.shared = shapeErr == nil && p.Shaped && st.plan.ShapeSafe && st.plan.Kind != planner.KindOther
+		st.shared = shapeErr == nil && p.Shaped && st.plan.ShapeSafe
 	}
 	// The plan keeps the text of its literals.
 	if weight := st.weigh(len(text), len(k.env.Literals)); st.shared && int64(weight) < h.o.PlanBytes {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,13 +12,13 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// connect opens a session of gocql with four connections, encrypted unless secure is nil. It speaks v4, as the floor does.
-func (t *target) connect(secure *tls.Config) (*gocql.Session, error) {
+// connect opens a session of gocql with four connections. It speaks v4, as the floor does.
+func (t *target) connect(changes ...func(*gocql.ClusterConfig)) (*gocql.Session, error) {
 	c := gocql.NewCluster(t.addr)
 	c.Timeout, c.Consistency, c.NumConns, c.ProtoVersion = 2*time.Minute, gocql.One, 4, 4
 	c.DisableInitialHostLookup, c.Logger, c.Metadata.CacheMode = true, gocql.NewLogger(gocql.LogLevelNone), gocql.Disabled
-	if secure != nil {
-		c.SslOpts = &gocql.SslOptions{Config: secure}
+	for _, change := range changes {
+		change(c)
 	}
 	return c.CreateSession()
 }
@@ -101,7 +100,7 @@ func (t *target) clustered(workload string, seconds int) (f figures, err error) 
 	const insert = "INSERT INTO " + keyspace + ".clustered (pk, ck, v) VALUES (?, ?, ?)"
 	v := noise(*value)
 	if t.driver == nil {
-		if t.driver, err = t.connect(nil); err != nil {
+		if t.driver, err = t.connect(); err != nil {
 			return f, err
 		}
 		err = t.define(createKeyspace(keyspace), "CREATE TABLE "+keyspace+".clustered (pk bigint, ck bigint, v blob, PRIMARY KEY (pk, ck))")

@@ -39,7 +39,7 @@ func runIndexes(bin, dir string) error {
 		fmt.Printf("Cassandra is absent: %s\n", why)
 	}
 	for _, t := range r.targets {
-		if t.driver, err = t.connect(nil); err != nil {
+		if t.driver, err = t.connect(); err != nil {
 			return err
 		}
 		defer t.driver.Close()

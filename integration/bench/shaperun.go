@@ -63,6 +63,15 @@ func (s *subject) load(count int, statement string, values func(i int) []any) {
 	}
 }
 
+// reconnect gives the operations a session of their own.
+func (s *subject) reconnect(change func(*gocql.ClusterConfig)) {
+	if driver, err := s.connect(change); err == nil {
+		s.via = driver
+	} else {
+		s.err = err
+	}
+}
+
 func (s *subject) flush() {
 	if s.err == nil {
 		s.err = s.nodetool("flush", s.keyspace)
@@ -122,7 +131,7 @@ func runShapes(bin, dir string) error {
 		fmt.Printf("Cassandra is absent: %s\n", why)
 	}
 	for _, t := range targets {
-		if t.driver, err = t.connect(nil); err != nil {
+		if t.driver, err = t.connect(); err != nil {
 			return err
 		}
 		defer t.driver.Close()

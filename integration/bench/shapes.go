@@ -14,11 +14,7 @@ var shapes = []shape{
 	{name: "write", size: 10_000, prepare: writeRow},
 	{name: "read", size: 10_000, prepare: readRow},
 	{name: "tls", size: 10_000, prepare: func(s *subject) operation {
-		if driver, err := s.connect(s.trusted); err == nil {
-			s.via = driver
-		} else {
-			s.err = err
-		}
+		s.reconnect(func(c *gocql.ClusterConfig) { c.SslOpts = &gocql.SslOptions{Config: s.trusted} })
 		return readRow(s)
 	}},
 	{name: "counter", size: 10_000, prepare: func(s *subject) operation {
@@ -126,8 +122,10 @@ var shapes = []shape{
 	}},
 	{name: "large-write", size: 256 << 10, own: true, workers: 8, prepare: func(s *subject) operation {
 		s.create(keyed)
-		v := noise(s.n)
-		return s.asks(0, insertKeyed, func(i int) []any { return []any{i % 1000, v} })
+		v, rows := noise(s.n), (256<<20)/s.n // the table has as many bytes at both sizes
+		values := func(i int) []any { return []any{i % rows, v} }
+		s.load(5*rows, insertKeyed, values) // until the commit log and the heap have stopped growing
+		return s.asks(0, insertKeyed, values)
 	}},
 	{name: "large-read", size: 256 << 10, own: true, workers: 8, prepare: func(s *subject) operation {
 		const count = 50
@@ -154,6 +152,11 @@ var shapes = []shape{
 		}
 	}},
 	{name: "test-suite", size: 10, workers: 1, prepare: testSuite},
+	{name: "test-suite-direct", size: 10, workers: 1, prepare: func(s *subject) operation {
+		// By default gocql holds each request back for company. A lone one waits over a millisecond.
+		s.reconnect(func(c *gocql.ClusterConfig) { c.WriteCoalesceWaitTime = 0 })
+		return testSuite(s)
+	}},
 }
 
 const (
@@ -286,5 +289,10 @@ func testSuite(s *subject) operation {
 		}
 	}
 	statements = append(statements, "DROP KEYSPACE suite")
-	return func(int) error { return s.define(statements...) }
+	return func(int) (err error) {
+		for i := 0; i < len(statements) && err == nil; i++ {
+			err = expect(0, s.via.Query(statements[i]))
+		}
+		return err
+	}
 }
