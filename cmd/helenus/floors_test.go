@@ -62,7 +62,7 @@ var floors = map[string]string{
 	"storage/merge":        "cql/schema cql/token storage/row",
 	"storage/rowcache":     "cql/schema cql/token storage/row",
 	"storage/compaction":   "cql/guardrail cql/schema cql/token storage/merge storage/row storage/sstable storage/vfs",
-	"storage/memtable":     "cql/schema cql/token cql/types storage/prefetch storage/request storage/row storage/slab",
+	"storage/memtable":     "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/index":        "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/vector":       "storage/prefetch",

@@ -107,6 +107,11 @@ var shapes = []shape{
 		s.load(s.n, deleteRange, between)
 		return s.asks(1, "SELECT * FROM @.t WHERE k = 0 AND c > ? LIMIT 1", func(int) []any { return []any{4 * rand.IntN(s.n-1)} })
 	}},
+	{name: "queue-head", size: 6_000, prepare: func(s *subject) operation {
+		s.partition(s.n, 1)
+		s.load(1, "DELETE FROM @.t WHERE k = 0 AND c < ?", func(int) []any { return []any{s.n - 10} })
+		return s.asks(1, "SELECT * FROM @.t WHERE k = 0 LIMIT 1", none)
+	}},
 	{name: "list-append", size: 2_000, prepare: func(s *subject) operation {
 		s.create("CREATE TABLE @.t (k int PRIMARY KEY, l list<int>)")
 		return s.asks(0, "UPDATE @.t SET l = l + ? WHERE k = ?", func(i int) []any { return []any{[]int{i}, i / s.n} })

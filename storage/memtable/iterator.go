@@ -6,7 +6,6 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/slab"
@@ -82,6 +81,7 @@ func (it *Iterator) open(ctx context.Context, m *Table, r *request.Read) {
 	if it.room.Give(&it.rows.row); len(it.layout.Table.Clustering) == 0 {
 		it.rows.row.Clustering = nil
 	}
+	r.Scratch.Widen(&it.rows.row, len(it.layout.Table.Regular))
 }
 
 // Err returns why the iterator ended early: its context, or a lack of memory.
@@ -209,19 +209,23 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 		if c := (row.Cut{Values: it.behind}); it.behind != nil && row.CompareCuts(t, c, end) < 0 {
 			end = c
 		}
-		return it.noteLocked(s.pool.Prev(it.seekLocked(p, end)), start, -1)
+		return it.noteLocked(p, s.pool.Prev(it.seekLocked(p, end)), start, -1)
 	}
 	if c := (row.Cut{Values: it.behind, After: true}); it.behind != nil && row.CompareCuts(t, start, c) < 0 {
 		start = c
 	}
-	return it.noteLocked(it.seekLocked(p, start), end, 1)
+	pos := it.seekLocked(p, start)
+	if head := s.head(p); pos.Valid() && s.pool.Entry(pos).Prefix < head {
+		pos = s.seekPrefix(p, head)
+	}
+	return it.noteLocked(p, pos, end, 1)
 }
 
 // noteLocked notes the rows from pos on in a direction, 1 or -1, and reports whether the page has held all before the
 // cut. Where prefixes decide it does not look at the rows, which are rarely in the processor's cache.
-func (it *Iterator) noteLocked(pos slab.Pos, until row.Cut, direction int) bool {
-	pool, prefix := &it.shard.pool, prefixOf(it.layout, until.Values)
-	for pos.Valid() {
+func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direction int) bool {
+	pool, prefix, head := &it.shard.pool, prefixOf(it.layout, until.Values), it.shard.head(p)
+	for pos.Valid() && pool.Entry(pos).Prefix >= head {
 		e := pool.Entry(pos)
 		if len(until.Values) > 0 {
 			c := cmp.Compare(e.Prefix, prefix)
@@ -257,14 +261,9 @@ func (it *Iterator) seekLocked(p *partition, c row.Cut) slab.Pos {
 		return pos
 	}
 	prefix := clusteringPrefix(it.layout.Table, c.Values[0])
-	pos, _ := pool.Seek(&p.rows, prefix, func(ref uint32) int {
-		prefetch.All(head(it.chunks.At(slab.Ref(ref)))) // it is probably the wanted row
-		return it.compareLocked(c, ref)
-	})
+	pos, _ := pool.Seek(&p.rows, prefix, func(ref uint32) int { return it.compareLocked(c, ref) })
 	return pos
 }
-
-func head(version []byte) []byte { return version[:min(len(version), touchBytes)] }
 
 // compareLocked orders a row and a cut.
 func (it *Iterator) compareLocked(c row.Cut, ref uint32) int {

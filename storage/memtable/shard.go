@@ -36,6 +36,7 @@ type shard struct {
 	garbage int64
 	// ranges holds the range tombstones of the partitions that have any.
 	ranges     []*row.Ranges
+	heads      []uint64  // of the same partitions, see head
 	rangeBytes int64     // at least their memory
 	stats      row.Stats // of everything ever written
 	operations int64     // number of changes written
@@ -197,7 +198,9 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 		case c.Static:
 			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)
 		case c.Range:
-			s.putRange(l, p, row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion})
+			rt := row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion}
+			s.putRange(l, p, rt)
+			s.advanceHead(l, p, &rt, rt.Timestamp > earlier)
 		default:
 			if s.putDeletion(p, c.Deletion); c.Deletion.Timestamp > earlier && !l.Counter {
 				s.dropRows(p)
@@ -213,6 +216,9 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 
 // putRow writes an encoded row, whose clustering is in s.values. newest says that it is newer than all versions of it.
 func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byte, body row.Reader, newest bool) {
+	if prefix < s.head(p) {
+		s.heads[p.ranges-1] = prefix
+	}
 	values := s.values
 	e, found := s.pool.Insert(&p.rows, prefix, func(ref uint32) int { return s.compareRow(l, ref, values) })
 	if !found {
@@ -286,7 +292,7 @@ func (s *shard) putRange(l *row.Layout, p *partition, rt row.RangeTombstone) {
 	n := len(rt.Start.Values)
 	rt.Start.Values, rt.End.Values = values[:n:n], values[n:]
 	if p.ranges == 0 {
-		s.ranges = append(s.ranges, nil)
+		s.ranges, s.heads = append(s.ranges, nil), append(s.heads, 0)
 		p.ranges = uint32(len(s.ranges))
 	}
 	at := &s.ranges[p.ranges-1]

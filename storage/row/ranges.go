@@ -100,13 +100,17 @@ func RangesOf(t *schema.Table, markers []Marker) *Ranges {
 	if len(markers) == 0 {
 		return nil
 	}
-	list := make([]rangeNode, 0, len(markers))
+	list := make([]rangeDeletion, 0, len(markers))
 	for i := range len(markers) - 1 {
 		if d := markers[i].Opened; !d.IsLive() {
 			list = pushRange(list, t, rangeDeletion{markers[i].Cut, markers[i+1].Cut, d})
 		}
 	}
-	return &Ranges{table: t, root: balanced(list, math.MaxUint32)}
+	nodes := make([]rangeNode, len(list))
+	for i := range list {
+		nodes[i].rangeDeletion = &list[i]
+	}
+	return &Ranges{table: t, root: balanced(nodes, math.MaxUint32)}
 }
 
 // Add returns rs with an additional tombstone. Where tombstones overlap, the newest one counts. It keeps rt's values.
@@ -122,16 +126,17 @@ func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	before, rest := out.root.split(func(r *rangeDeletion) bool { return CompareCuts(t, r.end, add.start) < 0 })
 	touched, after := rest.split(func(r *rangeDeletion) bool { return CompareCuts(t, r.start, add.end) <= 0 })
 	var middle *rangeNode
-	for _, n := range overlay(t, touched, add) {
+	var room [3]rangeDeletion
+	for _, r := range overlay(room[:0], t, touched, add) {
 		out.made++
-		middle = middle.join(&rangeNode{rangeDeletion: n.rangeDeletion, priority: scatter(out.made)})
+		middle = middle.join(&rangeNode{rangeDeletion: &r, priority: scatter(out.made)})
 	}
 	out.root = before.join(middle).join(after)
 	return out
 }
 
-// overlay returns what becomes of the ranges that add overlaps or adjoins.
-func overlay(t *schema.Table, touched *rangeNode, add rangeDeletion) (list []rangeNode) {
+// overlay appends what becomes of the ranges that add overlaps or adjoins.
+func overlay(list []rangeDeletion, t *schema.Table, touched *rangeNode, add rangeDeletion) []rangeDeletion {
 	less := func(a, b Cut) bool { return CompareCuts(t, a, b) < 0 }
 	push := func(start, end Cut, d Deletion) {
 		if less(start, end) {
@@ -159,12 +164,12 @@ func overlay(t *schema.Table, touched *rangeNode, add rangeDeletion) (list []ran
 }
 
 // pushRange appends a range. It extends the last one if that is adjacent and has the same deletion.
-func pushRange(list []rangeNode, t *schema.Table, r rangeDeletion) []rangeNode {
+func pushRange(list []rangeDeletion, t *schema.Table, r rangeDeletion) []rangeDeletion {
 	if n := len(list); n > 0 && list[n-1].Deletion == r.Deletion && CompareCuts(t, list[n-1].end, r.start) == 0 {
 		list[n-1].end = r.end
 		return list
 	}
-	return append(list, rangeNode{rangeDeletion: r})
+	return append(list, r)
 }
 
 // Covering returns the deletion that covers a row, or Live.

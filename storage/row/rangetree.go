@@ -3,9 +3,9 @@ package row
 // rangeNode is a treap of disjoint ranges; nil is the empty one. It is immutable, so a change copies one path and
 // readers keep their version without a lock.
 type rangeNode struct {
-	rangeDeletion
-	left, right *rangeNode
-	priority    uint32 // at least that of each node below
+	*rangeDeletion // shared, so that a copy of the node is small
+	left, right    *rangeNode
+	priority       uint32 // at least that of each node below
 }
 
 // scatter turns a count into a priority. Unlike chance, it gives the same tree in each run. It is the last step of MurmurHash3.
@@ -39,7 +39,7 @@ func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeN
 	if n == nil {
 		return nil, nil
 	}
-	if before(&n.rangeDeletion) {
+	if before(n.rangeDeletion) {
 		first, rest = n.right.split(before)
 		return n.with(n.left, first), rest
 	}
@@ -63,7 +63,7 @@ func (n *rangeNode) join(later *rangeNode) *rangeNode {
 // each visits the ranges in order, without the first ones for which skip holds, while visit returns true.
 func (n *rangeNode) each(skip, visit func(*rangeDeletion) bool) bool {
 	for ; n != nil; n = n.right {
-		if !skip(&n.rangeDeletion) && (!n.left.each(skip, visit) || !visit(&n.rangeDeletion)) {
+		if !skip(n.rangeDeletion) && (!n.left.each(skip, visit) || !visit(n.rangeDeletion)) {
 			return false
 		}
 	}

@@ -1,8 +1,13 @@
 package row
 
+import "slices"
+
 // Scratch holds the iterators of one read after another, so that a small read allocates nothing. It keeps one value of
 // each type. The zero value is ready, and nil keeps nothing. For one goroutine.
-type Scratch struct{ slots []interface{ reset() } }
+type Scratch struct {
+	slots []interface{ reset() }
+	cells []Cell // lent unless it is empty
+}
 
 type slot[T any] struct {
 	taken bool
@@ -38,6 +43,19 @@ func New[T any](s *Scratch) *T {
 func (s *Scratch) Reset() {
 	for _, x := range s.slots {
 		x.reset()
+	}
+	clear(s.cells)
+	s.cells = s.cells[:0]
+}
+
+// mostCells bounds what Widen keeps.
+const mostCells = 256
+
+// Widen gives an empty row room for n cells until s is reset. Only the first row that lacks room gets it.
+func (s *Scratch) Widen(r *Row, n int) {
+	if s != nil && n > cap(r.Cells) && n <= mostCells && len(s.cells) == 0 {
+		s.cells = slices.Grow(s.cells, n)[:n]
+		r.Cells = s.cells[:0:n]
 	}
 }
 
