@@ -103,7 +103,7 @@ func TestMultiply(t *testing.T) {
 
 // TestFirstOfMany checks that the first rows of several partitions are found without keeping all of them.
 func TestFirstOfMany(t *testing.T) {
-	t.Setenv("GOMEMLIMIT", "208MiB") // a node in memory does not bound its garbage
+	t.Setenv("GOMEMLIMIT", "192MiB") // a node in memory does not bound its garbage
 	p := open(t, own(t, 282).Address, form{v: 4})
 	for _, s := range stock() {
 		if !strings.Contains(s.text, "UPDATE") || strings.Contains(s.text, "m.wide") {

@@ -117,6 +117,7 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	}
 	// The smallest limits cannot spare all of the code's size. The system drops the pages of code that are not in use.
 	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
+	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8)) // explicit sizes must fit, or the collector would never rest
 	return b, nil
 }
 

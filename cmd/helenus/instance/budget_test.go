@@ -41,6 +41,8 @@ func TestDivide(t *testing.T) {
 			memtables: 512 * mib, cache: 512 * mib, requests: 256 * mib},
 		{name: "more by its name than there is", set: map[string]string{"memtable_heap_space": "3GiB"}, machine: 4 * gib,
 			limit: 4608 * mib, memtables: 3 * gib, cache: 1152 * mib, requests: 256 * mib},
+		{name: "nearly all by its name", set: map[string]string{"memory_limit": "128MiB", "memtable_heap_space": "80MiB", "file_cache_size": "16MiB"},
+			limit: 128 * mib, memtables: 80 * mib, cache: 16 * mib, requests: 16 * mib},
 		{name: "no room", set: map[string]string{"memory_limit": "1GiB", "memtable_heap_space": "1GiB"}, err: "no room"},
 		{name: "too little", set: map[string]string{"memory_limit": "10MiB"}, err: "at least 64MiB"},
 	} {
@@ -61,7 +63,7 @@ func TestDivide(t *testing.T) {
 			if err != nil || b.limit != v.limit || b.memtables != v.memtables || b.cache != v.cache || b.requests != v.requests {
 				t.Errorf("%+v %v", b, err)
 			}
-			if b.prepared <= 0 || b.prepared > b.limit/preparedPart || b.compactors < 1 || b.heap >= b.limit {
+			if b.prepared <= 0 || b.prepared > b.limit/preparedPart || b.compactors < 1 || b.heap >= b.limit || b.heap <= b.memtables+b.cache {
 				t.Errorf("%+v", b)
 			}
 		})
