@@ -112,10 +112,10 @@ func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 }
 
 // nextLocked picks the next replica and returns a function that sends its request; call that without the lock. It asks
-// for data, unless another replica has sent data or still may.
+// for data unless they have arrived, because the replica that owes them may be the one that hangs or fails.
 func (b *block) nextLocked() func() {
 	i := len(b.asked)
-	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.data && x.err == nil })
+	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
 	b.asked = append(b.asked, contact{data: data})
 	return func() { b.send(i, data) }
 }
@@ -246,8 +246,6 @@ func (b *block) judgeLocked() func() {
 		return b.compareLocked(data)
 	case open > 0 && b.acks.Status() != Failed:
 		return nil
-	case b.acks.Status() == Met && len(b.asked) < len(b.replicas): // only digests have arrived
-		return b.nextLocked()
 	}
 	return b.endLocked(nil, b.errorLocked(data != nil))
 }

@@ -1,10 +1,19 @@
 package coordinator
 
 import (
+	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 // TestPace checks that the delay follows recent reads, so that a long outage does not disable speculation for good.
@@ -47,6 +56,51 @@ func TestPolicy(t *testing.T) {
 		p.add(10*time.Millisecond, x.policy)
 		if got := time.Duration(p.wait.Load()) * time.Microsecond; got < x.want*99/100 || got > x.want && got-x.want > x.want/5 {
 			t.Errorf("%s waits %v, want %v", x.policy, got, x.want)
+		}
+	}
+}
+
+// emptyReplicas answer reads with no rows after a millisecond. The first that is asked for data ends with fault after a second.
+type emptyReplicas struct{ fault error }
+
+func (*emptyReplicas) Alive(*ring.Node) bool { return true }
+
+func (n *emptyReplicas) Call(_ netip.AddrPort, m messaging.Message, done func([]byte, error)) {
+	reply := (&answer.Answer{}).Encode(nil)
+	if m.Body[0] == AskDigest {
+		reply = new(answer.DigestOf(reply))[:]
+	} else if fault := n.fault; fault != nil {
+		n.fault = nil
+		time.AfterFunc(time.Second, func() { done(nil, fault) })
+		return
+	}
+	time.AfterFunc(time.Millisecond, func() { done(reply, nil) })
+}
+
+// TestSpeculationReplacesData checks that a read does not depend on the replica that was first asked for the rows.
+func TestSpeculationReplacesData(t *testing.T) {
+	var nodes []*ring.Node
+	for i := range byte(4) {
+		nodes = append(nodes, &ring.Node{ID: schema.UUID{i + 1}, DC: "dc1", Rack: "r", Tokens: []token.Token{token.FromInt64(int64(i))},
+			Internode: netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, i + 1}), 7000)})
+	}
+	s, err := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": "3"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, table := ring.NewPlacement(ring.New(nodes), s, nodes[0]), &schema.Table{}
+	table.Options.SpeculativeRetry = "ALWAYS"
+	for _, cl := range []cql.Consistency{cql.One, cql.Quorum} {
+		for _, fault := range []error{ErrLacking, messaging.ErrTimeout, &messaging.Failure{Text: "disk on fire"}} {
+			synctest.Test(t, func(t *testing.T) {
+				c := New(Options{Self: nodes[0], Replica: &fake{}, Net: &emptyReplicas{fault}, Clock: bubbleClock{}})
+				begun, ended := time.Now(), make(chan error, 1)
+				c.startBlock(t.Context(), p, &request.Read{Table: table, Keys: [][]byte{{1}}}, nodes[1:], cl, func(_ *answer.Answer, err error) { ended <- err })
+				if err := <-ended; err != nil || time.Since(begun) > time.Millisecond {
+					t.Errorf("%v, %v: %v after %v", cl, fault, err, time.Since(begun))
+				}
+				time.Sleep(time.Second)
+			})
 		}
 	}
 }
