@@ -18,6 +18,8 @@ import (
 type meter struct {
 	t    *testing.T
 	conn *client.Conn
+	// slack is the growth in bytes that steady puts down to chance.
+	slack uint64
 }
 
 func newMeter(t *testing.T, db *helenus.DB, o client.Options) meter {
@@ -26,7 +28,7 @@ func newMeter(t *testing.T, db *helenus.DB, o client.Options) meter {
 		t.Fatal(err)
 	}
 	t.Cleanup(conn.Close)
-	return meter{t, conn}
+	return meter{t, conn, 8 << 10}
 }
 
 // run runs a statement, with n for each #, and reads its first page.
@@ -66,7 +68,7 @@ func (m meter) steady(grow func(), statements ...string) {
 	small := m.costs(statements)
 	grow()
 	for i, large := range m.costs(statements) {
-		if large > small[i]*3/2+8<<10 {
+		if large > small[i]*3/2+m.slack {
 			m.t.Errorf("%s: %d bytes, and %d beside more", statements[i], small[i], large)
 		}
 	}
@@ -133,7 +135,8 @@ func TestManyRoles(t *testing.T) {
 	}
 	app := newMeter(t, db, client.Options{User: "app", Password: "p"})
 	app.steady(grow(0, 300), "CREATE TABLE k.t (k int PRIMARY KEY)", "SELECT * FROM k.t", "DROP TABLE k.t")
-	admin.steady(grow(300, 1200), "GRANT one TO app", "REVOKE one FROM app", "GRANT SELECT ON KEYSPACE k TO app", "REVOKE SELECT ON KEYSPACE k FROM app")
+	admin.slack = 96 << 10 // a read decodes the row's small versions whole, and their number rises and falls
+	admin.steady(grow(300, 4000), "GRANT one TO app", "REVOKE one FROM app", "GRANT SELECT ON KEYSPACE k TO app", "REVOKE SELECT ON KEYSPACE k FROM app")
 	for text, want := range map[string]string{
 		"GRANT r7 TO app": "app is a member of r7", "GRANT app TO r7": "app is a member of r7", "REVOKE one FROM app": "app is not a member of one",
 	} {
