@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,7 +62,10 @@ func TestPolicy(t *testing.T) {
 }
 
 // emptyReplicas answer reads with no rows after a millisecond. The first that is asked for data ends with fault after a second.
-type emptyReplicas struct{ fault error }
+type emptyReplicas struct {
+	fault error
+	asked atomic.Bool
+}
 
 func (*emptyReplicas) Alive(*ring.Node) bool { return true }
 
@@ -69,9 +73,8 @@ func (n *emptyReplicas) Call(_ netip.AddrPort, m messaging.Message, done func([]
 	reply := (&answer.Answer{}).Encode(nil)
 	if m.Body[0] == AskDigest {
 		reply = new(answer.DigestOf(reply))[:]
-	} else if fault := n.fault; fault != nil {
-		n.fault = nil
-		time.AfterFunc(time.Second, func() { done(nil, fault) })
+	} else if !n.asked.Swap(true) {
+		time.AfterFunc(time.Second, func() { done(nil, n.fault) })
 		return
 	}
 	time.AfterFunc(time.Millisecond, func() { done(reply, nil) })
@@ -93,7 +96,7 @@ func TestSpeculationReplacesData(t *testing.T) {
 	for _, cl := range []cql.Consistency{cql.One, cql.Quorum} {
 		for _, fault := range []error{ErrLacking, messaging.ErrTimeout, &messaging.Failure{Text: "disk on fire"}} {
 			synctest.Test(t, func(t *testing.T) {
-				c := New(Options{Self: nodes[0], Replica: &fake{}, Net: &emptyReplicas{fault}, Clock: bubbleClock{}})
+				c := New(Options{Self: nodes[0], Replica: &fake{}, Net: &emptyReplicas{fault: fault}, Clock: bubbleClock{}})
 				begun, ended := time.Now(), make(chan error, 1)
 				c.startBlock(t.Context(), p, &request.Read{Table: table, Keys: [][]byte{{1}}}, nodes[1:], cl, func(_ *answer.Answer, err error) { ended <- err })
 				if err := <-ended; err != nil || time.Since(begun) > time.Millisecond {
