@@ -23,6 +23,8 @@ type Options struct {
 	Dir string
 	// DirOption names the option that sets Dir, for error messages. Empty means the command-line flag.
 	DirOption string
+	// Wall reads the machine's wall clock; nil means time.Now. Waits and time-outs do not use it.
+	Wall func() time.Time
 	// Storage configures the engine, which uses the node's folder.
 	Storage storage.Options
 	Disks   DiskOptions

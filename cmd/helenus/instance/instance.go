@@ -43,6 +43,9 @@ type Options struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// FS, if set, holds the files of an in-memory node, so that it keeps its data across restarts.
 	FS vfs.FS
+	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests make machines fail with them.
+	Wall func() time.Time
+	Disk func(vfs.FS) vfs.FS
 	// Name translates a command-line flag to the caller's name for that option, for error messages. Nil keeps the flag.
 	Name func(flag string) string
 

@@ -90,6 +90,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	case f.Memory:
 		o.FS, o.Dir = vfs.NewMem(), "" // without a log, as nobody will read it
 	}
+	if o.Wall = f.Wall; f.Disk != nil {
+		o.FS = f.Disk(o.FS)
+	}
 	if o.Dir != "" {
 		o.Disks = cluster.DiskOptions{More: cfg.MoreDataDirs, DiskPolicy: cluster.Policy(cfg.DiskPolicy), CommitPolicy: cluster.Policy(cfg.CommitPolicy)}
 	}
