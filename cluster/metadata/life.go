@@ -46,7 +46,7 @@ func (h *history) lacks(beat int64) bool {
 	return beat > h.Beat || slices.ContainsFunc(h.Gaps, func(g span) bool { return g.has(beat) })
 }
 
-// lifeRecord is the content of the file, as JSON.
+// lifeRecord is the content of the file, as sealed JSON.
 type lifeRecord struct {
 	Host schema.UUID `json:"host"`
 	history
@@ -85,7 +85,7 @@ func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, 
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if json.Unmarshal(b, &l.lifeRecord) != nil || l.Host != host {
+	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &l.lifeRecord) != nil || l.Host != host {
 		l.lifeRecord = lifeRecord{Host: host}
 	}
 	if l.Seen == nil {
@@ -121,7 +121,7 @@ func (l *life) save() error {
 	if err != nil {
 		return err
 	}
-	return vfs.ReplaceFile(l.fs, l.path, b)
+	return vfs.ReplaceFile(l.fs, l.path, vfs.Seal(b))
 }
 
 // beat notes that the node runs. A long pause is a gap too, because a machine may be resumed from a snapshot.

@@ -1,0 +1,52 @@
+package vfs
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+)
+
+// A seal is the checksum of a small text file. It is the file's last line, and spells the CRC-32C of all bytes before it
+// in 32 blanks (0) and tabs (1), highest bit first. It is white space because earlier versions and Cassandra's tools
+// read the same files, and their parsers skip nothing else.
+const sealSize = 32 + 1
+
+// ErrDamaged is wrapped by the error for a file that does not match its seal.
+var ErrDamaged = errors.New("the file is damaged: its checksum does not match")
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Seal appends a seal to text.
+func Seal(text []byte) []byte {
+	sum := crc32.Checksum(text, castagnoli)
+	for bit := 31; bit >= 0; bit-- {
+		text = append(text, " \t"[sum>>bit&1])
+	}
+	return append(text, '\n')
+}
+
+// Unseal checks the seal of a file's content, and returns the text before it. Content without a seal is returned whole,
+// because earlier versions wrote none. So the caller's parser must refuse text that is cut or ends in garbage.
+func Unseal(content []byte) ([]byte, error) {
+	n := len(content) - sealSize
+	if n < 0 || string(bytes.TrimLeft(content[n:], " \t")) != "\n" {
+		return content, nil
+	}
+	if !bytes.Equal(Seal(content[:n:n]), content) {
+		return nil, ErrDamaged
+	}
+	return content[:n], nil
+}
+
+// ReadSealed is ReadFile and Unseal.
+func ReadSealed(fsys FS, name string, limit int64) ([]byte, error) {
+	b, err := ReadFile(fsys, name, limit)
+	if err != nil {
+		return nil, err
+	}
+	if b, err = Unseal(b); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return b, nil
+}
