@@ -72,3 +72,4 @@ formatters:
     - gofmt
 run:
   timeout: 10m
+  build-tags: [faults] # vet and staticcheck see the program without it

@@ -46,6 +46,9 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err != nil {
 		return err
 	}
+	if err := takeFaults(&f.Options); err != nil {
+		return err
+	}
 	r, err := instance.Launch(ctx, cfg, &f.Options, &b, log)
 	if err != nil {
 		return err

@@ -15,11 +15,7 @@ func Map(f File) (data []byte, release func(), err error) {
 	if size > math.MaxInt {
 		return nil, nil, errors.New("the file is too large for this system's addresses")
 	}
-	inner := f
-	if w, ok := f.(*watchedFile); ok {
-		inner = w.File
-	}
-	if o, ok := inner.(osFile); ok && size > 0 && canMap {
+	if o, ok := unwrap(f).(osFile); ok && size > 0 && canMap {
 		return mapFile(o, int(size))
 	}
 	data = make([]byte, size)
@@ -28,3 +24,14 @@ func Map(f File) (data []byte, release func(), err error) {
 	}
 	return data, func() {}, nil
 }
+
+// unwrap returns the file behind the wrappers that let Map read past them, which they say by a method Unwrap.
+func unwrap(f File) File {
+	if w, ok := f.(interface{ Unwrap() File }); ok {
+		return unwrap(w.Unwrap())
+	}
+	return f
+}
+
+// Unwrap lets Map map the file.
+func (f *watchedFile) Unwrap() File { return f.File }

@@ -1,0 +1,256 @@
+//go:build unix
+
+package faults
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"syscall"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// block is the unit of room. A file or a folder takes one besides its content.
+const block = 4096
+
+const opSync = "sync"
+
+// Disk wraps the file system of the operating system. Syncs do not reach the real disk, whose power stays on.
+func (m *Machine) Disk(real vfs.FS) vfs.FS { return &disk{real, m} }
+
+type disk struct {
+	vfs.FS
+	m *Machine
+}
+
+// take takes room from a full disk, or gives it back if bytes is negative.
+func (m *Machine) take(bytes int64) error {
+	if m.condition != Full {
+		return nil
+	}
+	if bytes > m.room {
+		return syscall.ENOSPC
+	}
+	m.room -= bytes
+	return nil
+}
+
+// usage returns the bytes that the content of a file takes, and how many names the file has.
+func usage(info fs.FileInfo, err error) (bytes int64, names int) {
+	if err != nil {
+		return 0, 0
+	}
+	st := info.Sys().(*syscall.Stat_t)
+	return st.Blocks * 512, int(st.Nlink)
+}
+
+// unlink runs an operation that takes a name from its file, and gives the room back if that was the last name.
+func (m *Machine) unlink(name string, do func() error) error {
+	bytes, names := usage(os.Stat(name))
+	if err := do(); err != nil || names != 1 {
+		return err
+	}
+	return m.take(-bytes - block)
+}
+
+func (d *disk) Create(name string) (f vfs.File, err error) {
+	err = d.m.change("open", name, func() error {
+		u := &d.m.unsynced
+		old, err := u.find(name)
+		if err != nil {
+			return err
+		}
+		if old != nil {
+			if f, err = d.open(name); err != nil {
+				return err
+			}
+			return f.(*file).truncate(0)
+		}
+		if err := d.m.take(block); err != nil {
+			return err
+		}
+		created, err := d.FS.Create(name)
+		if err != nil {
+			return err
+		}
+		n, err := u.find(name)
+		u.note(renaming{name, nil})
+		f = &file{created, d.m, name, n}
+		d.m.touch(name)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func (d *disk) Open(name string) (vfs.File, error) {
+	d.m.mu.Lock()
+	defer d.m.mu.Unlock()
+	return d.open(name)
+}
+
+func (d *disk) open(name string) (vfs.File, error) {
+	f, err := d.FS.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	n, err := d.m.unsynced.find(name)
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return &file{f, d.m, name, n}, nil
+}
+
+func (d *disk) Remove(name string) error {
+	return d.m.change("remove", name, func() error {
+		return d.m.unsynced.move(name, "", false, func() error { return d.m.unlink(name, func() error { return d.FS.Remove(name) }) })
+	})
+}
+
+func (d *disk) Rename(from, to string) error {
+	return d.m.change("rename", from, func() error {
+		return d.m.unsynced.move(from, to, false, func() error { return d.m.unlink(to, func() error { return d.FS.Rename(from, to) }) })
+	})
+}
+
+func (d *disk) Link(from, to string) error {
+	return d.m.change("link", to, func() error {
+		return d.m.unsynced.move(from, to, true, func() error { return d.FS.Link(from, to) })
+	})
+}
+
+func (d *disk) MkdirAll(dir string) error {
+	if info, err := d.Stat(dir); err == nil && info.Dir {
+		return nil
+	}
+	return d.m.change("mkdir", dir, func() error {
+		if err := d.m.take(block); err != nil {
+			return err
+		}
+		return d.FS.MkdirAll(dir)
+	})
+}
+
+func (d *disk) RemoveDir(dir string) error {
+	return d.m.change("rmdir", dir, func() error {
+		if err := d.FS.RemoveDir(dir); err != nil {
+			return err
+		}
+		delete(d.m.unsynced.folders, path.Clean(dir))
+		return d.m.take(-block)
+	})
+}
+
+func (d *disk) SyncDir(dir string) error {
+	return d.m.change(opSync, dir, func() error {
+		if _, err := d.Stat(dir); err != nil {
+			return err
+		}
+		if d.m.failsSyncs() {
+			return syscall.EIO
+		}
+		delete(d.m.unsynced.folders, path.Clean(dir))
+		return nil
+	})
+}
+
+func (m *Machine) failsSyncs() bool { return m.condition == FailingWrites || m.condition == FailingSyncs }
+
+func (d *disk) Space(dir string) (free, total int64, err error) {
+	free, total, err = d.FS.Space(dir)
+	d.m.mu.Lock()
+	defer d.m.mu.Unlock()
+	if d.m.condition == Full {
+		free = d.m.room
+	}
+	return free, total, err
+}
+
+// touch gives a changed file the time of the wall clock, as the kernel of such a machine would.
+func (m *Machine) touch(name string) {
+	if m.ahead.Load() != 0 {
+		_ = os.Chtimes(name, m.Wall(), m.Wall()) // an open file may have lost its name
+	}
+}
+
+type file struct {
+	vfs.File
+	m    *Machine
+	name string
+	node *inode
+}
+
+// Unwrap lets vfs.Map map the real file.
+func (f *file) Unwrap() vfs.File { return f.File }
+
+// grow takes the room for a file to reach a size. If the disk lacks that, it takes all room and returns the size that fits.
+func (f *file) grow(size int64) (fits int64, err error) {
+	if f.m.condition != Full {
+		return size, nil
+	}
+	has, _ := usage(f.node.real.Stat())
+	if err = f.m.take(max((size+block-1)/block*block-has, 0)); err != nil {
+		size, f.m.room = has+f.m.room, 0
+	}
+	return size, err
+}
+
+func (f *file) WriteAt(p []byte, off int64) (n int, err error) {
+	err = f.m.change("write", f.name, func() error {
+		end, full := f.grow(off + int64(len(p)))
+		if end <= off {
+			return full
+		}
+		if err := f.node.changing(off, end); err != nil {
+			return err
+		}
+		if n, err = f.File.WriteAt(p[:end-off], off); err != nil {
+			return err
+		}
+		f.m.touch(f.name)
+		return full
+	})
+	return n, err
+}
+
+func (f *file) Reserve(size int64) error {
+	return f.m.change("fallocate", f.name, func() error {
+		room := f.m.room
+		if _, err := f.grow(size); err != nil {
+			f.m.room = room
+			return err
+		}
+		return f.File.Reserve(size)
+	})
+}
+
+func (f *file) Truncate(size int64) error {
+	return f.m.change("truncate", f.name, func() error { return f.truncate(size) })
+}
+
+func (f *file) truncate(size int64) error {
+	before, _ := usage(f.node.real.Stat())
+	if err := f.node.changing(size, max(size, f.node.synced)); err != nil {
+		return err
+	}
+	if err := f.File.Truncate(size); err != nil {
+		return err
+	}
+	f.m.touch(f.name)
+	after, _ := usage(f.node.real.Stat())
+	return f.m.take(min(after-before, 0))
+}
+
+func (f *file) Sync() error {
+	return f.m.change(opSync, f.name, func() error {
+		if f.m.failsSyncs() {
+			f.node.syncFailed()
+			return syscall.EIO
+		}
+		return f.node.sync()
+	})
+}

@@ -1,0 +1,67 @@
+// Package faults makes the clock and the disk of a running node fail, on the orders of the process that started it.
+// Only a program built with the tag faults contains it. The bad week (integration/badweek) gives the orders.
+//
+// The first order is in the environment, so it holds from the start. Later orders come on standard input, and each
+// gets an Answer on file descriptor 3. All are JSON.
+package faults
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// Variable is the environment variable with the first order. Without it the machine has no faults.
+const Variable = "MACHINE_FAULTS"
+
+// Condition is what is wrong with a disk.
+type Condition string
+
+// The conditions.
+const (
+	Sound Condition = ""
+	// Full leaves no free block at first. Deleting and shortening files makes room.
+	Full Condition = "full"
+	// FailingWrites fails all changes with EIO, and FailingSyncs only syncs. What a failed sync should have written
+	// stays readable, but no later sync saves it from a power cut.
+	FailingWrites Condition = "failing writes"
+	FailingSyncs  Condition = "failing syncs"
+)
+
+// Order is the state of the machine from now on.
+type Order struct {
+	// Clock is how far the wall clock is ahead of the true time.
+	Clock time.Duration
+	Disk  Condition
+	// Stall is how long changes and syncs wait, from now.
+	Stall time.Duration
+	// Fuse, if positive, counts changes and syncs down. The last one and all after it wait for the power cut.
+	Fuse int
+	// Cut, unless 0, cuts the power and ends the process. It seeds the choice of what is lost.
+	Cut uint64
+}
+
+// Answer says that an order is in force.
+type Answer struct {
+	// Left has the files that a power cut changes, by name. A nil value is a file that is gone.
+	Left map[string]*Remains
+}
+
+// Remains is what a power cut leaves of a file.
+type Remains struct {
+	Content  []byte
+	Modified time.Time
+}
+
+// Apply changes the files as the power cut did. Call it after the process has ended, which must not read them.
+func (a Answer) Apply() error {
+	var err error
+	for name, r := range a.Left {
+		err = errors.Join(err, os.RemoveAll(name))
+		if r != nil {
+			err = errors.Join(err, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, r.Content, 0o600), os.Chtimes(name, r.Modified, r.Modified))
+		}
+	}
+	return err
+}

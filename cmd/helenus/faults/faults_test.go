@@ -1,0 +1,128 @@
+//go:build unix
+
+package faults
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func obey(t *testing.T, m *Machine, o Order) Answer {
+	t.Helper()
+	a, err := m.Obey(o)
+	must(t, err)
+	return a
+}
+
+func TestClock(t *testing.T) {
+	m, name := new(Machine), t.TempDir()+"/a"
+	before := m.Wall()
+	obey(t, m, Order{Clock: -48 * time.Hour})
+	must(t, vfs.WriteFile(m.Disk(vfs.OS{}), name, []byte("a")))
+	info, err := os.Stat(name)
+	must(t, err)
+	if before.Sub(m.Wall()) < 47*time.Hour || before.Sub(info.ModTime()) < 47*time.Hour {
+		t.Errorf("two days before %v, it is %v and a file has the time %v", before, m.Wall(), info.ModTime())
+	}
+}
+
+func TestFullDisk(t *testing.T) {
+	m, dir := new(Machine), t.TempDir()
+	d := m.Disk(vfs.OS{})
+	must(t, vfs.WriteFile(d, dir+"/a", make([]byte, 3*block)), d.Link(dir+"/a", dir+"/b"))
+	log, err := d.Create(dir + "/log")
+	must(t, err)
+	_, err = log.WriteAt([]byte("a"), 0)
+	must(t, err)
+	obey(t, m, Order{Disk: Full})
+	if n, err := log.WriteAt(make([]byte, block), 1); n != block-1 || !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("a write beyond the last block gives %d, %v", n, err)
+	}
+	must(t, d.Remove(dir+"/a"))
+	for _, err := range []error{vfs.WriteFile(d, dir+"/c", nil), d.MkdirAll(dir + "/d"), log.Reserve(2 * block)} {
+		if !errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("while the file has a second name: %v", err)
+		}
+	}
+	must(t, d.Remove(dir+"/b"), vfs.WriteFile(d, dir+"/c", make([]byte, block)))
+	if free, _, err := d.Space(dir); free != 2*block || err != nil {
+		t.Errorf("%d bytes are free, %v", free, err)
+	}
+}
+
+func TestFailingDisk(t *testing.T) {
+	m, dir := new(Machine), t.TempDir()
+	d := m.Disk(vfs.OS{})
+	f, err := d.Create(dir + "/a")
+	must(t, err, d.SyncDir(dir))
+	obey(t, m, Order{Disk: FailingWrites})
+	if _, err := f.WriteAt([]byte("a"), 0); !errors.Is(err, syscall.EIO) {
+		t.Errorf("a write gives %v", err)
+	}
+	obey(t, m, Order{Disk: FailingSyncs})
+	_, err = f.WriteAt([]byte("a"), 0)
+	if must(t, err); !errors.Is(f.Sync(), syscall.EIO) || !errors.Is(d.SyncDir(dir), syscall.EIO) {
+		t.Error("a sync succeeds")
+	}
+	begun := time.Now()
+	obey(t, m, Order{Stall: 50 * time.Millisecond})
+	if must(t, f.Sync()); time.Since(begun) < 50*time.Millisecond {
+		t.Error("a sync does not stall")
+	}
+	if left := obey(t, m, Order{Cut: 1}).Left[dir+"/a"]; left == nil || !bytes.Equal(left.Content, []byte{0}) {
+		t.Errorf("a second sync has saved what the first one dropped: %v", left)
+	}
+}
+
+// TestPowerCut replaces a file without syncing the folder, and appends to another without syncing it.
+func TestPowerCut(t *testing.T) {
+	seen := map[string]bool{}
+	for seed := range uint64(200) {
+		m, dir := new(Machine), t.TempDir()
+		d := m.Disk(vfs.OS{})
+		must(t, vfs.WriteFile(d, dir+"/a", []byte("old")), vfs.WriteFile(d, dir+"/log", []byte("1")), d.SyncDir(dir))
+		must(t, vfs.WriteFile(d, dir+"/b", []byte("new")), d.Rename(dir+"/b", dir+"/a"))
+		log, err := d.Open(dir + "/log")
+		must(t, err)
+		_, err = log.WriteAt([]byte("2"), 1)
+		must(t, err, log.Close(), obey(t, m, Order{Cut: seed + 1}).Apply())
+		read := func(name string) string {
+			text, _ := os.ReadFile(dir + "/" + name)
+			return strings.ReplaceAll(string(text), "\x00", "0")
+		}
+		seen[read("a")+"+"+read("b")], seen[read("log")] = true, true
+	}
+	if got, want := slices.Sorted(maps.Keys(seen)), []string{"1", "10", "12", "new+", "old+", "old+new"}; !slices.Equal(got, want) {
+		t.Errorf("power cuts leave %q, want %q", got, want)
+	}
+}
+
+func TestFilesAreMapped(t *testing.T) {
+	d, name := new(Machine).Disk(vfs.OS{}), t.TempDir()+"/a"
+	must(t, vfs.WriteFile(d, name, []byte("a")))
+	f, err := (&vfs.Watched{FS: d}).Open(name)
+	must(t, err)
+	data, release, err := vfs.Map(f)
+	must(t, err)
+	defer release()
+	_, err = f.WriteAt([]byte("b"), 0)
+	if must(t, err); data[0] != 'b' {
+		t.Error("the file was copied")
+	}
+}

@@ -1,0 +1,110 @@
+//go:build unix
+
+package faults
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// Machine is a wall clock and a disk that obey orders. It is safe for concurrent use.
+type Machine struct {
+	ahead atomic.Int64 // a time.Duration
+
+	// mu is held during each change of the disk, and guards all below.
+	mu        sync.Mutex
+	condition Condition
+	room      int64 // the free bytes of a full disk
+	stalled   time.Time
+	fuse      int
+	dead      bool // the fuse has blown or the power is cut
+	unsynced  unsynced
+}
+
+// FromEnvironment returns the machine of this process, which then obeys its parent. It returns nil without Variable.
+func FromEnvironment() (*Machine, error) {
+	text, ok := os.LookupEnv(Variable)
+	if !ok {
+		return nil, nil
+	}
+	var first Order
+	if err := json.Unmarshal([]byte(text), &first); err != nil {
+		return nil, fmt.Errorf("%s: %w", Variable, err)
+	}
+	m := new(Machine)
+	if _, err := m.Obey(first); err != nil {
+		return nil, err
+	}
+	go func() {
+		if err := m.serve(os.Stdin, os.NewFile(3, "answers")); err != nil {
+			fmt.Fprintln(os.Stderr, "faults:", err)
+		}
+		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
+	}()
+	return m, nil
+}
+
+// serve obeys orders until the power is cut or the parent is gone.
+func (m *Machine) serve(orders io.Reader, answers io.Writer) error {
+	for in := json.NewDecoder(orders); ; {
+		var o Order
+		if err := in.Decode(&o); err != nil {
+			return err
+		}
+		a, err := m.Obey(o)
+		if err == nil {
+			err = json.NewEncoder(answers).Encode(a)
+		}
+		if err != nil || o.Cut != 0 {
+			return err
+		}
+	}
+}
+
+// Obey puts an order in force. After a power cut, changes of the disk never return.
+func (m *Machine) Obey(o Order) (a Answer, err error) {
+	m.ahead.Store(int64(o.Clock))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.condition != o.Disk {
+		m.condition, m.room = o.Disk, 0
+	}
+	m.stalled, m.fuse = time.Now().Add(o.Stall), o.Fuse
+	if o.Cut != 0 {
+		m.dead = true
+		a.Left, err = m.unsynced.cut(rand.New(rand.NewPCG(o.Cut, 0)))
+	}
+	return a, err
+}
+
+// Wall reads the wall clock. The result has no monotonic reading, which would hide the steps.
+func (m *Machine) Wall() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
+
+// change runs an operation that writes to the disk, when the disk takes it.
+func (m *Machine) change(op, name string, do func() error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.fuse--; m.fuse == 0 {
+		m.dead = true
+	}
+	for m.dead || time.Now().Before(m.stalled) {
+		m.mu.Unlock()
+		time.Sleep(20 * time.Millisecond)
+		m.mu.Lock()
+	}
+	err := error(syscall.EIO)
+	if m.condition != FailingWrites || op == opSync {
+		err = do()
+	}
+	if errno, ok := err.(syscall.Errno); ok { //nolint:errorlint // errors of the real disk have their path already
+		return &os.PathError{Op: op, Path: name, Err: errno}
+	}
+	return err
+}

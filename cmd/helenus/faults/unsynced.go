@@ -1,0 +1,205 @@
+//go:build unix
+
+package faults
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path"
+	"slices"
+	"strings"
+)
+
+// sector is the unit that a power cut keeps or loses whole.
+const sector = 512
+
+// unsynced knows what a power cut may undo. It allows what vfs.Mem.CrashClone does, but for real files. What earlier
+// processes wrote counts as synced.
+type unsynced struct {
+	files map[string]*inode
+	// folders has the changes of names since each folder's last sync, oldest first. The parts of a change go together.
+	folders map[string][][]renaming
+}
+
+// renaming says which file a name had before a change, or nil for none.
+type renaming struct {
+	name string
+	was  *inode
+}
+
+// inode is a file that this process has used.
+type inode struct {
+	// real keeps the content after the last name is gone. The garbage collector closes it.
+	real   *os.File
+	synced int64 // the size at the last sync
+	dirty  bool
+	// sectors has the sectors that the disk may lack, by number.
+	sectors map[int64]*oldSector
+}
+
+type oldSector struct {
+	content [sector]byte
+	// dropped says that a failed sync has given up the new content. Only another write makes the kernel try again.
+	dropped bool
+}
+
+// find returns the file with a name, or nil if there is none.
+func (u *unsynced) find(name string) (*inode, error) {
+	name = path.Clean(name)
+	info, err := os.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if n := u.files[name]; n != nil {
+		if known, err := n.real.Stat(); err == nil && os.SameFile(known, info) { // an operator may have replaced it
+			return n, nil
+		}
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	if u.files == nil {
+		u.files, u.folders = map[string]*inode{}, map[string][][]renaming{}
+	}
+	u.files[name] = &inode{real: f, synced: info.Size(), sectors: map[int64]*oldSector{}}
+	return u.files[name], nil
+}
+
+// note records a change of names within one folder.
+func (u *unsynced) note(parts ...renaming) {
+	for i := range parts {
+		parts[i].name = path.Clean(parts[i].name)
+	}
+	dir := path.Dir(parts[0].name)
+	u.folders[dir] = append(u.folders[dir], parts)
+}
+
+// move runs an operation that gives a file another name, or none for "". With keep, the old name stays too.
+func (u *unsynced) move(from, to string, keep bool, do func() error) error {
+	n, err := u.find(from)
+	var replaced *inode
+	if err == nil && to != "" {
+		replaced, err = u.find(to)
+	}
+	if err == nil {
+		err = do()
+	}
+	if from = path.Clean(from); err != nil {
+		return err
+	}
+	if n == nil { // a folder, whose changes count as durable
+		maps.DeleteFunc(u.files, func(name string, _ *inode) bool { return strings.HasPrefix(name, from+"/") })
+		maps.DeleteFunc(u.folders, func(dir string, _ [][]renaming) bool { return strings.HasPrefix(dir+"/", from+"/") })
+		return nil
+	}
+	switch {
+	case keep:
+		u.note(renaming{to, nil})
+	case to == "":
+		u.note(renaming{from, n})
+	case path.Dir(from) == path.Dir(to):
+		u.note(renaming{from, n}, renaming{to, replaced})
+	default:
+		u.note(renaming{from, n})
+		u.note(renaming{to, replaced})
+	}
+	if !keep {
+		delete(u.files, from)
+	}
+	if to != "" {
+		u.files[path.Clean(to)] = n
+	}
+	return nil
+}
+
+// changing saves the sectors of a range of bytes before they change.
+func (n *inode) changing(from, to int64) error {
+	n.dirty = true
+	for i := from / sector; i*sector < to; i++ {
+		if n.sectors[i] == nil {
+			n.sectors[i] = new(oldSector)
+			if i*sector >= n.synced {
+				continue
+			}
+			if _, err := n.real.ReadAt(n.sectors[i].content[:], i*sector); err != nil && !errors.Is(err, io.EOF) {
+				return err
+			}
+		}
+		n.sectors[i].dropped = false
+	}
+	return nil
+}
+
+func (n *inode) syncFailed() {
+	for _, s := range n.sectors {
+		s.dropped = true
+	}
+}
+
+func (n *inode) sync() error {
+	info, err := n.real.Stat()
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(n.sectors, func(i int64, s *oldSector) bool { return !s.dropped || i*sector >= info.Size() })
+	n.synced, n.dirty = info.Size(), len(n.sectors) > 0
+	return nil
+}
+
+// cut returns the files that a power cut changes. In each folder the changes of names up to a random one survive.
+func (u *unsynced) cut(r *rand.Rand) (map[string]*Remains, error) {
+	changed := maps.Clone(u.files)
+	maps.DeleteFunc(changed, func(_ string, n *inode) bool { return !n.dirty })
+	for _, dir := range slices.Sorted(maps.Keys(u.folders)) {
+		changes := u.folders[dir]
+		for _, parts := range slices.Backward(changes[r.IntN(len(changes)+1):]) {
+			for _, p := range parts {
+				changed[p.name] = p.was
+			}
+		}
+	}
+	left, made := map[string]*Remains{}, map[*inode]*Remains{nil: nil}
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		n := changed[name]
+		if _, ok := made[n]; !ok {
+			remains, err := n.cut(r)
+			if err != nil {
+				return nil, err
+			}
+			made[n] = remains
+		}
+		left[name] = made[n]
+	}
+	return left, nil
+}
+
+// cut returns the file with its old size or its new one, and with none, some or all of its unsynced sectors.
+func (n *inode) cut(r *rand.Rand) (*Remains, error) {
+	info, err := n.real.Stat()
+	if err != nil {
+		return nil, err
+	}
+	size := info.Size()
+	content := make([]byte, max(size, n.synced))
+	if _, err := n.real.ReadAt(content[:size], 0); err != nil {
+		return nil, err
+	}
+	if r.IntN(2) == 0 {
+		size = n.synced
+	}
+	kept := r.IntN(3) // in halves
+	for _, i := range slices.Sorted(maps.Keys(n.sectors)) {
+		if s, at := n.sectors[i], i*sector; at < size && (s.dropped || at+sector > info.Size() && size > info.Size() || r.IntN(2) >= kept) {
+			copy(content[at:], s.content[:])
+		}
+	}
+	return &Remains{content[:size], info.ModTime()}, nil
+}

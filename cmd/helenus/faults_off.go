@@ -1,0 +1,8 @@
+//go:build !faults
+
+package main
+
+import "github.com/helenusdb/helenus/cmd/helenus/instance"
+
+// takeFaults does nothing outside the test build.
+func takeFaults(*instance.Options) error { return nil }
