@@ -1,0 +1,24 @@
+// Package sweep tests what a bad disk does to each kind of file, on assembled nodes in one process. It has only tests.
+//
+// A rig is a single node or a ring of three, with its files in memory. The workload makes its nodes write every kind of
+// file, and a model judges their answers. kinds lists the kinds of files; a file that is not in the list fails the test
+// during which a node creates it. HELENUS_SWEEP=all runs the whole of each sweep, and not a sample.
+package sweep
+
+import (
+	"os"
+	"testing"
+)
+
+// whole says that the sweeps leave out no case.
+var whole = os.Getenv("HELENUS_SWEEP") == "all"
+
+// eachSize runs a test on a single node and on a ring of three.
+func eachSize(t *testing.T, test func(t *testing.T, nodes int)) {
+	for name, nodes := range map[string]int{"alone": 1, "ring": 3} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, nodes)
+		})
+	}
+}

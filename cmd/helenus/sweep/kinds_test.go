@@ -1,0 +1,93 @@
+package sweep
+
+import (
+	"path"
+	"strings"
+	"testing"
+)
+
+// kind is a kind of file that a node writes.
+type kind struct {
+	name string
+	// pattern matches the end of the file's path, as in path.Match.
+	pattern string
+	// ring says that a single node has no such file.
+	ring bool
+	// beyond, unless empty, names what makes a node write such a file. The workload does not do that.
+	beyond string
+}
+
+// kinds lists every kind of file that a node writes through its vfs.FS. The first pattern that matches counts.
+var kinds = []kind{
+	{name: "format", pattern: "helenus.format"},
+	{name: "lock", pattern: "*.lock", beyond: "a real file system"},
+	{name: "metadata", pattern: "metadata.log"},
+	{name: "life", pattern: "node.life", ring: true},
+	{name: "heartbeat", pattern: "node.heartbeat", beyond: "tombstone_gc: timeout"},
+	{name: "repairs-paused", pattern: "repairs-paused", ring: true},
+	{name: "hints", pattern: "hints/*", ring: true},
+	{name: "commitlog", pattern: "commitlog-*.log"},
+	{name: "archived", pattern: "archived.journal"},
+	{name: "manifest", pattern: "manifest.journal"},
+	{name: "run", pattern: "run.journal"},
+	{name: "compactions", pattern: "compactions.journal"},
+	{name: "longest-ttl", pattern: "longest-ttl.json"},
+	{name: "key-cache", pattern: "keys.cache"},
+	{name: "row-cache", pattern: "rows.cache"},
+	{name: "cdc-changes", pattern: "changes-*.log"},
+	{name: "cdc-checkpoint", pattern: "checkpoint.journal"},
+	{name: "snapshot-manifest", pattern: "snapshots/*/manifest.json"},
+	{name: "snapshot-schema", pattern: "snapshots/*/schema.cql"},
+	{name: "snapshot-sstable", pattern: "snapshots/*/n?-*"},
+	{name: "damaged", pattern: "damaged/*", beyond: "a damaged SSTable"},
+	{name: "backup", pattern: "backups/*", beyond: "incremental_backups"},
+	{name: "Data", pattern: "*-Data.db"},
+	{name: "Index", pattern: "*-Index.db"},
+	{name: "Summary", pattern: "*-Summary.db"},
+	{name: "Filter", pattern: "*-Filter.db"},
+	{name: "Statistics", pattern: "*-Statistics.db"},
+	{name: "CompressionInfo", pattern: "*-CompressionInfo.db"},
+	{name: "CRC", pattern: "*-CRC.db"},
+	{name: "Digest", pattern: "*-Digest.crc32"},
+	{name: "TOC", pattern: "*-TOC.txt"},
+	{name: "Attached", pattern: "*-Attached.db"},
+	{name: "lost-rows", pattern: "lost-rows.json", beyond: "a loss of rows"},
+	{name: "receipt", pattern: "streamed.tmp/*", beyond: "a move"},
+	{name: "waiting", pattern: "waiting-*.journal", beyond: "a schema that is older than the data"},
+	{name: "restored", pattern: "restored.journal", beyond: "a restore of archived segments"},
+	{name: "restore-mark", pattern: "restore.pending", beyond: "a restore of a snapshot"},
+	{name: "directories", pattern: "data.directories", beyond: "several data directories"},
+	{name: "home", pattern: "helenus.home", beyond: "a folder outside of the data folder"},
+}
+
+// kindOf returns the kind of a file, or nil. A file that is written under a temporary name has the kind of its final one.
+func kindOf(name string) *kind {
+	name = strings.TrimSuffix(strings.TrimSuffix(name, ".new"), ".tmp")
+	parts := strings.Split(name, "/")
+	for i, k := range kinds {
+		tail := parts[max(len(parts)-1-strings.Count(k.pattern, "/"), 0):]
+		if ok, _ := path.Match(k.pattern, path.Join(tail...)); ok {
+			return &kinds[i]
+		}
+	}
+	return nil
+}
+
+// written reports whether the workload makes a rig of some nodes write this kind of file.
+func (k *kind) written(nodes int) bool { return k.beyond == "" && (!k.ring || nodes > 1) }
+
+// TestKinds checks the list against the workload: the first node writes each kind of file, and no node any other.
+func TestKinds(t *testing.T) {
+	t.Parallel()
+	eachSize(t, func(t *testing.T, nodes int) {
+		r := newRig(t, nodes)
+		r.prepare()
+		r.must(r.work())
+		r.settle()
+		for _, k := range kinds {
+			if _, ok := r.nodes[0].wrote.Load(k.name); !ok && k.written(nodes) {
+				t.Errorf("the workload writes no file of the kind %s", k.name)
+			}
+		}
+	})
+}
