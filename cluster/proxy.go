@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -116,7 +117,7 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	defer func() { t.end(err) }()
 	c := px.coordinatorOf(ctx, "Determining replicas for mutation")
 	if px.HasPeers() {
-		flying, err := c.Admit(ctx, ms, cl, kind)
+		flying, err := px.admit(ctx, c, ms, cl, kind)
 		if err != nil {
 			return err
 		}
@@ -151,6 +152,14 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	return nil
 }
 
+// admit is Coordinator.Admit on a node that follows the metadata. Any other would acknowledge writes to dropped tables.
+func (px *proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (*atomic.Int64, error) {
+	if err := px.meta.Stalled(); err != nil {
+		return nil, stalledError("The write was refused", err)
+	}
+	return c.Admit(ctx, ms, cl, kind)
+}
+
 // severalPartitions reports whether the mutations span partitions, so that a failure could apply only some.
 func severalPartitions(ms []request.Mutation) bool {
 	for i := range ms[1:] {
@@ -174,7 +183,7 @@ func (px *proxy) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consist
 	t := px.times.time(casWrites, rd.Table, !px.HasPeers())
 	defer func() { t.end(err) }()
 	if px.HasPeers() {
-		flying, err := px.coord.Admit(ctx, []request.Mutation{{Table: rd.Table}}, serial, cql.WriteCAS)
+		flying, err := px.admit(ctx, px.coord, []request.Mutation{{Table: rd.Table}}, serial, cql.WriteCAS)
 		if err != nil {
 			return false, err
 		}

@@ -69,8 +69,14 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 		if put, ok := res.Change.(*schema.PutTable); ok && old.snapshot.ByID.At(put.Table.ID) == nil && put.Table.ID != fresh {
 			c.Schema.Reuses = &put.Table.ID
 		}
+		if err := ss.meta.Stalled(); err != nil {
+			return schema.Result{}, stalledError("The schema change was not made", err)
+		}
 		o, err := ss.meta.Propose(ctx, c)
-		switch {
+		switch stalled := ss.meta.Stalled(); {
+		case err != nil && stalled != nil:
+			return schema.Result{}, cql.Serverf("The schema change was not decided, because this node cannot write to its disk (%v). It may still be "+
+				"made when the node can", stalled)
 		case err != nil && moving:
 			return schema.Result{}, cql.Configf("%v", metadata.ErrMoving)
 		case err != nil:
@@ -92,6 +98,11 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 		}
 		return res, ss.awaitIndexes(ctx)
 	}
+}
+
+// stalledError refuses a request because the metadata log cannot be written. Drivers then try another node.
+func stalledError(what string, reason error) error {
+	return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf("%s, because this node cannot write to its disk (%v)", what, reason)}
 }
 
 // schemaEnv returns the inputs of schema statements other than the schema itself.

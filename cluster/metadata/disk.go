@@ -37,7 +37,7 @@ type disk struct {
 	fs      vfs.FS
 	path    string
 	folder  *format.Folder
-	journal *commitlog.Journal
+	journal *commitlog.Journal // nil after a failed rewrite: the file may then differ from memory
 	host    schema.UUID
 	hard    *raftpb.HardState
 	storage *raft.MemoryStorage
@@ -172,6 +172,11 @@ func (d *disk) save(hard *raftpb.HardState, entries []*raftpb.Entry, snapshot *r
 	if err != nil {
 		return err
 	}
+	if d.journal == nil {
+		if err := d.rewrite(); err != nil {
+			return err
+		}
+	}
 	if err := d.journal.Append(b); err != nil {
 		return err
 	}
@@ -204,6 +209,9 @@ func (d *disk) rewrite() error {
 	if err != nil {
 		return err
 	}
+	if raft.IsEmptySnap(snapshot) {
+		snapshot = nil
+	}
 	parts := []*raftpb.Message{{Term: d.hard.Term, Vote: d.hard.Vote, Commit: d.hard.Commit, Snapshot: snapshot}}
 	for next := d.snapshotAt() + 1; next <= last; {
 		entries, err := d.storage.Entries(next, last+1, recordSize)
@@ -216,35 +224,86 @@ func (d *disk) rewrite() error {
 	return d.replace(parts...)
 }
 
+// shrink is rewrite for a file that only has grown. If that fails, as on a full disk, the log goes on with whichever file
+// is in place: both have all entries.
+func (d *disk) shrink() error {
+	whole := d.journal != nil
+	err := d.rewrite()
+	if err != nil && whole && d.journal == nil {
+		if j, _, failed := commitlog.OpenJournal(d.fs, d.path); failed == nil {
+			err = errors.Join(err, d.use(j))
+		}
+	}
+	return err
+}
+
 func (d *disk) replace(parts ...*raftpb.Message) error {
-	records := make([][]byte, len(parts))
-	for i, m := range parts {
-		var err error
-		if records[i], err = encodeRaft(m); err != nil {
+	var records [][]byte
+	if d.state != nil && parts[0].Snapshot == nil {
+		records = append(records, append([]byte{recordState}, d.state...))
+	}
+	for _, m := range parts {
+		b, err := encodeRaft(m)
+		if err != nil {
 			return err
 		}
+		records = append(records, b)
 	}
 	return d.begin(records...)
 }
 
 // begin replaces the file with one that holds the node's identity and the given records.
 func (d *disk) begin(records ...[]byte) error {
-	d.folder.Leave(d.journal)
-	if err := d.journal.Close(); err != nil {
-		return err
-	}
-	var err error
+	_ = d.close() // each record was already synced
 	d.grown = 0
-	if d.journal, err = commitlog.ReplaceJournal(d.fs, d.path, d.folder.Version(), append([][]byte{d.identity()}, records...)); err != nil {
+	j, err := commitlog.ReplaceJournal(d.fs, d.path, d.folder.Version(), append([][]byte{d.identity()}, records...))
+	if err != nil {
 		return err
 	}
-	return d.folder.Join(d.journal)
+	return d.use(j)
 }
 
-// forget empties the log and keeps only the given state.
+// use makes a journal the one that takes records.
+func (d *disk) use(j *commitlog.Journal) error {
+	d.journal = j
+	if err := d.folder.Join(j); err != nil {
+		return errors.Join(err, d.close())
+	}
+	return nil
+}
+
+// close closes the file, if it is open.
+func (d *disk) close() error {
+	j := d.journal
+	if j == nil {
+		return nil
+	}
+	d.folder.Leave(j)
+	d.journal = nil
+	return j.Close()
+}
+
+// forget empties the log and keeps only the given state. After an error memory is unchanged.
 func (d *disk) forget(state []byte) error {
+	if err := d.begin(append([]byte{recordState}, state...)); err != nil {
+		return err
+	}
 	d.hard, d.storage, d.state = new(raftpb.HardState), raft.NewMemoryStorage(), state
-	return d.begin(append([]byte{recordState}, state...))
+	return nil
+}
+
+// adopt replaces the log by a snapshot and the entries after it. After an error memory is unchanged.
+func (d *disk) adopt(log *raftpb.Message) error {
+	old := *d
+	d.storage = raft.NewMemoryStorage()
+	err := d.keep(log)
+	if err == nil {
+		err = d.rewrite()
+	}
+	if err != nil {
+		d.hard, d.storage, d.state, d.size = old.hard, old.storage, old.state, old.size
+	}
+	return err
 }
 
 func encodeRaft(m *raftpb.Message) ([]byte, error) {

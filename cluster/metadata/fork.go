@@ -21,10 +21,12 @@ func (m *Machine) witnessed(is bool) {
 	if m.life.Unwitnessed != is {
 		return
 	}
-	if m.life.Unwitnessed = !is; len(m.state.Topology.Nodes()) > 1 {
-		if err := m.life.save(); err != nil {
-			m.fail(err)
-		}
+	switch m.life.Unwitnessed = !is; {
+	case len(m.state.Topology.Nodes()) < 2:
+	case is:
+		_ = m.life.save() // the next beat tries again, and tells of a failure
+	default:
+		m.persist(m.life.save)
 	}
 }
 
@@ -42,11 +44,11 @@ func (m *Machine) mendFork(round int, others []*position) {
 		return
 	}
 	best := slices.MaxFunc(others, func(p, q *position) int { return cmp.Compare(p.Epoch, q.Epoch) })
-	m.fetch(best.at, true, func(p *position) { m.conclude(round, nil, p != nil && m.beginAnew(p)) })
+	m.fetch(best.at, true, func(p *position) { m.conclude(round, nil, p != nil && m.beginAnew(round, p)) })
 }
 
 // beginAnew starts the next generation from this node's state or from another's, and reports whether it did.
-func (m *Machine) beginAnew(other *position) bool {
+func (m *Machine) beginAnew(round int, other *position) bool {
 	log := new(raftpb.Message)
 	if proto.Unmarshal(other.Log, log) != nil {
 		return false
@@ -67,7 +69,7 @@ func (m *Machine) beginAnew(other *position) bool {
 		err = m.rebase(&raftpb.Message{Snapshot: snapshot}, snapshot.GetMetadata().GetTerm())
 	}
 	if err != nil {
-		m.fail(err)
+		m.cannotRelearn(round, err)
 	}
 	return err == nil
 }

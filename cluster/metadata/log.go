@@ -160,4 +160,4 @@ func recovered(s *State, d *disk) (*raftpb.Snapshot, error) {
 }
 
 // Close closes the file.
-func (l *Log) Close() error { return l.disk.journal.Close() }
+func (l *Log) Close() error { return l.disk.close() }

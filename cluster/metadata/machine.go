@@ -115,8 +115,9 @@ type Machine struct {
 	joining   schema.UUID
 	joiningAt uint64
 	joined    func(error)
-	broken    error // set after a disk failure; the node takes no further part in the log
-	running   bool  // ready is running
+	broken    error // set after a failure that no retry mends; the node takes no further part in the log
+	stall     stall
+	running   bool // ready is running
 
 	life *life
 	roll *roll
@@ -208,6 +209,7 @@ func (m *Machine) startRaft() error {
 		Logger: raftLogger{m.opts.Log},
 	})
 	m.patience = m.drawPatience()
+	m.stall.steps = nil // they belong to the previous Raft
 	return err
 }
 
@@ -276,7 +278,7 @@ func (m *Machine) halt(err error) {
 }
 
 // Close closes the log's file.
-func (m *Machine) Close() error { return m.disk.journal.Close() }
+func (m *Machine) Close() error { return m.disk.close() }
 
 // listen answers the other nodes.
 func (m *Machine) listen() {
@@ -318,18 +320,23 @@ func (m *Machine) ready() {
 	}
 	m.running = true
 	defer func() { m.running = false }()
-	for m.broken == nil && (m.node.HasReady() || m.govern()) {
-		if err := m.handle(m.node.Ready()); err != nil {
-			m.fail(err)
-		}
+	for m.absent() == nil && (m.node.HasReady() || m.govern()) {
+		rd := m.node.Ready()
+		m.persist(func() error {
+			if err := m.keep(&rd); err != nil {
+				return err
+			}
+			if err := m.handle(rd); err != nil {
+				m.fail(err)
+			}
+			return nil
+		})
 	}
 	m.startTicking()
 }
 
+// handle sends and applies what keep has persisted.
 func (m *Machine) handle(rd raft.Ready) error {
-	if err := m.keep(&rd); err != nil {
-		return err
-	}
 	if rd.SoftState != nil && rd.Lead != m.leader {
 		m.leader = rd.Lead
 		m.reshaped, _ = m.disk.storage.LastIndex() // never fails
@@ -509,7 +516,10 @@ func (m *Machine) compact() error {
 			return err
 		}
 	}
-	return m.disk.rewrite()
+	if err := m.disk.shrink(); err != nil {
+		m.opts.Log.Warn("The file of the metadata log cannot be made smaller now", slog.Any("reason", err))
+	}
+	return nil
 }
 
 // address returns a member's address. It prefers the source of its last message, unless that has gone silent.

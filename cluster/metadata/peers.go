@@ -74,8 +74,8 @@ var (
 )
 
 func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
-	if m.broken != nil {
-		return m.broken
+	if err := m.absent(); err != nil {
+		return err
 	}
 	if len(b) < 17 {
 		return errors.New("the message is too short")
@@ -156,8 +156,7 @@ func (m *Machine) restart(generation uint64) error {
 		return err
 	}
 	if err := m.disk.forget(b); err != nil {
-		m.fail(err)
-		return m.broken
+		return err // the leader sends again
 	}
 	m.state, m.members, m.applied, m.leader, m.alone = &next, nil, 0, 0, false
 	return m.startRaft()
@@ -174,7 +173,7 @@ func (m *Machine) startTicking() {
 
 func (m *Machine) tick() {
 	m.ticking = false
-	if m.silent() {
+	if m.silent() || m.Stalled() != nil {
 		m.startTicking()
 		return
 	}

@@ -93,7 +93,7 @@ func (m *Machine) decides() bool {
 
 // offer hands a command to Raft, if this node is the leader and has not proposed it yet.
 func (m *Machine) offer(c *Command, b []byte) {
-	if m.broken != nil || m.state == nil || m.silent() {
+	if m.absent() != nil || m.state == nil || m.silent() {
 		return
 	}
 	if m.leader != m.id && m.decides() {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -108,8 +107,8 @@ func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 // older handles the news that the folder lacks a part of this node's life, with the given beat if one is known.
 func (m *Machine) older(beat int64) {
 	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
-	if err := m.life.lose(beat); err != nil {
-		m.fail(err)
+	if err := m.life.lose(beat); err != nil { // after a crash the peers tell it again
+		m.opts.Log.Warn("Cannot note that the folder is an older copy", slog.Any("reason", err))
 	}
 	if m.leader = 0; m.opts.Older != nil {
 		m.opts.Older()
@@ -161,7 +160,7 @@ func (m *Machine) relearn(round int) {
 			return
 		}
 		if best := slices.MaxFunc(heard, (*position).compare); best.compare(m.position()) > 0 {
-			m.fetch(best.at, true, func(p *position) { m.conclude(round, heard, p != nil && m.adopt(p)) })
+			m.fetch(best.at, true, func(p *position) { m.conclude(round, heard, p != nil && m.adopt(round, p)) })
 			return
 		}
 		m.conclude(round, heard, true)
@@ -177,7 +176,7 @@ func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	heard = append(slices.DeleteFunc(heard, func(p *position) bool { return p.Generation != m.state.Generation }), m.position())
 	unheard := slices.Concat(m.unheard(m.members.GetVoters(), heard), m.unheard(m.members.GetVotersOutgoing(), heard))
 	if m.members == nil && hasBest {
-		unheard = m.reunite(heard)
+		unheard = m.reunite(round, heard)
 	} else if r := m.reunion; r != nil && r.Generation == m.state.Generation && r.Silent[m.id] == m.life.Silent && m.life.Silent != 0 {
 		unheard = nil
 	}
@@ -186,9 +185,7 @@ func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 			m.opts.Log.Warn("This node's folder is an older copy, so it does not vote until it has heard more of the other nodes. Start them. "+
 				RecoverAdvice, slog.Any("missing", unheard))
 		}
-		if m.broken == nil {
-			m.env.AfterFunc(relearnAgain, func() { m.relearn(round + 1) })
-		}
+		m.relearnLater(round)
 		return
 	}
 	term := m.disk.hard.GetTerm()
@@ -199,22 +196,41 @@ func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	if err == nil {
 		err = m.rebase(log, term)
 	}
+	if err == nil {
+		err = m.noteRelearned()
+	}
 	if err != nil {
-		m.fail(err)
+		m.cannotRelearn(round, err)
+		m.relearnLater(round)
 		return
 	}
-	m.life.Relearn, m.life.Silent, m.life.Unwitnessed, m.relearning = false, 0, false, false
-	if err := m.life.save(); err != nil {
-		m.fail(err)
-	}
+	m.relearning = false
 	m.opts.Log.Info("This node has the metadata log again", slog.Uint64("epoch", m.state.Epoch))
 	m.resume()
 	m.ready()
 }
 
+// relearnLater starts the next round after a delay.
+func (m *Machine) relearnLater(round int) {
+	if m.broken == nil {
+		m.env.AfterFunc(relearnAgain, func() { m.relearn(round + 1) })
+	}
+}
+
+// noteRelearned ends the silence, unless that cannot be written down.
+func (m *Machine) noteRelearned() error {
+	l, old := m.life, m.life.lifeRecord
+	l.Relearn, l.Silent, l.Unwitnessed = false, 0, false
+	err := l.save()
+	if err != nil {
+		l.lifeRecord = old
+	}
+	return err
+}
+
 // reunite handles a cluster in which no node has a log, because all were restored from snapshots. When all have
 // answered, the one with the newest state begins the log anew. It returns the addresses of the silent nodes.
-func (m *Machine) reunite(heard []*position) (silent []netip.AddrPort) {
+func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort) {
 	for _, n := range m.roll.others() {
 		if !m.state.IsLost(n.ID) && !slices.ContainsFunc(heard, func(p *position) bool { return p.ID == raftID(n.ID) }) {
 			silent = append(silent, n.Internode)
@@ -234,13 +250,14 @@ func (m *Machine) reunite(heard []*position) (silent []netip.AddrPort) {
 		none, all := func(uint64) bool { return false }, func(uint64) bool { return true }
 		snapshot.Metadata.ConfState.Voters = wantedVoters(staying, m.id, none, none, all)
 		err = m.rebase(&raftpb.Message{Snapshot: snapshot}, snapshot.GetMetadata().GetTerm())
-		m.reunion = &reunion{m.state.Generation, map[uint64]int64{}}
-		for _, p := range heard {
-			m.reunion.Silent[p.ID] = p.Silent
-		}
 	}
 	if err != nil {
-		m.fail(err)
+		m.cannotRelearn(round, err)
+		return nil
+	}
+	m.reunion = &reunion{m.state.Generation, map[uint64]int64{}}
+	for _, p := range heard {
+		m.reunion.Silent[p.ID] = p.Silent
 	}
 	return nil
 }
@@ -263,7 +280,7 @@ func (m *Machine) unheard(voters []uint64, heard []*position) (at []netip.AddrPo
 }
 
 // adopt replaces this node's log by a better one, and reports whether it did.
-func (m *Machine) adopt(p *position) bool {
+func (m *Machine) adopt(round int, p *position) bool {
 	log := new(raftpb.Message)
 	if proto.Unmarshal(p.Log, log) != nil || p.compare(m.position()) <= 0 {
 		return false
@@ -280,10 +297,11 @@ func (m *Machine) adopt(p *position) bool {
 		log.Snapshot, log.Entries = own.Snapshot, slices.DeleteFunc(log.Entries, func(e *raftpb.Entry) bool { return e.GetIndex() <= m.applied })
 	}
 	if err := m.rebase(log, term); err != nil {
-		m.fail(err)
+		m.cannotRelearn(round, err)
+		return false
 	}
 	m.reunion = cmp.Or(p.Reunion, m.reunion)
-	return m.broken == nil
+	return true
 }
 
 // rebase starts Raft anew from a snapshot and the entries after it. The node has voted for itself in term, so it votes
@@ -296,14 +314,11 @@ func (m *Machine) rebase(log *raftpb.Message, term uint64) error {
 		return err
 	}
 	log.Term, log.Vote, log.Commit = &term, new(m.id), log.Snapshot.GetMetadata().Index
-	m.disk.storage = raft.NewMemoryStorage()
-	if err := m.disk.keep(log); err != nil {
-		return err
-	}
-	if err := m.disk.rewrite(); err != nil {
+	if err := m.disk.adopt(log); err != nil {
 		return err
 	}
 	if err := m.install(log.Snapshot); err != nil {
+		m.fail(err)
 		return err
 	}
 	m.leader, m.alone = 0, false

@@ -137,6 +137,9 @@ func (s *Service) State() *State {
 // Registration returns what this node was registered with.
 func (s *Service) Registration() *Register { return &s.machine.opts.Self }
 
+// Stalled is Machine.Stalled.
+func (s *Service) Stalled() error { return s.machine.Stalled() }
+
 // Founded reports whether this run has begun the cluster. Call it after Join has returned.
 func (s *Service) Founded() bool { return s.machine.founded }
 

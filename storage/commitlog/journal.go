@@ -41,7 +41,8 @@ type Journal struct {
 	file    vfs.File
 	end     int64
 	version format.Version
-	err     error // the reason why appends fail
+	torn    bool // the file may have a part of a failed record after end
+	closed  bool
 }
 
 // OpenJournal opens or creates the journal called name and returns its records. The error wraps ErrCorrupt if the file
@@ -219,7 +220,9 @@ func ReplaceJournal(fsys vfs.FS, name string, v format.Version, records [][]byte
 		err = fsys.SyncDir(path.Dir(name))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("replace journal %s: %w", name, err), f.Close())
+		err = errors.Join(fmt.Errorf("replace journal %s: %w", name, err), f.Close())
+		_ = fsys.Remove(name + newJournal) // it only takes room
+		return nil, err
 	}
 	return &Journal{file: f, end: int64(len(b)), version: v}, nil
 }
@@ -240,7 +243,8 @@ func (j *Journal) Size() int64 {
 	return j.end
 }
 
-// Append adds a record and returns when it is durable. After an error all later appends fail.
+// Append adds a record and returns when it is durable. After an error the record does not count, and later
+// appends may succeed. A crash before the next one may still leave the record in the file.
 func (j *Journal) Append(record []byte) error {
 	if len(record) > MaxJournalRecord {
 		return errJournalRecord
@@ -255,7 +259,7 @@ func (j *Journal) Append(record []byte) error {
 func (j *Journal) Carry(v format.Version) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if v <= j.version || errors.Is(j.err, ErrClosed) {
+	if v <= j.version || j.closed {
 		return nil
 	}
 	if err := j.appendLocked(appendVersion(nil, v)); err != nil {
@@ -266,8 +270,11 @@ func (j *Journal) Carry(v format.Version) error {
 }
 
 func (j *Journal) appendLocked(record []byte) error {
-	if j.err != nil {
-		return j.err
+	if j.closed {
+		return ErrClosed
+	}
+	if err := j.cutLocked(); err != nil {
+		return fmt.Errorf("journal: %w", err)
 	}
 	b := appendJournalRecord(make([]byte, 0, journalRecord+len(record)), j.end, record)
 	_, err := j.file.WriteAt(b, j.end)
@@ -275,19 +282,31 @@ func (j *Journal) appendLocked(record []byte) error {
 		err = j.file.Sync()
 	}
 	if err != nil {
-		j.err = fmt.Errorf("journal: %w", err)
-		return j.err
+		j.torn = true
+		_ = j.cutLocked() // the next append tries again
+		return fmt.Errorf("journal: %w", err)
 	}
 	j.end += int64(len(b))
 	return nil
+}
+
+// cutLocked removes what a failed append has left. All earlier records are on disk, so a failed sync has lost no others.
+func (j *Journal) cutLocked() error {
+	if !j.torn {
+		return nil
+	}
+	err := j.file.Truncate(j.end)
+	if err == nil {
+		err = j.file.Sync()
+	}
+	j.torn = err != nil
+	return err
 }
 
 // Close closes the file. Later appends return ErrClosed.
 func (j *Journal) Close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.err == nil {
-		j.err = ErrClosed
-	}
+	j.closed = true
 	return j.file.Close()
 }

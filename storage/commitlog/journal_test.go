@@ -83,7 +83,7 @@ func TestJournal(t *testing.T) {
 	}
 }
 
-// TestJournalFailure checks that a journal refuses all appends after a failed sync.
+// TestJournalFailure checks that a journal goes on after a failed sync, without the failed record.
 func TestJournalFailure(t *testing.T) {
 	boom := errors.New("boom")
 	fail := false
@@ -95,12 +95,15 @@ func TestJournalFailure(t *testing.T) {
 	}}
 	j, _ := openJournal(t, fs)
 	fail = true
-	if err := j.Append([]byte("x")); !errors.Is(err, boom) {
+	if err := j.Append([]byte("a longer one")); !errors.Is(err, boom) {
 		t.Errorf("append: %v", err)
 	}
 	fail = false
-	if err := j.Append([]byte("y")); !errors.Is(err, boom) {
+	if err := j.Append([]byte("y")); err != nil {
 		t.Errorf("append after a failure: %v", err)
+	}
+	if got, err := ReadJournal(fs, journalName); err != nil || len(got) != 1 || string(got[0]) != "y" || int64(len(read(t, fs, journalName))) != j.Size() {
+		t.Errorf("the journal has %q, %v", got, err)
 	}
 }
 
