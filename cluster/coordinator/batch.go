@@ -32,7 +32,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 		}
 		topology = p.Topology
 	}
-	keepers, level, err := c.keepers(topology, cl)
+	keepers, spares, level, err := c.keepers(topology, cl)
 	if err != nil {
 		done(err)
 		return
@@ -45,7 +45,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 	}
 	ms = request.Clone(ms)
 	made := c.clock.Now()
-	b := &batch{c: c, id: c.newID(), keepers: keepers, acks: newCount(level, len(keepers), len(keepers))}
+	b := &batch{c: c, id: c.newID(), keepers: keepers, spares: spares, acks: newCount(level, len(keepers), len(keepers)+len(spares))}
 	b.store(request.EncodeMutations(nil, ms), func(err error) {
 		if err != nil {
 			done(err)
@@ -79,8 +79,8 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 
 // keepers returns the nodes that store a batch before it is applied, and the consistency level of that write. In a data
 // center of one or two nodes these are all nodes, up or down. In a larger one they are two other live nodes, preferably
-// from other racks.
-func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) ([]*ring.Node, cql.Consistency, error) {
+// from other racks. The spares stand in for keepers that refuse the batch: the remaining live nodes, and then this one.
+func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
 		if n.DC != c.self.DC {
@@ -97,9 +97,9 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) ([]*ring.Nod
 	}
 	if len(here) <= 2 {
 		if len(here) == 1 {
-			return here, cql.One, nil
+			return here, nil, cql.One, nil
 		}
-		return here, cql.Two, nil
+		return here, nil, cql.Two, nil
 	}
 	shuffle := func(list []*ring.Node) {
 		for i := len(list) - 1; i > 0; i-- {
@@ -112,41 +112,47 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) ([]*ring.Nod
 	found := append(far, near...)
 	switch {
 	case len(found) >= 2:
-		return found[:2], cql.Two, nil
+		return found[:2:2], append(found[2:], c.self), cql.Two, nil
 	case len(found) == 1:
-		return found, cql.One, nil
+		return found, nil, cql.One, nil
 	case cl == cql.Any: // Cassandra falls back to this node alone, which is still too few
-		return nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
+		return nil, nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
 	}
 	err := cql.UnavailableError(cql.Two, "", 2, 0)
 	err.Message = "Cannot achieve consistency level TWO for batchlog in local DC, required:2, available:0"
-	return nil, 0, err
+	return nil, nil, 0, err
 }
 
 // batch is a logged batch that is stored on its keepers.
 type batch struct {
-	c       *Coordinator
-	id      schema.UUID
-	keepers []*ring.Node
+	c    *Coordinator
+	id   schema.UUID
+	body []byte // the id and the mutations
 
-	mu   sync.Mutex // guards the rest
-	acks *Acks
-	left int
-	done func(error) // nil once it was called
+	mu      sync.Mutex   // guards the rest
+	keepers []*ring.Node // the nodes that were asked
+	spares  []*ring.Node
+	acks    *Acks
+	left    int
+	done    func(error) // nil once it was called
 }
 
 // store sends the batch to the keepers.
 func (b *batch) store(record []byte, done func(error)) {
-	b.left, b.done = len(b.keepers), done
-	body := append(b.id[:], record...)
+	b.left, b.done, b.body = len(b.keepers), done, append(b.id[:], record...)
 	for _, n := range b.keepers {
-		if b.c.isSelf(n) {
-			b.end(n, b.c.local.KeepBatch(b.id, record))
-			continue
-		}
-		m := messaging.Message{Verb: messaging.BatchStore, Body: body, Timeout: b.c.timeouts.Load().Write}
-		b.c.call(n, m, func(_ []byte, err error) { b.end(n, err) })
+		b.ask(n)
 	}
+}
+
+// ask sends the batch to one keeper.
+func (b *batch) ask(n *ring.Node) {
+	if b.c.isSelf(n) {
+		b.end(n, b.c.local.KeepBatch(b.id, b.body[len(b.id):]))
+		return
+	}
+	m := messaging.Message{Verb: messaging.BatchStore, Body: b.body, Timeout: b.c.timeouts.Load().Write}
+	b.c.call(n, m, func(_ []byte, err error) { b.end(n, err) })
 }
 
 func (b *batch) end(n *ring.Node, err error) {
@@ -157,6 +163,13 @@ func (b *batch) end(n *ring.Node, err error) {
 		b.acks.Ack(n)
 	case !isSilent(err):
 		b.acks.Fail(n, failure(n, err))
+	}
+	if isRefusal(err) && b.done != nil && len(b.spares) > 0 {
+		spare := b.spares[0]
+		b.keepers, b.spares, b.left = append(b.keepers, spare), b.spares[1:], b.left+1
+		b.mu.Unlock()
+		b.ask(spare)
+		return
 	}
 	done := b.done
 	status := b.acks.Status()
@@ -176,7 +189,7 @@ func (b *batch) end(n *ring.Node, err error) {
 	}
 }
 
-// remove tells the keepers that the batch is done.
+// remove tells the keepers that the batch is done. Their list no longer changes by then.
 func (b *batch) remove() {
 	for _, n := range b.keepers {
 		if b.c.isSelf(n) {

@@ -222,6 +222,13 @@ func isSilent(err error) bool {
 	return errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrUnreachable)
 }
 
+// isRefusal reports whether a replica has answered with an error, as one with a full or failing disk does. Another node
+// may take the write in its place.
+func isRefusal(err error) bool {
+	_, answered := errors.AsType[*messaging.Failure](err)
+	return answered || err != nil && !isSilent(err)
+}
+
 // isEarly reports whether a request failed before its timeout, so that there is time to ask another replica.
 func isEarly(err error) bool {
 	return !errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrLost)

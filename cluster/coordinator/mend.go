@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -27,6 +28,8 @@ type mend struct {
 	spare  int        // how many of them may fail
 	result *answer.Answer
 	next   func() // runs when none is pending; nil once it was called
+	// standIns are the replicas that got the result because others refused their repairs.
+	standIns []*ring.Node
 }
 
 // start asks for the answers that are missing.
@@ -127,16 +130,40 @@ func (m *mend) merge() {
 			continue
 		}
 		m.expect()
-		if m.c.isSelf(from[i]) {
-			m.end(m.c.fenced(m.epoch, func() error { return m.c.local.Apply(ms) }))
-			continue
-		}
-		msg := messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: m.c.timeouts.Load().Write, Epoch: m.epoch}
-		flying := m.c.Depart()
-		m.c.call(from[i], msg, func(_ []byte, err error) {
-			flying.Add(-1)
-			m.end(err)
-		})
+		m.write(from[i], ms)
 	}
 	m.end(nil)
+}
+
+// write sends a repair to a replica. If that one refuses it, a replica that was not read gets the whole result instead.
+func (m *mend) write(to *ring.Node, ms []request.Mutation) {
+	flying := m.c.Depart()
+	end := func(_ []byte, err error) {
+		defer flying.Add(-1)
+		if !isRefusal(err) || !m.writeElsewhere() {
+			m.end(err)
+		}
+	}
+	if m.c.isSelf(to) {
+		end(nil, m.c.fenced(m.epoch, func() error { return m.c.local.Apply(ms) }))
+		return
+	}
+	m.c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: m.c.timeouts.Load().Write, Epoch: m.epoch}, end)
+}
+
+// writeElsewhere sends the result to a further replica, and reports whether there was one. Source:
+// BlockingPartitionRepair.maybeSendAdditionalWrites.
+func (m *mend) writeElsewhere() bool {
+	defer m.c.Depart().Add(-1)
+	var ms []request.Mutation
+	m.mu.Lock()
+	i := slices.IndexFunc(m.replicas, func(n *ring.Node) bool { return !slices.Contains(m.nodes, n) && !slices.Contains(m.standIns, n) })
+	if i >= 0 && m.next != nil && !m.c.truncating(m.rd.Table.ID, m.begun) { // without next the read is over, and its memory is reused
+		m.standIns, ms = append(m.standIns, m.replicas[i]), answer.Diff(m.layout, m.result, &answer.Answer{}, m.rd.Columns, m.rd.Reversed)
+	}
+	m.mu.Unlock()
+	if len(ms) > 0 {
+		m.write(m.replicas[i], ms)
+	}
+	return len(ms) > 0
 }
