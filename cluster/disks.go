@@ -3,18 +3,22 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"path"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/reserve"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -46,6 +50,7 @@ type Halt struct {
 type dataDisks struct {
 	*disks.Set
 	opts    *Options
+	reserve *reserve.FS
 	lost    chan struct{} // capacity 1: SSTables may have gone with a directory
 	halts   chan Halt     // gets at most one without Die and one with it
 	stopped atomic.Bool
@@ -67,6 +72,9 @@ func (n *core) Healthy() error {
 // watchDisks replaces the file system of the options by one that spreads SSTables and reports failures, as far as needed.
 func watchDisks(o *Options) *dataDisks {
 	d := &dataDisks{opts: o, lost: make(chan struct{}, 1), halts: make(chan Halt, 2)}
+	if d.reserve = reserve.New(o.FS, o.Dir, metadataName); o.Dir != "" {
+		o.FS = d.reserve
+	}
 	policy := o.Disks.DiskPolicy
 	if o.Dir != "" && slices.Contains([]Policy{Stop, StopParanoid, Die, BestEffort}, policy) {
 		o.FS = &vfs.Watched{FS: o.FS, Failed: d.diskFailed}
@@ -86,6 +94,32 @@ func watchDisks(o *Options) *dataDisks {
 		}
 	}
 	return d
+}
+
+// eventsID is the table in which a node records truncations and drops.
+var eventsID = schema.TableID("system", "local")
+
+// lendReserve lets the node's bookkeeping, and the snapshots and last flushes of some tables, use the reserve until the
+// result is called. A start, TRUNCATE and DROP need that on a full disk.
+func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
+	folders := make(map[string]bool, len(tables))
+	for _, id := range tables {
+		folders[hex.EncodeToString(id[:])] = true
+	}
+	own := hex.EncodeToString(eventsID[:])
+	return d.reserve.Lend(func(name string) reserve.Share {
+		parts := strings.Split(name, "/") // keyspace, table-id, and so on
+		if len(parts) == 1 {
+			return reserve.All
+		}
+		switch id := parts[1][strings.LastIndexByte(parts[1], '-')+1:]; {
+		case id == own, folders[id] && len(parts) > 2 && parts[2] == "snapshots":
+			return reserve.All
+		case folders[id]:
+			return reserve.Half // a large memtable must leave room for the rest
+		}
+		return reserve.None
+	})
 }
 
 func (d *dataDisks) halt(setting string, p Policy, err error) {

@@ -112,6 +112,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 			return nil, err
 		}
 	}
+	defer n.disks.lendReserve()()
 	err := n.open(ctx, random)
 	if err == nil {
 		err = n.finishRestore(ctx)
@@ -121,6 +122,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 			return nil, errors.Join(err, n.Close())
 		}
 		n.end()
+		n.disks.reserve.Close()
 		if n.peers != nil {
 			err = errors.Join(err, n.peers.Close())
 		}
@@ -205,7 +207,9 @@ func (n *Node) Close() error {
 		err = n.peers.Close()
 	}
 	n.crew.Close()
-	return errors.Join(err, n.meta.Close(), n.engine.Close(), n.unlock())
+	err = errors.Join(err, n.meta.Close(), n.engine.Close())
+	n.disks.reserve.Close()
+	return errors.Join(err, n.unlock())
 }
 
 // Drain implements admin.Maintainer. It disconnects clients and flushes all memtables. The files do not change afterwards.

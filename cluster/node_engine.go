@@ -22,7 +22,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	o := n.opts.Storage
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
 	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.purgeLimit, n.Joining
-	o.Generation, o.Tuning = n.metadata().Generation, n.settings
+	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {
 			return err
@@ -118,6 +118,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		n.background.Go(n.imports.run)
 	}
 	if n.opts.Dir != "" {
+		n.disks.reserve.Fill()
 		n.background.Go(n.expireSnapshots)
 		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
 	}

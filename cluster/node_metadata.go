@@ -22,6 +22,11 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		return
 	}
 	drops := dropsBetween(before, next)
+	gone := make([]schema.UUID, len(drops))
+	for i, d := range drops {
+		gone[i] = d.Table
+	}
+	defer n.disks.lendReserve(gone...)()
 	n.noteDrops(drops)
 	old := n.state.Load().snapshot
 	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next) // when nodetool status shows it too

@@ -49,20 +49,17 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 	if o.Auto {
 		allowed := func(t *schema.Table) bool { return t.Options.AllowAutoSnapshot == nil || *t.Options.AllowAutoSnapshot }
 		h.FlushBeforeDiscard = func(t *schema.Table, _ bool) bool { return allowed(t) }
-		h.Discard = func(t *schema.Table, files []*storage.File, dropped bool) {
+		h.Discard = func(t *schema.Table, files []*storage.File, dropped bool) error {
 			// Deviation: an empty table gets no snapshot.
 			if !allowed(t) || len(files) == 0 {
-				return
+				return nil
 			}
 			options := ops.snapshotOptions(o.AutoTTL)
 			tag := fmt.Sprintf("truncated-%d-%s", options.Now.UnixMilli(), t.Name)
 			if dropped {
 				tag = fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), t.Name)
 			}
-			if err := e.SnapshotFiles(context.Background(), tag, options, t, files); err != nil {
-				ops.opts.Log.Error("Automatic snapshot", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name), slog.String("tag", tag),
-					slog.String("error", err.Error()))
-			}
+			return e.SnapshotFiles(context.Background(), tag, options, t, files)
 		}
 	}
 	return h

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -120,16 +121,41 @@ func (tr *truncator) truncate(table schema.UUID) error {
 		return storage.ErrUnknownTable
 	}
 	ids := tr.withViews(table)
-	_ = tr.events.Note(tableevents.Truncated, time.Now().UnixMilli(), ids...) // it holds in memory; a full disk must not stop a TRUNCATE
-	tr.replica.AwaitReplays()
-	if err := tr.engine.Truncate(table); err != nil {
+	defer tr.disks.lendReserve(ids...)()
+	note := func() error { return tr.events.Note(tableevents.Truncated, time.Now().UnixMilli(), ids...) }
+	err := tr.engine.TruncateAfter(table, func() error {
+		defer tr.replica.AwaitReplays()
+		return note()
+	})
+	if errors.Is(err, storage.ErrUnsettled) && tr.settleTruncation() {
+		err = nil
+	}
+	if err != nil {
 		return err
 	}
-	if err := tr.events.Note(tableevents.Truncated, time.Now().UnixMilli(), ids...); err != nil {
-		return err
+	// The rows are gone, so nothing may fail the TRUNCATE now. The first record is durable, and the engine repeats a flush.
+	if err = note(); err == nil && tr.HasPeers() && tr.engine.HasFiles() { // the time must outlive the commit log, as the truncation does
+		err = tr.engine.Flush(tr.life, tr.events.Table.ID)
+	} else if err == nil {
+		err = tr.engine.Sync()
 	}
-	if tr.HasPeers() && tr.engine.HasFiles() { // the time must outlive the commit log, as the truncation does
-		return tr.engine.Flush(tr.life, tr.events.Table.ID)
+	if err != nil {
+		tr.opts.Log.Warn("The record of a truncation is not flushed yet", slog.Any("reason", err))
 	}
-	return tr.engine.Sync()
+	return nil
+}
+
+// settleEvery is how often a truncation that the disk has refused is written again.
+const settleEvery = 100 * time.Millisecond
+
+// settleTruncation reports whether a truncation that has happened in memory becomes durable within the timeout.
+func (tr *truncator) settleTruncation() bool {
+	ctx, cancel := context.WithTimeout(tr.life, tr.coord.Timeouts().Truncate)
+	defer cancel()
+	for tr.engine.Settle() != nil {
+		if tr.Healthy() != nil || pause(ctx, settleEvery) != nil {
+			return false
+		}
+	}
+	return true
 }

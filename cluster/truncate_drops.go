@@ -38,7 +38,10 @@ func (tr *truncator) noteDrops(list []tableevents.Drop) {
 			tr.opts.Log.Warn("Cannot record the drop of a table", slog.Any("reason", err))
 		}
 	}
-	tr.background.Go(func() { _ = tr.engine.Flush(tr.life, tr.events.Table.ID) }) // it must outlive the commit log, as the drop does
+	tr.background.Go(func() { // the record must outlive the commit log, as the drop does
+		defer tr.disks.lendReserve()()
+		_ = tr.engine.Flush(tr.life, tr.events.Table.ID) // the engine repeats it
+	})
 }
 
 // catchUpDrops carries out the drops that the metadata log has brought before the engine was open. The engine sees only

@@ -53,7 +53,7 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 		return Commit{}, false, e.notTaking()
 	}
 	if p := e.throttle.pressure.Load(); p != nil {
-		if err := e.throttle.admit(p, ms); err != nil {
+		if err := e.throttle.admit(p, ms); err != nil && !e.overridesFullDisk(err, ms) {
 			return Commit{}, false, err
 		}
 	}
@@ -92,6 +92,10 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 		seq, commit, err = e.append(ms, sc)
 	} else {
 		seq, commit, err = e.appendCaptured(ms, sc, captured)
+	}
+	if err != nil && e.overridesFullDisk(err, ms) {
+		seq, err = e.log.LastSequence()+1, nil // it keeps no earlier record in the log
+		stores.At(e.opts.Essential).state.Load().mem.unlogged.Store(true)
 	}
 	if err == nil {
 		for i := range ms {

@@ -104,6 +104,9 @@ type Options struct {
 	Archive func(ctx context.Context, path, name string) error
 	// CDC configures change data capture; nil turns it off. Its folder "" means cdc_raw within the engine's folder.
 	CDC *cdc.Options
+	// Essential is a small table that takes writes on a full disk too, because making room needs them. If the log has no
+	// room, they are durable only after Sync or a flush.
+	Essential schema.UUID
 	// DiskLost makes the start give up the SSTables whose files are missing.
 	DiskLost bool
 	// Restored says that an operator has put a snapshot of the whole node in place. It implies DiskLost.
@@ -368,6 +371,9 @@ func (e *Engine) FlushLog() error {
 func (e *Engine) Sync() error {
 	if e.log == nil {
 		return nil
+	}
+	if err := e.flushUnlogged(); err != nil {
+		return err
 	}
 	return e.log.Sync()
 }

@@ -300,6 +300,7 @@ func (e *Engine) Flush(ctx context.Context, tables ...schema.UUID) error {
 func (e *Engine) flushStores(ctx context.Context, stores []*store) error {
 	e.freeze(stores...)
 	for _, st := range stores {
+		e.flushes.retryNow(st)
 		// Also wait for memtables that were frozen earlier.
 		for _, m := range st.state.Load().frozen {
 			if err := e.await(m, ctx.Done()); err != nil {

@@ -55,8 +55,9 @@ func (q *flushQueue) retryLater(st *store) {
 	if t := st.flushFailure.Load(); t != nil {
 		delay = t.delay
 	}
+	timer := time.NewTimer(delay)
+	st.flushRetry.Store(timer)
 	q.kept.Go(func() {
-		timer := time.NewTimer(delay)
 		defer timer.Stop()
 		select {
 		case <-q.stop:
@@ -64,6 +65,13 @@ func (q *flushQueue) retryLater(st *store) {
 			q.requeue(st)
 		}
 	})
+}
+
+// retryNow ends the delay of a store whose flushes fail, because somebody waits for the next one.
+func (q *flushQueue) retryNow(st *store) {
+	if timer := st.flushRetry.Load(); timer != nil {
+		timer.Reset(0)
+	}
 }
 
 // held returns the bytes of all memtables, including those of indexes.

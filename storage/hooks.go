@@ -2,10 +2,12 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // Hooks are called by the engine when its files change. A nil hook is skipped. A hook must not call engine methods that
@@ -14,8 +16,8 @@ type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
 	Flushed func(table *schema.Table, f *File)
 	// Discard is called before a truncation or drop discards a table's data. The files stay during the call. Memtables
-	// were flushed before if FlushBeforeDiscard returned true.
-	Discard func(table *schema.Table, files []*File, dropped bool)
+	// were flushed before if FlushBeforeDiscard returned true. TruncateAfter fails if Discard does.
+	Discard func(table *schema.Table, files []*File, dropped bool) error
 	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
 	// durable first.
 	Bringing func(table *schema.Table)
@@ -41,11 +43,17 @@ func (e *Engine) flushedHook(st *store, f *File) {
 // discardTimeout limits the flush before Discard.
 const discardTimeout = time.Minute
 
-// beforeDiscard calls the hooks that precede the loss of the stores' data.
-func (e *Engine) beforeDiscard(list []*store, dropped bool) {
+// beforeDiscard calls the hooks that precede the loss of the stores' data. A lack of room is only logged, because
+// discarding data is the way to make room.
+func (e *Engine) beforeDiscard(list []*store, dropped bool) (failed error) {
 	h := e.hooks.Load()
 	if e.log == nil || h.Discard == nil {
-		return
+		return nil
+	}
+	note := func(err error, doing string, t *schema.Table) {
+		if e.report(err, doing+" of "+t.Keyspace+"."+t.Name); !vfs.IsFull(err) {
+			failed = errors.Join(failed, err)
+		}
 	}
 	flushed := slices.DeleteFunc(slices.Clone(list), func(st *store) bool {
 		return h.FlushBeforeDiscard == nil || !h.FlushBeforeDiscard(st.table.Load(), dropped)
@@ -53,13 +61,13 @@ func (e *Engine) beforeDiscard(list []*store, dropped bool) {
 	e.freeze(flushed...) // so that they are written side by side
 	for _, st := range flushed {
 		ctx, cancel := context.WithTimeout(context.Background(), discardTimeout)
-		t := st.table.Load()
-		e.report(e.flushStores(ctx, []*store{st}), "flush of "+t.Keyspace+"."+t.Name)
+		note(e.flushStores(ctx, []*store{st}), "flush for the snapshot", st.table.Load())
 		cancel()
 	}
 	for _, st := range list {
 		v := st.acquire()
-		h.Discard(st.table.Load(), v.files(), dropped)
+		note(h.Discard(st.table.Load(), v.files(), dropped), "snapshot", st.table.Load())
 		v.release()
 	}
+	return failed
 }

@@ -65,6 +65,9 @@ func (e *Engine) runCleaner() {
 	for {
 		err := e.releaseLog()
 		e.report(err, "release of the commit log")
+		if err == nil {
+			err = e.manifest.sync() // whoever made the edit has reported its failure
+		}
 		var due <-chan time.Time
 		if !e.obsolete.deleteUnused() || err != nil {
 			timer.Reset(time.Second)
@@ -146,7 +149,7 @@ func (e *Engine) checkMemory() int64 {
 func (e *Engine) freezeAll() {
 	var stores []*store
 	for _, st := range e.busy.all() {
-		if _, dirty := st.state.Load().active(); dirty {
+		if _, dirty := st.state.Load().active(); dirty && st.flushFailure.Load() == nil { // more memtables would only wait
 			stores = append(stores, st)
 		}
 	}

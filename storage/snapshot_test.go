@@ -136,9 +136,10 @@ func TestSnapshotHooks(t *testing.T) {
 	e.SetHooks(Hooks{
 		Flushed:            func(_ *schema.Table, f *File) { errorsOf(t, e.Backup(f)) },
 		FlushBeforeDiscard: func(*schema.Table, bool) bool { return true },
-		Discard: func(table *schema.Table, files []*File, dropped bool) {
+		Discard: func(table *schema.Table, files []*File, dropped bool) error {
 			n++
 			errorsOf(t, e.SnapshotFiles(context.Background(), fmt.Sprintf("%d-%t", n, dropped), snapshotOptions(), table, files))
+			return nil
 		},
 	})
 	mustApply(t, e, kv(a, 1, 1, 1, 1))

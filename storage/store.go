@@ -3,11 +3,13 @@ package storage
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -37,9 +39,10 @@ type store struct {
 	queued bool
 	// flushFailure is set while flushes fail.
 	flushFailure atomic.Pointer[flushFailure]
-	made         atomic.Bool // the folder exists
-	touched      bool        // an operator replaced live files before the start
-	tidy         bool        // at the start the folder had only live SSTables, snapshots and backups
+	flushRetry   atomic.Pointer[time.Timer] // starts the next attempt
+	made         atomic.Bool                // the folder exists
+	touched      bool                       // an operator replaced live files before the start
+	tidy         bool                       // at the start the folder had only live SSTables, snapshots and backups
 	metrics      Metrics
 	ttl          ttlRecord
 	rows         *rowCache // nil for none
@@ -296,6 +299,41 @@ func (e *Engine) IndexBuilt(table schema.UUID, name string) bool {
 // Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data
 // back. After an error the data is gone from memory, but may return at the next start.
 func (e *Engine) Truncate(table schema.UUID) error {
+	return e.truncate(table, func(error) error { return nil })
+}
+
+// ErrUnsettled is wrapped by the error of a truncation that has happened, but that a crash could still undo. The engine
+// goes on trying to make it durable, and so does Settle.
+var ErrUnsettled = errors.New("the rows are gone, but may return after a crash")
+
+// TruncateAfter is Truncate for a caller who can be refused. It calls ready when the Discard hook has succeeded and the
+// disk has taken a write; what ready writes is durable before the truncation is. After an error the data are still
+// there, unless it wraps ErrUnsettled.
+func (e *Engine) TruncateAfter(table schema.UUID, ready func() error) error {
+	return e.truncate(table, func(err error) error {
+		if err == nil && e.log != nil {
+			err = e.manifest.commit(edit(nil).reached(0)) // changes nothing
+		}
+		if err == nil {
+			err = ready()
+		}
+		if err == nil {
+			err = e.Sync()
+		}
+		return err
+	})
+}
+
+// Settle returns nil when all truncations so far are durable.
+func (e *Engine) Settle() error {
+	if e.log == nil {
+		return nil
+	}
+	return errors.Join(e.log.Sync(), e.manifest.sync())
+}
+
+// truncate empties a table unless check fails. check gets the error of the hooks.
+func (e *Engine) truncate(table schema.UUID, check func(error) error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
 	st := e.store(table)
@@ -308,8 +346,13 @@ func (e *Engine) Truncate(table schema.UUID) error {
 			list = append(list, s)
 		}
 	}
-	e.beforeDiscard(list, false)
+	if err := check(e.beforeDiscard(list, false)); err != nil {
+		return err
+	}
 	err := e.empty(list, false)
+	if err != nil {
+		err = fmt.Errorf("%w: %w", ErrUnsettled, err)
+	}
 	if e.manifest != nil {
 		e.obsolete.deleteUnused() // an operator may restore a snapshot with the same file names
 	}
@@ -322,7 +365,7 @@ func (e *Engine) discard(list []*store) {
 	if len(list) == 0 {
 		return
 	}
-	e.beforeDiscard(list, true)
+	_ = e.beforeDiscard(list, true) // it is logged, and the cluster has decided on the drop
 	for _, st := range list {
 		for _, s := range st.state.Load().entryStores() {
 			e.compactions.Remove(s.id)

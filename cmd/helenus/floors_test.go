@@ -51,6 +51,7 @@ var floors = map[string]string{
 	"storage/request":      "cql cql/schema cql/token cql/types storage/row",
 	"storage/vfs":          "",
 	"storage/format":       "storage/vfs",
+	"storage/reserve":      "storage/vfs",
 	"storage/commitlog":    "storage/format storage/vfs",
 	"storage/prefetch":     "",
 	"storage/slab":         "storage/prefetch",
@@ -94,7 +95,7 @@ var floors = map[string]string{
 	"cluster/sampling":    "cluster/admin cql/schema storage/request storage/sampler",
 	"cluster/tracing":     "cluster/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/tableevents": "cluster/coordinator cluster/replica cluster/ring cluster/upkeep cql/schema cql/token storage storage/answer storage/request storage/row",
-	"cluster": "cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/sampler " +
+	"cluster": "cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",

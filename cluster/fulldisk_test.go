@@ -1,0 +1,223 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// fillUp leaves no room on a disk, as if another program had taken it.
+func fillUp(disk *vfs.Mem) {
+	disk.SetCapacity(1 << 40)
+	free, total, _ := disk.Space("")
+	disk.SetCapacity(total - free)
+}
+
+// fill fills the disk of a node, and returns when the node refuses writes.
+func (d *diverging) fill(n *Node) {
+	d.t.Helper()
+	d.put(1000, 1001, 1, n)
+	await(d.t, "the node refuses writes", func() bool {
+		fillUp(d.machines[n.self.Internode].fs)
+		_ = n.engine.Flush(d.t.Context(), d.table.ID) // its failure makes the engine look at the disk
+		return n.replica.Apply(d.mutation(1000, 1)) != nil
+	})
+}
+
+// newAlone returns a node without peers that has a table.
+func newAlone(t *testing.T, adjust func(*Options)) *diverging {
+	d := &diverging{t: t, growing: &growing{t: t, adjust: func(o *Options) {
+		_ = o.Peers.Listener.Close()
+		o.Peers = nil
+		adjust(o)
+	}}}
+	d.table = testKeyspace(t, d.add(), 1)
+	return d
+}
+
+// restartFull stops a node in order, fills its disk, and starts it again. Its commit log then has no segment.
+func (d *diverging) restartFull(n *Node) *Node {
+	d.t.Helper()
+	m := d.machines[n.self.Internode]
+	m.closed = true
+	d.remove(n)
+	d.must(n.Close())
+	fillUp(m.fs)
+	return d.resume(n, m.fs)
+}
+
+// diskFault fails some operations on the files of one node.
+type diskFault struct {
+	node atomic.Pointer[netip.AddrPort] // nil for none
+	hits func(op vfs.Op, name string) bool
+}
+
+func (f *diskFault) install(o *Options) {
+	o.FS = &vfs.Faulty{FS: o.FS, Hook: func(op vfs.Op, name string) error {
+		if at := f.node.Load(); at != nil && *at == o.Internode && f.hits(op, name) {
+			return syscall.EIO
+		}
+		return nil
+	}}
+}
+
+func metadataFault(failing vfs.Op) *diskFault {
+	return &diskFault{hits: func(op vfs.Op, name string) bool { return op == failing && strings.Contains(name, metadataName) }}
+}
+
+func applyChange(ctx context.Context, n *Node, c schema.Change) error {
+	_, err := n.ApplySchema(ctx, func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil })
+	return err
+}
+
+func newKeyspace(name string) schema.Change {
+	return &schema.PutKeyspace{Name: name, DurableWrites: true, Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": "1"}}
+}
+
+// TestMetadataLogGoesOn fails the log of each node in turn, so also the leader's, while a keyspace is made.
+func TestMetadataLogGoesOn(t *testing.T) {
+	t.Parallel()
+	fault := metadataFault(vfs.OpSync)
+	d := newDiverging(t, fault.install)
+	for i, n := range d.nodes {
+		name, made := fmt.Sprint("k", i), make(chan error, 1)
+		fault.node.Store(&n.self.Internode)
+		go func() { made <- applyChange(t.Context(), d.nodes[(i+1)%3], newKeyspace(name)) }()
+		await(t, "the node that cannot follow the schema refuses writes", func() bool {
+			e, ok := errors.AsType[*cql.Error](writeByte(n, d.table, 1, 1, cql.One))
+			return ok && e.Code == cql.CodeOverloaded
+		})
+		fault.node.Store(nil)
+		d.must(<-made)
+		await(t, "the node has the keyspace", func() bool { return n.Schema().Keyspaces.At(name) != nil })
+		await(t, "the node takes writes", func() bool { return writeByte(n, d.table, 1, 1, cql.All) == nil })
+	}
+}
+
+func TestMetadataLogGoesOnAlone(t *testing.T) {
+	t.Parallel()
+	fault := metadataFault(vfs.OpWrite)
+	d := newAlone(t, fault.install)
+	n := d.nodes[0]
+	fault.node.Store(&n.self.Internode)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	undecided := make(chan error, 1)
+	go func() { undecided <- applyChange(ctx, n, newKeyspace("undecided")) }()
+	await(t, "the write of the log fails", func() bool { return n.meta.Stalled() != nil })
+	cancel()
+	for _, err := range []error{<-undecided, applyChange(t.Context(), n, newKeyspace("refused"))} {
+		if err == nil || !strings.Contains(err.Error(), "cannot write to its disk") || strings.Contains(err.Error(), "recover") {
+			t.Errorf("a change beside the fault: %v", err)
+		}
+	}
+	fault.node.Store(nil)
+	await(t, "the schema changes again", func() bool { return applyChange(t.Context(), n, newKeyspace("later")) == nil })
+	if s := d.resume(n, d.kill(n)).Schema(); s.Keyspaces.At("refused") != nil || s.Keyspaces.At("later") == nil {
+		t.Error("after a power cut the refused change is there, or the later one is not")
+	}
+}
+
+// TestOneFullDiskOfThree checks that logged batches and read repairs do without the node whose disk is full.
+func TestOneFullDiskOfThree(t *testing.T) {
+	t.Parallel()
+	d := newDiverging(t, withoutHints)
+	full := d.nodes[2]
+	d.put(0, fewKeys, 2, d.nodes[0])
+	d.fill(full)
+	for k := range fewKeys {
+		if v, err := d.read(full, k, cql.Quorum); err != nil { // it reads its own copy, which it cannot repair
+			t.Fatalf("read of key %d: %v", k, err)
+		} else if v == 2 {
+			d.expect(k, k+1, 2, d.nodes[0], d.nodes[1])
+		}
+		batch := append(d.mutation(100+k, 3), d.mutation(200+k, 3)...)
+		d.must(d.nodes[k%3].Write(t.Context(), batch, cql.WriteBatch, cql.Quorum))
+	}
+	d.put(300, 301, 4, d.nodes[0], d.nodes[1])
+	if v, err := d.read(full, 300, cql.Quorum); v != 4 || err != nil {
+		t.Fatalf("got %d, %v", v, err)
+	}
+}
+
+func withSnapshots(o *Options) { o.Snapshots.Auto = true }
+
+// expectSnapshot checks that a node has an automatic snapshot with SSTables, and removes it.
+func (d *diverging) expectSnapshot(n *Node, prefix string) {
+	d.t.Helper()
+	list, err := n.ListSnapshots()
+	if err != nil || len(list) != 1 || !strings.HasPrefix(list[0].Tag, prefix) || list[0].Tables == 0 {
+		d.t.Fatalf("snapshots: %+v, %v", list, err)
+	}
+	d.must(n.ClearSnapshots(func(*admin.Snapshot) bool { return true }))
+}
+
+// TestMakingRoom starts, truncates, drops and clears snapshots on a disk without a free byte.
+func TestMakingRoom(t *testing.T) {
+	t.Parallel()
+	for _, peers := range []bool{false, true} {
+		t.Run(fmt.Sprint("peers=", peers), func(t *testing.T) {
+			t.Parallel()
+			var d *diverging
+			if peers {
+				d = newDiverging(t, withSnapshots)
+			} else {
+				d = newAlone(t, withSnapshots)
+			}
+			n := d.nodes[len(d.nodes)-1]
+			d.put(0, fewKeys, 1, d.nodes...)
+			n = d.restartFull(n)
+			d.awaitUp()
+			disk := d.machines[n.self.Internode].fs
+			fillUp(disk)
+			d.must(d.nodes[0].Truncate(t.Context(), d.table))
+			fillUp(disk)
+			d.expectSnapshot(n, "truncated")
+
+			n = d.resume(n, d.kill(n))
+			d.awaitUp()
+			d.expect(0, fewKeys, 0, d.nodes...)
+			if n.events.Records()[tableevents.Truncated].At(d.table.ID) == "" {
+				t.Error("the power cut has taken the record of the truncation")
+			}
+			d.put(0, fewKeys, 2, d.nodes...)
+			d.fill(n)
+			d.change(&schema.RemoveKeyspace{Name: "k"})
+			fillUp(d.machines[n.self.Internode].fs)
+			d.expectSnapshot(n, "dropped")
+		})
+	}
+}
+
+// TestRefusedTruncate checks that a TRUNCATE which fails has left the rows.
+func TestRefusedTruncate(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"manifest.journal", "snapshots"} {
+		fault := &diskFault{hits: func(op vfs.Op, name string) bool { return op == vfs.OpWrite && strings.Contains(name, file) }}
+		d := newAlone(t, func(o *Options) {
+			o.Snapshots.Auto = file == "snapshots"
+			fault.install(o)
+		})
+		n := d.nodes[0]
+		d.put(0, fewKeys, 1, n)
+		fault.node.Store(&n.self.Internode)
+		if n.Truncate(t.Context(), d.table) == nil {
+			t.Errorf("TRUNCATE succeeds without writing %s", file)
+		}
+		d.expect(0, fewKeys, 1, n)
+		fault.node.Store(nil)
+		d.must(n.Truncate(t.Context(), d.table))
+		d.expect(0, fewKeys, 0, n)
+	}
+}

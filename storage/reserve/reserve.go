@@ -1,0 +1,234 @@
+// Package reserve sets some room aside in a node's data folder. Making room takes room: a start, DROP and TRUNCATE all
+// write before they remove anything. FS gives the reserve up, piece by piece, when such a write finds the disk full.
+//
+// The room belongs to an empty file (vfs.File.Reserve), so a copy of the folder is no larger. A file system that cannot
+// allocate ahead has no reserve.
+//
+// Floor: above storage/vfs.
+package reserve
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Name is the file that holds the room.
+const Name = "room.reserve"
+
+const (
+	// Size is the whole reserve, in bytes.
+	Size = 2 << 20
+	// slack is given up besides the bytes of a write, because a file system allocates whole blocks and some for itself.
+	slack = 32 << 10
+	// refillEvery is how often an incomplete reserve takes the room that has become free.
+	refillEvery = 2 * time.Second
+)
+
+// Share is how much of the reserve a file may use, in bytes.
+type Share int64
+
+// The shares.
+const (
+	None Share = 0
+	Half Share = Size / 2
+	All  Share = Size
+)
+
+// FS is a file system with a reserve. It is safe for concurrent use.
+type FS struct {
+	vfs.FS
+	dir    string
+	always string
+
+	mu     sync.Mutex // guards the rest and the reserve's file
+	held   int64      // bytes; a new FS assumes that the last run has left all of them
+	loans  []*loan
+	refill *time.Timer // nil unless Fill is due
+	filled bool        // Fill was called, so the folder is known to be this node's
+	closed bool
+}
+
+// loan says which files may use the reserve.
+type loan struct{ share func(name string) Share }
+
+// New returns a file system with a reserve in dir. The files in dir whose names begin with always may use all of it at
+// any time. New touches no file.
+func New(fsys vfs.FS, dir, always string) *FS {
+	return &FS{FS: fsys, dir: path.Clean(dir), always: always, held: Size}
+}
+
+// Lend lets files use the reserve until end is called. share gets their names relative to the folder.
+func (r *FS) Lend(share func(name string) Share) (end func()) {
+	l := &loan{share}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.loans = append(r.loans, l)
+	return func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.loans = slices.DeleteFunc(r.loans, func(x *loan) bool { return x == l }); r.held < Size && r.filled {
+			r.fillLocked()
+		}
+	}
+}
+
+// Fill sets the room aside, or as much as is free. It takes the rest later.
+func (r *FS) Fill() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.filled = true
+	r.fillLocked()
+}
+
+func (r *FS) fillLocked() {
+	if r.closed {
+		return
+	}
+	f, err := r.FS.Open(path.Join(r.dir, Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		r.held = 0
+		f, err = r.FS.Create(path.Join(r.dir, Name))
+	}
+	if err == nil {
+		defer func() { _ = f.Close() }() // the file has no content
+		want := int64(Size)
+		if free, _, err := r.FS.Space(r.dir); err == nil {
+			want = min(Size, r.held+free)
+		}
+		if err = f.Reserve(want); err == nil {
+			r.held = want
+		}
+	}
+	if err != nil || r.held < Size {
+		r.fillLaterLocked()
+	}
+}
+
+func (r *FS) fillLaterLocked() {
+	if r.refill == nil && r.filled {
+		r.refill = time.AfterFunc(refillEvery, func() {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.refill = nil
+			r.fillLocked()
+		})
+	}
+}
+
+// Close ends the refills. The room stays for the next start.
+func (r *FS) Close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closed = true; r.refill != nil {
+		r.refill.Stop()
+	}
+}
+
+// shareLocked returns how much of the reserve a file may use now.
+func (r *FS) shareLocked(name string) Share {
+	name, within := strings.CutPrefix(path.Clean(name), r.dir+"/")
+	if !within && r.dir != "." {
+		return None
+	}
+	if strings.HasPrefix(name, r.always) {
+		return All
+	}
+	share := None
+	for _, l := range r.loans {
+		share = max(share, l.share(name))
+	}
+	return share
+}
+
+// give frees room for a write of some bytes to a file, and reports whether it did.
+func (r *FS) give(name string, bytes int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	keep := max(r.held-int64(bytes)-slack, Size-int64(r.shareLocked(name)))
+	if keep >= r.held || r.closed {
+		return false
+	}
+	f, err := r.FS.Open(path.Join(r.dir, Name))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // the file has no content
+	if f.Truncate(0) != nil {
+		return false
+	}
+	if r.held = keep; keep > 0 && f.Reserve(keep) != nil { // there was less, or somebody has taken it just now
+		r.held = 0
+		_ = f.Truncate(0) // at worst the write fails again
+	}
+	r.fillLaterLocked()
+	return true
+}
+
+// withRoom runs an operation on a file, and again with room from the reserve while the disk is full.
+func (r *FS) withRoom(name string, bytes int, op func() error) error {
+	for {
+		if err := op(); err == nil || !vfs.IsFull(err) || !r.give(name, bytes) {
+			return err
+		}
+	}
+}
+
+// Create implements vfs.FS.
+func (r *FS) Create(name string) (vfs.File, error) {
+	var f vfs.File
+	err := r.withRoom(name, 0, func() (err error) {
+		f, err = r.FS.Create(name)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &file{f, r, name}, nil
+}
+
+// Open implements vfs.FS. Only the journals at the top of the folder grow after they were opened again.
+func (r *FS) Open(name string) (vfs.File, error) {
+	f, err := r.FS.Open(name)
+	if err != nil || path.Dir(name) != r.dir {
+		return f, err
+	}
+	return &file{f, r, name}, nil
+}
+
+// MkdirAll implements vfs.FS.
+func (r *FS) MkdirAll(dir string) error {
+	return r.withRoom(dir, 0, func() error { return r.FS.MkdirAll(dir) })
+}
+
+// Link implements vfs.FS.
+func (r *FS) Link(from, to string) error {
+	return r.withRoom(to, 0, func() error { return r.FS.Link(from, to) })
+}
+
+// Rename implements vfs.FS.
+func (r *FS) Rename(from, to string) error {
+	return r.withRoom(to, 0, func() error { return r.FS.Rename(from, to) })
+}
+
+// file is a file whose writes may use the reserve.
+type file struct {
+	vfs.File
+	fs   *FS
+	name string
+}
+
+// WriteAt implements io.WriterAt.
+func (f *file) WriteAt(p []byte, off int64) (n int, err error) {
+	err = f.fs.withRoom(f.name, len(p), func() (err error) {
+		n, err = f.File.WriteAt(p, off)
+		return err
+	})
+	return n, err
+}
