@@ -21,6 +21,7 @@ type kind struct {
 var kinds = []kind{
 	{name: "format", pattern: "helenus.format"},
 	{name: "lock", pattern: "*.lock", beyond: "a real file system"},
+	{name: "reserve", pattern: "room.reserve"},
 	{name: "metadata", pattern: "metadata.log"},
 	{name: "life", pattern: "node.life", ring: true},
 	{name: "heartbeat", pattern: "node.heartbeat", beyond: "tombstone_gc: timeout"},
