@@ -83,8 +83,8 @@ func (ix *Indexer) update(f *File, how updating) error {
 		Table: v.layout.Table, Indexes: v.attached, Old: ix.indexesOf(f),
 		Memory: int(min(max(space/16, 64<<10), 64<<20)), GraphMemory: int(min(max(space/2, 1<<20), 1<<30)),
 	}
-	if how.anew || b.Old != nil && b.Old.Damaged() {
-		b.Old = nil
+	if how.anew || b.Old.Damage() != nil {
+		ix.forsake(b)
 	}
 	if !b.Old.HasOnly(b.Indexes) {
 		if err := ix.writeIndexes(f, b, how); err != nil {
@@ -106,6 +106,14 @@ func (ix *Indexer) update(f *File, how updating) error {
 	return ix.replace(f, b.WriteGraphs)
 }
 
+// forsake makes a build do without the former file.
+func (ix *Indexer) forsake(b *attached.Build) {
+	if err := b.Old.Damage(); err != nil {
+		ix.opts.Log.Warn("The index file of an SSTable is built again", slog.Any("reason", err))
+	}
+	b.Old = nil
+}
+
 func (ix *Indexer) writeIndexes(f *File, b *attached.Build, how updating) (err error) {
 	projection, err := f.reader.Project(b.Table)
 	if err != nil {
@@ -118,7 +126,7 @@ func (ix *Indexer) writeIndexes(f *File, b *attached.Build, how updating) (err e
 	defer job.end()
 	b.Rows, b.Step = func() row.Source { return projection.Stream(sstable.All()) }, job.step
 	if err = ix.replace(f, b.Write); b.Old != nil && (errors.Is(err, attached.ErrRenumbered) || errors.Is(err, attached.ErrUnusable)) {
-		b.Old = nil
+		ix.forsake(b)
 		err = ix.replace(f, b.Write)
 	}
 	return err

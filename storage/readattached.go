@@ -85,10 +85,15 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 	if !a.search.Worthwhile() {
 		return nil, nil
 	}
-	return e.newIndexScan(a.ctx, r, a.store, &searched{a, sources}), nil
+	// Until a row is handed out, a search that meets damage can still test all rows. Later it fails.
+	first, err := a.search.Page(nil)
+	if errors.Is(err, attached.ErrUnusable) {
+		return nil, nil
+	}
+	return e.newIndexScan(a.ctx, r, a.store, &searched{a, sources, first, err}), nil
 }
 
-func isDamaged(f *attached.File) bool { return f != nil && f.Damaged() }
+func isDamaged(f *attached.File) bool { return f.Damage() != nil }
 
 func (a *attachedRead) noteDamage(s attached.Sources) {
 	if slices.ContainsFunc(s.Files, isDamaged) {
@@ -158,10 +163,20 @@ func (a *attachedRead) end() {
 type searched struct {
 	*attachedRead
 	sources attached.Sources
+	// first is the first page until it is handed out, and err its error.
+	first []index.Entry
+	err   error
 }
 
-func (s *searched) page(dst []index.Entry) ([]index.Entry, error) { return s.search.Page(dst) }
-func (s *searched) ofPartition() bool                             { return s.search.OfPartition() }
+func (s *searched) page(dst []index.Entry) ([]index.Entry, error) {
+	if first := s.first; first != nil || s.err != nil {
+		s.first = nil
+		return first, s.err
+	}
+	return s.search.Page(dst)
+}
+
+func (s *searched) ofPartition() bool { return s.search.OfPartition() }
 
 func (s *searched) close() {
 	s.noteDamage(s.sources)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"runtime"
 	"runtime/debug"
@@ -56,10 +55,11 @@ type blob [2]int64
 // when the last search has ended.
 type File struct {
 	directory
-	data        []byte
+	checked
+	name        string
 	partitioner token.Partitioner
 	vectors     map[*part]*vectorPart
-	damaged     atomic.Bool
+	damage      atomic.Pointer[error]
 }
 
 // Open reads and checks the file for the SSTable that of identifies.
@@ -68,58 +68,70 @@ func Open(fsys vfs.FS, name, of string, p token.Partitioner) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = in.Close() }() // only read
-	f := &File{partitioner: p}
-	if err := f.readDirectory(in); err != nil {
+	f := &File{name: name, partitioner: p}
+	release, err := f.load(in)
+	if err != nil {
+		_ = in.Close() // only read
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if f.Of != of {
+	var end func()
+	f.changed, end = vfs.WatchMapped(in)
+	runtime.AddCleanup(f, func(release func()) { release(); end() }, release)
+	var invalid error
+	switch err := f.guard(func() { invalid = f.readDirectory() }); {
+	case err != nil:
+		return nil, err
+	case invalid != nil:
+		return nil, fmt.Errorf("%s: %w: %w", name, ErrUnusable, invalid)
+	case f.Of != of:
 		return nil, fmt.Errorf("%s: %w: it belongs to another SSTable", name, ErrUnusable)
 	}
-	var release func()
-	if f.data, release, err = vfs.Map(in); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	runtime.AddCleanup(f, func(release func()) { release() }, release)
 	return f, f.guard(f.openVectors)
 }
 
-// readDirectory reads the file without mapping it, which would keep all its pages in the process.
-func (f *File) readDirectory(in vfs.File) error {
+// load checks the whole file and maps it.
+func (f *File) load(in vfs.File) (release func(), err error) {
 	size, err := in.Size()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var footer [footerSize]byte
 	if size < footerSize {
-		return fmt.Errorf("%w: it is too short", ErrUnusable)
+		return nil, fmt.Errorf("%w: it is too short", ErrUnusable)
 	}
-	sum := crc32.New(castagnoli)
-	if _, err := io.Copy(sum, io.NewSectionReader(in, 0, size-4)); err != nil {
-		return err
+	sum, err := f.sumBlocks(in, size)
+	if err != nil {
+		return nil, err
 	}
 	if _, err := io.ReadFull(io.NewSectionReader(in, size-footerSize, footerSize), footer[:]); err != nil {
-		return err
+		return nil, err
 	}
-	order := binary.NativeEndian
-	if order.Uint32(footer[8:]) != magic || order.Uint32(footer[12:]) != sum.Sum32() {
-		return fmt.Errorf("%w: it is damaged or of another version", ErrUnusable)
+	if order := binary.NativeEndian; order.Uint32(footer[8:]) != magic || order.Uint32(footer[12:]) != sum {
+		return nil, fmt.Errorf("%w: it is damaged or of another version", ErrUnusable)
 	}
-	at := int64(min(order.Uint64(footer[:]), uint64(size)))
-	if err := json.NewDecoder(io.NewSectionReader(in, at, size-at)).Decode(&f.directory); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnusable, err)
+	f.data, release, err = vfs.Map(in)
+	if err == nil && int64(len(f.data)) != size {
+		release()
+		return nil, fmt.Errorf("%w: its size has changed", ErrUnusable)
 	}
-	return nil
+	return release, err
 }
 
-// guard runs work, which reads the mapped bytes. They passed their checksum, but the disk may fail or change them later.
-// That must fail a read and not the process.
+func (f *File) readDirectory() error {
+	end := len(f.data) - footerSize
+	at := binary.NativeEndian.Uint64(need(&f.checked, f.data[end:]))
+	return json.Unmarshal(need(&f.checked, f.data[at:end]), &f.directory)
+}
+
+// guard runs work, which reads the mapped bytes. A checksum that does not match, a disk that fails and a file that was
+// cut all panic. That must fail the work and not the process.
 func (f *File) guard(work func()) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if fault := recover(); fault != nil {
-			f.damaged.Store(true)
-			err = fmt.Errorf("%w: %v", ErrUnusable, fault)
+			damage := fmt.Errorf("%s: %w: %v", f.name, ErrUnusable, fault)
+			f.damage.Store(&damage)
+			err = damage
 		}
 		runtime.KeepAlive(f)
 	}()
@@ -127,15 +139,20 @@ func (f *File) guard(work func()) (err error) {
 	return nil
 }
 
-// Damaged reports whether a search has failed on the file.
-func (f *File) Damaged() bool { return f.damaged.Load() }
+// Damage returns why a search or a build has failed on the file, or nil. f may be nil.
+func (f *File) Damage() error {
+	if f == nil || f.damage.Load() == nil {
+		return nil
+	}
+	return *f.damage.Load()
+}
 
 // Size returns the bytes of the file.
 func (f *File) Size() int64 { return int64(len(f.data)) }
 
 // Has reports whether searches can use an index. f may be nil.
 func (f *File) Has(x *Index) bool {
-	if f == nil || f.Damaged() {
+	if f == nil || f.Damage() != nil {
 		return false
 	}
 	_, ok := f.Indexes[x.signature]

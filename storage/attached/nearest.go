@@ -71,7 +71,8 @@ func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []inde
 			return nil, false, s.err
 		}
 		if !more || l.areSafeFrom(h.score) {
-			return l.entries(), true, nil
+			err := s.confirm()
+			return l.entries(), err == nil, err
 		}
 		key := [2]string{string(h.Key), string(h.Clustering)}
 		if seen[key] {
@@ -223,16 +224,17 @@ func (s *Search) rankMemory(m *vectorMemory, query []float32) *ranking {
 // rankPart walks the graph if the read leaves most of the vectors. Otherwise it compares those that are left.
 func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []float32) *ranking {
 	rows := rowMap{File: f}
-	entry := func(at uint32) index.Entry { return rows.entry(p.ids[at]) }
+	id := func(at uint32) uint32 { return need(&f.checked, p.ids[at:at+1])[0] }
+	from := func(low uint32) int { return sort.Search(len(p.ids), func(i int) bool { return id(uint32(i)) >= low }) }
+	entry := func(at uint32) index.Entry { return rows.entry(id(at)) }
 	var pass func(uint32) bool
 	if len(s.sieves) > 0 {
-		pass = func(at uint32) bool { return s.sieves.pass(rows.print(p.ids[at])) }
+		pass = func(at uint32) bool { return s.sieves.pass(rows.print(id(at))) }
 	}
 	return &ranking{file: f, entry: entry, best: func(limit int) ([]vector.Hit, bool) {
 		first, end := 0, len(p.ids)
-		if window[0] > p.ids[0] || window[1] <= p.ids[end-1] {
-			first, _ = slices.BinarySearch(p.ids, window[0])
-			end, _ = slices.BinarySearch(p.ids, window[1])
+		if window[0] > id(0) || window[1] <= id(uint32(end-1)) {
+			first, end = from(window[0]), from(window[1])
 		}
 		top, left := vector.Top{Limit: limit}, end-first
 		if len(s.sieves) > 0 {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"sort"
+	"unsafe"
 
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/prefetch"
@@ -85,6 +86,7 @@ func (m *rowMap) seek(id uint32) uint32 {
 
 func (m *rowMap) print(id uint32) uint32 {
 	i := m.seek(id)
+	m.needBytes(unsafe.Pointer(&m.prints[i]), 4)
 	return m.prints[i]
 }
 
@@ -99,7 +101,11 @@ func (m *rowMap) expect(base uint32, ids []uint32) {
 // entry returns a row's position, which shares the file's memory.
 func (m *rowMap) entry(id uint32) (e index.Entry) {
 	i := m.seek(id)
-	r := row.Reader{B: m.entries[m.offsets[i/blockRows]:]}
+	bounds, block := m.offsets[i/blockRows:], m.entries
+	if bounds = need(&m.checked, bounds[:min(len(bounds), 2)]); len(bounds) == 2 {
+		block = block[:bounds[1]]
+	}
+	r := row.Reader{B: need(&m.checked, block[bounds[0]:])}
 	for range i%blockRows + 1 {
 		if n := r.Uvarint(); n > 0 {
 			e.Key, r.B = r.B[:n-1], r.B[n-1:]

@@ -59,6 +59,8 @@ type Search struct {
 	last    index.Entry
 	yielded int
 	err     error
+	// unconfirmed says that files were read since the last call of confirm.
+	unconfirmed bool
 }
 
 // NewSearch plans a read of a range or of one partition. The caller must call Close.
@@ -77,6 +79,9 @@ func NewSearch(sources Sources, r *request.Read) *Search {
 	probes := slices.DeleteFunc(probesOf(sources.Indexes, r), func(p *probe) bool { return !sources.Have(p.index) })
 	if len(probes) == 0 && r.Nearest == nil || slices.Contains(sources.Files, nil) {
 		return s
+	}
+	for _, f := range sources.Files {
+		f.expire()
 	}
 	s.findWindows()
 	if r.Keys != nil && s.windowRows() < pageSize { // the partition is read faster than searched
@@ -105,7 +110,20 @@ func (p *probe) weight() int {
 // Close gives the search's memory back.
 func (s *Search) Close() { s.paid.Close() }
 
-func (s *Search) guard(f *File, work func()) { s.err = cmp.Or(s.err, f.guard(work)) }
+func (s *Search) guard(f *File, work func()) {
+	s.err, s.unconfirmed = cmp.Or(s.err, f.guard(work)), true
+}
+
+// confirm returns the search's error, which says so if a file has changed since the search read it.
+func (s *Search) confirm() error {
+	if s.unconfirmed {
+		for _, f := range s.sources.Files {
+			s.guard(f, f.confirm)
+		}
+	}
+	s.unconfirmed = false
+	return s.err
+}
 
 func (s *Search) findWindows() {
 	s.windows = make([][2]uint32, len(s.sources.Files))
@@ -284,5 +302,5 @@ func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 			n, s.yielded = n+1, s.yielded+1
 		}
 	}
-	return dst, s.err
+	return dst, s.confirm()
 }

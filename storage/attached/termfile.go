@@ -24,6 +24,8 @@ const (
 	blockTerms = 32
 	// listedRows is the most ids that are no bitmap.
 	listedRows = 256
+	// maxHead is more than the bytes of a term before the ids of its rows. checkAhead more are checked with them.
+	maxHead, checkAhead = maxTerm + 32, 256
 	// batchRows is the number of prints that are asked for at once.
 	batchRows = 32
 )
@@ -128,19 +130,23 @@ func appendRows(dst []byte, ids []uint32) []byte {
 // termPart reads a part, under the guard of its file.
 type termPart struct {
 	*part
+	file   *checked
 	terms  []byte
 	blocks []uint32
 }
 
 func (f *File) termPart(p *part) termPart {
-	return termPart{p, f.bytes(p.Blobs[0]), numbers[uint32](f, p.Blobs[1])}
+	return termPart{p, &f.checked, f.bytes(p.Blobs[0]), numbers[uint32](f, p.Blobs[1])}
 }
 
 // termReader is at one term of a part.
 type termReader struct {
-	in  row.Reader
-	buf [maxTerm]byte
-	n   int // bytes of the term
+	in   row.Reader
+	file *checked
+	// recheck is the length of in.B at which the next term may reach beyond the bytes that were checked.
+	recheck int
+	buf     [maxTerm]byte
+	n       int // bytes of the term
 	// before is the number of entries before the term, and count its own.
 	before, count int
 	// rows holds the ids, unless there is only one.
@@ -154,6 +160,10 @@ func (r *termReader) next() bool {
 	r.before, r.count = r.before+r.count, 0
 	if len(r.in.B) == 0 {
 		return false
+	}
+	if left := len(r.in.B); left <= r.recheck {
+		need(r.file, r.in.B[:min(left, maxHead+checkAhead)])
+		r.recheck = left - checkAhead
 	}
 	head := r.in.Byte()
 	shared, own := int(head>>4), int(head&15)
@@ -176,7 +186,9 @@ func (r *termReader) next() bool {
 // seek puts r at the first term that is not below low, and reports whether there is one.
 func (p termPart) seek(r *termReader, low []byte) bool {
 	begin := func(block int) bool {
-		r.in.B, r.before, r.count = p.terms[p.blocks[2*block]:], int(p.blocks[2*block+1]), 0
+		start := need(p.file, p.blocks[2*block:][:2])
+		r.in.B, r.before, r.count = p.terms[start[0]:], int(start[1]), 0
+		r.file, r.recheck = p.file, len(r.in.B)
 		return r.next()
 	}
 	above := sort.Search(len(p.blocks)/2-1, func(i int) bool { return begin(i) && bytes.Compare(r.term(), low) > 0 })
@@ -211,14 +223,14 @@ func (p termPart) each(spans []span, one func(id uint32), many func(*roaring.Bit
 			case r.count == 1:
 				one(r.only)
 			case r.count <= listedRows:
-				id, ids := uint32(0), row.Reader{B: r.rows}
+				id, ids := uint32(0), row.Reader{B: need(p.file, r.rows)}
 				for range r.count {
 					id += uint32(ids.Uvarint())
 					one(id)
 				}
 			default:
 				set := roaring.New()
-				if err := set.UnmarshalBinary(r.rows); err != nil {
+				if err := set.UnmarshalBinary(need(p.file, r.rows)); err != nil {
 					panic(err) // for the guard
 				}
 				many(set)
@@ -272,9 +284,7 @@ type fileCursor struct {
 }
 
 func (c *fileCursor) next() (p position, ok bool) {
-	if err := c.guard(func() { p, ok = c.advance() }); err != nil {
-		c.search.err = err
-	}
+	c.search.guard(c.File, func() { p, ok = c.advance() })
 	return p, ok
 }
 

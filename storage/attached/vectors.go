@@ -146,7 +146,7 @@ func (f *File) openVectors() {
 }
 
 func (f *File) openVectorPart(p *part) *vectorPart {
-	v := &vectorPart{ids: numbers[uint32](f, p.Blobs[0]), set: vector.Set{Metric: p.Vectors.Metric, Dim: p.Vectors.Dim}}
+	v := &vectorPart{ids: numbers[uint32](f, p.Blobs[0]), set: vector.Set{Metric: p.Vectors.Metric, Dim: p.Vectors.Dim, Check: f.needBytes}}
 	for _, b := range p.Blobs[1:] {
 		v.set.Chunks = append(v.set.Chunks, numbers[float32](f, b))
 	}
@@ -203,7 +203,7 @@ func (b *Build) WriteGraphs(to io.Writer) (err error) {
 		parts, err := w.copyParts(old)
 		for i := 0; i < len(parts) && err == nil; i++ {
 			if parts[i].lacksGraph() {
-				err = w.addGraph(&parts[i], &b.Old.vectors[&old[i]].set)
+				err = w.addGraph(&parts[i], &old[i])
 			}
 		}
 		if d.Indexes[signature] = parts; err != nil {
@@ -213,9 +213,19 @@ func (b *Build) WriteGraphs(to io.Writer) (err error) {
 	return w.finish(d)
 }
 
-func (w *writer) addGraph(p *part, set *vector.Set) (err error) {
+// addGraph gives p the graph of old, of which it is a copy.
+func (w *writer) addGraph(p, old *part) (err error) {
 	var g *vector.Graph
-	if fault := w.Old.guard(func() { g, err = vector.Build(set, w.Step) }); fault != nil || err != nil {
+	set := w.Old.vectors[old].set
+	set.Check = nil // the copy has checked all vectors, and so does the end of the build
+	fault := w.Old.guard(func() {
+		if g, err = vector.Build(&set, w.Step); err == nil {
+			for _, b := range old.Blobs {
+				w.Old.recheck(w.Old.bytes(b))
+			}
+		}
+	})
+	if fault != nil || err != nil {
 		return cmp.Or(fault, err)
 	}
 	if p.Flat = g == nil; p.Flat {

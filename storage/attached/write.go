@@ -72,9 +72,12 @@ func (w *writer) copyParts(parts []part) (list []part, err error) {
 				p.Graph = new(*p.Graph)
 			}
 			for _, b := range p.blobs() {
-				*b = w.blob(w.Old.bytes(*b))
+				old := w.Old.bytes(*b)
+				*b = w.blob(old)
+				w.Old.recheck(old)
 			}
 		}
+		w.Old.confirm()
 	})
 	return list, err
 }

@@ -101,6 +101,9 @@ func (w *walker) pointOf(at uint32) point {
 // query returns a vector from outside. It gets no code if it is far from all, as it also is where the lift has made up
 // for many lengths.
 func (w *walker) query(v []float32) point {
+	if w.Quantizer != nil {
+		checked(w.Set, w.Quantizer.Center)
+	}
 	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.size-1]*z.Scale < 4) {
 		w.lifted, w.code = slices.Grow(w.lifted[:0], w.size)[:w.size], slices.Grow(w.code[:0], w.size)[:w.size]
 		if z.lift(w.lifted, v, w.Set.Metric, true); z.encode(w.code, w.lifted) {
@@ -108,6 +111,15 @@ func (w *walker) query(v []float32) point {
 		}
 	}
 	return point{floats: v}
+}
+
+// check passes to Set.Check what distance reads of a vector.
+func (w *walker) check(p *point, at uint32) {
+	if p.code != nil {
+		checked(w.Set, w.codeOf(at))
+	} else {
+		checked(w.Set, w.Set.At(at))
+	}
 }
 
 func (w *walker) distance(p *point, at uint32) float32 {
@@ -128,6 +140,7 @@ func (w *walker) distance(p *point, at uint32) float32 {
 
 // enter puts the entrance into the beam, and moves it toward p on the levels above one.
 func (w *walker) enter(p *point, level int) {
+	w.check(p, 0)
 	w.beam = append(w.beam[:0], near{distance: w.distance(p, 0)})
 	for l := len(w.starts) - 2; l > level; l-- {
 		w.walk(p, l, 2)
@@ -147,12 +160,17 @@ func (w *walker) walk(p *point, level, width int) {
 		}
 		from.expanded = true
 		first := len(w.visited)
-		for _, at := range w.links(level, from.at) {
+		for _, at := range checked(w.Set, w.links(level, from.at)) {
 			if at == none {
 				break
 			}
 			if w.visit(at) && p.code != nil {
 				prefetch.All(w.codeOf(at))
+			}
+		}
+		if w.Set.Check != nil { // while the codes are on their way from memory
+			for _, at := range w.visited[first:] {
+				w.check(p, at)
 			}
 		}
 		for _, at := range w.visited[first:] {
@@ -228,13 +246,13 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 				found = append(found, at)
 				prefetch.All(g.Set.At(at))
 			}
-			if at = g.Twins[at]; at == 0 {
+			if at = checked(g.Set, g.Twins[at:at+1])[0]; at == 0 {
 				break
 			}
 		}
 	}
 	for _, at := range found {
-		top.Offer(at, g.Set.Metric.Score(query, g.Set.At(at)))
+		top.Offer(at, g.Set.Metric.Score(query, checked(g.Set, g.Set.At(at))))
 	}
 	w.release()
 }
@@ -244,13 +262,20 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 func (g *Graph) Sift(query []float32, first, end uint32, pass func(uint32) bool, top *Top) {
 	w := g.walker()
 	p, rough := w.query(query), Top{Limit: 2 * reranked(top.Limit)}
+	atOnce := pass == nil && p.code != nil && first < end
+	if atOnce {
+		checked(g.Set, g.Codes[int(first)*w.size:int(end)*w.size])
+	}
 	for at := first; at < end; at++ {
 		if pass == nil || pass(at) {
+			if !atOnce {
+				w.check(&p, at)
+			}
 			rough.Offer(at, -w.distance(&p, at))
 		}
 	}
 	for _, x := range rough.Hits() {
-		top.Offer(x.At, g.Set.Metric.Score(query, g.Set.At(x.At)))
+		top.Offer(x.At, g.Set.Metric.Score(query, checked(g.Set, g.Set.At(x.At))))
 	}
 	w.release()
 }

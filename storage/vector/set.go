@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"unsafe"
 )
 
 // Metric is a similarity function of Cassandra, by its name.
@@ -43,6 +44,17 @@ type Set struct {
 	Dim    int
 	// Chunks hold PerChunk vectors each, but for the last.
 	Chunks [][]float32
+	// Check, unless nil, is called with the memory of the set and its Graph before a search reads it. It panics if that is
+	// damaged.
+	Check func(p unsafe.Pointer, size uintptr)
+}
+
+// checked passes a list that is not empty to the Check of a set, and returns it.
+func checked[T any](s *Set, list []T) []T {
+	if s.Check != nil {
+		s.Check(unsafe.Pointer(&list[0]), uintptr(len(list))*unsafe.Sizeof(list[0]))
+	}
+	return list
 }
 
 // shift is the logarithm of PerChunk. A chunk has less than 2 MiB, unless one vector has more.
@@ -77,11 +89,22 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
+// checkedRun is the most vectors that Scan checks at once. They stay in the processor's cache.
+const checkedRun = 32
+
 // Scan offers top the vectors from first to before end that pass; nil passes all.
 func (s *Set) Scan(query []float32, first, end uint32, pass func(uint32) bool, top *Top) {
-	for at := first; at < end; at++ {
-		if pass == nil || pass(at) {
-			top.Offer(at, s.Metric.Score(query, s.At(at)))
+	step := uint32(min(checkedRun, s.PerChunk())) // a power of two
+	for at := first; at < end; {
+		run := uint32(1) // vectors that are checked at once
+		if pass == nil {
+			run = min(end-at, step-at&(step-1))
+		} else if !pass(at) {
+			at++
+			continue
+		}
+		for v := checked(s, s.At(at)[:int(run)*s.Dim]); len(v) > 0; v, at = v[s.Dim:], at+1 {
+			top.Offer(at, s.Metric.Score(query, v[:s.Dim]))
 		}
 	}
 }

@@ -25,6 +25,17 @@ func Map(f File) (data []byte, release func(), err error) {
 	return data, func() {}, nil
 }
 
+// WatchMapped takes over a file that Map has read. changed reports whether the file's size or time is another one by now,
+// in which case the mapped bytes may be too. end closes the file.
+func WatchMapped(f File) (changed func() bool, end func()) {
+	end = func() { _ = f.Close() } // only read
+	if o, ok := unwrap(f).(osFile); ok && canMap {
+		return watchFile(o), end
+	}
+	end() // Map has made a copy
+	return func() bool { return false }, func() {}
+}
+
 // unwrap returns the file behind the wrappers that let Map read past them, which they say by a method Unwrap.
 func unwrap(f File) File {
 	if w, ok := f.(interface{ Unwrap() File }); ok {

@@ -8,3 +8,5 @@ import "errors"
 const canMap = false
 
 func mapFile(osFile, int) ([]byte, func(), error) { return nil, nil, errors.ErrUnsupported }
+
+func watchFile(osFile) func() bool { return nil }

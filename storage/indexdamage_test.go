@@ -1,0 +1,180 @@
+package storage
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vector"
+)
+
+// searchedTable is one SSTable on a real disk, so that its index file is mapped, and searches that find all its rows.
+type searchedTable struct {
+	e     *Engine
+	table *schema.Table
+	reads []*request.Read
+	epoch uint64
+}
+
+func newSearchedTable(t testing.TB, rows, tags, dim int) *searchedTable {
+	table := newTable("searched", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
+		col{"tag", schema.Regular, types.TInt, false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, dim), false})
+	table = indexedBy(table, attachedOn(table, "v", schema.TargetSimple), attachedOn(table, "tag", schema.TargetSimple))
+	e, _ := mustOpen(t, t.TempDir(), Options{}, table)
+	t.Cleanup(func() { e.Close() })
+	s, random := &searchedTable{e: e, table: table, epoch: 1}, rand.New(rand.NewPCG(1, 2))
+	draw := func() (v []byte) {
+		for range dim {
+			v = types.AppendFloat32(v, float32(random.NormFloat64()))
+		}
+		return v
+	}
+	for k := range rows {
+		for column, value := range map[string][]byte{"tag": int32Value(k % tags), "v": draw()} {
+			cell := row.Cell{Column: table.ByName[column].ID, Timestamp: 1, Local: row.NoLocal, Value: value}
+			if _, err := e.Apply([]request.Mutation{put(table, int32Value(k), [][]byte{int32Value(k)}, cell)}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if err := errors.Join(e.Flush(t.Context()), e.Indexer().Await(t.Context(), table.ID)); err != nil {
+		t.Fatal(err)
+	}
+	open := request.KeyBound{Open: true}
+	all := request.Read{Table: table, Now: 1000, Range: request.KeyRange{Start: open, End: open}}
+	for tag := range tags {
+		byTag, byVector := all, all
+		byTag.Filter = []request.Filter{{Column: table.ByName["tag"], Op: request.OpEQ, Value: int32Value(tag)}}
+		byVector.Nearest = &request.Nearest{Column: table.ByName["v"], Query: draw(), Limit: 10}
+		s.reads = append(s.reads, &byTag, &byVector)
+	}
+	return s
+}
+
+func (s *searchedTable) file() *File { return s.e.store(s.table.ID).state.Load().files()[0] }
+
+// answers returns the rows of all searches.
+func (s *searchedTable) answers(t *testing.T) (texts []string) {
+	for _, rd := range s.reads {
+		it, err := s.e.Read(t.Context(), rd)
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := collect(t, it, s.table, 0)
+		if rd.Nearest != nil {
+			found = bestOf(found, rd.Nearest, vector.Cosine)
+		}
+		for _, r := range found {
+			texts = append(texts, r.text)
+		}
+	}
+	return texts
+}
+
+// damage zeroes a KiB of the index file, or cuts the file there. A silent one keeps the file's time, as a bad disk does.
+func (s *searchedTable) damage(t *testing.T, at int64, cut, silent bool) os.FileInfo {
+	f, err := os.OpenFile(s.file().indexName(), os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, err := f.Stat()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if cut {
+		err = f.Truncate(at)
+	} else {
+		_, err = f.WriteAt(make([]byte, min(1024, before.Size()-at)), at)
+	}
+	if silent {
+		err = errors.Join(err, os.Chtimes(f.Name(), time.Time{}, before.ModTime()))
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return before
+}
+
+// TestDamagedIndexFile damages each block of an index file that is in use. Searches must find the same rows, and the
+// file must be built again without a call for that.
+func TestDamagedIndexFile(t *testing.T) {
+	t.Parallel()
+	for _, how := range []string{"write", "cut", "rot", "rot and copy", "rot and verify"} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			s := newSearchedTable(t, 500, 40, 3)
+			want, ix, size := s.answers(t), s.e.Indexer(), s.file().indexes.size.Load()
+			for at := int64(0); at < size; at += 1024 {
+				if how == "rot" { // no search has read the new file yet
+					if err := ix.rebuild(t.Context(), s.e.store(s.table.ID)); err != nil {
+						t.Fatal(err)
+					}
+				}
+				damaged := s.damage(t, at, how == "cut", how != "write" && how != "cut")
+				switch how {
+				case "rot and copy":
+					s.copyIndexes(t)
+					fallthrough
+				case "rot and verify":
+					ix.Verify(s.table.ID)
+				}
+				if got := s.answers(t); !slices.Equal(got, want) {
+					t.Fatalf("at %d: searches find %d rows, and not the %d from before", at, len(got), len(want))
+				}
+				for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+					now, err := os.Stat(s.file().indexName())
+					if err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime()) && how != "write" && how != "cut") {
+						break
+					}
+					if how == "rot" || how == "rot and verify" { // no search reads the directory, and a build may hold off Verify
+						ix.Verify(s.table.ID)
+					}
+					if time.Now().After(end) {
+						t.Fatalf("at %d: the file is not built again", at)
+					}
+				}
+				if err := ix.Await(t.Context(), s.table.ID); err != nil || !slices.Equal(s.answers(t), want) {
+					t.Fatalf("at %d: the new file gives other rows (%v)", at, err)
+				}
+			}
+		})
+	}
+}
+
+// copyIndexes creates an index and drops it. Both copy the others into a new file.
+func (s *searchedTable) copyIndexes(t *testing.T) {
+	for _, next := range []*schema.Table{indexedBy(s.table, append(slices.Clone(s.table.Indexes), attachedOn(s.table, "c", schema.TargetSimple))...), s.table} {
+		s.epoch++
+		s.e.SetSchema(schemaAt(s.epoch, next))
+		if err := s.e.Indexer().Await(t.Context(), s.table.ID); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func BenchmarkSearch(b *testing.B) {
+	s := newSearchedTable(b, 20_000, 2000, 64)
+	for i, name := range []string{"term", "vector"} {
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			for n := i; b.Loop(); n += 2 {
+				it, err := s.e.Read(b.Context(), s.reads[n%len(s.reads)])
+				if err != nil {
+					b.Fatal(err)
+				}
+				for it.NextPartition() {
+					for it.NextRow() != nil {
+					}
+				}
+				it.Close()
+			}
+		})
+	}
+}
