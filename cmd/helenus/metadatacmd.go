@@ -12,7 +12,6 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // metadataCommand holds the tools for the metadata log of a stopped node.
@@ -30,7 +29,7 @@ func metadataCommand() *cobra.Command {
 	add := func(name, short, long string, run func(cmd *cobra.Command, l *cluster.MetadataLog) error) *cobra.Command {
 		sub := &cobra.Command{Use: name, Short: short, Long: long, Args: cobra.NoArgs}
 		sub.RunE = func(cmd *cobra.Command, _ []string) error {
-			l, err := cluster.OpenMetadataLog(vfs.OS{}, dir)
+			l, err := cluster.OpenMetadataLog(ownersFS(dir), dir)
 			if err != nil {
 				return err
 			}

@@ -24,7 +24,6 @@ import (
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/sstable"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // offline is a run of a tool on a table of a stopped node.
@@ -73,7 +72,7 @@ func offlineCommand(verb, short string, run func(context.Context, *offline) erro
 
 // with locks the node's folder and opens the table while run takes.
 func (o *offline) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
-	fsys, dir := vfs.OS{}, filepath.ToSlash(cfg.DataDir)
+	fsys, dir := ownersFS(cfg.DataDir), filepath.ToSlash(cfg.DataDir)
 	log, err := cluster.OpenMetadataLog(fsys, dir)
 	if err != nil {
 		return err

@@ -27,17 +27,30 @@ func answerProbes(ready func() error) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
-	go func() {
-		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			answer := "ready"
-			if err := ready(); err != nil {
-				answer = err.Error()
-			}
-			_, _ = io.WriteString(c, answer) // the caller may have given up
-			_ = c.Close()
-		}
-	}()
+	go serveProbes(l, ready)
 	return l, nil
+}
+
+// acceptAgain is the delay after a failed Accept, as when the process has too many open files.
+const acceptAgain = 100 * time.Millisecond
+
+func serveProbes(l net.Listener, ready func() error) {
+	for {
+		c, err := l.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		if err != nil {
+			time.Sleep(acceptAgain)
+			continue
+		}
+		answer := "ready"
+		if err := ready(); err != nil {
+			answer = err.Error()
+		}
+		_, _ = io.WriteString(c, answer) // the caller may have given up
+		_ = c.Close()
+	}
 }
 
 // readyProbe is the image's health check, /ready-probe.sh.

@@ -38,18 +38,17 @@ func (l *LogFile) open() (err error) {
 // Write implements io.Writer.
 func (l *LogFile) Write(line []byte) (int, error) {
 	if l.file != nil && l.size >= l.limit {
-		_ = l.Close() // all of it was written
-		if err := os.Rename(l.path, l.path+".1"); err != nil {
-			return 0, err
-		}
+		_ = l.Close()                      // all of it was written
+		_ = os.Rename(l.path, l.path+".1") // after a failure the file grows, and the next line tries again
 	}
 	if l.file == nil {
 		if err := l.open(); err != nil {
 			return 0, err
 		}
 	}
-	l.size += int64(len(line))
-	return l.file.Write(line)
+	n, err := l.file.Write(line)
+	l.size += int64(n) // lines that a full disk refuses must not push the old file out
+	return n, err
 }
 
 // Close closes the file until the next Write.
