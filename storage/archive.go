@@ -17,7 +17,7 @@ import (
 // that does not fill up is closed once it has had a write for archiveWithin.
 const (
 	archiveEvery  = time.Second
-	archiveRetry  = 10 * time.Second
+	archiveRetry  = maxRetryDelay
 	archiveWithin = 10 * time.Second
 )
 

@@ -34,8 +34,6 @@ type Indexer struct {
 const (
 	// bloatCheck is the number of writes to a table in memory after which its indexes are checked for overwritten values.
 	bloatCheck = 4096
-	// maxIndexRetry is the longest pause after a failed build.
-	maxIndexRetry = 5 * time.Minute
 )
 
 // prepare indexes an SSTable before it becomes live. Its graphs are left for later, unless searches would lose those of
@@ -95,7 +93,7 @@ func (ix *Indexer) run() {
 			pause = retryDelay
 			continue
 		}
-		retry, pause = time.After(pause), min(2*pause, maxIndexRetry)
+		retry, pause = time.After(pause), min(2*pause, maxRetryDelay)
 		ix.mu.Lock()
 		for _, st := range failed {
 			ix.due[st] = true

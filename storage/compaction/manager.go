@@ -56,8 +56,8 @@ type Options struct {
 // historySize is the number of completed tasks to remember.
 const historySize = 512
 
-// After a failed background task, a table is checked again after retryAfter.
-const retryAfter = time.Minute
+// All tables are checked every lookEvery, and one whose background task has failed after retryAfter.
+const lookEvery, retryAfter = time.Minute, 5 * time.Second
 
 // Manager runs the compactions of all stores. Methods are safe for concurrent use, but must not be called while holding
 // a lock of a store. Source: org.apache.cassandra.db.compaction.CompactionManager.
@@ -98,8 +98,8 @@ type member struct {
 	// schema is the definition for which strategies were created.
 	schema     *schema.Table
 	strategies *Strategies
-	// retry is the time of the next check after a failure.
-	retry time.Time
+	// retry is set after a failure, and ends the pause that follows it.
+	retry *time.Timer
 	// turn is the number of the store's last background task.
 	turn uint64
 	// written counts the bytes of outputs.
@@ -178,7 +178,7 @@ func (m *Manager) Remove(table schema.UUID) {
 func (m *Manager) Notify(table schema.UUID) {
 	m.mu.Lock()
 	if st := m.stores[table]; st != nil {
-		m.due[table], st.retry = true, time.Time{}
+		m.due[table], st.retry = true, nil
 	}
 	m.mu.Unlock()
 	m.poke()
@@ -222,7 +222,7 @@ func (limit PurgeLimit) GCBefore(t *schema.Table, now int64) int64 {
 
 // loop starts background tasks while slots are free.
 func (m *Manager) loop() {
-	timer := time.NewTicker(retryAfter)
+	timer := time.NewTicker(lookEvery)
 	defer timer.Stop()
 	for {
 		for m.background() {
@@ -257,7 +257,7 @@ func (m *Manager) background() bool {
 	for id := range m.due {
 		if st := m.stores[id]; st == nil || !st.auto {
 			delete(m.due, id)
-		} else if st.held == 0 && !m.now().Before(st.retry) {
+		} else if st.held == 0 && st.retry == nil {
 			candidates = append(candidates, st)
 		}
 	}
@@ -278,7 +278,7 @@ func (m *Manager) background() bool {
 			m.mu.Lock()
 			m.active--
 			if err != nil && !errors.Is(err, ErrStopped) && !errors.Is(err, ErrGone) {
-				st.retry = m.now().Add(retryAfter)
+				st.retry = time.AfterFunc(retryAfter, func() { m.resume(st) })
 			}
 			m.changed.Broadcast()
 			m.mu.Unlock()
@@ -291,6 +291,14 @@ func (m *Manager) background() bool {
 	m.changed.Broadcast()
 	m.mu.Unlock()
 	return false
+}
+
+// resume ends the pause of a store whose task has failed.
+func (m *Manager) resume(st *member) {
+	m.mu.Lock()
+	m.due[st.Schema().ID], st.retry = true, nil
+	m.mu.Unlock()
+	m.poke()
 }
 
 // next asks a store's strategies for a task and claims its inputs. It returns nil if there is none.

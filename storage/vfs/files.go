@@ -34,6 +34,7 @@ func WriteFile(fsys FS, name string, b []byte) error {
 // ReplaceFile gives a file new content, atomically and durably. A crash may leave the file name.new.
 func ReplaceFile(fsys FS, name string, b []byte) error {
 	if err := WriteFile(fsys, name+".new", b); err != nil {
+		_ = fsys.Remove(name + ".new") // it only takes room
 		return err
 	}
 	return errors.Join(fsys.Rename(name+".new", name), fsys.SyncDir(path.Dir(name)))

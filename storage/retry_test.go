@@ -1,0 +1,52 @@
+package storage
+
+import (
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// TestBackgroundWorkGoesOn fails a compaction and the build of an index for a quarter of an hour. Both must be done ten
+// seconds after that.
+func TestBackgroundWorkGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var failing atomic.Bool
+		disk := vfs.NewMem()
+		faulty := &vfs.Faulty{FS: disk, Hook: func(op vfs.Op, name string) error {
+			if failing.Load() && op == vfs.OpCreate && strings.Contains(name, "-big-") {
+				return syscall.ENOSPC
+			}
+			return nil
+		}}
+		merged, indexed := kvTable("merged"), kvTable("indexed")
+		e, _ := mustOpen(t, "d", Options{FS: faulty}, merged, indexed)
+		defer e.Close()
+		e.Compactions().SetAuto(merged.ID, false)
+		mustApply(t, e, kv(indexed, 1, 1, 1, 1))
+		fillForCompaction(t, e, merged)
+		mustFlush(t, e)
+		sstables := func() int { return len(e.store(merged.ID).state.Load().tables) }
+		before := sstables()
+
+		failing.Store(true)
+		e.Compactions().SetAuto(merged.ID, true)
+		e.SetSchema(snapshotOf(merged, indexedBy(indexed, attachedOn(indexed, "v", schema.TargetSimple))))
+		time.Sleep(15*time.Minute + time.Second)
+		failing.Store(false)
+		time.Sleep(10 * time.Second)
+		if sstables() >= before {
+			t.Errorf("the table still has %d SSTables", sstables())
+		}
+		f := e.store(indexed.ID).state.Load().tables[0]
+		if _, err := disk.Stat(f.Dir() + "/" + f.Descriptor().File(sstable.CompAttached)); err != nil {
+			t.Errorf("the index is not built: %v", err)
+		}
+	})
+}
