@@ -72,8 +72,9 @@ func (n *core) Healthy() error {
 // watchDisks replaces the file system of the options by one that spreads SSTables and reports failures, as far as needed.
 func watchDisks(o *Options) *dataDisks {
 	d := &dataDisks{opts: o, lost: make(chan struct{}, 1), halts: make(chan Halt, 2)}
-	if d.reserve = reserve.New(o.FS, o.Dir, metadataName); o.Dir != "" {
+	if d.reserve = reserve.New(o.FS, o.Dir); o.Dir != "" {
 		o.FS = d.reserve
+		d.reserve.Lend(standingShare)
 	}
 	policy := o.Disks.DiskPolicy
 	if o.Dir != "" && slices.Contains([]Policy{Stop, StopParanoid, Die, BestEffort}, policy) {
@@ -98,6 +99,18 @@ func watchDisks(o *Options) *dataDisks {
 
 // eventsID is the table in which a node records truncations and drops.
 var eventsID = schema.TableID("system", "local")
+
+// standingShare returns how much of the reserve a file may use at any time. A node must follow the metadata log to
+// hear of a DROP, and it releases its commit log through the manifest.
+func standingShare(name string) reserve.Share {
+	switch strings.TrimSuffix(name, ".new") {
+	case metadataName, format.Name:
+		return reserve.All
+	case "manifest.journal":
+		return reserve.Half
+	}
+	return reserve.None
+}
 
 // lendReserve lets the node's bookkeeping, and the snapshots and last flushes of some tables, use the reserve until the
 // result is called. A start, TRUNCATE and DROP need that on a full disk.

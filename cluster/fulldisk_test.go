@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -148,6 +150,45 @@ func TestOneFullDiskOfThree(t *testing.T) {
 	d.put(300, 301, 4, d.nodes[0], d.nodes[1])
 	if v, err := d.read(full, 300, cql.Quorum); v != 4 || err != nil {
 		t.Fatalf("got %d, %v", v, err)
+	}
+	if e, ok := errors.AsType[*cql.Error](writeByte(full, d.table, 1, 1, cql.All)); !ok || e.Code != cql.CodeWriteFailure {
+		t.Errorf("a write that the other replicas have taken ends with %v", e)
+	}
+}
+
+func TestJoinGoesOnWhenThereIsRoom(t *testing.T) {
+	t.Parallel()
+	d := newDiverging(t, func(o *Options) { o.Peers.EnterLater = true })
+	d.put(0, manyKeys, 1, d.nodes...)
+	joiner := d.add()
+	disk := d.machines[joiner.self.Internode].fs
+	fillUp(disk)
+	entered := make(chan error, 1)
+	go func() { entered <- joiner.EnterRing(t.Context()) }()
+	await(t, "the joiner has no room for a stream", func() bool {
+		return slices.ContainsFunc(joiner.data.Streams.Sessions(), func(p stream.Progress) bool { return strings.Contains(p.Failure, "room") })
+	})
+	disk.SetCapacity(0)
+	await(t, "the join ends", func() bool { return len(entered) > 0 })
+	d.must(<-entered)
+}
+
+// TestAddressOfReplacedNode looks at a node whose replacement at the same address has died.
+func TestAddressOfReplacedNode(t *testing.T) {
+	t.Parallel()
+	d := newDiverging(t, func(o *Options) { o.Peers.EnterLater = true })
+	first, old := d.nodes[0], d.nodes[2]
+	d.kill(old)
+	d.awaitDown(old)
+	d.replace = old.self.Internode
+	successor := d.resume(old, vfs.NewMem())
+	await(t, "the replacement is known", func() bool { return first.metadata().IsLost(old.self.ID) })
+	d.kill(successor)
+	status, err := first.Status("k")
+	ranges, failed := first.Ranges("k")
+	d.must(err, failed)
+	if text := fmt.Sprint(status, ranges, first.Describe(), first.DescribeCluster()); strings.Contains(text, "invalid") {
+		t.Error(text)
 	}
 }
 

@@ -16,7 +16,7 @@ var stateWords = map[string]string{"NORMAL": "NORMAL", "JOINING": "bootstrap", "
 func logStates(log *slog.Logger, p token.Partitioner, before, next *metadata.State) {
 	for _, x := range next.Topology.Nodes() {
 		if state := stateOf(next, x.ID); before == nil || stateOf(before, x.ID) != state {
-			log.Info(fmt.Sprintf("Node /%v state jump to %s", x.Internode, stateWords[state]))
+			log.Info(fmt.Sprintf("Node /%v state jump to %s", next.Shown(x).Internode, stateWords[state]))
 		}
 	}
 	if before == nil {
@@ -24,7 +24,7 @@ func logStates(log *slog.Logger, p token.Partitioner, before, next *metadata.Sta
 	}
 	for _, x := range before.Topology.Nodes() {
 		if next.Node(x.ID) == nil {
-			log.Info(fmt.Sprintf("Removing tokens %v for /%v", tokenTexts(p, x), x.Internode))
+			log.Info(fmt.Sprintf("Removing tokens %v for /%v", tokenTexts(p, x), before.Shown(x).Internode))
 		}
 	}
 }

@@ -203,7 +203,7 @@ func (px *proxy) Describe() exec.ClusterInfo {
 	// Cassandra shows the dynamic snitch here. nodetool describecluster shows the configured one.
 	info := exec.ClusterInfo{Name: s.cluster.Name, Partitioner: short(s.cluster.Partitioner), Snitch: "DynamicEndpointSnitch", Ranges: map[string][]string{}}
 	for _, r := range s.topology.Ranges() {
-		info.Ranges[px.opts.Partitioner.Format(r.End)] = []string{"/" + r.Node.Internode.String()}
+		info.Ranges[px.opts.Partitioner.Format(r.End)] = []string{"/" + s.meta.Shown(r.Node).Internode.String()}
 	}
 	return info
 }

@@ -86,7 +86,7 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 func (rep *reporter) peerMetrics(m *metrics.Node) {
 	names := map[netip.AddrPort]string{}
 	for _, x := range rep.nodes() {
-		if names[x.Internode] != "" {
+		if names[x.Internode] != "" || !x.Internode.IsValid() {
 			continue // a node and its replacement
 		}
 		if names[x.Internode] = x.Internode.String(); x.Internode.Port() == rep.self.Internode.Port() {

@@ -33,7 +33,7 @@ func (rep *reporter) Ranges(keyspace string) ([]admin.RingRange, error) {
 	for _, r := range s.topology.Ranges() {
 		x := admin.RingRange{Start: rep.opts.Partitioner.Format(r.Start), End: rep.opts.Partitioner.Format(r.End)}
 		for _, node := range p.Replicas(r.End) {
-			x.Endpoints = append(x.Endpoints, endpoint(node))
+			x.Endpoints = append(x.Endpoints, endpoint(s.meta.Shown(node)))
 		}
 		out = append(out, x)
 	}
@@ -97,7 +97,7 @@ func (rep *reporter) Replicas(t *schema.Table, key string) ([]admin.Endpoint, er
 	}
 	var out []admin.Endpoint
 	for _, x := range p.Replicas(rep.opts.Partitioner.Token(k)) {
-		out = append(out, endpoint(x))
+		out = append(out, endpoint(rep.metadata().Shown(x)))
 	}
 	return out, nil
 }

@@ -28,8 +28,9 @@ func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 		shares = p.Shares(rep.opts.Partitioner)
 	}
 	for _, x := range s.topology.Nodes() {
+		at := s.meta.Shown(x).Internode
 		out.Members = append(out.Members, admin.Member{
-			Address: x.Internode.Addr().String(), Port: int(x.Internode.Port()), HostID: uuidText(x.ID), DataCenter: x.DC, Rack: x.Rack,
+			Address: at.Addr().String(), Port: int(at.Port()), HostID: uuidText(x.ID), DataCenter: x.DC, Rack: x.Rack,
 			Up: rep.alive(x), State: stateOf(s.meta, x.ID), Load: rep.gossiper.loadOf(x), Tokens: tokenCount(s.meta, x), Owns: shares[x],
 		})
 	}

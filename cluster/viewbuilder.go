@@ -119,15 +119,21 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 	}
 }
 
+// viewRetry is the delay after a failed build of a view, as on a full disk.
+const viewRetry = 2 * time.Second
+
 func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 	log := vb.opts.Log.With(slog.String("view", t.Keyspace+"."+t.Name))
 	vb.opts.Log.Info("Starting build of view(" + t.Keyspace + "." + t.Name + ")")
 	vb.writeBuildStatus(ctx, statusKey(t), "STARTED")
-	if err := vb.fillView(ctx, t); err != nil {
-		if ctx.Err() == nil {
-			log.Error("Cannot build the materialized view: the next start tries again", slog.Any("reason", err))
+	for err, told := vb.fillView(ctx, t), false; err != nil; err = vb.fillView(ctx, t) {
+		if ctx.Err() == nil && !told {
+			told = true
+			log.Error("Cannot build the materialized view: the node tries again until it succeeds", slog.Any("reason", err))
 		}
-		return
+		if pause(ctx, viewRetry) != nil {
+			return
+		}
 	}
 	vb.noteView(vb.engine, t.ID, true)
 	vb.mu.Lock()
@@ -208,7 +214,7 @@ func (vb *viewBuilder) ViewBuildStatus(ctx context.Context, keyspace, view strin
 		}
 	}
 	for _, x := range vb.nodes() {
-		out[x.Internode.String()] = cmp.Or(byHost[string(x.ID[:])], "UNKNOWN")
+		out[vb.metadata().Shown(x).Internode.String()] = cmp.Or(byHost[string(x.ID[:])], "UNKNOWN")
 	}
 	return out, it.Err()
 }

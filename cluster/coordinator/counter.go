@@ -50,7 +50,15 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	replicas := p.Replicas(ms[0].Token)
 	if c.holds(replicas) && !slices.ContainsFunc(ms, c.lacksShard) {
-		c.lead(p, ms, cl, c.timeouts.Load().Counter, done)
+		c.lead(p, ms, cl, c.timeouts.Load().Counter, func(err error) {
+			if !isOverloaded(err) {
+				done(err)
+			} else if others := slices.DeleteFunc(c.candidates(replicas, cl), c.isSelf); len(others) > 0 {
+				c.askLeader(p, ms, cl, others, done)
+			} else {
+				done(err)
+			}
+		})
 		return
 	}
 	nodes := c.candidates(replicas, cl)
@@ -61,7 +69,7 @@ func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl 
 	c.askLeader(p, ms, cl, slices.DeleteFunc(nodes, c.isSelf), done)
 }
 
-// askLeader hands increments to the first of nodes that has not lost its shard.
+// askLeader hands increments to the first of nodes that has its shard and takes writes.
 func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, nodes []*ring.Node, done func(error)) {
 	if len(nodes) == 0 {
 		done(cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0))
@@ -74,10 +82,10 @@ func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql
 		switch {
 		case err == nil && len(reply) == 0:
 			done(nil)
+		case IsLacking(err), err == nil && len(nodes) > 1 && isOverloaded(decodeOutcome(reply)):
+			c.askLeader(p, ms, cl, slices.Delete(nodes, at, at+1), done)
 		case err == nil:
 			done(decodeOutcome(reply))
-		case IsLacking(err):
-			c.askLeader(p, ms, cl, slices.Delete(nodes, at, at+1), done)
 		case isSilent(err):
 			done((&Acks{Consistency: cql.One, Need: 1}).WriteTimeout(cql.WriteCounter))
 		default:
@@ -86,6 +94,12 @@ func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql
 			done(a.WriteFailure(cql.WriteCounter))
 		}
 	})
+}
+
+// isOverloaded reports whether a replica has refused a write without applying it, as it does on a full disk.
+func isOverloaded(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && e.Code == cql.CodeOverloaded
 }
 
 // lacksShard reports whether this node may have lost its count of a counter, from which it would have to go on.

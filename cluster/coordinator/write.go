@@ -141,6 +141,8 @@ type writing struct {
 	kind cql.WriteType
 	body []byte // the mutations as they are sent
 	made time.Time
+	// shared says that other replicas or their hints get the write. Overloaded would then tell the client that nobody has it.
+	shared bool
 
 	mu     sync.Mutex // guards the rest
 	acks   *Acks
@@ -156,7 +158,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
 	live := make([]*ring.Node, 0, len(replicas))
-	w := &writing{c: c, kind: t, body: request.EncodeMutations(nil, ms), made: made, done: done}
+	w := &writing{c: c, kind: t, body: request.EncodeMutations(nil, ms), made: made, shared: len(replicas) > 1, done: done}
 	self := false
 	for _, n := range replicas {
 		switch {
@@ -236,7 +238,7 @@ func (w *writing) outcome(status Status, n *ring.Node, err error) error {
 	case w.acks.Consistency == cql.Any && w.hinted:
 		return nil
 	case status == Failed:
-		if answer := answerOf(err); answer != nil && w.c.isSelf(n) {
+		if answer := answerOf(err); answer != nil && w.c.isSelf(n) && !(w.shared && isOverloaded(err)) {
 			return answer // the mutation itself is invalid
 		}
 		return w.acks.WriteFailure(w.kind)

@@ -1,6 +1,8 @@
 package hint
 
 import (
+	"errors"
+	"io/fs"
 	"log/slog"
 	"net/netip"
 	"path"
@@ -49,7 +51,12 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	}
 	f := k.files[i]
 	hints, next, err := page(k.opts.FS, k.opts.Dir, f, pageBytes)
-	if err != nil {
+	if f.failedReads++; err != nil && !errors.Is(err, errDamaged) && !errors.Is(err, fs.ErrNotExist) && f.failedReads < maxFailedReads {
+		k.opts.Log.Warn("Hints cannot be read now", slog.String("file", f.name()), slog.Any("reason", err))
+		k.end(id, false)
+		return
+	}
+	if f.failedReads = 0; err != nil {
 		k.opts.Log.Error("Hints are lost", slog.String("file", f.name()), slog.Any("reason", err))
 		next = f.size
 	}

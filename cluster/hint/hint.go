@@ -103,6 +103,8 @@ type file struct {
 	version format.Version
 	// read is the offset up to which it was delivered.
 	read int64
+	// failedReads counts the deliveries in a row that could not read it.
+	failedReads int
 }
 
 func (f *file) name() string { return fmt.Sprintf("%s-%d%s", f.host, f.seq, suffix) }

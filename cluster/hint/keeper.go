@@ -75,6 +75,8 @@ const (
 	// deliverEvery is the interval between checks for nodes that have returned.
 	deliverEvery = 10 * time.Second
 	hintTimeout  = 10 * time.Second
+	// maxFailedReads is how many deliveries in a row may fail to read a file before its hints are given up.
+	maxFailedReads = 30
 )
 
 // Keeper stores and delivers hints. Keep and the counters are safe on any goroutine; everything else must run on the
@@ -232,6 +234,9 @@ func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 		err = k.opts.FS.SyncDir(k.opts.Dir)
 	}
 	if err != nil {
+		if fresh {
+			_ = k.opts.FS.Remove(name) // the next flush makes another file
+		}
 		return err
 	}
 	f.size += int64(len(records))

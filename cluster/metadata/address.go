@@ -15,6 +15,19 @@ import (
 // Displaced reports whether a node has no address at which it could be reached.
 func Displaced(n *ring.Node) bool { return n.Internode.Port() == 0 }
 
+// Shown returns a node as operators know it. A node that is being replaced at its own address has no address in the state,
+// so the result has that of its successor.
+func (s *State) Shown(n *ring.Node) *ring.Node {
+	for _, l := range s.Lost {
+		if next := s.Node(l.Successor); l.Node == n.ID && !n.Internode.IsValid() && next != nil {
+			shown := *n
+			shown.Internode, shown.Native = next.Internode, next.Native
+			return &shown
+		}
+	}
+	return n
+}
+
 func (p place) displaced() place {
 	return place{netip.AddrPortFrom(p.Internode.Addr(), 0), netip.AddrPortFrom(p.Native.Addr(), 0)}
 }

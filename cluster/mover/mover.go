@@ -50,7 +50,9 @@ const (
 	lookEvery = 100 * time.Millisecond
 	askWait   = 2 * time.Second
 	// A failed job is tried again after firstRetry, then after twice as long each time, up to lastRetry.
-	firstRetry, lastRetry = 250 * time.Millisecond, 30 * time.Second
+	firstRetry, lastRetry = 250 * time.Millisecond, 5 * time.Second
+	// refusedRetry is the delay after a failure that only an operator can end.
+	refusedRetry = 5 * time.Minute
 )
 
 // Mover is the state machine. Its methods must be called where the Env calls back, except Fence.
@@ -299,7 +301,7 @@ func (m *Mover) work(s *metadata.State) {
 		j.cancel = m.opts.Work(run, func(err error) {
 			if j.cancel, j.finished = nil, err == nil; err != nil {
 				if j.pause = min(max(2*j.pause, firstRetry), lastRetry); !stream.Retryable(err) {
-					j.pause = 10 * lastRetry
+					j.pause = refusedRetry
 				}
 				j.again = m.env.Now().Add(j.pause)
 				m.data.Log.Warn("Moving data failed and will be tried again", slog.Duration("in", j.pause), slog.Any("reason", err))

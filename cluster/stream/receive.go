@@ -85,7 +85,7 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 			return err
 		}
 		if need > max(room, 0) {
-			return &Failure{Reason: fmt.Sprintf("the stream has %d bytes, but the disk has room for only %d", need, room)}
+			return fmt.Errorf("the stream has %d bytes, but the disk has room for only %d", need, room)
 		}
 	}
 	for i, in := range tables {

@@ -223,7 +223,7 @@ func TestInterrupted(t *testing.T) {
 func TestNoRoom(t *testing.T) {
 	p, disk := smallPair(t, Settings{})
 	disk.SetCapacity(500_000)
-	if err := p.pull(t.Context(), wholeRing); err == nil || Retryable(err) || p.sender.Sessions()[0].BytesDone > 0 {
+	if err := p.pull(t.Context(), wholeRing); err == nil || !Retryable(err) || p.sender.Sessions()[0].BytesDone > 0 {
 		t.Errorf("%v, after %+v", err, p.sender.Sessions())
 	}
 	disk.SetCapacity(1 << 30)

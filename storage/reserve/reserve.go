@@ -44,8 +44,7 @@ const (
 // FS is a file system with a reserve. It is safe for concurrent use.
 type FS struct {
 	vfs.FS
-	dir    string
-	always string
+	dir string
 
 	mu     sync.Mutex // guards the rest and the reserve's file
 	held   int64      // bytes; a new FS assumes that the last run has left all of them
@@ -58,10 +57,9 @@ type FS struct {
 // loan says which files may use the reserve.
 type loan struct{ share func(name string) Share }
 
-// New returns a file system with a reserve in dir. The files in dir whose names begin with always may use all of it at
-// any time. New touches no file.
-func New(fsys vfs.FS, dir, always string) *FS {
-	return &FS{FS: fsys, dir: path.Clean(dir), always: always, held: Size}
+// New returns a file system with a reserve in dir. It touches no file.
+func New(fsys vfs.FS, dir string) *FS {
+	return &FS{FS: fsys, dir: path.Clean(dir), held: Size}
 }
 
 // Lend lets files use the reserve until end is called. share gets their names relative to the folder.
@@ -136,9 +134,6 @@ func (r *FS) shareLocked(name string) Share {
 	name, within := strings.CutPrefix(path.Clean(name), r.dir+"/")
 	if !within && r.dir != "." {
 		return None
-	}
-	if strings.HasPrefix(name, r.always) {
-		return All
 	}
 	share := None
 	for _, l := range r.loans {
