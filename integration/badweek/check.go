@@ -19,14 +19,19 @@ func (w *week) check() {
 	for _, n := range w.running() {
 		w.checkReplicas(n, "plain")
 	}
-	if len(t.plain.keys()) < 900 { // a search gives at most 1,000 rows, and the load goes on
-		w.checkReplicas(through, "plain ORDER BY e ANN OF [1, 1] LIMIT 1000")
-	}
+	w.checkVectors(through)
+	w.mustRead(func() (*fault, error) { return scanLists(w.session, through.address, level) })
 	if keys := t.locks.keys(); len(keys) > 0 {
 		w.checkLocks([]int{pick(w.rand, keys)})
 	}
 	w.checkWrites()
 	w.watch()
+}
+
+func (w *week) checkVectors(n *node) {
+	if len(w.tables.plain.keys()) < 900 { // a search gives at most 1,000 rows, and the load goes on
+		w.checkReplicas(n, "plain ORDER BY e ANN OF [1, 1] LIMIT 1000")
+	}
 }
 
 // checkReplicas reads the table plain at ONE, which must show what all replicas have.
@@ -73,30 +78,41 @@ func (w *week) checkLocks(keys []int) {
 	}
 }
 
-// checkWrites ends the week unless each node takes a write, at ALL if all replicas are up.
-func (w *week) checkWrites() {
-	level := w.load.consistency()
+// everyReplica returns ALL if all replicas are up, or else the level of the load.
+func (w *week) everyReplica() cql.Consistency {
 	if len(w.running()) == len(w.members) && len(w.in(firstDC)) >= w.copies[firstDC] {
-		level = cql.All
+		return cql.All
 	}
+	return w.load.consistency()
+}
+
+// checkWrites ends the week unless each node takes a write.
+func (w *week) checkWrites() {
 	for _, n := range w.running() {
-		w.execute(n, level, fmt.Sprintf("DELETE FROM week.plain WHERE p = %d", -1-w.rand.IntN(20)))
+		w.execute(n, w.everyReplica(), fmt.Sprintf("DELETE FROM week.plain WHERE p = %d", -1-w.rand.IntN(20)))
 	}
 }
 
 // checkSchema ends the week unless the schema can change, and each running node learns of it.
 func (w *week) checkSchema() {
-	w.comments++
-	w.define(fmt.Sprint("ALTER TABLE week.plain WITH max_index_interval = ", 2048+w.comments))
+	w.define(w.nextSchemaChange("plain"))
 	for _, n := range w.running() {
-		await("a schema change spreads", func() error {
-			rows, err := w.session.query(n.address, cql.One, "SELECT max_index_interval FROM system_schema.tables WHERE keyspace_name = 'week' AND table_name = 'plain'")
-			if err == nil && (len(rows) != 1 || rows[0][0] != 2048+w.comments) {
-				err = fmt.Errorf("%v does not have it", n)
-			}
-			return err
-		})
+		await("a schema change spreads", func() error { return w.hasSchemaChange(n, "plain") })
 	}
+}
+
+// nextSchemaChange returns a statement that gives a table an option which it never had.
+func (w *week) nextSchemaChange(table string) string {
+	w.comments++
+	return fmt.Sprintf("ALTER TABLE week.%s WITH max_index_interval = %d", table, 2048+w.comments)
+}
+
+func (w *week) hasSchemaChange(n *node, table string) error {
+	rows, err := w.session.query(n.address, cql.One, "SELECT max_index_interval FROM system_schema.tables WHERE keyspace_name = 'week' AND table_name = '"+table+"'")
+	if err == nil && (len(rows) != 1 || rows[0][0] != 2048+w.comments) {
+		err = fmt.Errorf("%v does not have the last schema change", n)
+	}
+	return err
 }
 
 // execute repeats a statement until it succeeds.

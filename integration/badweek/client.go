@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
@@ -33,7 +34,8 @@ func (s session) connect(address string) error {
 	return nil
 }
 
-// query returns the rows of all pages. Their columns must be numbers or booleans; null is absent.
+// query returns the rows of all pages. Their columns must be numbers, booleans or lists of int, which give a number
+// for each element. Null is absent.
 func (s session) query(address string, level cql.Consistency, text string) (rows [][]int, err error) {
 	if err := s.connect(address); err != nil {
 		return nil, err
@@ -55,9 +57,9 @@ func (s session) query(address string, level cql.Consistency, text string) (rows
 			return nil, fmt.Errorf("%s at %v through %s: %w", text, level, address, err)
 		}
 		for _, r := range res.Rows {
-			row := make([]int, len(r))
-			for i, v := range r {
-				row[i] = int(binary.BigEndian.Uint64(append(make([]byte, 8-len(v), 8), v...)))
+			var row []int
+			for _, v := range r {
+				row = appendNumbers(row, v)
 			}
 			rows = append(rows, row)
 		}
@@ -65,6 +67,16 @@ func (s session) query(address string, level cql.Consistency, text string) (rows
 			return rows, nil
 		}
 	}
+}
+
+func appendNumbers(row []int, value []byte) []int {
+	if len(value) <= 8 {
+		return append(row, int(binary.BigEndian.Uint64(append(make([]byte, 8-len(value), 8), value...))))
+	}
+	for element := range slices.Chunk(value[4:], 8) { // a count, then a length before each element
+		row = appendNumbers(row, element[4:])
+	}
+	return row
 }
 
 func (s session) forget(address string) {
@@ -84,4 +96,10 @@ func (s session) close() {
 func invalid(err error) bool {
 	e, ok := errors.AsType[*cql.Error](err)
 	return ok && e.Code >= cql.CodeSyntax
+}
+
+// hasCode reports whether a node has answered with one of some errors.
+func hasCode(err error, codes ...cql.ErrorCode) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && slices.Contains(codes, e.Code)
 }

@@ -109,15 +109,40 @@ func (w *week) awaitView() {
 // purge deletes rows, and does all that lets their tombstones go.
 func (w *week) purge() {
 	deleted := w.load.deleteLocks()
+	w.outlastGrace()
+	w.repairAll(true)
+	w.compact(w.members)
+	w.checkLocks(deleted)
+}
+
+func (w *week) outlastGrace() {
 	if w.tables.grace == shortGrace {
 		time.Sleep((shortGrace + 1) * time.Second)
 	}
-	w.repairAll(true)
-	for _, n := range w.members {
-		n.tool("flush", admin.Names{Keyspace: keyspace})
-		n.tool("compact", admin.Names{Keyspace: keyspace})
+}
+
+// compact flushes and compacts some tables, or all.
+func (w *week) compact(nodes []*node, tables ...string) {
+	for _, n := range nodes {
+		n.tool("flush", admin.Names{Keyspace: keyspace, Tables: tables})
+		n.tool("compact", admin.Names{Keyspace: keyspace, Tables: tables})
 	}
-	w.checkLocks(deleted)
+}
+
+// away keeps a node down while rows are deleted, for longer than a short gc_grace_seconds. The others must keep the tombstones.
+func (w *week) away() {
+	w.replicate(firstDC, 3)
+	n := pick(w.rand, w.in(firstDC))
+	w.bringDown(n)
+	w.load.hold(func() {
+		for range 10 {
+			w.load.through(w.load.deletePartition)
+		}
+		w.outlastGrace()
+		w.compact(w.running(), "plain")
+		w.startAll()
+		w.mustShow(n, cql.All, "plain", w.tables.plain)
+	})
 }
 
 // closeWeek brings out what single replicas and Paxos still hide.

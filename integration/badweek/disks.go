@@ -1,13 +1,17 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
@@ -86,7 +90,10 @@ func (w *week) putBack() {
 			w.checkSchema()
 		}
 	}
-	n := pick(w.rand, w.those(func(n *node) bool { return w.folders[n] != "" }))
+	w.putBackOn(pick(w.rand, w.those(func(n *node) bool { return w.folders[n] != "" })))
+}
+
+func (w *week) putBackOn(n *node) {
 	w.bringDown(n)
 	w.note("  %v gets %s", n, filepath.Base(w.folders[n]))
 	must(os.RemoveAll(n.dir))
@@ -159,6 +166,68 @@ func (w *week) damage() {
 	}
 	w.start(n)
 	check()
+}
+
+// damageIndex zeroes or inverts a part of a node's index files, at rest or while the node runs. Then it creates
+// another index, which writes those files anew.
+func (w *week) damageIndex() {
+	n := w.anyNode()
+	search := func() {
+		if len(w.members) == 1 {
+			w.mustShow(n, cql.One, "plain WHERE v > 0", w.tables.plain)
+		}
+		w.checkReplicas(n, "plain WHERE v > 0")
+		w.checkVectors(n)
+	}
+	w.repairAll(true)
+	n.tool("flush", admin.Names{Keyspace: keyspace, Tables: []string{"plain"}})
+	if w.chance(2) {
+		search()
+	}
+	if w.chance(3) {
+		w.bringDown(n)
+	}
+	files, err := filepath.Glob(filepath.Join(n.dir, keyspace, "plain-*", "*-Attached.db"))
+	must(err)
+	for _, name := range files {
+		if err := w.spoil(name); !errors.Is(err, fs.ErrNotExist) { // a compaction may remove it
+			must(err)
+		}
+	}
+	w.startAll()
+	if w.chance(2) {
+		search()
+	}
+	w.define("CREATE INDEX IF NOT EXISTS extra ON week.plain (k) USING 'sai'")
+	w.checkReplicas(n, "plain WHERE k >= 0")
+	w.linger(time.Second)
+	if w.chance(2) {
+		w.bringDown(n)
+		w.startAll()
+	}
+	search()
+	w.define("DROP INDEX IF EXISTS week.extra")
+}
+
+// spoil zeroes a quarter of a file, or inverts a byte, in place.
+func (w *week) spoil(name string) error {
+	f, err := os.OpenFile(name, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(f)
+	if err != nil || len(data) == 0 {
+		return err
+	}
+	at := w.rand.IntN(len(data))
+	part := make([]byte, min(len(data)/4, len(data)-at))
+	if w.chance(4) {
+		part = []byte{^data[at]}
+	}
+	w.note("  %s is damaged in %d bytes at %d of %d", name, len(part), at, len(data))
+	_, err = f.WriteAt(part, int64(at))
+	return err
 }
 
 // expectRefill returns a check that a node has got back by itself what it is about to lose. A quorum would hide the

@@ -34,7 +34,9 @@ func must(err error) {
 var patience = 90 * time.Second
 
 // await calls try until it succeeds. If patience runs out first, it ends the week with the last error.
-func await(what string, try func() error) {
+func await(what string, try func() error) { awaitFor(patience, what, try) }
+
+func awaitFor(patience time.Duration, what string, try func() error) {
 	begun := time.Now()
 	for err := try(); err != nil; err = try() {
 		if time.Since(begun) > patience {

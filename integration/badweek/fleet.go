@@ -49,6 +49,7 @@ func (f *fleet) claimBlock() (err error) {
 func (f *fleet) close() {
 	for _, n := range f.made {
 		n.destroy()
+		n.wires.close()
 	}
 	_ = f.claim.Close()
 }
@@ -66,6 +67,13 @@ func (f *fleet) newNode(dc, address string) *node {
 	n := &node{name: name, dir: filepath.Join(f.dir, name), dc: dc, address: address}
 	f.made = append(f.made, n)
 	return n
+}
+
+func (f *fleet) newNodes(count int) (nodes []*node) {
+	for range count {
+		nodes = append(nodes, f.newNode(firstDC, f.newAddress()))
+	}
+	return nodes
 }
 
 func (f *fleet) those(holds func(*node) bool) []*node {
@@ -140,6 +148,7 @@ func (f *fleet) admit(n *node) (refusal string) {
 		panic(faultf(wrong, "%v had the host id %s, and now has %s", n, n.id, info.ID))
 	}
 	n.id = info.ID
+	n.obey() // a program that takes no faults must not pass
 	if !slices.Contains(f.members, n) {
 		f.members = append(f.members, n)
 	}

@@ -28,6 +28,8 @@ type load struct {
 	addresses atomic.Pointer[[]string]
 	level     atomic.Uint32
 	step      atomic.Int32
+	// skewed says that some clock is or was wrong.
+	skewed atomic.Bool
 
 	// turn is held during an operation, and by a step that needs the application to stand still. It guards all below.
 	turn    sync.Mutex
@@ -132,18 +134,20 @@ func (l *load) nextValue() int {
 // change sends a statement that gives some keys one value. The client sets its timestamp, so a write that timed out
 // cannot overtake a later one.
 func (l *load) change(address string, h *history, value int, keys []int, format string, args ...any) (*fault, error) {
-	var acks []func()
+	var acks, refusals []func()
 	for _, key := range keys {
-		ack, _ := h.begin(key, value, int(l.step.Load()))
-		acks = append(acks, ack)
+		ack, refuse := h.begin(key, value, int(l.step.Load()))
+		acks, refusals = append(acks, ack), append(refusals, refuse)
 	}
-	if _, err := l.session.query(address, l.consistency(), fmt.Sprintf(format, args...)); err != nil {
-		return nil, err
+	_, err := l.session.query(address, l.consistency(), fmt.Sprintf(format, args...))
+	for i := range keys {
+		if err == nil {
+			acks[i]()
+		} else if l.consistency() == cql.One && hasCode(err, cql.CodeOverloaded) { // a lone node with a full disk
+			refusals[i]()
+		}
 	}
-	for _, ack := range acks {
-		ack()
-	}
-	return nil, nil
+	return nil, err
 }
 
 func now() string { return fmt.Sprint("USING TIMESTAMP ", time.Now().UnixMicro()) }
@@ -210,10 +214,13 @@ func (l *load) writeLock(address string) (*fault, error) {
 	}
 	h := l.tables.locks
 	k, v := l.key(h), l.nextValue()
+	for l.skewed.Load() && h.outsidePaxos(k) {
+		k = l.key(h)
+	}
 	expected, _ := h.latest(k)
-	text := fmt.Sprintf("UPDATE week.locks SET v = %d WHERE k = %d IF v = %d", v, k, expected)
+	text := fmt.Sprintf("UPDATE week.locks SET v = %d, l = l + [%[1]d] WHERE k = %d IF v = %d", v, k, expected)
 	if expected == absent {
-		text = fmt.Sprintf("INSERT INTO week.locks (k, v) VALUES (%d, %d) IF NOT EXISTS", k, v)
+		text = fmt.Sprintf("INSERT INTO week.locks (k, v, l) VALUES (%d, %d, [%[2]d]) IF NOT EXISTS", k, v)
 	} else if l.rand.IntN(3) == 0 {
 		text, v = fmt.Sprintf("DELETE FROM week.locks WHERE k = %d IF v = %d", k, expected), absent
 	}
@@ -250,7 +257,13 @@ func (l *load) deleteLocks() (keys []int) {
 			if v, sure := h.latest(k); sure && v != absent && l.rand.IntN(3) > 0 {
 				keys = append(keys, k)
 				l.through(func(address string) (*fault, error) {
-					return l.change(address, h, absent, []int{k}, "DELETE FROM week.locks %s WHERE k = %d", now(), k)
+					rows, err := l.session.query(address, l.consistency(), fmt.Sprint("SELECT WRITETIME(v) FROM week.locks WHERE k = ", k))
+					if err != nil || len(rows) == 0 {
+						return nil, err
+					}
+					h.leavePaxos(k)
+					after := max(time.Now().UnixMicro(), int64(rows[0][0])+1) // the ballot may be from a fast clock
+					return l.change(address, h, absent, []int{k}, "DELETE FROM week.locks USING TIMESTAMP %d WHERE k = %d", after, k)
 				})
 			}
 		}

@@ -1,4 +1,4 @@
-// Command badweek does to real nodes what operators and platforms do, in an order drawn from a seed, beside a load.
+// Command badweek does to real nodes what operators, platforms and machines do, in an order drawn from a seed, beside a load.
 // After each step it compares the cluster with a model of what was acknowledged and what was deleted.
 //
 // A seed fixes the steps and the choices within them, but not the timing. So a replay may need several tries.
@@ -22,8 +22,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/helenusdb/helenus/integration/start"
 )
 
 // usualPace keeps a week cheap, so that many run side by side.
@@ -37,6 +35,7 @@ func main() {
 	replay := flag.String("replay", "", "run these steps instead of drawn ones")
 	omitted := flag.String("without", "", "kinds of steps to leave out, with commas, to look past a known fault")
 	upgrade := flag.Bool("upgrade", false, "only upgrade a ring from -old, node by node, under a heavy load")
+	flag.StringVar(&c.programs.current, "program", "", "the program under test, built with the tag faults; by default it is built now")
 	flag.StringVar(&c.programs.old, "old", "", "the program of an older version; without it no step changes versions")
 	flag.StringVar(&c.dir, "dir", "", "where the nodes keep their files; a file system in memory is fastest")
 	flag.IntVar(&c.jobs, "jobs", 4*runtime.NumCPU(), "how many weeks run at once; too many slow each other down")
@@ -46,7 +45,10 @@ func main() {
 	flag.Parse()
 
 	var err error
-	switch c.programs.current, err = start.Binary(); {
+	if c.programs.current == "" {
+		c.programs.current, err = buildProgram()
+	}
+	switch {
 	case err != nil:
 	case *upgrade:
 		err = c.rollingUpgrade()

@@ -33,10 +33,13 @@ type history struct {
 	counts map[int]count
 	// everywhere is what all replicas have, because a repair began after it.
 	everywhere mark
+	// outside has the keys with a timestamp that Paxos may not know. A wrong clock may decide between that timestamp and
+	// the next ballot, so the load then leaves these keys alone. All other writes must hold whatever the clocks say.
+	outside map[int]bool
 }
 
 func newHistory(name string) *history {
-	return &history{name: name, writes: map[int][]write{}, counts: map[int]count{}}
+	return &history{name: name, writes: map[int][]write{}, counts: map[int]count{}, outside: map[int]bool{}}
 }
 
 // begin notes a write before it is sent. The caller calls ack if it was acknowledged, or refuse if it surely had no effect.
@@ -177,6 +180,35 @@ func (h *history) empty(step int, dropped bool) {
 	}
 }
 
+// doubt notes that all replicas may have lost what was acknowledged after a mark.
+func (h *history) doubt(since mark) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for key, ws := range h.writes {
+		for i := since[key] + 1; i < len(ws); i++ {
+			ws[i].acked, h.outside[key] = false, true
+		}
+	}
+	for key, c := range h.counts {
+		h.counts[key] = count{since[key], c.sent}
+	}
+}
+
+// leavePaxos notes that some keys get a write without a ballot, or that a majority forgets their ballots.
+func (h *history) leavePaxos(keys ...int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, key := range keys {
+		h.outside[key] = true
+	}
+}
+
+func (h *history) outsidePaxos(key int) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.outside[key]
+}
+
 // save returns a copy for a snapshot or a backup. It has all that some replica may hold.
 func (h *history) save() *history {
 	h.mu.Lock()
@@ -195,6 +227,7 @@ func (h *history) restore(saved *history) {
 	defer h.mu.Unlock()
 	for key, ws := range saved.writes {
 		now := h.of(key)
+		h.outside[key] = true
 		h.writes[key] = slices.Concat(now, ws, now[lastAcked(now)+1:])
 	}
 	for key, c := range saved.counts {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/faults"
 )
 
 // node is a data folder and the process that runs on it, if any.
@@ -23,6 +24,11 @@ type node struct {
 	id          string // the host id; empty until the node was ready once
 	old         bool   // runs the older version
 
+	// machine is the state of the clock and the disk, which outlasts a process. skewed says that the clock was ever wrong.
+	machine faults.Order
+	skewed  bool
+
+	wires   wires
 	process *os.Process // nil while the node is meant to be down
 	ended   chan struct{}
 	logFrom int // where the output of the last start begins
@@ -46,6 +52,10 @@ func (n *node) launch(program string, env, flags []string) {
 	info, err := out.Stat()
 	must(err)
 	cmd.Stdout, cmd.Stderr, cmd.Env, cmd.SysProcAttr = out, out, env, endWithParent()
+	n.wires.close()
+	wires, started := connect(cmd, n.machine)
+	defer started()
+	n.wires = wires
 	must(cmd.Start())
 	ended := make(chan struct{})
 	n.process, n.ended, n.logFrom = cmd.Process, ended, int(info.Size())
@@ -143,6 +153,20 @@ var adminTransport = &http.Transport{DisableKeepAlives: true}
 // tool runs a verb until it succeeds, as an operator would.
 func (n *node) tool(verb string, arguments any) {
 	await("nodetool "+verb, func() error { return n.call(verb, arguments, nil) })
+}
+
+// healthy returns an error unless /health says that the node is well.
+func (n *node) healthy() error {
+	c := http.Client{Timeout: patience, Transport: adminTransport}
+	res, err := c.Get(fmt.Sprintf("http://%s:%d/health", n.address, admin.DefaultPort))
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	if text, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusOK {
+		return fmt.Errorf("/health says %s", bytes.TrimSpace(text))
+	}
+	return nil
 }
 
 // stacks saves what the goroutines of the node are doing.

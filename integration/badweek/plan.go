@@ -20,7 +20,7 @@ const (
 	spare = calm | three | sound
 )
 
-// kind is something that an operator or a platform does.
+// kind is something that an operator, a platform or a machine does.
 type kind struct {
 	name   string
 	weight int
@@ -30,9 +30,10 @@ type kind struct {
 
 // openings are the kinds of a first step.
 var openings = []kind{
-	{"ring", 6, 0, func(w *week) { w.found(3+w.rand.IntN(2), false) }},
-	{"alone", 2, 0, func(w *week) { w.found(1, false) }},
-	{"oldring", 2, 0, func(w *week) { w.found(3, true) }},
+	{"ring", 6, 0, func(w *week) { w.found(w.newNodes(3 + w.rand.IntN(2))) }},
+	{"alone", 2, 0, func(w *week) { w.found(w.newNodes(1)) }},
+	{"oldring", 2, 0, (*week).foundOld},
+	{"skewring", 2, 0, (*week).foundSkewed},
 }
 
 var kinds = []kind{
@@ -54,6 +55,19 @@ var kinds = []kind{
 	{"emptylog", 3, spare, (*week).emptyLog},
 	{"damage", 4, spare, (*week).damage},
 
+	{"skew", 4, calm, (*week).skew},
+	{"glitch", 4, calm, (*week).glitch},
+	{"trueclocks", 2, calm, (*week).correctClocks},
+	{"leap", 2, calm, (*week).leap},
+	{"skewjoin", 1, calm, func(w *week) { w.joinSkewed() }},
+	{"latecomer", 1, spare, (*week).latecomer},
+
+	{"fulldisk", 5, calm | sound, (*week).fullDisk},
+	{"baddisk", 3, calm | sound, (*week).failingDisk},
+	{"stall", 2, calm | sound, (*week).stallingDisk},
+	{"powercut", 5, calm | sound, (*week).powerCut},
+	{"badindex", 2, calm, (*week).damageIndex},
+
 	{"join", 3, calm, (*week).join},
 	{"barejoin", 1, calm | sound, (*week).joinBare},
 	{"deadjoin", 1, calm | three, (*week).joinAndDie},
@@ -70,6 +84,7 @@ var kinds = []kind{
 	{"flush", 3, 0, (*week).flush},
 	{"repair", 3, allUp, (*week).repair},
 	{"purge", 4, calm, (*week).purge},
+	{"away", 2, spare, (*week).away},
 	{"snapshot", 2, calm | sound, (*week).snapshot},
 	{"reimage", 1, spare, (*week).reimage},
 	{"rewind", 1, calm | sound, (*week).rewind},
@@ -95,7 +110,7 @@ func (p plan) String() string { return strings.Trim(fmt.Sprint([]step(p)), "[]")
 
 // early has the kinds that follow an opening for a while. Most others would end its state at once.
 var early = map[string][]string{
-	"alone":   {"barejoin", "barejoin", "join", "restart", "readdress"},
+	"alone":   {"barejoin", "barejoin", "join", "restart", "readdress", "skew", "leap", "fulldisk", "fulldisk", "baddisk", "powercut", "badindex"},
 	"oldring": {"upgrade", "upgrade", "upgrade", "stop", "kill", "restart", "repair", "flush"},
 }
 

@@ -11,14 +11,8 @@ import (
 // This file has the steps that stop and start nodes: as they were, at other addresses, or in another version.
 
 // found starts a cluster, all nodes at once, and creates the tables.
-func (w *week) found(size int, old bool) {
-	var nodes []*node
-	for range size {
-		n := w.newNode(firstDC, w.newAddress())
-		n.old = old
-		nodes = append(nodes, n)
-	}
-	first := seeds(nodes[:min(1+w.rand.IntN(2), size)]...)
+func (w *week) found(nodes []*node) {
+	first := seeds(nodes[:min(1+w.rand.IntN(2), len(nodes))]...)
 	for _, n := range nodes {
 		w.launch(n, first...)
 	}
@@ -27,6 +21,14 @@ func (w *week) found(size int, old bool) {
 	w.createKeyspace()
 	w.chooseLevel()
 	w.load.burst(40)
+}
+
+func (w *week) foundOld() {
+	nodes := w.newNodes(3)
+	for _, n := range nodes {
+		n.old = true
+	}
+	w.found(nodes)
 }
 
 // chooseLevel lets the load use QUORUM as soon as there are two nodes.
@@ -157,8 +159,26 @@ func (w *week) upgradeAll() {
 	}
 }
 
-// downgrade restarts a node in the older version, which may refuse the format of the folder.
+// downgrade restarts a node in the older version. That version loses rows to wrong clocks, even to past ones. So
+// after those it must only open the folder and show the rows.
 func (w *week) downgrade() {
+	if !w.load.skewed.Load() {
+		w.startOlder()
+		return
+	}
+	w.correctClocks()
+	w.load.hold(func() {
+		n := w.startOlder()
+		w.settle()
+		for _, h := range w.tables.all() {
+			w.mustShow(n, w.load.consistency(), h.name, h)
+		}
+		w.upgradeAll()
+	})
+}
+
+// startOlder restarts some node in the older version, which may refuse the format of the folder.
+func (w *week) startOlder() *node {
 	n := w.anyNode()
 	w.end(n, syscall.SIGTERM)
 	n.old = true
@@ -170,4 +190,5 @@ func (w *week) downgrade() {
 		n.old = false
 		w.start(n)
 	}
+	return n
 }

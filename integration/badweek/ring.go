@@ -164,6 +164,7 @@ func (w *week) disaster() {
 	w.load.hold(func() {
 		w.repairAll(true)
 		w.awaitView()
+		w.tables.locks.leavePaxos(w.tables.locks.keys()...)
 		dead := slices.DeleteFunc(w.shuffled(), func(n *node) bool { return n.dc != firstDC })[:2]
 		for _, n := range dead {
 			w.end(n, syscall.SIGKILL)

@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 )
@@ -14,7 +16,7 @@ const rowsPerPartition = 4
 // tables is the model of the keyspace.
 type tables struct {
 	// plain gets writes, deletions of rows and partitions, and batches, and has storage-attached indexes; viewed has a view
-	// and a classic index; locks gets conditional writes.
+	// and a classic index; locks gets conditional writes, which also append their value to a list.
 	plain, viewed, locks, counters *history
 	// grace is gc_grace_seconds of plain and locks. Views need a long one, or their pending updates expire.
 	grace int
@@ -38,7 +40,7 @@ func (t *tables) create(h *history) []string {
 			"CREATE INDEX IF NOT EXISTS ranged ON week.plain (v) USING 'sai'", "CREATE INDEX IF NOT EXISTS near ON week.plain (e) USING 'sai'",
 		}
 	case t.locks:
-		return []string{fmt.Sprintf("%s (k int PRIMARY KEY, v int) WITH gc_grace_seconds = %d", table, t.grace)}
+		return []string{fmt.Sprintf("%s (k int PRIMARY KEY, v int, l list<int>) WITH gc_grace_seconds = %d", table, t.grace)}
 	case t.counters:
 		return []string{table + " (k int PRIMARY KEY, v counter)"}
 	}
@@ -57,9 +59,28 @@ func (t *tables) drop(h *history) []string {
 	return []string{"DROP TABLE IF EXISTS week." + h.name}
 }
 
+// qualified puts the keyspace before a table's name that has none.
+func qualified(table string) string {
+	if strings.Contains(table, ".") {
+		return table
+	}
+	return keyspace + "." + table
+}
+
+// scanLists reads the lists of the table locks. Values only grow, so a list must ascend to the value of its row.
+func scanLists(s session, address string, level cql.Consistency) (*fault, error) {
+	rows, err := s.query(address, level, "SELECT k, v, l FROM week.locks")
+	for _, r := range rows {
+		if list := r[2:]; !slices.IsSorted(list) || list[len(list)-1] != r[1] {
+			return where(faultf(wrong, "locks: key %d is %d, and its list is %v", r[0], r[1], list), "a scan", level, address), nil
+		}
+	}
+	return nil, err
+}
+
 // scan reads all rows of a table, or of its view or index, and compares them with the history.
 func scan(s session, address string, level cql.Consistency, from string, h *history, since mark) (*fault, error) {
-	rows, err := s.query(address, level, "SELECT k, v FROM week."+from)
+	rows, err := s.query(address, level, "SELECT k, v FROM "+qualified(from))
 	if err != nil {
 		return nil, err
 	}

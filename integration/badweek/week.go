@@ -23,6 +23,8 @@ type week struct {
 	// rand belongs to the running step.
 	rand *rand.Rand
 
+	// commitSync is the setting commitlog_sync.
+	commitSync string
 	// copies is the replication factor by data center.
 	copies map[string]int
 	// wounded says that a node may have lost rows since the last full repair, so no other node must lose any.
@@ -126,13 +128,17 @@ func caught(f func()) (found *fault) {
 // shortGrace is gc_grace_seconds in the weeks in which tombstones are purged, and longGrace in the others.
 const shortGrace, longGrace = 2, 864000
 
+const periodic = "periodic"
+
 // newWeek draws the settings of a week.
 func newWeek(f *fleet, seed uint64) *week {
 	r := rand.New(rand.NewPCG(seed, 1))
 	t := newTables(pick(r, []int{shortGrace, longGrace}), pick(r, []string{"BLOCKING", "NONE"}))
+	commitSync := pick(r, []string{periodic, periodic, "batch", "group"})
 	f.env = []string{
 		"GOMAXPROCS=1", "GOGC=300", "TZ=UTC", "HELENUS_MEMORY_LIMIT=256MiB", "HELENUS_COMMITLOG_SEGMENT_SIZE=1MiB", "HELENUS_NUM_TOKENS=2",
-		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", "HELENUS_AUTO_SNAPSHOT=false",
+		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", fmt.Sprint("HELENUS_AUTO_SNAPSHOT=", r.IntN(4) == 0),
+		"HELENUS_COMMITLOG_SYNC=" + commitSync,
 		fmt.Sprint("HELENUS_HINTED_HANDOFF_ENABLED=", r.IntN(3) > 0),
 		fmt.Sprint("HELENUS_AUTO_REPAIR=", t.grace == longGrace), // with a short grace it would never rest
 	}
@@ -144,7 +150,7 @@ func newWeek(f *fleet, seed uint64) *week {
 			panic(first)
 		}
 	}
-	return &week{fleet: f, tables: t, load: l, session: session{}, copies: map[string]int{firstDC: 3}, folders: map[*node]string{}}
+	return &week{fleet: f, tables: t, load: l, session: session{}, commitSync: commitSync, copies: map[string]int{firstDC: 3}, folders: map[*node]string{}}
 }
 
 // take runs a step, some more load, and the checks.

@@ -4,13 +4,11 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestWeeks runs a few seeds. make badweek runs hundreds, and with an older version.
 func TestWeeks(t *testing.T) {
-	program, err := start.Binary()
+	program, err := buildProgram()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,6 +96,14 @@ func TestModel(t *testing.T) {
 	expect("", [2]int{1, 11})
 	expect(lost, [2]int{1, 13})
 	expect(lost)
+
+	durable := h.acknowledged()
+	written(1, 14)
+	written(4, 40)
+	h.doubt(durable)
+	expect("", [2]int{1, 11})
+	expect("", [2]int{1, 14}, [2]int{4, 40})
+	expect(lost, [2]int{4, 40})
 
 	h = newHistory("counters")
 	h.raise(1, 1)()

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -62,14 +61,13 @@ func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) 
 		return "", "", err
 	}
 	program := filepath.Join(dir, "helenus")
-	build := exec.Command("go", "build", "-overlay", list, "-o", program, "./cmd/helenus")
+	build := exec.Command("go", "build", "-tags", "invariants,faults", "-overlay", list, "-o", program, "./cmd/helenus")
 	build.Dir = root
 	if o, err := build.CombinedOutput(); err != nil {
 		return string(o), "", fmt.Errorf("it does not compile: %w", err)
 	}
 	weeks := func(program string, flags ...string) (string, error) {
-		cmd := exec.Command("go", append([]string{"run", "./badweek", "-dir", dir, "-jobs", "5", "-shrink", "0"}, flags...)...)
-		cmd.Env = append(os.Environ(), "HELENUS_BIN="+program)
+		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "5", "-shrink", "0"}, flags...)...)
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}

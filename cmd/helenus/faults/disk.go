@@ -158,7 +158,9 @@ func (d *disk) SyncDir(dir string) error {
 	})
 }
 
-func (m *Machine) failsSyncs() bool { return m.condition == FailingWrites || m.condition == FailingSyncs }
+func (m *Machine) failsSyncs() bool {
+	return m.condition == FailingWrites || m.condition == FailingSyncs
+}
 
 func (d *disk) Space(dir string) (free, total int64, err error) {
 	free, total, err = d.FS.Space(dir)

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// This file has the step that cuts the power.
+
+// powerCut ends one node or all, and drops any of what they have not synced. With commitlog_sync batch or group that
+// loses no acknowledged write. With periodic a node may lose its last writes, so a repair comes before the next read.
+func (w *week) powerCut() {
+	nodes := w.oneOrAll()
+	if w.commitSync != periodic {
+		w.beforeCut()
+		w.load.burst(5)
+		w.cut(nodes)
+		w.start(nodes...)
+		return
+	}
+	all, durable := len(nodes) == len(w.members), map[*history]mark{}
+	if all {
+		w.load.hold(func() {
+			for _, n := range nodes {
+				n.tool("flush", admin.Names{})
+			}
+			if w.chance(3) {
+				w.empty(w.someTables())
+			}
+			for _, h := range w.tables.all() {
+				durable[h] = h.acknowledged()
+			}
+		})
+	} else {
+		w.beforeCut()
+	}
+	w.load.burst(10)
+	w.cut(nodes)
+	w.load.hold(func() {
+		for h, since := range durable {
+			h.doubt(since)
+		}
+		w.start(nodes...)
+		w.settle()
+		w.repairAll(true)
+		if all && len(nodes) > 1 { // a view may keep its part of a write that all replicas have lost
+			w.empty([]*history{w.tables.viewed})
+		}
+	})
+}
+
+// beforeCut sometimes does what must be durable as soon as it is answered.
+func (w *week) beforeCut() {
+	pick(w.rand, []func(){w.truncate, w.recreate, w.checkSchema, func() {}, func() {}})()
+}
+
+// cut cuts the power of some nodes, often in the middle of a flush or a compaction.
+func (w *week) cut(nodes []*node) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	if !w.chance(3) {
+		for _, n := range nodes {
+			n.machine.Fuse = 1 + w.rand.IntN(pick(w.rand, []int{20, 300}))
+			n.obey()
+			n.machine.Fuse = 0
+			work.Go(func() {
+				if n.call("flush", admin.Names{Keyspace: keyspace}, nil) == nil {
+					_ = n.call("compact", admin.Names{Keyspace: keyspace}, nil) // the cut ends it
+				}
+			})
+		}
+		time.Sleep(300 * time.Millisecond)
+	}
+	for _, n := range nodes {
+		w.note("  %v loses its power: %s", n, n.cutPower(1+w.rand.Uint64N(1000)))
+		w.session.forget(n.address)
+	}
+}
