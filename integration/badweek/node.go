@@ -56,7 +56,7 @@ func (n *node) launch(program string, env, flags []string) {
 	wires, started := connect(cmd, n.machine)
 	defer started()
 	n.wires = wires
-	must(cmd.Start())
+	must(startDrowsy(cmd))
 	ended := make(chan struct{})
 	n.process, n.ended, n.logFrom = cmd.Process, ended, int(info.Size())
 	go func() {

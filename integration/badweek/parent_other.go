@@ -2,6 +2,11 @@
 
 package main
 
-import "syscall"
+import (
+	"os/exec"
+	"syscall"
+)
 
 func endWithParent() *syscall.SysProcAttr { return nil }
+
+func startDrowsy(cmd *exec.Cmd) error { return cmd.Start() }
