@@ -111,7 +111,7 @@ func (t *trouble) createTable() (afterwards func()) {
 				switch {
 				case failed == nil && err == nil && len(rows) == 0:
 					return faultf(lost, "%v lacks a table that was created", n), nil
-				case hasCode(err, cql.CodeOverloaded, cql.CodeUnavailable) && len(rows) > 0:
+				case err != nil && strings.Contains(err.Error(), "was not made") && len(rows) > 0:
 					return faultf(wrong, "%v has a table that was refused: %v", n, errors.Unwrap(err)), nil
 				}
 				return nil, failed

@@ -11,7 +11,7 @@ import (
 // edit replaces a piece of a file's text, which must occur exactly once.
 type edit struct{ file, old, new string }
 
-// mend is what keeps data safe when machines change. Its edits take it out, and the bad week must notice.
+// mend is what keeps data safe when machines change or fail. Its edits take it out, and the bad week must notice.
 type mend struct {
 	name  string
 	edits []edit
@@ -48,6 +48,15 @@ var mends = []mend{
 	}},
 	{"week: a damaged SSTable stays", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() {\n\t\t\tif err := s.salvage(", "if false {\n\t\t\tif err := s.salvage("}}},
 	{"week: the rows of a damaged SSTable are not fetched", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
+	{"week: a failed write ends a node's part in the metadata log", []edit{
+		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},
+	}},
+	{"week: one full disk fails logged batches", []edit{{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"}}},
+	{"week: TRUNCATE fails on a full disk, and has truncated", []edit{{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"}}},
+	{"week: searches believe a damaged index file", []edit{
+		{"storage/attached/checked.go", "if crc32.Checksum(b[:min(len(b), checkedBlock)], castagnoli) != c.sums[i] {", "if len(b) == 0 {"},
+		{"storage/attached/checked.go", "if c.changed() {", "if false {"},
+	}},
 }
 
 // failedWeek matches the report of a week that has failed: its seed, and its steps.
