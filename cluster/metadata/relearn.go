@@ -173,10 +173,11 @@ func (m *Machine) relearn(round int) {
 
 // conclude ends the silence if this node has the best log of enough voters. Otherwise it tries again.
 func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
-	heard = append(slices.DeleteFunc(heard, func(p *position) bool { return p.Generation != m.state.Generation }), m.position())
+	all := append(heard, m.position()) // snapshots that were taken one after the other may be of several generations
+	heard = slices.DeleteFunc(slices.Clone(all), func(p *position) bool { return p.Generation != m.state.Generation })
 	unheard := slices.Concat(m.unheard(m.members.GetVoters(), heard), m.unheard(m.members.GetVotersOutgoing(), heard))
 	if m.members == nil && hasBest {
-		unheard = m.reunite(round, heard)
+		unheard = m.reunite(round, all)
 	} else if r := m.reunion; r != nil && r.Generation == m.state.Generation && r.Silent[m.id] == m.life.Silent && m.life.Silent != 0 {
 		unheard = nil
 	}
@@ -236,7 +237,9 @@ func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort
 			silent = append(silent, n.Internode)
 		}
 	}
-	newest := slices.MaxFunc(heard, func(p, q *position) int { return cmp.Or(cmp.Compare(p.Epoch, q.Epoch), cmp.Compare(p.ID, q.ID)) })
+	newest := slices.MaxFunc(heard, func(p, q *position) int {
+		return cmp.Or(cmp.Compare(p.Generation, q.Generation), cmp.Compare(p.Epoch, q.Epoch), cmp.Compare(p.ID, q.ID))
+	})
 	if len(silent) > 0 || newest.ID != m.id {
 		return silent
 	}

@@ -165,15 +165,25 @@ func allPutBack(t *testing.T, stateOnly bool) *testRing {
 	for i, n := range r.nodes {
 		r.create(n, fmt.Sprint("k", i))
 		r.world.Run(2 * beatEvery)
-		copies = append(copies, n.host.FS().KillClone())
-		if stateOnly {
-			state, _ := n.machine.State().encode()
-			d, err := openDisk(copies[i], "metadata.log", nil, nil)
-			if err != nil || d.forget(state) != nil || copies[i].Remove(LifeName) != nil {
-				t.Fatal(err)
-			}
+		copies = append(copies, copyOfNode(t, n, stateOnly))
+	}
+	r.startAllFrom(t, copies)
+	return r
+}
+
+func copyOfNode(t *testing.T, n *node, stateOnly bool) *vfs.Mem {
+	disk := n.host.FS().KillClone()
+	if stateOnly {
+		state, _ := n.machine.State().encode()
+		d, err := openDisk(disk, "metadata.log", nil, nil)
+		if err != nil || d.forget(state) != nil || disk.Remove(LifeName) != nil {
+			t.Fatal(err)
 		}
 	}
+	return disk
+}
+
+func (r *testRing) startAllFrom(t *testing.T, copies []*vfs.Mem) {
 	for _, n := range r.nodes {
 		n.host.Crash()
 	}
@@ -189,7 +199,22 @@ func allPutBack(t *testing.T, stateOnly bool) *testRing {
 		r.nodes[i].machine = m
 		m.Join(func(error) {})
 	}
-	return r
+}
+
+// TestRestoreOfTwoGenerations restores all nodes from snapshots that were taken when only one had begun the log anew.
+func TestRestoreOfTwoGenerations(t *testing.T) {
+	r := allPutBack(t, true)
+	for r.nodes[2].machine.members == nil {
+		r.world.Run(100 * time.Microsecond)
+	}
+	var copies []*vfs.Mem
+	for _, n := range r.nodes {
+		copies = append(copies, copyOfNode(t, n, true))
+	}
+	r.startAllFrom(t, copies)
+	r.await("all vote", 20*time.Second, func() bool { return !slices.ContainsFunc(r.nodes, func(n *node) bool { return n.machine.silent() }) })
+	r.await("all have all", 20*time.Second, func() bool { return r.allHave("k0", "k1", "k2") })
+	r.create(r.nodes[0], "after")
 }
 
 // TestLossAfterRestoreOfAll loses a node in the moment in which another has begun the log anew. The third may restart.
