@@ -5,7 +5,7 @@ MODELTIME ?= 10m
 CUTS      ?= 20000
 SEEDS     ?= 2000
 WEEKS     ?= 500
-OLDER     ?= 1ae8548
+OLDER     ?= cf1b80d
 BIN       := bin/helenus
 PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
@@ -77,17 +77,16 @@ simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
 	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/replica ./cluster/metadata -run 'Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days' \
 		-count=1 -timeout 0 -v | grep -v -e '^=== '
 
-badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of lost disks, new addresses and the like, and an upgrade from commit OLDER (needs git)
-	$(GO) build -tags invariants -o $(BIN)-checked ./cmd/helenus
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN)-checked $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN)-checked $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -seeds $(WEEKS) $(WEEKFLAGS)
+badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
+	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
+	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -seeds $(WEEKS) $(WEEKFLAGS)
 
 .cache/helenus-%:
 	mkdir -p .cache/source-$* && git archive $* | tar -x -C .cache/source-$*
 	cd .cache/source-$* && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../helenus-$* ./cmd/helenus
 	rm -rf .cache/source-$*
 
-planted: ## well-known bugs put into the cluster one at a time: the simulator must find each
+planted: ## well-known bugs put into the cluster and mends taken out, one at a time: the simulator or the bad week must find each
 	cd integration && $(GO) run ./planted
 
 oracle: build ## compare with a live Cassandra and record its answers anew (needs Java and Maven)

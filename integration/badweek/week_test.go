@@ -6,16 +6,31 @@ import (
 	"time"
 )
 
+// The weeks of make test.
+const firstSeed, weeks, steps = 8, 6, 15
+
 // TestWeeks runs a few seeds. make badweek runs hundreds, and with an older version.
 func TestWeeks(t *testing.T) {
 	program, err := buildProgram()
 	if err != nil {
 		t.Fatal(err)
 	}
-	const weeks, steps = 6, 15
 	c := campaign{runner: runner{programs: programs{current: program}, pace: usualPace}, jobs: weeks, out: t.Output()}
-	if err := c.run(1, weeks, func(seed uint64) plan { return draw(seed, steps, false) }); err != nil {
+	if err := c.run(firstSeed, weeks, func(seed uint64) plan { return draw(seed, steps, false) }); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestFewWeeksHaveFaults fails when a change of the kinds has left make test without a fault of a machine. Choose another firstSeed then.
+func TestFewWeeksHaveFaults(t *testing.T) {
+	var all plan
+	for i := range uint64(weeks) {
+		all = append(all, draw(firstSeed+i, steps, false)...)
+	}
+	for _, name := range []string{"skew", "glitch", "leap", "fulldisk", "baddisk", "stall", "powercut", "badindex"} {
+		if !slices.ContainsFunc(all, func(s step) bool { return s.kind.name == name }) {
+			t.Errorf("no week has the step %s", name)
+		}
 	}
 }
 
