@@ -128,8 +128,8 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 		switch id := parts[1][strings.LastIndexByte(parts[1], '-')+1:]; {
 		case id == own, folders[id] && len(parts) > 2 && parts[2] == "snapshots":
 			return reserve.All
-		case folders[id]:
-			return reserve.Half // a large memtable must leave room for the rest
+		case folders[id], parts[0] == "cdc_raw":
+			return reserve.Half // a large memtable or backlog must leave room for the rest
 		}
 		return reserve.None
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // publishEvery is how often captured changes are written and shown to consumers. Each time costs two syncs.
@@ -77,7 +78,7 @@ func (r *replay) recapture(rec commitlog.Record) error {
 		}
 		r.synced = rec.Segment
 	}
-	if err := r.engine.changes.Admit(); err != nil && !errors.Is(err, cdc.ErrFull) {
+	if err := r.engine.changes.Admit(); err != nil && !errors.Is(err, cdc.ErrFull) && !vfs.IsFull(err) {
 		return err
 	}
 	return r.engine.changes.Add(body, func() (uint64, error) { return rec.Sequence, nil })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -49,4 +50,25 @@ func TestBackgroundWorkGoesOn(t *testing.T) {
 			t.Errorf("the index is not built: %v", err)
 		}
 	})
+}
+
+// TestStartWithUnwrittenChanges starts on a disk that has no room for the changes that the replay captures again.
+func TestStartWithUnwrittenChanges(t *testing.T) {
+	var full atomic.Bool
+	table := kvTable("a")
+	table.Options.CDC = new(true)
+	o := Options{CDC: &cdc.Options{}, FS: &vfs.Faulty{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
+		if full.Load() && op == vfs.OpWrite && strings.Contains(name, "changes-") {
+			return syscall.ENOSPC
+		}
+		return nil
+	}}}
+	e, _ := mustOpen(t, "/d", o, table)
+	full.Store(true)
+	mustApply(t, e, kv(table, 1, 1, 1, 1))
+	errorsOf(t, e.Close())
+	e, _ = mustOpen(t, "/d", o, table)
+	defer e.Close()
+	full.Store(false)
+	waitFor(t, func() bool { return len(capturedKeys(t, e)) == 1 })
 }

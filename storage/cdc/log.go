@@ -154,7 +154,10 @@ func (l *Log) Start(end uint64) error {
 		return fmt.Errorf("%s is at position %d, but the commit log ends at %d: it belongs to other data", l.opts.Dir, l.covered, end)
 	}
 	if len(l.segments) > 0 {
-		return l.Flush()
+		if err := l.Flush(); !vfs.IsFull(err) { // a full disk must not stop a start, and a later Flush writes the changes
+			return err
+		}
+		return nil
 	}
 	l.last = end
 	if err := l.Checkpoint(end); err != nil {
@@ -238,7 +241,9 @@ func (l *Log) write(s segment, lines []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt(lines, s.size)
+	if len(lines) > 0 {
+		_, err = f.WriteAt(lines, s.size)
+	}
 	return errors.Join(err, f.Truncate(s.size+int64(len(lines))), f.Sync(), f.Close())
 }
 
