@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"path"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -16,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -260,5 +263,54 @@ func TestRefusedTruncate(t *testing.T) {
 		fault.node.Store(nil)
 		d.must(n.Truncate(t.Context(), d.table))
 		d.expect(0, fewKeys, 0, n)
+	}
+}
+
+// TestLostRowsOnFailingDisk damages an SSTable while the list of lost rows cannot be written.
+func TestLostRowsOnFailingDisk(t *testing.T) {
+	t.Parallel()
+	var failed atomic.Int64
+	fault := &diskFault{hits: func(op vfs.Op, name string) bool {
+		return op == vfs.OpSync && strings.Contains(name, "lost-rows") && failed.Add(1) <= 3
+	}}
+	d := newDiverging(t, fault.install)
+	n := d.nodes[1]
+	d.put(0, manyKeys, 1, d.nodes...)
+	d.spoil(d.machines[n.self.Internode].fs, d.flushed(n, d.table, sstable.CompData))
+	fault.node.Store(&n.self.Internode)
+	d.verify(n)
+	d.awaitWhole(n)
+	if d.expect(0, manyKeys, 1, n); failed.Load() < 3 {
+		t.Error("the list was not written")
+	}
+}
+
+// TestJoinOnFailingDisk fails the first write, sync and rename of each kind of file during a join.
+func TestJoinOnFailingDisk(t *testing.T) {
+	t.Parallel()
+	var seen sync.Map
+	fault := &diskFault{hits: func(op vfs.Op, name string) bool {
+		if op != vfs.OpWrite && op != vfs.OpSync && op != vfs.OpRename || strings.Contains(name, "commitlog") { // that would stop the node
+			return false
+		}
+		kind := path.Base(name)
+		if _, _, err := sstable.ParseFile(kind); err == nil { // each failure costs a stream, so all components count as one
+			kind = "sstable"
+		}
+		_, again := seen.LoadOrStore(fmt.Sprint(op, kind), true)
+		return !again
+	}}
+	d := newDiverging(t, func(o *Options) {
+		o.Peers.EnterLater = true
+		fault.install(o)
+	})
+	d.put(0, manyKeys, 1, d.nodes...)
+	joiner := d.add()
+	fault.node.Store(&joiner.self.Internode)
+	d.must(joiner.EnterRing(t.Context()))
+	for k := range manyKeys {
+		if v, err := d.read(joiner, k, cql.One); v != 1 || err != nil {
+			t.Fatalf("key %d: %d, %v", k, v, err)
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/simulator"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 var base = schema.NewSnapshot(system.Keyspaces()...)
@@ -26,6 +27,8 @@ type testRing struct {
 	// states holds the state of each epoch, from the first node that reached it.
 	states map[uint64]string
 	limits Limits
+	// disk, unless nil, is asked before each operation on the files of a node that has opened its log.
+	disk func(n *node, op vfs.Op) error
 }
 
 type node struct {
@@ -65,12 +68,21 @@ func (r *testRing) options(i int) Options {
 func (n *node) start(o Options) {
 	n.joined, n.err = false, nil
 	o.FS = n.host.FS()
+	opened := false
+	if n.ring.disk != nil {
+		o.FS = &vfs.Faulty{FS: o.FS, Hook: func(op vfs.Op, _ string) error {
+			if !opened {
+				return nil
+			}
+			return n.ring.disk(n, op)
+		}}
+	}
 	o.Applied = n.applied
 	m, err := New(n.host, o)
 	if err != nil {
 		n.ring.t.Fatalf("%v: %v", n.host.Addr(), err)
 	}
-	n.machine = m
+	n.machine, opened = m, true
 	m.Join(func(err error) { n.joined, n.err = err == nil, err })
 }
 
