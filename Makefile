@@ -11,7 +11,7 @@ PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -72,6 +72,9 @@ indexes: ## 100,000 random operations and 5,000 power cuts, after which indexes 
 
 powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened and compared
 	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
+
+sweep: ## every kind of file that a node writes, with failing writes and with damage; make test runs a sample
+	HELENUS_SWEEP=all $(GO) test -tags invariants ./cmd/helenus/sweep -count=1 -timeout 0 -parallel 8
 
 simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
 	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/replica ./cluster/metadata -run 'Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days' \
@@ -177,7 +180,7 @@ docs: build ## write the pages that the program knows itself
 ci: ## what CI runs
 	.ci/run
 
-nightly: planted badweek fuzz simulate model indexes powercuts ## hours of planted bugs, fuzzing and simulation
+nightly: planted badweek fuzz simulate model indexes powercuts sweep ## hours of planted bugs, fuzzing and simulation
 
 clean: ## remove what was built
 	rm -rf bin .cache integration/.cache
