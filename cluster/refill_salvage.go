@@ -17,7 +17,7 @@ import (
 const firstSalvage, lastSalvage = 100 * time.Millisecond, 10 * time.Second
 
 // salvager takes damaged SSTables out of a node's tables, and records the rows that go with them as gaps. A node that is
-// alone keeps them until nodetool scrub: nobody waits for it, and nobody has the rows.
+// alone keeps those whose rows are damaged until nodetool scrub: nobody waits for it, and nobody has the rows.
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
@@ -40,15 +40,18 @@ func (s *salvager) damaged(err error) {
 // run salvages until ctx ends.
 func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	var again <-chan time.Time
+	hopeless := false // alone, and each salvage would lose rows
 	for pause := firstSalvage; ; {
 		select {
 		case <-s.found:
+			hopeless = false
 		case <-again:
 		case <-ctx.Done():
 			return
 		}
-		if s.HasPeers() {
-			if err := s.salvage(ctx, e); err != nil && ctx.Err() == nil {
+		if s.HasPeers() || !hopeless {
+			err := s.salvage(ctx, e)
+			if hopeless = err == nil; err != nil && ctx.Err() == nil {
 				s.opts.Log.Warn("A damaged SSTable is not replaced yet; the node tries again", slog.Any("reason", err))
 			}
 		}
@@ -60,9 +63,19 @@ func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	}
 }
 
+// salvage replaces the damaged SSTables. A node that is alone gives up only rows that it keeps for itself.
 func (s *salvager) salvage(ctx context.Context, e *storage.Engine) (err error) {
 	for _, t := range e.Damaged() {
-		err = errors.Join(err, unlessDropped(e.Salvage(ctx, t.ID)))
+		if !s.HasPeers() && t.Keyspace != "system" {
+			if lossless, failed := e.Compactions().Lossless(ctx, t.ID); !lossless {
+				err = errors.Join(err, failed)
+				continue
+			}
+		}
+		failed := e.Salvage(ctx, t.ID)
+		if err = errors.Join(err, unlessDropped(failed)); failed == nil && !s.HasPeers() && t.Keyspace != "system" {
+			s.opts.Log.Info("The damaged SSTable is replaced, and no row is lost", slog.String("table", t.Keyspace+"."+t.Name))
+		}
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path"
 	"path/filepath"
 	"slices"
@@ -168,6 +169,10 @@ func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.
 			}
 			//lint:ignore ST1005 the text is Cassandra's
 			return fmt.Errorf("Invalid SSTable %s, please force repair: %w", name, err)
+		}
+		// An SSTable of an earlier version has no checksums of its index. Now that is known to be sound.
+		if err := sstable.AddChecksums(ops.opts.FS, f.Dir(), f.Descriptor()); err != nil {
+			ops.opts.Log.Warn("A sound SSTable stays without its checksums", slog.String("sstable", name), slog.Any("reason", err))
 		}
 	}
 	return nil

@@ -68,7 +68,8 @@ func (tf *tableFolders) abandon(st *store, d sstable.Descriptor) {
 	}
 }
 
-// linkTable hard-links the files of an SSTable under a new name. It writes TOC.txt if that is missing or unusable.
+// linkTable hard-links the files of an SSTable under a new name. It writes TOC.txt and Checksums.db if they are missing or
+// unusable.
 func (tf *tableFolders) linkTable(dir, from string, old, d sstable.Descriptor) error {
 	fsys := tf.opts.FS
 	components, err := sstable.Components(fsys, from, old)
@@ -79,6 +80,9 @@ func (tf *tableFolders) linkTable(dir, from string, old, d sstable.Descriptor) e
 		if err := fsys.Link(path.Join(from, old.File(c)), path.Join(dir, d.File(c))); err != nil {
 			return err
 		}
+	}
+	if err := sstable.AddChecksums(fsys, dir, d); err != nil {
+		return err
 	}
 	if !slices.Contains(components, sstable.CompTOC) {
 		if err := sstable.WriteTOC(fsys, dir, d, components); err != nil {

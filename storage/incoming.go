@@ -77,7 +77,7 @@ func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) error {
 		err = errors.Join(err, f.Close())
 	}
 	if err == nil && len(names) > 0 {
-		err = errors.Join(sstable.WriteTOC(e.opts.FS, st.dir, w.Descriptor, names), e.opts.FS.SyncDir(st.dir))
+		err = errors.Join(sstable.AddChecksums(e.opts.FS, st.dir, w.Descriptor), sstable.WriteTOC(e.opts.FS, st.dir, w.Descriptor, names), e.opts.FS.SyncDir(st.dir))
 	}
 	if err != nil || len(names) == 0 { // a part is empty if all its cells belong to dropped columns
 		return errors.Join(err, e.removeUnused(st, []Written{w}))

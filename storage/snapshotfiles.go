@@ -37,7 +37,7 @@ func (sn *snapshotter) SnapshotSSTables(s *Snapshot) ([]SnapshotSSTable, error) 
 			return nil, err
 		}
 		for _, c := range components {
-			if c == sstable.CompAttached { // it may change while the fingerprint stays, and a restore builds it anyway
+			if c == sstable.CompAttached || c == sstable.CompChecksums { // they may change while the fingerprint stays, and a restore makes them
 				continue
 			}
 			info, err := sn.opts.FS.Stat(path.Join(s.dir, d.File(c)))

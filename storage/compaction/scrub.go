@@ -26,6 +26,26 @@ func (m *Manager) Salvage(ctx context.Context, table schema.UUID) ([]Damage, err
 	return m.scrub(ctx, table, 1, true)
 }
 
+// Lossless reports whether Salvage would keep all rows of a table, as it does when only the index of an SSTable is damaged.
+func (m *Manager) Lossless(ctx context.Context, table schema.UUID) (bool, error) {
+	m.mu.Lock()
+	st := m.stores[table]
+	if st == nil {
+		m.mu.Unlock()
+		return true, nil
+	}
+	moment := st.Acquire()
+	defer moment.Release()
+	damaged := slices.DeleteFunc(slices.Clone(moment.Tables()), func(l Live) bool { return !m.isDamagedLocked(table, l) })
+	m.mu.Unlock()
+	for _, l := range damaged {
+		if lost, _, err := m.probe(ctx, row.NewLayout(l.Projection.Table()), l); err != nil || len(lost) > 0 {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
 // MarkDamaged records that an SSTable is damaged. id is its Descriptor.String.
 func (m *Manager) MarkDamaged(table schema.UUID, id string) {
 	m.mu.Lock()

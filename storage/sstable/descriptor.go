@@ -26,6 +26,8 @@ const (
 	CompRows        = "Rows.db"
 	// CompAttached holds the indexes of package attached. It comes and goes with them, so TOC.txt does not list it.
 	CompAttached = "Attached.db"
+	// CompChecksums holds checksums of the other components. Only Helenus knows it, so TOC.txt does not list it either.
+	CompChecksums = "Checksums.db"
 )
 
 // Version is a format version: two letters, major and minor.
@@ -189,7 +191,7 @@ func WriteTOC(fsys vfs.FS, dir string, d Descriptor, components []string) error 
 
 // contents returns the content of TOC.txt, which also lists TOC.txt itself.
 func contents(components []string) []byte {
-	all := slices.DeleteFunc(append(slices.Clone(components), CompTOC), func(c string) bool { return c == CompAttached })
+	all := slices.DeleteFunc(append(slices.Clone(components), CompTOC), func(c string) bool { return c == CompAttached || c == CompChecksums })
 	slices.Sort(all)
 	return []byte(strings.Join(all, "\n") + "\n")
 }

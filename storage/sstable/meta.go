@@ -34,7 +34,7 @@ func (r *Reader) DataSize() int64 { return r.data.size }
 // components lists the files that a table can have.
 var components = [...]string{
 	CompData, CompIndex, CompSummary, CompFilter, CompStatistics, CompCompression, CompCRC, CompDigest, CompTOC, CompPartitions, CompRows,
-	CompAttached,
+	CompAttached, CompChecksums,
 }
 
 // Size returns the size of all components on disk, by asking the file system.

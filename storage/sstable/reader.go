@@ -39,7 +39,10 @@ type Reader struct {
 	closed  atomic.Bool
 	suspect atomic.Bool
 	damaged func(error)
-	spoilt  error // see Spoilt
+	spoilt  error      // see Spoilt
+	sums    *checksums // nil without Checksums.db
+	// flaw is damage that Open has found and got around. It makes the table suspect, so that it is written again.
+	flaw error
 }
 
 // partitionIndex finds partitions by key. Its entries contain the position of a partition and that of its block index.
@@ -112,6 +115,7 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 		r.Close()
 		return nil, err
 	}
+	_ = r.note(r.flaw)
 	return r, nil
 }
 
@@ -135,7 +139,7 @@ func (r *Reader) open(t *schema.Table) error {
 	if r.table, err = r.stats.Header.table(); err != nil {
 		return corrupt(name, 0, "%v", err)
 	}
-	if r.data, err = openData(r.fs, r.dir, r.desc); err != nil {
+	if err = r.openChecked(); err != nil {
 		return err
 	}
 	if r.data.info == nil && r.stats.Stats.CompressionRatio != notCompressed {
@@ -261,8 +265,8 @@ func (r *Reader) Unref() {
 // complete.
 func (r *Reader) Suspect() bool { return r.suspect.Load() }
 
-// Spoilt returns the damage that Open found in Summary.db or Filter.db, or nil. As in Cassandra, the table is then read
-// without them, because its other files contain the same information.
+// Spoilt returns the damage that Open found in Summary.db, Filter.db or Checksums.db, or nil. As in Cassandra, the table
+// is then read without them, because its other files have all its rows.
 func (r *Reader) Spoilt() error { return r.spoilt }
 
 // without records an error about an optional component and returns nil. It returns any other error.
@@ -307,6 +311,9 @@ func (r *Reader) Self() *Projection { return r.self }
 func (r *Reader) openPages(component string) (*paged, error) {
 	name := r.desc.File(component)
 	f, err := r.fs.Open(path.Join(r.dir, name))
+	if isMissing(err) && r.sums != nil && r.sums.of[component].size > 0 { // a scan needs no index
+		f, err, r.flaw = &checkedFile{lostFile{}, name, r.sums.of[component]}, nil, corrupt(name, 0, "the file is missing")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -20,17 +20,17 @@ func IsComponent(name string) bool { return slices.Contains(components[:], name)
 // sendStep is the size of the pieces of a whole table. They fit into a processor's cache.
 const sendStep = 256 << 10
 
-// Send gives the table's files to sink unchanged, without TOC.txt. It fails if Data.db does not match its digest.
+// Send gives the table's files to sink unchanged, without TOC.txt and Checksums.db. It fails if one is damaged.
 // Earlier versions refuse CompAttached, so it only goes with indexes set.
 func (r *Reader) Send(sink Sink, indexes bool) error {
 	list, err := Components(r.fs, r.dir, r.desc)
 	if err != nil {
-		return err
+		return r.note(err)
 	}
 	buf := make([]byte, min(max(r.data.size, indexPage), sendStep))
 	sum, digest := uint32(0), ""
 	for _, c := range list {
-		if c == CompTOC || !IsComponent(c) || c == CompAttached && !indexes {
+		if c == CompTOC || c == CompChecksums || !IsComponent(c) || c == CompAttached && !indexes {
 			continue
 		}
 		err := r.sendComponent(c, buf, func(c string, at int64, b []byte) error {

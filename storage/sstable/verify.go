@@ -21,6 +21,9 @@ func (r *Reader) Verify() error {
 	if err := r.verifyDigest(); err != nil {
 		return err
 	}
+	if err := r.verifyChecksums(); err != nil {
+		return err
+	}
 	c := &verifier{r: r, seen: newSeen()}
 	if err := c.run(); err != nil {
 		return err

@@ -119,7 +119,15 @@ func (w *Writer) finish() error {
 	if err := w.fs.Together(calls...); err != nil {
 		return err
 	}
-	if err := w.component(CompTOC, contents(w.made))(); err != nil {
+	calls = nil
+	if _, sent := w.fs.(sinkFS); !sent { // the receiver takes its own checksums
+		sums, err := sumFiles(w.fs, w.dir, w.desc, w.data.position())
+		if err != nil {
+			return err
+		}
+		calls = append(calls, w.component(CompChecksums, sums))
+	}
+	if err := w.fs.Together(append(calls, w.component(CompTOC, contents(w.made)))...); err != nil {
 		return err
 	}
 	return w.fs.SyncDir(w.dir)

@@ -51,6 +51,7 @@ var kinds = []kind{
 	{name: "CRC", pattern: "*-CRC.db"},
 	{name: "Digest", pattern: "*-Digest.crc32"},
 	{name: "TOC", pattern: "*-TOC.txt"},
+	{name: "Checksums", pattern: "*-Checksums.db"},
 	{name: "Attached", pattern: "*-Attached.db"},
 	{name: "lost-rows", pattern: "lost-rows.json", beyond: "a loss of rows"},
 	{name: "receipt", pattern: "streamed.tmp/*", beyond: "a move"},
