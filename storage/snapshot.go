@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -21,6 +23,7 @@ import (
 
 // snapshotter makes, lists and removes the snapshots and incremental backups in the folders of tables.
 type snapshotter struct {
+	unreadable sync.Map // has the damaged manifests that were logged
 	*tableFolders
 	links *compaction.Limiter // snapshot_links_per_second
 }
@@ -211,7 +214,7 @@ func (m *manifestFile) write(fsys vfs.FS, dir string, others ...func() error) er
 		return err
 	}
 	name := path.Join(dir, snapshotManifest)
-	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", append(b, '\n')) })...); err != nil {
+	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", vfs.Seal(append(b, '\n'))) })...); err != nil {
 		return err
 	}
 	// The manifest gets its name last, because a folder without one is not a snapshot.
@@ -352,8 +355,15 @@ func (sn *snapshotter) measure(s *Snapshot, live string) error {
 		return err
 	}
 	var m manifestFile
-	if err := json.Unmarshal(b, &m); err != nil {
-		return fmt.Errorf("%s: %w", path.Join(s.dir, snapshotManifest), err)
+	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &m) != nil {
+		// The SSTables may be the last copy of their rows, so the snapshot stays until somebody clears it.
+		name := path.Join(s.dir, snapshotManifest)
+		if _, told := sn.unreadable.LoadOrStore(name, true); !told {
+			sn.opts.Log.Warn("The manifest of a snapshot is damaged, so the snapshot does not expire", slog.String("file", name))
+		}
+		info, err := fsys.Stat(name)
+		s.Created = info.ModTime
+		return err
 	}
 	if m.Created != nil {
 		s.Created = *m.Created

@@ -42,6 +42,7 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 			return err
 		}
 	}
+	e.ttls.recover(e.stores.Load().Values(), e.opts.Log)
 	if err := e.skipGenerations(known); err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Name is the file that identifies the owner of a folder. It has a line with the format version and, in folders outside
-// the data folder, one with the node's id:
+// the data folder, one with the node's id. A seal follows:
 //
 //	helenus format 1
 //	node 5b6962dd-3f90-4c93-8f61-eabfa4a803e2
@@ -48,12 +48,17 @@ func ReadMark(fsys vfs.FS, dir string) (*Mark, error) {
 	if n, err := f.ReadAt(b, 0); n < len(b) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
+	const advice = "Delete it if it is damaged: the node writes it again"
+	if b, err = vfs.Unseal(b); err != nil {
+		return nil, fmt.Errorf("%s: %w. %s", name, err, advice)
+	}
 	m := &Mark{}
 	first, rest, _ := strings.Cut(string(b), "\n")
 	if _, err := fmt.Sscanf(first, "helenus format %d", &m.Version); err != nil || m.Version == 0 {
-		return nil, fmt.Errorf("%s does not contain the folder's format version: expected \"helenus format 1\", found %.40q", name, first)
+		return nil, fmt.Errorf("%s does not contain the folder's format version: expected \"helenus format 1\", found %.40q. %s", name, first, advice)
 	}
-	m.Node, _ = strings.CutPrefix(strings.TrimSpace(rest), "node ")
+	id, _, _ := strings.Cut(rest, "\n") // what follows is the rest of a damaged seal
+	m.Node, _ = strings.CutPrefix(strings.TrimSpace(id), "node ")
 	return m, Check(dir, m.Version)
 }
 
@@ -63,7 +68,7 @@ func (m *Mark) Write(fsys vfs.FS, dir string) error {
 	if m.Node != "" {
 		text += "node " + m.Node + "\n"
 	}
-	return vfs.ReplaceFile(fsys, path.Join(dir, Name), []byte(text))
+	return vfs.ReplaceFile(fsys, path.Join(dir, Name), vfs.Seal([]byte(text)))
 }
 
 // Carrier is an open file that stores its format version.

@@ -368,17 +368,22 @@ func (m *Mem) List(dir string) ([]string, error) {
 	}
 	names := []string{}
 	for n := range m.files {
-		if path.Dir(n) == dir {
+		if mayBeIn(n, dir) && path.Dir(n) == dir {
 			names = append(names, path.Base(n))
 		}
 	}
 	for d := range m.dirs {
-		if d != dir && path.Dir(d) == dir {
+		if d != dir && mayBeIn(d, dir) && path.Dir(d) == dir {
 			names = append(names, strings.TrimPrefix(d, dir+"/"))
 		}
 	}
 	sort.Strings(names)
 	return names, nil
+}
+
+// mayBeIn spares List most calls of path.Dir, which is slow.
+func mayBeIn(name, dir string) bool {
+	return len(dir) == 1 || len(name) > len(dir) && name[:len(dir)] == dir && !strings.Contains(name[len(dir)+1:], "/")
 }
 
 // Together implements FS.
