@@ -1,67 +1,123 @@
 package cluster
 
 import (
-	"encoding/binary"
-	"math/rand/v2"
-	"sync"
+	"context"
+	"log/slog"
+	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cluster/clock"
+	"github.com/helenusdb/helenus/cluster/loop"
 )
 
-// wallClock is the real clock in the form that the coordinator takes.
-type wallClock struct{}
+// timers is the monotonic clock in the form that the coordinator takes.
+type timers struct{}
 
-func (wallClock) Now() time.Time { return time.Now() }
+func (timers) Now() time.Time { return time.Now() }
 
-func (wallClock) AfterFunc(d time.Duration, f func()) (stop func()) {
+func (timers) AfterFunc(d time.Duration, f func()) (stop func()) {
 	t := time.AfterFunc(d, f)
 	return func() { t.Stop() }
 }
 
-// micros generates write timestamps in microseconds since 1970. They strictly increase, even if the system clock goes
-// back. Source: org.apache.cassandra.service.ClientState.getTimestamp.
-type micros struct{ last atomic.Int64 }
+// clockService watches the node's clock and those of its peers, and says when one is wrong.
+type clockService struct {
+	*core
+	repairs *repairService
+	watch   atomic.Pointer[clockWatch] // nil until the node is in its cluster
+	logged  []string                   // the topics of the warnings that hold; used on the watch's goroutine
+}
 
-func (m *micros) next() int64 { return m.at(time.Now().UnixMicro()) }
+// clockWatch is a clock.Watch and the goroutine that it runs on.
+type clockWatch struct {
+	clock.Watch
+	loop *loop.Loop
+}
 
-// at is like next, for callers that have already read the clock.
-func (m *micros) at(now int64) int64 {
-	for {
-		last := m.last.Load()
-		t := max(now, last+1)
-		if m.last.CompareAndSwap(last, t) {
-			return t
+// openClock makes the node's clock from what its folder remembers.
+func (n *core) openClock() (lastRan time.Time) {
+	o := clock.Options{Wall: n.opts.Wall, Member: n.opts.Peers != nil}
+	if n.opts.Dir != "" {
+		var err error
+		if o.Past, err = clock.ReadPast(n.opts.FS, n.opts.Dir); err != nil {
+			n.opts.Log.Warn("The time of the last run is lost, so a clock that is behind it goes unnoticed", slog.Any("reason", err))
 		}
+	}
+	n.clock = clock.New(o)
+	return time.UnixMicro(o.Past.Own)
+}
+
+// Clock returns the node's clock.
+func (n *core) Clock() *clock.Clock { return n.clock }
+
+// watchClocks returns when the first peers have told their clocks, so that the node knows whether to trust its own.
+func (cs *clockService) watchClocks(ctx context.Context) {
+	l := loop.New(cs.net, nil)
+	w, heard := &clockWatch{clock.Watch{Clock: cs.clock, Env: l, Peers: cs.clockPeers, Looked: cs.looked}, l}, make(chan struct{})
+	cs.watch.Store(w)
+	go l.Run()
+	l.Post(func() { w.Start(func() { close(heard) }) })
+	select {
+	case <-heard:
+	case <-ctx.Done():
 	}
 }
 
-// timeUUIDs makes version 1 UUIDs, each later than the last. Source: org.apache.cassandra.utils.TimeUUID.
-type timeUUIDs struct {
-	mu   sync.Mutex // guards last
-	last uint64     // 100 ns since 1582
-	node [8]byte
+func (cs *clockService) clockPeers() (all []clock.Peer) {
+	for _, x := range cs.nodes() {
+		if x.ID != cs.self.ID {
+			all = append(all, clock.Peer{ID: x.ID, Address: x.Internode, Up: cs.alive(x)})
+		}
+	}
+	return all
 }
 
-// gregorianOffset is the number of 100 ns steps from 1582-10-15 to 1970-01-01.
-const gregorianOffset = 0x01b21dd213814000
-
-func newTimeUUIDs(r *rand.Rand) *timeUUIDs {
-	t := &timeUUIDs{}
-	binary.BigEndian.PutUint64(t.node[:], r.Uint64())
-	t.node[0] = t.node[0]&0x3f | 0x80 // variant
-	t.node[2] |= 1                    // multicast: no real network card
-	return t
+// askClock is called when a peer has come up, perhaps with another clock.
+func (cs *clockService) askClock(at netip.AddrPort) {
+	if w := cs.watch.Load(); w != nil {
+		w.loop.Post(func() {
+			w.Ask(slices.DeleteFunc(cs.clockPeers(), func(p clock.Peer) bool { return p.Address != at })...)
+		})
+	}
 }
 
-func (t *timeUUIDs) next() (u schema.UUID) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.last = max(t.last+1, uint64(time.Now().UnixNano()/100)+gregorianOffset)
-	binary.BigEndian.PutUint32(u[:], uint32(t.last))
-	binary.BigEndian.PutUint16(u[4:], uint16(t.last>>32))
-	binary.BigEndian.PutUint16(u[6:], uint16(t.last>>48)&0x0fff|0x1000)
-	copy(u[8:], t.node[:])
-	return u
+// looked logs each warning once while it lasts.
+func (cs *clockService) looked() {
+	var topics []string
+	for _, w := range cs.clock.Warnings(cs.clockPeers()) {
+		if topics = append(topics, w.Topic); !slices.Contains(cs.logged, w.Topic) {
+			cs.opts.Log.Warn(w.Text)
+		}
+	}
+	if len(topics) == 0 && len(cs.logged) > 0 {
+		cs.opts.Log.Info("The clocks are right again, as far as this node can tell")
+	}
+	cs.logged = topics
+	cs.repairs.lowerRepairs()
+}
+
+// clockWarnings returns the sentences for nodetool status.
+func (cs *clockService) clockWarnings() (texts []string) {
+	for _, w := range cs.clock.Warnings(cs.clockPeers()) {
+		texts = append(texts, w.Text)
+	}
+	return texts
+}
+
+// AcceptClock implements admin.Timekeeper.
+func (cs *clockService) AcceptClock() { cs.clock.Accept() }
+
+func (cs *clockService) stopClockWatch() {
+	if w := cs.watch.Load(); w != nil {
+		w.loop.Close()
+	}
+}
+
+// saveClock saves the clock for the next start. A failure only makes that start assume a crash.
+func (cs *clockService) saveClock() {
+	if cs.opts.Dir != "" {
+		_ = cs.clock.Close(cs.opts.FS, cs.opts.Dir)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/clock"
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -40,10 +41,12 @@ type core struct {
 	gaps     *refill.Gaps // the rows that this node has lost
 	events   *tableevents.Log
 	settings *tuning.Store
-	clock    micros
-	uuids    *timeUUIDs
+	clock    *clock.Clock
+	lastRan  time.Time // as far as the folder tells
+	uuids    *clock.UUIDs
 
 	opened atomic.Pointer[storage.Engine] // the engine, for callers that may run before the node is open
+	loaded atomic.Bool                    // the node has read its own tables, and caught up with the drops that it has missed
 	state  atomic.Pointer[state]
 	facts  atomic.Pointer[Facts]
 	// retiring says that the node leaves its cluster. expelled says that it was removed while it was cut off, so its
@@ -58,9 +61,11 @@ type core struct {
 }
 
 func newCore(o Options, random *rand.Rand) *core {
-	n := &core{opts: o, started: time.Now(), net: alone{}, uuids: newTimeUUIDs(random), settings: tuning.NewStore(o.Tuning)}
+	n := &core{opts: o, started: time.Now(), net: alone{}, settings: tuning.NewStore(o.Tuning)}
 	n.life, n.end = context.WithCancel(context.Background())
 	n.facts.Store(&Facts{})
+	n.lastRan = n.openClock()
+	n.uuids = clock.NewUUIDs(n.clock, random)
 	n.disks = watchDisks(&n.opts)
 	return n
 }
@@ -89,10 +94,10 @@ func (n *core) Schema() *schema.Snapshot { return n.state.Load().snapshot }
 func (n *core) HostID() schema.UUID { return n.self.ID }
 
 // TimeUUID implements exec.Writer.
-func (n *core) TimeUUID() schema.UUID { return n.uuids.next() }
+func (n *core) TimeUUID() schema.UUID { return n.uuids.Next() }
 
 // Timestamp implements exec.Writer.
-func (n *core) Timestamp(now int64) int64 { return n.clock.at(now) }
+func (n *core) Timestamp(now int64) int64 { return n.clock.TimestampAt(now) }
 
 // MemoryBytes returns what the tables take in memory.
 func (n *core) MemoryBytes() int64 { return n.engine.MemoryBytes() }
@@ -206,7 +211,7 @@ func (n *core) noteOldCopy() error {
 	if !n.meta.Lost() {
 		return nil
 	}
-	if err := n.gaps.LoseAll(refill.OldCopy); err != nil {
+	if err := n.gaps.LoseAll(refill.OldCopy, n.lastRan); err != nil {
 		return err
 	}
 	return n.meta.Recouped()

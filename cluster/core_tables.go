@@ -128,7 +128,7 @@ func (n *core) purged(t *schema.Table, at token.Token) int64 {
 
 // snapshotOptions returns the options for a snapshot taken now.
 func (n *core) snapshotOptions(ttl time.Duration) storage.SnapshotOptions {
-	o := storage.SnapshotOptions{Now: time.Now(), CQL: func(t *schema.Table) string {
+	o := storage.SnapshotOptions{Now: n.clock.Latest(), CQL: func(t *schema.Table) string {
 		return schema.SnapshotCQL(n.Schema().Keyspaces.At(t.Keyspace), t)
 	}}
 	if ttl > 0 {
@@ -147,7 +147,7 @@ func (n *core) rowOf(t *schema.Table, key, clustering [][]byte, columns map[stri
 	var b request.Builder
 	b.Reset(t, joined, n.opts.Partitioner.Token(joined))
 	b.Row(clustering)
-	at, expiry := n.clock.next(), row.NoLocal
+	at, expiry := n.clock.Timestamp(), row.NoLocal
 	if ttl > 0 {
 		expiry = at/1e6 + int64(ttl)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/loop"
+	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -198,7 +199,12 @@ func (hs *hintService) openHints() (coordinator.Hints, error) {
 		return netip.AddrPort{}, false, false
 	}
 	l := loop.New(hs.peers, nil)
-	k, err := hint.New(l, o)
+	k, err := hint.New(replica.HintEnv{Env: l, Count: hs.clock.Count, Node: func() (*replica.Replica, *coordinator.Coordinator) {
+		if !hs.loaded.Load() {
+			return nil, nil
+		}
+		return hs.replica, hs.coord
+	}}, o)
 	if err != nil {
 		return nil, fmt.Errorf("hints: %w", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/clock"
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
@@ -24,7 +25,7 @@ func Lookout(o *Options, p *PeerOptions) error {
 			}
 		},
 	})
-	m.Start(newTimeUUIDs(newRandom()).next(), p.Listener)
+	m.Start(clock.NewUUIDs(clock.New(clock.Options{}), newRandom()).Next(), p.Listener)
 	select {
 	case from := <-callers:
 		return errors.Join(fmt.Errorf("this node has an empty folder and no seeds, but cluster %q looks for a member at its address. If that "+

@@ -54,7 +54,7 @@ type moves struct {
 // newMoverData makes what copies and removes this node's data. whole is that of stream.Options.
 func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	streams := stream.New(stream.Options{
-		Settings: mb.opts.Streams, Engine: mb.engine, Now: time.Now, NewID: mb.uuids.next, Log: mb.opts.Log,
+		Settings: mb.opts.Streams, Engine: mb.engine, Now: time.Now, NewID: mb.uuids.Next, Log: mb.opts.Log,
 		Dial: func(_ context.Context, to netip.AddrPort, host schema.UUID) (io.ReadWriteCloser, error) {
 			return mb.peers.DialStream(to, host)
 		},

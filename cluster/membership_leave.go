@@ -7,9 +7,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/schema"
 )
 
 const (
@@ -51,7 +51,7 @@ func (mb *membership) leaveWhenRemoved() {
 // handedOver sends the batches and hints that this node keeps for others, and reports whether none are left.
 func (mb *membership) handedOver() bool {
 	left := 0
-	err := errors.Join(mb.coord.ReplayBatches(), mb.replica.Batches(time.Now(), func(schema.UUID, time.Time, []byte) { left++ }))
+	err := errors.Join(mb.coord.ReplayBatches(), mb.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
 	mb.hints.onHints(func(k *hint.Keeper) {
 		k.Flush()
 		k.Deliver()

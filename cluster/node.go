@@ -38,6 +38,7 @@ type Node struct {
 	*membership
 	*refillService
 	*repairService
+	*clockService
 	*tableOps
 	*settingsService
 	*reporter
@@ -65,6 +66,7 @@ var _ interface {
 	admin.Sampler
 	admin.Snapshotter
 	admin.Switches
+	admin.Timekeeper
 } = (*Node)(nil)
 
 // newNode makes all parts, because peers may call before the engine is open. A part gets only those above it here.
@@ -78,11 +80,12 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.membership = &membership{core: c, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService, views: n.viewBuilder}
 	n.refillService = newRefillService(c, n.membership)
 	n.repairService = &repairService{core: c, proxy: n.proxy}
+	n.clockService = &clockService{core: c, repairs: n.repairService}
 	n.tableOps = &tableOps{core: c, schemas: n.schemaService, views: n.viewBuilder, members: n.membership, refills: n.refillService, imports: newImportRepairs(n.repairService)}
 	n.settingsService = &settingsService{c}
 	n.reporter = &reporter{
 		core: c, proxy: n.proxy, views: n.viewBuilder, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService,
-		members: n.membership, refills: n.refillService, tableOps: n.tableOps,
+		members: n.membership, refills: n.refillService, tableOps: n.tableOps, clocks: n.clockService,
 	}
 	n.Service = &sampling.Service{
 		Samplers: func() *sampler.Set { return c.engine.Samplers() }, Log: o.Log,
@@ -122,6 +125,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 			return nil, errors.Join(err, n.Close())
 		}
 		n.end()
+		n.stopClockWatch()
 		n.disks.reserve.Close()
 		if n.peers != nil {
 			err = errors.Join(err, n.peers.Close())
@@ -165,6 +169,7 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 		return err
 	}
 	n.ledger = n.newLedger()
+	n.watchClocks(ctx)
 	if err := n.checkAbsence(); err != nil {
 		return err
 	}
@@ -197,6 +202,7 @@ func (n *Node) Close() error {
 	if m := n.moves.Load(); m != nil {
 		m.loop.Close()
 	}
+	n.stopClockWatch()
 	n.background.Wait()
 	n.closeHints()
 	if h := n.notifier.Load(); h != nil {
@@ -207,6 +213,7 @@ func (n *Node) Close() error {
 		err = n.peers.Close()
 	}
 	n.crew.Close()
+	n.saveClock()
 	err = errors.Join(err, n.meta.Close(), n.engine.Close())
 	n.disks.reserve.Close()
 	return errors.Join(err, n.unlock())

@@ -18,10 +18,16 @@ import (
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
+// clocksDiffer is how far a coordinator's clock may be ahead and still decide what an answer purges. All replicas then purge
+// the same, and their digests are equal.
+const clocksDiffer = 2 * time.Second
+
 func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	o := n.opts.Storage
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
 	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.purgeLimit, n.Joining
+	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
+	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
 	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {
@@ -43,7 +49,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		return err
 	}
 	n.events = &tableevents.Log{
-		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Micros: n.clock.next, ByTime: n.opts.PurgeByTime,
+		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 	}
 	engine.SetHooks(n.engineHooks(engine))
 	stats, err := engine.Replay(snapshot)
@@ -58,9 +64,10 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	}
 	token := n.opts.Partitioner.Token
 	options := replica.Options{
-		Engine: engine, Host: n.self.ID, Micros: n.clock.next, Now: time.Now, Token: token,
+		Engine: engine, Host: n.self.ID, Micros: n.clock.Timestamp, Count: n.clock.Count, Now: n.clock.Trusted, Token: token,
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
-		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
+		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
+		TruncatedOn: n.emptiedOn, HasElders: n.clock.HasElders, Remade: n.remade,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // keep all view rows here, even for an imported keyspace that has no replica yet
@@ -74,7 +81,8 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	}
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: hints,
-		Self:  n.self, Replica: local, Net: n.net, Clock: wallClock{}, Token: token, Micros: n.clock.next, Random: rand.Int64N, NewID: n.uuids.next,
+		Self:  n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
+		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
 		Timeouts:  n.opts.Timeouts,
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
@@ -97,6 +105,8 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if err != nil {
 		return err
 	}
+	n.loaded.Store(true)
+	n.lowerRepairs()
 	if n.peers != nil {
 		n.serve()
 		if !n.opts.Peers.NoSchedule {
@@ -120,6 +130,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()
 		n.background.Go(n.expireSnapshots)
+		n.background.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
 	}
 	return nil
@@ -130,7 +141,7 @@ func (n *Node) watchLosses(o *storage.Options) error {
 	if o.Damaged == nil { // else disk_failure_policy stops the node
 		o.Damaged = n.salvager.damaged
 	}
-	o.LogLost = func() error { return n.gaps.LoseAll(refill.LostLog) }
+	o.LogLost = func() error { return n.gaps.LoseAll(refill.LostLog, n.lastRan) }
 	o.Compaction.Obsolete = func(t *schema.Table) func([]byte, *row.Row) bool {
 		if t.ID != paxosID || n.opened.Load() == nil {
 			return nil
@@ -138,7 +149,7 @@ func (n *Node) watchLosses(o *storage.Options) error {
 		return n.replica.Obsolete
 	}
 	if o.DiskLost {
-		return n.gaps.LoseAll(refill.LostDisk)
+		return n.gaps.LoseAll(refill.LostDisk, n.lastRan)
 	}
 	return nil
 }

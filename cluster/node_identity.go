@@ -34,7 +34,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	m := metadata.Options{
 		FS: o.FS, Path: path.Join(o.Dir, metadataName), Folder: n.folder, Base: schema.NewSnapshot(system.Keyspaces()...), Self: r, Applied: n.applied,
-		HasData: n.hasData, NoPeers: o.Peers == nil, Log: o.Log,
+		HasData: n.hasData, NoPeers: o.Peers == nil, Wall: n.clock.Wall, Log: o.Log,
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside

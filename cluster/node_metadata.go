@@ -46,6 +46,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		n.opts.Log.Error("The cluster's metadata cannot be followed: " + err.Error())
 		return
 	}
+	n.noteGone(drops)
 	n.buildIndexes(old, next.Schema)
 	n.buildViews(next.Schema)
 	n.gossipSchema()

@@ -22,10 +22,11 @@ func (n *Node) newPeers() *peers {
 		Log: n.opts.Log,
 	})}
 	p.gossip = gossip.New(p.Messenger, gossip.Options{
-		Self: n.opts.Internode, Peers: n.directory, Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
+		Self: n.opts.Internode, Peers: n.directory, Started: n.clock.Wall(), Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
 		Changed: func(e gossip.Event) {
 			n.gossipSchema()
 			if n.peerChanged(e); e.Up {
+				n.askClock(e.Peer)
 				n.deliverHints()
 			}
 		},
@@ -56,6 +57,7 @@ func (n *Node) newPeers() *peers {
 		})
 	}
 	p.Messenger.Handle(messaging.TraceEvents, n.tracer.Receive)
+	p.Messenger.Handle(messaging.ReadClock, n.clock.Serve)
 	p.HandleStreams(n.serveStream)
 	p.Messenger.Handle(messaging.Quiesce, n.serveQuiesce)
 	p.Messenger.Handle(messaging.Sees, func(r *messaging.Request, reply func([]byte, error)) {

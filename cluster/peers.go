@@ -92,7 +92,7 @@ type peers struct {
 var dataVerbs = [...]messaging.Verb{
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
-	messaging.TruncateStep,
+	messaging.TruncateStep, messaging.SiftedHint,
 }
 
 // errStarting is what a node answers before its storage engine is open.

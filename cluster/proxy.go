@@ -29,7 +29,7 @@ type proxy struct {
 
 func newProxy(n *core) *proxy {
 	return &proxy{core: n, tracer: &tracing.Tracer{
-		Self: n.opts.Internode, Partitioner: n.opts.Partitioner, TTL: n.opts.TraceTTL, NewID: n.TimeUUID, Micros: n.clock.next, Schema: n.Schema, Log: n.opts.Log,
+		Self: n.opts.Internode, Partitioner: n.opts.Partitioner, TTL: n.opts.TraceTTL, NewID: n.TimeUUID, Micros: n.clock.Timestamp, Schema: n.Schema, Log: n.opts.Log,
 		Write: func(ms []request.Mutation) error {
 			return n.coord.Write(n.state.Load().placements.Of("system_traces"), ms, cql.Any, cql.WriteSimple)
 		},

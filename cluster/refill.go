@@ -77,14 +77,14 @@ func (rf *refillService) rejoin(ctx context.Context) error {
 	}
 	for _, t := range rf.engine.Tables() {
 		truncated, dropped := rf.events.MissedTruncation(t.ID), rf.events.MissedDrop(others, t.ID)
-		if truncated == 0 && dropped == nil {
+		if truncated == nil && dropped == nil {
 			continue
 		}
 		rf.opts.Log.Warn("A table was truncated or dropped after this folder was copied, and is truncated now", slog.String("table", t.Keyspace+"."+t.Name))
 		if err := unlessDropped(rf.engine.Truncate(t.ID)); err != nil {
 			return err
 		}
-		if err := rf.events.NoteCaughtUp(others, rf.withViews(t.ID), truncated, dropped); err != nil {
+		if err := rf.events.NoteCaughtUp(rf.withViews(t.ID), truncated, dropped); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,8 @@ func (rf *refillService) startRefills() {
 	if rf.opts.Peers == nil {
 		return
 	}
-	if err := rf.events.NoteFirstStart(); err != nil {
+	s := rf.metadata()
+	if err := rf.events.NoteFirstStart(s.Generation, s.Epoch, s.Schema.Epoch); err != nil {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)

@@ -282,5 +282,5 @@ func TestAllReplicasLoseRows(t *testing.T) {
 func (d *diverging) lose(disk vfs.FS, why refill.Cause) {
 	gaps, err := refill.Open(disk, "data", token.Murmur3{})
 	d.must(err)
-	d.must(gaps.LoseAll(why))
+	d.must(gaps.LoseAll(why, time.Now()))
 }

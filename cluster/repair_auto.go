@@ -112,7 +112,7 @@ func tablesOfPart(s *schema.Snapshot, p upkeep.Part) []*schema.Table {
 	return slices.DeleteFunc(tablesOf(s, p.Keyspace), func(t *schema.Table) bool { return graceOf(t) != p.Grace })
 }
 
-// lastRepairs returns when all tables of each part of this node were last repaired.
+// lastRepairs returns when all tables of each part of this node were last repaired, by the monotonic clock.
 func (rs *repairService) lastRepairs() map[upkeep.Part]time.Time {
 	out := map[upkeep.Part]time.Time{}
 	for p := range rs.ownedRepairRanges() {
@@ -120,6 +120,9 @@ func (rs *repairService) lastRepairs() map[upkeep.Part]time.Time {
 			if at, _ := rs.ledger.Times(t.ID, token.Union(rs.opts.Partitioner, p.Range)); i == 0 || at.Before(out[p]) {
 				out[p] = at
 			}
+		}
+		if !out[p].IsZero() {
+			out[p] = rs.monotonic(out[p])
 		}
 	}
 	return out

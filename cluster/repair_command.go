@@ -26,20 +26,22 @@ import (
 
 // repairCommand is the repair of some tables of one keyspace. Source: org.apache.cassandra.repair.RepairCoordinator.
 type repairCommand struct {
-	rs      *repairService
-	run     *repairRun
-	o       *admin.RepairOptions
-	number  int
-	id      schema.UUID
-	ks      string
-	tables  []*schema.Table
-	ranges  []token.Range
-	started time.Time
-	rest    func(took time.Duration) time.Duration // see coordinator.Repair
+	rs     *repairService
+	run    *repairRun
+	o      *admin.RepairOptions
+	number int
+	id     schema.UUID
+	ks     string
+	tables []*schema.Table
+	ranges []token.Range
+	// started is by the monotonic clock, and begun by the trusted time.
+	started, begun time.Time
+	rest           func(took time.Duration) time.Duration // see coordinator.Repair
 }
 
 // begin runs the command and reports its result.
 func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err error) {
+	c.begun = c.rs.clock.Trusted()
 	c.rs.repairs.mu.Lock()
 	c.rs.repairs.commands++
 	c.number = c.rs.repairs.commands

@@ -31,7 +31,7 @@ func (rs *repairService) checkAbsence() error {
 	if err != nil {
 		return err
 	}
-	s, away := rs.state.Load(), time.Since(info.ModTime)-heartbeatEvery
+	s, away := rs.state.Load(), rs.clock.Wall().Add(-rs.clock.Error()).Sub(info.ModTime)-heartbeatEvery
 	for _, t := range s.snapshot.ByID.All() {
 		grace := time.Duration(t.Options.GCGraceSeconds) * time.Second
 		if grace > 0 && away > grace && !schema.IsSystem(t.Keyspace) && len(rs.ledger.Shared(s.placements.Of(t.Keyspace))) > 0 {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"math"
 	"net/netip"
 	"slices"
 	"time"
@@ -42,8 +43,10 @@ type repairNote struct {
 	Ranges       []token.Range    `json:"ranges"`
 	Begun        time.Time        `json:"begun"`
 	Participants []netip.AddrPort `json:"participants"` // the coordinator first
+	// Took is the time since Begun, by the coordinator's monotonic clock. Earlier versions do not tell.
+	Took time.Duration `json:"took,omitempty"`
 
-	// prepared is when this replica had flushed for an incremental repair, by its own clock.
+	// prepared is when this replica had flushed for an incremental repair, by its monotonic clock.
 	prepared time.Time
 }
 
@@ -70,6 +73,11 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	pending, incremental := rs.repairs.pending.LoadAndDelete(note.ID)
 	if note.State != finalized {
 		return nil
+	}
+	// Whichever node makes a tombstone during the repair or after it, that must not pass for repaired.
+	lowest, _ := rs.clock.Lowest()
+	if begun := lowest.Add(-note.Took); begun.Before(note.Begun) {
+		note.Begun = begun
 	}
 	ranges, grace := token.Union(rs.opts.Partitioner, note.Ranges...), int32(usualGrace)
 	for _, id := range note.Tables {
@@ -101,7 +109,39 @@ func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error
 	}
 	ranges := rs.ledger.Shared(p)
 	oldest, _ := rs.ledger.Times(t.ID, ranges)
-	return rs.engine.MarkRepaired(ctx, t.ID, ranges, oldest.Add(-upkeep.Slack(t)))
+	return rs.engine.MarkRepaired(ctx, t.ID, ranges, rs.monotonic(oldest).Add(-upkeep.Slack(t)))
+}
+
+// monotonic converts a trusted time that has passed to one of the monotonic clock.
+func (rs *repairService) monotonic(at time.Time) time.Time {
+	now := time.Now()
+	off := now.Sub(rs.clock.Trusted()).Round(time.Second)
+	return now.Add(min(at.Add(off).Sub(now), 0))
+}
+
+// lowerRepairs sets back the repairs whose time has not come on all nodes. Their records would let later tombstones go
+// that no repair has seen.
+func (rs *repairService) lowerRepairs() {
+	lowest, known := rs.clock.Lowest()
+	if !known || !rs.loaded.Load() {
+		return
+	}
+	var err error
+	if _, by := rs.ledger.Lower(lowest); by > time.Second { // less comes from measuring the peers' clocks
+		err = rs.eachRepaired(func(key []byte, r upkeep.Repaired, _ []schema.UUID) error {
+			if !r.At.After(lowest) {
+				return nil
+			}
+			var b request.Builder
+			b.Reset(rs.Schema().Table("system", "repairs"), key, rs.opts.Partitioner.Token(key))
+			b.DeletePartition(row.Deletion{Timestamp: math.MaxInt64, Local: lowest.Unix()})
+			_, err := rs.engine.Apply([]request.Mutation{b.Mutation()})
+			return err
+		})
+	}
+	if err = errors.Join(err, rs.events.LowerRepairs(rs.clock.Latest())); err != nil {
+		rs.opts.Log.Warn("Cannot correct the record of a repair that a wrong clock has made", slog.Any("reason", err))
+	}
 }
 
 // keepRepaired writes a successful repair to system.repairs for ttl seconds.
@@ -119,7 +159,7 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 		nodes, names = append(nodes, a.Addr()), append(names, a.String())
 	}
 	m := rs.rowOf(rs.Schema().Table("system", "repairs"), [][]byte{note.ID[:]}, nil, map[string]any{
-		"started_at": note.Begun, "repaired_at": note.Begun, "last_update": time.Now(), "state": finalized, "coordinator": nodes[0],
+		"started_at": note.Begun, "repaired_at": note.Begun, "last_update": rs.clock.Wall(), "state": finalized, "coordinator": nodes[0],
 		"coordinator_port": int32(note.Participants[0].Port()), "participants": nodes, "participants_wp": names, "cfids": tables, "ranges": ranges,
 	}, ttl)
 	_, err := rs.engine.Apply([]request.Mutation{m})
@@ -128,8 +168,19 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 
 // loadRepaired fills the ledger from system.repairs.
 func (rs *repairService) loadRepaired() error {
+	return rs.eachRepaired(func(_ []byte, r upkeep.Repaired, tables []schema.UUID) error {
+		for _, id := range tables {
+			rs.events.Recall(id, r) // for those of an earlier version
+			rs.ledger.Record(id, r)
+		}
+		return nil
+	})
+}
+
+// eachRepaired calls f for each row of system.repairs.
+func (rs *repairService) eachRepaired(f func(key []byte, r upkeep.Repaired, tables []schema.UUID) error) error {
 	t := rs.Schema().Table("system", "repairs")
-	now := time.Now().Unix()
+	now := rs.clock.Earliest().Unix()
 	open := request.KeyBound{Open: true}
 	it, err := rs.engine.Read(rs.life, &request.Read{Table: t, Range: request.KeyRange{Start: open, End: open}, Now: now, ForRepair: true})
 	if err != nil {
@@ -150,11 +201,14 @@ func (rs *repairService) loadRepaired() error {
 				}
 			}
 			r.Ranges = token.Union(rs.opts.Partitioner, r.Ranges...)
+			var tables []schema.UUID
 			for _, id := range x.CellsOf(t.ByName["cfids"].ID) {
 				if len(id.Path) == len(schema.UUID{}) {
-					rs.events.Recall(schema.UUID(id.Path), r) // for those of an earlier version
-					rs.ledger.Record(schema.UUID(id.Path), r)
+					tables = append(tables, schema.UUID(id.Path))
 				}
+			}
+			if err := f(it.Key(), r, tables); err != nil {
+				return err
 			}
 		}
 	}
@@ -163,7 +217,7 @@ func (rs *repairService) loadRepaired() error {
 
 // notify tells the replicas about the sessions that have all replicas of their ranges.
 func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) (err error) {
-	note := repairNote{ID: c.id, State: state, Begun: c.started}
+	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started)}
 	for _, t := range c.tables {
 		note.Tables = append(note.Tables, t.ID)
 	}

@@ -23,6 +23,7 @@ type reporter struct {
 	members  *membership
 	refills  *refillService
 	tableOps *tableOps
+	clocks   *clockService
 	measured metricsCache
 }
 

@@ -77,6 +77,7 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("cdc_limit_bytes", "Space for captured changes; 0 if that is off.", changes.Space)
 	m.Own("ready", "1 if the node serves clients.", metrics.One(rep.Ready() == nil))
 	m.Own("writes_refused", "1 while a full disk or failing flushes stop writes.", metrics.One(engine.WritesRefused != nil))
+	m.Own("clock_error_seconds", "How far the clock is ahead of the time that the node trusts.", int64(rep.clock.Error()/time.Second))
 	m.Own("metadata_epoch", "Changes of schema and ring that the node knows.", int64(rep.state.Load().epoch))
 	m.Own("memtable_limit_bytes", "Memory for all memtables.", engine.MemtableSpace)
 	m.Own("read_repairs_total", "Reads whose replicas differed.", rep.coord.Repairs())
@@ -92,7 +93,8 @@ func (rep *reporter) peerMetrics(m *metrics.Node) {
 		if names[x.Internode] = x.Internode.String(); x.Internode.Port() == rep.self.Internode.Port() {
 			names[x.Internode] = x.Internode.Addr().String()
 		}
-		m.Endpoints = append(m.Endpoints, metrics.Endpoint{Address: names[x.Internode], DC: x.DC, Rack: x.Rack, Up: rep.alive(x)})
+		offset, _ := rep.clock.Offset(x.ID)
+		m.Endpoints = append(m.Endpoints, metrics.Endpoint{Address: names[x.Internode], DC: x.DC, Rack: x.Rack, Up: rep.alive(x), ClockOffset: offset})
 	}
 	p := rep.peers
 	if p == nil {

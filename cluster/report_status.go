@@ -14,7 +14,7 @@ import (
 // Status implements admin.Ringer. Source: StorageService.effectiveOwnership.
 func (rep *reporter) Status(keyspace string) (admin.Status, error) {
 	s := rep.state.Load()
-	out := admin.Status{Waits: rep.waits()}
+	out := admin.Status{Waits: rep.waits(), Clocks: rep.clocks.clockWarnings()}
 	if keyspace == "" {
 		if keyspace = rep.keyspaceForOwnership(); keyspace == "" {
 			out.Note = "Non-system keyspaces don't have the same replication settings, effective ownership information is meaningless"

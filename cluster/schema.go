@@ -107,7 +107,7 @@ func stalledError(what string, reason error) error {
 
 // schemaEnv returns the inputs of schema statements other than the schema itself.
 func (ss *schemaService) schemaEnv(s *state) *schema.Env {
-	env := &schema.Env{DataCenters: map[string]int{}, DefaultKeyspaceRF: ss.settings.Get(tuning.DefaultKeyspaceRF), Views: ss.opts.MaterializedViews, DefaultIndex: ss.opts.DefaultIndex, NewID: ss.TimeUUID, Now: ss.clock.next()}
+	env := &schema.Env{DataCenters: map[string]int{}, DefaultKeyspaceRF: ss.settings.Get(tuning.DefaultKeyspaceRF), Views: ss.opts.MaterializedViews, DefaultIndex: ss.opts.DefaultIndex, NewID: ss.TimeUUID, Now: ss.clock.Timestamp()}
 	env.Defaults = ss.opts.Tables
 	for _, x := range s.topology.Nodes() {
 		env.DataCenters[x.DC]++

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/paxos"
@@ -285,7 +286,7 @@ func TestBatchAfterPurge(t *testing.T) {
 	d.purge(2)
 	await(t, "the batch is replayed", func() bool {
 		left := 0
-		d.must(n.ReplayBatches(), n.replica.Batches(time.Now(), func(schema.UUID, time.Time, []byte) { left++ }))
+		d.must(n.ReplayBatches(), n.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
 		return left == 0
 	})
 	d.expectEmpty()

@@ -33,7 +33,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		for _, v := range t.Views {
 			ops.views.noteView(e, v.ID, false)
 		}
-		if err := ops.events.Note(tableevents.Imported, time.Now().UnixMilli(), t.ID); err != nil {
+		if err := ops.events.Note(tableevents.Imported, ops.events.Mark(), t.ID); err != nil {
 			ops.opts.Log.Warn("Cannot record an import", slog.Any("reason", err))
 		}
 	}}
@@ -119,7 +119,7 @@ const expireEvery = time.Minute
 // expireSnapshots removes expired snapshots until the node ends.
 func (ops *tableOps) expireSnapshots() {
 	for pause(ops.life, expireEvery) == nil {
-		if err := ops.engine.ClearSnapshots(func(s *storage.Snapshot) bool { return !s.Expires.IsZero() && time.Now().After(s.Expires) }); err != nil {
+		if err := ops.engine.ClearSnapshots(func(s *storage.Snapshot) bool { return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) }); err != nil {
 			ops.opts.Log.Error("Removal of expired snapshots", slog.String("error", err.Error()))
 		}
 	}

@@ -18,6 +18,7 @@ import (
 )
 
 // The steps around a TRUNCATE. The body of a TruncateStep is the step, the table's id and the coordinator's time.
+// With the message's epoch that is a tableevents.Moment.
 const (
 	truncationBegins byte = iota
 	truncationCompleted
@@ -41,7 +42,8 @@ func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
 
 // truncateAll first has all nodes finish their writes and stop copying rows between replicas. Then all truncate.
 func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
-	nodes := tr.nodes()
+	view := tr.state.Load()
+	nodes := view.topology.Nodes()
 	live := slices.DeleteFunc(slices.Clone(nodes), func(x *ring.Node) bool { return x.ID == tr.self.ID || !tr.alive(x) })
 	if len(live)+1 < len(nodes) {
 		return cql.UnavailableError(cql.All, "", len(nodes), len(live)+1)
@@ -49,7 +51,7 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	all := func(v messaging.Verb, body []byte, here func() error) error {
 		failed := make(chan error, len(live))
 		for _, x := range live {
-			tr.net.Call(x.Internode, messaging.Message{Verb: v, To: x.ID, Body: body, Timeout: timeout}, func(_ []byte, err error) {
+			tr.net.Call(x.Internode, messaging.Message{Verb: v, To: x.ID, Body: body, Timeout: timeout, Epoch: view.epoch}, func(_ []byte, err error) {
 				if err != nil {
 					err = fmt.Errorf("/%v: %w", x.Internode, err)
 				}
@@ -62,10 +64,10 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 		}
 		return err
 	}
-	at := max(time.Now().UnixMilli(), tr.events.Records().Millis(tableevents.TruncationBegun, t.ID)+1)
+	at := max(tr.events.Mark(), tr.events.Records().Millis(tableevents.TruncationBegun, t.ID)+1)
 	step := func(s byte) error {
 		body := binary.BigEndian.AppendUint64(append([]byte{s}, t.ID[:]...), uint64(at))
-		return all(messaging.TruncateStep, body, func() error { return tr.truncationStep(body) })
+		return all(messaging.TruncateStep, body, func() error { return tr.truncationStep(body, view.epoch) })
 	}
 	// An earlier version does not know the steps, and truncates without them.
 	begun := step(truncationBegins)
@@ -98,18 +100,19 @@ func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []b
 
 func (tr *truncator) serveTruncationStep(q *messaging.Request, reply func([]byte, error)) {
 	if reply != nil && len(q.Body) == stepSize {
-		tr.crew.Go(func() { reply(nil, tr.truncationStep(q.Body)) })
+		tr.crew.Go(func() { reply(nil, tr.truncationStep(q.Body, q.Epoch)) })
 	}
 }
 
-func (tr *truncator) truncationStep(body []byte) error {
+func (tr *truncator) truncationStep(body []byte, epoch uint64) error {
 	table, at := schema.UUID(body[1:]), int64(binary.BigEndian.Uint64(body[stepSize-8:]))
+	moment := tableevents.Moment{Generation: uint32(tr.metadata().Generation), Epoch: epoch, Millis: at}
 	if body[0] == truncationBegins {
-		return errors.Join(tr.events.Note(tableevents.TruncationBegun, at, table), tr.coord.BeginTruncation(tr.life, tr.withViews(table), at))
+		return errors.Join(tr.events.NoteMoment(tableevents.TruncationBegun, moment, table), tr.coord.BeginTruncation(tr.life, tr.withViews(table), at))
 	}
 	tr.coord.EndTruncation(tr.withViews(table), at)
 	if body[0] == truncationCompleted {
-		return tr.events.Note(tableevents.TruncationCompleted, at, table)
+		return tr.events.NoteMoment(tableevents.TruncationCompleted, moment, table)
 	}
 	return nil
 }
@@ -122,7 +125,7 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	}
 	ids := tr.withViews(table)
 	defer tr.disks.lendReserve(ids...)()
-	note := func() error { return tr.events.Note(tableevents.Truncated, time.Now().UnixMilli(), ids...) }
+	note := func() error { return tr.events.Note(tableevents.Truncated, tr.events.Mark(), ids...) }
 	err := tr.engine.TruncateAfter(table, func() error {
 		defer tr.replica.AwaitReplays()
 		return note()

@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"log/slog"
-	"time"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -34,7 +37,7 @@ func (tr *truncator) noteDrops(list []tableevents.Drop) {
 		return
 	}
 	for _, d := range list {
-		if err := tr.events.NoteDrop(d, time.Now()); err != nil {
+		if err := tr.events.NoteDrop(d, tr.events.Mark()); err != nil {
 			tr.opts.Log.Warn("Cannot record the drop of a table", slog.Any("reason", err))
 		}
 	}
@@ -42,6 +45,15 @@ func (tr *truncator) noteDrops(list []tableevents.Drop) {
 		defer tr.disks.lendReserve()()
 		_ = tr.engine.Flush(tr.life, tr.events.Table.ID) // the engine repeats it
 	})
+}
+
+// noteGone notes the drops again whose tables have left the schema. Requests could still store Paxos state until then.
+func (tr *truncator) noteGone(list []tableevents.Drop) {
+	list = slices.DeleteFunc(slices.Clone(list), func(d tableevents.Drop) bool { return tr.Schema().ByID.Has(d.Table) })
+	if len(list) > 0 {
+		tr.replica.AwaitReplays()
+		tr.noteDrops(list)
+	}
 }
 
 // catchUpDrops carries out the drops that the metadata log has brought before the engine was open. The engine sees only
@@ -63,4 +75,16 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *storage.Run) (
 		}
 	}
 	return err
+}
+
+// emptiedOn implements replica.Options.TruncatedOn.
+func (tr *truncator) emptiedOn(ctx context.Context, x *ring.Node) (func(schema.UUID) int64, error) {
+	theirs, err := tr.events.Fetch(ctx, tr.coord, x)
+	return theirs.EmptiedAt, err
+}
+
+// remade implements replica.Options.Remade.
+func (tr *truncator) remade(table schema.UUID, epoch uint64) bool {
+	s := tr.metadata()
+	return s.Reused[table] != 0 && epoch < s.Epoch
 }

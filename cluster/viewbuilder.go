@@ -69,7 +69,7 @@ func (vb *viewBuilder) noteView(e *storage.Engine, id schema.UUID, built bool) {
 	key := []byte("views")
 	b.Reset(t, key, vb.opts.Partitioner.Token(key))
 	b.Row([][]byte{id[:]})
-	if at := vb.clock.next(); built {
+	if at := vb.clock.Count(); built {
 		b.Liveness(row.Liveness{Timestamp: at, Expiry: row.NoLocal})
 	} else {
 		b.DeleteRow(row.Deletion{Timestamp: at, Local: at / 1e6})
@@ -174,7 +174,7 @@ func (vb *viewBuilder) writeBuildStatus(ctx context.Context, key []byte, status 
 	var b request.Builder
 	b.Reset(to, key, vb.opts.Partitioner.Token(key))
 	b.Row([][]byte{vb.self.ID[:]})
-	if at := vb.clock.next(); status == "" {
+	if at := vb.clock.Timestamp(); status == "" {
 		b.DeleteRow(row.Deletion{Timestamp: at, Local: at / 1e6})
 	} else {
 		b.Liveness(row.Liveness{Timestamp: at, Expiry: row.NoLocal})

@@ -234,6 +234,8 @@ type Env struct {
 	Values []Value
 	// Now is the time of the request in Unix seconds, which determines what has expired and when a TTL ends.
 	Now int64
+	// DeletedAt is the least time of the request's tombstones, in Unix seconds. It is after Now if the clock is behind.
+	DeletedAt int64
 	// NowMillis is the time for now() and similar functions, in Unix milliseconds. It is constant during an execution.
 	NowMillis int64
 	// Version is the protocol version of the request.

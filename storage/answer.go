@@ -81,12 +81,16 @@ func (a *answering) run(ctx context.Context, e *Engine, st *store, dst []byte) (
 	if m != nil {
 		m.Source, src = src, m
 	}
-	gcBefore := e.opts.Compaction.PurgeLimit.GCBefore(r.Table, r.Now)
+	now := r.Now
+	if horizon := e.opts.Compaction.Horizon; horizon != nil { // a read repair would store what a fast clock has turned into tombstones
+		now = min(now, horizon().Unix())
+	}
+	gcBefore := e.opts.Compaction.PurgeLimit.GCBefore(r.Table, now)
 	if r.ForRepair && !e.HasFiles() {
 		gcBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
 	}
 	a.source = asked{src, ctx}
-	b, err := answer.Append(a.short[:0], v.layout, r, e.boundedSource(&a.source, r), gcBefore, st.ttl.longest.Load())
+	b, err := answer.Append(a.short[:0], v.layout, r, e.boundedSource(&a.source, r), now, gcBefore, st.ttl.longest.Load())
 	if err = cmp.Or(r.Memory.Err(), err); len(dst) == 0 && cap(b) > len(a.short) {
 		return b, err
 	}

@@ -97,9 +97,9 @@ func (a *archiver) catchUp(ctx context.Context, e *Engine, all bool) bool {
 	}
 	if e.log.LastSequence() > a.cutAt {
 		if a.since.IsZero() {
-			a.since = e.now()
+			a.since = time.Now()
 		}
-		if all || e.now().Sub(a.since) >= archiveWithin {
+		if all || time.Since(a.since) >= archiveWithin {
 			e.report(a.cut(e.log), "closing of a commit log segment")
 		}
 	}

@@ -32,6 +32,10 @@ type CompactionOptions struct {
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
 	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
 	Now func() time.Time
+	// Latest is the time for new tombstones and for numbers that must not repeat. Nil means Now.
+	Latest func() time.Time
+	// Horizon, unless nil, is the latest time by which an answer to another node may purge, whatever time its read has.
+	Horizon func() time.Time
 }
 
 // defaultThroughput is the default of compaction_throughput.
@@ -52,7 +56,7 @@ func (e *Engine) newCompactions() *compaction.Manager {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	e.history = history{now: o.Now, fs: e.opts.FS, name: path.Join(e.dir, "compactions.journal"), report: e.report}
+	e.history = history{now: e.latest, fs: e.opts.FS, name: path.Join(e.dir, "compactions.journal"), report: e.report}
 	return compaction.NewManager(compaction.Options{
 		Completed: e.history.add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
 		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,

@@ -28,7 +28,7 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 			gone = max(gone, e.changes.Covered())
 		}
 		if emptied || e.opts.Restored || e.opts.Archive != nil { // an archive may hold segments of the former log
-			e.log.NumberFrom(uint64(e.now().UnixMilli()))
+			e.log.NumberFrom(uint64(e.latest().UnixMilli()))
 		}
 	}
 	if gone == 0 {

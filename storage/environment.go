@@ -39,3 +39,10 @@ func (env *environment) report(err error, doing string) {
 		env.opts.Log.Error("Storage: "+doing+" failed", slog.Any("error", err))
 	}
 }
+
+func (env *environment) latest() time.Time {
+	if f := env.opts.Compaction.Latest; f != nil {
+		return f()
+	}
+	return env.now()
+}

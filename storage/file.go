@@ -49,7 +49,7 @@ func (e *Engine) openTable(st *store, d sstable.Descriptor, l liveTable) (*File,
 	if err := r.Spoilt(); err != nil {
 		e.opts.Log.Warn("An SSTable is read without a damaged optional component", slog.String("dir", dir), slog.Any("error", err))
 	}
-	f := &File{fs: fsys, store: st, dir: dir, reader: r, opened: e.now()}
+	f := &File{fs: fsys, store: st, dir: dir, reader: r, opened: time.Now()}
 	if f.size, err = r.Size(); err != nil {
 		r.Close()
 		return nil, err

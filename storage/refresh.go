@@ -177,7 +177,7 @@ func (tf *tableFolders) skipGenerations(tables map[schema.UUID]bool) error {
 	if !tf.opts.Restored {
 		return nil
 	}
-	next := max(tf.now().Sub(time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC))/time.Second, 0)
+	next := max(tf.latest().Sub(time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC))/time.Second, 0)
 	var ed edit
 	for id := range tables {
 		ed = ed.generation(id, uint64(min(next, firstParcel/8*7)))

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// MarkRepaired records that all replicas have the data in the ranges of the SSTables that were live at a time. An
-// SSTable with other ranges too is split. SSTables that compaction has written since stay unrepaired, because they may
+// MarkRepaired records that all replicas have the data in the ranges of the SSTables that were live at a time, which
+// comes from time.Now. An SSTable with other ranges too is split. SSTables that compaction has written since stay unrepaired, because they may
 // have newer data.
 func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.Ranges, at time.Time) error {
 	live, err := e.Live(id)

@@ -44,9 +44,12 @@ const (
 	maxSleep = 100 * time.Millisecond
 )
 
+// paceBase is the zero of writeThrottle.turn, which so follows the monotonic clock.
+var paceBase = time.Now()
+
 // pace delays a write of the given size so that all writes together stay below rate.
 func (t *writeThrottle) pace(rate float64, bytes int) {
-	now := time.Now().UnixNano()
+	now := int64(time.Since(paceBase))
 	took := int64(float64(bytes) / rate * float64(time.Second))
 	for {
 		turn := t.turn.Load()

@@ -45,7 +45,7 @@ const maxDerived = 1 << 20
 func (e *Engine) applyWithViews(ms []request.Mutation) (Commit, error) {
 	defer e.lockBases(ms)()
 	for {
-		d := deriver{engine: e, now: e.now().Unix(), seen: make([]*readState, len(ms))}
+		d := deriver{engine: e, now: e.now().Unix(), local: e.latest().Unix(), seen: make([]*readState, len(ms))}
 		if err := d.derive(ms); err != nil {
 			return Commit{}, err
 		}
@@ -77,6 +77,7 @@ func (e *Engine) lockBases(ms []request.Mutation) (unlock func()) {
 type deriver struct {
 	engine  *Engine
 	now     int64
+	local   int64        // the time of tombstones
 	seen    []*readState // read state of each mutation's table; nil for a table without views
 	builder request.Builder
 	changes []request.Mutation // not routed yet
@@ -165,7 +166,7 @@ func (d *deriver) partition(st *store, v *readState, ms []*request.Mutation) err
 		default:
 			order = row.CompareClustering(t, was.Clustering, is.Clustering)
 		}
-		c := materialized.Change{Key: ms[0].Key, Now: d.now}
+		c := materialized.Change{Key: ms[0].Key, Now: d.now, Local: d.local}
 		if order <= 0 {
 			c.Before = was
 		}

@@ -48,6 +48,8 @@ type Status struct {
 	Note      string `json:"note,omitempty"`
 	// Waits names the nodes that the cluster waits for, and the command that ends each wait.
 	Waits []string `json:"waits,omitempty"`
+	// Clocks says whether this node's clock is wrong, and which peers' clocks are over a second off.
+	Clocks []string `json:"clocks,omitempty"`
 }
 
 // UnknownLoad is the load of a node that has not reported one.

@@ -44,7 +44,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 		}
 	}
 	ms = request.Clone(ms)
-	made := c.clock.Now()
+	made := c.made()
 	b := &batch{c: c, id: c.newID(), keepers: keepers, spares: spares, acks: newCount(level, len(keepers), len(keepers)+len(spares))}
 	b.store(request.EncodeMutations(nil, ms), func(err error) {
 		if err != nil {
@@ -200,18 +200,26 @@ func (b *batch) remove() {
 	}
 }
 
+// KeptBatch is a batch in a node's batch log.
+type KeptBatch struct {
+	ID schema.UUID
+	// Made is when the node stored it, by its own counter. At is that moment by its trusted time.
+	Made, At time.Time
+	Record   []byte
+}
+
 // ReplayBatches applies the stored batches whose coordinators have not reported completion in time.
 func (c *Coordinator) ReplayBatches() error {
-	before := c.clock.Now().Add(-2 * c.timeouts.Load().Write)
-	return c.local.Batches(before, func(id schema.UUID, made time.Time, record []byte) {
-		ms, err := request.DecodeMutations(record, c.table)
+	return c.local.Batches(2*c.timeouts.Load().Write, func(b KeptBatch) {
+		id, made := b.ID, b.Made
+		ms, err := request.DecodeMutations(b.Record, c.table)
 		defer c.Depart().Add(-1)
 		if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table != nil && c.Truncating(m.Table.ID) }) {
 			return // the next replay knows whether it was truncated
 		}
 		known := ms[:0]
 		for _, m := range ms {
-			if m.Table != nil && c.placed(m.Table) != nil && made.UnixMilli() > c.emptied(m.Table.ID) && !c.outlived(m.Table, made) {
+			if m.Table != nil && c.placed(m.Table) != nil && made.UnixMilli() > c.emptied(m.Table.ID) && !c.outlived(m.Table, b.At) {
 				known = append(known, m)
 			}
 		}
@@ -240,6 +248,6 @@ const ReplayEvery = 10 * time.Second
 // outlived reports whether a stored write is so old that tombstones which hide it may have been purged. If
 // gc_grace_seconds is short, a batch is still completed within an hour, unless that is known to be too late.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
-	return c.clock.Now().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
+	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)
 }

@@ -138,7 +138,7 @@ func (c *Coordinator) FinishRound(ctx context.Context, t *schema.Table, key []by
 	if p == nil {
 		return nil
 	}
-	r := c.newRound(ctx, p, &request.Read{Table: t, Keys: [][]byte{key}, Now: c.clock.Now().Unix(), RowLimit: 1}, cql.Serial)
+	r := c.newRound(ctx, p, &request.Read{Table: t, Keys: [][]byte{key}, Now: c.trusted().Unix(), RowLimit: 1}, cql.Serial)
 	r.unanimous = true
 	r.elect()
 	return waitUntil(ctx, func(done func(error)) { r.beginRead(func(_ *answer.Answer, err error) { done(err) }) })

@@ -41,10 +41,10 @@ type Replica interface {
 	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
 	// Answer appends the answer to a read, as package answer encodes it.
 	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
-	// KeepBatch stores a logged batch until DropBatch. Batches lists those created before a given time.
+	// KeepBatch stores a logged batch until DropBatch. Batches lists those that have been stored for some time.
 	KeepBatch(id schema.UUID, record []byte) error
 	DropBatch(id schema.UUID) error
-	Batches(before time.Time, f func(id schema.UUID, made time.Time, record []byte)) error
+	Batches(age time.Duration, f func(KeptBatch)) error
 	// Paxos runs one step of Paxos.
 	Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error)
 }
@@ -57,7 +57,7 @@ type Network interface {
 	Alive(n *ring.Node) bool
 }
 
-// Clock supplies time and timers. AfterFunc calls f after d, unless stop is called first.
+// Clock supplies the monotonic time and timers. AfterFunc calls f after d, unless stop is called first.
 type Clock interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
@@ -66,7 +66,7 @@ type Clock interface {
 // Hints keep writes for nodes that missed them.
 type Hints interface {
 	// Keep stores a hint for n and reports whether it did. mutations are one partition's, encoded by
-	// request.EncodeMutations. The hint's age counts from made.
+	// request.EncodeMutations. made is the time of the write by Options.Count.
 	Keep(n *ring.Node, mutations []byte, made time.Time) bool
 	// Save syncs all hints and reports the result to done.
 	Save(done func(ok bool))
@@ -94,12 +94,15 @@ type Options struct {
 	// Micros returns a unique write timestamp in microseconds. Random returns a number below n.
 	Micros func() int64
 	Random func(n int64) int64
+	// Count is the node's own counter, and Trusted its best guess of the time: see package clock. Nil means Clock.
+	Count   func() int64
+	Trusted func() time.Time
 	// NewID returns a unique version 1 UUID.
 	NewID func() schema.UUID
 	// Table looks up a table by id. Placement returns its replicas. Both return nil for something that was dropped.
 	Table     func(id schema.UUID) *schema.Table
 	Placement func(t *schema.Table) *ring.Placement
-	// TruncatedAt returns when this node last truncated a table, in Unix milliseconds, or 0 for never. It may be nil.
+	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. It may be nil.
 	TruncatedAt func(table schema.UUID) int64
 	// Purged returns the time, in Unix seconds, before which tombstones of a table may have been purged on some node. Nil
 	// means 0.
@@ -129,6 +132,8 @@ type state struct {
 	clock   Clock
 	token   func(key []byte) ring.Token
 	micros  func() int64
+	counter func() int64
+	trusted func() time.Time
 	random  func(n int64) int64
 	newID   func() schema.UUID
 	turns   turns
@@ -157,6 +162,12 @@ func New(o Options) *Coordinator {
 	if o.TruncatedAt == nil {
 		o.TruncatedAt = func(schema.UUID) int64 { return 0 }
 	}
+	if o.Count == nil {
+		o.Count = func() int64 { return o.Clock.Now().UnixMicro() }
+	}
+	if o.Trusted == nil {
+		o.Trusted = func() time.Time { return o.Clock.Now() }
+	}
 	if o.Fence == nil {
 		o.Fence = func() uint64 { return 0 }
 	}
@@ -167,7 +178,7 @@ func New(o Options) *Coordinator {
 		o.Lacks = func(*request.Read) bool { return false }
 	}
 	c := &Coordinator{local: o.Replica, net: o.Net, timeouts: new(atomic.Pointer[Timeouts]), state: &state{
-		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, random: o.Random, newID: o.NewID, hints: o.Hints,
+		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, counter: o.Count, trusted: o.Trusted, random: o.Random, newID: o.NewID, hints: o.Hints,
 		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged,
 	}}
 	if o.Random != nil {
@@ -204,6 +215,9 @@ func (c *Coordinator) SetTimeouts(t Timeouts) {
 	t = t.WithDefaults()
 	c.timeouts.Store(&t)
 }
+
+// made returns the time of a write that may be kept for later. It is in order with TruncatedAt, whatever the wall clock does.
+func (c *Coordinator) made() time.Time { return time.UnixMicro(c.counter()) }
 
 // isSelf reports whether n is this node. It compares ids too, because a ring change creates new Node values.
 func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == c.self.ID }

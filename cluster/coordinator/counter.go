@@ -114,7 +114,7 @@ func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Cons
 		done(c.localFailure(err, cl, cql.WriteCounter))
 		return
 	}
-	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, c.clock.Now(), done)
+	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, c.made(), done)
 }
 
 // count adds increments to this node's shards and returns the new shards.

@@ -28,7 +28,7 @@ func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.K
 func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Table, r request.KeyRange, kind byte, take func(*answer.Partition) error) error {
 	rd := &request.Read{Table: t, Range: r}
 	for {
-		rd.Now = c.clock.Now().Unix()
+		rd.Now = c.trusted().Unix()
 		var a *answer.Answer
 		err := waitUntil(ctx, func(done func(error)) {
 			c.ask(ctx, 0, n, rd, kind, func(b []byte, err error) {

@@ -163,7 +163,7 @@ func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
 	}
-	rd := &request.Read{Table: r.Table, Now: r.c.clock.Now().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only}
+	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only}
 	last := false // the piece's range is the last one
 	if r.within != nil {
 		rd.Keys = [][]byte{r.within.Key}

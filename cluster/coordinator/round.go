@@ -40,6 +40,8 @@ type round struct {
 	ballot      paxos.Ballot
 	seen        atomic.Int64 // the time of the newest ballot that replicas have reported
 	contentions int
+	// flying counts the requests of the present ballot as writes, because they carry changes that a TRUNCATE must wait for.
+	flying atomic.Pointer[atomic.Int64]
 }
 
 func (c *Coordinator) newRound(ctx context.Context, p *ring.Placement, rd *request.Read, serial cql.Consistency) *round {
@@ -96,7 +98,7 @@ func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 			s.mu.Lock()
 			s.left++
 			s.mu.Unlock()
-			r.c.call(n, messaging.Message{Verb: v, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(b []byte, err error) {
+			r.call(n, v, body, func(b []byte, err error) {
 				var reply *paxos.Reply
 				if err == nil {
 					reply, err = paxos.DecodeReply(b)
@@ -117,6 +119,16 @@ func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 		r.take(s, self, reply, err)
 	}
 	r.take(s, nil, nil, nil)
+}
+
+// call sends a step to another node.
+func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]byte, error)) {
+	flying := r.flying.Load()
+	flying.Add(1)
+	r.c.call(n, messaging.Message{Verb: v, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(b []byte, err error) {
+		done(b, err)
+		flying.Add(-1)
+	})
 }
 
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
@@ -159,6 +171,13 @@ func (r *round) begin() {
 		r.fail(r.timeout(0))
 		return
 	}
+	flying := r.c.Depart()
+	defer flying.Add(-1)
+	if r.reading && r.c.stopsWrites([]request.Mutation{{Table: r.rd.Table}}) { // it could carry a change to a replica that has truncated
+		r.c.clock.AfterFunc(firstBackoff, r.begin)
+		return
+	}
+	r.flying.Store(flying)
 	r.ballot = paxos.Ballot{Time: max(r.c.micros(), r.seen.Load()+1), Node: r.c.author()}
 	r.know(r.ballot.Time)
 	r.ask(messaging.PaxosPrepare, nil, r.prepared)
@@ -320,7 +339,7 @@ func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func
 			end(r.commitHere(q))
 			continue
 		}
-		r.c.call(n, messaging.Message{Verb: messaging.PaxosCommit, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(_ []byte, err error) { end(err) })
+		r.call(n, messaging.PaxosCommit, body, func(_ []byte, err error) { end(err) })
 	}
 }
 
@@ -383,7 +402,7 @@ func (r *round) carryOut(change []byte) {
 	acks := newWriteAcks(r.p, r.commitAt, r.c.self.DC, r.writers, r.c.token(r.rd.Keys[0]))
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Change: change}
 	body := q.Append(nil)
-	w := &writing{c: r.c, kind: cql.WriteSimple, body: change, made: r.c.clock.Now(), acks: acks, left: len(r.writers) + 1}
+	w := &writing{c: r.c, kind: cql.WriteSimple, body: change, made: r.c.made(), acks: acks, left: len(r.writers) + 1}
 	w.done = func(err error) {
 		if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeWriteTimeout {
 			err = acks.CASTimeout(cql.WriteSimple, r.contentions)
@@ -401,7 +420,7 @@ func (r *round) carryOut(change []byte) {
 				w.end(n, r.commitHere(q))
 			}
 		case r.c.net.Alive(n):
-			r.c.call(n, messaging.Message{Verb: messaging.PaxosCommit, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(_ []byte, err error) { w.end(n, err) })
+			r.call(n, messaging.PaxosCommit, body, func(_ []byte, err error) { w.end(n, err) })
 		default:
 			w.end(n, messaging.ErrUnreachable)
 		}

@@ -122,7 +122,14 @@ func (t *truncations) each(tables []schema.UUID, edit func(*truncated)) {
 // Truncating reports whether a TRUNCATE of a table is under way.
 func (c *Coordinator) Truncating(table schema.UUID) bool { return c.truncating(table, c.clock.Now()) }
 
-// truncating reports whether rows that were read since a time may be from before a truncation. Who writes them
+// TruncationGuard returns a function that reports whether the rows of a table that were read since this call may be from
+// before a truncation.
+func (c *Coordinator) TruncationGuard() func(table schema.UUID) bool {
+	since := c.clock.Now()
+	return func(table schema.UUID) bool { return c.truncating(table, since) }
+}
+
+// truncating reports whether rows that were read since a time may be from before a truncation. A caller that writes them
 // otherwise must have called Depart before.
 func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 	t := &c.truncations
@@ -138,5 +145,6 @@ func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 			return true
 		}
 	}
-	return c.emptied(table) > since.UnixMilli()
+	at := c.emptied(table) // by a DROP, or by a version that truncates without steps
+	return at > 0 && c.made().Sub(time.UnixMilli(at)) < c.clock.Now().Sub(since)
 }

@@ -25,7 +25,7 @@ func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Con
 	if local {
 		return c.writeLocal(p, ms, cl, t)
 	}
-	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, c.clock.Now(), done) })
+	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, c.made(), done) })
 }
 
 // StartWrite is the asynchronous form of Write.
@@ -34,7 +34,7 @@ func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		done(err)
 		return
 	}
-	c.startWrites(p, ms, cl, t, c.clock.Now(), done)
+	c.startWrites(p, ms, cl, t, c.made(), done)
 }
 
 // sufficient checks each partition's live replicas before anything is written.

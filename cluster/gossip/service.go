@@ -14,6 +14,8 @@ import (
 // Options configure a Service.
 type Options struct {
 	Self netip.AddrPort // the node's internode address
+	// Started is that of StatesOptions.
+	Started time.Time
 	// Peers returns all registered nodes and may include this one. It is called several times a second.
 	Peers func() []netip.AddrPort
 	// Hidden makes this node appear down until Return, so that it gets no data requests.
@@ -65,7 +67,7 @@ func New(m *messaging.Messenger, o Options) *Service {
 		Self: o.Self, Peers: o.Peers, Hidden: o.Hidden, PhiConvictThreshold: o.PhiConvictThreshold, Traffic: m.Traffic, Changed: s.changed,
 	})
 	s.states = NewStates(host, StatesOptions{
-		Self: o.Self, Peers: o.Peers, Alive: s.detector.Alive, Changed: o.StateChanged,
+		Self: o.Self, Peers: o.Peers, Started: o.Started, Alive: s.detector.Alive, Changed: o.StateChanged,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	})
 	s.states.tell = s.detector.tell // share one queue, so that all events are ordered

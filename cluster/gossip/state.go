@@ -2,10 +2,10 @@ package gossip
 
 import (
 	"maps"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 )
 
 // State names a value that a node publishes. The numbers are part of the protocol. Source:
@@ -60,8 +60,8 @@ type Value struct {
 // Endpoint is what is known of a node. Source: org.apache.cassandra.gms.EndpointState.
 type Endpoint struct {
 	Addr netip.AddrPort
-	// Generation increases with each start of the node; it is at least the start time in seconds. Heartbeat increases
-	// while it runs.
+	// Generation increases with each start of the node. It begins as the start time in seconds, and outlive corrects a
+	// wrong clock. Heartbeat increases while the node runs.
 	Generation, Heartbeat int32
 	Values                []Value // by State
 }
@@ -110,7 +110,8 @@ const (
 	maxValue    = 4 << 10 // bytes of a text
 	maxDigests  = 256     // per exchange; the selection varies
 	maxExchange = 256 << 10
-	futureLimit = 24 * time.Hour // how far ahead of the clock a generation may be
+	// A clock gives a generation of at most lastStart. Those from there to lastGeneration are left for outlive.
+	lastStart, lastGeneration = math.MaxInt32 - 1<<24, math.MaxInt32 - 1
 )
 
 // endpoints is what is known of all nodes: a state machine that says what to ask and what to answer.
@@ -204,12 +205,12 @@ func (e *Endpoint) size() int {
 }
 
 // merge applies a peer's data. It ignores nodes that are not in of.
-func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool, now time.Time) {
+func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 	for i := range news {
 		n := &news[i]
 		e := s.all[n.Addr]
 		switch {
-		case int64(n.Generation) > now.Add(futureLimit).Unix() || !of[n.Addr]:
+		case n.Generation > lastGeneration || !of[n.Addr]:
 			continue
 		case n.Addr == s.self.Addr:
 			s.outlive(n)

@@ -13,8 +13,8 @@ import (
 // StatesOptions configure States.
 type StatesOptions struct {
 	Self netip.AddrPort
-	// Generation must increase with each start of the node. 0 means the current time in seconds.
-	Generation int32
+	// Started is the wall time of the node's start, which gives its generation. Zero means the host's time.
+	Started time.Time
 	// Peers returns the addresses of all registered nodes. Gossip about other nodes is ignored.
 	Peers func() []netip.AddrPort
 	// Alive says which of them can be reached.
@@ -47,10 +47,10 @@ const (
 
 // NewStates returns states that know nothing yet.
 func NewStates(host Host, o StatesOptions) *States {
-	if o.Generation == 0 {
-		o.Generation = int32(host.Now().Unix())
+	if o.Started.IsZero() {
+		o.Started = host.Now()
 	}
-	self := &Endpoint{Addr: o.Self, Generation: o.Generation}
+	self := &Endpoint{Addr: o.Self, Generation: int32(min(max(o.Started.Unix(), 1), lastStart))}
 	s := &States{host: host, o: o, tell: &teller{host: host}, known: endpoints{self: self, all: map[netip.AddrPort]*Endpoint{o.Self: self}}}
 	host.Handle(messaging.StateSyn, s.syn)
 	host.Handle(messaging.StateAck2, s.ack2)
@@ -218,7 +218,7 @@ func (s *States) merge(news []Endpoint) {
 	peers[s.o.Self] = true
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known.merge(news, peers, s.host.Now())
+	s.known.merge(news, peers)
 	for _, c := range s.known.changed {
 		if s.o.Changed != nil {
 			s.tell.tell(func() { s.o.Changed(c) })

@@ -3,6 +3,7 @@ package gossip
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -33,9 +34,12 @@ func newTalkers(seed uint64, n int) *talkers {
 }
 
 func (w *talkers) start(i int, generation int32) {
-	h := w.Hosts()[i]
+	h, started := w.Hosts()[i], time.Time{}
+	if generation != 0 {
+		started = time.Unix(int64(generation), 0)
+	}
 	w.states[i] = NewStates(h, StatesOptions{
-		Self: w.addrs[i], Generation: generation, Peers: func() []netip.AddrPort { return w.addrs }, Rand: h.Rand(),
+		Self: w.addrs[i], Started: started, Peers: func() []netip.AddrPort { return w.addrs }, Rand: h.Rand(),
 		Alive:   func(netip.AddrPort) bool { return true },
 		Changed: func(c Change) { w.told[i] = append(w.told[i], c) },
 	})
@@ -106,7 +110,7 @@ func TestLies(t *testing.T) {
 	w.Run(5 * time.Second)
 	before := values(w.states[0])
 	stranger := netip.MustParseAddrPort("10.9.9.9:7000")
-	late := int32(w.Now().Add(48 * time.Hour).Unix())
+	late := int32(math.MaxInt32)
 	now := int32(w.Now().Unix())
 	for _, lie := range [][]Endpoint{
 		{{Addr: stranger, Generation: now, Values: []Value{{Load, 1, "1"}}}},

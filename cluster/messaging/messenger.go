@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -332,5 +333,13 @@ func (m *Messenger) Close() error {
 
 // unserved is the answer to a request that has no handler.
 func unserved(v Verb) *Failure {
-	return &Failure{Reason: cql.ReasonUnknown, Text: "this node does not serve " + v.String()}
+	return &Failure{Reason: cql.ReasonUnknown, Text: unservedText + v.String()}
+}
+
+const unservedText = "this node does not serve "
+
+// IsUnserved reports whether a peer has answered that it does not know a verb, as an earlier version does.
+func IsUnserved(err error) bool {
+	f, ok := errors.AsType[*Failure](err)
+	return ok && strings.HasPrefix(f.Text, unservedText)
 }

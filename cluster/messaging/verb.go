@@ -18,6 +18,9 @@ const (
 	Quiesce   Verb = 8 // briefly hold back answers while the sender disconnects its clients
 	Sees      Verb = 9 // is the sender up, as far as you know
 
+	// ReadClock asks what a node's clocks say: cluster/clock.
+	ReadClock Verb = 10
+
 	// The metadata log: cluster/metadata.
 	Discover    Verb = 20 // which cluster do you belong to
 	RaftMessage Verb = 21
@@ -42,4 +45,5 @@ const (
 	Compare      Verb = 57 // a step of a repair
 	RepairNote   Verb = 58 // a repair begins or has ended
 	TruncateStep Verb = 59 // a step of a truncation that all replicas take together
+	SiftedHint   Verb = 60 // a hint that its keeper has found to be still valid
 )

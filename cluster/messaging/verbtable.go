@@ -48,6 +48,8 @@ var traits = [...]trait{
 	Quiesce:      {name: "_HUSH", lane: Urgent, timeout: MiscTimeout},
 	Sees:         {name: "_SEES", lane: Urgent, timeout: MiscTimeout},
 
+	ReadClock: {name: "_CLOCK", lane: Urgent, timeout: MiscTimeout},
+
 	// A new node uses these verbs to find and join its cluster.
 	Discover:    {name: "TCM_DISCOVER_REQ", lane: Urgent, timeout: MiscTimeout, open: true},
 	RaftMessage: {name: "RAFT_MSG", lane: Urgent, timeout: MiscTimeout, open: true},
@@ -61,6 +63,7 @@ var traits = [...]trait{
 	ReadRepair:   {name: "READ_REPAIR_REQ", lane: Small, timeout: WriteTimeout},
 	CounterLead:  {name: "COUNTER_MUTATION_REQ", lane: Small, timeout: CounterTimeout},
 	Hint:         {name: "HINT_REQ", lane: Small, timeout: WriteTimeout},
+	SiftedHint:   {name: "_SIFTED_HINT", lane: Small, timeout: WriteTimeout},
 	BatchStore:   {name: "BATCH_STORE_REQ", lane: Small, timeout: WriteTimeout},
 	BatchRemove:  {name: "BATCH_REMOVE_REQ", lane: Small, timeout: WriteTimeout},
 	Truncate:     {name: "TRUNCATE_REQ", lane: Urgent, timeout: TruncateTimeout},

@@ -27,6 +27,20 @@ type card struct {
 	place
 	history
 	Began int64 `json:"began"` // see life
+	// Up is how long the node has run. Versions up to format 5 may not tell.
+	Up time.Duration `json:"up,omitempty"`
+}
+
+// precedes reports whether a run began before another run of the same node, which is then a copy. The two may be on
+// machines with different clocks. Their uptimes decide, unless the time between reading the cards could explain the difference.
+func (c *card) precedes(other *card) bool {
+	switch {
+	case c == nil:
+		return true
+	case c.Up > 0 && other.Up > 0 && (c.Up-other.Up).Abs() > 2*discoverTimeout:
+		return c.Up > other.Up
+	}
+	return c.Began < other.Began
 }
 
 // discovery is the answer to messaging.Discover.
@@ -72,7 +86,7 @@ func (d *discovery) began() int64 {
 
 // card returns what this node says of itself. It must have a cluster.
 func (m *Machine) card() *card {
-	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began}
+	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1)}
 }
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }

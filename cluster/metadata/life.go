@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"math/rand/v2"
 	"net/netip"
 	"path"
 	"slices"
@@ -20,14 +21,19 @@ const (
 	// beatEvery is how often a node notes that it runs. A copy of its folder that lacks less than this may pass for the
 	// newest.
 	beatEvery = 2 * time.Second
-	maxGaps   = 16
-	maxLife   = 4 << 20 // bytes
+	// beatStride, in microseconds, is what the beats of one stretch are multiples of apart. The first one is drawn, so the
+	// beats of two copies of a folder differ even if their clocks pass through the same times.
+	beatStride = 1 << 16
+	maxGaps    = 16
+	maxLife    = 4 << 20 // bytes
 )
 
 // span is the time between two readings of a node's own clock, in Unix microseconds.
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
+	// Strided says that the beats from To up to the next gap keep to beatStride. Those of earlier versions do not.
+	Strided bool `json:"strided,omitempty"`
 }
 
 // history is the time for which a folder has all that its node did. Peers remember the last beat that they heard of. If
@@ -43,7 +49,20 @@ func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
 // lacks reports whether a beat was made with another copy of the folder.
 func (h *history) lacks(beat int64) bool {
+	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
+		return true
+	}
 	return beat > h.Beat || slices.ContainsFunc(h.Gaps, func(g span) bool { return g.has(beat) })
+}
+
+// gapBefore returns the last gap that has ended at a beat, or nil.
+func (h *history) gapBefore(beat int64) *span {
+	for i, g := range slices.Backward(h.Gaps) {
+		if g.To <= beat {
+			return &h.Gaps[i]
+		}
+	}
+	return nil
 }
 
 // lifeRecord is the content of the file, as sealed JSON.
@@ -72,8 +91,9 @@ type life struct {
 	lifeRecord
 	fs   vfs.FS
 	path string
-	// began is later than that of any earlier run from this folder. Of two runs at once, the earlier is the real one.
+	// began is later than that of any earlier run from this folder. started is by the monotonic clock.
 	began   int64
+	started time.Time
 	beating bool // this run has made a beat
 }
 
@@ -125,10 +145,13 @@ func (l *life) save() error {
 }
 
 // beat notes that the node runs. A long pause is a gap too, because a machine may be resumed from a snapshot.
-func (l *life) beat(now time.Time) error {
+func (l *life) beat(now time.Time, random *rand.Rand) error {
 	before, at := l.history, max(now.UnixMicro(), l.Beat+1, l.began)
 	if !l.beating || at-l.Beat > 3*beatEvery.Microseconds() {
-		l.Gaps = append(slices.Clone(l.Gaps[max(len(l.Gaps)-maxGaps+1, 0):]), span{l.Beat, at})
+		at += random.Int64N(beatStride)
+		l.Gaps = append(slices.Clone(l.Gaps[max(len(l.Gaps)-maxGaps+1, 0):]), span{l.Beat, at, true})
+	} else {
+		at = l.Beat + max((at-l.Beat)/beatStride, 1)*beatStride
 	}
 	l.Beat = at
 	if err := l.save(); err != nil {
@@ -142,7 +165,12 @@ func (l *life) beat(now time.Time) error {
 // lose notes that the folder is an older copy, which lacks a beat. Beats from that time are then no news any more.
 func (l *life) lose(beat int64) error {
 	l.Gaps = slices.DeleteFunc(slices.Clone(l.Gaps), func(g span) bool { return g.has(beat) })
-	l.Lost, l.Relearn, l.Beat = true, true, max(l.Beat, beat, l.began)
+	l.Lost, l.Relearn, l.Beat, l.beating = true, true, max(l.Beat, beat, l.began), false
+	for _, at := range []int64{beat, l.Beat} {
+		if g := l.gapBefore(at); g != nil {
+			g.Strided = false
+		}
+	}
 	l.Silent = l.Beat
 	return l.save()
 }

@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"reflect"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func TestDamagedLife(t *testing.T) {
 	}
 	missing, written := open(), open()
 	written.Lost = true
-	if err := written.beat(now); err != nil {
+	if err := written.beat(now, rand.New(rand.NewPCG(1, 1))); err != nil {
 		t.Fatal(err)
 	}
 	sound, err := vfs.ReadFile(fsys, LifeName, maxLife)

@@ -39,6 +39,8 @@ type Options struct {
 	Path string // the log's file
 	// Folder is the data folder that holds the file.
 	Folder *format.Folder
+	// Wall reads the wall clock, for the beats of life.go. Nil means the Env's clock.
+	Wall func() time.Time
 	// Base is the schema of a new node.
 	Base *schema.Snapshot
 	// Self is this node's registration. The host id is read from disk or generated.
@@ -139,9 +141,13 @@ func New(env Env, o Options) (*Machine, error) {
 	}
 	o.Self.Node.ID = d.host
 	o.Limits.fill()
+	if o.Wall == nil {
+		o.Wall = env.Now
+	}
 	m := &Machine{env: env, opts: o, disk: d, id: raftID(d.host), waiting: map[schema.UUID]func(Outcome){},
 		lastSeen: map[uint64]int{}, proposed: map[schema.UUID]bool{}, heard: map[uint64]netip.AddrPort{}, leaving: map[uint64]int{}}
-	if m.life, err = openLife(o.FS, path.Dir(o.Path), d.host, env.Now()); err == nil {
+	if m.life, err = openLife(o.FS, path.Dir(o.Path), d.host, o.Wall()); err == nil {
+		m.life.started = env.Now()
 		err = m.load()
 	}
 	if err != nil {

@@ -161,7 +161,7 @@ func (r *roll) announce(count int, done func()) {
 		n := r.m.state.Node(id)
 		return n == nil || placeOf(n) == p || r.found[id] != p
 	})
-	err := life.beat(r.m.env.Now())
+	err := life.beat(r.m.opts.Wall(), r.m.env.Rand())
 	if err != nil && !r.beatFailed {
 		r.m.opts.Log.Warn("Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
 	}
@@ -221,7 +221,7 @@ func (r *roll) ask(at netip.AddrPort, timeout time.Duration, done func(*discover
 
 func (r *roll) answered(at netip.AddrPort, d *discovery) {
 	m := r.m
-	if d.Host == m.disk.host && d.began() < m.life.began {
+	if d.Host == m.disk.host && d.Card.precedes(m.card()) {
 		d.Twin = at
 	}
 	if d.Twin.IsValid() {
@@ -317,7 +317,7 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 		return
 	}
 	r.m.discover(known.Internode, nil, discoverTimeout/2, func(d *discovery) {
-		if d != nil && d.Host == c.Host && d.began() < c.Began {
+		if d != nil && d.Host == c.Host && d.Card.precedes(c) {
 			done(known.Internode)
 			return
 		}

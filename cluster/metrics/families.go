@@ -69,9 +69,13 @@ func (w *writer) requests(n *Node) {
 }
 
 func (w *writer) peers(n *Node) {
-	groupOf(w, "cassandra_endpoint_", n.Endpoints, func(e *Endpoint) string {
+	endpoint := func(e *Endpoint) string {
 		return label("endpoint", e.Address) + label("endpoint_datacenter", e.DC) + label("endpoint_rack", e.Rack)
-	}).gauge("active", "", "1 if this node sees the endpoint as up.", func(e *Endpoint) int64 { return One(e.Up) })
+	}
+	groupOf(w, "cassandra_endpoint_", n.Endpoints, endpoint).
+		gauge("active", "", "1 if this node sees the endpoint as up.", func(e *Endpoint) int64 { return One(e.Up) })
+	groupOf(w, "helenus_", n.Endpoints, endpoint).number("clock_offset_seconds", "clock_offset_seconds", "gauge",
+		"How far the endpoint's clock is ahead of this node's.", func(e *Endpoint) float64 { return e.ClockOffset.Seconds() })
 
 	groupOf(w, "cassandra_", n.Verbs, func(v *admin.VerbWait) string {
 		return label(w.pick("message_type", "droppedmessage"), v.Verb)

@@ -4,6 +4,7 @@ package metrics
 
 import (
 	"strings"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/latency"
@@ -55,7 +56,9 @@ func (n *Node) Own(name, help string, value int64) {
 // Endpoint is a node of the cluster.
 type Endpoint struct {
 	Address, DC, Rack string
-	Up                bool
+	// ClockOffset is how far its clock is ahead of this node's.
+	ClockOffset time.Duration
+	Up          bool
 }
 
 // Connection counts the messages to a peer in the lanes gossip, small and large.

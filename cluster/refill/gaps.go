@@ -103,14 +103,15 @@ func (g *Gaps) Lose(gaps ...Gap) error {
 	return g.change(func(r *record) { r.Gaps = append(r.Gaps, gaps...) })
 }
 
-// LoseAll records that any table may lack rows, also one that the node does not know yet.
-func (g *Gaps) LoseAll(why Cause) error {
+// LoseAll records that any table may lack rows, also one that the node does not know yet. For LostLog, lastRan is
+// a time at which the node still had its log.
+func (g *Gaps) LoseAll(why Cause, lastRan time.Time) error {
 	return g.change(func(r *record) {
 		switch {
 		case why == OldCopy, why == LostDisk && r.All != OldCopy:
 			r.All, r.Since = why, 0
 		case r.All == "":
-			r.All, r.Since = why, time.Now().Add(-unflushed).Unix()
+			r.All, r.Since = why, max(lastRan.Add(-unflushed).Unix(), 0)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -18,15 +19,22 @@ func (r *Replica) KeepBatch(id schema.UUID, record []byte) error {
 	return r.Apply([]request.Mutation{r.batch(id, record)})
 }
 
-// batch is the row of system.batches that keeps mutations.
+// batch is the row of system.batches that keeps mutations from now on.
 func (r *Replica) batch(id schema.UUID, record []byte) request.Mutation {
+	at := r.opts.Now()
+	return r.batchRow(coordinator.KeptBatch{ID: id, Made: time.UnixMicro(r.opts.Count()), At: at, Record: record})
+}
+
+// batchRow has a batch's Made as the timestamp of its mutations, and At as that of its version. The time in its id is
+// another node's, and decides nothing.
+func (r *Replica) batchRow(k coordinator.KeptBatch) request.Mutation {
+	id, record, at := k.ID, k.Record, k.Made.UnixMicro()
 	t := r.batches
 	var b request.Builder
 	b.Reset(t, id[:], r.opts.Token(id[:]))
 	b.Row(nil)
-	at := r.opts.Micros()
 	b.Liveness(row.Liveness{Timestamp: at, Expiry: row.NoLocal})
-	b.Cell(row.Cell{Column: t.ByName["version"].ID, Value: binary.BigEndian.AppendUint32(nil, batchVersion), Timestamp: at, Local: row.NoLocal})
+	b.Cell(row.Cell{Column: t.ByName["version"].ID, Value: binary.BigEndian.AppendUint32(nil, batchVersion), Timestamp: min(k.At.UnixMicro(), at), Local: row.NoLocal})
 	b.Cell(row.Cell{Column: t.ByName["mutations"].ID, Path: id[:], Value: record, Timestamp: at, Local: row.NoLocal})
 	return b.Mutation()
 }
@@ -35,13 +43,13 @@ func (r *Replica) batch(id schema.UUID, record []byte) request.Mutation {
 func (r *Replica) DropBatch(id schema.UUID) error {
 	var b request.Builder
 	b.Reset(r.batches, id[:], r.opts.Token(id[:]))
-	b.DeletePartition(row.Deletion{Timestamp: r.opts.Micros(), Local: r.opts.Now().Unix()})
+	b.DeletePartition(row.Deletion{Timestamp: r.opts.Count(), Local: r.opts.Now().Unix()})
 	return r.Apply([]request.Mutation{b.Borrow()})
 }
 
-// Batches calls f for each batch that was made before a time. An older copy of a folder shows none until it knows what was
+// Batches calls f for each batch that has been stored for some time. An older copy of a folder shows none until it knows what was
 // truncated since.
-func (r *Replica) Batches(before time.Time, f func(id schema.UUID, made time.Time, record []byte)) error {
+func (r *Replica) Batches(age time.Duration, f func(coordinator.KeptBatch)) error {
 	if r.opts.Gaps.Outdated() {
 		return nil
 	}
@@ -53,15 +61,18 @@ func (r *Replica) Batches(before time.Time, f func(id schema.UUID, made time.Tim
 	}
 	it = row.LiveFilter(it, t, r.opts.Now().Unix())
 	defer it.Close()
+	before := r.opts.Count() - age.Microseconds()
 	for it.NextPartition() {
-		id := schema.UUID(it.Key())
-		made := time.UnixMicro(ballotOf(id[:]).Time)
-		if !made.Before(before) {
-			continue
-		}
 		for x := it.NextRow(); x != nil; x = it.NextRow() {
 			for _, c := range x.CellsOf(t.ByName["mutations"].ID) {
-				f(id, made, append([]byte{}, c.Value...))
+				k := coordinator.KeptBatch{ID: schema.UUID(it.Key()), Made: time.UnixMicro(c.Timestamp), At: time.UnixMicro(c.Timestamp)}
+				if version := x.Cell(t.ByName["version"].ID); version != nil {
+					k.At = time.UnixMicro(version.Timestamp)
+				}
+				if c.Timestamp < before {
+					k.Record = append([]byte{}, c.Value...)
+					f(k)
+				}
 			}
 		}
 	}

@@ -23,8 +23,10 @@ const (
 // limits say how old the Paxos state of a partition may be. The state has copies of writes, which would bring rows back
 // after a truncation, or after the purge of their tombstone. Each is the last microsecond that is too old.
 type limits struct {
+	// truncated is the last truncation while a peer runs an earlier version, and else 0. Only clocks can then tell that a
+	// late step of that peer is from before it.
 	truncated int64
-	// repeat is for changes that were committed. All replicas have them by now.
+	// repeat limits the changes that were committed, and that a proposer would commit again. All replicas have them by now.
 	repeat int64
 	// open is for changes that were only accepted. Nobody has read them, so they may as well never happen.
 	open int64
@@ -38,7 +40,7 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 		return l
 	}
 	o := &a.r.opts
-	if at := o.TruncatedAt(t.ID); at > 0 {
+	if at := o.TruncatedAt(t.ID); at > 0 && o.HasElders() {
 		l.truncated = at*1000 + 999
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
@@ -46,6 +48,24 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	l.open = max(l.truncated, min(purged, now.Add(-roundTime).UnixMicro()))
 	l.floor = max(l.open+1, now.Add(-PaxosKept).UnixMicro())
 	return l
+}
+
+// leastCount is more than any version that an earlier release gave a row of system.paxos, and less than any count.
+const leastCount = 1e13
+
+// dropTruncated takes the changes out of a state that was stored before a truncation. version is its row's timestamp, and
+// truncatedAt is by the counter of the node that has stored it. All replicas truncate, so each forgets its own changes.
+func dropTruncated(s *paxos.State, version, truncatedAt int64) {
+	committed, accepted := version, version
+	if version < leastCount {
+		committed, accepted = s.Committed.Time, s.Accepted.Time
+	}
+	if truncatedAt > 0 && committed/1000 <= truncatedAt {
+		s.Update = nil
+	}
+	if truncatedAt > 0 && accepted/1000 <= truncatedAt {
+		s.Proposal = nil
+	}
 }
 
 // expire takes the changes that are too old out of a state.
@@ -81,12 +101,17 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 		return false
 	}
 	id := schema.UUID(x.Clustering[0])
-	s, _ := r.acceptor.stateOf(x)
+	s, stored := r.acceptor.stateOf(x)
 	last, now := max(s.Promised.Time, s.Committed.Time), r.opts.Now()
+	if stored < leastCount {
+		stored = last
+	}
+	if stored/1000 <= r.opts.TruncatedAt(id) { // no round is left that relies on its promise, and no row that its ballots must beat
+		return true
+	}
 	t := r.opts.Table(id)
 	if t == nil {
-		return last/1000 <= r.opts.TruncatedAt(id) || last < now.Add(-orphanKept).UnixMicro()
+		return last < now.Add(-orphanKept).UnixMicro()
 	}
-	l := r.acceptor.limitsOf(t, key)
-	return last <= l.truncated || last <= l.open && last < now.Add(-PaxosKept).UnixMicro()
+	return last <= r.acceptor.limitsOf(t, key).open && last < now.Add(-PaxosKept).UnixMicro()
 }

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/paxos"
@@ -24,13 +25,21 @@ func (r *Replica) InheritAsIs(ctx context.Context, c *coordinator.Coordinator, f
 }
 
 func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, rg token.Range, kind byte) error {
+	truncated := c.TruncationGuard()
 	return r.paxosOf(ctx, c, from, rg, kind, func(t *schema.Table, key []byte, s *paxos.State) error {
 		if t.Keyspace != keyspace {
 			return nil
 		}
+		r.replaying.RLock()
+		defer r.replaying.RUnlock()
+		if truncated(t.ID) {
+			return errTruncated
+		}
 		return r.acceptor.merge(t, key, s)
 	})
 }
+
+var errTruncated = errors.New("a table was truncated while its Paxos state was copied")
 
 // FinishRounds commits or discards the changes of a table that a node has accepted and not committed.
 func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, of *ring.Node, table *schema.Table, rg token.Range) error {
@@ -45,13 +54,20 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 // paxosOf calls take with a node's Paxos state of each partition in a range.
 func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, rg token.Range, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
-	return c.ScanNode(ctx, n, r.acceptor.table, request.Between(rg), kind, func(p *answer.Partition) error {
+	var truncatedAt func(schema.UUID) int64 // that node's
+	return c.ScanNode(ctx, n, r.acceptor.table, request.Between(rg), kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {
 				continue
 			}
 			if t := r.opts.Table(schema.UUID(item.Row.Clustering[0])); t != nil {
-				s, _ := r.acceptor.stateOf(item.Row)
+				if truncatedAt == nil {
+					if truncatedAt, err = r.opts.TruncatedOn(ctx, n); err != nil {
+						return err
+					}
+				}
+				s, version := r.acceptor.stateOf(item.Row)
+				dropTruncated(s, version, truncatedAt(t.ID))
 				if err := take(t, p.Key, s); err != nil {
 					return err
 				}
@@ -61,11 +77,10 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 	})
 }
 
-// merge adds another acceptor's state of a partition to this one's. It does not wait for the log.
+// merge adds another acceptor's state of a partition to this one's. It does not wait for the log. The caller
+// holds replaying.
 func (a *acceptor) merge(t *schema.Table, key []byte, other *paxos.State) error {
 	a.asked.Store(true)
-	a.r.replaying.RLock()
-	defer a.r.replaying.RUnlock()
 	defer a.r.engine.LockPartition(a.table, key)()
 	s, version, err := a.load(t.ID, key)
 	if err != nil {

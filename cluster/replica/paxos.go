@@ -28,15 +28,18 @@ type acceptor struct {
 	columns struct{ promised, accepted, proposal, committed, update schema.ColumnID }
 }
 
-// maxAhead is how far a ballot may be ahead of this node's clock. A ballot in the far future would block all others.
-const maxAhead = 24 * time.Hour
+// lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
+const lastBallot = 1e17
+
+// jumped is how far a timestamp is ahead of the trusted time when the wall clock has jumped.
+const jumped = time.Second
 
 func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 	a := &acceptor{r: r, table: table}
 	id := func(name string) schema.ColumnID { return table.ByName[name].ID }
 	a.columns.promised, a.columns.accepted, a.columns.proposal = id("in_progress_ballot"), id("proposal_ballot"), id("proposal")
 	a.columns.committed, a.columns.update = id("most_recent_commit_at"), id("most_recent_commit")
-	a.alone.Store(r.opts.Micros())
+	a.alone.Store(r.opts.Now().UnixMicro())
 	a.asked.Store(!a.isEmpty())
 	return a
 }
@@ -58,7 +61,7 @@ func (a *acceptor) isEmpty() bool {
 // requires before it returns.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
-	if time.UnixMicro(q.Ballot.Time).After(a.r.opts.Now().Add(maxAhead)) {
+	if q.Ballot.Time > lastBallot {
 		return nil, &messaging.Failure{Text: "the ballot is too far in the future"}
 	}
 	if v != messaging.PaxosCommit && !a.elects(q) {
@@ -121,10 +124,13 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
 	a := r.acceptor
 	defer r.engine.LockPartition(a.table, key)()
+	now := r.opts.Micros()
+	if now > r.opts.Now().Add(jumped).UnixMicro() { // timestamps go back when the clock is corrected, and only stored ballots do not
+		a.asked.Store(true)
+	}
 	if a.asked.Load() {
 		return a.agree(t, key, decide)
 	}
-	now := r.opts.Micros()
 	ms, err := decide(now)
 	if err != nil || len(ms) == 0 {
 		return err
@@ -194,6 +200,7 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 	if it.NextPartition() {
 		if x := it.NextRow(); x != nil {
 			s, version = a.stateOf(x.Clone())
+			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
 		}
 	}
 	return s, version, it.Err()
@@ -215,8 +222,9 @@ func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 	return s, version
 }
 
-// save returns the mutation that stores s. Its timestamp is a version counter, not a time.
+// save returns the mutation that stores s. Its timestamp is the node's own counter, and at least version.
 func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64) request.Mutation {
+	version = max(version, a.r.opts.Count())
 	var b request.Builder
 	b.Reset(a.table, key, a.r.opts.Token(key))
 	b.Row([][]byte{table[:]})

@@ -29,17 +29,23 @@ type Options struct {
 	Engine *storage.Engine
 	// Host is the id of this node. It identifies the node's counter shards.
 	Host schema.UUID
-	// Micros returns unique timestamps for counters, in microseconds.
-	Micros func() int64
-	Now    func() time.Time
-	Token  func(key []byte) token.Token
+	// Micros returns unique write timestamps, Count the node's own counter, and Now its trusted time: see package clock.
+	Micros, Count func() int64
+	Now           func() time.Time
+	Token         func(key []byte) token.Token
 	// Table returns the table of an id, or nil; those of the keyspace system are always there.
 	Table func(id schema.UUID) *schema.Table
 	// Placement returns a table's replicas, or nil if its keyspace was dropped. DC is this node's data center.
 	Placement func(t *schema.Table) *ring.Placement
 	DC        string
-	// TruncatedAt returns when this node last truncated a table, in Unix milliseconds, or 0 for never. It may be nil.
+	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. TruncatedOn
+	// asks another node for its own TruncatedAt. Both may be nil.
 	TruncatedAt func(table schema.UUID) int64
+	TruncatedOn func(context.Context, *ring.Node) (func(table schema.UUID) int64, error)
+	// HasElders reports whether a peer runs a version whose Paxos rounds may outlast a TRUNCATE. Nil means never.
+	HasElders func() bool
+	// Remade reports whether a table may have been dropped and made again since an epoch. Nil means never.
+	Remade func(table schema.UUID, epoch uint64) bool
 	// Purged returns the time, in Unix seconds, before which each replica of a token has all writes and may have purged
 	// their tombstones. It may be nil.
 	Purged func(t *schema.Table, at token.Token) int64
@@ -67,6 +73,15 @@ type Replica struct {
 func New(o Options) *Replica {
 	if o.TruncatedAt == nil {
 		o.TruncatedAt = func(schema.UUID) int64 { return 0 }
+	}
+	if o.TruncatedOn == nil {
+		o.TruncatedOn = func(context.Context, *ring.Node) (func(schema.UUID) int64, error) { return o.TruncatedAt, nil }
+	}
+	if o.HasElders == nil {
+		o.HasElders = func() bool { return false }
+	}
+	if o.Remade == nil {
+		o.Remade = func(schema.UUID, uint64) bool { return false }
 	}
 	if o.Purged == nil {
 		o.Purged = func(*schema.Table, token.Token) int64 { return 0 }
@@ -149,7 +164,7 @@ func (r *Replica) Lead(ms []request.Mutation) ([]request.Mutation, error) {
 	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Counter && r.opts.Gaps.HasKey(m.Table, m.Key) }) {
 		return nil, coordinator.ErrLacking
 	}
-	led, commit, err := r.engine.ApplyCounter(ms, r.opts.Host, r.opts.Micros())
+	led, commit, err := r.engine.ApplyCounter(ms, r.opts.Host, r.opts.Count())
 	if err != nil {
 		return nil, err
 	}

@@ -167,7 +167,7 @@ func (n *node) start() {
 		return schema.UUID(uuidOf(paxos.Ballot{Time: clock(), Node: [8]byte(n.self.ID[8:])}))
 	}
 	r := New(Options{
-		Engine: e, Host: n.self.ID, Micros: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.ring.tableOf, Placement: placement, DC: n.self.DC,
+		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.ring.tableOf, Placement: placement, DC: n.self.DC,
 		NewID: newID, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
 			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
 			n.host.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
@@ -187,7 +187,8 @@ func (n *node) start() {
 		},
 		Context: func(time.Time) (context.Context, context.CancelFunc) { return context.WithCancel(context.Background()) },
 	})
-	k, err := hint.New(n.host, hint.Options{
+	env := HintEnv{Env: n.host, Count: clock, Node: func() (*Replica, *coordinator.Coordinator) { return r, n.coord }}
+	k, err := hint.New(env, hint.Options{
 		FS: n.host.FS(), Dir: "hints", Log: slog.New(slog.DiscardHandler), Find: func(id schema.UUID) (netip.AddrPort, bool, bool) {
 			x := n.ring.nodes[slices.IndexFunc(n.ring.nodes, func(x *node) bool { return x.self.ID == id })]
 			return x.host.Addr(), n.Alive(x.self), true

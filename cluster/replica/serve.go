@@ -6,10 +6,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
-	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/paxos"
-	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
@@ -68,7 +66,8 @@ func (r *Replica) Serve(p Peers) {
 	}
 	p.Net.Handle(messaging.Write, r.serveWrite(p))
 	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p))
-	handle(messaging.Hint, r.takeHint)
+	handle(messaging.Hint, r.takeElderHint)
+	handle(messaging.SiftedHint, r.takeHint)
 	handle(messaging.BatchStore, func(q *messaging.Request) ([]byte, error) {
 		if len(q.Body) < len(schema.UUID{}) {
 			return nil, errEmpty
@@ -167,40 +166,6 @@ func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
 		return r
 	}
 	return coordinator.Noting(r, q.Note)
-}
-
-// takeHint applies a hint. It skips mutations older than the table's last truncation. It also skips those older than
-// gc_grace_seconds, because tombstones that cover them may have been purged. Source:
-// org.apache.cassandra.hints.Hint.apply.
-func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
-	created, record, ok := hint.Body(q.Body).Created()
-	if !ok {
-		return nil, errEmpty
-	}
-	ms, err := request.DecodeMutations(record, r.opts.Table)
-	if err != nil {
-		return nil, err
-	}
-	r.replaying.RLock()
-	defer r.replaying.RUnlock()
-	age := r.opts.Now().UnixMilli() - created
-	kept := ms[:0]
-	for _, m := range ms {
-		if m.Table != nil && age < int64(m.Table.Options.GCGraceSeconds)*1000 && created > r.opts.TruncatedAt(m.Table.ID) {
-			kept = append(kept, m)
-		}
-	}
-	if len(kept) == 0 {
-		return nil, nil
-	}
-	if p := r.opts.Placement(kept[0].Table); p != nil && !ring.Has(p.Writers(kept[0].Token), r.opts.Host) {
-		// The range has moved since. A stored batch is replayed to its present replicas.
-		// Its id has the time of the hint, by which it expires.
-		unique := r.opts.NewID()
-		id := uuidOf(paxos.Ballot{Time: created * 1000, Node: [8]byte(append(unique[:6:6], unique[14:]...))})
-		return nil, r.KeepBatch(schema.UUID(id), request.EncodeMutations(nil, kept))
-	}
-	return nil, r.Apply(kept)
 }
 
 // decode reads mutations that a peer sent.

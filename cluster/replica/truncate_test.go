@@ -15,7 +15,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// TestCommitAfterTruncation commits conditional writes whose ballots are older and younger than the last truncation of their table: both are
+// TestCommitAfterTruncation commits conditional writes whose ballots are older and younger than the last truncation of their table, beside a
+// peer of an earlier version: both are
 // remembered, and only the younger one is written.
 func TestCommitAfterTruncation(t *testing.T) {
 	table := testTable(1, types.TInt)
@@ -30,8 +31,9 @@ func TestCommitAfterTruncation(t *testing.T) {
 	defer func() { _ = e.Close() }()
 	truncated := time.Now().UnixMilli()
 	r := New(Options{
-		Engine: e, Micros: time.Now().UnixMicro, Now: time.Now, Token: token.Murmur3{}.Token, Table: func(id schema.UUID) *schema.Table { return tables[id] },
-		TruncatedAt: func(schema.UUID) int64 { return truncated },
+		Engine: e, Micros: time.Now().UnixMicro, Count: func() int64 { return time.Now().UnixMicro() + 1000 },
+		Now: time.Now, Token: token.Murmur3{}.Token, Table: func(id schema.UUID) *schema.Table { return tables[id] },
+		TruncatedAt: func(schema.UUID) int64 { return truncated }, HasElders: func() bool { return true },
 	})
 	for i, v := range []struct {
 		at      int64 // ms relative to the truncation

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/clock"
 	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -26,8 +27,11 @@ type Log struct {
 	Engine      *storage.Engine
 	Table       *schema.Table // system.local
 	Partitioner token.Partitioner
-	Micros      func() int64
+	Clock       *clock.Clock
 	ByTime      bool // tombstone_gc: timeout
+
+	// started is a mark of this run's start: after all that earlier runs have kept, and before all that this one keeps.
+	started int64
 
 	mu    sync.Mutex              // orders the changes of known and repairs with their writes
 	known atomic.Pointer[Records] // without the repairs
@@ -53,7 +57,10 @@ func (g *Log) Load(ctx context.Context) error {
 	all := Records{}
 	for it.NextPartition() {
 		for x := it.NextRow(); x != nil; x = it.NextRow() {
-			all.add(Kind(it.Key()), x, g.column())
+			all.add(Kind(it.Key()), x, g.column(), g.Clock.Earliest().Unix())
+			for _, c := range x.CellsOf(g.column()) { // the clock's own file may be lost, or newer than these
+				g.Clock.Pass(c.Timestamp)
+			}
 		}
 	}
 	if err := it.Err(); err != nil {
@@ -64,17 +71,37 @@ func (g *Log) Load(ctx context.Context) error {
 			g.repairs.Record(id, x)
 		}
 	}
+	for _, kind := range []Kind{Truncated, Dropped} {
+		for id := range all[kind].Keys() {
+			g.Clock.Pass(all.Millis(kind, id) * 1000)
+		}
+	}
 	delete(all, repaired)
+	g.started = g.Mark()
 	g.known.Store(&all)
 	return nil
 }
 
-// NoteFirstStart remembers the first start with other nodes. Truncations from before it were not missed.
-func (g *Log) NoteFirstStart() error {
+// Mark returns the present time for Note. The writes that the node keeps from now on are later.
+func (g *Log) Mark() int64 {
+	millis := g.Clock.Count() / 1000
+	g.Clock.Pass((millis + 1) * 1000)
+	return millis
+}
+
+// NoteFirstStart remembers the first start with other nodes, by the epochs of the metadata and of the schema. Truncations
+// and drops from before it were not missed.
+func (g *Log) NoteFirstStart(generation, epoch, schemaEpoch uint64) error {
 	if g.Records().Millis(TruncationBegun, schema.UUID{}) != 0 {
 		return nil
 	}
-	return g.Note(TruncationBegun, time.Now().UnixMilli(), schema.UUID{})
+	return errors.Join(g.Note(firstSchema, int64(schemaEpoch), schema.UUID{}),
+		g.NoteMoment(TruncationBegun, Moment{uint32(generation), epoch, g.started}, schema.UUID{}))
+}
+
+// NoteMoment remembers a step of a TRUNCATE, unless that of a later one is known.
+func (g *Log) NoteMoment(kind Kind, m Moment, table schema.UUID) error {
+	return g.noteValue(kind, m.value(), func(f Records, id schema.UUID) bool { return m.after(f.Moment(kind, id)) }, table)
 }
 
 // Records returns what is known, without the repairs.
@@ -92,15 +119,20 @@ func (g *Log) Note(kind Kind, millis int64, tables ...schema.UUID) error {
 
 // noteWith is Note for a value that begins with head.
 func (g *Log) noteWith(kind Kind, head []byte, millis int64, tables ...schema.UUID) error {
+	value := timeValue(millis)
+	copy(value, head)
+	return g.noteValue(kind, value, func(f Records, id schema.UUID) bool { return millis >= f.Millis(kind, id) }, tables...)
+}
+
+// noteValue remembers a value for the tables for which it is news.
+func (g *Log) noteValue(kind Kind, value []byte, isNews func(Records, schema.UUID) bool, tables ...schema.UUID) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	next := Records{}
 	maps.Copy(next, g.Records())
 	var err error
 	for _, id := range tables {
-		if millis >= next.Millis(kind, id) {
-			value := timeValue(millis)
-			copy(value, head)
+		if isNews(next, id) {
 			next[kind] = next[kind].With(id, string(value))
 			err = errors.Join(err, g.store(kind, id, value))
 		}
@@ -114,8 +146,8 @@ func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	var b request.Builder
 	b.Reset(g.Table, []byte(kind), g.Partitioner.Token([]byte(kind)))
 	b.Row(nil)
-	c := row.Cell{Column: g.column(), Path: table[:], Value: value, Timestamp: g.Micros(), Local: row.NoLocal}
-	switch now := time.Now().Unix(); {
+	c := row.Cell{Column: g.column(), Path: table[:], Value: value, Timestamp: g.Clock.Count(), Local: row.NoLocal}
+	switch now := g.Clock.Latest().Unix(); {
 	case value == nil:
 		c.Local = now
 	case kind == Dropped:
@@ -126,13 +158,14 @@ func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	return err
 }
 
-// NoteDrop remembers that a table is gone. A new table with its id must get none of the writes that were kept for it.
-func (g *Log) NoteDrop(d Drop, at time.Time) error {
+// NoteDrop remembers that a table is gone. A new table with its id must get none of the writes that were kept for it
+// before a mark.
+func (g *Log) NoteDrop(d Drop, at int64) error {
 	table, head := d.Table, binary.BigEndian.AppendUint64(nil, d.Epoch)
 	if d.Exact {
 		head = append(head, 1)
 	}
-	err := g.noteWith(Dropped, head, max(at.UnixMilli(), g.Records().Millis(Dropped, table)), table)
+	err := g.noteWith(Dropped, head, max(at, g.Records().Millis(Dropped, table)), table)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.repairs.Repairs(table)) == 0 {
@@ -157,10 +190,16 @@ func (g *Log) Truncations(s *schema.Snapshot) map[schema.UUID][]byte {
 // Recall takes a repair that is stored elsewhere, as earlier versions did.
 func (g *Log) Recall(table schema.UUID, r upkeep.Repaired) { g.repairs.Record(table, r) }
 
-// EmptiedAt returns when a table was last truncated or dropped, in Unix milliseconds; 0 for never.
-func (g *Log) EmptiedAt(table schema.UUID) int64 {
-	f := g.Records()
-	return max(f.Millis(Truncated, table), f.Millis(Dropped, table))
+// EmptiedAt returns the mark of a table's last truncation or drop; 0 for never.
+func (g *Log) EmptiedAt(table schema.UUID) int64 { return g.Records().EmptiedAt(table) }
+
+// LowerRepairs sets the repairs back that a clock which was ahead has recorded after a time.
+func (g *Log) LowerRepairs(to time.Time) (err error) {
+	tables, _ := g.repairs.Lower(to)
+	for _, table := range tables {
+		err = errors.Join(err, g.NoteRepairs(table))
+	}
+	return err
 }
 
 // NoteRepairs remembers repairs among all replicas.
@@ -179,7 +218,7 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...upkeep.Repaired) error {
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-upkeep.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {
-		at = max(at, time.Now().Add(-max(grace, least)).Unix())
+		at = max(at, g.Clock.Trusted().Add(-max(grace, least)).Unix())
 	}
 	return at
 }
@@ -187,7 +226,7 @@ func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Dur
 // Purged returns the time, in Unix seconds, before which a write must not be applied again, because a tombstone that hides
 // it may be gone. shared says that the token has several replicas.
 func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
-	now, grace := time.Now(), time.Duration(t.Options.GCGraceSeconds)*time.Second
+	now, grace := g.Clock.Trusted(), time.Duration(t.Options.GCGraceSeconds)*time.Second
 	before := g.repairedBefore(t, g.repairs.At(t.ID, at), replica.PaxosKept)
 	if !shared {
 		before = max(before, now.Add(-replica.PaxosKept).Unix())
@@ -201,5 +240,5 @@ func (g *Log) PurgedAnywhere(t *schema.Table) int64 {
 	if at, ok := g.elsewhere.Load(t.ID); ok && at.(time.Time).After(newest) {
 		newest = at.(time.Time)
 	}
-	return min(g.repairedBefore(t, newest, 0), time.Now().Unix()-int64(t.Options.GCGraceSeconds))
+	return min(g.repairedBefore(t, newest, 0), g.Clock.Trusted().Unix()-int64(t.Options.GCGraceSeconds))
 }

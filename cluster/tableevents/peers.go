@@ -1,6 +1,7 @@
 package tableevents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -21,25 +22,27 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 	return all, c.ScanNode(ctx, n, g.Table, request.KeyRange{Start: open, End: open}, coordinator.AskData, func(p *answer.Partition) error {
 		for _, u := range p.Items {
 			if u.Row != nil {
-				all.add(Kind(p.Key), u.Row, g.column())
+				all.add(Kind(p.Key), u.Row, g.column(), g.Clock.Earliest().Unix())
 			}
 		}
 		return nil
 	})
 }
 
-// Learn takes over the truncations and drops from before this node's time.
+// Learn takes over the truncations and drops from before this node's time. They get marks from before its first start,
+// whatever the other node's clock has said.
 func (g *Log) Learn(theirs Records) (err error) {
+	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	for _, kind := range []Kind{Truncated, Dropped} {
 		for id := range theirs[kind].Keys() {
-			if g.Records().Millis(kind, id) == 0 { // else its own time is the right one, whatever the other clock said
-				err = errors.Join(err, g.Note(kind, theirs.Millis(kind, id), id))
+			if g.Records().Millis(kind, id) == 0 {
+				err = errors.Join(err, g.Note(kind, min(theirs.Millis(kind, id), first), id))
 			}
 		}
 	}
 	for id := range theirs[TruncationCompleted].Keys() {
-		if at := theirs.Millis(TruncationCompleted, id); at > g.Records().Millis(TruncationCompleted, id) {
-			err = errors.Join(err, g.Note(TruncationCompleted, at, id))
+		if at := theirs.Moment(TruncationCompleted, id); at.after(g.Records().Moment(TruncationCompleted, id)) {
+			err = errors.Join(err, g.NoteMoment(TruncationCompleted, at, id))
 		}
 	}
 	for id := range theirs[repaired].Keys() {
@@ -52,41 +55,39 @@ func (g *Log) Learn(theirs Records) (err error) {
 	return err
 }
 
-// MissedTruncation returns the time of the last TRUNCATE of a table if this node was there and has no trace of it; else 0.
-func (g *Log) MissedTruncation(table schema.UUID) int64 {
+// MissedTruncation returns the last TRUNCATE of a table if this node was there and has no trace of it; else nil.
+func (g *Log) MissedTruncation(table schema.UUID) *Moment {
 	f := g.Records()
-	if at := f.Millis(TruncationCompleted, table); at > max(f.Millis(TruncationBegun, table), f.Millis(TruncationBegun, schema.UUID{})) {
-		return at
+	if at := f.Moment(TruncationCompleted, table); at.after(f.Moment(TruncationBegun, table)) && at.includes(f.Moment(TruncationBegun, schema.UUID{})) {
+		return &at
 	}
-	return 0
+	return nil
 }
 
 // MissedDrop returns a drop of a table that other nodes have seen and this one has not, although it was there; or nil.
 func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 	own := g.Records()
 	for _, f := range others {
-		if d := f.Drop(table); d.Exact && d.Epoch > own.Drop(table).Epoch && f.Millis(Dropped, table) > own.Millis(TruncationBegun, schema.UUID{}) {
+		d := f.Drop(table)
+		there := d.Epoch > uint64(own.Millis(firstSchema, schema.UUID{}))
+		if !own[firstSchema].Has(schema.UUID{}) { // an earlier version has noted only the time
+			there = f.Millis(Dropped, table) > own.Millis(TruncationBegun, schema.UUID{})
+		}
+		if there && d.Exact && d.Epoch > own.Drop(table).Epoch {
 			return &d
 		}
 	}
 	return nil
 }
 
-// NoteCaughtUp records that a table and its views were emptied for the results of MissedTruncation and MissedDrop. It
-// takes the times of the other nodes, so the writes since then count.
-func (g *Log) NoteCaughtUp(others []Records, tables []schema.UUID, truncated int64, dropped *Drop) (err error) {
-	table := tables[0]
-	newest := func(kind Kind) (millis int64) {
-		for _, f := range others {
-			millis = max(millis, f.Millis(kind, table))
-		}
-		return millis
-	}
-	if truncated != 0 {
-		err = errors.Join(g.Note(Truncated, newest(Truncated), tables...), g.Note(TruncationBegun, truncated, table))
+// NoteCaughtUp records that a table and its views were emptied for the results of MissedTruncation and MissedDrop. The
+// writes that the folder has brought along are void, and those of this run count.
+func (g *Log) NoteCaughtUp(tables []schema.UUID, truncated *Moment, dropped *Drop) (err error) {
+	if truncated != nil {
+		err = errors.Join(g.Note(Truncated, g.started, tables...), g.NoteMoment(TruncationBegun, *truncated, tables[0]))
 	}
 	if dropped != nil {
-		err = errors.Join(err, g.NoteDrop(*dropped, time.UnixMilli(newest(Dropped))))
+		err = errors.Join(err, g.NoteDrop(*dropped, g.started))
 	}
 	return err
 }

@@ -19,7 +19,8 @@ type Ledger struct {
 	// ByTime reports whether a table's tombstones go after gc_grace_seconds, repaired or not.
 	ByTime func(*schema.Table) bool
 
-	mu      sync.Mutex                 // guards repairs
+	mu      sync.Mutex // guards repairs and newest
+	newest  time.Time
 	repairs map[schema.UUID][]Repaired // disjoint
 	limits  sync.Map                   // table id to *limit
 }
@@ -41,6 +42,7 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	list := l.repairs[table]
+	l.newest = later(l.newest, r.At)
 	for i := range list {
 		if list[i].At.After(r.At) {
 			r.Ranges = r.Ranges.Without(list[i].Ranges)
@@ -53,6 +55,34 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 	}
 	l.repairs[table] = slices.DeleteFunc(append(list, r), func(x Repaired) bool { return len(x.Ranges) == 0 })
 	l.limits.Delete(table)
+}
+
+// Lower sets the repairs that are after a time back to it, and returns their tables and the longest way back. A clock
+// that was ahead has recorded them, or one that is behind makes tombstones that would pass for repaired.
+func (l *Ledger) Lower(to time.Time) (tables []schema.UUID, by time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.newest.After(to) {
+		return nil, 0
+	}
+	for id, list := range l.repairs {
+		if slices.ContainsFunc(list, func(r Repaired) bool { return r.At.After(to) }) {
+			tables = append(tables, id)
+		}
+		for i := range list {
+			list[i].At = earlier(list[i].At, to)
+		}
+	}
+	by, l.newest = l.newest.Sub(to), to
+	l.limits.Clear()
+	return tables, by
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
 }
 
 // Repairs returns the last repairs of a table.
@@ -104,7 +134,7 @@ func (l *Ledger) Shared(p *ring.Placement) token.Ranges {
 }
 
 // Slack is how long before a repair a write must have been made to count as repaired. It covers writes that were on
-// their way, and clocks that differ.
+// their way, and small differences of clocks.
 func Slack(t *schema.Table) time.Duration {
 	return min(time.Duration(t.Options.GCGraceSeconds)*time.Second/4, time.Hour)
 }

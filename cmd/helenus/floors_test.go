@@ -80,6 +80,7 @@ var floors = map[string]string{
 	"cluster/messaging":   "cql cql/socket cql/certs cql/latency",
 	"cluster/metadata":    "cluster/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
 	"cluster/hint":        "cluster/messaging cql/schema storage/format storage/vfs",
+	"cluster/clock":       "cluster/messaging cql/schema storage/vfs",
 	"cluster/loop":        "cluster/messaging",
 	"cluster/paxos":       "cql/schema",
 	"cluster/simulator":   "cluster/messaging storage/vfs",
@@ -94,8 +95,8 @@ var floors = map[string]string{
 	"cluster/admin":       "cql cql/audit cql/schema storage/cdc",
 	"cluster/sampling":    "cluster/admin cql/schema storage/request storage/sampler",
 	"cluster/tracing":     "cluster/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
-	"cluster/tableevents": "cluster/coordinator cluster/replica cluster/ring cluster/upkeep cql/schema cql/token storage storage/answer storage/request storage/row",
-	"cluster": "cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
+	"cluster/tableevents": "cluster/clock cluster/coordinator cluster/replica cluster/ring cluster/upkeep cql/schema cql/token storage storage/answer storage/request storage/row",
+	"cluster": "cluster/clock cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",

@@ -1,12 +1,15 @@
 package server
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // address holds the state that all connections of one client address share. Server.mu guards conns.
 type address struct {
 	conns int
-	slots chan struct{} // one for each connection in its handshake
-	heard atomic.Int64  // last time, in ns, when data arrived on a connection that is about to be closed
+	slots chan struct{}             // one for each connection in its handshake
+	heard atomic.Pointer[time.Time] // last time when data arrived on a connection that is about to be closed
 }
 
 // enter waits for a handshake slot. It returns false if done is closed first.

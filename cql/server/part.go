@@ -37,7 +37,7 @@ func (c *Conn) drain() {
 func (c *Conn) part() error {
 	if c.parting.IsZero() {
 		c.parting = time.Now()
-		c.group.heard.Store(c.parting.UnixNano())
+		c.group.heard.Store(new(c.parting))
 	}
 	for {
 		now := time.Now()
@@ -52,12 +52,12 @@ func (c *Conn) part() error {
 		switch {
 		case n > 0:
 			c.arrived = time.Now()
-			c.group.heard.Store(c.arrived.UnixNano())
+			c.group.heard.Store(new(c.arrived))
 			return nil
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return err
 		case c.flying.Load() > 0 || c.w > c.r || c.dec.InFrame():
-		case took < othersTime && time.Now().UnixNano()-c.group.heard.Load() < int64(silenceTime):
+		case took < othersTime && time.Since(*c.group.heard.Load()) < silenceTime:
 		case c.events.Load() == 0 || c.last:
 			return errDraining
 		default:

@@ -276,9 +276,12 @@ func (k *call) allowed(ctx context.Context, plan *planner.Plan) error {
 // options sets the execution options from a request's parameters.
 func (k *call) options(p *wire.QueryParams) {
 	now := k.r.Arrived
+	if clock := k.h.o.Clock; clock != nil {
+		now, k.env.DeletedAt = clock(now)
+	}
 	k.env.Now, k.env.NowMillis, k.env.Version = now.Unix(), now.UnixMilli(), k.r.Version
 	if p.Has(wire.FlagNow) {
-		k.env.Now = int64(p.NowInSeconds)
+		k.env.Now, k.env.DeletedAt = int64(p.NowInSeconds), 0
 	}
 	k.opts = exec.Options{
 		Consistency: p.Consistency, Serial: p.SerialConsistency, PageSize: int(p.PageSize), PagingState: p.PagingState,

@@ -44,6 +44,8 @@ type Options struct {
 	// Cold reports whether reads are likely to wait for the disk. Those of one connection then run side by side, or the
 	// disk would see one at a time. Nil means never.
 	Cold func() bool
+	// Clock returns the wall time of a request that has arrived at a time, and planner.Env.DeletedAt. Nil means that time.
+	Clock func(arrived time.Time) (wall time.Time, deletedAt int64)
 	// Timeouts returns how long to wait for replicas; nil means Cassandra's defaults.
 	Timeouts func() cql.Timeouts
 	// UserFunctions says whether user functions may be created and called, and how long a call may take.

@@ -42,6 +42,8 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 	now := time.Now()
 	env, opts := o.env, exec.Options{Now: now.UnixMicro()}
 	env.Literals, env.Now, env.NowMillis = p.literals, now.Unix(), now.UnixMilli()
+	opts.Timestamp, opts.HasTimestamp = o.w.Timestamp(opts.Now), true
+	env.DeletedAt = opts.Timestamp / 1e6
 	for _, v := range values {
 		env.Values = append(env.Values, planner.Value{Bytes: v, Unset: len(v) > 0 && &v[0] == &unset[0]})
 	}

@@ -37,7 +37,7 @@ func (m *Modifier) Batch(
 		if !ok {
 			return Result{}, cql.Invalidf("Invalid statement in batch: only UPDATE, INSERT and DELETE statements are allowed.")
 		}
-		it.Env.Now, it.Env.NowMillis, it.Env.Version = env.Now, env.NowMillis, env.Version
+		it.Env.Now, it.Env.DeletedAt, it.Env.NowMillis, it.Env.Version = env.Now, env.DeletedAt, env.NowMillis, env.Version
 		it.Env.Partitioner, it.Env.Functions, it.Env.Guard, it.Env.Memory = env.Partitioner, env.Functions, env.Guard, env.Memory
 		it.Env.Calls = env.Calls
 		list[i] = batchStatement{p, it.Env}

@@ -272,6 +272,7 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	ctx, level := st.ctx, st.level
 	st.end()
 	st.begin(ctx, c.env, level, ballot)
+	st.conditional = true
 	for current.NextPartition() {
 		var err error
 		if c.found, err = st.keep(current); err != nil {

@@ -121,15 +121,18 @@ type writeState struct {
 	level    cql.Consistency
 	// timestamp is the default timestamp of the request in microseconds.
 	timestamp int64
-	params    writeParams
-	parts     []*partition // in the order of first use; elements beyond len are kept for reuse
-	ms        []request.Mutation
-	keys      [][]byte
-	key       []byte
-	row       [][]byte
-	rows      [][][]byte
-	fields    [2]byte
-	index     map[partitionID]*partition
+	// conditional says that timestamp is a ballot's. elements then counts the new elements of lists.
+	conditional bool
+	elements    uint64
+	params      writeParams
+	parts       []*partition // in the order of first use; elements beyond len are kept for reuse
+	ms          []request.Mutation
+	keys        [][]byte
+	key         []byte
+	row         [][]byte
+	rows        [][][]byte
+	fields      [2]byte
+	index       map[partitionID]*partition
 	// built pays for the mutations and for the rows that were read before.
 	built ram.Tab
 }
@@ -148,6 +151,7 @@ const (
 
 func (st *writeState) begin(ctx context.Context, env *planner.Env, cl cql.Consistency, timestamp int64) {
 	st.ctx, st.env, st.level, st.timestamp = ctx, env, cl, timestamp
+	st.conditional, st.elements = false, 0
 	st.built = env.Memory.Account().Tab()
 }
 

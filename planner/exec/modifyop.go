@@ -7,7 +7,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
@@ -52,7 +51,7 @@ func (p *writeParams) cell(o *planner.Operation, b *request.Builder, path, v []b
 	c := row.Cell{Column: o.Column.ID, Path: path, Value: v, Timestamp: p.timestamp, Local: row.NoLocal}
 	switch {
 	case v == nil:
-		c.Local = p.now
+		c.Local = p.deletedAt()
 	case p.ttl > 0:
 		c.TTL, c.Local = p.ttl, p.expiry()
 	}
@@ -191,7 +190,7 @@ func (p *writeParams) add(o *planner.Operation, v []byte, b *request.Builder) er
 		if e == nil {
 			return errNullElement
 		}
-		id := p.st.w.TimeUUID()
+		id := p.st.listPath(false)
 		p.cell(o, b, id[:], e)
 		return nil
 	})
@@ -215,10 +214,6 @@ func eachElement(v []byte, f func(e []byte) error) error {
 	return err
 }
 
-// referenceTime is 2010-01-01, in units of 100 ns since 1582. The times in the paths of prepended list elements are
-// mirrored at it. Source: org.apache.cassandra.cql3.Lists.PrecisionTime.
-const referenceTime = 1262304000000*10000 + 0x01b21dd213814000
-
 // prepend adds elements to the front of a list. Later calls use lower paths. Within v, the paths ascend.
 func (p *writeParams) prepend(o *planner.Operation, v []byte, b *request.Builder) error {
 	var elems [][]byte
@@ -233,21 +228,10 @@ func (p *writeParams) prepend(o *planner.Operation, v []byte, b *request.Builder
 		return err
 	}
 	for _, elem := range slices.Backward(elems) {
-		id := p.st.w.TimeUUID()
-		mirror(&id)
+		id := p.st.listPath(true)
 		p.cell(o, b, id[:], elem)
 	}
 	return nil
-}
-
-// mirror mirrors the time of a version 1 UUID at the reference time.
-func mirror(id *schema.UUID) {
-	t := uint64(binary.BigEndian.Uint32(id[:])) | uint64(binary.BigEndian.Uint16(id[4:]))<<32 |
-		uint64(binary.BigEndian.Uint16(id[6:])&0x0fff)<<48
-	t = 2*referenceTime - t
-	binary.BigEndian.PutUint32(id[:], uint32(t))
-	binary.BigEndian.PutUint16(id[4:], uint16(t>>32))
-	binary.BigEndian.PutUint16(id[6:], uint16(t>>48)&0x0fff|0x1000)
 }
 
 // entry sets or deletes an entry of a map, or deletes an element of a set.

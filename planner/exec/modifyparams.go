@@ -130,12 +130,12 @@ func (p *writeParams) checkExpiry(m *planner.ModificationPlan, ttl int32, which 
 
 // deletion returns a deletion with the statement's timestamp.
 func (p *writeParams) deletion() row.Deletion {
-	return row.Deletion{Timestamp: p.timestamp, Local: p.now}
+	return row.Deletion{Timestamp: p.timestamp, Local: p.deletedAt()}
 }
 
 // overwrite returns the deletion for replacing a whole collection, which deletes everything older than the statement.
 func (p *writeParams) overwrite() row.Deletion {
-	return row.Deletion{Timestamp: p.timestamp - 1, Local: p.now}
+	return row.Deletion{Timestamp: p.timestamp - 1, Local: p.deletedAt()}
 }
 
 // liveness returns the row marker of an inserted row.
@@ -149,3 +149,6 @@ func (p *writeParams) expiry() int64 {
 	}
 	return min(p.now+int64(p.ttl), maxExpiry)
 }
+
+// deletedAt returns the time of tombstones, in seconds.
+func (p *writeParams) deletedAt() int64 { return max(p.now, min(p.st.env.DeletedAt, maxExpiry)) }

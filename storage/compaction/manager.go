@@ -438,7 +438,7 @@ func (m *Manager) finished(s Store, e Entry) {
 	t := s.Schema()
 	e.Keyspace, e.Table = t.Keyspace, t.Name
 	now := m.now()
-	e.Took, e.At = now.Sub(e.At), now
+	e.Took, e.At = max(now.Sub(e.At), 0), now
 	m.mu.Lock()
 	m.stats.Completed++
 	m.stats.Bytes += e.BytesIn

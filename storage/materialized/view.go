@@ -54,8 +54,8 @@ type Change struct {
 	Before, After *row.Row
 	// Deleted is the newest deletion that covers the row after the write: of the row, its partition or a range.
 	Deleted row.Deletion
-	// Now decides which data has expired, in Unix seconds.
-	Now int64
+	// Now decides which data has expired, in Unix seconds. Local is the time of the markers that remove view rows.
+	Now, Local int64
 }
 
 // maxKey is the maximum length of a partition key. Source: org.apache.cassandra.utils.FBUtilities.MAX_UNSIGNED_SHORT.
@@ -167,7 +167,7 @@ func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) reque
 func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	v.begin(b, c, c.Before, e)
 	if at := v.removedAt(c, e); at > c.Deleted.Timestamp {
-		b.Liveness(row.Liveness{Timestamp: at, TTL: row.ExpiredTTL, Expiry: c.Now})
+		b.Liveness(row.Liveness{Timestamp: at, TTL: row.ExpiredTTL, Expiry: c.Local})
 	}
 	if c.After != nil {
 		v.differences(b, c.Before, c.After)

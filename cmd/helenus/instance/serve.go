@@ -253,7 +253,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		cidrGroups{roles}, &authCaches{roles: roles, changed: map[string]string{}})
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
-		Cold: node.Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
+		Clock: node.Clock().Request, Cold: node.Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
 		BatchLimits: exec.BatchLimits{

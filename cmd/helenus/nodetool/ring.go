@@ -92,6 +92,9 @@ func status(ctx context.Context, c *call) error {
 	for _, w := range r.Waits {
 		c.printf("Waiting: %s\n", w)
 	}
+	for _, w := range r.Clocks {
+		c.printf("Warning: %s\n", w)
+	}
 	return nil
 }
 

@@ -24,6 +24,7 @@ var kinds = []kind{
 	{name: "reserve", pattern: "room.reserve"},
 	{name: "metadata", pattern: "metadata.log"},
 	{name: "life", pattern: "node.life", ring: true},
+	{name: "clock", pattern: "node.clock"},
 	{name: "heartbeat", pattern: "node.heartbeat", beyond: "tombstone_gc: timeout"},
 	{name: "repairs-paused", pattern: "repairs-paused", ring: true},
 	{name: "hints", pattern: "hints/*", ring: true},

@@ -1,0 +1,14 @@
+//go:build linux || darwin
+
+package clock
+
+import "golang.org/x/sys/unix"
+
+// suspended returns how long the machine has been suspended since it was booted. Go's monotonic clock stands still then.
+func suspended() int64 {
+	var all, awake unix.Timespec
+	if unix.ClockGettime(withSuspends, &all) != nil || unix.ClockGettime(withoutSuspends, &awake) != nil {
+		return 0
+	}
+	return (all.Nano() - awake.Nano()) / 1e3
+}

@@ -1,0 +1,48 @@
+package clock
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// UUIDs makes version 1 UUIDs, each later than the last. They go back only when timestamps do. It is safe for concurrent
+// use. Source: org.apache.cassandra.utils.TimeUUID.
+type UUIDs struct {
+	clock *Clock
+	node  [8]byte
+
+	mu   sync.Mutex // guards the rest
+	read int64      // the clock at the last UUID
+	last uint64     // in steps of 100 ns since 1582
+}
+
+// gregorianOffset is the number of 100 ns steps from 1582-10-15 to 1970-01-01.
+const gregorianOffset = 0x01b21dd213814000
+
+// NewUUIDs draws the node's part of its UUIDs from r.
+func NewUUIDs(c *Clock, r *rand.Rand) *UUIDs {
+	t := &UUIDs{clock: c}
+	binary.BigEndian.PutUint64(t.node[:], r.Uint64())
+	t.node[0] = t.node[0]&0x3f | 0x80 // variant
+	t.node[2] |= 1                    // multicast: no real network card
+	return t
+}
+
+// Next returns a UUID.
+func (t *UUIDs) Next() (u schema.UUID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.clock.Latest().UnixMicro()
+	if t.read-now > 2*tolerance {
+		t.last = 0
+	}
+	t.read, t.last = now, max(t.last+1, uint64(now*10+gregorianOffset))
+	binary.BigEndian.PutUint32(u[:], uint32(t.last))
+	binary.BigEndian.PutUint16(u[4:], uint16(t.last>>32))
+	binary.BigEndian.PutUint16(u[6:], uint16(t.last>>48)&0x0fff|0x1000)
+	copy(u[8:], t.node[:])
+	return u
+}

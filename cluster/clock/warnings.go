@@ -1,0 +1,94 @@
+package clock
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// Offset returns how far a peer's wall clock is at least ahead of this node's, or behind it if negative. known is false for a
+// peer that has not told.
+func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, known := c.peers[peer]
+	if !known {
+		return 0, false
+	}
+	r, now := c.lookLocked()
+	d := s.wall + c.uptimeLocked(now) - r.wall
+	return time.Duration(d-min(max(d, -s.blur), s.blur)) * time.Microsecond, true
+}
+
+// Error returns how far the wall clock is ahead of the trusted time, or behind it if negative. It is 0 within a second.
+func (c *Clock) Error() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r, _ := c.lookLocked()
+	return time.Duration(c.errorLocked(r)) * time.Microsecond
+}
+
+func (c *Clock) errorLocked(r reading) int64 {
+	if c.unheard { // the trusted time lacks only the time in which the node was down
+		return r.step()
+	}
+	return r.wall - r.trusted
+}
+
+// Warning is a sentence about a wrong clock. Two with the same Topic tell of the same fault, perhaps with other figures.
+type Warning struct{ Topic, Text string }
+
+// Warnings says what is wrong with this node's clock, and which of the peers that are up have another time.
+func (c *Clock) Warnings(peers []Peer) (all []Warning) {
+	if w := c.ownWarning(); w.Text != "" {
+		all = append(all, w)
+	}
+	for _, p := range peers {
+		if d, _ := c.Offset(p.ID); p.Up && !near(d.Microseconds(), 0) {
+			all = append(all, Warning{p.ID.String(), fmt.Sprintf("The clock of node %v is %s this node's.", p.Address, inWords(d.Microseconds()))})
+		}
+	}
+	return all
+}
+
+func (c *Clock) ownWarning() Warning {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r, _ := c.lookLocked()
+	const (
+		holds  = "The node purges and drops nothing by it."
+		lifts  = "New writes get later timestamps than it shows."
+		accept = "Correct the clock, or run nodetool acceptclock if it is right."
+	)
+	switch off := c.errorLocked(r); {
+	case r.step() > 0 && off > 0:
+		return Warning{"jumped", fmt.Sprintf("This node's clock has jumped: it is %s the time that has passed. %s %s", inWords(r.step()), holds, accept)}
+	case r.step() < 0:
+		return Warning{"back", fmt.Sprintf("This node's clock is wrong: it is %s the node's own past. %s %s", inWords(r.step()), lifts, accept)}
+	case off > 0:
+		return Warning{"ahead", fmt.Sprintf("This node's clock is %s the cluster's. %s Correct the clock.", inWords(off), holds)}
+	case off < 0:
+		return Warning{"behind", fmt.Sprintf("This node's clock is %s the cluster's. %s Correct the clock.", inWords(off), lifts)}
+	case r.wall < plausible:
+		return Warning{"unset", fmt.Sprintf("This node's clock is wrong: it shows the year %d. Set the clock.", time.UnixMicro(r.wall).UTC().Year())}
+	}
+	return Warning{}
+}
+
+// inWords returns a span with "ahead of" or "behind".
+func inWords(span int64) string {
+	seconds, side := float64(span)/1e6, "ahead of"
+	if span < 0 {
+		seconds, side = -seconds, "behind"
+	}
+	for _, u := range []struct {
+		name    string
+		seconds float64
+	}{{"years", 365.25 * 86400}, {"days", 86400}, {"hours", 3600}, {"minutes", 60}} {
+		if seconds >= 2*u.seconds {
+			return fmt.Sprintf("%.1f %s %s", seconds/u.seconds, u.name, side)
+		}
+	}
+	return fmt.Sprintf("%.1f seconds %s", seconds, side)
+}

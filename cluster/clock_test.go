@@ -1,0 +1,324 @@
+package cluster
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/linear"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+const year = 365 * 24 * time.Hour
+
+// skewed is a ring of machines whose wall clocks can be set.
+type skewed struct {
+	*diverging
+	offsets sync.Map      // by internode address: *atomic.Int64
+	next    time.Duration // the offset of the next new machine
+}
+
+// newSkewed starts a node for each offset, with a table that has so many copies.
+func newSkewed(t *testing.T, adjust func(*Options), copies int, offsets ...time.Duration) *skewed {
+	s := &skewed{diverging: &diverging{growing: &growing{t: t}, t: t}}
+	s.adjust = func(o *Options) {
+		offset := s.offset(o.Internode)
+		o.Wall, o.Peers.NoSchedule = func() time.Time { return time.Now().Add(time.Duration(offset.Load())).Round(0) }, true
+		if adjust != nil {
+			adjust(o)
+		}
+	}
+	for _, s.next = range offsets {
+		s.add()
+	}
+	s.awaitUp()
+	s.table = testKeyspace(t, s.nodes[0], copies)
+	return s
+}
+
+func (s *skewed) offset(machine netip.AddrPort) *atomic.Int64 {
+	fresh := new(atomic.Int64)
+	fresh.Store(int64(s.next))
+	offset, _ := s.offsets.LoadOrStore(machine, fresh)
+	return offset.(*atomic.Int64)
+}
+
+// set steps the clocks of some nodes to an offset from the true time.
+func (s *skewed) set(offset time.Duration, nodes ...*Node) {
+	for _, n := range nodes {
+		s.offset(n.self.Internode).Store(int64(offset))
+	}
+}
+
+// eachClock runs a test for a node, and for all nodes, whose clocks are far off from the start.
+func eachClock(t *testing.T, f func(t *testing.T, offsets []time.Duration)) {
+	t.Parallel()
+	for name, offsets := range map[string][]time.Duration{
+		"first fast": {year, 0, 0}, "last slow": {0, 0, -year}, "all fast": {year, year, year}, "all differ": {time.Hour, -year, -time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f(t, offsets)
+		})
+	}
+}
+
+func (s *skewed) write(n *Node, k int, cl cql.Consistency) {
+	s.t.Helper()
+	s.must(n.Write(s.t.Context(), s.cell(k, 1, n.clock.Timestamp()), cql.WriteSimple, cl))
+}
+
+func (s *skewed) expectRows(n *Node, cl cql.Consistency, want int) {
+	s.t.Helper()
+	if rows := s.count(n, allKeys, cl); rows != want {
+		s.t.Errorf("%d rows at %v, want %d", rows, cl, want)
+	}
+}
+
+func (s *skewed) compact(nodes ...*Node) {
+	for _, n := range nodes {
+		s.must(n.engine.Flush(s.t.Context(), s.table.ID), n.engine.Compactions().Major(s.t.Context(), s.table.ID, false))
+	}
+}
+
+// TestJoinerWithSlowClock puts back a copy of a node that has joined after a TRUNCATE and a DROP, and thinks that it was before.
+func TestJoinerWithSlowClock(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, nil, 1, 0, 0)
+	s.change(&schema.RemoveKeyspace{Name: "k"})
+	s.table = testKeyspace(t, s.nodes[0], 1)
+	s.must(s.nodes[0].Truncate(t.Context(), s.table))
+	s.next = -time.Hour
+	n := s.add()
+	s.awaitUp()
+	for k := range fewKeys {
+		s.write(n, k, cql.All)
+	}
+	disk := s.stop(n)
+	s.lose(disk, "older copy")
+	n = s.resume(n, disk)
+	s.awaitUp()
+	s.awaitWhole(n)
+	s.expectRows(n, cql.All, fewKeys)
+}
+
+// TestCopyWithFastClockMissesTruncate puts back a copy of a node whose first start seems to be after the TRUNCATE that it lacks.
+func TestCopyWithFastClockMissesTruncate(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, nil, 3, 0, 0, year)
+	s.put(0, fewKeys, 1, s.nodes...)
+	n := s.nodes[2]
+	s.must(n.engine.Sync())
+	old := s.machines[n.self.Internode].fs.CrashClone(rand.New(rand.NewPCG(1, 1)))
+	s.must(s.nodes[0].Truncate(t.Context(), s.table))
+	s.stop(n)
+	s.lose(old, "older copy")
+	n = s.resume(n, old)
+	s.awaitUp()
+	s.awaitWhole(n)
+	s.expectRows(n, cql.All, 0)
+}
+
+// TestKeptWritesAroundTruncate keeps a hint and a batch before a TRUNCATE and after it. The clocks are corrected in between.
+func TestKeptWritesAroundTruncate(t *testing.T) {
+	eachClock(t, func(t *testing.T, offsets []time.Duration) {
+		s := newSkewed(t, func(o *Options) { o.Timeouts.Write = time.Second }, 3, offsets...)
+		keeper, target := s.nodes[0], s.nodes[2]
+		s.must(keeper.PauseHints(true))
+		keep := func(k int) {
+			ms := request.EncodeMutations(nil, s.cell(k, 1, 1))
+			keeper.onHints(func(h *hint.Keeper) { h.Keep(target.self.ID, ms); h.Flush() })
+			s.must(keeper.replica.KeepBatch(target.TimeUUID(), request.EncodeMutations(nil, s.cell(k+1, 1, 1))))
+		}
+		keep(0)
+		s.must(s.nodes[1].Truncate(t.Context(), s.table))
+		s.set(0, s.nodes...)
+		keep(2)
+		s.must(keeper.PauseHints(false))
+		await(t, "the hints and batches are delivered", func() bool {
+			left := len(keeper.PendingHints())
+			s.must(keeper.coord.ReplayBatches(), keeper.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
+			return left == 0
+		})
+		s.expect(0, 2, 0, target)
+		s.expect(2, 4, 1, target)
+	})
+}
+
+// TestRepairAfterTruncate checks that a TRUNCATE under a wrong clock stops neither read repair nor repair.
+func TestRepairAfterTruncate(t *testing.T) {
+	eachClock(t, func(t *testing.T, offsets []time.Duration) {
+		s := newSkewed(t, nil, 3, offsets...)
+		s.must(s.nodes[0].Truncate(t.Context(), s.table))
+		s.set(0, s.nodes...)
+		s.put(0, 2, 1, s.nodes[1])
+		await(t, "a read repairs", func() bool {
+			_, err := s.read(s.nodes[0], 0, cql.All)
+			return err == nil && localValue(t, s.nodes[2], s.table, keyOf(0)) == 1
+		})
+		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.expect(0, 2, 1, s.nodes...)
+	})
+}
+
+// TestPaxosWithWrongClocks runs conditional writes through each node, before a TRUNCATE and after it and a correction.
+func TestPaxosWithWrongClocks(t *testing.T) {
+	eachClock(t, func(t *testing.T, offsets []time.Duration) {
+		s := newSkewed(t, withoutHints, 3, offsets...)
+		count := func() {
+			for i, n := range s.nodes {
+				step := linear.Step{Key: string(keyOf(fewKeys)), From: i, To: i + 1}
+				if ok, err := n.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.All); !ok || err != nil {
+					t.Fatalf("through node %d: applied %t, %v", i, ok, err)
+				}
+			}
+		}
+		s.insertWithout()
+		count()
+		s.must(s.nodes[1].Truncate(t.Context(), s.table))
+		s.set(0, s.nodes...)
+		s.next = 0
+		s.add()
+		s.awaitUp()
+		s.expectEmpty()
+		count()
+	})
+}
+
+// TestConditionalWritesAloneAcrossJump checks that a conditional write shows after one that a fast clock has stamped.
+func TestConditionalWritesAloneAcrossJump(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, nil, 1, 0)
+	n := s.nodes[0]
+	for i, offset := range []time.Duration{0, year, 0, -year, 0} {
+		s.set(offset, n)
+		step := linear.Step{Key: string(keyOf(0)), From: i, To: i + 1}
+		if ok, err := n.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.One); !ok || err != nil {
+			t.Fatalf("step %d: applied %t, %v", i, ok, err)
+		}
+	}
+}
+
+// TestRepairUnderFastClock deletes rows after a repair under fast clocks, while a replica misses that.
+func TestRepairUnderFastClock(t *testing.T) {
+	eachClock(t, func(t *testing.T, offsets []time.Duration) {
+		s := newSkewed(t, withoutHints, 3, offsets...)
+		grace(t, s.nodes[0], s.table, 1)
+		s.put(0, 1, 1, s.nodes...)
+		s.repair(admin.RepairOptions{Full: true}, "successfully")
+		s.set(0, s.nodes...)
+		for _, n := range s.nodes {
+			n.AcceptClock()
+		}
+		await(t, "the nodes agree on the time", func() bool { return all(s.nodes, func(n *Node) bool { return len(n.clockWarnings()) == 0 }) })
+		n := s.nodes[0]
+		var b request.Builder
+		b.Reset(s.table, keyOf(0), token.Murmur3{}.Token(keyOf(0)))
+		b.DeletePartition(row.Deletion{Timestamp: 2, Local: time.Now().Unix() + 1})
+		s.must(n.replica.Apply([]request.Mutation{b.Mutation()}))
+		time.Sleep(3100 * time.Millisecond) // the tombstone's second, and gc_grace_seconds
+		s.compact(n)
+		n = s.resume(n, s.stop(n))
+		s.awaitUp()
+		s.compact(n)
+		s.expectRows(n, cql.All, 0)
+	})
+}
+
+// TestFastClockDropsNothing lets clocks jump past the expiry of rows, does all that could remove them, and corrects the clocks.
+func TestFastClockDropsNothing(t *testing.T) {
+	t.Parallel()
+	for name, jump := range map[string]func(*skewed){
+		"one jumps": func(s *skewed) { s.set(year, s.nodes[0]) },
+		"all jump":  func(s *skewed) { s.set(year, s.nodes...) },
+		"one boots": func(s *skewed) {
+			n := s.nodes[0]
+			disk := s.stop(n)
+			s.set(year, n)
+			s.resume(n, disk)
+			s.nodes[0], s.nodes[2] = s.nodes[2], s.nodes[0]
+			s.awaitUp()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSkewed(t, nil, 3, 0, 0, 0)
+			grace(t, s.nodes[0], s.table, 0)
+			for k := range 2 { // only one replica has the rows, so that reads and repairs copy them
+				var b request.Builder
+				b.Reset(s.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
+				b.Row(nil)
+				b.Cell(row.Cell{Column: 2, Value: []byte{7: 1}, Timestamp: 1, TTL: 3600, Local: time.Now().Unix() + 3600})
+				s.must(s.nodes[0].replica.Apply([]request.Mutation{b.Mutation()}))
+			}
+			jump(s)
+			fast := s.nodes[0]
+			s.compact(fast)
+			it, err := fast.Read(t.Context(), &request.Read{Table: s.table, Keys: [][]byte{keyOf(0)}, Now: fast.clock.Wall().Unix()}, cql.All)
+			s.must(err)
+			if it.NextPartition() {
+				t.Error("the row has not expired by the wall clock")
+			}
+			it.Close()
+			s.repair(admin.RepairOptions{Full: true}, "successfully")
+			s.compact(s.nodes...)
+			s.set(0, s.nodes...)
+			s.expect(0, 2, 1, s.nodes...)
+		})
+	}
+}
+
+func TestWrongClockIsTold(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, nil, 3, 0, 0, 2*year)
+	right, fast := s.nodes[0], s.nodes[2]
+	says := func(n *Node, part string) bool {
+		status, err := n.Status("")
+		return err == nil && strings.Contains(strings.Join(status.Clocks, " "), part)
+	}
+	fast.ServeClients(true)
+	await(t, "the nodes tell of the clock, and hear each other's gossip", func() bool {
+		return says(right, fast.self.Internode.String()+" is 730.0 days ahead") && says(fast, "ahead of the cluster's") &&
+			right.gossipValue(fast.self.Internode, gossip.RPCReady) == "true"
+	})
+	var most time.Duration
+	for _, e := range right.Metrics().Endpoints {
+		most = max(most, e.ClockOffset)
+	}
+	if (most - 2*year).Abs() > time.Second {
+		t.Errorf("the metrics have an offset of %v", most)
+	}
+}
+
+// TestBootIn1970 overwrites a row on a machine that has lost its time.
+func TestBootIn1970(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, nil, 1, 0)
+	n := s.nodes[0]
+	s.write(n, 0, cql.One)
+	await(t, "the clock is saved", func() bool { return exists(n.opts.FS, "data/node.clock") })
+	for v := byte(2); v < 4; v++ {
+		s.must(n.opts.FS.SyncDir("data"))
+		disk := s.stop(n)
+		s.set(time.Until(time.Unix(60, 0)), n)
+		n = s.resume(n, disk)
+		s.must(n.Write(t.Context(), s.cell(0, 9-v, n.Timestamp(n.clock.Wall().UnixMicro())), cql.WriteSimple, cql.One))
+		s.expect(0, 1, int64(9-v), n)
+		n.saveClock()
+	}
+	if said := strings.Join(n.clockWarnings(), " "); !strings.Contains(said, "clock is wrong") {
+		t.Errorf("the node says: %s", said)
+	}
+}
