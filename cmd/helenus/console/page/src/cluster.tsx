@@ -13,6 +13,7 @@ interface Cluster {
   nodes: Member[];
   ownership_effective: boolean;
   waits?: string[];
+  clocks?: string[];
   ring: Token[] | null;
   partitioner: string;
   keyspaces: { keyspace: string; class: string }[];
@@ -38,9 +39,9 @@ function NodeBox({ node, self, effective }: { node: Member; self: boolean; effec
   );
 }
 
-/** Wait shows the command in a wait's text as one. */
-function Wait({ text }: { text: string }): VNode {
-  return <p class="warning">{text.split(/(nodetool \w+ [\da-f-]{36}|(?:nodetool scrub|helenus) \w+ \w+)/).map((part, i) => (i % 2 ? <code>{part}</code> : part))}</p>;
+/** Warning shows the command in its text as one. */
+function Warning({ text }: { text: string }): VNode {
+  return <p class="warning">{text.split(/(nodetool acceptclock|nodetool \w+ [\da-f-]{36}|(?:nodetool scrub|helenus) \w+ \w+)/).map((part, i) => (i % 2 ? <code>{part}</code> : part))}</p>;
 }
 
 function Moves({ cluster }: { cluster: Cluster }): VNode {
@@ -74,7 +75,8 @@ export function ClusterView({ self }: { self: string }): VNode {
   return (
     <div class="stack">
       <Problem text={error} />
-      {cluster.waits && <Card title="Waits" same="nodetool status">{cluster.waits.map((w) => <Wait text={w} />)}</Card>}
+      {cluster.waits && <Card title="Waits" same="nodetool status">{cluster.waits.map((w) => <Warning text={w} />)}</Card>}
+      {cluster.clocks && <Card title="Clocks" same="nodetool status">{cluster.clocks.map((w) => <Warning text={w} />)}</Card>}
       {sorted(nodes.map((n) => n.data_center)).map((dc, i) => {
         const here = nodes.filter((n) => n.data_center === dc);
         return (

@@ -148,6 +148,20 @@ test("the page runs no inline script", async () => {
   await page.close();
 });
 
+test("a wrong clock is shown as nodetool status tells it", async () => {
+  await site.kill(1);
+  const tomorrow = (Date.now() + 86_400_000) * 1000;
+  writeFileSync(join(site.dir, "1", "node.clock"), JSON.stringify({ own: tomorrow, count: tomorrow }));
+  site.start(1, { HELENUS_CLUSTER_NAME: "<img src=x>" });
+  await site.ready(1);
+  const page = await site.visit();
+  const warning = await card(page, "Clocks").locator("p").innerText();
+  assert.ok(warning.includes("24.0 hours behind") && (await site.nodetool(1, "status")).includes(warning), warning);
+  await site.nodetool(1, (await card(page, "Clocks").locator("p code").innerText()).replace("nodetool ", ""));
+  await card(page, "Clocks").waitFor({ state: "detached" });
+  await page.close();
+});
+
 test("a port with a token asks for it", async () => {
   const [file, token] = [join(site.dir, "token"), "0123456789abcdef0123"];
   writeFileSync(file, token, { mode: 0o600 });
