@@ -155,7 +155,7 @@ const settleEvery = 100 * time.Millisecond
 func (tr *truncator) settleTruncation() bool {
 	ctx, cancel := context.WithTimeout(tr.life, tr.coord.Timeouts().Truncate)
 	defer cancel()
-	for tr.engine.Settle() != nil {
+	for tr.engine.Sync() != nil || tr.engine.SyncManifest() != nil {
 		if tr.Healthy() != nil || pause(ctx, settleEvery) != nil {
 			return false
 		}

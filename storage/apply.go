@@ -155,7 +155,7 @@ const maxTopKeys = 1024
 
 // tooLarge returns the error for a mutation above max_mutation_size, or a batch that does not fit into a commit log
 // segment. Source: org.apache.cassandra.exceptions.MutationExceededMaxSizeException.
-func (e *Engine) tooLarge(ms []request.Mutation, size int) error {
+func (env *environment) tooLarge(ms []request.Mutation, size int) error {
 	var keys []byte
 	for i := range ms {
 		m := &ms[i]
@@ -168,7 +168,7 @@ func (e *Engine) tooLarge(ms []request.Mutation, size int) error {
 			break
 		}
 	}
-	return cql.Invalidf("Encountered an oversized mutation (%d/%d) for keyspace: %s. Top keys are: %s", size, e.opts.MaxMutation,
+	return cql.Invalidf("Encountered an oversized mutation (%d/%d) for keyspace: %s. Top keys are: %s", size, env.opts.MaxMutation,
 		ms[0].Table.Keyspace, keys)
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 // overridesFullDisk reports whether a write is accepted in spite of an error, as Options.Essential says.
-func (e *Engine) overridesFullDisk(err error, ms []request.Mutation) bool {
-	return errors.Is(err, errDiskFull) && len(ms) == 1 && ms[0].Table.ID == e.opts.Essential
+func (env *environment) overridesFullDisk(err error, ms []request.Mutation) bool {
+	return errors.Is(err, errDiskFull) && len(ms) == 1 && ms[0].Table.ID == env.opts.Essential
 }
 
 // flushUnlogged flushes the essential table if it has writes for which the log had no room.

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // store holds the data of one table.
@@ -155,7 +156,7 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	if e.ready.Load() {
 		e.noteSchema(s, dropped)
 	}
-	e.indexed.Store(e.indexedAfter(s, next))
+	e.indexed.Store(indexedAfter(*e.indexed.Load(), e.listed, s.ByID, next))
 	e.listed = s.ByID
 	// The SSTables must not change while the states are replaced.
 	for st := range changed {
@@ -202,10 +203,10 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	}
 }
 
-// indexedAfter returns the next value of e.indexed. The caller holds change.
-func (e *Engine) indexedAfter(s *schema.Snapshot, stores storeMap) *storeMap {
-	next := *e.indexed.Load()
-	for was, is := range s.ByID.Diff(e.listed) {
+// indexedAfter returns the value of Engine.indexed after a change of the tables.
+func indexedAfter(indexed storeMap, before, after tableMap, stores storeMap) *storeMap {
+	next := indexed
+	for was, is := range after.Diff(before) {
 		for i := 0; was != nil && i < len(was.Indexes); i++ {
 			next = next.Without(indexID(was, was.Indexes[i]))
 		}
@@ -299,41 +300,17 @@ func (e *Engine) IndexBuilt(table schema.UUID, name string) bool {
 // Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data
 // back. After an error the data is gone from memory, but may return at the next start.
 func (e *Engine) Truncate(table schema.UUID) error {
-	return e.truncate(table, func(error) error { return nil })
+	return e.TruncateAfter(table, nil)
 }
 
-// ErrUnsettled is wrapped by the error of a truncation that has happened, but that a crash could still undo. The engine
-// goes on trying to make it durable, and so does Settle.
+// ErrUnsettled is wrapped by the error of a truncation that has happened, but that a crash could still undo. It is durable
+// once Sync and SyncManifest have succeeded. The engine goes on trying by itself.
 var ErrUnsettled = errors.New("the rows are gone, but may return after a crash")
 
 // TruncateAfter is Truncate for a caller who can be refused. It calls ready when the Discard hook has succeeded and the
 // disk has taken a write; what ready writes is durable before the truncation is. After an error the data are still
-// there, unless it wraps ErrUnsettled.
+// there, unless it wraps ErrUnsettled. A nil ready makes it Truncate.
 func (e *Engine) TruncateAfter(table schema.UUID, ready func() error) error {
-	return e.truncate(table, func(err error) error {
-		if err == nil && e.log != nil {
-			err = e.manifest.commit(edit(nil).reached(0)) // changes nothing
-		}
-		if err == nil {
-			err = ready()
-		}
-		if err == nil {
-			err = e.Sync()
-		}
-		return err
-	})
-}
-
-// Settle returns nil when all truncations so far are durable.
-func (e *Engine) Settle() error {
-	if e.log == nil {
-		return nil
-	}
-	return errors.Join(e.log.Sync(), e.manifest.sync())
-}
-
-// truncate empties a table unless check fails. check gets the error of the hooks.
-func (e *Engine) truncate(table schema.UUID, check func(error) error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
 	st := e.store(table)
@@ -346,17 +323,33 @@ func (e *Engine) truncate(table schema.UUID, check func(error) error) error {
 			list = append(list, s)
 		}
 	}
-	if err := check(e.beforeDiscard(list, false)); err != nil {
-		return err
+	err := e.beforeDiscard(list, false)
+	if ready != nil {
+		if err == nil && e.manifest != nil {
+			err = e.manifest.commit(edit(nil).reached(0)) // changes nothing
+		}
+		if err == nil {
+			err = vfs.InOrder(ready, e.Sync)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	err := e.empty(list, false)
-	if err != nil {
+	if err = e.empty(list, false); err != nil {
 		err = fmt.Errorf("%w: %w", ErrUnsettled, err)
 	}
 	if e.manifest != nil {
 		e.obsolete.deleteUnused() // an operator may restore a snapshot with the same file names
 	}
 	return err
+}
+
+// SyncManifest writes the edits of the manifest again that the disk has refused.
+func (tf *tableFolders) SyncManifest() error {
+	if tf.manifest == nil {
+		return nil
+	}
+	return tf.manifest.sync()
 }
 
 // discard frees the stores of dropped tables. If the manifest cannot be written now, the next start sees that they were

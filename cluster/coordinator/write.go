@@ -141,7 +141,7 @@ type writing struct {
 	kind cql.WriteType
 	body []byte // the mutations as they are sent
 	made time.Time
-	// shared says that other replicas or their hints get the write. Overloaded would then tell the client that nobody has it.
+	// shared says that other replicas, their hints or a batch log get the write. Overloaded would say that nobody has it.
 	shared bool
 
 	mu     sync.Mutex // guards the rest
@@ -158,7 +158,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
 	live := make([]*ring.Node, 0, len(replicas))
-	w := &writing{c: c, kind: t, body: request.EncodeMutations(nil, ms), made: made, shared: len(replicas) > 1, done: done}
+	w := &writing{c: c, kind: t, body: request.EncodeMutations(nil, ms), made: made, shared: len(replicas) > 1 || t == cql.WriteBatch, done: done}
 	self := false
 	for _, n := range replicas {
 		switch {
