@@ -23,8 +23,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file in the node's folder that lists the gaps. It exists only while there are any.
-const Name = "lost-rows.json"
+// Name is the file in the node's folder that lists the gaps. It exists only while there are any, and so does the
+// empty file markName, which tells when the list itself is lost.
+const (
+	Name     = "lost-rows.json"
+	markName = "lost-rows.mark"
+)
 
 // Cause says why a node has lost rows of all its tables.
 type Cause string
@@ -85,14 +89,17 @@ func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	}
 	b, err := vfs.ReadFile(fsys, path.Join(dir, Name), math.MaxInt32)
 	if errors.Is(err, fs.ErrNotExist) {
+		_, err = fsys.Stat(path.Join(dir, markName))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
 		return g, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	r := new(record)
-	if json.Unmarshal(b, r) != nil {
-		r = &record{All: LostDisk} // anything may be missing
+	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, r) != nil {
+		r = &record{All: OldCopy} // the worst that the list may have said
 	}
 	g.publish(r)
 	return g, nil
@@ -242,10 +249,12 @@ func (g *Gaps) store(r *record) error {
 	if g.dir == "" {
 		return nil
 	}
-	name := path.Join(g.dir, Name)
+	name, mark := path.Join(g.dir, Name), path.Join(g.dir, markName)
 	if r.empty() {
-		if err := g.fs.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
+		for _, name := range []string{mark, name} {
+			if err := g.fs.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
 		}
 		return g.fs.SyncDir(g.dir)
 	}
@@ -253,5 +262,11 @@ func (g *Gaps) store(r *record) error {
 	if err != nil {
 		return err
 	}
-	return vfs.ReplaceFile(g.fs, name, b)
+	if err := vfs.ReplaceFile(g.fs, name, vfs.Seal(b)); err != nil {
+		return err
+	}
+	if f, err := g.fs.Create(mark); err == nil { // the gaps are safe without it, so a full disk does not hold them up
+		_ = f.Close()
+	}
+	return nil
 }

@@ -54,7 +54,7 @@ var kinds = []kind{
 	{name: "TOC", pattern: "*-TOC.txt"},
 	{name: "Checksums", pattern: "*-Checksums.db"},
 	{name: "Attached", pattern: "*-Attached.db"},
-	{name: "lost-rows", pattern: "lost-rows.json", beyond: "a loss of rows"},
+	{name: "lost-rows", pattern: "lost-rows.*", beyond: "a loss of rows"},
 	{name: "receipt", pattern: "streamed.tmp/*", beyond: "a move"},
 	{name: "waiting", pattern: "waiting-*.journal", beyond: "a schema that is older than the data"},
 	{name: "restored", pattern: "restored.journal", beyond: "a restore of archived segments"},
