@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -61,7 +62,12 @@ func (o *Options) inspect(r *nodeRestore) error {
 	}
 	var log *metadata.Log
 	if slices.Contains(names, metadataName) && (r == nil || !r.replaces()) {
-		if log, err = metadata.ReadLog(o.FS, path.Join(o.Dir, metadataName), schema.NewSnapshot(system.Keyspaces()...)); err != nil {
+		log, err = metadata.ReadLog(o.FS, path.Join(o.Dir, metadataName), schema.NewSnapshot(system.Keyspaces()...))
+		if errors.Is(err, storage.ErrCorrupt) {
+			return fmt.Errorf("%w. That file holds the schema: put back a copy of it, or a snapshot of all keyspaces. A member of a ring can also "+
+				"start with an empty folder and --replace-address. Nothing was changed", err)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -322,7 +322,9 @@ func (e *Engine) open(dir string) error {
 	if info, err := fs.Stat(name); err == nil {
 		e.ended = info.ModTime
 	}
-	if e.manifest, err = openManifest(fs, name, e.opts.Folder); err != nil {
+	if e.manifest, err = openManifest(fs, name, e.opts.Folder); errors.Is(err, ErrCorrupt) {
+		return fmt.Errorf("%w. %s", err, e.manifestAdvice())
+	} else if err != nil {
 		return err
 	}
 	e.runs = runJournal{fs: fs, name: path.Join(dir, RunName)}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"log/slog"
 	"runtime"
 	"slices"
 	"sync"
@@ -48,6 +49,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		if err != nil {
 			return stats, err
 		}
+		if err := e.checkManifestEnd(emptied); err != nil {
+			return stats, err
+		}
 		if err := e.openTables(s, emptied, &stats); err != nil {
 			return stats, err
 		}
@@ -64,6 +68,9 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 			e.kept.Go(e.publishChanges)
 		}
 		e.kept.Go(e.runMaintenance)
+		if !e.opts.InStep {
+			e.kept.Go(e.noteLogEnd)
+		}
 		e.kept.Go(e.runCleaner)
 		if e.saver.savesKeys() || e.saver.savesRows() {
 			e.kept.Go(e.saver.run)
@@ -101,6 +108,10 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 		err = r.strays.finish()
 	}
 	stats.Segments, stats.Records, stats.TornBytes, stats.SkippedBytes = ls.Segments, ls.Records, ls.TornBytes, ls.SkippedBytes
+	if ls.TornBytes > 0 {
+		e.opts.Log.Warn("The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
+			slog.Int("bytes", ls.TornBytes))
+	}
 	stats.Unknown, stats.Truncated, stats.Mutations = r.unknown, r.truncated, int(r.mutations.Load())
 	return err
 }

@@ -117,6 +117,9 @@ func Open(fsys vfs.FS, o Options, syncLog func() error) (*Log, error) {
 // recover cuts off the torn end of the last segment.
 func (l *Log) recover() error {
 	journal, records, err := commitlog.OpenJournal(l.fs, path.Join(l.opts.Dir, checkpointName))
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		return fmt.Errorf("%w: %w. Remove its folder to give up all changes", ErrDamaged, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -151,7 +154,7 @@ func (l *Log) Covered() uint64 { return l.covered }
 // Start ends the replay. end is the last position of the commit log.
 func (l *Log) Start(end uint64) error {
 	if l.covered > end {
-		return fmt.Errorf("%s is at position %d, but the commit log ends at %d: it belongs to other data", l.opts.Dir, l.covered, end)
+		return fmt.Errorf("%s is at position %d, but the commit log ends at %d: it belongs to other data. Remove its folder to give up all changes", l.opts.Dir, l.covered, end)
 	}
 	if len(l.segments) > 0 {
 		if err := l.Flush(); !vfs.IsFull(err) { // a full disk must not stop a start, and a later Flush writes the changes

@@ -84,7 +84,7 @@ func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (S
 
 // advice says how to start with a log that does not fit the other files.
 func (l *Log) advice() string {
-	return "If the log or the data were put back from a copy, move all files out of " + l.dir + ": that gives up the writes which were not flushed"
+	return "If the log is damaged, or it or the data were put back from a copy, move all files out of " + l.dir + ": that gives up the writes which were not flushed"
 }
 
 // First returns the sequence number of the oldest record, or 0 if it is not known. found is false if the log has no
@@ -96,6 +96,24 @@ func (l *Log) First() (seq uint64, found bool, err error) {
 	}
 	seq, _, err = l.header(ids[0])
 	return seq, true, err
+}
+
+// CheckBeginning returns the error that Replay would for records that are missing before the oldest segment. It changes
+// nothing.
+func (l *Log) CheckBeginning() error {
+	ids, err := l.segments()
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	first, ok, err := l.header(ids[0])
+	if ok && first > l.opts.Released+1 && !l.opts.SkipCorrupt {
+		return l.misplaced(segmentName(ids[0]), first, l.opts.Released+1)
+	}
+	return err
+}
+
+func (l *Log) misplaced(segment string, first, expected uint64) error {
+	return fmt.Errorf("segment %s begins with record %d, expected %d: %w. %s", segment, first, expected, ErrCorrupt, l.advice())
 }
 
 // Forgo does without the records up to seq, as if the options had it as Released. Call it before Replay.
@@ -229,7 +247,7 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 			return false, nil
 		}
 		if first < expected || !r.log.opts.SkipCorrupt {
-			return false, fmt.Errorf("segment %s begins with record %d, expected %d: %w. %s", name, first, expected, ErrCorrupt, r.log.advice())
+			return false, r.log.misplaced(name, first, expected)
 		}
 	}
 	r.log.closed = append(r.log.closed, segmentInfo{id, first, int64(len(b))})
@@ -292,7 +310,7 @@ func (r *replayer) damaged(name string, pos, size int) error {
 		r.stats.SkippedBytes += size
 		return nil
 	}
-	return fmt.Errorf("segment %s, offset %d: %w", name, pos, ErrCorrupt)
+	return fmt.Errorf("segment %s, offset %d: %w. %s", name, pos, ErrCorrupt, r.log.advice())
 }
 
 // significant returns the length of b without trailing zeros.

@@ -35,16 +35,18 @@ type model struct {
 	past map[cell][]int64
 	// uneven has the tables of which a replica may lack an acknowledged write, so that only a quorum is right.
 	uneven map[string]bool
-	last   int64 // the last value that was given out
+	// lossy has the tables that were forgiven. A view keeps the rows that its table has lost.
+	lossy map[string]bool
+	last  int64 // the last value that was given out
 }
 
 func newModel() *model {
-	return &model{may: map[cell][]int64{}, past: map[cell][]int64{}, uneven: map[string]bool{}}
+	return &model{may: map[cell][]int64{}, past: map[cell][]int64{}, uneven: map[string]bool{}, lossy: map[string]bool{}}
 }
 
 // clone copies the model. The lists of values never change, so it shares them.
 func (m *model) clone() *model {
-	return &model{maps.Clone(m.may), maps.Clone(m.past), maps.Clone(m.uneven), m.last}
+	return &model{maps.Clone(m.may), maps.Clone(m.past), maps.Clone(m.uneven), maps.Clone(m.lossy), m.last}
 }
 
 // next returns a value that no cell has had.
@@ -80,6 +82,7 @@ func refused(err error) bool {
 
 // forgive accepts the loss of any writes to a table. Call it only when a node has said that it lost them.
 func (m *model) forgive(table string) {
+	m.lossy[table] = true
 	for k := range keys {
 		c := cell{table, k}
 		m.may[c] = slices.Concat(m.past[c], []int64{absent})
@@ -129,6 +132,9 @@ var errWrong = errors.New("wrong answer")
 // read does a reading through a node and judges the answer. Where all replicas have all writes it reads at ONE, so that
 // no other replica covers up for this one.
 func (m *model) read(n *node, rd reading) error {
+	if rd.late && m.lossy[rd.table] {
+		return nil
+	}
 	level := cql.One
 	if m.uneven[rd.table] {
 		if level = cql.Quorum; rd.one {
