@@ -21,6 +21,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -107,6 +108,7 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
+	desk     *desk // nil if no pass is needed; set before the first request
 	// closing ends when Close begins.
 	closing   context.Context
 	consumers atomic.Int32
@@ -145,6 +147,18 @@ func (o *Options) Check(a netip.Addr) error {
 
 // Serve answers on a listener until Close; it then returns nil.
 func (s *Server) Serve(l net.Listener) error {
+	if s.opts.Login != nil && s.opts.Token == "" {
+		var err error
+		if s.desk, err = openDesk(); err != nil {
+			s.opts.Log.Warn("nodetool needs a login also as root", slog.Any("reason", err))
+		} else if s.desk != nil {
+			var serving sync.WaitGroup
+			ctx, stop := context.WithCancel(s.closing)
+			defer serving.Wait()
+			defer stop()
+			serving.Go(func() { s.desk.serve(ctx, l.Addr()) })
+		}
+	}
 	if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
@@ -175,6 +189,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if s.opts.TLS {
 		w.Header().Set("Upgrade", UpgradeTLS)
+	}
+	if s.desk != nil {
+		w.Header().Set(DeskHeader, s.desk.name)
 	}
 	if status, err := s.admit(r); err != nil {
 		if status == http.StatusUnauthorized {

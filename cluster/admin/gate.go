@@ -12,7 +12,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // UpgradeTLS is in the Upgrade header of each answer if the port also speaks TLS.
@@ -21,16 +20,12 @@ const UpgradeTLS = "TLS/1.2"
 var monitorPaths = []string{"/metrics", "/health", "/ready"}
 
 // caller is the other end of a connection.
-type caller struct {
-	conn net.Conn
-	// trusted reports whether it is a process of root or of the node's own user.
-	trusted func() bool
-}
+type caller struct{ conn net.Conn }
 
 type callerKey struct{}
 
 func withCaller(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, callerKey{}, &caller{c, sync.OnceValue(func() bool { return isOwner(c) })})
+	return context.WithValue(ctx, callerKey{}, &caller{c})
 }
 
 func (c *caller) encrypted() bool {
@@ -39,7 +34,7 @@ func (c *caller) encrypted() bool {
 }
 
 // admit returns why a request is not let in. With a token, each request needs it or a superuser's login. Without one,
-// only local programs may call; if the node has logins, most requests then need a trusted caller or a superuser's login.
+// only local programs may call; if the node has logins, most requests then need the pass or a superuser's login.
 func (s *Server) admit(r *http.Request) (status int, err error) {
 	who, known := r.Context().Value(callerKey{}).(*caller)
 	monitors := slices.Contains(monitorPaths, r.URL.Path)
@@ -63,10 +58,10 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 		}
 		verb, isVerb := strings.CutPrefix(r.URL.Path, "/v1/")
 		v, exists := s.verbs[verb]
-		if s.opts.Login == nil || monitors || isVerb && (verb == "" || exists && v.traits&harmless != 0) || known && who.trusted() {
+		if s.opts.Login == nil || monitors || isVerb && (verb == "" || exists && v.traits&harmless != 0) || s.desk.isPass(r.Header.Get(PassHeader)) {
 			return 0, nil
 		}
-		need = "this node has logins: call as root or as the node's user, or give a superuser's login with -u and -pw"
+		need = "this node has logins: run nodetool on its machine as root or as the node's user, or give a superuser's login with -u and -pw"
 	}
 	if s.opts.Login == nil || role == "" {
 		return http.StatusUnauthorized, errors.New(need)

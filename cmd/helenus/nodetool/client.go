@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
+	"net/netip"
 	"net/url"
 	"strconv"
 	"sync/atomic"
@@ -22,10 +24,16 @@ const maxAnswer = 256 << 20
 
 // Client calls one admin endpoint.
 type Client struct {
-	address string
-	access  Access
-	http    *http.Client
-	scheme  atomic.Value // "http" or "https", once it is known
+	address  string
+	access   Access
+	http     *http.Client
+	greeting atomic.Pointer[greeting] // nil until the first call, and after a refusal
+}
+
+// greeting is what a client has to know before its first request.
+type greeting struct {
+	scheme string // "http" or "https"
+	pass   string // shows that the caller is root or the node's user; or ""
 }
 
 // NewClient returns a client of the endpoint at host:port.
@@ -113,40 +121,51 @@ func (c *Client) transfer(ctx context.Context, method, path string, args any, si
 	return c.do(req)
 }
 
-// askScheme finds out whether the port speaks TLS, before any password or data are sent.
-func (c *Client) askScheme(ctx context.Context) (string, error) {
-	if c.access.TLS {
-		return "https", nil
-	}
-	if known, ok := c.scheme.Load().(string); ok {
+// greet finds out whether the port speaks TLS, before any password or data are sent. It also fetches the pass.
+func (c *Client) greet(ctx context.Context) (*greeting, error) {
+	if known := c.greeting.Load(); known != nil {
 		return known, nil
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodHead, "http://"+c.address+"/v1/", nil)
+	g := &greeting{scheme: "http"}
+	if c.access.TLS {
+		g.scheme = "https"
+	}
+	var endpoint netip.AddrPort
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		endpoint, _ = netip.ParseAddrPort(got.Conn.RemoteAddr().String()) // an invalid one gets no pass
+	}})
+	req, err := http.NewRequestWithContext(ctx, http.MethodHead, g.scheme+"://"+c.address+"/v1/", nil)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	scheme := "http"
 	if resp.Header.Get("Upgrade") == admin.UpgradeTLS {
-		scheme = "https"
+		g.scheme = "https"
 	}
-	c.scheme.Store(scheme)
-	return scheme, resp.Body.Close()
+	g.pass = admin.FetchPass(resp.Header.Get(admin.DeskHeader), endpoint)
+	c.greeting.Store(g)
+	return g, resp.Body.Close()
 }
 
 // do sends a request and returns the body of a successful answer.
 func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
-	var err error
-	if req.URL.Scheme, err = c.askScheme(req.Context()); err != nil {
+	g, err := c.greet(req.Context())
+	if err != nil {
 		return nil, c.unreachable(err)
+	}
+	if req.URL.Scheme = g.scheme; g.pass != "" {
+		req.Header.Set(admin.PassHeader, g.pass)
 	}
 	if c.access.Password != "" {
 		req.SetBasicAuth(cmp.Or(c.access.User, "nodetool"), c.access.Password)
 	}
 	resp, err := c.http.Do(req)
+	if err != nil || resp.StatusCode == http.StatusUnauthorized {
+		c.greeting.Store(nil) // a node that has started again has another pass
+	}
 	if err != nil {
 		return nil, c.unreachable(err)
 	}

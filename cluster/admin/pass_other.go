@@ -4,5 +4,6 @@ package admin
 
 import "net"
 
-// isOwner reports whether the caller is root or the node's user. This system does not tell.
+const namesCallers = false
+
 func isOwner(net.Conn) bool { return false }

@@ -1,0 +1,34 @@
+package admin
+
+import (
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+const namesCallers = true
+
+// nobody is also what Linux shows for each user that the node's user namespace does not map.
+const nobody = 65534
+
+// isOwner reports whether the other end of a Unix socket is a process of root or of the node's user.
+func isOwner(c net.Conn) (owner bool) {
+	raw, err := c.(*net.UnixConn).SyscallConn()
+	if err != nil {
+		return false
+	}
+	_ = raw.Control(func(fd uintptr) { // after an error nobody is trusted
+		if who, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
+			owner = who.Uid == 0 || int(who.Uid) == os.Geteuid() && (who.Uid != nobody || mapsAllUsers())
+		}
+	})
+	return owner
+}
+
+func mapsAllUsers() bool {
+	b, _ := os.ReadFile("/proc/self/uid_map") // without it nothing is known
+	return slices.Equal(strings.Fields(string(b)), []string{"0", "0", "4294967295"})
+}
