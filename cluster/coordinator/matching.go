@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"sync"
@@ -35,6 +36,11 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		return row.LiveFilter(merge.Rows(ctx, layout, found), rd.Table, rd.Now), nil
 	}
 	loose, ofRows := candidates(rd)
+	var resumed []byte
+	if a := rd.After; !ofRows && a != nil && a.Clustering != nil && (rd.Keys == nil || slices.ContainsFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, a.Key) })) {
+		// The replica whose static row matches may have no rows left in the partition, and would not find it again.
+		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
+	}
 	found := c.newScan(ctx, p, loose, cl)
 	found.start = c.startMatches
 	again := *rd
@@ -45,7 +51,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		}
 		slices.Sort(again.Columns)
 	}
-	v := &verified{found: found, rd: &again, ofRows: ofRows}
+	v := &verified{found: found, rd: &again, ofRows: ofRows, resumed: resumed}
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
@@ -65,6 +71,10 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 		case one == nil || merit(rd.Table, f) > merit(rd.Table, one):
 			one = f
 		}
+	}
+	static := rd.Index != nil && rd.Index.Column.Kind == schema.Static || rd.Index == nil && one != nil && one.Column.Kind == schema.Static
+	if static && rd.Nearest == nil { // the replica with the newest static row may lack the rows
+		out.Filter, ofRows = slices.DeleteFunc(out.Filter, func(f request.Filter) bool { return !f.OfPartition() }), false
 	}
 	if rd.Index != nil {
 		return &out, ofRows || !rd.Index.Column.IsPrimaryKey() && !ofPartition(rd.Index)
@@ -181,9 +191,11 @@ type verified struct {
 	found  *scan
 	rd     *request.Read
 	ofRows bool // rows were found, not whole partitions
-	part   row.Partition
-	rows   verifiedRows
-	err    error
+	// resumed is the key of the partition in whose middle the read goes on, until that has been read.
+	resumed []byte
+	part    row.Partition
+	rows    verifiedRows
+	err     error
 }
 
 // verifyRows is how many rows are read again at once.
@@ -192,8 +204,10 @@ const verifyRows = 256
 // Next implements row.Source.
 func (v *verified) Next() *row.Partition {
 	for v.err == nil {
-		p := v.found.Next()
-		if p == nil {
+		var p *row.Partition
+		if v.resumed != nil {
+			p, v.resumed = &row.Partition{Key: v.resumed}, nil
+		} else if p = v.found.Next(); p == nil {
 			return nil
 		}
 		one := *v.rd

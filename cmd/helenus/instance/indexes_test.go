@@ -94,6 +94,62 @@ func TestIndexesOnReplicasThatDiffer(t *testing.T) {
 	}
 }
 
+// TestStaticsOnReplicasThatDiffer lets each of two replicas miss writes of static cells and of rows, which no read repairs.
+// Searches by the static column at ALL must give what a model gives, in pages of any size.
+func TestStaticsOnReplicasThatDiffer(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := startSite(t, 2, "hinted_handoff_enabled: false\nauto_repair: false", func(o *localring.Options) { o.Dir = dir })
+	tables, first := []string{"ks.plain", "ks.classic", "ks.sai"}, s.login("")
+	s.run(first, replicated("2"))
+	for _, table := range tables {
+		s.run(first, "CREATE TABLE "+table+" (k int, c int, d int, s int STATIC, PRIMARY KEY (k, c, d)) WITH read_repair = 'NONE'")
+	}
+	s.run(first, "CREATE INDEX ON ks.classic (s)", "CREATE INDEX ON ks.sai (s) USING 'sai'")
+	random, statics, rows := rand.New(rand.NewPCG(3, 7)), map[int]int{}, map[int]bool{}
+	for turn := range 4 {
+		check(t, s.Nodes[turn%2].Kill())
+		c, err := s.dial((turn+1)%2, client.Options{})
+		check(t, err)
+		for range 30 {
+			id, value := random.IntN(120), random.IntN(3)
+			text := fmt.Sprintf("INSERT INTO %%s (k, c, d) VALUES (%d, %d, %d)", id/10, id, id%2)
+			if random.IntN(3) == 0 {
+				text, statics[id/10] = fmt.Sprintf("UPDATE %%s SET s = %d WHERE k = %d", value, id/10), value+1
+			} else {
+				rows[id] = true
+			}
+			for _, table := range tables {
+				s.runAt(c, cql.One, fmt.Sprintf(text, table))
+			}
+		}
+		check(t, s.Start(t.Context()))
+	}
+	for i := range 2 {
+		c, err := s.dial(i, client.Options{})
+		check(t, err)
+		for range 150 {
+			value, k := random.IntN(3), random.IntN(12)
+			q := []struct {
+				where string
+				match func(id int) bool
+			}{
+				{"c >= 0", func(int) bool { return true }},
+				{fmt.Sprint("c >= 0 AND k = ", k), func(id int) bool { return id/10 == k }},
+				{"d = 1", func(id int) bool { return id%2 == 1 }},
+				{fmt.Sprint("k = ", k, " AND c > ", 10*k+4), func(id int) bool { return id/10 == k && id%10 > 4 }},
+			}[random.IntN(4)]
+			want := slices.DeleteFunc(slices.Sorted(maps.Keys(rows)), func(id int) bool { return statics[id/10] != value+1 || !q.match(id) })
+			text := fmt.Sprintf("SELECT c FROM %s WHERE s = %d AND %s ALLOW FILTERING", tables[random.IntN(3)], value, q.where)
+			size := []int32{1, 2, 3, 5000}[random.IntN(4)]
+			got := s.pagedInts(c, cql.All, size, text)
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Fatalf("%s in pages of %d gives %v, want %v", text, size, got, want)
+			}
+		}
+	}
+}
+
 // explained returns the rows of EXPLAIN.
 func (s *site) explained(c *client.Conn, level cql.Consistency, text string) map[string]string {
 	s.t.Helper()
