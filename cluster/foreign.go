@@ -41,8 +41,11 @@ type Foreign struct {
 	Views []string
 	// Functions are the statements that create the user functions and aggregates. The caller must run them too.
 	Functions []schema.FunctionStatement
-	// Left lists the unsupported objects, one per line.
-	Left []string
+	// Left lists the unsupported objects and files, one per line. Notes says why other SSTables are not needed.
+	Left, Notes []string
+	// tables and views are all that the schema has, supported or not, by keyspace and name.
+	tables map[[2]string]schema.UUID
+	views  map[[2]string]bool
 	// Replication is that of each keyspace, system_auth among them.
 	Replication map[string]map[string]string
 	// Peers is the number of other nodes that the node of ReadForeign knows.
@@ -101,7 +104,7 @@ func ReadForeign(ctx context.Context, fsys vfs.FS, dirs []string, o ForeignOptio
 // CheckSupported returns an error if something would be left out without o.Skip.
 func (f *Foreign) CheckSupported(o ForeignOptions) error {
 	if len(f.Left) > 0 && !o.Skip {
-		return fmt.Errorf("the schema has unsupported objects:\n  %s\nNothing was imported. --skip-unsupported leaves them out", strings.Join(f.Left, "\n  "))
+		return fmt.Errorf("the folders have unsupported objects:\n  %s\nNothing was imported. --skip-unsupported leaves them out", strings.Join(f.Left, "\n  "))
 	}
 	return nil
 }
@@ -113,7 +116,10 @@ func readForeign(ctx context.Context, fsys vfs.FS, dirs []string) (*Foreign, err
 		return nil, err
 	}
 	f := &Foreign{folders: folders}
-	return f, f.readSchema(ctx, fsys, dirs)
+	if err := f.readSchema(ctx, fsys, dirs); err != nil {
+		return nil, err
+	}
+	return f, f.account(fsys, dirs, f.folders, "")
 }
 
 // foreignFolders returns the folders of tables in some data directories.
@@ -166,6 +172,15 @@ func (f *Foreign) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) er
 	f.Replication = map[string]map[string]string{}
 	for _, k := range records["keyspaces"] {
 		f.Replication[string(k["keyspace_name"])] = textMap(k["replication"])
+	}
+	f.tables, f.views = map[[2]string]schema.UUID{}, map[[2]string]bool{}
+	for _, t := range records["tables"] {
+		var id schema.UUID
+		copy(id[:], t["id"])
+		f.tables[[2]string{string(t["keyspace_name"]), string(t["table_name"])}] = id
+	}
+	for _, v := range records["views"] {
+		f.views[[2]string{string(v["keyspace_name"]), string(v["view_name"])}] = true
 	}
 	var err error
 	if f.changes, f.Views, f.Left, err = schema.FromRecords(records); err == nil {

@@ -66,6 +66,11 @@ func ReadForeignCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, tag 
 	if err := c.readSchema(ctx, fsys, slices.Concat(nodes...)); err != nil {
 		return nil, err
 	}
+	for i, n := range c.Nodes {
+		if err := c.account(fsys, nodes[i], n.Folders, tag); err != nil {
+			return nil, err
+		}
+	}
 	return c, c.CheckSupported(o)
 }
 

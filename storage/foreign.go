@@ -107,11 +107,16 @@ type FolderOf struct {
 	Dir             string
 }
 
-// Folders returns the table folders in a data directory, <keyspace>/<table>-<id>.
+// Folders returns the table folders in a data directory, <keyspace>/<table>-<id>. One of Cassandra before 2.1 has no id in
+// its name, and gets the zero id.
 func Folders(fsys vfs.FS, root string) ([]FolderOf, error) {
 	var out []FolderOf
-	err := eachTableDir(fsys, path.Clean(root), func(ks, table string, id schema.UUID, dir string) error {
-		out = append(out, FolderOf{ks, table, id, dir})
+	err := eachKeyspaceEntry(fsys, path.Clean(root), func(ks, name, dir string) error {
+		if table, id, ok := parseTableDir(name); ok {
+			out = append(out, FolderOf{ks, table, id, dir})
+		} else if isDir(fsys, dir) {
+			out = append(out, FolderOf{Keyspace: ks, Table: name, Dir: dir})
+		}
 		return nil
 	})
 	return out, err

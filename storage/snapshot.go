@@ -376,6 +376,16 @@ func (sn *snapshotter) measure(s *Snapshot, live string) error {
 
 // eachTableDir calls f with each table folder below root, <keyspace>/<table>-<id>, in the order of their names.
 func eachTableDir(fsys vfs.FS, root string, f func(ks, table string, id schema.UUID, dir string) error) error {
+	return eachKeyspaceEntry(fsys, root, func(ks, name, dir string) error {
+		if table, id, ok := parseTableDir(name); ok {
+			return f(ks, table, id, dir)
+		}
+		return nil
+	})
+}
+
+// eachKeyspaceEntry calls f with the name and the path of each entry in the folders of keyspaces.
+func eachKeyspaceEntry(fsys vfs.FS, root string, f func(ks, name, dir string) error) error {
 	keyspaces, err := fsys.List(root)
 	if err != nil {
 		return err
@@ -389,11 +399,10 @@ func eachTableDir(fsys vfs.FS, root string, f func(ks, table string, id schema.U
 			return err
 		}
 		for _, name := range folders {
-			table, id, ok := parseTableDir(name)
-			if !ok || vfs.IsClutter(name) {
+			if vfs.IsClutter(name) {
 				continue
 			}
-			if err := f(ks, table, id, path.Join(root, ks, name)); err != nil {
+			if err := f(ks, name, path.Join(root, ks, name)); err != nil {
 				return err
 			}
 		}

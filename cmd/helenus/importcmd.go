@@ -25,7 +25,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-const skipUnsupportedHelp = "leave out what Helenus does not have: functions outside of its subset of Java, triggers, masks, compact tables, custom indexes"
+const skipUnsupportedHelp = "leave out what Helenus does not have: functions outside of its subset of Java, triggers, custom indexes, SSTables that it cannot place"
 
 // importCommand imports a Cassandra node's data into the folder of a stopped node.
 func importCommand() *cobra.Command {
@@ -114,7 +114,7 @@ func importCommand() *cobra.Command {
 				return fmt.Errorf("all tables were imported, but not a function: %w", err)
 			}
 		}
-		for _, what := range found.Left {
+		for _, what := range slices.Concat(found.Left, found.Notes) {
 			fmt.Fprintf(cmd.OutOrStdout(), "left out: %s\n", what)
 		}
 		if found.HasRoles() && !o.Roles {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,7 +74,7 @@ func migrateCommand() *cobra.Command {
 			return err
 		}
 		out := cmd.OutOrStdout()
-		for _, what := range from.Left {
+		for _, what := range slices.Concat(from.Left, from.Notes) {
 			fmt.Fprintf(out, "left out: %s\n", what)
 		}
 		if foreign.Roles && len(o.Keyspaces) > 0 {

@@ -10,8 +10,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/sstable"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // ownedSpans returns the ranges of which a Cassandra node is a replica. Its other rows are leftovers of a change of the
@@ -98,15 +96,6 @@ func mismatches(n *cluster.ForeignNode, s *schema.Snapshot, keyspaces []string) 
 	}
 	if len(lacked) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s has nothing of %s", n.Dir, strings.Join(lacked, ", ")))
-	}
-	for _, f := range n.Folders {
-		k := s.Keyspaces.At(f.Keyspace)
-		if s.ByID.At(f.ID) != nil || f.Keyspace == authKeyspace || !slices.Contains(keyspaces, f.Keyspace) || k.Tables.At(f.Table) != nil && k.Tables.At(f.Table).View != nil {
-			continue
-		}
-		if found, _ := sstable.List(vfs.OS{}, f.Dir); len(found) > 0 {
-			warnings = append(warnings, fmt.Sprintf("the SSTables in %s are left out: the schema has no table with this id", f.Dir))
-		}
 	}
 	return warnings
 }
