@@ -19,6 +19,7 @@ type trouble struct {
 	*week
 	victims []*node
 	disk    faults.Condition
+	only    string // see faults.Order
 	stall   time.Duration
 	began   time.Time
 	dropped *history // the table that may be missing
@@ -26,8 +27,10 @@ type trouble struct {
 
 func (w *week) fullDisk() { (&trouble{week: w, disk: faults.Full}).run() }
 
+// failingDisk fails all files or those of one kind. A failed commit log stops the node, which would hide the other kinds.
 func (w *week) failingDisk() {
-	(&trouble{week: w, disk: pick(w.rand, []faults.Condition{faults.FailingWrites, faults.FailingSyncs})}).run()
+	only := pick(w.rand, []string{"", "", "metadata", "metadata", "manifest", ".db"})
+	(&trouble{week: w, disk: pick(w.rand, []faults.Condition{faults.FailingWrites, faults.FailingSyncs}), only: only}).run()
 }
 
 // stallingDisk stalls for less than a write may take, or for longer than that, or until peers give the node up.
@@ -37,9 +40,9 @@ func (w *week) stallingDisk() {
 
 func (t *trouble) run() {
 	t.victims, t.began = t.oneOrAll(), time.Now()
-	t.note("  the disks of %v: %s, stalled for %v", t.victims, t.disk, t.stall)
+	t.note("  the disks of %v: %s %s, stalled for %v", t.victims, t.disk, t.only, t.stall)
 	for _, n := range t.victims {
-		n.machine.Disk, n.machine.Stall = t.disk, t.stall
+		n.machine.Disk, n.machine.Only, n.machine.Stall = t.disk, t.only, t.stall
 		n.obey()
 		n.machine.Stall = 0
 	}
@@ -62,6 +65,9 @@ func (t *trouble) run() {
 		afterwards()
 	})
 }
+
+// stopsNodes reports whether the commit log fails, for which commit_failure_policy stops a node.
+func (t *trouble) stopsNodes() bool { return t.disk != faults.Full && t.stall == 0 && t.only == "" }
 
 func (t *trouble) heal() {
 	time.Sleep(t.stall - time.Since(t.began))
@@ -175,7 +181,7 @@ func (t *trouble) restartVictim() (afterwards func()) {
 
 // joinBeside lets a node join, which must go on when the trouble is over.
 func (t *trouble) joinBeside() (afterwards func()) {
-	if len(t.in(firstDC)) >= mostNodes || t.disk != faults.Full && t.stall == 0 { // its seed may have stopped
+	if len(t.in(firstDC)) >= mostNodes || t.stopsNodes() {
 		return t.createTable()
 	}
 	n := t.launchNew(firstDC)
@@ -193,7 +199,7 @@ func (t *trouble) awaitRecovery() {
 	for restarted := true; restarted; {
 		awaitFor(patience/3, "after the fault of the disk", func() error {
 			// A node that is about to go on by itself gets the time for that.
-			if restarted = (t.disk != faults.Full && t.stall == 0 || time.Since(healed) > 10*time.Second) && t.restartStopped(nil); restarted {
+			if restarted = (t.stopsNodes() || time.Since(healed) > 10*time.Second) && t.restartStopped(nil); restarted {
 				return nil
 			}
 			return t.allServe()

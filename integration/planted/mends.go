@@ -76,7 +76,7 @@ func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) 
 		return string(o), "", fmt.Errorf("it does not compile: %w", err)
 	}
 	weeks := func(program string, flags ...string) (string, error) {
-		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "5", "-shrink", "0"}, flags...)...)
+		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "12", "-shrink", "0"}, flags...)...)
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}

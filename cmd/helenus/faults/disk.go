@@ -150,7 +150,7 @@ func (d *disk) SyncDir(dir string) error {
 		if _, err := d.Stat(dir); err != nil {
 			return err
 		}
-		if d.m.failsSyncs() {
+		if d.m.failsSyncs(dir) {
 			return syscall.EIO
 		}
 		delete(d.m.unsynced.folders, path.Clean(dir))
@@ -158,8 +158,8 @@ func (d *disk) SyncDir(dir string) error {
 	})
 }
 
-func (m *Machine) failsSyncs() bool {
-	return m.condition == FailingWrites || m.condition == FailingSyncs
+func (m *Machine) failsSyncs(name string) bool {
+	return m.has(FailingWrites, name) || m.has(FailingSyncs, name)
 }
 
 func (d *disk) Space(dir string) (free, total int64, err error) {
@@ -249,7 +249,7 @@ func (f *file) truncate(size int64) error {
 
 func (f *file) Sync() error {
 	return f.m.change(opSync, f.name, func() error {
-		if f.m.failsSyncs() {
+		if f.m.failsSyncs(f.name) {
 			f.node.syncFailed()
 			return syscall.EIO
 		}

@@ -34,6 +34,8 @@ type Order struct {
 	// Clock is how far the wall clock is ahead of the true time.
 	Clock time.Duration
 	Disk  Condition
+	// Only limits failing writes and syncs to the files with this text in their names.
+	Only string
 	// Stall is how long changes and syncs wait, from now.
 	Stall time.Duration
 	// Fuse, if positive, counts changes and syncs down. The last one and all after it wait for the power cut.

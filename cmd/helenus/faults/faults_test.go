@@ -71,7 +71,8 @@ func TestFailingDisk(t *testing.T) {
 	d := m.Disk(vfs.OS{})
 	f, err := d.Create(dir + "/a")
 	must(t, err, d.SyncDir(dir))
-	obey(t, m, Order{Disk: FailingWrites})
+	obey(t, m, Order{Disk: FailingWrites, Only: "a"})
+	must(t, vfs.WriteFile(d, dir+"/b", []byte("b")))
 	if _, err := f.WriteAt([]byte("a"), 0); !errors.Is(err, syscall.EIO) {
 		t.Errorf("a write gives %v", err)
 	}

@@ -8,6 +8,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"path"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -21,6 +23,7 @@ type Machine struct {
 	// mu is held during each change of the disk, and guards all below.
 	mu        sync.Mutex
 	condition Condition
+	only      string
 	room      int64 // the free bytes of a full disk
 	stalled   time.Time
 	fuse      int
@@ -76,7 +79,7 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 	if m.condition != o.Disk {
 		m.condition, m.room = o.Disk, 0
 	}
-	m.stalled, m.fuse = time.Now().Add(o.Stall), o.Fuse
+	m.only, m.stalled, m.fuse = o.Only, time.Now().Add(o.Stall), o.Fuse
 	if o.Cut != 0 {
 		m.dead = true
 		a.Left, err = m.unsynced.cut(rand.New(rand.NewPCG(o.Cut, 0)))
@@ -86,6 +89,11 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 
 // Wall reads the wall clock. The result has no monotonic reading, which would hide the steps.
 func (m *Machine) Wall() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
+
+// has reports whether the disk is in a condition for a file.
+func (m *Machine) has(c Condition, name string) bool {
+	return m.condition == c && strings.Contains(path.Base(name), m.only)
+}
 
 // change runs an operation that writes to the disk, when the disk takes it.
 func (m *Machine) change(op, name string, do func() error) error {
@@ -100,7 +108,7 @@ func (m *Machine) change(op, name string, do func() error) error {
 		m.mu.Lock()
 	}
 	err := error(syscall.EIO)
-	if m.condition != FailingWrites || op == opSync {
+	if !m.has(FailingWrites, name) || op == opSync {
 		err = do()
 	}
 	if errno, ok := err.(syscall.Errno); ok { //nolint:errorlint // errors of the real disk have their path already
