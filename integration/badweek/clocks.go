@@ -35,7 +35,7 @@ func (w *week) setClock(n *node, ahead time.Duration) {
 		return
 	}
 	w.note("  the clock of %v is %v ahead", n, ahead)
-	n.machine.Clock, n.skewed = ahead, true
+	n.machine.Clock = ahead
 	w.load.skewed.Store(true)
 	n.obey()
 }
@@ -65,11 +65,12 @@ func (w *week) foundSkewed() {
 	w.found(nodes)
 }
 
-// skew makes clocks wrong until a later step corrects them. The timestamps of a node whose clock was right so far must not go back.
+// skew makes clocks wrong until a later step corrects them. If all were right so far, a node's timestamps must not go
+// back. Otherwise the node may take a step back for a correction.
 func (w *week) skew() {
 	nodes := w.oneOrAll()
 	n, h := nodes[0], newHistory("stamped")
-	judged := !n.skewed
+	judged := !w.load.skewed.Load()
 	w.define("CREATE TABLE IF NOT EXISTS week.stamped (k int PRIMARY KEY, v int)")
 	w.insert(n, h, 1, 1, "")
 	w.setClocks(nodes, w.wrongClock(), w.chance(3))

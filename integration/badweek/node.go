@@ -24,9 +24,8 @@ type node struct {
 	id          string // the host id; empty until the node was ready once
 	old         bool   // runs the older version
 
-	// machine is the state of the clock and the disk, which outlasts a process. skewed says that the clock was ever wrong.
+	// machine is the state of the clock and the disk, which outlasts a process.
 	machine faults.Order
-	skewed  bool
 
 	wires   wires
 	process *os.Process // nil while the node is meant to be down

@@ -48,6 +48,17 @@ var mends = []mend{
 	}},
 	{"week: a damaged SSTable stays", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() {\n\t\t\tif err := s.salvage(", "if false {\n\t\t\tif err := s.salvage("}}},
 	{"week: the rows of a damaged SSTable are not fetched", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
+	{"week: a node that joined with a slow clock repeats an old TRUNCATE", []edit{
+		{"cluster/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
+	}},
+	{"week: view updates after a step back count as truncated", []edit{
+		{"cluster/node_engine.go", "Count: n.clock.Count, Now", "Count: func() int64 { return n.clock.Wall().UnixMicro() }, Now"},
+	}},
+	{"week: a repair under a fast clock lets tombstones go", []edit{
+		{"cluster/repair_command.go", "c.begun = c.rs.clock.Trusted()", "c.begun = c.rs.clock.Wall()"},
+		{"cluster/repair_replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
+		{"cluster/repair_replica.go", "if !known || !rs.loaded.Load() {", "if !known || true {"},
+	}},
 	{"week: a failed write ends a node's part in the metadata log", []edit{
 		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},
 	}},
