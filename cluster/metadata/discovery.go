@@ -29,6 +29,8 @@ type card struct {
 	Began int64 `json:"began"` // see life
 	// Up is how long the node has run. Versions up to format 5 may not tell.
 	Up time.Duration `json:"up,omitempty"`
+	// Wall is what the wall clock said at the start, in Unix microseconds. Began does not tell that after a fast clock.
+	Wall int64 `json:"wall,omitempty"`
 }
 
 // precedes reports whether a run began before another run of the same node, which is then a copy. The two may be on
@@ -40,7 +42,7 @@ func (c *card) precedes(other *card) bool {
 	case c.Up > 0 && other.Up > 0 && (c.Up-other.Up).Abs() > 2*discoverTimeout:
 		return c.Up > other.Up
 	}
-	return c.Began < other.Began
+	return c.Began < other.Began || c.Began == other.Began && c.Wall < other.Wall
 }
 
 // discovery is the answer to messaging.Discover.
@@ -86,7 +88,7 @@ func (d *discovery) began() int64 {
 
 // card returns what this node says of itself. It must have a cluster.
 func (m *Machine) card() *card {
-	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1)}
+	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1), m.life.wall}
 }
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }

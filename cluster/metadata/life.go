@@ -94,7 +94,8 @@ type life struct {
 	// began is later than that of any earlier run from this folder. started is by the monotonic clock.
 	began   int64
 	started time.Time
-	beating bool // this run has made a beat
+	wall    int64 // the wall clock at the start
+	beating bool  // this run has made a beat
 }
 
 // openLife reads the file. One that is damaged or of another node counts as missing, which makes peers report an older
@@ -114,7 +115,7 @@ func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, 
 	if l.Moved == nil {
 		l.Moved = map[schema.UUID]place{}
 	}
-	l.began = max(now.UnixMicro(), l.Beat+1)
+	l.began, l.wall = max(now.UnixMicro(), l.Beat+1), now.UnixMicro()
 	return l, nil
 }
 

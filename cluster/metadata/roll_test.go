@@ -171,6 +171,26 @@ func TestCopyOfLiveNode(t *testing.T) {
 	}
 }
 
+// TestCopyAfterFastClock starts a copy just after its original. A fast clock has left their last beat in the future.
+func TestCopyAfterFastClock(t *testing.T) {
+	r := formed(t, 2, 3)
+	original := r.nodes[2]
+	if err := original.machine.life.beat(original.host.Now().Add(time.Hour), r.world.Rand()); err != nil {
+		t.Fatal(err)
+	}
+	twin := &node{ring: r, host: r.world.AddHost(addr(9))}
+	twin.host.Mount(original.host.FS().KillClone())
+	r.restart(2)
+	r.world.Run(300 * time.Millisecond)
+	o := r.options(2)
+	o.Self.Node.Internode = twin.host.Addr()
+	twin.start(o)
+	r.world.Run(10 * time.Second)
+	if twin.err == nil || !strings.Contains(twin.err.Error(), "is running at") || original.machine.broken != nil {
+		t.Errorf("the copy ends with %v, the original with %v", twin.err, original.machine.broken)
+	}
+}
+
 // TestVouchForPresent moves a node that does not get its address into the log, as an earlier version that was refused once.
 func TestVouchForPresent(t *testing.T) {
 	r := formed(t, 2, 3)

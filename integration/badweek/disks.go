@@ -117,6 +117,11 @@ func (w *week) clone() {
 	n := w.anyNode()
 	twin := w.newNode(n.dc, w.newAddress())
 	must(os.Rename(w.copyOf(n), twin.dir))
+	if w.chance(2) { // of two runs that began at once, only their clocks tell which was first
+		twin.machine.Clock = n.machine.Clock
+	} else if n.machine.Clock != 0 {
+		time.Sleep(noticedAge)
+	}
 	w.launch(twin, seeds(w.anyNode())...)
 	if refusal := twin.outcome(); !strings.Contains(refusal, "is running at") {
 		panic(faultf(wrong, "a copy of the running %v is not refused as one: %s", n, twin.said(3)))
