@@ -17,6 +17,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -34,11 +35,12 @@ func main() {
 	steps := flag.Int("steps", 30, "the steps of a week")
 	replay := flag.String("replay", "", "run these steps instead of drawn ones")
 	omitted := flag.String("without", "", "kinds of steps to leave out, with commas, to look past a known fault")
+	sought := flag.String("until", "", "kinds of steps, with commas: run only the weeks that have them in this order, up to there, the shortest first")
 	upgrade := flag.Bool("upgrade", false, "only upgrade a ring from -old, node by node, under a heavy load")
 	flag.StringVar(&c.programs.current, "program", "", "the program under test, built with the tag faults; by default it is built now")
 	flag.StringVar(&c.programs.old, "old", "", "the program of an older version; without it no step changes versions")
 	flag.StringVar(&c.dir, "dir", "", "where the nodes keep their files; a file system in memory is fastest")
-	flag.IntVar(&c.jobs, "jobs", 4*runtime.NumCPU(), "how many weeks run at once; too many slow each other down")
+	flag.IntVar(&c.jobs, "jobs", 8*runtime.NumCPU(), "how many weeks run at once; too many slow each other down")
 	flag.DurationVar(&c.shrinkFor, "shrink", 10*time.Minute, "how long to look for a shorter sequence of the first failure")
 	flag.BoolVar(&c.failFast, "failfast", false, "break off all weeks after a failure")
 	flag.DurationVar(&patience, "patience", patience, "how long anything may take before it counts as stuck")
@@ -55,12 +57,21 @@ func main() {
 	case *replay != "":
 		var p plan
 		if p, err = parse(*replay); err == nil {
-			err = c.run(*first, *count, func(uint64) plan { return p })
+			err = c.run(seedsFrom(*first, *count), func(uint64) plan { return p })
 		}
 	default:
-		err = c.run(*first, *count, func(seed uint64) plan {
-			return draw(seed, *steps, c.programs.old != "").without(strings.Split(*omitted, ","))
-		})
+		seeds, planOf := seedsFrom(*first, *count), func(seed uint64) plan {
+			p := draw(seed, *steps, c.programs.old != "").without(strings.Split(*omitted, ","))
+			if *sought != "" {
+				return p.until(strings.Split(*sought, ","))
+			}
+			return p
+		}
+		if *sought != "" {
+			seeds = slices.DeleteFunc(seeds, func(seed uint64) bool { return planOf(seed) == nil })
+			slices.SortStableFunc(seeds, func(a, b uint64) int { return len(planOf(a)) - len(planOf(b)) })
+		}
+		err = c.run(seeds, planOf)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "badweek:", err)
@@ -88,7 +99,14 @@ func (f *failure) String() string {
 	return fmt.Sprintf("FAIL seed %d, step %d (%v): %v\n  logs: %s\n  replay: -replay '%v'", f.seed, f.steps, f.plan[len(f.plan)-1], f.fault, f.dir, f.plan)
 }
 
-func (c *campaign) run(first uint64, count int, planOf func(seed uint64) plan) error {
+func seedsFrom(first uint64, count int) (seeds []uint64) {
+	for i := range count {
+		seeds = append(seeds, first+uint64(i))
+	}
+	return seeds
+}
+
+func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 	var (
 		mu       sync.Mutex
 		failures []*failure
@@ -100,12 +118,11 @@ func (c *campaign) run(first uint64, count int, planOf func(seed uint64) plan) e
 	defer enough()
 	begun := time.Now()
 	group.SetLimit(c.jobs)
-	for i := range count {
+	for _, seed := range seeds {
 		group.Go(func() error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			seed := first + uint64(i)
 			p := planOf(seed)
 			res := c.runner.run(ctx, p)
 			if res.fault == nil && res.steps < len(p) {

@@ -141,6 +141,18 @@ func (p plan) without(names []string) plan {
 	return append(p[:1:1], slices.DeleteFunc(slices.Clone(p[1:]), func(s step) bool { return slices.Contains(names, s.kind.name) })...)
 }
 
+// until returns the plan up to where it has had steps of some kinds in this order, or nil if it never has.
+func (p plan) until(names []string) plan {
+	for i, s := range p {
+		if s.kind.name == names[0] {
+			if names = names[1:]; len(names) == 0 {
+				return p[:i+1]
+			}
+		}
+	}
+	return nil
+}
+
 func (p plan) needsOld() bool {
 	return slices.ContainsFunc(p, func(s step) bool { return insteadOfOld[s.kind.name] != "" })
 }

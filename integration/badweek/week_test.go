@@ -16,7 +16,7 @@ func TestWeeks(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := campaign{runner: runner{programs: programs{current: program}, pace: usualPace}, jobs: weeks, out: t.Output()}
-	if err := c.run(firstSeed, weeks, func(seed uint64) plan { return draw(seed, steps, false) }); err != nil {
+	if err := c.run(seedsFrom(firstSeed, weeks), func(seed uint64) plan { return draw(seed, steps, false) }); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -62,6 +62,9 @@ func TestShrink(t *testing.T) {
 	p, err := parse("ring:1 kill:1 truncate:1 stop:1 flush:1 swap:1 purge:1 join:1 repair:1 wipe:1")
 	if err != nil {
 		t.Fatal(err)
+	}
+	if got := p.until([]string{"truncate", "flush"}); len(got) != 5 || p.until([]string{"flush", "truncate"}) != nil {
+		t.Errorf("until the flush after a truncation: %v", got)
 	}
 	got := shrink(p, 3, time.Now().Add(time.Hour), func(shorter plan) int {
 		if !slices.Contains(shorter, p[2]) {

@@ -13,29 +13,31 @@ type edit struct{ file, old, new string }
 
 // mend is what keeps data safe when machines change or fail. Its edits take it out, and the bad week must notice.
 type mend struct {
-	name  string
+	name string
+	// until names the steps at which a week is likely to notice, for the flag of badweek. It saves time, and may be empty.
+	until string
 	edits []edit
 }
 
 const log = "cluster/metadata/"
 
 var mends = []mend{
-	{"week: a node is known by its address", []edit{
+	{"week: a node is known by its address", "", []edit{
 		{"cluster/messaging/outbox.go", "return o.to == c.host || o.to == [16]byte{}", "return true"},
 		{log + "machine.go", "m.view, m.viewed = m.state.at(m.roll.found), m.state", "m.view, m.viewed = m.state, m.state"},
 		{log + "machine.go", "old, next := m.View(), m.state.at(m.roll.found)", "old, next := m.View(), m.state"},
 		{log + "address.go", `if o.Refused != "" && i >= 0 && m.self() != nil {`, "if i < -1 {"},
 	}},
-	{"week: nodes find each other only through the metadata log", []edit{{log + "roll.go", "\tr.locate(at, d)\n\tfor i", "\tfor i"}}},
-	{"week: a seed with an empty folder begins a second cluster", []edit{
+	{"week: nodes find each other only through the metadata log", "", []edit{{log + "roll.go", "\tr.locate(at, d)\n\tfor i", "\tfor i"}}},
+	{"week: a seed with an empty folder begins a second cluster", "", []edit{
 		{log + "search.go", "own, wait := m.claim(), m.opts.Listen", "own, wait := m.claim(), time.Duration(0)"},
 		{log + "search.go", "} else if sameName && m.founded", "} else if false && m.founded"},
 	}},
-	{"week: an older copy of a folder is not noticed", []edit{
+	{"week: an older copy of a folder is not noticed", "", []edit{
 		{log + "roll.go", "if m.life.lacks(d.Seen) {", "if false {"},
 		{log + "peers.go", "if msg.GetCommit() > m.disk.last() &&", "if false &&"},
 	}},
-	{"week: a start with an older schema deletes tables", []edit{
+	{"week: a start with an older schema deletes tables", "", []edit{
 		{log + "disk.go", "hard = cmp.Or(hard, d.hard)\n\tm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit",
 			"if hard != nil || snapshot != nil {\nhard = cmp.Or(hard, d.hard)\nm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit\n}"},
 		{log + "machine.go", "alone > d.hard.GetCommit() {", "m.alone {"},
@@ -43,28 +45,28 @@ var mends = []mend{
 		{"storage/lastrun.go", "return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch", "return true"},
 		{"cluster/node_oldschema.go", "if err != nil || run == nil {", "if err != nil || run == nil || s != nil {"},
 	}},
-	{"week: Paxos state outlives TRUNCATE, DROP and purge", []edit{
+	{"week: Paxos state outlives TRUNCATE, DROP and purge", "", []edit{
 		{"cluster/replica/expiry.go", "if t == nil {\n\t\treturn l\n\t}", "if a != nil {\n\t\treturn l\n\t}"},
 	}},
-	{"week: a damaged SSTable stays", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() {\n\t\t\tif err := s.salvage(", "if false {\n\t\t\tif err := s.salvage("}}},
-	{"week: the rows of a damaged SSTable are not fetched", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
-	{"week: a node that joined with a slow clock repeats an old TRUNCATE", []edit{
+	{"week: a damaged SSTable stays", "", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() {\n\t\t\tif err := s.salvage(", "if false {\n\t\t\tif err := s.salvage("}}},
+	{"week: the rows of a damaged SSTable are not fetched", "", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
+	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", []edit{
 		{"cluster/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
 	}},
-	{"week: view updates after a step back count as truncated", []edit{
-		{"cluster/node_engine.go", "Count: n.clock.Count, Now", "Count: func() int64 { return n.clock.Wall().UnixMicro() }, Now"},
+	{"week: view updates after a step back count as truncated", "glitch", []edit{
+		{"cluster/clock/clock.go", "count := advance(&c.count, r.count)", "count := r.wall"},
 	}},
-	{"week: a repair under a fast clock lets tombstones go", []edit{
+	{"week: a repair under a fast clock lets tombstones go", "leap,away", []edit{
 		{"cluster/repair_command.go", "c.begun = c.rs.clock.Trusted()", "c.begun = c.rs.clock.Wall()"},
 		{"cluster/repair_replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
 		{"cluster/repair_replica.go", "if !known || !rs.loaded.Load() {", "if !known || true {"},
 	}},
-	{"week: a failed write ends a node's part in the metadata log", []edit{
+	{"week: a failed write ends a node's part in the metadata log", "baddisk", []edit{
 		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},
 	}},
-	{"week: one full disk fails logged batches", []edit{{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"}}},
-	{"week: TRUNCATE fails on a full disk, and has truncated", []edit{{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"}}},
-	{"week: searches believe a damaged index file", []edit{
+	{"week: one full disk fails logged batches", "fulldisk", []edit{{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"}}},
+	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", []edit{{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"}}},
+	{"week: searches believe a damaged index file", "badindex", []edit{
 		{"storage/attached/checked.go", "if crc32.Checksum(b[:min(len(b), checkedBlock)], castagnoli) != c.sums[i] {", "if len(b) == 0 {"},
 		{"storage/attached/checked.go", "if c.changed() {", "if false {"},
 	}},
@@ -87,11 +89,11 @@ func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) 
 		return string(o), "", fmt.Errorf("it does not compile: %w", err)
 	}
 	weeks := func(program string, flags ...string) (string, error) {
-		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "12", "-shrink", "0"}, flags...)...)
+		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "8", "-shrink", "0"}, flags...)...)
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}
-	out, err = weeks(program, "-failfast", "-patience", "30s", "-seeds", fmt.Sprint(seeds))
+	out, err = weeks(program, "-failfast", "-until", m.until, "-patience", "30s", "-seeds", fmt.Sprint(seeds))
 	failure := failedWeek.FindStringSubmatch(out)
 	if failure == nil {
 		return out, "", err
