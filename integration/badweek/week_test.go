@@ -7,7 +7,7 @@ import (
 )
 
 // The weeks of make test.
-const firstSeed, weeks, steps = 8, 6, 15
+const firstSeed, weeks, steps = 20, 6, 15
 
 // TestWeeks runs a few seeds. make badweek runs hundreds, and with an older version.
 func TestWeeks(t *testing.T) {

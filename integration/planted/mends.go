@@ -48,7 +48,7 @@ var mends = []mend{
 	{"week: Paxos state outlives TRUNCATE, DROP and purge", "", []edit{
 		{"cluster/replica/expiry.go", "if t == nil {\n\t\treturn l\n\t}", "if a != nil {\n\t\treturn l\n\t}"},
 	}},
-	{"week: a damaged SSTable stays", "", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() {\n\t\t\tif err := s.salvage(", "if false {\n\t\t\tif err := s.salvage("}}},
+	{"week: a damaged SSTable stays", "", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() || !hopeless {", "if !s.HasPeers() && !hopeless {"}}},
 	{"week: the rows of a damaged SSTable are not fetched", "", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
 	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", []edit{
 		{"cluster/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
