@@ -21,7 +21,8 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 	for _, v := range [][2]string{
 		{text}, {"\ufeff" + ends("\r\n")}, {ends("\r")}, {utf16(ends("\r\n"))}, {strings.TrimSpace(text)}, {"\n" + ends("\n,,,\n\n")}, {ends(",\n")},
 		{"sep=;\n" + semicolons}, {semicolons, "AND DELIMITER = ';'"}, {semicolons}, {strings.ReplaceAll(semicolons, ";", "; ")},
-		{strings.ReplaceAll(text, "é", "\xe9"), "AND ENCODING = 'cp1252'"},
+		{strings.ReplaceAll(text, "é", "\xe9"), "AND ENCODING = 'cp1252'"}, {strings.ReplaceAll(text, "é", "\xe9"), "AND ENCODING = 'Latin-9'"},
+		{strings.ReplaceAll(text, "é", "\x82"), "AND ENCODING = 'IBM850'"}, {utf16(text)[2:], "AND ENCODING = 'utf-16-le'"},
 		{"Orders\n" + text, "AND SKIPROWS = 1"}, {text + "1,3,,\n", "AND MAXROWS = 2"},
 		{"B,A,C,K\ncafé,\"say \"\"hi\"\", twice\",1,1\nC:\\new\\dir,\"two\n\nlines\", 2 ,1\n"},
 	} {
@@ -41,6 +42,7 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 		"k,c,b,other\n1,1,a,b\n":                     "its header has b in another place",
 		text + "1,3,C:\\dir\\,b\n":                   `add ESCAPE = '"',  given up without retries (line 6 of in.csv)`,
 		text + "1,3,\"open,b\n1,4,a,b\n":             "not closed before the end of the file",
+		text + "1,3,\"open,b\n1,4,a,b\n1,5,a,b\n":    "Failed to process 3 rows",
 		text + "1,3,\"5\" nails\",b\n":               "Text follows a closing quote",
 		utf16(text)[:len(utf16(text))-3]:             "damaged or cut off",
 		"k\n1,1,\"" + strings.Repeat("x", 17<<20):    "is a quote not closed?",
@@ -53,8 +55,10 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 // TestCopyValues checks that a value is read right or refused, where cqlsh guesses.
 func TestCopyValues(t *testing.T) {
 	u := newUser(t)
-	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, b boolean, d double, day date, ts timestamp, l list<double>, x blob, i tinyint)", 0)
+	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, b boolean, d double, day date, ts timestamp, l list<double>, x blob, i tinyint,"+
+		"n list<int>, s set<text>, m map<text, double>, v vector<float, 2>)", 0)
 	const german, days = "DECIMALSEP = ',' AND THOUSANDSSEP = '.'", "DATETIMEFORMAT = '%d.%m.%Y'"
+	const commas, zoned = "THOUSANDSSEP = ','", "DATETIMEFORMAT = '%b %d %I:%M %p %Z %Y'"
 	for _, v := range []struct{ column, options, field, want string }{
 		{"b", "", "TRUE", "True"}, {"b", "", "1", ""}, {"i", "", "128", ""}, {"x", "", "cafe", ""},
 		{"d", "", "1,5", ""}, {"d", german, "-1.234,5", "-1234.5"}, {"d", german, "1.5", ""}, {"d", "DECIMALSEP = ','", "1.234", ""},
@@ -62,6 +66,13 @@ func TestCopyValues(t *testing.T) {
 		{"day", "", "45000", ""}, {"day", "", "20240131", ""}, {"day", "", "2023-02-29", ""},
 		{"ts", "", "2024-01-02T03:04:05+02:00", "2024-01-02 01:04:05.000000+0000"}, {"ts", "", "01/02/2024", ""}, {"ts", "", "2024-02-30", ""},
 		{"ts", days, "1.3.2024", "2024-03-01 00:00:00.000000+0000"}, {"ts", days, "31.04.2024", ""},
+		{"n", commas, "[100,200,300]", "[100, 200, 300]"}, {"n", commas, "[1,000, 2]", "[1000, 2]"}, {"n", german, "[1,2, 3]", "[1, 2, 3]"}, {"n", "", "[1,2,]", "[1, 2]"},
+		{"s", german, "{10115,10117}", "{'10115', '10117'}"}, {"m", german, "{'a': 1,5}", "{'a': 1.5}"}, {"v", "DECIMALSEP = ','", "[0.5, 0,25]", "[0.5, 0.25]"},
+		{"s", "", `["a", "b"]`, ""}, {"m", "", `{"a": 1}`, ""}, {"s", "", `{'"a"'}`, `{'"a"'}`},
+		{"day", "", "2024-3-1", "2024-03-01"}, {"day", "", "2023-2-29", ""}, {"ts", "", "2024-2-30", ""}, {"ts", "", "2024-13-01", ""},
+		{"ts", days, "3.4.21", ""}, {"ts", zoned, "Apr  6 10:19 pm gmt 2009", "2009-04-06 22:19:00.000000+0000"}, {"ts", zoned, "Apr 6 10:19 PM PDT 2009", ""},
+		{"ts", zoned, "Feb 30 10:30 PM UTC 2030", ""}, {"ts", "DATETIMEFORMAT = '%Y%j %z'", "2024061 +01:00", "2024-02-29 23:00:00.000000+0000"},
+		{"ts", "", "2024-1-2  3:04:05.5+0100", "2024-01-02 02:04:05.500000+0000"},
 	} {
 		u.write("in.csv", "1|"+v.field)
 		load := fmt.Sprintf("COPY k.t (k, %s) FROM 'in.csv' WITH DELIMITER = '|'%s;", v.column, strings.TrimSuffix(" AND "+v.options, " AND "))
@@ -69,6 +80,27 @@ func TestCopyValues(t *testing.T) {
 			u.run(load, exitFailed, "Failed to parse "+v.field, "in column "+v.column, "0 rows imported")
 		} else {
 			u.run(load+"SELECT "+v.column+" FROM k.t", 0, " "+v.want+"\n")
+		}
+	}
+}
+
+func TestCopyCompactTable(t *testing.T) {
+	u := newUser(t)
+	u.write("in.csv", "1,a\n")
+	u.run(keyspace+"CREATE TABLE k.t (id int PRIMARY KEY, name text) WITH COMPACT STORAGE; COPY k.t FROM 'in.csv'", 0, "1 rows imported")
+	if got := u.run("COPY k.t TO STDOUT WITH HEADER = true", 0); got != "id,name\r\n1,a\r\n" {
+		t.Errorf("the copy is %q", got)
+	}
+}
+
+func TestRCValuesAreText(t *testing.T) {
+	for _, password := range []string{"`a`b", "`open", `"""a"""`, "a#b;c"} {
+		name := t.TempDir() + "/cqlshrc"
+		if err := os.WriteFile(name, []byte("[authentication]\npassword = "+password+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if rc, err := readRC(name); err != nil || rc.get("authentication", "password") != password {
+			t.Errorf("%s is misread: %v", password, err)
 		}
 	}
 }

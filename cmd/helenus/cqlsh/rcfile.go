@@ -25,6 +25,9 @@ type rcFile struct {
 	sections *ini.File // nil if there is no such file
 }
 
+// Package ini takes backticks and three quotes for quoting, and Python for text. So it never sees them.
+var hideQuotes, showQuotes = strings.NewReplacer("`", "\x01", `"`, "\x02"), strings.NewReplacer("\x01", "`", "\x02", `"`)
+
 // expandHome replaces a leading ~ by the home folder.
 func expandHome(path string) string {
 	if home, err := os.UserHomeDir(); err == nil && (path == "~" || strings.HasPrefix(path, "~/")) {
@@ -62,7 +65,8 @@ func readRC(path string) (*rcFile, error) {
 		text, err = textfile.Decode(text)
 	}
 	if err == nil {
-		rc.sections, err = ini.LoadSources(ini.LoadOptions{InsensitiveKeys: true, IgnoreInlineComment: true, IgnoreContinuation: true, PreserveSurroundedQuote: true}, text)
+		rc.sections, err = ini.LoadSources(ini.LoadOptions{InsensitiveKeys: true, IgnoreInlineComment: true, IgnoreContinuation: true, PreserveSurroundedQuote: true},
+			[]byte(hideQuotes.Replace(string(text))))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("Can't read %s: %w", display.Quote(path), err)
@@ -77,7 +81,7 @@ func (rc *rcFile) section(name string) map[string]string {
 	}
 	values := map[string]string{}
 	for _, k := range append(rc.sections.Section(ini.DefaultSection).Keys(), rc.sections.Section(name).Keys()...) {
-		values[k.Name()] = k.Value()
+		values[k.Name()] = showQuotes.Replace(k.Value())
 	}
 	return values
 }

@@ -14,7 +14,24 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 	if len(s) < 2 || !slices.Contains([]string{"{}", "[]", "()"}, s[:1]+s[len(s)-1:]) {
 		return nil, errors.New("Invalid composite string, it should start and end with matching parentheses")
 	}
-	items, err := c.split(s[1:len(s)-1], ",")
+	body := strings.TrimSuffix(s[1:len(s)-1], ",")
+	if c.DecimalSep != "," && c.ThousandsSep != "," || !slices.ContainsFunc(t.Elems, (*types.Type).IsNumeric) {
+		return c.items(t, body, false)
+	}
+	// A comma between two digits parts elements, as in cqlsh. It belongs to a number if the elements are parted by a comma
+	// and a blank, as COPY TO writes them, or if nothing else can be meant.
+	spaced, _ := split(body, ", ", false)
+	if v, err = c.items(t, body, len(spaced) > 1); err != nil {
+		if other, wrong := c.items(t, body, len(spaced) <= 1); wrong == nil {
+			return other, nil
+		}
+	}
+	return v, err
+}
+
+// items reads what is between the brackets. inNumbers says that a comma between two digits is a part of a number.
+func (c converter) items(t *types.Type, body string, inNumbers bool) (v []byte, err error) {
+	items, err := split(body, ",", inNumbers)
 	if err != nil {
 		return nil, err
 	}
@@ -95,27 +112,29 @@ func (c converter) fields(t *types.Type, items []string) (v []byte, err error) {
 func (c converter) element(t *types.Type, s string) ([]byte, error) {
 	if len(s) >= 2 && s[0] == '\'' && s[len(s)-1] == '\'' {
 		s = strings.ReplaceAll(s[1:len(s)-1], "''", "'")
+	} else if strings.HasPrefix(s, `"`) {
+		return nil, errors.New("the elements are in double quotes, as in JSON; CQL has single ones")
 	}
+	c.inCompound = true
 	return c.append([]byte{}, t, s)
 }
 
 // pair reads key: value. A time of day has colons too, but no blank after them.
 func (c converter) pair(s string) (key, value string, err error) {
 	for _, separator := range []string{": ", ":"} {
-		if parts, err := c.split(s, separator); err == nil && len(parts) == 2 {
+		if parts, err := split(s, separator, false); err == nil && len(parts) == 2 {
 			return parts[0], parts[1], nil
 		}
 	}
 	return "", "", fmt.Errorf("%.40q is no key: value", s)
 }
 
-// split cuts s at the separators outside of quotes, brackets and numbers, and trims the parts.
-func (c converter) split(s, separator string) (parts []string, err error) {
+// split cuts s at the separators outside of quotes and brackets, and trims the parts.
+func split(s, separator string, inNumbers bool) (parts []string, err error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, nil
 	}
-	inNumbers := separator == c.DecimalSep || separator == c.ThousandsSep
-	isDigit := func(i int) bool { return i >= 0 && i < len(s) && s[i] >= '0' && s[i] <= '9' }
+	inNumber := func(i int) bool { return inNumbers && i > 0 && i+1 < len(s) && isDigit(s[i-1]) && isDigit(s[i+1]) }
 	from, depth, inQuotes := 0, 0, false
 	for i := range len(s) {
 		switch {
@@ -126,7 +145,7 @@ func (c converter) split(s, separator string) (parts []string, err error) {
 			depth++
 		case s[i] == '}' || s[i] == ']' || s[i] == ')':
 			depth--
-		case depth == 0 && strings.HasPrefix(s[i:], separator) && !(inNumbers && isDigit(i-1) && isDigit(i+1)):
+		case depth == 0 && strings.HasPrefix(s[i:], separator) && !inNumber(i):
 			parts, from = append(parts, strings.TrimSpace(s[from:i])), i+len(separator)
 		}
 	}

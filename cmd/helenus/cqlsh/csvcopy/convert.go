@@ -4,19 +4,19 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
-
-	"github.com/itchyny/timefmt-go"
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/display"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
 // converter reads values as its format prints them. What is ambiguous is an error.
-type converter struct{ *display.Format }
+type converter struct {
+	*display.Format
+	// inCompound says that the value is an element. There a point is a decimal one too, because a comma may part elements.
+	inCompound bool
+}
 
 // append appends the encoding of the value that s spells.
 func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err error) {
@@ -51,6 +51,8 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 			return types.AppendDate(dst, int32(days)), nil
 		} else if !strings.Contains(s[1:], "-") {
 			return nil, errors.New("a date is written as YYYY-MM-DD")
+		} else if len(s) < len("YYYY-MM-DD") && shortDate.FindString(s) == s {
+			s, _ = paddedDate(s)
 		}
 	case types.Blob, types.Custom:
 		if len(s) < 2 || !strings.EqualFold(s[:2], "0x") {
@@ -121,39 +123,11 @@ func (c converter) plainNumber(s string) (string, error) {
 		}
 		whole = strings.ReplaceAll(whole, c.ThousandsSep, "")
 	}
-	if strings.Contains(whole, ".") {
+	if strings.Contains(whole, ".") && (found || c.ThousandsSep != "" || !c.inCompound) {
 		return "", fmt.Errorf("it has a point, but DECIMALSEP is '%s'", c.DecimalSep)
 	}
 	if found {
 		return whole + "." + fraction, nil
 	}
 	return whole, nil
-}
-
-// timestamp reads DATETIMEFORMAT, or else the forms of CQL. Both parsers turn 30 February into another day.
-func (c converter) timestamp(s string) (int64, error) {
-	if c.TimeFormat != display.DefaultTimeFormat {
-		if t, err := timefmt.Parse(s, c.TimeFormat); err == nil {
-			overflowed := t.Day() <= 3 && slices.Contains([]time.Month{3, 5, 7, 10, 12}, t.Month())
-			if !overflowed || keepsDay(s, timefmt.Format(t, c.TimeFormat)) {
-				return t.UnixMilli(), nil
-			}
-			return 0, errors.New("the month has no such day")
-		}
-	}
-	ms, err := types.ParseTimestamp(s)
-	if err != nil || strings.EqualFold(s, "now") {
-		return 0, fmt.Errorf("it is no time in the format %s, in ISO 8601 or in milliseconds; DATETIMEFORMAT sets the format", c.TimeFormat)
-	}
-	if len(s) >= 10 && s[4] == '-' && s[7] == '-' && s[8:10] > "28" && s[9] >= '0' && s[9] <= '9' {
-		if _, err := time.Parse(time.DateOnly, s[:10]); err != nil {
-			return 0, errors.New("the month has no such day")
-		}
-	}
-	return ms, nil
-}
-
-// keepsDay reports whether a time that was read from a and printed as b has lost no day from 29 to 31.
-func keepsDay(a, b string) bool {
-	return !slices.ContainsFunc([]string{"29", "30", "31"}, func(day string) bool { return strings.Count(a, day) > strings.Count(b, day) })
 }

@@ -65,6 +65,8 @@ type record struct {
 	line   int
 	raw    string // with its line end
 	fields []string
+	// swallowed counts the further lines that an open quote has taken along. Each may have been a row.
+	swallowed int
 	// problem says why the fields cannot be trusted, or is nil.
 	problem error
 }
@@ -133,6 +135,7 @@ func (r *recordReader) readQuoted(rest string) (record, error) {
 			var err error
 			if rest, err = r.next(); errors.Is(err, io.EOF) {
 				rec.raw, rec.problem = raw.String(), errors.New("A quote or an escape is not closed before the end of the file"+r.escapeAdvice(raw.String()))
+				rec.swallowed = r.line - rec.line
 				return rec, nil
 			} else if err != nil {
 				return record{}, err

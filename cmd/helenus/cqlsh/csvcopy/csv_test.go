@@ -45,7 +45,7 @@ func FuzzConvert(f *testing.F) {
 		for _, of := range []*types.Type{
 			nested, types.VectorOf(types.TFloat, 2), types.TBlob, types.TDate, types.TTime, types.TTimestamp, types.TTimeuuid, types.TDuration, types.TDecimal, types.TInet,
 		} {
-			if v, err := (converter{&format}).append([]byte{}, of, s); err == nil && utf8.ValidString(s) && (len(v) == 0 && of != types.TBlob || of.Validate(v) != nil) {
+			if v, err := (converter{Format: &format}).append([]byte{}, of, s); err == nil && utf8.ValidString(s) && (len(v) == 0 && of != types.TBlob || of.Validate(v) != nil) {
 				t.Errorf("%q as %s is %x", s, of, v)
 			}
 		}

@@ -102,23 +102,35 @@ func (g *given) token(name string) *big.Int {
 	return n
 }
 
+// latinParts has the part of ISO 8859 for each number of a Latin alphabet.
+var latinParts = map[string]string{"1": "1", "2": "2", "3": "3", "4": "4", "5": "9", "6": "10", "7": "13", "8": "14", "9": "15", "10": "16"}
+
 func (g *given) encoding() encoding.Encoding {
 	text := g.text("encoding", "utf8")
 	squeeze := strings.NewReplacer("-", "", "_", "", " ", "")
 	name := squeeze.Replace(strings.ToLower(text))
 	switch name {
-	case "utf8":
+	case "utf8", "u8", "utf", "cp65001", "ascii", "usascii":
 		return nil
 	case "utf8sig":
 		return unicode.UTF8BOM
 	case "utf16":
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case "latin1":
+	case "utf16le":
+		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case "utf16be":
+		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	case "latin", "8859", "cp819":
 		return charmap.ISO8859_1
+	case "macroman":
+		return charmap.Macintosh
+	}
+	if part, ok := latinParts[strings.TrimPrefix(strings.TrimPrefix(name, "l"), "atin")]; ok && name[0] == 'l' {
+		name = "iso8859" + part
 	}
 	for _, e := range charmap.All {
 		known := squeeze.Replace(strings.ToLower(fmt.Sprint(e)))
-		if page, ok := strings.CutPrefix(name, "cp"); known == name || ok && (known == "windows"+page || known == "ibmcodepage"+page) {
+		if page, ok := strings.CutPrefix(name, "cp"); known == name || ok && known == "windows"+page || known == "ibmcodepage"+strings.TrimPrefix(page, "ibm") {
 			return e
 		}
 	}

@@ -46,7 +46,10 @@ func (r *rejects) add(c *chunk) error {
 		for to++; to < len(c.bad) && c.bad[to].line == c.bad[to-1].line+1 && c.bad[to].message() == message; to++ {
 			lines = fmt.Sprintf("lines %d to %d", first.line, c.bad[to].line)
 		}
-		r.Report(fmt.Errorf("Failed to import %d rows: %s (%s of %s)", to-from, message, lines, c.source.name))
+		if first.swallowed > 0 {
+			lines = fmt.Sprintf("lines %d to %d", first.line, first.line+first.swallowed)
+		}
+		r.Report(fmt.Errorf("Failed to import %d rows: %s (%s of %s)", to-from+first.swallowed, message, lines, c.source.name))
 	}
 	for _, b := range c.bad {
 		if err := r.keep(b); err != nil {
@@ -64,7 +67,7 @@ func (r *rejects) add(c *chunk) error {
 
 func (r *rejects) keep(b badRow) (err error) {
 	if b.attempts == 0 {
-		r.unread++
+		r.unread += 1 + b.swallowed
 	} else {
 		r.unsent++
 	}

@@ -224,7 +224,7 @@ func (w *writer) addValue(marker int, field string) error {
 		}
 		field = "0"
 	}
-	bytes, err := converter{&w.format}.append(w.bytes, t, field)
+	bytes, err := converter{Format: &w.format}.append(w.bytes, t, field)
 	if err != nil {
 		shown := display.Default()
 		return errors.New(shown.Text("", fmt.Sprintf("Failed to parse %.100s : %.300v, in column %s", field, err, column.Name)))

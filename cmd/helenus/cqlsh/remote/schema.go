@@ -71,9 +71,23 @@ func (s *Session) Columns(ctx context.Context, keyspace, table string) (columns 
 			columns = append(columns, c)
 		}
 	}
+	if slices.ContainsFunc(columns, func(c Column) bool { return c.Kind == Static }) && s.isCompact(ctx, keyspace, table) {
+		// A compact table without clustering columns stores its own as static, beside two hidden ones.
+		columns = slices.DeleteFunc(columns, func(c Column) bool { return c.Kind != PartitionKey && c.Kind != Static })
+	}
 	rank := func(c Column) int { return slices.Index([]string{Clustering, PartitionKey}, c.Kind) }
 	slices.SortStableFunc(columns, func(a, b Column) int { return cmp.Or(rank(b)-rank(a), cmp.Compare(a.position, b.position)) })
 	return columns, nil
+}
+
+// isCompact reports whether a table has COMPACT STORAGE and no compound key.
+func (s *Session) isCompact(ctx context.Context, keyspace, table string) bool {
+	rows, _ := s.Lookup(ctx, "SELECT flags FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?", keyspace, table) // a view has no row
+	if len(rows) == 0 {
+		return false
+	}
+	flags, err := types.Texts(rows[0][0])
+	return err == nil && !slices.Contains(flags, "compound")
 }
 
 // AwaitSchema waits up to ten seconds until the other nodes have this node's schema, and reports whether they do.
