@@ -93,6 +93,29 @@ func (s *skewed) compact(nodes ...*Node) {
 	}
 }
 
+// TestDropOutlastsFastClocks restarts a ring a year ahead, which it cannot know. Paxos state of a dropped table must stay void.
+func TestDropOutlastsFastClocks(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, withoutHints, 3, 0, 0, 0)
+	s.insertWithout()
+	s.recreate()
+	for range 2 { // at the first start a node still trusts its past
+		for i := range s.nodes {
+			n := s.nodes[i]
+			disk := s.stop(n)
+			s.set(year, n)
+			s.resume(n, disk)
+			s.awaitUp()
+		}
+	}
+	for _, n := range s.nodes {
+		if n.events.Records().EmptiedAt(s.table.ID) == 0 {
+			t.Errorf("%v has forgotten the drop", n.self.Internode)
+		}
+	}
+	s.expectEmpty()
+}
+
 // TestJoinerWithSlowClock puts back a copy of a node that has joined after a TRUNCATE and a DROP, and thinks that it was before.
 func TestJoinerWithSlowClock(t *testing.T) {
 	t.Parallel()

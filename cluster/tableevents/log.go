@@ -3,11 +3,13 @@
 package tableevents
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,8 +43,11 @@ type Log struct {
 	elsewhere sync.Map
 }
 
-// dropKept is how long a drop is remembered, in seconds: the default of gc_grace_seconds.
-const dropKept = 864000
+// A drop is remembered for the default of gc_grace_seconds. Clocks may leap that far, so the newest drops stay at any age.
+const (
+	dropKept  = 10 * 24 * time.Hour
+	dropsKept = 1000
+)
 
 func (g *Log) column() schema.ColumnID { return g.Table.ByName["truncated_at"].ID }
 
@@ -78,8 +83,19 @@ func (g *Log) Load(ctx context.Context) error {
 	}
 	delete(all, repaired)
 	g.started = g.Mark()
+	g.forgetOldDrops(all)
 	g.known.Store(&all)
 	return nil
+}
+
+func (g *Log) forgetOldDrops(all Records) {
+	newestFirst := slices.SortedFunc(all[Dropped].Keys(), func(a, b schema.UUID) int { return cmp.Compare(all.Millis(Dropped, b), all.Millis(Dropped, a)) })
+	for _, id := range newestFirst[min(dropsKept, len(newestFirst)):] {
+		// A full disk must not stop the start. The next one tries again.
+		if g.started-all.Millis(Dropped, id) > dropKept.Milliseconds() && g.store(Dropped, id, nil) == nil {
+			all[Dropped] = all[Dropped].Without(id)
+		}
+	}
 }
 
 // Mark returns the present time for Note. The writes that the node keeps from now on are later.
@@ -147,11 +163,8 @@ func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	b.Reset(g.Table, []byte(kind), g.Partitioner.Token([]byte(kind)))
 	b.Row(nil)
 	c := row.Cell{Column: g.column(), Path: table[:], Value: value, Timestamp: g.Clock.Count(), Local: row.NoLocal}
-	switch now := g.Clock.Latest().Unix(); {
-	case value == nil:
-		c.Local = now
-	case kind == Dropped:
-		c.TTL, c.Local = dropKept, now+dropKept
+	if value == nil {
+		c.Local = g.Clock.Latest().Unix()
 	}
 	b.Cell(c)
 	_, err := g.Engine.Apply([]request.Mutation{b.Mutation()})
