@@ -175,7 +175,7 @@ func (p *pair) expect(t *testing.T, e *storage.Engine, disk vfs.FS, ranges token
 		t.Error(damage, err)
 	}
 	dir, _ := e.Dir(table.ID)
-	if names, _ := disk.List(dir); len(names) != 3*8*min(len(ranges), 1) {
+	if names, _ := disk.List(dir); len(names) != 3*9*min(len(ranges), 1) {
 		t.Errorf("files: %q", names)
 	}
 }

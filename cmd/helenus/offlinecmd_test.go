@@ -60,7 +60,7 @@ func TestOfflineTools(t *testing.T) {
 	<-expired
 	mustMatch(t, succeed(t, tool("expiredblockers")...), `nb-2-big-Data.db .* blocks 1 expired sstables from getting dropped: .*nb-3-big`)
 	mustMatch(t, succeed(t, append([]string{"sstable", "split", "-s", "1"}, o.files("nb-2-*")...)...), "split into 4")
-	mustMatch(t, succeed(t, tool("util -t final")...), `^Listing files...\n(.*\n){40}$`)
+	mustMatch(t, succeed(t, tool("util -t final")...), `^Listing files...\n(.*\n){45}$`)
 	fails(t, "--really-reset", tool("levelreset")...)
 	mustMatch(t, succeed(t, tool("levelreset --really-reset")...), `(Changing level from 1 to 0 .*\n){4}`)
 	mustMatch(t, succeed(t, tool("levelreset --really-reset")...), `(Skipped .*\n){5}`)
