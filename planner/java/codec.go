@@ -122,6 +122,8 @@ func (m *machine) decode(t *types.Type, v []byte) object {
 		return nil
 	case c.primitive != kVoid:
 		return m.box(c.primitive, m.decodePrimitive(t, v))
+	case c == cString && len(v) == 0: // Cassandra passes the constant "", and bodies compare with it by ==
+		return emptyText
 	case c == cString:
 		return m.text(string(v)).o
 	case c == cByteBuffer:
