@@ -74,7 +74,7 @@ func testOf(c *schema.Column, x schema.Check) valueTest {
 	case schema.RuleRegexp:
 		pattern := []byte(x.Unquoted())
 		return func(v []byte, env *Env) error {
-			found, err := function.Matches(v, pattern, env.Memory)
+			found, err := function.Matches(v, pattern, env.Memory, env.Overdue)
 			if err != nil || found == (x.Op == "=") {
 				return err
 			}
@@ -131,7 +131,7 @@ func checkDefs(column string, list []ast.Check) (all []schema.Check, err error) 
 		case x.Term != "" && !slices.Contains(compares, def.Rule), x.Term == "" && def.Rule != schema.RuleJSON && def.Rule != schema.RuleNotNull:
 			return nil, cql.Invalidf("Unrecognized constraint function: %s", strings.ToLower(x.Func))
 		case def.Rule == schema.RuleRegexp:
-			if _, err := function.Matches([]byte{}, []byte(def.Unquoted()), nil); err != nil {
+			if _, err := function.Matches([]byte{}, []byte(def.Unquoted()), nil, nil); err != nil {
 				return nil, cql.Invalidf("String '%s' is not a valid regular expression", def.Unquoted())
 			}
 		}

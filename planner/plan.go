@@ -246,6 +246,8 @@ type Env struct {
 	Functions *function.Env
 	// Calls runs user functions; nil refuses them.
 	Calls *function.Calls
+	// Overdue, unless nil, returns the error of a request whose time is over. Long computations ask it.
+	Overdue func() error
 	// Unmask says that the client sees the stored values of masked columns.
 	Unmask bool
 	// Guard checks the guardrails; nil allows everything.

@@ -28,6 +28,7 @@ func (k *call) serveBatch() {
 	k.h.counters.regular.Add(1)
 	k.out.st, k.out.skip = conditionalBatch, false
 	answer := func() error {
+		k.running = conditionalBatch.plan
 		for _, it := range items {
 			if err := k.allowed(k.r.Context(), it.Plan); err != nil {
 				return err

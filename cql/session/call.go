@@ -41,10 +41,11 @@ type call struct {
 	trace    Trace
 	guard    guardrail.Guard
 	traced   bool
-	discreet bool      // the trace must not show values
-	deadline time.Time // of USING TIMEOUT, else zero
-	tab      ram.Tab   // pays for the body, the plan and computed values
-	moved    bool      // see move
+	discreet bool          // the trace must not show values
+	deadline time.Time     // of USING TIMEOUT, else zero
+	running  *planner.Plan // of the statement or batch that is executed
+	tab      ram.Tab       // pays for the body, the plan and computed values
+	moved    bool          // see move
 
 	// For the logs: the statement once it is known, those of a BATCH, and the keyspace in use.
 	st    *statement
@@ -55,7 +56,7 @@ type call struct {
 func newCall(h *Handler) *call {
 	k := &call{h: h}
 	k.env = h.node
-	k.env.Memory = &k.tab
+	k.env.Memory, k.env.Overdue = &k.tab, k.overdue
 	return k
 }
 
@@ -107,7 +108,7 @@ func (k *call) drop() {
 	clear(k.texts)
 	clear(k.lits)
 	clear(k.parts)
-	k.queried, k.st, k.parts = "", nil, k.parts[:0]
+	k.queried, k.st, k.running, k.parts = "", nil, nil, k.parts[:0]
 	k.env.Values, k.env.Literals, k.opts.PagingState, k.opts.Cores, k.env.Calls = nil, nil, nil, nil, nil
 	k.out = sink{}
 	if cap(k.key) > maxKept || cap(k.lits)+cap(k.values)+2*cap(k.batch.Items) > maxKept/boundBytes {

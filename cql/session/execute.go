@@ -86,7 +86,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	if !k.deadline.IsZero() {
 		ctx = cql.WithDeadline(ctx, k.deadline, k.h.late(st.plan, p.Consistency).Late())
 	}
-	if st.plan.CallsUsers {
+	if k.running = st.plan; st.plan.CallsUsers {
 		k.allowCalls(ctx)
 	}
 	switch body := st.plan.Body.(type) {

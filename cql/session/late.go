@@ -57,6 +57,38 @@ func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 	return server.Watch{Limit: lateAfter(t.Misc), Late: tooLate}
 }
 
+// overdue returns an error when the client has left or the time-out of the running statement has passed. An aggregate cannot
+// be paged, so it may take any time.
+func (k *call) overdue() error {
+	if err := k.r.Context().Err(); err != nil {
+		return err
+	}
+	end, t := k.deadline, k.h.timeouts()
+	if end.IsZero() {
+		limit := t.Write
+		switch b := k.running.Body.(type) {
+		case *planner.SelectPlan:
+			if len(b.Aggregates) > 0 {
+				return nil
+			}
+			if limit = t.Read; b.Where != nil && b.Where.KeyRange {
+				limit = t.Range
+			}
+		case *planner.ModificationPlan:
+			if b.If.Any() || b.Table.Counter {
+				limit = max(t.CAS+t.Read, t.Counter)
+			}
+		case *planner.SchemaPlan:
+			limit = t.Misc
+		}
+		end = k.r.Arrived.Add(limit)
+	}
+	if time.Now().Before(end) {
+		return nil
+	}
+	return k.h.late(k.running, k.opts.Consistency).Late()
+}
+
 // turnPatience returns how long a read may still wait for other long reads. An aggregate over a whole table cannot be
 // paged, so it may take any time.
 func (k *call) turnPatience(st *statement) time.Duration {

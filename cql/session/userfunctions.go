@@ -30,6 +30,9 @@ func (k *call) allowCalls(ctx context.Context) {
 // Pause implements function.Request.
 func (c *functionCaller) Pause(ran time.Duration) (err error) {
 	k := c.k
+	if err := k.overdue(); err != nil {
+		return err
+	}
 	if ran > longCall && !k.h.scans.quiet() {
 		select {
 		case <-time.After(restFactor * (ran - c.rested)): // with its turn, so that all long calls together rest that much

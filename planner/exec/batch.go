@@ -39,7 +39,7 @@ func (m *Modifier) Batch(
 		}
 		it.Env.Now, it.Env.DeletedAt, it.Env.NowMillis, it.Env.Version = env.Now, env.DeletedAt, env.NowMillis, env.Version
 		it.Env.Partitioner, it.Env.Functions, it.Env.Guard, it.Env.Memory = env.Partitioner, env.Functions, env.Guard, env.Memory
-		it.Env.Calls = env.Calls
+		it.Env.Calls, it.Env.Overdue = env.Calls, env.Overdue
 		list[i] = batchStatement{p, it.Env}
 	}
 	return m.batch(ctx, kind, list, nil, env, o, sink)

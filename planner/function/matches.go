@@ -17,18 +17,31 @@ var matcher = sync.OnceValues(func() (*java.Program, error) {
 		"return v.matches(pattern);")
 })
 
-// maxMatch is how long a regular expression may look at one value.
-const maxMatch = 500 * time.Millisecond
+// A regular expression may work on one value for maxPauses pauses of its machine, about a second, and for one more for each
+// bytesPerPause of the value. The limit is no time, because a value must not be invalid for the load of the node.
+const maxPauses, bytesPerPause = 5000, 256
 
-// Matches reports whether a whole text fits a regular expression.
-func Matches(v, pattern []byte, memory *ram.Tab) (bool, error) {
+var errTooManySteps = errors.New("it takes too many steps")
+
+// Matches reports whether a whole text fits a regular expression. overdue, unless nil, returns the error of a request
+// whose time is over.
+func Matches(v, pattern []byte, memory *ram.Tab, overdue func() error) (bool, error) {
 	p, err := matcher()
 	if err != nil {
 		return false, err
 	}
 	defer memory.Rewind(memory.Mark())
-	found, err := p.Call(&java.Host{Memory: memory, Limit: maxMatch}, [][]byte{v, pattern})
-	if _, thrown := errors.AsType[*java.Exception](err); thrown || errors.Is(err, java.ErrTimeout) {
+	left := maxPauses + len(v)/bytesPerPause
+	found, err := p.Call(&java.Host{Memory: memory, Pause: func(time.Duration) error {
+		if left--; left < 0 {
+			return errTooManySteps
+		}
+		if overdue != nil {
+			return overdue()
+		}
+		return nil
+	}}, [][]byte{v, pattern})
+	if _, thrown := errors.AsType[*java.Exception](err); thrown || errors.Is(err, errTooManySteps) {
 		err = cql.Invalidf("The regular expression '%s' cannot be applied: %v", pattern, err)
 	}
 	return types.Bool(found), err

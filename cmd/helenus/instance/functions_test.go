@@ -26,6 +26,40 @@ func (s *site) refused(c *client.Conn, text string, code cql.ErrorCode, message 
 	return res
 }
 
+// TestComputationsEndAtTimeout runs many calls and regular expressions that each keep within their own limit.
+func TestComputationsEndAtTimeout(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, 1, withFunctions+"cql_dialect: 6.0\nread_request_timeout: 300ms\nwrite_request_timeout: 300ms\nuser_defined_functions_fail_timeout: 60s\n")
+	c := s.login("")
+	s.run(c, createKeyspace, "CREATE TABLE ks.t (k int, c int, v text CHECK REGEXP() != '(a|a)*b', PRIMARY KEY (k, c))",
+		"CREATE FUNCTION ks.slow (x int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS "+
+			"'long t = System.currentTimeMillis(); while (System.currentTimeMillis() - t < 100) {} return x;'")
+	for i := range 100 {
+		s.run(c, fmt.Sprintf("INSERT INTO ks.t (k, c) VALUES (1, %d)", i))
+	}
+	batch := func(statement string) string {
+		return "BEGIN UNLOGGED BATCH " + strings.Repeat(statement, 500) + "APPLY BATCH"
+	}
+	s.refused(c, "SELECT ks.slow(c) FROM ks.t WHERE k = 1", cql.CodeReadTimeout, "")
+	s.refused(c, batch("INSERT INTO ks.t (k, c) VALUES (2, ks.slow(1));"), cql.CodeWriteTimeout, "")
+	s.refused(c, batch("INSERT INTO ks.t (k, c, v) VALUES (2, 1, '"+strings.Repeat("a", 18)+"');"), cql.CodeWriteTimeout, "")
+	if rows := s.run(c, "SELECT c FROM ks.t WHERE k = 2").Rows; len(rows) > 0 {
+		t.Error("a batch that has timed out is written")
+	}
+}
+
+// TestEmptyTextIsTheConstant checks that an empty text, and no other, is the same object as its constant.
+func TestEmptyTextIsTheConstant(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, 1, withFunctions)
+	c := s.login("")
+	s.run(c, createKeyspace, "CREATE TABLE ks.t (k int PRIMARY KEY, s text, l list<text>)", "INSERT INTO ks.t (k, s, l) VALUES (1, '', ['', 'a'])",
+		`CREATE FUNCTION ks.f (s text, l list<text>) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return (s == "") + " " + (l.get(0) == "") + " " + (l.get(1) == "a");'`)
+	if got := string(s.run(c, "SELECT ks.f(s, l) FROM ks.t").Rows[0][0]); got != "true true false" {
+		t.Error(got)
+	}
+}
+
 // TestFunctionsOnRing follows a function to a node that was down, through a restart, and to a node that joins.
 func TestFunctionsOnRing(t *testing.T) {
 	t.Parallel()
