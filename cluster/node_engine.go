@@ -158,7 +158,7 @@ func (n *Node) watchLosses(o *storage.Options) error {
 func (n *Node) loadSystemTables() error {
 	load := func() error { return errors.Join(n.loadViews(), n.events.Load(n.life), n.loadRepaired()) }
 	for err := load(); err != nil; err = load() {
-		if len(n.engine.Damaged()) == 0 {
+		if !slices.ContainsFunc(n.engine.Damaged(), func(t *schema.Table) bool { return t.Keyspace == "system" }) {
 			return err
 		}
 		if failed := n.salvager.salvage(n.life, n.engine); failed != nil {
