@@ -3,7 +3,9 @@ package function
 import (
 	"errors"
 	"fmt"
+	"sync"
 	"time"
+	"weak"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/ram"
@@ -35,11 +37,12 @@ type Calls struct {
 	current  *schema.Function
 	paused   bool
 	warned   map[*schema.Function]bool
+	programs map[*User]*java.Program
 }
 
 // NewCalls begins the calls of a request.
 func NewCalls(s UserSettings, r Request, memory *ram.Tab) *Calls {
-	c := &Calls{settings: s, request: r, warned: map[*schema.Function]bool{}}
+	c := &Calls{settings: s, request: r, warned: map[*schema.Function]bool{}, programs: map[*User]*java.Program{}}
 	c.host = java.Host{Memory: memory, Limit: s.FailAfter, Pause: c.pause}
 	return c
 }
@@ -57,16 +60,25 @@ func ranLonger(f *schema.Function, than time.Duration) string {
 	return fmt.Sprintf("User defined function %s ran longer than %dms", f.Declaration(), than.Milliseconds())
 }
 
-// begin prepares a call of f.
-func (c *Calls) begin(f *User) error {
+// begin prepares a call of f, and returns its program.
+func (c *Calls) begin(f *User) (*java.Program, error) {
 	if c == nil || !c.settings.Enabled {
-		return schema.ErrFunctionsDisabled
+		return nil, schema.ErrFunctionsDisabled
 	}
-	if c.current = f.Function; f.broken != nil {
-		return cql.Invalidf("Function '%s' exists but hasn't been loaded successfully for the following reason: %v. Please see the server log for details",
-			f.Declaration(), f.broken)
+	c.current = f.Function
+	if p := c.programs[f]; p != nil {
+		return p, nil
 	}
-	return nil
+	if err := c.host.Memory.Take(compiledBytes * len(f.Body)); err != nil {
+		return nil, err
+	}
+	p, err := f.compiled()
+	if err != nil {
+		return nil, cql.Invalidf("Function '%s' exists but hasn't been loaded successfully for the following reason: %v. Please see the server log for details",
+			f.Declaration(), err)
+	}
+	c.programs[f] = p
+	return p, nil
 }
 
 // end ends a call, and returns its error for the client.
@@ -93,8 +105,25 @@ type User struct {
 	*schema.Function
 	// State and Final are the functions of an aggregate. Final may be nil.
 	State, Final *User
-	program      *java.Program
-	broken       error // why a stored body cannot be compiled
+	compile      func() (*java.Program, error)
+
+	mu sync.Mutex // guards program, and lets one request compile at a time
+	// program takes some 40 bytes for each byte of the body. So it stays only while requests use it, and they pay for it.
+	program weak.Pointer[java.Program]
+}
+
+// compiledBytes is the memory of a program for each byte of its body.
+const compiledBytes = 40
+
+// compiled returns the program of a scalar function.
+func (f *User) compiled() (p *java.Program, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if p = f.program.Value(); p == nil {
+		p, err = f.compile()
+		f.program = weak.Make(p)
+	}
+	return p, err
 }
 
 // compile returns the error for the client if a body is wrong, or outside of the subset.
@@ -134,17 +163,18 @@ func load(k *schema.Keyspace, f *schema.Function) *User {
 		return &User{Function: f, State: load(k, state), Final: load(k, final)}
 	}
 	return f.Compiled(func() any {
-		p, err := compile(k, f)
-		return &User{Function: f, program: p, broken: err}
+		types := &schema.Keyspace{Name: k.Name, Types: k.Types} // k has all tables, which would stay in memory
+		return &User{Function: f, compile: func() (*java.Program, error) { return compile(types, f) }}
 	}).(*User)
 }
 
 // Call computes a scalar function, and charges its result. Sets and maps in it are in the order that Java gave them.
 func (c *Calls) Call(f *User, args [][]byte) ([]byte, error) {
-	if err := c.begin(f); err != nil {
+	p, err := c.begin(f)
+	if err != nil {
 		return nil, err
 	}
-	return c.result(f.program.Call(&c.host, args))
+	return c.result(p.Call(&c.host, args))
 }
 
 func (c *Calls) result(v []byte, err error) ([]byte, error) {
@@ -156,18 +186,27 @@ func (c *Calls) result(v []byte, err error) ([]byte, error) {
 
 // Aggregate starts an aggregation.
 func (c *Calls) Aggregate(f *User) Accumulator {
-	return &userAccumulator{c, f, java.NewFold(f.State.program, f.Aggregate.Initial)}
+	return &userAccumulator{calls: c, f: f}
 }
 
 type userAccumulator struct {
 	calls *Calls
 	f     *User
-	fold  *java.Fold
+	fold  *java.Fold // nil before the first call
+}
+
+// begin prepares a call of the state function.
+func (a *userAccumulator) begin() error {
+	p, err := a.calls.begin(a.f.State)
+	if err == nil && a.fold == nil {
+		a.fold = java.NewFold(p, a.f.Aggregate.Initial)
+	}
+	return err
 }
 
 // Add implements Accumulator.
 func (a *userAccumulator) Add(args [][]byte) error {
-	if err := a.calls.begin(a.f.State); err != nil {
+	if err := a.begin(); err != nil {
 		return err
 	}
 	return a.calls.end(a.fold.Add(&a.calls.host, args))
@@ -176,9 +215,9 @@ func (a *userAccumulator) Add(args [][]byte) error {
 // Result implements Accumulator.
 func (a *userAccumulator) Result() ([]byte, error) {
 	var final *java.Program
-	err := a.calls.begin(a.f.State)
+	err := a.begin()
 	if err == nil && a.f.Final != nil {
-		final, err = a.f.Final.program, a.calls.begin(a.f.Final)
+		final, err = a.calls.begin(a.f.Final)
 	}
 	if err != nil {
 		return nil, err

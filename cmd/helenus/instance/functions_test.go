@@ -3,11 +3,13 @@ package instance_test
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/types"
 )
 
 const (
@@ -45,6 +47,34 @@ func TestComputationsEndAtTimeout(t *testing.T) {
 	s.refused(c, batch("INSERT INTO ks.t (k, c, v) VALUES (2, 1, '"+strings.Repeat("a", 18)+"');"), cql.CodeWriteTimeout, "")
 	if rows := s.run(c, "SELECT c FROM ks.t WHERE k = 2").Rows; len(rows) > 0 {
 		t.Error("a batch that has timed out is written")
+	}
+}
+
+// TestCompiledFunctionsAreLetGo is not parallel, because it measures the heap.
+func TestCompiledFunctionsAreLetGo(t *testing.T) {
+	s := startSite(t, 1, withFunctions)
+	c := s.login("")
+	s.run(c, createKeyspace)
+	heap := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	body := "int y = 0;" + strings.Repeat("y+=x*3+1;", 10000) + "return y;"
+	for i := range 8 {
+		s.run(c, fmt.Sprintf("CREATE FUNCTION ks.f%d (x int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS '%s'", i, body))
+	}
+	before := heap()
+	for i := range 16 {
+		if got := types.Int32(s.run(c, fmt.Sprintf("SELECT ks.f%d(1) FROM system.local", i%8)).Rows[0][0]); got != 40000 {
+			t.Fatal(got)
+		}
+		runtime.GC()
+	}
+	if grown := heap() - before; grown > 10<<20 {
+		t.Errorf("the heap has grown by %d MiB", grown>>20)
 	}
 }
 
