@@ -63,13 +63,18 @@ func (rep *reporter) tableStats(t *schema.Table) (admin.TableStats, error) {
 		return s, err
 	}
 	x.finish(&s)
+	return s, nil
+}
+
+// SnapshotSpace implements admin.Reporter.
+func (rep *reporter) SnapshotSpace() (map[[2]string]int64, error) {
 	snapshots, err := rep.engine.Snapshots()
+	space := map[[2]string]int64{}
 	for i := range snapshots {
-		if snapshots[i].Keyspace == t.Keyspace && snapshots[i].Table == t.Name {
-			s.SpaceSnapshots += snapshots[i].TablesFreed
-		}
+		s := &snapshots[i]
+		space[[2]string{s.Keyspace, s.Table}] += s.TablesFreed
 	}
-	return s, err
+	return space, err
 }
 
 // mean returns the mean, or -1 if there are no samples.

@@ -16,6 +16,8 @@ type Reporter interface {
 	Info() (Info, error)
 	// TableStats also accepts the index tables that IndexTables returns.
 	TableStats(t *schema.Table) (TableStats, error)
+	// SnapshotSpace returns TableStats.SpaceSnapshots by keyspace and table. It reads all snapshots, so a report calls it once.
+	SnapshotSpace() (map[[2]string]int64, error)
 	IndexTables(t *schema.Table) []*schema.Table
 	TableHistograms(t *schema.Table) (TableHistograms, error)
 }
@@ -60,6 +62,10 @@ func tableStats(_ context.Context, n Reporter, a StatsArguments) (AllTableStats,
 	if err != nil {
 		return AllTableStats{}, err
 	}
+	snapshots, err := n.SnapshotSpace()
+	if err != nil {
+		return AllTableStats{}, err
+	}
 	out := AllTableStats{Tables: []TableStats{}}
 	for _, t := range all {
 		if len(a.Names) > 0 && named[t] == a.Ignore {
@@ -73,7 +79,7 @@ func tableStats(_ context.Context, n Reporter, a StatsArguments) (AllTableStats,
 			if err != nil {
 				return AllTableStats{}, err
 			}
-			st.Index = x != t
+			st.Index, st.SpaceSnapshots = x != t, snapshots[[2]string{x.Keyspace, x.Name}]
 			out.Tables = append(out.Tables, st)
 		}
 	}
