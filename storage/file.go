@@ -97,9 +97,9 @@ func (f *File) unref() {
 	}
 }
 
-// removeTable deletes all components of an SSTable, TOC.txt first, so that a crash in between leaves a table that is
-// visibly incomplete.
-func removeTable(fsys vfs.FS, dir string, d sstable.Descriptor) error {
+// removeTable deletes all components of some SSTables of a folder, which it lists once. TOC.txt goes first, so that a crash
+// in between leaves a table that is visibly incomplete.
+func removeTable(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -107,11 +107,15 @@ func removeTable(fsys vfs.FS, dir string, d sstable.Descriptor) error {
 	if err != nil {
 		return err
 	}
+	wanted := make(map[sstable.Descriptor]bool, len(tables))
+	for _, d := range tables {
+		wanted[d] = true
+	}
 	var errs []error
 	for _, toc := range []bool{true, false} {
 		for _, n := range names {
 			of, c, err := sstable.ParseFile(n)
-			if err != nil || of != d || toc != (c == sstable.CompTOC) {
+			if err != nil || !wanted[of] || toc != (c == sstable.CompTOC) {
 				continue
 			}
 			if err := fsys.Remove(path.Join(dir, n)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -1,10 +1,13 @@
 package storage
 
 import (
+	"maps"
 	"path"
+	"slices"
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/invariant"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // obsoleteFiles holds the SSTables that are no longer live and no longer used, until they are deleted.
@@ -53,23 +56,13 @@ func (o *obsoleteFiles) deleteUnused() bool {
 	err := o.manifest.sync()
 	o.report(err, "manifest")
 	var left []*File
+	byFolder := map[string][]*File{}
 	for _, f := range files {
-		one := err
-		if one == nil {
-			invariant.Check(!o.manifest.isLive(f.store.id, f.Descriptor()) && f.refs.Load() == 0, "%s/%v is about to be deleted, but is live or read", f.dir, f.Descriptor())
-			one = removeTable(o.opts.FS, f.dir, f.Descriptor())
-			o.report(one, "removal")
-		}
-		if one != nil {
-			left = append(left, f)
-			continue
-		}
-		o.manifest.forget(f.store.id, f.Descriptor())
-		if f.store.gone.Load() {
-			removeEmpty(o.opts.FS, f.dir)
-			if f.store.ofIndex {
-				removeEmpty(o.opts.FS, path.Dir(f.dir))
-			}
+		byFolder[f.dir] = append(byFolder[f.dir], f)
+	}
+	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(byFolder))) { // the folder of an index before that of its table
+		if err != nil || o.deleteIn(dir, byFolder[dir]) != nil {
+			left = append(left, byFolder[dir]...)
 		}
 	}
 	if err == nil {
@@ -81,7 +74,30 @@ func (o *obsoleteFiles) deleteUnused() bool {
 	return len(left) == 0
 }
 
-// bytesIn returns the size of those in a folder.
+// deleteIn deletes some SSTables of one folder.
+func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
+	tables := make([]sstable.Descriptor, len(files))
+	for i, f := range files {
+		tables[i] = f.Descriptor()
+		invariant.Check(!o.manifest.isLive(f.store.id, tables[i]) && f.refs.Load() == 0, "%s/%v is about to be deleted, but is live or read", dir, tables[i])
+	}
+	err := removeTable(o.opts.FS, dir, tables...)
+	if o.report(err, "removal"); err != nil {
+		return err
+	}
+	for _, f := range files {
+		o.manifest.forget(f.store.id, f.Descriptor())
+	}
+	if st := files[len(files)-1].store; st.gone.Load() {
+		removeEmpty(o.opts.FS, dir)
+		if st.ofIndex {
+			removeEmpty(o.opts.FS, path.Dir(dir))
+		}
+	}
+	return nil
+}
+
+// bytesIn returns the size of the obsolete files in a folder.
 func (o *obsoleteFiles) bytesIn(dir string) (size int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

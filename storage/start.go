@@ -247,11 +247,15 @@ func removeTables(fsys vfs.FS, dir string) error {
 	if err != nil {
 		return err
 	}
+	var tables []sstable.Descriptor
 	for _, n := range names {
 		if d, _, err := sstable.ParseFile(n); err == nil {
-			if err := removeTable(fsys, dir, d); err != nil {
-				return err
-			}
+			tables = append(tables, d)
+		}
+	}
+	if len(tables) > 0 {
+		if err := removeTable(fsys, dir, tables...); err != nil {
+			return err
 		}
 	}
 	removeEmpty(fsys, dir)
