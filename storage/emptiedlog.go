@@ -24,6 +24,9 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 				return false, err
 			}
 		}
+		if e.before != nil { // the manifest may have been deleted too
+			gone = max(gone, e.before.truncation.seq)
+		}
 		if e.changes != nil { // its positions are sequence numbers, and must not go back
 			gone = max(gone, e.changes.Covered())
 		}

@@ -207,7 +207,6 @@ type Engine struct {
 	indexer  Indexer
 	saver    cacheSaver
 	archiver archiver
-	runs     runJournal
 	ttls     ttlFile
 	history  history
 	samplers sampler.Set

@@ -19,6 +19,7 @@ type tableFolders struct {
 	*environment
 	manifest *manifest // nil in memory
 	ended    time.Time // last write of the manifest before this start
+	runs     runJournal
 }
 
 // makeDir creates the folder of a store's files.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -27,6 +28,9 @@ const (
 	// runChanged has the tables that have come or gone since the previous record. Earlier releases read only the last
 	// record, and take this for a runWhole: they learn the epoch, and keep the data of the tables that it does not name.
 	runChanged
+	// runTruncation has a table and the sequence number of a truncation. It is the first record and never the last, and
+	// its length makes earlier releases pass over it.
+	runTruncation
 )
 
 // shortRun is the number of tables up to which each record names them all. They fit into a page of the disk.
@@ -41,6 +45,8 @@ type Run struct {
 	tables idSet
 	// flushed says that the run ended with all its writes in SSTables.
 	flushed bool
+	// truncation is the last one that was durable in the manifest.
+	truncation truncation
 }
 
 // idSet maps the ids that it holds to themselves.
@@ -55,6 +61,9 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	var run *Run
 	for _, b := range records {
 		run = decodeRun(b, run)
+	}
+	if run != nil {
+		run.truncation = decodeTruncation(records[0])
 	}
 	return run, err
 }
@@ -101,6 +110,20 @@ func decodeRun(b []byte, before *Run) *Run {
 	return r
 }
 
+func (t truncation) encode() []byte {
+	return binary.LittleEndian.AppendUint64(append([]byte{0, 0, runTruncation}, t.table[:]...), t.seq)
+}
+
+// decodeTruncation returns the zero value for a record of another kind.
+func decodeTruncation(b []byte) truncation {
+	const size = len(schema.UUID{})
+	b, ok := bytes.CutPrefix(b, []byte{0, 0, runTruncation})
+	if !ok || len(b) != size+8 {
+		return truncation{}
+	}
+	return truncation{schema.UUID(b), binary.LittleEndian.Uint64(b[size:])}
+}
+
 // Had reports whether the run's last schema had a table, or had just dropped it.
 func (r *Run) Had(table schema.UUID) bool { return r.tables.Has(table) }
 
@@ -118,6 +141,8 @@ type runJournal struct {
 	mu      sync.Mutex         // guards the rest
 	run     *Run               // nil before the first record
 	journal *commitlog.Journal // nil before the first record, and after a failure
+	// truncation is written whenever the journal begins anew.
+	truncation truncation
 }
 
 // begin records the schema that writes are about to use.
@@ -141,6 +166,21 @@ func (j *runJournal) noteFlushed() error {
 	return j.write(nil)
 }
 
+// noteTruncation records the last truncation, once the manifest has it on disk.
+func (j *runJournal) noteTruncation(m *manifest) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	t, durable := m.lastTruncation()
+	if !durable || t == j.truncation && j.journal != nil {
+		return nil
+	}
+	if j.truncation = t; j.run == nil { // begin writes it
+		return nil
+	}
+	j.close()
+	return j.write(nil)
+}
+
 // write appends the record that follows the one of before, or begins the journal anew.
 func (j *runJournal) write(before *Run) (err error) {
 	whole := int64(j.run.tables.Len() * len(schema.UUID{}))
@@ -148,7 +188,11 @@ func (j *runJournal) write(before *Run) (err error) {
 		return nil
 	}
 	j.close()
-	j.journal, err = commitlog.ReplaceJournal(j.fs, j.name, format.V1, [][]byte{j.run.encode(nil)})
+	var records [][]byte
+	if j.truncation.seq > 0 {
+		records = append(records, j.truncation.encode())
+	}
+	j.journal, err = commitlog.ReplaceJournal(j.fs, j.name, format.V1, append(records, j.run.encode(nil)))
 	return err
 }
 

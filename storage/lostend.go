@@ -52,6 +52,10 @@ func (e *Engine) checkManifestEnd(emptied bool) error {
 	if emptied || e.opts.DiskLost || e.opts.Restored {
 		return nil
 	}
+	if e.before != nil && e.manifest.lacks(e.before.truncation) {
+		return fmt.Errorf("the manifest lacks the truncation of table %s that %s has, so deleted rows would come back: %w. %s",
+			e.before.truncation.table, RunName, ErrCorrupt, e.manifestAdvice())
+	}
 	for st := range e.stores.Load().Values() {
 		var live, begun []sstable.Descriptor
 		e.manifest.visit(st.id, func(t *tableState) {

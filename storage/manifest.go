@@ -43,6 +43,14 @@ type manifestState struct {
 	// reached is a sequence number that the log is known to have reached. Records up to released may already be
 	// deleted.
 	reached, released uint64
+	// truncation is the one with the highest sequence number.
+	truncation truncation
+}
+
+// truncation names the edit that has voided a table's log records up to a sequence number.
+type truncation struct {
+	table schema.UUID
+	seq   uint64
 }
 
 // tableState is the manifest's entry for one table of the schema.
@@ -191,6 +199,9 @@ func (s *manifestState) apply(e edit) error {
 		}
 		if t := s.table(id); kind == opTruncated || kind == opFlushed {
 			s.reached = max(s.reached, t.flushed, t.truncated)
+			if kind == opTruncated && t.truncated >= s.truncation.seq {
+				s.truncation = truncation{id, t.truncated}
+			}
 		}
 	}
 	if r.Bad {
@@ -409,6 +420,23 @@ func (m *manifest) close() error {
 func (m *manifest) isLive(table schema.UUID, d sstable.Descriptor) (live bool) {
 	m.visit(table, func(t *tableState) { _, live = t.live[d] })
 	return live
+}
+
+// lastTruncation returns the last truncation. durable is false while the file is behind the memory.
+func (m *manifest) lastTruncation() (t truncation, durable bool) {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.truncation, m.journal != nil
+}
+
+// lacks reports whether a truncation is missing. A dropped table's entry goes when its log records are released.
+func (m *manifest) lacks(t truncation) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	entry := m.state.tables[t.table]
+	return m.state.released < t.seq && (entry == nil || entry.truncated < t.seq)
 }
 
 // hasReached reports whether the log is known to be durable up to a sequence number.

@@ -58,6 +58,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		if err := e.replayLog(s, &stats); err != nil {
 			return stats, err
 		}
+		e.report(e.runs.noteTruncation(e.manifest), "record of the last truncation")
 		e.noteSchema(s, nil)
 		e.log.Start()
 		e.replayed.Store(0)

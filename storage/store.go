@@ -339,6 +339,7 @@ func (e *Engine) TruncateAfter(table schema.UUID, ready func() error) error {
 		err = fmt.Errorf("%w: %w", ErrUnsettled, err)
 	}
 	if e.manifest != nil {
+		e.report(e.runs.noteTruncation(e.manifest), "record of the last truncation")
 		e.obsolete.deleteUnused() // an operator may restore a snapshot with the same file names
 	}
 	return err
@@ -349,7 +350,11 @@ func (tf *tableFolders) SyncManifest() error {
 	if tf.manifest == nil {
 		return nil
 	}
-	return tf.manifest.sync()
+	if err := tf.manifest.sync(); err != nil {
+		return err
+	}
+	tf.report(tf.runs.noteTruncation(tf.manifest), "record of the last truncation")
+	return nil
 }
 
 // discard frees the stores of dropped tables. If the manifest cannot be written now, the next start sees that they were

@@ -1,0 +1,59 @@
+package storage
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// TestManifestLosesTruncation cuts a truncation off the manifest. The rows are still in the commit log, or in an SSTable
+// that a reader has kept. The start must refuse, also after a restart in between, and its advice must work.
+func TestManifestLosesTruncation(t *testing.T) {
+	const name = "/d/" + manifestName
+	for _, v := range []struct{ flushed, restarted bool }{{false, false}, {true, false}, {false, true}} {
+		table, mem := kvTable("a"), vfs.NewMem()
+		o := Options{FS: mem, Sync: SyncBatch}
+		e, _ := mustOpen(t, "/d", o, table)
+		kill := func(release func()) {
+			mem = mem.KillClone()
+			release()
+			errorsOf(t, e.Close())
+			o.FS = mem
+		}
+		mustApply(t, e, kv(table, 1, 1, 1, 1))
+		if v.flushed {
+			mustFlush(t, e)
+		}
+		mustApply(t, e, kv(table, 1, 2, 1, 1))
+		reader, err := e.Live(table.ID)
+		errorsOf(t, err)
+		before, err := vfs.ReadFile(mem, name, 1<<20)
+		errorsOf(t, errors.Join(err, e.Truncate(table.ID)))
+		if kill(reader.Release); v.restarted {
+			e, _ = mustOpen(t, "/d", o, table)
+			kill(func() {})
+		}
+		errorsOf(t, vfs.WriteFile(mem, name, before))
+		e, err = Open("/d", o)
+		errorsOf(t, err)
+		if _, err = e.Replay(snapshotOf(table)); err == nil {
+			t.Errorf("%+v: the engine starts, with the rows %q", v, values(t, e, table))
+		} else if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), name) {
+			t.Errorf("%+v: %v", v, err)
+		}
+		if kill(func() {}); v.flushed {
+			continue
+		}
+		errorsOf(t, errors.Join(mem.Remove(name), vfs.RemoveAll(mem, "/d/commitlog")))
+		for range 2 {
+			e, _ = mustOpen(t, "/d", o, table)
+			mustApply(t, e, kv(table, 1, 3, 1, 1))
+			if got := values(t, e, table); got != "1/3=1" {
+				t.Errorf("%+v: rows %q after the advice", v, got)
+			}
+			kill(func() {})
+		}
+	}
+}
