@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -156,6 +157,50 @@ func TestOneFullDiskOfThree(t *testing.T) {
 	}
 	if e, ok := errors.AsType[*cql.Error](writeByte(full, d.table, 1, 1, cql.All)); !ok || e.Code != cql.CodeWriteFailure {
 		t.Errorf("a write that the other replicas have taken ends with %v", e)
+	}
+}
+
+// TestPartlyRefusedWrite writes partitions and keyspaces of which the coordinator's full disk refuses some.
+func TestPartlyRefusedWrite(t *testing.T) {
+	t.Parallel()
+	d := newDiverging(t, withoutHints)
+	full := d.nodes[2]
+	var tables [2]*schema.Table
+	for i := range tables {
+		table := *d.table
+		table.Keyspace, table.ID = fmt.Sprint("single", i), schema.UUID{1, byte(i)}
+		d.change(newKeyspace(table.Keyspace))
+		d.change(&schema.PutTable{Table: &table})
+		await(t, "the node has the table", func() bool { tables[i] = full.Schema().ByID.At(table.ID); return tables[i] != nil })
+	}
+	d.fill(full)
+	write := func(keys ...[2]int) cql.ErrorCode { // each is a table and a key
+		var ms []request.Mutation
+		for _, k := range keys {
+			m := d.mutation(k[1], 1)[0]
+			m.Table = tables[k[0]]
+			ms = append(ms, m)
+		}
+		if e, ok := errors.AsType[*cql.Error](full.Write(t.Context(), ms, cql.WriteUnloggedBatch, cql.One)); ok {
+			return e.Code
+		}
+		return 0
+	}
+	var here, elsewhere []int
+	for k := 0; k < manyKeys && (len(here) < 2 || len(elsewhere) == 0); k++ {
+		if write([2]int{0, k}) == cql.CodeOverloaded {
+			here = append(here, k)
+		} else {
+			elsewhere = append(elsewhere, k)
+		}
+	}
+	if got := write([2]int{0, here[0]}, [2]int{0, here[1]}); got != cql.CodeOverloaded {
+		t.Errorf("a batch that nobody has applied ends with %v", got)
+	}
+	for table, what := range []string{"partitions", "keyspaces"} {
+		if got := write([2]int{0, elsewhere[0]}, [2]int{table, here[0]}); got != cql.CodeWriteFailure {
+			t.Errorf("a batch of which some %s were applied ends with %v", what, got)
+		}
 	}
 }
 

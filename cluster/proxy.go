@@ -138,11 +138,19 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 		if err != nil {
 			return err
 		}
+		if start == 0 && end < len(ms) {
+			if err := c.SufficientForAll(ms[end:], cl); err != nil {
+				return err
+			}
+		}
 		// A counter batch may also contain deletions of other partitions.
 		if part := ms[start:end]; slices.ContainsFunc(part, func(m request.Mutation) bool { return m.Counter }) {
 			err = c.WriteCounter(p, part, cl)
 		} else {
 			err = c.Write(p, part, cl, kind)
+		}
+		if err != nil && start > 0 {
+			return c.PartlyApplied(err, cl, kind)
 		}
 		if err != nil {
 			return err

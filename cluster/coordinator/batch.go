@@ -37,11 +37,9 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 		done(err)
 		return
 	}
-	for i := range ms {
-		if err := c.sufficient(c.placed(ms[i].Table), ms[i:i+1], cl); err != nil {
-			done(err)
-			return
-		}
+	if err := c.SufficientForAll(ms, cl); err != nil {
+		done(err)
+		return
 	}
 	ms = request.Clone(ms)
 	made := c.made()
@@ -71,7 +69,7 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 		parts = append(parts, ms[start:end])
 		start = end
 	}
-	all := &joined{errs: make([]error, len(parts)), left: len(parts), done: done}
+	all := &joined{errs: make([]error, len(parts)), left: len(parts), done: done, partly: func(err error) error { return c.PartlyApplied(err, cl, cql.WriteBatch) }}
 	for i, part := range parts {
 		c.startWrites(c.placed(part[0].Table), part, cl, cql.WriteBatch, made, func(err error) { all.end(i, err) })
 	}

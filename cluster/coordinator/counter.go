@@ -40,7 +40,7 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 		return
 	}
 	groups := byPartition(ms)
-	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done}
+	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done, partly: func(err error) error { return c.PartlyApplied(err, cl, cql.WriteCounter) }}
 	for i, g := range groups {
 		c.startCounter(p, g, cl, func(err error) { all.end(i, err) })
 	}

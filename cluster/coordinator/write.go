@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -35,6 +36,18 @@ func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		return
 	}
 	c.startWrites(p, ms, cl, t, c.made(), done)
+}
+
+// SufficientForAll is the check of live replicas for mutations that span keyspaces.
+func (c *Coordinator) SufficientForAll(ms []request.Mutation, cl cql.Consistency) error {
+	for i := range ms {
+		if p := c.placed(ms[i].Table); p != nil { // else the write fails when it gets there
+			if err := c.sufficient(p, ms[i:i+1], cl); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // sufficient checks each partition's live replicas before anything is written.
@@ -84,7 +97,7 @@ func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl c
 		return
 	}
 	groups := byPartition(ms)
-	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done}
+	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done, partly: func(err error) error { return c.PartlyApplied(err, cl, t) }}
 	for i, g := range groups {
 		c.startWrite(p, g, cl, t, c.timeouts.Load().Write, false, made, func(err error) { all.end(i, err) })
 	}
@@ -96,6 +109,8 @@ type joined struct {
 	errs []error
 	left int
 	done func(error)
+	// partly converts the error of one operation when another may have been applied.
+	partly func(error) error
 }
 
 func (j *joined) end(i int, err error) {
@@ -107,13 +122,30 @@ func (j *joined) end(i int, err error) {
 	if !last {
 		return
 	}
-	for _, err := range j.errs {
-		if err != nil {
-			j.done(err)
-			return
-		}
+	first := cmp.Or(j.errs...)
+	if first != nil && slices.ContainsFunc(j.errs, func(err error) bool { return !isUnapplied(err) }) {
+		first = j.partly(first)
 	}
-	j.done(nil)
+	j.done(first)
+}
+
+// isUnapplied reports whether an error tells the client that nothing was applied.
+func isUnapplied(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
+}
+
+// PartlyApplied returns the error for a write of which one part has ended with err, while another may have been applied.
+// A refusal becomes a WriteFailure, because a client would repeat a refused write, even that of a counter.
+func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
+	if !isUnapplied(err) {
+		return err
+	}
+	a := Acks{Consistency: cl, Need: 1}
+	a.Fail(c.self, cql.Failure{Endpoint: c.self.Internode, Reason: cql.ReasonUnknown})
+	failed := a.WriteFailure(t)
+	failed.Message += ". A part of the write was refused: " + err.Error()
+	return failed
 }
 
 // byPartition splits ms into runs of one partition, keeping their order.
