@@ -72,11 +72,12 @@ const (
 	pageBytes = 512 << 10
 	// maxBuffered bounds the unflushed hints of all nodes. Further hints are dropped.
 	maxBuffered = 64 << 20
-	// deliverEvery is the interval between checks for nodes that have returned.
-	deliverEvery = 10 * time.Second
+	// deliverEvery is the interval between checks for nodes that have returned, and the longest wait after a failed
+	// read or write.
+	deliverEvery = 5 * time.Second
 	hintTimeout  = 10 * time.Second
 	// maxFailedReads is how many deliveries in a row may fail to read a file before its hints are given up.
-	maxFailedReads = 30
+	maxFailedReads = 60
 )
 
 // Keeper stores and delivers hints. Keep and the counters are safe on any goroutine; everything else must run on the
@@ -161,8 +162,11 @@ func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) boo
 }
 
 func (k *Keeper) flushLater() {
-	k.Flush()
-	k.env.AfterFunc(k.opts.FlushPeriod, k.flushLater)
+	wait := k.opts.FlushPeriod
+	if !k.Flush() {
+		wait = min(wait, deliverEvery)
+	}
+	k.env.AfterFunc(wait, k.flushLater)
 }
 
 // Save schedules a flush and reports its result to done. It is safe on any goroutine.
