@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -27,7 +28,7 @@ func nodeCarrier(s *schema.Snapshot) *schema.Table   { return s.Table("system", 
 func schemaCarrier(s *schema.Snapshot) *schema.Table { return s.Table("system_schema", "keyspaces") }
 
 const (
-	// restoreMark is a file that exists while a start restores the node. It holds a savedSchema, or nothing.
+	// restoreMark is a file that exists while a start restores the node. It holds a sealed savedSchema, or nothing.
 	restoreMark = "restore.pending"
 	// replacedName is the metadata log that the last restore has replaced.
 	replacedName   = metadataName + ".replaced"
@@ -121,8 +122,12 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 			return err
 		}
 	}
+	var mark []byte
+	if r.schema != nil {
+		mark = vfs.Seal(slices.Clone(r.schema))
+	}
 	// Without the record of the last run, no table counts as dropped and no newer schema is awaited.
-	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), r.schema), remove(fsys, r.path(storage.RunName)), fsys.SyncDir(r.dir))
+	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(storage.RunName)), fsys.SyncDir(r.dir))
 	if err == nil && r.replaces() { // then peers that have seen this node run later know that it lacks rows
 		err = remove(fsys, r.path(metadata.LifeName))
 	}
@@ -208,7 +213,7 @@ func (n *Node) finishRestore(ctx context.Context) error {
 		return nil
 	}
 	mark := path.Join(n.opts.Dir, restoreMark)
-	b, err := vfs.ReadFile(n.opts.FS, mark, maxSavedSchema)
+	b, err := vfs.ReadSealed(n.opts.FS, mark, maxSavedSchema)
 	if err == nil && len(b) > 0 {
 		err = n.restoreSchema(ctx, b)
 	}

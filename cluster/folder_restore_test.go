@@ -1,11 +1,14 @@
 package cluster
 
 import (
+	"bytes"
 	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"net/netip"
 	"path"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -27,13 +30,16 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	open := func(fsys vfs.FS) *Node {
-		t.Helper()
+	tryOpen := func(fsys vfs.FS) (*Node, error) {
 		at := netip.MustParseAddrPort("127.0.0.1:7000")
-		n, err := Open(t.Context(), Options{
+		return Open(t.Context(), Options{
 			FS: fsys, Dir: "/d", ClusterName: "c", DC: "datacenter1", Rack: "rack1", NumTokens: 1, Partitioner: token.Murmur3{},
 			Internode: at, Native: at, Log: slog.New(slog.DiscardHandler), Storage: storage.Options{SegmentSize: 64 << 10, Sync: storage.SyncBatch},
 		})
+	}
+	open := func(fsys vfs.FS) *Node {
+		t.Helper()
+		n, err := tryOpen(fsys)
 		must(err)
 		return n
 	}
@@ -84,6 +90,9 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			}
 			return nil
 		}}).Close())
+		if !withNode {
+			expectDamagedMarkRefused(t, cuts, tryOpen)
+		}
 		for i, cut := range cuts {
 			n := open(cut)
 			got, err := n.tally(t.Context(), table, 0)
@@ -93,4 +102,29 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 			must(n.Close())
 		}
 	}
+}
+
+// expectDamagedMarkRefused flips a bit in the last mark that a power cut has left. The JSON stays valid.
+func expectDamagedMarkRefused(t *testing.T, cuts []*vfs.Mem, open func(vfs.FS) (*Node, error)) {
+	t.Helper()
+	const name = "/d/" + restoreMark
+	for _, cut := range slices.Backward(cuts) {
+		mark, err := vfs.ReadFile(cut, name, maxSavedSchema)
+		if err != nil {
+			continue
+		}
+		mark[bytes.Index(mark, []byte("changes"))] ^= 1
+		disk := cut.KillClone()
+		if err := vfs.WriteFile(disk, name, mark); err != nil {
+			t.Fatal(err)
+		}
+		n, err := open(disk)
+		if err == nil {
+			t.Errorf("the node starts with a damaged %s; close: %v", name, n.Close())
+		} else if !strings.Contains(err.Error(), name) {
+			t.Error(err)
+		}
+		return
+	}
+	t.Error("no power cut has left the mark")
 }

@@ -2,6 +2,7 @@ package disks
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -11,7 +12,8 @@ import (
 )
 
 // ListName is a file in the first directory that names the others, one per line. Without it, a start could take the
-// SSTables of a disk that is not mounted for ones that an operator has removed.
+// SSTables of a disk that is not mounted for ones that an operator has removed. It has no seal, because
+// earlier versions would take that for a directory. A start refuses a name that the settings lack.
 const ListName = "data.directories"
 
 const maxList = 1 << 20 // bytes
@@ -26,7 +28,14 @@ func Listed(fsys vfs.FS, dir string) ([]string, error) {
 		return nil, err
 	}
 	b, err := io.ReadAll(io.NewSectionReader(f, 0, maxList))
-	return strings.FieldsFunc(string(b), func(r rune) bool { return r == '\n' }), errors.Join(err, f.Close())
+	if err := errors.Join(err, f.Close()); err != nil {
+		return nil, err
+	}
+	text := string(b)
+	if !strings.HasSuffix(text, "\n") || strings.Contains(text, "\x00") {
+		return nil, fmt.Errorf("%s is cut or zeroed. Delete it if it is damaged, and start with all data_file_directories mounted", path.Join(dir, ListName))
+	}
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' }), nil
 }
 
 // WriteList writes the list durably.
