@@ -141,6 +141,9 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 			if err == nil {
 				err = ops.refills.salvager.giveUp(t)
 			}
+			if err == nil && len(lost) > 0 && !ops.HasPeers() { // in a ring the rows come back
+				err = ops.views.renewViews(t)
+			}
 		default:
 			return admin.Unsupported("%s", r.Kind)
 		}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -217,4 +218,25 @@ func (vb *viewBuilder) ViewBuildStatus(ctx context.Context, keyspace, view strin
 		out[vb.metadata().Shown(x).Internode.String()] = cmp.Or(byHost[string(x.ID[:])], "UNKNOWN")
 	}
 	return out, it.Err()
+}
+
+// renewViews empties and builds the views of a table that has lost rows, or a view that has. It is for a node without
+// peers, whose views have only its own rows.
+func (vb *viewBuilder) renewViews(t *schema.Table) error {
+	views := t.Views
+	if t.View != nil {
+		views = []*schema.Table{t}
+	}
+	for _, v := range views {
+		vb.noteView(vb.engine, v.ID, false) // the truncation syncs this record, so a start finishes the build
+		err := vb.engine.Truncate(v.ID)
+		if err == nil {
+			err = vb.engine.BuildView(vb.life, v.ID)
+		}
+		if unlessDropped(err) != nil {
+			return fmt.Errorf("the materialized view %s.%s is not built again: drop and create it: %w", v.Keyspace, v.Name, err)
+		}
+		vb.noteView(vb.engine, v.ID, true)
+	}
+	return nil
 }
