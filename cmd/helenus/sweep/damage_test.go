@@ -71,10 +71,10 @@ func (c damageCase) String() string {
 	return fmt.Sprintf("%s,%s,%s,%d", c.kind.name, c.harm.name, c.when, c.round)
 }
 
-// damageCases returns the cases for a rig of some nodes. The sample has each kind of file alone, and a third of them in a
-// ring.
-func damageCases(nodes int) (cases []damageCase) {
-	rounds := 1
+// damageCases returns the cases for a rig. The sample has each kind of file alone, and a third of them in a ring. The
+// files of the other scenes are those that a killed node has left.
+func damageCases(r *rig) (cases []damageCase) {
+	nodes, rounds := len(r.nodes), 1
 	if whole && nodes == 1 {
 		rounds = 2
 	}
@@ -82,8 +82,13 @@ func damageCases(nodes int) (cases []damageCase) {
 		for j, h := range harms {
 			for w, when := range []string{afterStop, afterKill, inUse} {
 				sampled := (i+j)%len(harms) == 0 && i%3 == w && (nodes == 1 || i%3 == i/3%3)
+				if r.scene != usual {
+					if sampled = (i+j)%len(harms) == 0 && (nodes == 1 || kinds[i].name == "lost-rows"); when != afterKill {
+						continue
+					}
+				}
 				for round := range rounds {
-					if k := &kinds[i]; k.written(nodes) && (whole || sampled) {
+					if k := &kinds[i]; k.written(r) && (whole || sampled) {
 						cases = append(cases, damageCase{k, h, when, round})
 					}
 				}
@@ -97,14 +102,17 @@ func damageCases(nodes int) (cases []damageCase) {
 // lost rows which no other node has. The node must come to serve all rows again: by itself, or by the advice that it gives.
 func TestDamage(t *testing.T) {
 	t.Parallel()
-	eachSize(t, func(t *testing.T, nodes int) {
-		killed := newRig(t, nodes)
+	eachScene(t, func(t *testing.T, killed *rig) {
 		killed.syncOften()
 		killed.prepare()
-		killed.must(errors.Join(killed.work(), killed.leaveHints()))
-		killed.awaitLogNoted()
+		if killed.scene == usual {
+			killed.must(errors.Join(killed.work(), killed.leaveHints()))
+			killed.awaitLogNoted()
+		} else {
+			killed.leaveFiles()
+		}
 		killed.must(killed.each(func(n *node) error { n.kill(); return nil }))
-		for _, c := range damageCases(nodes) {
+		for _, c := range damageCases(killed) {
 			t.Run(c.String(), func(t *testing.T) {
 				t.Parallel()
 				c.run(killed.clone(t))
@@ -259,7 +267,7 @@ var (
 	dropManifest  = regexp.MustCompile(`If (\S+) is damaged, delete it and empty (\S+):`)
 	dropChanges   = regexp.MustCompile(`Remove its folder to give up all changes`)
 	putBack       = regexp.MustCompile(`put back a copy of it|Put the newest copy of it back`)
-	deleteFile    = regexp.MustCompile(`Delete it if it is damaged`)
+	deleteFile    = regexp.MustCompile(`Delete it if it is damaged|If they were moved, delete|To go without it, delete`)
 )
 
 // follow does what a refusal advises. It must name the damaged file or its SSTable or folder.
@@ -316,5 +324,30 @@ func (r *rig) forgive(table string) {
 func (r *rig) forgiveAll() {
 	for _, t := range tables {
 		r.forgive(t.name)
+	}
+}
+
+// TestViewAfterScrub lets a single node give up rows of a table, and then of its view. The view must show the table's rows.
+func TestViewAfterScrub(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	r.prepare()
+	for _, table := range []string{"viewed", "by_group"} {
+		for k := range keys {
+			r.must(r.put(r.nodes[0], cql.All, "viewed", k))
+		}
+		r.must(errors.Join(tool("flush", "ks")(r), tool("compact", "ks", table)(r), r.spoil(table), tool("scrub", "ks", table)(r)))
+		var rows [2][]string
+		for i, from := range []string{"viewed", "by_group"} {
+			result, err := r.nodes[0].query(cql.One, "SELECT k, v FROM ks."+from)
+			r.must(err)
+			for _, row := range result.Rows {
+				rows[i] = append(rows[i], fmt.Sprint(row))
+			}
+			slices.Sort(rows[i])
+		}
+		if !slices.Equal(rows[0], rows[1]) || !strings.Contains(r.nodes[0].log.String(), "keyspace=ks table="+table) {
+			t.Errorf("after the scrub of %s the table has %d rows, and the view %d", table, len(rows[0]), len(rows[1]))
+		}
 	}
 }

@@ -13,19 +13,21 @@ type kind struct {
 	pattern string
 	// ring says that a single node has no such file.
 	ring bool
-	// beyond, unless empty, names what makes a node write such a file. The workload does not do that.
+	// scene is the part of the workload that writes such a file.
+	scene scene
+	// beyond, unless empty, says why no scene writes such a file.
 	beyond string
 }
 
 // kinds lists every kind of file that a node writes through its vfs.FS. The first pattern that matches counts.
 var kinds = []kind{
 	{name: "format", pattern: "helenus.format"},
-	{name: "lock", pattern: "*.lock", beyond: "a real file system"},
+	{name: "lock", pattern: "*.lock", beyond: "it is empty, and only a real file system has it"},
 	{name: "reserve", pattern: "room.reserve"},
 	{name: "metadata", pattern: "metadata.log"},
 	{name: "life", pattern: "node.life", ring: true},
 	{name: "clock", pattern: "node.clock"},
-	{name: "heartbeat", pattern: "node.heartbeat", beyond: "tombstone_gc: timeout"},
+	{name: "heartbeat", pattern: "node.heartbeat", ring: true, scene: loss},
 	{name: "repairs-paused", pattern: "repairs-paused", ring: true},
 	{name: "hints", pattern: "hints/*", ring: true},
 	{name: "commitlog", pattern: "commitlog-*.log"},
@@ -41,8 +43,8 @@ var kinds = []kind{
 	{name: "snapshot-manifest", pattern: "snapshots/*/manifest.json"},
 	{name: "snapshot-schema", pattern: "snapshots/*/schema.cql"},
 	{name: "snapshot-sstable", pattern: "snapshots/*/n?-*"},
-	{name: "damaged", pattern: "damaged/*", beyond: "a damaged SSTable"},
-	{name: "backup", pattern: "backups/*", beyond: "incremental_backups"},
+	{name: "damaged", pattern: "damaged/*", ring: true, scene: loss},
+	{name: "backup", pattern: "backups/*", scene: folders},
 	{name: "Data", pattern: "*-Data.db"},
 	{name: "Index", pattern: "*-Index.db"},
 	{name: "Summary", pattern: "*-Summary.db"},
@@ -54,13 +56,13 @@ var kinds = []kind{
 	{name: "TOC", pattern: "*-TOC.txt"},
 	{name: "Checksums", pattern: "*-Checksums.db"},
 	{name: "Attached", pattern: "*-Attached.db"},
-	{name: "lost-rows", pattern: "lost-rows.*", beyond: "a loss of rows"},
-	{name: "receipt", pattern: "streamed.tmp/*", beyond: "a move"},
-	{name: "waiting", pattern: "waiting-*.journal", beyond: "a schema that is older than the data"},
-	{name: "restored", pattern: "restored.journal", beyond: "a restore of archived segments"},
-	{name: "restore-mark", pattern: "restore.pending", beyond: "a restore of a snapshot"},
-	{name: "directories", pattern: "data.directories", beyond: "several data directories"},
-	{name: "home", pattern: "helenus.home", beyond: "a folder outside of the data folder"},
+	{name: "lost-rows", pattern: "lost-rows.*", ring: true, scene: loss},
+	{name: "receipt", pattern: "streamed.tmp/*", beyond: "it is empty, and a move without it only streams a table again"},
+	{name: "waiting", pattern: "waiting-*.journal", beyond: "it takes a start with a schema that is older than the data"},
+	{name: "restored", pattern: "restored.journal", beyond: "a restore lists archived segments on the real file system"},
+	{name: "restore-mark", pattern: "restore.pending", scene: restore},
+	{name: "directories", pattern: "data.directories", scene: folders},
+	{name: "home", pattern: "helenus.home", scene: folders},
 }
 
 // kindOf returns the kind of a file, or nil. A file that is written under a temporary name has the kind of its final one.
@@ -76,19 +78,21 @@ func kindOf(name string) *kind {
 	return nil
 }
 
-// written reports whether the workload makes a rig of some nodes write this kind of file.
-func (k *kind) written(nodes int) bool { return k.beyond == "" && (!k.ring || nodes > 1) }
+// written reports whether the workload makes a rig write this kind of file.
+func (k *kind) written(r *rig) bool {
+	return k.beyond == "" && k.scene == r.scene && (!k.ring || len(r.nodes) > 1)
+}
 
 // TestKinds checks the list against the workload: the first node writes each kind of file, and no node any other.
 func TestKinds(t *testing.T) {
 	t.Parallel()
-	eachSize(t, func(t *testing.T, nodes int) {
+	eachSize(t, func(t *testing.T, nodes int) { // in the other scenes a sweep fails if it finds no file
 		r := newRig(t, nodes)
 		r.prepare()
 		r.must(r.work())
 		r.settle()
 		for _, k := range kinds {
-			if _, ok := r.nodes[0].wrote.Load(k.name); !ok && k.written(nodes) {
+			if _, ok := r.nodes[0].wrote.Load(k.name); !ok && k.written(r) {
 				t.Errorf("the workload writes no file of the kind %s", k.name)
 			}
 		}

@@ -38,6 +38,7 @@ type rig struct {
 	t     *testing.T
 	nodes []*node
 	model *model
+	scene scene
 	// ports maps the address that the nodes know a node by to the port on which it really listens.
 	ports sync.Map
 }
@@ -95,6 +96,7 @@ func newRig(t *testing.T, nodes int) *rig {
 func (r *rig) clone(t *testing.T) *rig {
 	c := newRig(t, len(r.nodes))
 	c.model = r.model.clone()
+	c.set(r.scene)
 	for i, n := range r.nodes {
 		c.nodes[i].disk = n.disk.KillClone()
 	}
@@ -167,7 +169,7 @@ func (n *node) before(op vfs.Op, name string) error {
 		if k := kindOf(name); k == nil {
 			n.rig.t.Errorf("%s writes %s, which the sweeps do not know: add its kind to the list, and to the workload", n, name)
 		} else {
-			n.wrote.Store(k.name, true)
+			defer n.wrote.Store(k.name, true)
 		}
 	}
 	if h := n.hook.Load(); h != nil && *h != nil {
@@ -321,6 +323,8 @@ func (n *node) files(k *kind) (found []string) {
 		}
 	}
 	walk(dataDir)
+	walk(otherDir)
+	walk(logDir)
 	return found
 }
 

@@ -53,9 +53,8 @@ type step struct {
 	run  func(r *rig) error
 }
 
-// steps is the workload, which can be repeated. It makes the first node write every kind of file. At its end the tables
-// have rows in two SSTables and in the commit log.
-var steps = []step{
+// usualSteps is the workload of the usual scene. At its end the tables have rows in two SSTables and in the commit log.
+var usualSteps = []step{
 	{"write", func(r *rig) error { return r.write(0, 1) }},
 	{"flush", tool("flush")},
 	{"snapshot", func(r *rig) error { return tool("snapshot", "-t", fmt.Sprint("s", r.model.next()), "ks")(r) }},
@@ -75,7 +74,7 @@ var steps = []step{
 // work runs all steps, whether they fail or not, and returns their errors.
 func (r *rig) work() error {
 	var failed []error
-	for _, s := range steps {
+	for _, s := range r.steps() {
 		if err := s.run(r); err != nil {
 			failed = append(failed, fmt.Errorf("%s: %w", s.name, err))
 		}

@@ -38,7 +38,7 @@ var troubles = []trouble{
 // site is an operation on a kind of file during a step of the workload.
 type site struct {
 	kind string
-	step int
+	step int // index in the rig's steps
 	op   vfs.Op
 }
 
@@ -50,15 +50,14 @@ type failure struct {
 }
 
 func (f failure) String() string {
-	return fmt.Sprintf("%s at %s %d of %s during %s", f.name, f.op, f.n, f.kind, steps[f.step].name)
+	return fmt.Sprintf("%s at %s %d of %s", f.name, f.op, f.n, f.kind)
 }
 
 // TestFailingWrites fails the n-th write, sync or rename of each kind of file on the first node. No answer may be wrong.
 // The node must then go on by itself, or have stopped serving and start again.
 func TestFailingWrites(t *testing.T) {
 	t.Parallel()
-	eachSize(t, func(t *testing.T, nodes int) {
-		base := newRig(t, nodes)
+	eachScene(t, func(t *testing.T, base *rig) {
 		base.prepare()
 		counts := base.countOperations()
 		base.must(base.each((*node).stop))
@@ -66,7 +65,7 @@ func TestFailingWrites(t *testing.T) {
 			if k.name == "format" { // TestFailingFirstStart has it
 				continue
 			}
-			if !k.written(nodes) || !whole && nodes > 1 && !slices.Contains([]string{"metadata", "manifest", "commitlog"}, k.name) {
+			if !k.written(base) || !whole && len(base.nodes) > 1 && !slices.Contains([]string{"metadata", "manifest", "commitlog", "lost-rows"}, k.name) {
 				continue
 			}
 			t.Run(k.name, func(t *testing.T) {
@@ -80,7 +79,7 @@ func TestFailingWrites(t *testing.T) {
 // countOperations runs the workload and counts the operations of the first node.
 func (r *rig) countOperations() map[site]int {
 	var mu sync.Mutex
-	counts := map[site]int{}
+	counts, steps := map[site]int{}, r.steps()
 	for i, s := range steps {
 		r.nodes[0].setHook(func(op vfs.Op, name string) error {
 			if k := kindOf(name); k != nil && slices.Contains(changing, op) {
@@ -120,7 +119,7 @@ func (r *rig) sweepWrites(list []failure) {
 	r.start()
 	met := 0
 	for _, f := range list {
-		r.t.Log(f)
+		r.t.Log(f, "during", r.steps()[f.step].name)
 		if r.suffer(f) {
 			met++
 		}
@@ -139,7 +138,7 @@ func (r *rig) sweepWrites(list []failure) {
 
 // suffer runs the step of a case, and reports whether it met the fault. The fault has ended when suffer returns.
 func (r *rig) suffer(f failure) (met bool) {
-	n, s := r.nodes[0], steps[f.step]
+	n, s := r.nodes[0], r.steps()[f.step]
 	if f.kind == "longest-ttl" { // the file changes only when a table gets its first TTL
 		r.await("the truncation before the fault", func() error { return r.truncateOrKeep("expiring") })
 	}

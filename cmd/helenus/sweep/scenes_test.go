@@ -1,0 +1,161 @@
+package sweep
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// scene is a part of the workload with its own settings and steps. The steps can be repeated.
+type scene string
+
+const (
+	usual   scene = ""
+	folders scene = "folders" // two data directories, a commit log outside of them, and incremental backups
+	restore scene = "restore" // a start that finds the schema of a snapshot
+	loss    scene = "loss"    // rows that are lost while the other replicas are down, with tombstone_gc: timeout
+)
+
+// The further folders of the scene folders.
+const otherDir, logDir = "/other", "/log"
+
+// eachScene runs a test with a new rig for each scene.
+func eachScene(t *testing.T, test func(t *testing.T, r *rig)) {
+	eachSize(t, func(t *testing.T, nodes int) { test(t, newRig(t, nodes)) })
+	for s, nodes := range map[scene]int{folders: 1, restore: 1, loss: 3} {
+		t.Run(string(s), func(t *testing.T) {
+			t.Parallel()
+			r := newRig(t, nodes)
+			r.set(s)
+			test(t, r)
+		})
+	}
+}
+
+// set chooses the scene of a rig that does not run yet.
+func (r *rig) set(s scene) {
+	r.scene = s
+	for _, n := range r.nodes {
+		if s == folders {
+			n.cfg.MoreDataDirs, n.cfg.CommitlogDir, n.cfg.Tuning[tuning.IncrementalBackups] = []string{otherDir}, logDir, 1
+		}
+		if s == loss {
+			n.cfg.Streaming.TombstoneGC = "timeout"
+		}
+	}
+}
+
+// steps returns the workload of the rig's scene.
+func (r *rig) steps() []step {
+	write, flush := step{"write", func(r *rig) error { return r.write(0, 5) }}, step{"flush", tool("flush")}
+	return map[scene][]step{
+		usual:   usualSteps,
+		folders: {write, flush, {"start without a home", (*rig).startWithoutHome}},
+		restore: {write, {"restore", (*rig).restoreSchema}},
+		loss:    {write, {"heartbeat", (*rig).renewHeartbeat}, {"lose", (*rig).loseRows}},
+	}[r.scene]
+}
+
+// leaveFiles runs the steps, and keeps the first node from removing the files of the scene.
+func (r *rig) leaveFiles() {
+	r.nodes[0].setHook(func(op vfs.Op, name string) error {
+		if k := kindOf(name); op == vfs.OpRemove && k != nil && k.scene == r.scene {
+			return syscall.EIO
+		}
+		return nil
+	})
+	if err := r.work(); !errors.Is(err, syscall.EIO) { // the start that restores fails by it
+		r.must(err)
+	}
+}
+
+// startWithoutHome makes a start write helenus.home again.
+func (r *rig) startWithoutHome() error {
+	n := r.nodes[0]
+	return errors.Join(n.stop(), n.disk.Remove(logDir+"/helenus.home"), n.start())
+}
+
+// restoreSchema starts the first node with a snapshot's files in the folder of system_schema.keyspaces.
+func (r *rig) restoreSchema() error {
+	n, tag := r.nodes[0], fmt.Sprint("s", r.model.next())
+	if err := errors.Join(tool("snapshot", "-t", tag)(r), n.stop()); err != nil {
+		return err
+	}
+	for _, name := range n.files(kindOf("snapshots/s/nb-1")) {
+		if dir, ok := strings.CutSuffix(path.Dir(name), "/snapshots/"+tag); ok && strings.Contains(dir, "/system_schema/keyspaces-") {
+			content, err := vfs.ReadFile(n.disk, name, 1<<30)
+			r.must(errors.Join(err, vfs.WriteFile(n.disk, path.Join(dir, path.Base(name)), content)))
+		}
+	}
+	return n.start()
+}
+
+// renewHeartbeat restarts the first node, which writes its heartbeat in the background.
+func (r *rig) renewHeartbeat() error {
+	n := r.nodes[0]
+	err := n.stop()
+	n.wrote.Delete("heartbeat")
+	if err = errors.Join(err, r.restart(n)); err == nil {
+		r.awaitWritten("heartbeat")
+	}
+	return err
+}
+
+// awaitWritten waits until the first node has tried to create a file of a kind.
+func (r *rig) awaitWritten(kind string) {
+	r.await("a file of the kind "+kind, func() error {
+		if _, ok := r.nodes[0].wrote.Load(kind); !ok {
+			return errors.New("there is none")
+		}
+		return nil
+	})
+}
+
+// loseRows stops the other nodes, and damages a table of the first. That one then waits for its rows.
+func (r *rig) loseRows() error {
+	n := r.nodes[0]
+	err := errors.Join(r.put(n, cql.All, "plain", 1), tool("flush")(r), tool("compact", "ks", "plain")(r), r.nodes[1].stop(), r.nodes[2].stop())
+	if err != nil {
+		return err
+	}
+	r.must(r.spoil("plain"))
+	_, _ = n.nodetool("verify", "--force", "ks", "plain") // it finds the damage
+	r.await("the damaged SSTable is replaced", func() error {
+		if !slices.Contains(n.files(kindOf("lost-rows.json")), dataDir+"/lost-rows.json") {
+			return errors.New("no rows are listed as lost")
+		}
+		_, err := n.nodetool("verify", "--force", "ks", "plain")
+		return err
+	})
+	return nil
+}
+
+// spoil flips a bit in each Data.db of a table of the first node.
+func (r *rig) spoil(table string) error {
+	n := r.nodes[0]
+	for _, name := range n.files(kindOf("nb-1-big-Data.db")) {
+		if !strings.HasPrefix(name, dataDir+"/ks/"+table+"-") {
+			continue
+		}
+		content, err := vfs.ReadFile(n.disk, name, 1<<30)
+		if err != nil {
+			return err
+		}
+		f, err := n.disk.Open(name)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(harms[0].do(n.disk, name, f, content, len(content)/2), f.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
