@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -59,7 +60,11 @@ func (t *trouble) run() {
 		if t.disk == faults.Full && len(t.victims) == 1 && len(t.in(firstDC)) >= 3 && t.copies[firstDC] == 3 {
 			t.othersServe()
 		}
-		afterwards := pick(t.rand, []func() func(){t.createTable, t.createTable, t.truncateTable, t.dropTable, t.restartVictim, t.joinBeside})()
+		work := []func() func(){t.createTable, t.createTable, t.truncateTable, t.dropTable, t.restartVictim, t.joinBeside}
+		if t.disk == faults.Full {
+			work = append(work, t.truncateTable, t.truncateTable)
+		}
+		afterwards := pick(t.rand, work)()
 		t.heal()
 		t.awaitRecovery()
 		afterwards()
@@ -127,10 +132,18 @@ func (t *trouble) createTable() (afterwards func()) {
 	}
 }
 
-// truncateTable must work on a full disk. On a broken one, the operator repeats it.
+// truncateTable must work on a full disk, with its snapshot if those are on. On a broken one, the operator repeats it.
 func (t *trouble) truncateTable() (afterwards func()) {
 	h := pick(t.rand, t.tables.all())
 	if t.disk == faults.Full {
+		n := t.victims[0]
+		sstables := func(folder string) int {
+			names, err := filepath.Glob(filepath.Join(n.dir, keyspace, h.name+"-*", folder, "*-Data.db"))
+			must(err)
+			return len(names)
+		}
+		const saved = "snapshots/truncated-*"
+		live, before := sstables(""), sstables(saved)
 		t.mustRead(func() (*fault, error) {
 			err := t.try("TRUNCATE week." + h.name)
 			if hasCode(err, cql.CodeTruncate, cql.CodeServer, cql.CodeOverloaded) {
@@ -138,6 +151,9 @@ func (t *trouble) truncateTable() (afterwards func()) {
 			}
 			return nil, err
 		})
+		if t.autoSnapshot && live > 0 && h.hasRows() && sstables(saved) == before {
+			panic(faultf(lost, "%v has truncated %s on a full disk without a snapshot", n, h.name))
+		}
 	} else if t.try("TRUNCATE week."+h.name) != nil {
 		return func() { t.empty([]*history{h}) }
 	}

@@ -102,6 +102,16 @@ func (h *history) latest(key int) (value int, sure bool) {
 	return ws[i].value, i == len(ws)-1
 }
 
+// hasRows reports whether the table surely has a row.
+func (h *history) hasRows() bool {
+	for key, least := range h.acknowledged() {
+		if v, sure := h.latest(key); least > 0 && sure && (v != absent || len(h.keys()) == 0) { // counters have no writes
+			return true
+		}
+	}
+	return false
+}
+
 // keys returns the keys that were ever written, in order.
 func (h *history) keys() []int {
 	h.mu.Lock()

@@ -23,8 +23,9 @@ type week struct {
 	// rand belongs to the running step.
 	rand *rand.Rand
 
-	// commitSync is the setting commitlog_sync.
-	commitSync string
+	// commitSync and autoSnapshot are the settings commitlog_sync and auto_snapshot.
+	commitSync   string
+	autoSnapshot bool
 	// copies is the replication factor by data center.
 	copies map[string]int
 	// wounded says that a node may have lost rows since the last full repair, so no other node must lose any.
@@ -134,10 +135,10 @@ const periodic = "periodic"
 func newWeek(f *fleet, seed uint64) *week {
 	r := rand.New(rand.NewPCG(seed, 1))
 	t := newTables(pick(r, []int{shortGrace, longGrace}), pick(r, []string{"BLOCKING", "NONE"}))
-	commitSync := pick(r, []string{periodic, periodic, "batch", "group"})
+	commitSync, autoSnapshot := pick(r, []string{periodic, periodic, "batch", "group"}), r.IntN(3) == 0
 	f.env = []string{
 		"GOMAXPROCS=1", "GOGC=300", "TZ=UTC", "HELENUS_MEMORY_LIMIT=256MiB", "HELENUS_COMMITLOG_SEGMENT_SIZE=1MiB", "HELENUS_NUM_TOKENS=2",
-		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", fmt.Sprint("HELENUS_AUTO_SNAPSHOT=", r.IntN(4) == 0),
+		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", fmt.Sprint("HELENUS_AUTO_SNAPSHOT=", autoSnapshot),
 		"HELENUS_COMMITLOG_SYNC=" + commitSync,
 		fmt.Sprint("HELENUS_HINTED_HANDOFF_ENABLED=", r.IntN(3) > 0),
 		fmt.Sprint("HELENUS_AUTO_REPAIR=", t.grace == longGrace), // with a short grace it would never rest
@@ -150,7 +151,10 @@ func newWeek(f *fleet, seed uint64) *week {
 			panic(first)
 		}
 	}
-	return &week{fleet: f, tables: t, load: l, session: session{}, commitSync: commitSync, copies: map[string]int{firstDC: 3}, folders: map[*node]string{}}
+	return &week{
+		fleet: f, tables: t, load: l, session: session{}, commitSync: commitSync, autoSnapshot: autoSnapshot,
+		copies: map[string]int{firstDC: 3}, folders: map[*node]string{},
+	}
 }
 
 // take runs a step, some more load, and the checks.

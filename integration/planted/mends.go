@@ -93,7 +93,7 @@ func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) 
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}
-	out, err = weeks(program, "-failfast", "-until", m.until, "-patience", "30s", "-seeds", fmt.Sprint(seeds))
+	out, err = weeks(program, "-failfast", "-until", m.until, "-patience", "60s", "-seeds", fmt.Sprint(seeds))
 	failure := failedWeek.FindStringSubmatch(out)
 	if failure == nil {
 		return out, "", err
