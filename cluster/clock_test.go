@@ -116,6 +116,23 @@ func TestDropOutlastsFastClocks(t *testing.T) {
 	s.expectEmpty()
 }
 
+// TestPurgeAfterFastBallots deletes rows whose ballots are in the future. Once the tombstones are purged, neither a replica
+// nor one that joins may commit those rows again.
+func TestPurgeAfterFastBallots(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, withoutHints, 3, 0, 0, 0)
+	grace(t, s.nodes[0], s.table, 1)
+	s.set(year, s.nodes[0])
+	await(t, "the node has noticed its clock", func() bool { return time.Until(time.UnixMicro(s.nodes[0].clock.Timestamp())) > time.Hour })
+	s.insertWithout()
+	s.set(0, s.nodes[0])
+	s.purgeAt(fewKeys, time.Now().Add(2*year))
+	s.expectEmpty()
+	s.add()
+	s.awaitUp()
+	s.expectEmpty()
+}
+
 // TestJoinerWithSlowClock puts back a copy of a node that has joined after a TRUNCATE and a DROP, and thinks that it was before.
 func TestJoinerWithSlowClock(t *testing.T) {
 	t.Parallel()

@@ -16,6 +16,8 @@ const (
 	PaxosKept = 3 * time.Hour
 	// roundTime is more than any round takes. A proposal is not void before, however short gc_grace_seconds is.
 	roundTime = time.Minute
+	// clockSlack is how far clocks may differ and count as equal.
+	clockSlack = time.Second
 	// orphanKept is how long state stays whose table is unknown, but not known to be dropped.
 	orphanKept = 10 * 24 * time.Hour
 )
@@ -66,6 +68,27 @@ func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	if truncatedAt > 0 && accepted/1000 <= truncatedAt {
 		s.Proposal = nil
 	}
+}
+
+// dropPurged takes a committed change out of a state that was stored before tombstones that may be purged. The limits
+// cannot do that if the ballot is from a fast clock. storedAt is in microseconds of the trusted time.
+func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, storedAt int64) {
+	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
+		return
+	}
+	if o, t := &a.r.opts, a.r.opts.Table(table); t != nil && storedAt <= o.Purged(t, o.Token(key))*1e6 {
+		s.Update = nil
+	}
+}
+
+// timeOf returns the trusted time, in microseconds, at which this node's counter had a value.
+func (a *acceptor) timeOf(count int64) int64 {
+	now, counter := a.r.opts.Now().UnixMicro(), a.r.opts.Count()
+	age := counter - count
+	if counter-now > clockSlack.Microseconds() { // a counter that leads runs a sixteenth slower
+		age += age / 15
+	}
+	return now - age
 }
 
 // expire takes the changes that are too old out of a state.

@@ -68,6 +68,11 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				}
 				s, version := r.acceptor.stateOf(item.Row)
 				dropTruncated(s, version, truncatedAt(t.ID))
+				if s.Committed.Time > r.opts.Now().Add(clockSlack).UnixMicro() { // its age is unknown here, and it comes with the data
+					s.Update = nil
+				} else if version >= leastCount {
+					r.acceptor.dropPurged(t.ID, p.Key, s, version) // no counter is behind the trusted time
+				}
 				if err := take(t, p.Key, s); err != nil {
 					return err
 				}

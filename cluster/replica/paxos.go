@@ -201,6 +201,9 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 		if x := it.NextRow(); x != nil {
 			s, version = a.stateOf(x.Clone())
 			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
+			if len(s.Update) > 0 && version >= leastCount {
+				a.dropPurged(table, key, s, a.timeOf(version))
+			}
 		}
 	}
 	return s, version, it.Err()

@@ -94,6 +94,26 @@ func (w *week) correctClocks() {
 	}
 }
 
+// acceptClocks tells the nodes that their clocks are right, which those that once started with a fast one cannot know.
+func (w *week) acceptClocks() {
+	if !w.load.skewed.Load() {
+		return
+	}
+	for _, n := range w.members {
+		n.tool("acceptclock", admin.Nothing{})
+	}
+	for _, n := range w.members {
+		await("the clocks count as right", func() error {
+			var status admin.Status
+			if err := n.call("status", admin.Nothing{}, &status); err != nil || len(status.Clocks) == 0 {
+				return err
+			}
+			return fmt.Errorf("%v says %q", n, status.Clocks)
+		})
+	}
+	time.Sleep(2 * time.Second) // each node asks three peers a second for their time
+}
+
 // glitch makes clocks wrong for one operation that leaves a record of its time.
 func (w *week) glitch() {
 	nodes := w.oneOrAll()
@@ -107,6 +127,7 @@ func (w *week) glitch() {
 // leap lets clocks run far ahead while nodes repair and compact. Rows with a TTL must be back when the clocks are.
 func (w *week) leap() {
 	w.correctClocks()
+	w.acceptClocks()
 	h := newHistory("expiring")
 	w.define(fmt.Sprintf("CREATE TABLE IF NOT EXISTS week.expiring (k int PRIMARY KEY, v int) WITH gc_grace_seconds = %d AND default_time_to_live = %d",
 		w.tables.grace, pick(w.rand, []int{0, 3600})))
