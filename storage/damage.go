@@ -124,8 +124,12 @@ func (e *Engine) unopenable(st *store, d sstable.Descriptor, why error) error {
 		return why
 	}
 	if h := e.hooks.Load().Replicated; !st.ofIndex && (h == nil || !h(st.table.Load())) {
+		dir := st.dir
+		if set, ok := e.opts.FS.(interface{ Real(name string) string }); ok { // the SSTable may be in any data directory
+			dir = path.Dir(set.Real(path.Join(dir, d.File(sstable.CompData))))
+		}
 		return fmt.Errorf("%w. No other node has all its rows: restore it from a backup. To give it up, move the files %s away, create an empty file %s "+
-			"and start again", why, path.Join(st.dir, d.File("*")), path.Join(st.dir, restoredMark))
+			"and start again", why, path.Join(dir, d.File("*")), path.Join(st.dir, restoredMark))
 	}
 	if err := errors.Join(e.setAside(st, d, "It cannot be opened: "+why.Error()), e.losing(st, Loss{Ranges: wholeRing})); err != nil {
 		return err

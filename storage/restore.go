@@ -44,6 +44,9 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 		return r.stats, errNoFiles
 	}
 	journal, done, err := commitlog.OpenJournal(e.opts.FS, path.Join(e.dir, restoredName))
+	if errors.Is(err, ErrCorrupt) {
+		return r.stats, fmt.Errorf("%w. Delete it if it is damaged, and take the segments that were restored before out of restore_directories", err)
+	}
 	if err != nil {
 		return r.stats, err
 	}
