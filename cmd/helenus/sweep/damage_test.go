@@ -88,7 +88,7 @@ func damageCases(r *rig) (cases []damageCase) {
 					}
 				}
 				for round := range rounds {
-					if k := &kinds[i]; k.written(r) && (whole || sampled) {
+					if k := &kinds[i]; k.written(r) && k.spared == "" && (whole || sampled) {
 						cases = append(cases, damageCase{k, h, when, round})
 					}
 				}
@@ -103,6 +103,9 @@ func damageCases(r *rig) (cases []damageCase) {
 func TestDamage(t *testing.T) {
 	t.Parallel()
 	eachScene(t, func(t *testing.T, killed *rig) {
+		if len(damageCases(killed)) == 0 { // its kinds are spared
+			return
+		}
 		killed.syncOften()
 		killed.prepare()
 		if killed.scene == usual {
@@ -220,7 +223,7 @@ func (c damageCase) damage(r *rig) victim {
 
 // tableOf returns the table of the workload to which a file belongs, or "". The view counts as its table.
 func tableOf(name string) string {
-	folder, ok := strings.CutPrefix(name, dataDir+"/ks/")
+	folder, ok := strings.CutPrefix(strings.Replace(name, otherDir, dataDir, 1), dataDir+"/ks/")
 	if table, _, _ := strings.Cut(folder, "-"); ok {
 		return strings.Replace(table, "by_group", "viewed", 1)
 	}

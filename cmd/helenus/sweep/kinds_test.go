@@ -17,6 +17,8 @@ type kind struct {
 	scene scene
 	// beyond, unless empty, says why no scene writes such a file.
 	beyond string
+	// spared, unless empty, says why the sweep of damage leaves such a file alone.
+	spared string
 }
 
 // kinds lists every kind of file that a node writes through its vfs.FS. The first pattern that matches counts.
@@ -58,8 +60,8 @@ var kinds = []kind{
 	{name: "Attached", pattern: "*-Attached.db"},
 	{name: "lost-rows", pattern: "lost-rows.*", ring: true, scene: loss},
 	{name: "receipt", pattern: "streamed.tmp/*", beyond: "it is empty, and a move without it only streams a table again"},
-	{name: "waiting", pattern: "waiting-*.journal", beyond: "it takes a start with a schema that is older than the data"},
-	{name: "restored", pattern: "restored.journal", beyond: "a restore lists archived segments on the real file system"},
+	{name: "waiting", pattern: "waiting-*.journal", scene: oldSchema, spared: "nothing vouches for its end, so a cut loses its writes"},
+	{name: "restored", pattern: "restored.journal", scene: archive},
 	{name: "restore-mark", pattern: "restore.pending", scene: restore},
 	{name: "directories", pattern: "data.directories", scene: folders},
 	{name: "home", pattern: "helenus.home", scene: folders},

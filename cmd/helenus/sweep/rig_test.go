@@ -39,6 +39,8 @@ type rig struct {
 	nodes []*node
 	model *model
 	scene scene
+	// firstSchema is the first node's metadata log from before the keyspace was created.
+	firstSchema []byte
 	// ports maps the address that the nodes know a node by to the port on which it really listens.
 	ports sync.Map
 }
@@ -97,6 +99,7 @@ func (r *rig) clone(t *testing.T) *rig {
 	c := newRig(t, len(r.nodes))
 	c.model = r.model.clone()
 	c.set(r.scene)
+	c.firstSchema, c.nodes[0].cfg.Archiving = r.firstSchema, r.nodes[0].cfg.Archiving
 	for i, n := range r.nodes {
 		c.nodes[i].disk = n.disk.KillClone()
 	}

@@ -1,8 +1,11 @@
 package sweep
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"math"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -18,10 +21,12 @@ import (
 type scene string
 
 const (
-	usual   scene = ""
-	folders scene = "folders" // two data directories, a commit log outside of them, and incremental backups
-	restore scene = "restore" // a start that finds the schema of a snapshot
-	loss    scene = "loss"    // rows that are lost while the other replicas are down, with tombstone_gc: timeout
+	usual     scene = ""
+	folders   scene = "folders"    // two data directories, a commit log outside of them, and incremental backups
+	restore   scene = "restore"    // a start that finds the schema of a snapshot
+	archive   scene = "archive"    // a start that restores archived segments of the commit log
+	oldSchema scene = "old-schema" // a start with a schema that is older than the data
+	loss      scene = "loss"       // rows that are lost while the other replicas are down, with tombstone_gc: timeout
 )
 
 // The further folders of the scene folders.
@@ -30,7 +35,7 @@ const otherDir, logDir = "/other", "/log"
 // eachScene runs a test with a new rig for each scene.
 func eachScene(t *testing.T, test func(t *testing.T, r *rig)) {
 	eachSize(t, func(t *testing.T, nodes int) { test(t, newRig(t, nodes)) })
-	for s, nodes := range map[scene]int{folders: 1, restore: 1, loss: 3} {
+	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3} {
 		t.Run(string(s), func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t, nodes)
@@ -57,10 +62,12 @@ func (r *rig) set(s scene) {
 func (r *rig) steps() []step {
 	write, flush := step{"write", func(r *rig) error { return r.write(0, 5) }}, step{"flush", tool("flush")}
 	return map[scene][]step{
-		usual:   usualSteps,
-		folders: {write, flush, {"start without a home", (*rig).startWithoutHome}},
-		restore: {write, {"restore", (*rig).restoreSchema}},
-		loss:    {write, {"heartbeat", (*rig).renewHeartbeat}, {"lose", (*rig).loseRows}},
+		usual:     usualSteps,
+		folders:   {write, flush, {"start without a home", (*rig).startWithoutHome}},
+		restore:   {write, {"restore", (*rig).restoreSchema}},
+		archive:   {write, {"restore", (*rig).restoreSegments}},
+		oldSchema: {write, {"old schema", (*rig).startWithOldSchema}},
+		loss:      {write, {"heartbeat", (*rig).renewHeartbeat}, {"lose", (*rig).loseRows}},
 	}[r.scene]
 }
 
@@ -91,11 +98,47 @@ func (r *rig) restoreSchema() error {
 	}
 	for _, name := range n.files(kindOf("snapshots/s/nb-1")) {
 		if dir, ok := strings.CutSuffix(path.Dir(name), "/snapshots/"+tag); ok && strings.Contains(dir, "/system_schema/keyspaces-") {
-			content, err := vfs.ReadFile(n.disk, name, 1<<30)
-			r.must(errors.Join(err, vfs.WriteFile(n.disk, path.Join(dir, path.Base(name)), content)))
+			r.must(vfs.WriteFile(n.disk, path.Join(dir, path.Base(name)), r.readFile(name)))
 		}
 	}
 	return n.start()
+}
+
+// readFile returns the content of a file of the first node.
+func (r *rig) readFile(name string) []byte {
+	content, err := vfs.ReadFile(r.nodes[0].disk, name, 1<<30)
+	r.must(err)
+	return content
+}
+
+// restoreSegments starts the first node with copies of its commit log in restore_directories. The node lists that folder
+// on the real file system, and reads the segments from its own.
+func (r *rig) restoreSegments() error {
+	n, dir := r.nodes[0], r.t.TempDir()
+	n.kill()
+	r.must(n.disk.MkdirAll(dir))
+	for _, name := range n.files(kindOf("commitlog-1.log")) {
+		archived, content := path.Join(dir, path.Base(name)), r.readFile(name)
+		if len(bytes.Trim(content, "\x00")) > 0 { // else it is only prepared
+			r.must(errors.Join(os.WriteFile(archived, nil, 0o600), vfs.WriteFile(n.disk, archived, content)))
+		}
+	}
+	n.cfg.Archiving.RestoreDirs, n.cfg.Archiving.Until = []string{dir}, math.MaxInt64
+	return n.start()
+}
+
+const metadataLog = dataDir + "/metadata.log"
+
+// startWithOldSchema runs the first node once without its tables, whose writes then wait in journals. It leaves the node
+// down, with the newest schema.
+func (r *rig) startWithOldSchema() error {
+	n := r.nodes[0]
+	n.kill()
+	newest := r.readFile(metadataLog)
+	r.must(errors.Join(vfs.WriteFile(n.disk, metadataLog, r.firstSchema), n.disk.Remove(dataDir+"/run.journal")))
+	err := errors.Join(n.start(), n.stop())
+	r.must(vfs.WriteFile(n.disk, metadataLog, newest))
+	return err
 }
 
 // renewHeartbeat restarts the first node, which writes its heartbeat in the background.

@@ -31,6 +31,7 @@ func (r *rig) prepare() {
 	r.t.Helper()
 	r.must(r.nodes[0].start())
 	r.start()
+	r.firstSchema = r.readFile(metadataLog)
 	statements := []string{fmt.Sprintf("CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", len(r.nodes))}
 	for _, t := range tables {
 		statements = append(statements, "CREATE TABLE ks."+t.name+" "+t.definition)
