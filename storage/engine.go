@@ -322,7 +322,7 @@ func (e *Engine) open(dir string) error {
 		e.ended = info.ModTime
 	}
 	if e.manifest, err = openManifest(fs, name, e.opts.Folder); errors.Is(err, ErrCorrupt) {
-		return fmt.Errorf("%w. %s", err, e.manifestAdvice())
+		return fmt.Errorf("%w. %s", err, manifestAdvice(e))
 	} else if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		if err != nil {
 			return stats, err
 		}
-		if err := e.checkManifestEnd(emptied); err != nil {
+		if err := checkManifestEnd(e, emptied); err != nil {
 			return stats, err
 		}
 		if err := e.openTables(s, emptied, &stats); err != nil {
@@ -70,7 +70,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		}
 		e.kept.Go(e.runMaintenance)
 		if !e.opts.InStep {
-			e.kept.Go(e.noteLogEnd)
+			e.kept.Go(func() { noteLogEnd(e) })
 		}
 		e.kept.Go(e.runCleaner)
 		if e.saver.savesKeys() || e.saver.savesRows() {
