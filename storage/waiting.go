@@ -7,11 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"path"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // A schema can be older than the data: the metadata log was put back, or begun anew on a node that lacked its end. So a
@@ -20,6 +25,9 @@ import (
 
 // waitingName is the journal with the mutations of a table that waits. Its records are those of the commit log.
 const waitingName = "waiting-%x.journal"
+
+// sizeSuffix ends the name of a file that says how long such a journal is, because a cut one would pass for a shorter one.
+const sizeSuffix = ".size"
 
 // waitingBatch is the size in bytes from which mutations are appended to such a journal.
 const waitingBatch = 4 << 20
@@ -126,6 +134,12 @@ func (s *strays) finish() error {
 		if err := s.save(id, t); err != nil {
 			return err
 		}
+		if t.journal != nil {
+			size := vfs.Seal(strconv.AppendInt(nil, t.journal.Size(), 10))
+			if err := vfs.ReplaceFile(s.engine.opts.FS, s.engine.waitingPath(id)+sizeSuffix, size); err != nil {
+				return err
+			}
+		}
 		if t.last > 0 {
 			ed = ed.flushed(id, t.last)
 		}
@@ -144,7 +158,10 @@ func (s *strays) close() {
 // findWaitingWrites applies the journals of tables that the schema has by now. It notes the others as waiting.
 func (e *Engine) findWaitingWrites(stats *Stats) error {
 	names, err := e.opts.FS.List(e.dir)
-	for _, name := range names {
+	for i, name := range names {
+		names[i] = strings.TrimSuffix(name, sizeSuffix)
+	}
+	for _, name := range slices.Compact(names) {
 		var hex []byte
 		if _, bad := fmt.Sscanf(name, waitingName, &hex); bad != nil || len(hex) != len(schema.UUID{}) {
 			continue
@@ -184,10 +201,11 @@ func (e *Engine) admit(arrived []*store) {
 func (e *Engine) applyWaiting(st *store) error {
 	name, t := e.waitingPath(st.id), st.table.Load()
 	records, err := commitlog.ReadJournal(e.opts.FS, name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	missing := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !missing {
+		return err
 	}
-	if err != nil {
+	if err := forgetSize(&e.opts, name); err != nil || missing {
 		return err
 	}
 	for _, record := range records {
@@ -205,4 +223,24 @@ func (e *Engine) applyWaiting(st *store) error {
 		return err
 	}
 	return errors.Join(e.opts.FS.Remove(name), e.opts.FS.SyncDir(e.dir))
+}
+
+// forgetSize removes the note of a journal's size. If the journal is shorter, it first says that writes are lost.
+func forgetSize(o *Options, journal string) error {
+	text, err := vfs.ReadSealed(o.FS, journal+sizeSuffix, 1<<10)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	info, _ := o.FS.Stat(journal) // a missing one has no size
+	if size, _ := strconv.ParseInt(string(text), 10, 64); info.Size < size {
+		if o.Log != nil {
+			o.Log.Error("A journal of writes that have waited for their table is cut or missing: they are lost here", slog.String("file", journal))
+		}
+		if o.LogLost != nil {
+			if err := o.LogLost(); err != nil {
+				return err
+			}
+		}
+	}
+	return errors.Join(o.FS.Remove(journal+sizeSuffix), o.FS.SyncDir(path.Dir(journal)))
 }

@@ -36,6 +36,30 @@ func withTwoRows(t *testing.T, o Options, other, table *schema.Table) *Engine {
 	return e
 }
 
+// TestWaitingJournalIsCut checks that the node hears of the loss, and only then.
+func TestWaitingJournalIsCut(t *testing.T) {
+	other, table := kvTable("a"), kvTable("b")
+	for _, harm := range []string{"none", "cut", "deleted"} {
+		lost := false
+		o := Options{FS: vfs.NewMem(), LogLost: func() error { lost = true; return nil }}
+		errorsOf(t, withTwoRows(t, o, other, table).Close())
+		e, _ := openAt(t, o, schemaAt(4, other))
+		errorsOf(t, e.Close())
+		name := e.waitingPath(table.ID)
+		whole, err := vfs.ReadFile(o.FS, name, 1<<20)
+		switch errorsOf(t, err); harm {
+		case "cut":
+			errorsOf(t, vfs.WriteFile(o.FS, name, whole[:len(whole)-3]))
+		case "deleted":
+			errorsOf(t, o.FS.Remove(name))
+		}
+		e, _ = openAt(t, o, schemaAt(6, other, table))
+		if errorsOf(t, e.Close()); lost != (harm != "none") {
+			t.Errorf("harm %s: a loss is told: %t", harm, lost)
+		}
+	}
+}
+
 // TestOlderSchema starts with a schema that lacks a table although nobody has dropped it. Its rows must be there when
 // the schema has it again, however much was written meanwhile.
 func TestOlderSchema(t *testing.T) {
