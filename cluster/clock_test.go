@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"math/rand/v2"
 	"net/netip"
 	"strings"
@@ -14,6 +15,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/linear"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/paxos"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -126,7 +130,22 @@ func TestPurgeAfterFastBallots(t *testing.T) {
 	await(t, "the node has noticed its clock", func() bool { return time.Until(time.UnixMicro(s.nodes[0].clock.Timestamp())) > time.Hour })
 	s.insertWithout()
 	s.set(0, s.nodes[0])
+	// Rounds go on among the first two nodes, and store their state again and again.
+	ctx, stop := context.WithCancel(t.Context())
+	var rounds sync.WaitGroup
+	rounds.Go(func() {
+		for ballot := time.Now().Add(year + time.Hour).UnixMicro(); pause(ctx, 100*time.Millisecond) == nil; ballot++ {
+			for k := range 2 * fewKeys {
+				n := s.nodes[k%2]
+				_, _ = n.replica.Paxos(messaging.PaxosPrepare, &paxos.Request{
+					Table: s.table.ID, Key: keyOf(k / 2), Ballot: paxos.Ballot{Time: ballot}, Electorate: ring.Elect(n.nodes(), cql.Serial, "").ID,
+				})
+			}
+		}
+	})
 	s.purgeAt(fewKeys, time.Now().Add(2*year))
+	stop()
+	rounds.Wait()
 	s.expectEmpty()
 	s.add()
 	s.awaitUp()

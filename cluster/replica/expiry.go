@@ -55,7 +55,7 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 // leastCount is more than any version that an earlier release gave a row of system.paxos, and less than any count.
 const leastCount = 1e13
 
-// dropTruncated takes the changes out of a state that was stored before a truncation. version is its row's timestamp, and
+// dropTruncated takes the changes out of a state if it was stored before a truncation. version is its row's timestamp, and
 // truncatedAt is by the counter of the node that has stored it. All replicas truncate, so each forgets its own changes.
 func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	committed, accepted := version, version

@@ -71,7 +71,7 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				if s.Committed.Time > r.opts.Now().Add(clockSlack).UnixMicro() { // its age is unknown here, and it comes with the data
 					s.Update = nil
 				} else if version >= leastCount {
-					r.acceptor.dropPurged(t.ID, p.Key, s, version) // no counter is behind the trusted time
+					r.acceptor.dropPurged(t.ID, p.Key, s, r.acceptor.committedAt(item.Row, s, version)) // no counter is behind the trusted time
 				}
 				if err := take(t, p.Key, s); err != nil {
 					return err
@@ -99,7 +99,8 @@ func (a *acceptor) merge(t *schema.Table, key []byte, other *paxos.State) error 
 			return err
 		}
 	}
+	committed := other.Committed.Time > s.Committed.Time
 	s.Merge(other)
-	_, err = a.r.apply(append(ms, a.save(t.ID, key, s, version+1)))
+	_, err = a.r.apply(append(ms, a.save(t.ID, key, s, version+1, committed)))
 	return err
 }

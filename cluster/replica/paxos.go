@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"sync/atomic"
@@ -25,7 +26,7 @@ type acceptor struct {
 	// alone holds the time of its last decision, or of the node's start, and older ballots are refused.
 	asked   atomic.Bool
 	alone   atomic.Int64
-	columns struct{ promised, accepted, proposal, committed, update schema.ColumnID }
+	columns struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
 }
 
 // lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
@@ -39,6 +40,7 @@ func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 	id := func(name string) schema.ColumnID { return table.ByName[name].ID }
 	a.columns.promised, a.columns.accepted, a.columns.proposal = id("in_progress_ballot"), id("proposal_ballot"), id("proposal")
 	a.columns.committed, a.columns.update = id("most_recent_commit_at"), id("most_recent_commit")
+	a.columns.commitMark = id("most_recent_commit_version")
 	a.alone.Store(r.opts.Now().UnixMicro())
 	a.asked.Store(!a.isEmpty())
 	return a
@@ -111,7 +113,7 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		}
 		return limits.reply(false, s), err
 	}
-	commit, err := r.apply(append(ms, a.save(q.Table, q.Key, s, version+1)))
+	commit, err := r.apply(append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
 	unlock()
 	if err == nil {
 		err = commit.Wait()
@@ -155,7 +157,7 @@ func (a *acceptor) agree(t *schema.Table, key []byte, decide func(ballot int64) 
 		}
 		s.Commit(s.Accepted, s.Proposal)
 		version++
-		if err := a.r.Apply(append(open, a.save(t.ID, key, s, version))); err != nil {
+		if err := a.r.Apply(append(open, a.save(t.ID, key, s, version, true))); err != nil {
 			return err
 		}
 	}
@@ -166,7 +168,7 @@ func (a *acceptor) agree(t *schema.Table, key []byte, decide func(ballot int64) 
 	}
 	s.Promised = b
 	s.Commit(b, request.EncodeMutations(nil, ms))
-	return a.r.Apply(append(ms, a.save(t.ID, key, s, version+1)))
+	return a.r.Apply(append(ms, a.save(t.ID, key, s, version+1, true)))
 }
 
 // elects reports whether the proposer and this replica agree on the partition's voters. Source:
@@ -202,7 +204,7 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 			s, version = a.stateOf(x.Clone())
 			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
 			if len(s.Update) > 0 && version >= leastCount {
-				a.dropPurged(table, key, s, a.timeOf(version))
+				a.dropPurged(table, key, s, a.timeOf(a.committedAt(x, s, version)))
 			}
 		}
 	}
@@ -225,8 +227,22 @@ func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 	return s, version
 }
 
-// save returns the mutation that stores s. Its timestamp is the node's own counter, and at least version.
-func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64) request.Mutation {
+// commitMark names a commit. Its cell is written only with that commit, so later rounds do not make the commit look younger.
+func commitMark(s *paxos.State) []byte {
+	return binary.BigEndian.AppendUint32(nil, uint32(s.Committed.Time))
+}
+
+// committedAt returns the node's counter at the commit in a row. Earlier versions write no mark.
+func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 {
+	if c := x.Cell(a.columns.commitMark); c != nil && bytes.Equal(c.Value, commitMark(s)) {
+		return c.Timestamp
+	}
+	return version
+}
+
+// save returns the mutation that stores s. Its timestamp is the node's own counter, and at least version. committed says that
+// s has a new commit.
+func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64, committed bool) request.Mutation {
 	version = max(version, a.r.opts.Count())
 	var b request.Builder
 	b.Reset(a.table, key, a.r.opts.Token(key))
@@ -239,6 +255,9 @@ func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version i
 	set(a.columns.proposal, s.Proposal)
 	set(a.columns.committed, uuidOf(s.Committed))
 	set(a.columns.update, s.Update)
+	if committed {
+		set(a.columns.commitMark, commitMark(s))
+	}
 	return b.Mutation()
 }
 
