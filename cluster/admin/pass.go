@@ -58,7 +58,7 @@ func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 			continue
 		}
 		if isOwner(c) {
-			fmt.Fprintln(c, endpoint, d.pass) // it fits into the socket's buffer
+			_, _ = fmt.Fprintln(c, endpoint, d.pass) // it fits into the socket's buffer
 		}
 		_ = c.Close()
 	}
@@ -78,7 +78,7 @@ func FetchPass(socket string, endpoint netip.AddrPort) string {
 	if err != nil {
 		return ""
 	}
-	defer c.Close()
+	defer func() { _ = c.Close() }() // it was only read
 	_ = c.SetDeadline(time.Now().Add(passTime))
 	line, _ := bufio.NewReader(io.LimitReader(c, maxPass)).ReadString('\n') // a refusal has no line
 	address, pass, _ := strings.Cut(strings.TrimSpace(line), " ")

@@ -37,7 +37,7 @@ type memoryPartition struct {
 }
 
 func newMemory() *memory {
-	return &memory{schema: schema.NewSnapshot(), tables: map[schema.UUID]map[string]*memoryPartition{}, clock: 1_000_000}
+	return &memory{schema: schema.NewSnapshot(), tables: map[schema.UUID]map[string]*memoryPartition{}, clock: 1764000000_000000}
 }
 
 func (m *memory) Schema() *schema.Snapshot                     { return m.schema }
@@ -45,7 +45,7 @@ func (m *memory) Timestamp(int64) int64                        { m.clock++; retu
 func (m *memory) SchemaVersion(s *schema.Snapshot) schema.UUID { return s.Version }
 func (m *memory) Describe() ClusterInfo                        { return ClusterInfo{} }
 func (m *memory) TimeUUID() (id schema.UUID) {
-	t := uint64(1764000000_000000+m.Timestamp(0))*10 + 0x01b21dd213814000
+	t := uint64(m.Timestamp(0))*10 + 0x01b21dd213814000
 	binary.BigEndian.PutUint32(id[:], uint32(t))
 	binary.BigEndian.PutUint16(id[4:], uint16(t>>32))
 	binary.BigEndian.PutUint16(id[6:], uint16(t>>48)|0x1000)

@@ -285,7 +285,7 @@ func TestFailingFirstStart(t *testing.T) {
 func (r *rig) fill(n *node) {
 	r.await(n.String()+" refuses writes", func() error {
 		if r.put(n, cql.All, "hinted", 0) != nil {
-			return nil
+			return nil //nolint:nilerr // the refusal is what is waited for
 		}
 		n.disk.SetCapacity(1 << 40)
 		free, total, _ := n.disk.Space(dataDir)
