@@ -1,12 +1,12 @@
 package storage
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/persistent"
@@ -29,7 +29,7 @@ const (
 	// record, and take this for a runWhole: they learn the epoch, and keep the data of the tables that it does not name.
 	runChanged
 	// runTruncation has a table and the sequence number of a truncation. It is the first record and never the last, and
-	// its length makes earlier releases pass over it.
+	// its length makes earlier releases pass over it. Later truncations are in records of Run.encodeTruncation.
 	runTruncation
 )
 
@@ -59,11 +59,12 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 		return nil, nil
 	}
 	var run *Run
+	var last truncation
 	for _, b := range records {
-		run = decodeRun(b, run)
+		run, last = decodeRun(b, run), cmp.Or(decodeTruncation(b), last)
 	}
 	if run != nil {
-		run.truncation = decodeTruncation(records[0])
+		run.truncation = last
 	}
 	return run, err
 }
@@ -114,14 +115,26 @@ func (t truncation) encode() []byte {
 	return binary.LittleEndian.AppendUint64(append([]byte{0, 0, runTruncation}, t.table[:]...), t.seq)
 }
 
-// decodeTruncation returns the zero value for a record of another kind.
+// encodeTruncation returns a runChanged that has the table twice, and then the sequence number twice in the form of an id.
+// To earlier releases that is no change, and a record of another kind would make them forget the tables.
+func (r *Run) encodeTruncation(t truncation) []byte {
+	var seq schema.UUID
+	binary.LittleEndian.PutUint64(seq[:], t.seq)
+	return slices.Concat(r.encode(r), t.table[:], t.table[:], seq[:], seq[:])
+}
+
+// decodeTruncation returns the zero value for a record that has none.
 func decodeTruncation(b []byte) truncation {
 	const size = len(schema.UUID{})
-	b, ok := bytes.CutPrefix(b, []byte{0, 0, runTruncation})
-	if !ok || len(b) != size+8 {
-		return truncation{}
+	in := row.Reader{B: b}
+	_, _ = in.Uvarint(), in.Uvarint()
+	switch kind := in.Byte(); {
+	case kind == runTruncation && len(in.B) == size+8:
+		return truncation{schema.UUID(in.B), binary.LittleEndian.Uint64(in.B[size:])}
+	case kind == runChanged && len(in.B) == 4*size && schema.UUID(in.B) == schema.UUID(in.B[size:]):
+		return truncation{schema.UUID(in.B), binary.LittleEndian.Uint64(in.B[2*size:])}
 	}
-	return truncation{schema.UUID(b), binary.LittleEndian.Uint64(b[size:])}
+	return truncation{}
 }
 
 // Had reports whether the run's last schema had a table, or had just dropped it.
@@ -177,16 +190,28 @@ func (j *runJournal) noteTruncation(m *manifest) error {
 	if j.truncation = t; j.run == nil { // begin writes it
 		return nil
 	}
-	j.close()
-	return j.write(nil)
+	if j.run.tables.Len() > shortRun && !j.run.flushed && j.append(j.run.encodeTruncation(t)) {
+		return nil
+	}
+	return j.rewrite()
 }
 
 // write appends the record that follows the one of before, or begins the journal anew.
-func (j *runJournal) write(before *Run) (err error) {
-	whole := int64(j.run.tables.Len() * len(schema.UUID{}))
-	if j.journal != nil && j.journal.Size() <= max(rewriteSize, 4*whole) && j.journal.Append(j.run.encode(before)) == nil {
+func (j *runJournal) write(before *Run) error {
+	if j.append(j.run.encode(before)) {
 		return nil
 	}
+	return j.rewrite()
+}
+
+// append reports whether the journal has taken a record. One that has grown long takes none.
+func (j *runJournal) append(record []byte) bool {
+	whole := int64(j.run.tables.Len() * len(schema.UUID{}))
+	return j.journal != nil && j.journal.Size() <= max(rewriteSize, 4*whole) && j.journal.Append(record) == nil
+}
+
+// rewrite begins the journal anew.
+func (j *runJournal) rewrite() (err error) {
 	j.close()
 	var records [][]byte
 	if j.truncation.seq > 0 {

@@ -38,3 +38,28 @@ func TestLongRun(t *testing.T) {
 		}
 	}
 }
+
+// TestTruncationInLongRun checks that a short record holds a truncation, and leaves the tables as they are.
+func TestTruncationInLongRun(t *testing.T) {
+	var tables []*schema.Table
+	for i := range shortRun + 1 {
+		tables = append(tables, kvTable(fmt.Sprint("t", i)))
+	}
+	o := Options{FS: vfs.NewMem()}
+	e, _ := openAt(t, o, schemaAt(10, tables...))
+	defer func() { errorsOf(t, e.Close()) }()
+	for _, table := range tables[:3] {
+		errorsOf(t, e.Truncate(table.ID))
+		run, err := LastRun(o.FS, "/d")
+		errorsOf(t, err)
+		want, _ := e.manifest.lastTruncation()
+		if run.truncation != want || want.table != table.ID || run.tables.Len() != len(tables) || !run.Had(table.ID) {
+			t.Errorf("%s: %+v with %d tables, want %+v", table.Name, run.truncation, run.tables.Len(), want)
+		}
+		records, err := commitlog.ReadJournal(o.FS, path.Join("/d", RunName))
+		errorsOf(t, err)
+		if size := len(records[len(records)-1]); size > 100 {
+			t.Errorf("%s: a record of %d bytes", table.Name, size)
+		}
+	}
+}
