@@ -140,6 +140,9 @@ func (m *machine) pause() {
 	}
 	if m.host.Pause != nil {
 		if err := m.host.Pause(m.ran); err != nil {
+			if limit := m.host.Limit; limit > 0 && time.Since(m.began) > limit { // this call has used up the statement's time
+				err = ErrTimeout
+			}
 			panic(abort{err})
 		}
 	}
