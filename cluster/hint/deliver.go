@@ -133,7 +133,7 @@ func (k *Keeper) Truncate(id schema.UUID) {
 	defer k.mu.Unlock()
 	for host, b := range k.buffers {
 		if host == id || id == (schema.UUID{}) {
-			k.buffered -= len(b)
+			k.buffered -= int64(len(b))
 			delete(k.buffers, host)
 			delete(k.oldest, host)
 		}

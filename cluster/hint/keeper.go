@@ -47,8 +47,11 @@ type Options struct {
 	// Throttle is hinted_handoff_throttle in bytes per second, shared by all senders to one node. Negative means no
 	// limit.
 	Throttle int64
-	Disabled bool // hinted_handoff_enabled: false
-	Log      *slog.Logger
+	// BufferBytes bounds the hints of all nodes that are not on disk yet. Further hints are dropped. A flush begins
+	// early when a quarter of it is used.
+	BufferBytes int64
+	Disabled    bool // hinted_handoff_enabled: false
+	Log         *slog.Logger
 }
 
 func (o Options) withDefaults() Options {
@@ -61,6 +64,9 @@ func (o Options) withDefaults() Options {
 	if o.FileBytes == 0 {
 		o.FileBytes = 128 << 20
 	}
+	if o.BufferBytes == 0 {
+		o.BufferBytes = 64 << 20
+	}
 	if o.Throttle == 0 {
 		o.Throttle = 1 << 20
 	}
@@ -70,8 +76,6 @@ func (o Options) withDefaults() Options {
 const (
 	// pageBytes is how much is sent before waiting for acknowledgements.
 	pageBytes = 512 << 10
-	// maxBuffered bounds the unflushed hints of all nodes. Further hints are dropped.
-	maxBuffered = 64 << 20
 	// deliverEvery is the interval between checks for nodes that have returned, and the longest wait after a failed
 	// read or write.
 	deliverEvery = 5 * time.Second
@@ -86,9 +90,11 @@ type Keeper struct {
 	env  Env
 	opts Options
 
-	mu       sync.Mutex // guards the next four
+	mu       sync.Mutex // guards the next six
 	buffers  map[schema.UUID][]byte
-	buffered int
+	buffered int64                     // the bytes of buffers, and of the running flush
+	hurried  bool                      // an early flush is due, or the last flush has failed
+	dropped  int                       // the hints that found the buffers full, since the last periodic flush
 	oldest   map[schema.UUID]time.Time // the time of each node's oldest hint
 	bytes    map[schema.UUID]int64     // the size of each node's hints, flushed or not
 	paused   atomic.Bool
@@ -148,20 +154,38 @@ func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) boo
 	size := int64(len(mutations) + recordHead + 8)
 	old := k.oldest[id]
 	switch {
-	case !k.enabled.Load(), !old.IsZero() && now.Sub(old) > k.Window(), k.buffered+int(size) > maxBuffered,
-		k.opts.MaxBytes > 0 && k.bytes[id]+size > k.opts.MaxBytes:
+	case !k.enabled.Load(), !old.IsZero() && now.Sub(old) > k.Window(), k.opts.MaxBytes > 0 && k.bytes[id]+size > k.opts.MaxBytes:
+		return false
+	case k.buffered >= k.opts.BufferBytes: // the last hint may pass the bound, so that none is too large
+		k.dropped++
 		return false
 	case old.IsZero():
 		k.oldest[id] = now
 	}
 	k.buffers[id] = appendRecord(k.buffers[id], made.UnixMilli(), mutations)
-	k.buffered += int(size)
+	k.buffered += size
 	k.bytes[id] += size
 	k.kept.Add(1)
+	k.hurryLocked()
 	return true
 }
 
+// hurryLocked begins an early flush if the buffers are filling up.
+func (k *Keeper) hurryLocked() {
+	if !k.hurried && k.buffered >= k.opts.BufferBytes/4 {
+		k.hurried = true
+		k.env.AfterFunc(0, func() { k.Flush() })
+	}
+}
+
 func (k *Keeper) flushLater() {
+	k.mu.Lock()
+	dropped := k.dropped
+	k.dropped = 0
+	k.mu.Unlock()
+	if dropped > 0 {
+		k.opts.Log.Warn("Hints came faster than the disk took them and were dropped, so their writes wait for a repair", slog.Int("hints", dropped))
+	}
 	wait := k.opts.FlushPeriod
 	if !k.Flush() {
 		wait = min(wait, deliverEvery)
@@ -176,19 +200,28 @@ func (k *Keeper) Save(done func(ok bool)) { k.env.AfterFunc(0, func() { done(k.F
 func (k *Keeper) Flush() (ok bool) {
 	k.mu.Lock()
 	buffers := k.buffers
-	k.buffers, k.buffered = map[schema.UUID][]byte{}, 0
+	k.buffers = map[schema.UUID][]byte{}
 	k.mu.Unlock()
 	ok = true
 	for _, id := range sortedIDs(buffers) {
-		if err := k.write(id, buffers[id]); err != nil {
+		err := k.write(id, buffers[id])
+		if err != nil {
 			ok = false
 			k.opts.Log.Error("Hints cannot be written", slog.String("for", id.String()), slog.Any("reason", err))
-			k.mu.Lock()
-			k.buffers[id] = append(buffers[id], k.buffers[id]...)
-			k.buffered += len(buffers[id])
-			k.mu.Unlock()
 		}
+		k.mu.Lock()
+		if err != nil {
+			k.buffers[id] = append(buffers[id], k.buffers[id]...)
+		} else {
+			k.buffered -= int64(len(buffers[id]))
+		}
+		k.mu.Unlock()
+		delete(buffers, id)
 	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.hurried = !ok
+	k.hurryLocked()
 	return ok
 }
 
@@ -204,13 +237,15 @@ func sortedIDs[V any](m map[schema.UUID]V) []schema.UUID {
 // write appends records to the newest file of a node, or to a new one.
 func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 	var f *file
+	files := 0
 	for _, x := range k.files {
 		if x.host == id {
-			f = x
+			f, files = x, files+1
 		}
 	}
 	version := k.opts.Folder.Version()
-	fresh := f == nil || f.size >= k.opts.FileBytes || k.sending[id] || f.version < version
+	delivering := k.sending[id] && files == 1 // the oldest file goes first
+	fresh := f == nil || f.size >= k.opts.FileBytes || delivering || f.version < version
 	if fresh {
 		k.nextSeq = max(k.nextSeq, uint64(k.env.Now().UnixMilli()))
 		f = &file{host: id, seq: k.nextSeq, version: version}

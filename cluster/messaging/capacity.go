@@ -11,9 +11,10 @@ type reserve struct {
 	used  atomic.Int64
 }
 
-// take reserves n bytes, all or nothing.
+// take reserves n bytes, all or nothing. More than a quarter of the limit is granted whenever some room is left, so that
+// no message is too large for a small reserve.
 func (r *reserve) take(n int64) bool {
-	if r.used.Add(n) <= r.limit {
+	if used := r.used.Add(n); used <= r.limit || n > r.limit/4 && used-n < r.limit {
 		return true
 	}
 	r.used.Add(-n)

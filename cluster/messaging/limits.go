@@ -1,6 +1,9 @@
 package messaging
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Limits bounds the send and receive queues and sets connection timeouts. A zero field means Cassandra's default, given
 // in parentheses.
@@ -21,6 +24,16 @@ type Limits struct {
 	// SendBuffer and ReceiveBuffer are the sizes of sockets' buffers in bytes: internode_socket_send_buffer_size,
 	// internode_socket_receive_buffer_size. 0 leaves them to the system.
 	SendBuffer, ReceiveBuffer int
+}
+
+// Within returns the limits for a node with some bytes of memory. Queue sizes that are not set follow the memory, up to
+// their defaults. The reserve of a peer is as large as the room for clients' requests, so those alone cannot fill it.
+func (l Limits) Within(memory int64) Limits {
+	usual := Limits{}.withDefaults()
+	own, peer, all := min(memory/64, usual.Send), min(memory/8, usual.SendPeer), min(memory/4, usual.SendAll)
+	l.Send, l.SendPeer, l.SendAll = cmp.Or(l.Send, own), cmp.Or(l.SendPeer, peer), cmp.Or(l.SendAll, all)
+	l.Receive, l.ReceivePeer, l.ReceiveAll = cmp.Or(l.Receive, own), cmp.Or(l.ReceivePeer, peer), cmp.Or(l.ReceiveAll, all)
+	return l
 }
 
 // Patience holds the connection timeouts that can change at run time: Limits.ConnectTimeout and UserTimeout.
