@@ -74,14 +74,16 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	}
 	local := replica.New(options)
 	var hints coordinator.Hints
+	var batchlog coordinator.BatchlogStrategy
 	if n.peers != nil {
+		batchlog = n.opts.Peers.Batchlog
 		if hints, err = n.openHints(); err != nil {
 			return errors.Join(err, engine.Close())
 		}
 	}
 	n.coord = coordinator.New(coordinator.Options{
-		Hints: hints,
-		Self:  n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
+		Hints: hints, Batchlog: batchlog,
+		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
 		Timeouts:  n.opts.Timeouts,

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -46,6 +47,10 @@ type PeerOptions struct {
 	// NoHintsFor lists the data centers that get no hints.
 	NoHintsFor          []string
 	PhiConvictThreshold float64
+	// Batchlog is batchlog_endpoint_strategy.
+	Batchlog coordinator.BatchlogStrategy
+	// RepairWindow bounds the bytes of rows that one repair, rebuild or move has on their way; 0 means 32 MiB.
+	RepairWindow int64
 	// NoSchedule is auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
 	Limits     messaging.Limits
@@ -92,7 +97,7 @@ type peers struct {
 var dataVerbs = [...]messaging.Verb{
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
-	messaging.TruncateStep, messaging.SiftedHint,
+	messaging.TruncateStep, messaging.SiftedHint, messaging.Relay, messaging.Relayed, messaging.Survey,
 }
 
 // errStarting is what a node answers before its storage engine is open.

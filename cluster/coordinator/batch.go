@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -76,8 +77,8 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 }
 
 // keepers returns the nodes that store a batch before it is applied, and the consistency level of that write. In a data
-// center of one or two nodes these are all nodes, up or down. In a larger one they are two other live nodes, preferably
-// from other racks. The spares stand in for keepers that refuse the batch: the remaining live nodes, and then this one.
+// center of one or two nodes these are all nodes, up or down. In a larger one they are two other live nodes, chosen by
+// the BatchlogStrategy. The spares stand in for keepers that refuse the batch: the remaining live nodes, and then this one.
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
@@ -99,15 +100,7 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 		}
 		return here, nil, cql.Two, nil
 	}
-	shuffle := func(list []*ring.Node) {
-		for i := len(list) - 1; i > 0; i-- {
-			j := c.random(int64(i + 1))
-			list[i], list[j] = list[j], list[i]
-		}
-	}
-	shuffle(near)
-	shuffle(far)
-	found := append(far, near...)
+	found := c.rankKeepers(near, far)
 	switch {
 	case len(found) >= 2:
 		return found[:2:2], append(found[2:], c.self), cql.Two, nil
@@ -119,6 +112,44 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 	err := cql.UnavailableError(cql.Two, "", 2, 0)
 	err.Message = "Cannot achieve consistency level TWO for batchlog in local DC, required:2, available:0"
 	return nil, nil, 0, err
+}
+
+// BatchlogStrategy is batchlog_endpoint_strategy: how a logged batch chooses its keepers. Source:
+// org.apache.cassandra.config.Config.BatchlogEndpointStrategy. Deviation: the default is DynamicRemote.
+type BatchlogStrategy string
+
+// The strategies. The zero value means DynamicRemote.
+const (
+	RandomRemote  BatchlogStrategy = "random_remote"  // any nodes, of other racks if possible
+	PreferLocal   BatchlogStrategy = "prefer_local"   // any node of this rack, and any of another
+	DynamicRemote BatchlogStrategy = "dynamic_remote" // the fastest nodes, of other racks if possible
+	Dynamic       BatchlogStrategy = "dynamic"        // the fastest nodes, of which one may be of this rack
+)
+
+// evenMicros is the latency below which keepers count as equally fast, so that they share the batches.
+const evenMicros = 2000
+
+// rankKeepers orders the live nodes of this rack and of the other racks by the BatchlogStrategy, the best first.
+func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
+	slowness := func(n *ring.Node) int { return bucket(c.speeds.of(n.ID).micros.Load() / evenMicros) }
+	rank := func(list []*ring.Node) []*ring.Node {
+		for i := len(list) - 1; i > 0; i-- {
+			j := c.random(int64(i + 1))
+			list[i], list[j] = list[j], list[i]
+		}
+		if c.batchlog != RandomRemote && c.batchlog != PreferLocal {
+			slices.SortStableFunc(list, func(a, b *ring.Node) int { return cmp.Compare(slowness(a), slowness(b)) })
+		}
+		return list
+	}
+	near, far = rank(near), rank(far)
+	switch {
+	case len(near) > 0 && c.batchlog == PreferLocal:
+		return slices.Concat(near[:1], far, near[1:])
+	case len(near) > 0 && c.batchlog == Dynamic:
+		return append(rank(append(far, near[0])), near[1:]...)
+	}
+	return append(far, near...)
 }
 
 // batch is a logged batch that is stored on its keepers.
@@ -150,7 +181,11 @@ func (b *batch) ask(n *ring.Node) {
 		return
 	}
 	m := messaging.Message{Verb: messaging.BatchStore, Body: b.body, Timeout: b.c.timeouts.Load().Write}
-	b.c.call(n, m, func(_ []byte, err error) { b.end(n, err) })
+	begun := b.c.clock.Now()
+	b.c.call(n, m, func(_ []byte, err error) {
+		b.c.speeds.add(n, b.c.clock.Now().Sub(begun), err)
+		b.end(n, err)
+	})
 }
 
 func (b *batch) end(n *ring.Node, err error) {

@@ -115,6 +115,7 @@ type Options struct {
 	Contended func(t *schema.Table, key []byte)
 	// Hints is nil when none are kept.
 	Hints    Hints
+	Batchlog BatchlogStrategy
 	Timeouts Timeouts
 }
 
@@ -124,6 +125,8 @@ type Coordinator struct {
 	local    Replica
 	net      Network
 	timeouts *atomic.Pointer[Timeouts]
+	// traced says that no write is relayed, because each replica sends its events to the node that has asked it.
+	traced bool
 }
 
 // state is shared between a Coordinator and the copies that With and Within return.
@@ -149,6 +152,8 @@ type state struct {
 	repairs atomic.Int64
 	rounds  atomic.Uint32 // counts Paxos rounds; does not start at 0
 
+	relays      relays
+	batchlog    BatchlogStrategy
 	truncations truncations
 	purged      func(*schema.Table) int64
 	contended   func(*schema.Table, []byte)
@@ -183,15 +188,16 @@ func New(o Options) *Coordinator {
 	}}
 	if o.Random != nil {
 		c.rounds.Store(uint32(o.Random(1 << 32)))
+		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
-	c.contended = o.Contended
+	c.contended, c.batchlog = o.Contended, o.Batchlog
 	c.SetTimeouts(o.Timeouts)
 	return c
 }
 
 // With returns a copy of the coordinator whose replica and network are wrapped, for tracing.
 func (c *Coordinator) With(local func(Replica) Replica, net func(Network) Network) *Coordinator {
-	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts}
+	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts, traced: true}
 }
 
 // Within returns a copy of the coordinator that waits for replicas for d, or c itself if d is 0.
@@ -199,7 +205,7 @@ func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	if d == 0 {
 		return c
 	}
-	own := &Coordinator{state: c.state, local: c.local, net: c.net, timeouts: new(atomic.Pointer[Timeouts])}
+	own := &Coordinator{state: c.state, local: c.local, net: c.net, timeouts: new(atomic.Pointer[Timeouts]), traced: c.traced}
 	own.SetTimeouts(Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d})
 	return own
 }

@@ -136,6 +136,7 @@ var errNoTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: 
 
 // Serve answers the requests of other coordinators. spawn runs blocking work off the network goroutine.
 func (c *Coordinator) Serve(s Server, spawn func(func())) {
+	c.serveRelays(s)
 	s.Handle(messaging.CounterLead, func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil || len(q.Body) == 0 {
 			return

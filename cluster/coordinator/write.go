@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -209,24 +210,36 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		w.hold(func() error { return c.fenced(p.Epoch, func() error { return c.local.Apply(own) }) })
 		self = false
 	}
-	begun := c.clock.Now()
-	for _, n := range live {
-		if c.isSelf(n) {
-			continue
-		}
-		flying := c.Depart()
-		c.call(n, messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}, func(_ []byte, err error) {
-			c.speeds.add(n, c.clock.Now().Sub(begun), err)
-			w.end(n, err)
-			flying.Add(-1)
-		})
-	}
+	flying := c.Depart()
+	w.spread(slices.DeleteFunc(live, c.isSelf), messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}, flying)
+	flying.Add(-1)
 	if self && applied {
 		w.end(c.self, nil)
 	} else if self {
 		w.end(c.self, c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }))
 	}
 	w.end(nil, nil) // everybody was asked
+}
+
+// send sends the write to one replica. Its result goes to done, or ends the replica's part if done is nil.
+func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
+	c, begun := w.c, w.c.clock.Now()
+	flying.Add(1)
+	c.call(n, m, func(_ []byte, err error) {
+		if c.speeds.add(n, c.clock.Now().Sub(begun), err); done != nil {
+			done(err)
+		} else {
+			w.end(n, err)
+		}
+		flying.Add(-1)
+	})
+}
+
+// awaited reports whether the client still waits for the write.
+func (w *writing) awaited() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.done != nil
 }
 
 // end records a replica's result.

@@ -85,4 +85,6 @@ var (
 	ErrLost = fmt.Errorf("%w: the connection was lost", ErrTimeout)
 	// ErrUnreachable is returned when the request was not sent: it will not be carried out.
 	ErrUnreachable = errors.New("the node cannot be reached")
+	// ErrOverload is the ErrUnreachable of a request for which the send queue has no room.
+	ErrOverload = fmt.Errorf("%w: its send queue is full", ErrUnreachable)
 )

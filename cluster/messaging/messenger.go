@@ -85,7 +85,6 @@ type identity struct{ host, cluster [16]byte }
 
 // Further reasons why a request is not sent.
 var (
-	errOverload  = fmt.Errorf("%w: its send queue is full", ErrUnreachable)
 	errOtherHost = fmt.Errorf("%w: another node has its address", ErrUnreachable)
 	errTooLarge  = fmt.Errorf("%w: the message is larger than internode_max_message_size", ErrUnreachable)
 )

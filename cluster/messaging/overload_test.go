@@ -37,7 +37,7 @@ func TestPeerDoesNotRead(t *testing.T) {
 	for range 1000 {
 		all.Add(1)
 		a.Call(bad, Message{Verb: Write, Body: make([]byte, 20<<10), Timeout: 500 * time.Millisecond}, func(_ []byte, err error) {
-			if errors.Is(err, errOverload) {
+			if errors.Is(err, ErrOverload) {
 				overload.Add(1)
 			} else if errors.Is(err, ErrTimeout) {
 				late.Add(1)

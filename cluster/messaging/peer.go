@@ -82,7 +82,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error
 		return errTooLarge
 	case done != nil:
 		if o.id = p.calls.add(call{done, o.verb, lane, o.queued}, o.deadline); o.id == 0 {
-			return errOverload
+			return ErrOverload
 		}
 	}
 	if !l.push(o) {
@@ -90,7 +90,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error
 			p.calls.take(o.id)
 		}
 		l.stats.Overload.add(o.size)
-		return errOverload
+		return ErrOverload
 	}
 	if !l.writing {
 		l.writing = true

@@ -46,4 +46,9 @@ const (
 	RepairNote   Verb = 58 // a repair begins or has ended
 	TruncateStep Verb = 59 // a step of a truncation that all replicas take together
 	SiftedHint   Verb = 60 // a hint that its keeper has found to be still valid
+
+	// A far data center: cluster/coordinator.
+	Relay   Verb = 70 // pass this write on to some replicas; without a body, do you pass writes on
+	Relayed Verb = 71 // what one of those replicas has answered
+	Survey  Verb = 72 // checksums of many ranges and tables, for a repair
 )

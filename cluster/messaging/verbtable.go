@@ -74,6 +74,10 @@ var traits = [...]trait{
 	Compare:      {name: "VALIDATION_REQ", lane: Small, timeout: RangeTimeout},
 	RepairNote:   {name: "FINALIZE_COMMIT_MSG", lane: Small, timeout: MiscTimeout},
 	TraceEvents:  {name: "_TRACE", lane: Small, timeout: MiscTimeout},
+
+	Relay:   {name: "_RELAY", lane: Small, timeout: WriteTimeout},
+	Relayed: {name: "_RELAYED", lane: Small, timeout: WriteTimeout},
+	Survey:  {name: "_SURVEY", lane: Small, timeout: RangeTimeout},
 }
 
 // trait returns the verb's row of the table.

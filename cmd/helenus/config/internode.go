@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Internode holds the settings for connections between nodes. A size or time of 0 means Cassandra's default.
+// Internode holds the settings for connections between nodes. A size or time of 0 means the default.
 type Internode struct {
 	Compression                                     string // none, dc or all
 	SendBytes, SendPeerBytes, SendAllBytes          int64  // maximum size of unsent data per connection, per peer, and in total
@@ -20,6 +20,7 @@ type Internode struct {
 	SecretFile                                      string
 	SecretOptional                                  bool // nodes without the secret are accepted too
 	Hints                                           Hints
+	BatchlogStrategy                                string
 	AutoRepair                                      bool // whether nodes repair each range in time by themselves
 }
 
@@ -52,6 +53,8 @@ var internodeSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Internode.ConnectTimeout }),
 	duration("internode_tcp_user_timeout", "internode_tcp_user_timeout_in_ms",
 		func(c *Config) *time.Duration { return &c.Internode.UserTimeout }),
+	choice("batchlog_endpoint_strategy", func(c *Config) *string { return &c.Internode.BatchlogStrategy }, "",
+		"random_remote", "prefer_local", "dynamic_remote", "dynamic"),
 	truth("hinted_handoff_enabled", func(c *Config) *bool { return &c.Internode.Hints.Enabled }),
 	{name: "hinted_handoff_disabled_datacenters", set: func(c *Config, v *yaml.Node, _ bool) error {
 		dcs, err := words(v)

@@ -13,7 +13,7 @@ import (
 var otherValues = []string{
 	"true", "false", "7", "70", "1", "0.5", "7s", "7MiB", "7KiB", "20KiB", "7MiB/s", "ONE", "[comment]", "batch", "all", "sai", "NONE", "die",
 	"RandomPartitioner", "RackInferringSnitch", "PasswordAuthenticator", "CassandraAuthorizer", "CassandraNetworkAuthorizer",
-	"CassandraCIDRAuthorizer", "LeveledCompactionStrategy", "{enabled: true}", "{log_dir: x}", "{configurations: {a: {inherits: b}}}",
+	"CassandraCIDRAuthorizer", "dynamic", "LeveledCompactionStrategy", "{enabled: true}", "{log_dir: x}", "{configurations: {a: {inherits: b}}}",
 }
 
 // TestNoSilentSetting goes through all names that Cassandra 5.0.6 shows in system_views.settings, old ones included. A

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 )
 
@@ -37,6 +38,8 @@ const (
 	workPart       = 4
 	largePart      = 16
 	preparedPart   = 16
+	hintPart       = 16
+	repairPart     = 32
 	// compactionCost is roughly the memory of one compaction's read and write buffers.
 	compactionCost = 16 << 20
 	compactionPart = 8
@@ -52,6 +55,8 @@ const (
 	maxRequests  = 256 << 20
 	maxWork      = 4 << 30
 	maxLarge     = 128 << 20
+	maxHints     = 64 << 20
+	maxRepair    = 32 << 20
 	maxOvershoot = 128 << 20
 )
 
@@ -119,6 +124,12 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
 	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8)) // explicit sizes must fit, or the collector would never rest
 	return b, nil
+}
+
+// boundPeers sizes what waits for other nodes or comes from them: queues, unwritten hints and the rows of repairs.
+func (b *Budget) boundPeers(p *cluster.PeerOptions) {
+	p.Limits = p.Limits.Within(b.limit)
+	p.Hints.BufferBytes, p.RepairWindow = min(b.limit/hintPart, maxHints), min(b.limit/repairPart, maxRepair)
 }
 
 // Obey sets the Go runtime's memory limit, unless GOMEMLIMIT is set.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
@@ -105,6 +106,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
 			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String()) // an invalid one counts as open
 			warnIfOpen(cfg, at.Addr(), log)
+			b.boundPeers(o.Peers)
 		}
 	} else {
 		err = f.lookOut(cfg, o)
@@ -147,7 +149,7 @@ func isMember(o *cluster.Options) bool {
 // listenForPeers opens the port for other nodes. own is the address that they know.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
-		Dial:            f.Dial,
+		Dial: f.Dial, Batchlog: coordinator.BatchlogStrategy(cfg.Internode.BatchlogStrategy),
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
 	}

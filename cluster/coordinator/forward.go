@@ -1,0 +1,143 @@
+package coordinator
+
+import (
+	"encoding/binary"
+	"errors"
+	"net/netip"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// serveRelays makes this node a forwarder for far coordinators, and takes the reports of its own forwarders.
+func (c *Coordinator) serveRelays(s Server) {
+	s.Handle(messaging.Relay, c.forward)
+	s.Handle(messaging.Relayed, func(q *messaging.Request, _ func([]byte, error)) { c.takeReport(q.From, q.Body) })
+}
+
+// forward passes a relayed write on to its replicas, as an ordinary request with the coordinator's epoch and deadline. The
+// first replica is this node, and its result is the reply. Each other result goes back as a report.
+func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
+	if reply == nil {
+		return
+	}
+	report := func(body []byte) {
+		c.net.Call(q.From, messaging.Message{Verb: messaging.Relayed, Body: body, Timeout: c.timeouts.Load().Write}, nil)
+	}
+	if len(q.Body) == 0 { // a probe
+		report(nil) // this opens the connection for reports
+		reply(nil, nil)
+		return
+	}
+	body, r, err := decodeRoute(q.Body)
+	if err != nil {
+		reply(nil, err)
+		return
+	}
+	m := messaging.Message{Verb: r.verb, Body: body, Timeout: q.Deadline.Sub(c.clock.Now()), Epoch: q.Epoch}
+	for i, s := range r.stops {
+		m.To = s.host
+		c.net.Call(s.addr, m, func(_ []byte, err error) {
+			switch {
+			case !isEarly(err): // the coordinator's time is over too
+			case i == 0:
+				reply(appendResult(nil, err), nil)
+			default:
+				report(appendResult(append(binary.LittleEndian.AppendUint64(nil, r.ticket), byte(i)), err))
+			}
+		})
+	}
+}
+
+// route follows the write in the body of a Relay request, so that the write need not be copied:
+//
+//	verb (uvarint) | ticket (8 bytes) | for each replica: host id, address with its length | size of the route (4 bytes)
+//
+// A Relayed report has the ticket, the replica's place in the route (1 byte) and its result.
+type route struct {
+	verb   messaging.Verb
+	ticket uint64
+	stops  []stop
+}
+
+// stop is a replica of a route.
+type stop struct {
+	host schema.UUID
+	addr netip.AddrPort
+}
+
+// maxStops is the most replicas of a route.
+const maxStops = 256
+
+func (r *route) append(dst []byte) []byte {
+	start := len(dst)
+	dst = binary.LittleEndian.AppendUint64(binary.AppendUvarint(dst, uint64(r.verb)), r.ticket)
+	for _, s := range r.stops {
+		addr, _ := s.addr.MarshalBinary() // it cannot fail
+		dst = append(binary.AppendUvarint(append(dst, s.host[:]...), uint64(len(addr))), addr...)
+	}
+	return binary.LittleEndian.AppendUint32(dst, uint32(len(dst)-start))
+}
+
+// decodeRoute splits the body of a Relay request. Only writes are passed on.
+func decodeRoute(b []byte) (write []byte, r route, err error) {
+	end := len(b) - 4
+	if end < 0 || uint64(binary.LittleEndian.Uint32(b[end:])) > uint64(end) {
+		return nil, r, row.ErrEncoding
+	}
+	start := end - int(binary.LittleEndian.Uint32(b[end:]))
+	in := row.Reader{B: b[start:end]}
+	verb := in.Uvarint()
+	r.verb, r.ticket = messaging.Verb(verb), uint64(in.Int64())
+	for len(in.B) > len(schema.UUID{}) && len(r.stops) < maxStops {
+		var s stop
+		if in.B = in.B[copy(s.host[:], in.B):]; s.addr.UnmarshalBinary(in.Bytes()) != nil {
+			in.Fail()
+		}
+		r.stops = append(r.stops, s)
+	}
+	if in.Bad || len(in.B) > 0 || len(r.stops) == 0 || verb != uint64(messaging.Write) && verb != uint64(messaging.PaxosCommit) {
+		return nil, r, row.ErrEncoding
+	}
+	return b[:start:start], r, nil
+}
+
+func decodeReport(b []byte) (ticket uint64, at int, result []byte, ok bool) {
+	if len(b) < 9 {
+		return 0, 0, nil, false
+	}
+	return binary.LittleEndian.Uint64(b), int(b[8]), b[9:], true
+}
+
+// The first byte of a replica's result.
+const (
+	resultApplied   byte = iota
+	resultFailed         // the replica's reason (2 bytes) and text follow
+	resultNotPassed      // the forwarder could not reach the replica
+)
+
+// errNotPassed is the result of a replica that the forwarder could not reach.
+var errNotPassed = errors.New("the write was not passed on")
+
+func appendResult(dst []byte, err error) []byte {
+	if err == nil {
+		return append(dst, resultApplied)
+	}
+	if f, ok := errors.AsType[*messaging.Failure](err); ok {
+		return append(binary.LittleEndian.AppendUint16(append(dst, resultFailed), uint16(f.Reason)), f.Text...)
+	}
+	return append(dst, resultNotPassed)
+}
+
+// decodeResult returns the error that appendResult was given, or errNotPassed.
+func decodeResult(b []byte) error {
+	switch {
+	case len(b) == 1 && b[0] == resultApplied:
+		return nil
+	case len(b) >= 3 && b[0] == resultFailed:
+		return &messaging.Failure{Reason: cql.FailureReason(binary.LittleEndian.Uint16(b[1:])), Text: string(b[3:])}
+	}
+	return errNotPassed
+}
