@@ -180,7 +180,7 @@ func texts(in []text) []string {
 // filterPermissions, and IResource.applicablePermissions.
 func (b *builder) permissions(p *permissions, r *resource) {
 	if p.All || r.Function != nil || r.AllFunctions != nil && r.AllFunctions.Keyspace != nil && r.AllFunctions.Keyspace.Name.Name == "system" {
-		return // errors about the functions come first
+		return // errors about the functions come first, so the planner checks those of one function
 	}
 	class, fitting := r.applicable()
 	for _, one := range p.List {
@@ -201,8 +201,6 @@ func (r *resource) applicable() (class, permissions string) {
 		return "RoleResource", " ALTER DROP AUTHORIZE DESCRIBE "
 	case r.AllFunctions != nil:
 		return "FunctionResource", " CREATE ALTER DROP AUTHORIZE EXECUTE "
-	case r.Function != nil:
-		return "FunctionResource", " ALTER DROP AUTHORIZE EXECUTE "
 	case r.AllMBeans, r.MBean != nil:
 		return "JMXResource", " AUTHORIZE DESCRIBE EXECUTE MODIFY SELECT "
 	case r.Table != nil:

@@ -48,10 +48,12 @@ func (n *Nearest) checkIndex(t *schema.Table) error {
 // check rejects clauses that cannot be combined with a vector search. Source: SelectStatement, StatementRestrictions.
 func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 	switch w := p.Where; {
+	case w.partitionFilters() || slices.ContainsFunc(w.besideNearest(), w.lacksIndex):
+		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
 	case w.KeyIN():
 		return cql.Invalidf("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported")
-	case !w.allAttached():
-		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
+	case !st.AllowFiltering && slices.ContainsFunc(w.besideNearest(), w.isFilter):
+		return cql.Invalidf(filteringText)
 	case p.Distinct:
 		return cql.Invalidf("SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.")
 	case p.Group != nil:
@@ -62,22 +64,26 @@ func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 	return nil
 }
 
-// allAttached reports whether a storage-attached index supports each restriction, except those that select partitions
-// or slices.
-func (r *Restrictions) allAttached() bool {
+// besideNearest returns the restrictions that a vector search tests on its rows: all but those that select partitions or
+// slices.
+func (r *Restrictions) besideNearest() []*restriction {
 	list := slices.Clone(r.other)
-	if r.partitionFilters() {
-		list = append(list, r.partition...)
-	}
 	if r.KeyRange || r.clusteringFilters() {
 		list = append(list, r.clustering...)
 	}
-	for _, x := range list {
-		if x != nil && r.attachedTo(x) == nil {
-			return false
-		}
-	}
-	return true
+	return slices.DeleteFunc(list, func(x *restriction) bool { return x == nil })
+}
+
+// lacksIndex reports whether a column of x has no index of any kind.
+func (r *Restrictions) lacksIndex(x *restriction) bool {
+	return slices.ContainsFunc(x.columns, func(c *schema.Column) bool {
+		return !slices.ContainsFunc(r.Table.Indexes, func(index *schema.Index) bool { return index.Column == c })
+	})
+}
+
+// isFilter reports whether x needs ALLOW FILTERING beside a vector search. A relation of several columns never does.
+func (r *Restrictions) isFilter(x *restriction) bool {
+	return len(x.columns) == 1 && r.attachedTo(x) == nil
 }
 
 // Column returns the column of the vectors.

@@ -28,6 +28,9 @@ func (s *scope) prepareAccess(st ast.Statement) (p *AccessPlan, ok bool, err err
 			p.Permissions = auth.ParsePermissions(st.Permissions)
 		}
 		p.On, err = s.resource(&st.On)
+		if err == nil && st.On.Kind == ast.OneFunction && len(st.Permissions) > 0 && p.Permissions&p.On.Applicable() == 0 {
+			err = cql.Syntaxf("Resource type FunctionResource does not support any of the requested permissions")
+		}
 		return p, true, err
 	case *ast.ListPermissions:
 		if len(st.Permissions) > 0 {

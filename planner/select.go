@@ -70,7 +70,7 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 		return nil, err
 	}
 	p := &SelectPlan{JSON: st.JSON, Distinct: st.Distinct, Nearest: near, BypassCache: st.BypassCache}
-	p.Where, err = s.where(whereSelect, st.Where, whereOptions{onlyStatics: statics, allowFiltering: st.AllowFiltering || near != nil, near: near})
+	p.Where, err = s.where(whereSelect, st.Where, whereOptions{onlyStatics: statics, allowFiltering: st.AllowFiltering, near: near})
 	if err != nil {
 		return nil, err
 	}

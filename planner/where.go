@@ -42,6 +42,7 @@ type Restrictions struct {
 	Index *schema.Index
 	// usesIndex says whether Cassandra considers the statement to use an index. Some checks depend on it.
 	usesIndex bool
+	near      bool // the statement has ANN OF
 	// filtered holds the primary key restrictions that Cassandra applies as filters. The check for ALLOW FILTERING
 	// needs them.
 	filtered []*restriction
@@ -59,7 +60,9 @@ type Restrictions struct {
 // where prepares a WHERE clause. It detects errors in Cassandra's order.
 func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) (*Restrictions, error) {
 	t := s.table
-	r := &Restrictions{Table: t, partition: make([]*restriction, len(t.PartitionKey)), clustering: make([]*restriction, len(t.Clustering))}
+	r := &Restrictions{Table: t, partition: make([]*restriction, len(t.PartitionKey)), clustering: make([]*restriction, len(t.Clustering)), near: o.near != nil}
+	anyOrder := o.allowFiltering
+	o.allowFiltering = o.allowFiltering || r.near // Nearest.check says which filters a vector search takes
 	for i := range relations {
 		rel := &relations[i]
 		if rel.Index != nil {
@@ -81,7 +84,7 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		if rel.Op == ast.Like && kind != whereSelect {
 			return nil, errLike(rel)
 		}
-		if err := r.add(x, kind, o.allowFiltering); err != nil {
+		if err := r.add(x, kind, anyOrder); err != nil {
 			return nil, err
 		}
 	}

@@ -61,7 +61,7 @@ func (r *Restrictions) check(kind whereKind, o whereOptions) error {
 			return cql.Invalidf(filteringText)
 		}
 	}
-	if r.usesIndex && r.KeyIN() {
+	if r.usesIndex && r.KeyIN() && !r.near {
 		return cql.Invalidf("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported")
 	}
 	r.plan()
@@ -271,7 +271,7 @@ func (r *Restrictions) plan() {
 	for i := range r.filters {
 		r.filters[i].analyze(r.Table)
 	}
-	if !r.KeyRange || !r.usesIndex {
+	if !r.KeyRange || !r.usesIndex || r.near {
 		return
 	}
 	for _, list := range [][]*restriction{r.other, r.clustering, r.partition} {
