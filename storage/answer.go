@@ -41,7 +41,7 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 		if !own.Refused() {
 			least, a.read.Memory = ram.Huge, ram.Account{}
 		}
-		if own.Await(ctx, least, time.Now().Add(memoryPatience)) != nil {
+		if own.Await(ctx, least, 0, time.Now().Add(memoryPatience)) != nil {
 			return dst, errNoMemory{}
 		}
 	}

@@ -36,6 +36,7 @@ type Ledger struct {
 	number uint64 // of the open account
 	// used is what was charged, held what was taken from the pool. wanted is the sum that was refused for now.
 	used, held, wanted int64
+	peak               int64 // the most that used has been
 	refusal            error
 	beside             Account
 }
@@ -76,7 +77,7 @@ func (a Account) lock() bool {
 // clearAndUnlock gives everything back.
 func (a Account) clearAndUnlock() {
 	p, held, beside := a.l.pool, a.l.held, a.l.beside
-	a.l.used, a.l.held, a.l.wanted, a.l.refusal, a.l.beside = 0, 0, 0, nil, Account{}
+	a.l.used, a.l.held, a.l.wanted, a.l.peak, a.l.refusal, a.l.beside = 0, 0, 0, 0, nil, Account{}
 	a.l.mu.Unlock()
 	beside.Close()
 	p.Add(-held)
@@ -122,7 +123,7 @@ func (a Account) Take(n int) error {
 		a.l.wanted, a.l.refusal = max(a.l.wanted, sum), cmp.Or[error](a.l.refusal, a.l.pool.busy())
 		return a.l.refusal
 	}
-	a.l.used = sum
+	a.l.used, a.l.peak = sum, max(a.l.peak, sum)
 	return nil
 }
 
@@ -157,25 +158,61 @@ func (a Account) Refused() bool {
 	return ok && e.Code == cql.CodeOverloaded
 }
 
-// Await forgets all charges and waits until the request has room for least bytes, or for half more than what was
-// refused, so that it starts again only a few times. At the deadline it returns Overloaded.
-func (a Account) Await(ctx context.Context, least int, deadline time.Time) error {
+// Peak returns the most that was charged at a time since the account was opened or has waited.
+func (a Account) Peak() int {
+	if !a.lock() {
+		return 0
+	}
+	defer a.l.mu.Unlock()
+	return int(a.l.peak)
+}
+
+// Await forgets all charges and waits until the request has room for least bytes, and for half more than what was
+// refused. At the deadline it returns Overloaded.
+//
+// Requests that start again with too little refuse each other once more, and none may ever end. So a refused request
+// waits for all that it is likely to need: usual, the Peak of a request like it, or else four times what was refused. It
+// does with less when the queue stands still.
+func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time) error {
 	if !a.lock() {
 		return a.closed()
 	}
-	p := a.l.pool
-	want := min(max(a.l.wanted+a.l.wanted/2, int64(least)), p.limit)
+	p, refused := a.l.pool, a.l.wanted
+	modest := min(max(refused+refused/2, int64(least)), p.limit)
+	likely := withMargin(usual)
+	if int64(usual) < refused {
+		likely = min(4*refused, p.limit/2)
+	}
+	want := min(max(modest, likely), p.limit)
 	if a.clearAndUnlock(); !p.take(want) {
-		ctx, cancel := context.WithDeadline(ctx, deadline)
-		defer cancel()
-		if !p.await(want, ctx.Done()) {
+		if want = p.await(ctx, modest, want, deadline); want == 0 {
 			return p.busy()
 		}
 	}
-	a.l.mu.Lock()
-	a.l.held += want
-	a.l.mu.Unlock()
+	a.hold(want)
 	return nil
+}
+
+// Queue makes a request that is about to begin wait behind those that wait for memory, until it has room for usual bytes.
+// Else it would take their memory bit by bit, and be refused after most of its work. A request that holds memory does not
+// wait. One that gets nothing goes on, because it may need less than usual.
+func (a Account) Queue(ctx context.Context, usual int, deadline time.Time) {
+	if usual <= allowance || !a.lock() {
+		return
+	}
+	p, held := a.l.pool, a.l.held
+	if a.l.mu.Unlock(); held == 0 && p.waiting.Load() > 0 {
+		a.hold(p.await(ctx, 0, min(withMargin(usual), p.limit), deadline))
+	}
+}
+
+func withMargin(usual int) int64 { return int64(usual) + int64(usual)/8 }
+
+// hold notes bytes that were taken from the pool.
+func (a Account) hold(n int64) {
+	a.l.mu.Lock()
+	defer a.l.mu.Unlock()
+	a.l.held += n
 }
 
 // Tab charges an account for the most that one user has needed at a time. So a buffer that is used again for each row is

@@ -9,10 +9,12 @@
 package ram
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 )
@@ -23,9 +25,13 @@ type Pool struct {
 	used    atomic.Int64
 	waiting atomic.Int32
 
-	mu    sync.Mutex // guards queue
-	queue []*waiter  // oldest first
+	mu     sync.Mutex // guards the rest, and the bytes of the waiters
+	queue  []*waiter  // oldest first
+	grants uint64     // counts the wishes that were met
 }
+
+// stallTime is how long a queue may stand still before its waiters do with less. Clients may leave answers unread for ever.
+const stallTime = time.Second
 
 type waiter struct {
 	bytes   int64
@@ -68,33 +74,55 @@ func (p *Pool) serve() {
 	p.queue = slices.DeleteFunc(p.queue, func(w *waiter) bool {
 		ok := p.take(w.bytes)
 		if ok {
+			p.grants++
 			close(w.granted)
 		}
 		return ok
 	})
 }
 
-// await takes n bytes as soon as they are free, and reports whether that was before done.
-func (p *Pool) await(n int64, done <-chan struct{}) bool {
-	w := &waiter{n, make(chan struct{})}
+// await takes ample bytes as soon as they are free. If no waiter gets anything for stallTime or for half of the time left,
+// least bytes will do. It returns what it took, or 0 if ctx or the deadline came first.
+func (p *Pool) await(ctx context.Context, least, ample int64, deadline time.Time) int64 {
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	w := &waiter{ample, make(chan struct{})}
 	p.waiting.Add(1)
 	defer p.waiting.Add(-1)
 	p.mu.Lock()
 	p.queue = append(p.queue, w)
+	seen := p.grants
 	p.mu.Unlock()
-	p.serve()
-	select {
-	case <-w.granted:
-		return true
-	case <-done:
+	look := time.NewTicker(max(min(time.Until(deadline)/2, stallTime), time.Millisecond))
+	defer look.Stop()
+	for {
+		p.serve()
+		select {
+		case <-w.granted:
+			return w.bytes
+		case <-ctx.Done():
+			return p.leave(w)
+		case <-look.C:
+		}
+		p.mu.Lock()
+		if seen == p.grants && slices.Contains(p.queue, w) {
+			w.bytes = least
+		}
+		seen = p.grants
+		p.mu.Unlock()
 	}
+}
+
+// leave takes a waiter out of the queue. It returns the bytes that the waiter was granted meanwhile.
+func (p *Pool) leave(w *waiter) int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	i := slices.Index(p.queue, w)
-	if i >= 0 {
-		p.queue = slices.Delete(p.queue, i, i+1)
+	if i < 0 {
+		return w.bytes
 	}
-	return i < 0
+	p.queue = slices.Delete(p.queue, i, i+1)
+	return 0
 }
 
 func (p *Pool) tooLarge() *cql.Error {

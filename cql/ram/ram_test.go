@@ -38,9 +38,9 @@ func TestRefusals(t *testing.T) {
 	if first.Refused() || !second.Refused() {
 		t.Error("only the second request may wait")
 	}
-	wantCode(t, second.Await(t.Context(), 0, time.Now()), cql.CodeOverloaded)
+	wantCode(t, second.Await(t.Context(), 0, 0, time.Now()), cql.CodeOverloaded)
 	go first.Close()
-	if err := errors.Join(second.Await(t.Context(), mib, time.Now().Add(time.Minute)), second.Take(mib), second.Err()); err != nil {
+	if err := errors.Join(second.Await(t.Context(), mib, 0, time.Now().Add(time.Minute)), second.Take(mib), second.Err()); err != nil {
 		t.Error(err)
 	}
 }
@@ -86,7 +86,7 @@ func TestMany(t *testing.T) {
 			for range 300 {
 				a, n := l.Open(p), r.IntN(4*mib)
 				for a.Take(n) != nil || a.Take(n/2) != nil {
-					if err := a.Await(t.Context(), 0, time.Now().Add(time.Minute)); err != nil {
+					if err := a.Await(t.Context(), 0, 0, time.Now().Add(time.Minute)); err != nil {
 						t.Error(err)
 						return
 					}

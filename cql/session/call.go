@@ -183,6 +183,9 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 		k.h.scans.noteShort(k.r.Arrived)
 		return k.answer(k.r.Context(), st, prepared, p)
 	}
+	if !k.c.c.PrefersRefusal() {
+		k.r.Account().Queue(k.r.Context(), int(st.memory.Load()), k.r.Arrived.Add(k.patience()))
+	}
 	if k.trace == nil && k.h.scans.last != nil && k.deadline.IsZero() {
 		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
 	}

@@ -99,6 +99,9 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		if tooLong {
 			return err
 		}
+		if err == nil && !k.out.small {
+			st.memory.Store(int64(k.r.Account().Peak()))
+		}
 		if k.h.o.SlowQuery > 0 {
 			k.logIfSlow(body, err)
 		}

@@ -77,14 +77,24 @@ func (k *call) move(w server.Watch, f func()) {
 // awaitHere waits for memory without leaving the goroutine.
 func (k *call) awaitHere(least int) error {
 	k.r.Flush()
-	return k.r.Account().Await(k.r.Context(), least, k.r.Arrived.Add(k.patience()))
+	usual := 0
+	if k.st != nil {
+		usual = int(k.st.memory.Load())
+	}
+	return k.r.Account().Await(k.r.Context(), least, usual, k.r.Arrived.Add(k.patience()))
 }
 
 // patience is how long a request may wait for memory. The rest of its timeout is for its work.
 func (k *call) patience() time.Duration {
 	t := k.h.timeouts()
+	if !k.deadline.IsZero() {
+		return k.deadline.Sub(k.r.Arrived) / 2
+	}
 	if k.st != nil {
-		if _, reads := k.st.plan.Body.(*planner.SelectPlan); reads {
+		switch p, reads := k.st.plan.Body.(*planner.SelectPlan); {
+		case reads && p.Where != nil && p.Where.KeyRange:
+			return t.Range / 2
+		case reads:
 			return t.Read / 2
 		}
 	}

@@ -30,6 +30,8 @@ type statement struct {
 	shared bool
 	// heavy is set after an execution returned many rows.
 	heavy atomic.Bool
+	// memory is the most that the last heavy read held at a time, in bytes.
+	memory atomic.Int64
 	// event classifies the statement. audited caches the record of its executions.
 	event   audit.Event
 	audited atomic.Pointer[audit.Part]
