@@ -30,6 +30,11 @@ func Matches(v, pattern []byte, memory *ram.Tab, overdue func() error) (bool, er
 	if err != nil {
 		return false, err
 	}
+	if overdue != nil { // a batch may have many values that are each too short for a pause
+		if err := overdue(); err != nil {
+			return false, err
+		}
+	}
 	defer memory.Rewind(memory.Mark())
 	left := maxPauses + len(v)/bytesPerPause
 	found, err := p.Call(&java.Host{Memory: memory, Pause: func(time.Duration) error {
