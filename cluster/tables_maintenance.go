@@ -127,7 +127,7 @@ func (ops *tableOps) Flush(ctx context.Context, tables []*schema.Table) error {
 // open.
 func (ops *tableOps) VerifyTables(ctx context.Context, v admin.Verify, tables []*schema.Table) error {
 	for _, t := range tables {
-		ops.engine.Indexer().Verify(t.ID)
+		ops.engine.Indexer().Verify(ctx, t.ID)
 		live, err := ops.engine.Live(t.ID)
 		if err == nil {
 			err = ops.verifyFiles(ctx, v, t, live.Files)
@@ -157,7 +157,10 @@ func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.
 		if v.Quick {
 			continue
 		}
-		if err := f.Reader().Verify(); err != nil {
+		if err := f.Reader().VerifyUntil(ctx.Err); err != nil {
+			if errors.Is(err, ctx.Err()) { // the SSTable is not at fault
+				return err
+			}
 			if v.MarkUnrepaired {
 				err = errors.Join(err, ops.engine.Relabel(t.ID, storage.Written{Descriptor: f.Descriptor(), Level: f.Level()}))
 			}

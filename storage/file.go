@@ -92,6 +92,7 @@ func (f *File) unref() {
 		return
 	}
 	f.reader.Close()
+	f.indexes.set(nil)
 	if drop := f.drop.Load(); drop != nil {
 		(*drop)(f)
 	}

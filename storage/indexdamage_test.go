@@ -123,7 +123,7 @@ func TestDamagedIndexFile(t *testing.T) {
 					s.copyIndexes(t)
 					fallthrough
 				case "rot and verify":
-					ix.Verify(s.table.ID)
+					ix.Verify(t.Context(), s.table.ID)
 				}
 				if got := s.answers(t); !slices.Equal(got, want) {
 					t.Fatalf("at %d: searches find %d rows, and not the %d from before", at, len(got), len(want))
@@ -134,7 +134,7 @@ func TestDamagedIndexFile(t *testing.T) {
 						break
 					}
 					if how == "rot" || how == "rot and verify" { // no search reads the directory, and a build may hold off Verify
-						ix.Verify(s.table.ID)
+						ix.Verify(t.Context(), s.table.ID)
 					}
 					if time.Now().After(end) {
 						t.Fatalf("at %d: the file is not built again", at)

@@ -154,10 +154,11 @@ func (ix *Indexer) Await(ctx context.Context, table schema.UUID) error {
 }
 
 // Verify checks the index files of a table against their checksums. Damaged ones are built again in the background.
-func (ix *Indexer) Verify(table schema.UUID) {
+// It ends early with ctx.
+func (ix *Indexer) Verify(ctx context.Context, table schema.UUID) {
 	if st := ix.stores.Load().At(table); st != nil {
 		_ = eachFile(st, func(f *File) error {
-			if f.indexes.writing.TryLock() { // else it is being written anew
+			if ctx.Err() == nil && f.indexes.writing.TryLock() { // without the lock it is being written anew
 				defer f.indexes.writing.Unlock()
 				if ix.indexesOf(f) != nil && !ix.reopen(f) {
 					ix.check(st)
@@ -195,6 +196,7 @@ func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
 		return s
 	}
 	sources := ix.sources(v, func(*table) bool { return true })
+	defer sources.Release()
 	s.Building = !sources.Have(x)
 	for i, f := range sources.Files {
 		if f.Has(x) {
@@ -205,7 +207,7 @@ func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
 	return s
 }
 
-// sources returns the indexes of a state's memtables, and of the SSTables that are wanted.
+// sources returns the indexes of a state's memtables, and of the SSTables that are wanted. The caller releases them.
 func (ix *Indexer) sources(v *readState, wanted func(*table) bool) attached.Sources {
 	s := attached.Sources{Indexes: v.attached, Partitioner: ix.opts.Partitioner}
 	for i := range 1 + len(v.frozen) {
@@ -213,7 +215,7 @@ func (ix *Indexer) sources(v *readState, wanted func(*table) bool) attached.Sour
 	}
 	for i := range v.tables {
 		if t := &v.tables[i]; wanted(t) {
-			s.Files = append(s.Files, ix.indexesOf(t.File))
+			s.Files = append(s.Files, ix.hold(t.File))
 		}
 	}
 	return s

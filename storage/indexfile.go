@@ -24,9 +24,12 @@ type fileIndexes struct {
 	size    atomic.Int64
 }
 
+// set replaces the open file, which is unmapped as soon as no search holds it. x may be nil.
+func (i *fileIndexes) set(x *attached.File) { i.file.Swap(x).Release() }
+
 func (f *File) indexName() string { return path.Join(f.dir, f.Descriptor().File(sstable.CompAttached)) }
 
-// indexesOf returns the index file of an SSTable, or nil.
+// indexesOf returns the index file of an SSTable, or nil. Only the holder of the lock writing may read its bytes.
 func (ix *Indexer) indexesOf(f *File) *attached.File {
 	f.indexes.once.Do(func() {
 		if f.indexes.size.Load() > 0 {
@@ -36,11 +39,20 @@ func (ix *Indexer) indexesOf(f *File) *attached.File {
 	return f.indexes.file.Load()
 }
 
+// hold is indexesOf for a search, which releases the file.
+func (ix *Indexer) hold(f *File) *attached.File {
+	for {
+		if x := ix.indexesOf(f); x == nil || x.Hold() { // else it was just replaced
+			return x
+		}
+	}
+}
+
 // reopen checks the file on disk, and reports whether it is sound.
 func (ix *Indexer) reopen(f *File) bool {
 	err := ix.open(f)
 	if err != nil {
-		f.indexes.file.Store(nil)
+		f.indexes.set(nil)
 		ix.opts.Log.Warn("The index file of an SSTable is built again", slog.Any("reason", err))
 	}
 	return err == nil
@@ -53,7 +65,7 @@ func (ix *Indexer) open(f *File) error {
 	}
 	x, err := attached.Open(f.fs, f.indexName(), of, ix.opts.Partitioner)
 	if err == nil {
-		f.indexes.file.Store(x)
+		f.indexes.set(x)
 		f.indexes.size.Store(x.Size())
 	}
 	return err
@@ -156,7 +168,7 @@ func (f *File) removeIndexes() error {
 	if err := f.fs.Remove(f.indexName()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	f.indexes.file.Store(nil)
+	f.indexes.set(nil)
 	f.indexes.size.Store(0)
 	return nil
 }

@@ -67,6 +67,7 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 	})
 	v.release() // the rows are read from later states, which have them too
 	if err := a.guard(len(sources.Files)); err != nil {
+		sources.Release()
 		return nil, err
 	}
 	a.search = attached.NewSearch(sources, r)

@@ -38,6 +38,9 @@ const (
 	idleTime    = time.Minute
 )
 
+// verbTime is the deadline for all the work of a verb that is neither lasting nor detached.
+const verbTime = time.Minute
+
 // The kinds of errors.
 const (
 	// KindArgument means that an argument is invalid or names something that does not exist.
@@ -231,12 +234,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, http.StatusRequestEntityTooLarge, &Error{KindArgument, err.Error()})
 		return
 	}
-	ctx := r.Context()
-	if v.traits&detached != 0 {
-		ctx = s.base
-	}
 	began := time.Now()
-	result, err := v.call(ctx, body)
+	result, err := s.call(r.Context(), v, body)
 	if v.traits&logged != 0 {
 		attrs := []any{slog.String("verb", name), slog.String("client", r.RemoteAddr), slog.Int64("took_ms", time.Since(began).Milliseconds())}
 		if err != nil {
@@ -249,6 +248,23 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.answer(w, result)
+}
+
+// call carries out a verb for a caller, whose context ends when it leaves.
+func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) {
+	switch {
+	case v.traits&detached != 0:
+		return v.call(s.base, body)
+	case v.traits&lasting != 0:
+		return v.call(ctx, body)
+	}
+	ctx, cancel := context.WithTimeout(ctx, verbTime)
+	defer cancel()
+	result, err := v.call(ctx, body)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = Failed("%s has not ended within %v", v.Name, verbTime)
+	}
+	return result, err
 }
 
 // fail answers with an error of a verb.

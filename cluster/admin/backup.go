@@ -30,8 +30,8 @@ type Archiver interface {
 var (
 	LayoutVerb           = query("layout", 0, reading(Archiver.Layout))
 	SnapshotSSTablesVerb = query("snapshotsstables", 0, snapshotSSTables)
-	CreateMissingVerb    = command("createmissing", 0, createMissing)
-	RestoreVerb          = query("restore", logged, restore)
+	CreateMissingVerb    = command("createmissing", lasting, createMissing)
+	RestoreVerb          = query("restore", logged|lasting, restore)
 )
 
 // Layout is the cluster at one epoch, and the share of the node that answers.

@@ -33,7 +33,7 @@ type Maintainer interface {
 var (
 	FlushVerb                  = command("flush", detached, flush).offered("Flush one or more tables")
 	DrainVerb                  = command("drain", detached, drain).offered("Drain the node (stop accepting writes and flush all tables)")
-	VerifyVerb                 = command("verify", 0, verify)
+	VerifyVerb                 = command("verify", lasting, verify)
 	InvalidateKeyCacheVerb     = command("invalidatekeycache", 0, invalidate(KeyCache)).offered("Invalidate the key cache")
 	InvalidateRowCacheVerb     = command("invalidaterowcache", 0, invalidate(RowCache)).offered("Invalidate the row cache")
 	SetCompactionThresholdVerb = command("setcompactionthreshold", 0, setThresholds)

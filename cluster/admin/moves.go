@@ -30,9 +30,9 @@ type Mover interface {
 // The verbs of a Mover.
 var (
 	JoinVerb                = command("join", detached, join)
-	ResumeBootstrapVerb     = query("resumebootstrap", logged, resumeBootstrap)
+	ResumeBootstrapVerb     = query("resumebootstrap", logged|lasting, resumeBootstrap)
 	MoveVerb                = command("move", detached, move)
-	CancelMoveVerb          = command("cancelmove", 0, cancelMove)
+	CancelMoveVerb          = command("cancelmove", lasting, cancelMove)
 	RebuildVerb             = command("rebuild", detached, rebuild)
 	GetStreamThroughputVerb = query("getstreamthroughput", harmless, getStreamThroughput)
 	SetStreamThroughputVerb = command("setstreamthroughput", 0, setStreamThroughput)

@@ -8,7 +8,7 @@ import (
 )
 
 // ProfileVerb needs nothing of the node.
-var ProfileVerb = query("profile", 0, profile)
+var ProfileVerb = query("profile", lasting, profile)
 
 // maxProfile bounds how long a profile may take, in seconds.
 const maxProfile = 60

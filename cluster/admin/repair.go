@@ -28,7 +28,7 @@ type Repairer interface {
 var (
 	RepairSummaryVerb    = query("repairsummary", harmless, repairSummary)
 	RepairVerb           = query("repair", logged, repair)
-	RepairProgressVerb   = query("repairprogress", harmless, repairProgress)
+	RepairProgressVerb   = query("repairprogress", harmless|lasting, repairProgress)
 	RepairsVerb          = query("repairs", harmless, listRepairs)
 	CancelRepairVerb     = command("cancelrepair", 0, cancelRepair)
 	AutoRepairStatusVerb = query("autorepairstatus", harmless, repairSchedule)

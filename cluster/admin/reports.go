@@ -52,7 +52,7 @@ type AllTableStats struct {
 	Tables []TableStats `json:"tables"`
 }
 
-func tableStats(_ context.Context, n Reporter, a StatsArguments) (AllTableStats, error) {
+func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStats, error) {
 	s := n.Schema()
 	named, err := a.named(s)
 	if err != nil {
@@ -70,6 +70,9 @@ func tableStats(_ context.Context, n Reporter, a StatsArguments) (AllTableStats,
 	for _, t := range all {
 		if len(a.Names) > 0 && named[t] == a.Ignore {
 			continue
+		}
+		if err := ctx.Err(); err != nil {
+			return AllTableStats{}, err
 		}
 		for _, x := range append(n.IndexTables(t), t) {
 			st, err := n.TableStats(x)

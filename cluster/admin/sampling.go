@@ -20,7 +20,7 @@ type Sampler interface {
 
 // The verbs of a Sampler.
 var (
-	ProfileLoadVerb  = query("profileload", 0, profileLoad)
+	ProfileLoadVerb  = query("profileload", lasting, profileLoad)
 	StopSamplingVerb = command("stopsampling", 0, stopSampling)
 	ListSamplingVerb = query("listsampling", 0, listSampling)
 )

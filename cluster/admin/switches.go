@@ -31,7 +31,7 @@ var (
 	EnableGossipVerb     = command("enablegossip", 0, switchGossip(true)).offered("Reenable gossip")
 	DisableGossipVerb    = command("disablegossip", 0, switchGossip(false)).offered("Disable gossip (effectively marking the node down)")
 	StatusBinaryVerb     = query("statusbinary", harmless, nativeRunning)
-	EnableBinaryVerb     = command("enablebinary", 0, enableNative).offered("Reenable native transport (binary protocol)")
+	EnableBinaryVerb     = command("enablebinary", lasting, enableNative).offered("Reenable native transport (binary protocol)")
 	DisableBinaryVerb    = command("disablebinary", detached, disableNative).offered("Disable native transport (binary protocol)")
 	GetTimeoutVerb       = query("gettimeout", harmless, getTimeout)
 	SetTimeoutVerb       = command("settimeout", 0, setTimeout)

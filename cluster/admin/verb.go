@@ -18,6 +18,7 @@ const (
 	harmless traits = 1 << iota
 	logged          // each call is logged, because it changes something
 	detached        // a call goes on after its caller has left
+	lasting         // a call may take as long as its caller waits; others that are not detached end after verbTime
 )
 
 // Spec is the part of a Verb that does not depend on its types.

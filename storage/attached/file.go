@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"runtime/debug"
 	"sync/atomic"
 	"unsafe"
@@ -51,8 +50,8 @@ type part struct {
 // blob is an offset and a length.
 type blob [2]int64
 
-// File holds the indexes of one SSTable. It is safe for concurrent use, and needs no Close: the garbage collector knows
-// when the last search has ended.
+// File holds the indexes of one SSTable. It is safe for concurrent use. It is mapped until the last of its holders
+// calls Release; its description stays valid after that.
 type File struct {
 	directory
 	checked
@@ -60,9 +59,28 @@ type File struct {
 	partitioner token.Partitioner
 	vectors     map[*part]*vectorPart
 	damage      atomic.Pointer[error]
+	holders     atomic.Int64
+	unmap       func()
 }
 
-// Open reads and checks the file for the SSTable that of identifies.
+// Hold adds a holder. It reports false if the last one has released the file.
+func (f *File) Hold() bool {
+	for n := f.holders.Load(); n > 0; n = f.holders.Load() {
+		if f.holders.CompareAndSwap(n, n+1) {
+			return true
+		}
+	}
+	return false
+}
+
+// Release ends a hold. f may be nil.
+func (f *File) Release() {
+	if f != nil && f.holders.Add(-1) == 0 {
+		f.unmap()
+	}
+}
+
+// Open reads and checks the file for the SSTable that of identifies. The caller holds it.
 func Open(fsys vfs.FS, name, of string, p token.Partitioner) (*File, error) {
 	in, err := fsys.Open(name)
 	if err != nil {
@@ -76,17 +94,27 @@ func Open(fsys vfs.FS, name, of string, p token.Partitioner) (*File, error) {
 	}
 	var end func()
 	f.changed, end = vfs.WatchMapped(in)
-	runtime.AddCleanup(f, func(release func()) { release(); end() }, release)
+	f.unmap = func() { release(); end() }
+	f.holders.Store(1)
+	if err := f.describe(of); err != nil {
+		f.Release()
+		return nil, err
+	}
+	return f, nil
+}
+
+// describe reads what the file holds.
+func (f *File) describe(of string) error {
 	var invalid error
 	switch err := f.guard(func() { invalid = f.readDirectory() }); {
 	case err != nil:
-		return nil, err
+		return err
 	case invalid != nil:
-		return nil, fmt.Errorf("%s: %w: %w", name, ErrUnusable, invalid)
+		return fmt.Errorf("%s: %w: %w", f.name, ErrUnusable, invalid)
 	case f.Of != of:
-		return nil, fmt.Errorf("%s: %w: it belongs to another SSTable", name, ErrUnusable)
+		return fmt.Errorf("%s: %w: it belongs to another SSTable", f.name, ErrUnusable)
 	}
-	return f, f.guard(f.openVectors)
+	return f.guard(f.openVectors)
 }
 
 // load checks the whole file and maps it.
@@ -126,6 +154,9 @@ func (f *File) readDirectory() error {
 // guard runs work, which reads the mapped bytes. A checksum that does not match, a disk that fails and a file that was
 // cut all panic. That must fail the work and not the process.
 func (f *File) guard(work func()) (err error) {
+	if f.holders.Load() <= 0 { // another file may be mapped at its address by now
+		return ErrDropped
+	}
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if fault := recover(); fault != nil {
@@ -133,7 +164,6 @@ func (f *File) guard(work func()) (err error) {
 			f.damage.Store(&damage)
 			err = damage
 		}
-		runtime.KeepAlive(f)
 	}()
 	work()
 	return nil

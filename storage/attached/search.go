@@ -21,8 +21,15 @@ type Sources struct {
 	Indexes     []*Index
 	Partitioner token.Partitioner
 	Memtables   []*Memtable
-	// Files has those of the SSTables that a read touches, nil for one without a file.
+	// Files has those of the SSTables that a read touches, nil for one without a file. They are held until Release.
 	Files []*File
+}
+
+// Release ends the holds on the files.
+func (s *Sources) Release() {
+	for _, f := range s.Files {
+		f.Release()
+	}
 }
 
 // Have reports whether all sources have an index.
@@ -63,7 +70,7 @@ type Search struct {
 	unconfirmed bool
 }
 
-// NewSearch plans a read of a range or of one partition. The caller must call Close.
+// NewSearch plans a read of a range or of one partition. It takes over the holds of sources. The caller must call Close.
 func NewSearch(sources Sources, r *request.Read) *Search {
 	s := &Search{sources: sources, read: r, span: r.Range, paid: r.Memory.Tab()}
 	if r.Keys != nil {
@@ -107,8 +114,12 @@ func (p *probe) weight() int {
 	return p.count
 }
 
-// Close gives the search's memory back.
-func (s *Search) Close() { s.paid.Close() }
+// Close gives the search's memory back, and releases its files.
+func (s *Search) Close() {
+	s.paid.Close()
+	s.sources.Release()
+	s.sources.Files = nil
+}
 
 func (s *Search) guard(f *File, work func()) {
 	s.err, s.unconfirmed = cmp.Or(s.err, f.guard(work)), true

@@ -374,7 +374,7 @@ func (m *Manager) Verify(ctx context.Context, table schema.UUID) ([]Damage, erro
 		if err := m.limit.Wait(ctx, t.Size); err != nil {
 			return out, context.Cause(ctx)
 		}
-		switch err := t.Reader.Verify(); {
+		switch err := t.Reader.VerifyUntil(func() error { return context.Cause(ctx) }); {
 		case errors.Is(err, sstable.ErrCorrupt):
 			m.suspect(table, t.ID, err)
 			out = append(out, Damage{ID: t.ID, Err: err})

@@ -14,17 +14,20 @@ import (
 
 // Verify reads the whole table and returns the first problem: missing components, wrong checksums, a wrong order of
 // partitions, rows or markers, or indexes, summary, filter or statistics that do not match the data.
-func (r *Reader) Verify() error {
+func (r *Reader) Verify() error { return r.VerifyUntil(func() error { return nil }) }
+
+// VerifyUntil is Verify, but ends with the first error of stop. It calls stop for each partition and row.
+func (r *Reader) VerifyUntil(stop func() error) error {
 	if _, err := Components(r.fs, r.dir, r.desc); err != nil {
 		return err
 	}
-	if err := r.verifyDigest(); err != nil {
+	if err := r.verifyDigest(stop); err != nil {
 		return err
 	}
 	if err := r.verifyChecksums(); err != nil {
 		return err
 	}
-	c := &verifier{r: r, seen: newSeen()}
+	c := &verifier{r: r, seen: newSeen(), stop: stop}
 	if err := c.run(); err != nil {
 		return err
 	}
@@ -38,7 +41,7 @@ const maxDigest = 64
 const digestStep = 256 << 10
 
 // verifyDigest compares the checksum of Data.db with Digest.crc32, if there is one.
-func (r *Reader) verifyDigest() error {
+func (r *Reader) verifyDigest(stop func() error) error {
 	name := r.desc.File(CompDigest)
 	b, err := readSmall(r.fs, r.dir, name, maxDigest)
 	if isMissing(err) {
@@ -54,6 +57,9 @@ func (r *Reader) verifyDigest() error {
 	h := crc32.NewIEEE()
 	buf := make([]byte, min(digestStep, r.data.size))
 	for at := int64(0); at < r.data.size; {
+		if err := stop(); err != nil {
+			return err
+		}
 		part := buf[:min(int64(len(buf)), r.data.size-at)]
 		if err := readFull(r.data.f, r.data.name, part, at); err != nil {
 			return err
@@ -151,6 +157,7 @@ func (x *tries) indexedRows(v *Projection, keys *window, value int64, in indexed
 type verifier struct {
 	r    *Reader
 	seen *seen
+	stop func() error
 	// sample is the next sample of the summary.
 	sample int
 	n      int
@@ -173,6 +180,9 @@ func (c *verifier) run() error {
 	s.p.check = &orderCheck{open: row.Live}
 	var first, last []byte
 	for p := s.next(); p != nil; p = s.next() {
+		if err := c.stop(); err != nil {
+			return err
+		}
 		s.p.check.begin(p)
 		if c.n == 0 {
 			first = slices.Clone(p.Key)
@@ -271,6 +281,9 @@ func (c *verifier) partition(p *partition, in *indexed) error {
 	c.seen.head(p)
 	b := &blockVerifier{p: p, v: c.r.self, list: in.blocks, open: row.Live}
 	for u := p.next(); u != nil; u = p.next() {
+		if err := c.stop(); err != nil {
+			return err
+		}
 		c.seen.unfiltered(u)
 		if b.list != nil {
 			if err := b.next(u); err != nil {

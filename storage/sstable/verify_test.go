@@ -16,6 +16,26 @@ func TestGoldenVerify(t *testing.T) {
 	}
 }
 
+// TestVerifyStops ends the work at its first, a middle and its last step.
+func TestVerifyStops(t *testing.T) {
+	r, steps := golden{"testdata/nb/plain", Descriptor{"nb", "1", "big"}}.open(t), 0
+	if err := r.VerifyUntil(func() error { steps++; return nil }); err != nil || int64(steps) < r.Statistics().Stats.Rows {
+		t.Fatalf("%v after %d steps", err, steps)
+	}
+	left := errors.New("the caller has left")
+	for _, n := range []int{1, steps / 2, steps} {
+		err := r.VerifyUntil(func() error {
+			if n--; n > 0 {
+				return nil
+			}
+			return left
+		})
+		if !errors.Is(err, left) || errors.Is(err, ErrCorrupt) || n != 0 {
+			t.Errorf("%v, %d steps too late", err, -n)
+		}
+	}
+}
+
 // TestSpoilt reads tables with a truncated Summary.db or Filter.db. All data must be readable, and Spoilt must report
 // the damage.
 func TestSpoilt(t *testing.T) {
