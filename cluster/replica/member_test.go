@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"log/slog"
@@ -174,7 +175,10 @@ func (p *pipe) Close() error {
 	return nil
 }
 
-// Read sends what was written if it has nothing to read, and waits for the answer.
+// frameHeader is the size of the header of a frame of a stream. The length of its payload follows the first byte.
+const frameHeader = 9
+
+// Read sends the next request that was written if it has nothing to read, and waits for the answer.
 func (p *pipe) Read(b []byte) (int, error) {
 	if p.in.Len() > 0 {
 		return p.in.Read(b)
@@ -183,7 +187,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 	_, kind, _ := strings.Cut(p.out.String(), `"kind":"`)
 	kind, _, _ = strings.Cut(kind, `"`)
 	c.point("stream "+kind, p.from)
-	body := append(intBytes(p.number), p.out.Next(p.out.Len())...)
+	body := append(intBytes(p.number), p.out.Next(frameHeader+int(binary.LittleEndian.Uint32(p.out.Bytes()[1:])))...)
 	host.AfterFunc(time.Duration(host.Rand().Int64N(int64(c.streamDelay))), func() {
 		host.Call(p.to, messaging.Message{Verb: streamVerb, Body: body, Timeout: time.Second}, func(b []byte, err error) {
 			c.streamed(p, kind)

@@ -196,6 +196,11 @@ func (l *link) ask(q *message, sink func(component string, offset int64, b []byt
 	if err := l.send(q); err != nil {
 		return nil, err
 	}
+	return l.answer(q, sink)
+}
+
+// answer returns the answer to the oldest request that has none yet, which is q.
+func (l *link) answer(q *message, sink func(component string, offset int64, b []byte) error) (*message, error) {
 	a, err := l.receive(sink)
 	switch {
 	case err != nil:

@@ -6,7 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"sync/atomic"
+	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -15,8 +16,13 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// fileTries is how often a file with a wrong checksum is asked for.
-const fileTries = 3
+const (
+	// fileTries is how often a file with a wrong checksum is asked for.
+	fileTries = 3
+	// maxAhead is the most requests without an answer on a connection. They must fit into the sockets' buffers, because
+	// the sender reads none while it sends a file.
+	maxAhead = 64
+)
 
 // receiving is a session at its receiver.
 type receiving struct {
@@ -88,55 +94,92 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 			return fmt.Errorf("the stream has %d bytes, but the disk has room for only %d", need, room)
 		}
 	}
-	for i, in := range tables {
-		if len(a.Parts[i]) == 0 {
-			continue
-		}
-		if err := r.table(in, i, a.Parts[i]); err != nil || ctx.Err() != nil {
-			return cmp.Or(ctx.Err(), err)
-		}
-		if err := in.Commit(ctx); err != nil {
-			return err
-		}
-		committed(i)
+	if err := r.files(ctx, tables, a.Parts, committed); err != nil || ctx.Err() != nil {
+		return cmp.Or(ctx.Err(), err)
 	}
 	_, err = r.control.ask(&message{Kind: kindComplete}, nil)
 	return err
 }
 
-// table receives the files of a table, one at a time on each data connection.
-func (r *receiving) table(in *storage.Incoming, table int, parts []storage.Part) error {
-	var group errgroup.Group
-	var next atomic.Int64
-	for _, l := range r.data {
-		group.Go(func() error {
-			for i := int(next.Add(1) - 1); i < len(parts); i = int(next.Add(1) - 1) {
-				if err := r.file(l, in, parts[i], &message{Kind: kindFile, Table: table, File: i, Indexes: true}); err != nil {
-					next.Store(int64(len(parts)))
-					return err
-				}
-			}
-			return nil
-		})
+// files receives all files, and commits each table after its last one. Each data connection gets about the same bytes.
+func (r *receiving) files(ctx context.Context, tables []*storage.Incoming, parts [][]storage.Part, committed func(i int)) error {
+	queues, loads, missing := make([][]asked, len(r.data)), make([]int64, len(r.data)), make([]int, len(tables))
+	for table, list := range parts {
+		for file, p := range list {
+			least := slices.Index(loads, slices.Min(loads))
+			queues[least] = append(queues[least], asked{message: &message{Kind: kindFile, Table: table, File: file, Indexes: true}, part: p})
+			loads[least] += p.Bytes
+		}
+		missing[table] = len(list)
+	}
+	group, running := errgroup.WithContext(ctx)
+	var committing sync.Mutex // guards missing
+	arrived := func(table int) error {
+		committing.Lock()
+		defer committing.Unlock()
+		if missing[table]--; missing[table] > 0 || running.Err() != nil {
+			return running.Err()
+		}
+		err := tables[table].Commit(ctx)
+		if err == nil {
+			committed(table)
+		}
+		return err
+	}
+	for i, l := range r.data {
+		group.Go(func() error { return r.drain(l, queues[i], tables, arrived) })
 	}
 	return group.Wait()
 }
 
-func (r *receiving) file(l *link, in *storage.Incoming, p storage.Part, q *message) error {
-	err := errChecksum
-	for try := 0; try < fileTries && errors.Is(err, errChecksum); try++ {
-		err = in.Receive(p, func(sink sstable.Sink) error {
-			_, err := l.ask(q, func(component string, offset int64, b []byte) error {
-				r.moved(len(b))
-				return sink(component, offset, b)
-			})
+// asked is a request on a data connection.
+type asked struct {
+	*message
+	part  storage.Part
+	tries int
+}
+
+// drain receives some files on one connection. It asks ahead, so that the sender does not wait between two files.
+func (r *receiving) drain(l *link, queue []asked, tables []*storage.Incoming, arrived func(table int) error) error {
+	var sent []asked
+	for len(queue)+len(sent) > 0 {
+		for ; len(queue) > 0 && len(sent) < maxAhead; queue = queue[1:] {
+			if err := l.send(queue[0].message); err != nil {
+				return err
+			}
+			sent = append(sent, queue[0])
+		}
+		q := sent[0]
+		if sent = sent[1:]; q.Kind == kindReceived {
+			if _, err := l.answer(q.message, nil); err != nil {
+				return err
+			}
+			continue
+		}
+		err := r.file(l, tables[q.Table], q)
+		if q.tries++; errors.Is(err, errChecksum) && q.tries < fileTries {
+			queue = slices.Insert(queue, 0, q)
+			continue
+		}
+		if err != nil {
 			return err
+		}
+		r.update(func(p *Progress) { p.FilesDone++ })
+		if err := arrived(q.Table); err != nil {
+			return err
+		}
+		queue = slices.Insert(queue, 0, asked{message: &message{Kind: kindReceived, Table: q.Table, File: q.File}})
+	}
+	return nil
+}
+
+// file receives the answer to a request for a file.
+func (r *receiving) file(l *link, in *storage.Incoming, q asked) error {
+	return in.Receive(q.part, func(sink sstable.Sink) error {
+		_, err := l.answer(q.message, func(component string, offset int64, b []byte) error {
+			r.moved(len(b))
+			return sink(component, offset, b)
 		})
-	}
-	if err != nil {
 		return err
-	}
-	r.update(func(p *Progress) { p.FilesDone++ })
-	_, err = l.ask(&message{Kind: kindReceived, Table: q.Table, File: q.File}, nil)
-	return err
+	})
 }

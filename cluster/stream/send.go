@@ -7,12 +7,16 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"time"
 
 	"github.com/helenusdb/helenus/storage"
 )
 
 // maxSending is how many sessions a node serves at once. Further receivers try again later.
 const maxSending = 4
+
+// lingerTime is how long a sender waits for the receiver to close a connection that has failed.
+const lingerTime = 2 * time.Second
 
 var (
 	errBusy   = errors.New("the node sends to enough others already")
@@ -54,6 +58,10 @@ func (s *Service) Serve(ctx context.Context, from netip.AddrPort, socket net.Con
 	defer context.AfterFunc(ctx, hangUp)()
 	for c.Answer(ctx) == nil {
 	}
+	// A socket that is closed with unread requests is reset, and the receiver may then miss why the session has failed.
+	c.Close()
+	_ = socket.SetReadDeadline(time.Now().Add(lingerTime))
+	_, _ = io.Copy(io.Discard, socket)
 }
 
 // Close ends the session if this is its control connection.

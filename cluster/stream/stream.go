@@ -3,8 +3,8 @@
 //  1. Connect: it opens a control connection and some for data, and sends INIT on each.
 //  2. Prepare: it names tables and ranges. The sender flushes, holds its SSTables and lists them. The receiver checks
 //     that they fit on its disk.
-//  3. Files: it asks for each file, syncs it and sends RECEIVED. After a wrong checksum it asks again. The files of a
-//     table become live together.
+//  3. Files: it asks for many files ahead, syncs each and sends RECEIVED. After a wrong checksum it asks again. The
+//     files of a table become live together.
 //  4. Complete, or FAILED with a reason that says whether another try makes sense.
 //
 // The sender only answers, and connections are injected, so the simulator can run a session. Source:

@@ -63,8 +63,9 @@ func openEngine(t testing.TB, fs vfs.FS, dir string) *storage.Engine {
 type pair struct {
 	sender, receiver *Service
 	address          netip.AddrPort
-	// closed makes the sender refuse the plan. reading sees the bytes that arrive, with their offset, and may change them.
-	closed  atomic.Bool
+	// admits is how often the sender still admits the plan.
+	admits atomic.Int64
+	// reading sees the bytes that arrive, with their offset, and may change them.
 	reading func(at int, b []byte)
 }
 
@@ -96,6 +97,7 @@ func newPair(t testing.TB, from, to vfs.FS, dir string, files, rows int, s Setti
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	p, ids := &pair{address: l.Addr().(*net.TCPAddr).AddrPort(), reading: func(int, []byte) {}}, byte(0)
+	p.admits.Store(math.MaxInt64)
 	o := Options{
 		Settings: s, Now: time.Now, Log: slog.New(slog.DiscardHandler), Remote: func(netip.AddrPort) bool { return true },
 		NewID: func() schema.UUID { ids++; return schema.UUID{ids} },
@@ -104,7 +106,7 @@ func newPair(t testing.TB, from, to vfs.FS, dir string, files, rows int, s Setti
 			return &tapped{Conn: c, pair: p}, err
 		},
 		Admit: func(context.Context, Plan) error {
-			if p.closed.Load() {
+			if p.admits.Add(-1) < 0 {
 				return &Failure{Reason: "closed"}
 			}
 			return nil
@@ -200,12 +202,15 @@ func TestPull(t *testing.T) {
 // TestInterrupted disturbs a session in its second file. Nothing of it may stay.
 func TestInterrupted(t *testing.T) {
 	for want, disturb := range map[string]func(*pair, context.CancelFunc){
-		"closed":           func(p *pair, _ context.CancelFunc) { p.closed.Store(true) },
+		"closed":           func(*pair, context.CancelFunc) {},
 		"truncated":        func(p *pair, _ context.CancelFunc) { p.receiver.opts.Engine.Truncate(table.ID) },
 		"context canceled": func(_ *pair, cancel context.CancelFunc) { cancel() },
 	} {
 		p, disk := smallPair(t, Settings{})
 		ctx, cancel := context.WithCancel(t.Context())
+		if want == "closed" { // the sender is ahead of the receiver, so this cannot wait for its bytes
+			p.admits.Store(4) // two connections and two files
+		}
 		var killed *vfs.Mem
 		p.at(400_000, func(*byte) {
 			killed = disk.KillClone()
