@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/request"
 )
 
 // Rebuild implements admin.Mover: this node gets the rows of its ranges that other replicas have and it lacks. Source:
@@ -54,22 +54,25 @@ func (mb *membership) rebuildKeyspace(ctx context.Context, name string, ranges t
 		return admin.Argument("The specified range %s is not a range that is owned by this node. Please ensure that all token ranges "+
 			"specified to be rebuilt belong to this node.", mb.rangeText(strange[0]))
 	}
+	what := &coordinator.Sweep{Pull: true, Window: mb.opts.sweepWindow()}
 	for _, span := range p.Spans() {
 		sources := slices.DeleteFunc(slices.Clone(span.Replicas), func(x *ring.Node) bool {
 			return x.ID == mb.self.ID || !mb.alive(x) || o.DataCenter != "" && x.DC != o.DataCenter || o.ExcludeLocalDC && x.DC == mb.self.DC ||
 				len(o.Sources) > 0 && !slices.ContainsFunc(o.Sources, func(h string) bool { return isNamed(x, h) })
 		})
+		among := mb.coord.PullFrom(sources)
 		for _, r := range (token.Ranges{span.Range(by)}).Within(own).Within(ranges) {
 			// System keyspaces ignore data centers unless the operator has changed them, so a range may have no source there.
 			if len(sources) == 0 && len(span.Replicas) > 1 && !schema.IsSystem(name) {
 				return admin.Failed("Unable to find sufficient sources for streaming range %s in keyspace %s", mb.rangeText(r), name)
 			}
 			for _, t := range tablesOf(s.snapshot, name) {
-				if err := mb.coord.Pull(ctx, t, request.Between(r), sources); err != nil {
-					return admin.Failed("Error while rebuilding node: %s.%s: %v", name, t.Name, err)
-				}
+				what.Parts = append(what.Parts, coordinator.Part{Table: t, Range: r, Among: among})
 			}
 		}
+	}
+	if err := mb.coord.Sweep(ctx, what); err != nil {
+		return admin.Failed("Error while rebuilding node: %v", err)
 	}
 	return nil
 }

@@ -27,11 +27,8 @@ type schedule struct {
 const (
 	// pausedMark is an empty file in the node's folder that says that the schedule is paused.
 	pausedMark = "repairs-paused"
-	// scheduledRows is the number of rows that a scheduled repair compares at a time. It is small to keep client
-	// latency low.
-	scheduledRows = 200
-	// restShare is the pause after each piece, as a multiple of the time that the piece took. So a busy node gets less
-	// repair work.
+	// restShare is the pause after each step, as a multiple of the time that the node has worked on it. So a busy node does
+	// less repair work, and a far one does as much as a near one.
 	restShare = 9
 	// usualGrace stands in for gc_grace_seconds where that is 0.
 	usualGrace = 864000
@@ -150,12 +147,12 @@ func (rs *repairService) repairPart(ctx context.Context, p upkeep.Part, late boo
 	slices.SortFunc(tables, func(a, b *schema.Table) int { return cmp.Compare(a.Name, b.Name) })
 	run := rs.repairs.add(true)
 	defer rs.repairs.remove(run)
-	share := int64(restShare)
+	share := restShare
 	if late {
 		share = 1
 	}
 	c := &repairCommand{
-		rs: rs, run: run, ks: p.Keyspace, tables: tables, id: rs.TimeUUID(), started: time.Now(), rest: func(took time.Duration) time.Duration { return time.Duration(took.Nanoseconds() * share) },
+		rs: rs, run: run, ks: p.Keyspace, tables: tables, id: rs.TimeUUID(), started: time.Now(), rest: share,
 		o: &admin.RepairOptions{
 			Names: admin.Names{Keyspace: p.Keyspace}, Start: rs.opts.Partitioner.Format(p.Range.Start), End: rs.opts.Partitioner.Format(p.Range.End), JobThreads: 1, Full: true,
 		},

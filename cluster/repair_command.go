@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -36,7 +34,7 @@ type repairCommand struct {
 	ranges []token.Range
 	// started is by the monotonic clock, and begun by the trusted time.
 	started, begun time.Time
-	rest           func(took time.Duration) time.Duration // see coordinator.Repair
+	rest           int // see coordinator.Sweep
 }
 
 // begin runs the command and reports its result.
@@ -203,7 +201,7 @@ func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*rep
 	return out, nil
 }
 
-// carryOut runs the sessions in order.
+// carryOut runs the sessions.
 func (c *repairCommand) carryOut(ctx context.Context, before *state, local []token.Range) (result string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -301,78 +299,6 @@ func (c *repairCommand) leave() {
 	defer c.rs.repairs.mu.Unlock()
 	c.run.cancel = nil
 	close(c.run.over)
-}
-
-func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally) error {
-	if !c.o.Full {
-		if err := c.notify(ctx, sessions, preparing); err != nil {
-			return err
-		}
-	}
-	for i, s := range sessions {
-		if err := c.session(ctx, s, tally); err != nil {
-			return err
-		}
-		c.rs.addLine(c.run, "Repair session %s for range [%s] finished (progress: %d%%)", uuidText(s.id), strings.Join(c.texts(s.ranges), ", "), 100*(i+1)/len(sessions))
-	}
-	return nil
-}
-
-// session repairs the tables in the ranges of a session, some at a time.
-func (c *repairCommand) session(ctx context.Context, s *repairSession, tally *coordinator.Tally) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(c.o.JobThreads)
-	for _, t := range c.tables {
-		group.Go(func() error {
-			h := c.writeJob(ctx, s, t)
-			err := c.table(ctx, s, t, tally)
-			h(err)
-			return err
-		})
-	}
-	return group.Wait()
-}
-
-func (c *repairCommand) table(ctx context.Context, s *repairSession, t *schema.Table, tally *coordinator.Tally) error {
-	what := coordinator.Repair{Table: t, Among: c.among, Rest: c.rest, Preview: c.o.Preview, Pull: c.o.Pull, Only: c.only(), Tally: tally}
-	if c.rest != nil {
-		what.Rows = scheduledRows
-	}
-	switch c.o.Parallelism {
-	case "sequential":
-		what.Lane = func(*ring.Node) string { return "" }
-	case "dc_parallel":
-		what.Lane = func(x *ring.Node) string { return x.DC }
-	}
-	p, whole := c.rs.opts.Partitioner, 0.0
-	for _, r := range c.ranges {
-		whole += p.Share(r)
-	}
-	for _, r := range token.Union(p, s.ranges...) {
-		at := r.Start
-		what.Reached = func(next token.Token) {
-			if next != at && whole > 0 { // equal ends stand for the whole ring
-				c.rs.repairs.advance(c.run, p.Share(token.Range{Start: at, End: next})/whole)
-			}
-			at = next
-		}
-		var err error
-		if what.Range = request.Between(r); c.o.PaxosOnly {
-			for _, x := range append(slices.Clip(s.nodes), c.rs.self) {
-				err = errors.Join(err, c.rs.replica.FinishRounds(ctx, c.rs.coord, x, t, r))
-			}
-		} else {
-			err = c.rs.coord.Repair(ctx, &what)
-		}
-		if err != nil && c.rs.awaitDrop(ctx, t, err) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
-		}
-		what.Reached(r.End)
-	}
-	return nil
 }
 
 // awaitDrop reports whether a repair has failed because its table was dropped. A replica may know that before this node.

@@ -5,12 +5,13 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -23,14 +24,14 @@ func (c *repairCommand) writeStart(ctx context.Context) {
 	for i, t := range c.tables {
 		names[i] = t.Name
 	}
-	c.rs.writeHistory(ctx, "parent_repair_history", [][]byte{c.id[:]}, nil, map[string]any{
+	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, map[string]any{
 		"keyspace_name": c.ks, "columnfamily_names": names, "requested_ranges": c.texts(c.ranges), "started_at": c.started, "options": map[string]string{
 			"parallelism": cmp.Or(c.o.Parallelism, "parallel"), "primaryRange": strconv.FormatBool(c.o.PrimaryRange), "incremental": strconv.FormatBool(!c.o.Full),
 			"jobThreads": strconv.Itoa(c.o.JobThreads), "dataCenters": strings.Join(c.o.DataCenters, ","), "hosts": strings.Join(c.o.Hosts, ","),
 			"sub_range_repair": strconv.FormatBool(c.o.Start != ""), "trace": "false", "pullRepair": strconv.FormatBool(c.o.Pull), "forceRepair": strconv.FormatBool(c.o.Force),
 			"previewKind": "NONE", "optimiseStreams": "true", "repairPaxos": strconv.FormatBool(c.o.PaxosOnly), "paxosOnly": strconv.FormatBool(c.o.PaxosOnly),
 		},
-	})
+	}))
 }
 
 // writeEnd writes how it ended.
@@ -41,41 +42,100 @@ func (c *repairCommand) writeEnd(ctx context.Context, err error) {
 	} else {
 		columns["exception_message"], columns["exception_stacktrace"] = err.Error(), err.Error()
 	}
-	c.rs.writeHistory(ctx, "parent_repair_history", [][]byte{c.id[:]}, nil, columns)
+	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, columns))
 }
 
-// writeJob records the start of a table's repair and returns a function that records its end. As in Cassandra, a session
-// has one row per table, which shows its last range.
-func (c *repairCommand) writeJob(ctx context.Context, s *repairSession, t *schema.Table) func(error) {
+// jobHistory writes the ends of jobs. Those that end during a write share the next one, so no job waits for a far node.
+type jobHistory struct {
+	c       *repairCommand
+	writing sync.WaitGroup
+
+	mu   sync.Mutex // guards the rest
+	rows []request.Mutation
+	busy bool
+}
+
+// writeJobs records the start of some jobs. As in Cassandra, a session has one row per table, which shows its last range.
+func (c *repairCommand) writeJobs(ctx context.Context, jobs []*repairJob) *jobHistory {
 	if c.o.Preview {
-		return func(error) {}
+		return &jobHistory{c: c}
 	}
-	var addresses []netip.Addr
-	var names []string
-	for _, x := range s.nodes {
-		addresses, names = append(addresses, x.Internode.Addr()), append(names, x.Internode.String())
-	}
-	key, id := [][]byte{[]byte(t.Keyspace), []byte(t.Name)}, [][]byte{s.id[:]}
-	last := s.ranges[len(s.ranges)-1]
-	c.rs.writeHistory(ctx, "repair_history", key, id, map[string]any{
-		"parent_id": c.id[:], "range_begin": c.rs.opts.Partitioner.Format(last.Start), "range_end": c.rs.opts.Partitioner.Format(last.End),
-		"coordinator": c.rs.self.Internode.Addr(), "coordinator_port": int32(c.rs.self.Internode.Port()), "participants": addresses, "participants_v2": names,
-		"status": "STARTED", "started_at": time.Now(),
-	})
-	return func(err error) {
-		columns := map[string]any{"status": "SUCCESS", "finished_at": time.Now()}
-		if err != nil {
-			columns["status"], columns["exception_message"], columns["exception_stacktrace"] = "FAILED", err.Error(), err.Error()
+	var rows []request.Mutation
+	for _, j := range jobs {
+		var addresses []netip.Addr
+		var names []string
+		for _, x := range j.session.nodes {
+			addresses, names = append(addresses, x.Internode.Addr()), append(names, x.Internode.String())
 		}
-		c.rs.writeHistory(c.rs.life, "repair_history", key, id, columns)
+		last := j.session.ranges[len(j.session.ranges)-1]
+		rows = append(rows, c.jobRow(j, map[string]any{
+			"parent_id": c.id[:], "range_begin": c.rs.opts.Partitioner.Format(last.Start), "range_end": c.rs.opts.Partitioner.Format(last.End),
+			"coordinator": c.rs.self.Internode.Addr(), "coordinator_port": int32(c.rs.self.Internode.Port()), "participants": addresses, "participants_v2": names,
+			"status": "STARTED", "started_at": time.Now(),
+		}))
+	}
+	c.rs.writeHistory(ctx, rows...)
+	return &jobHistory{c: c}
+}
+
+func (c *repairCommand) jobRow(j *repairJob, columns map[string]any) request.Mutation {
+	return c.rs.historyRow("repair_history", [][]byte{[]byte(j.table.Keyspace), []byte(j.table.Name)}, [][]byte{j.session.id[:]}, columns)
+}
+
+// end records the end of a job.
+func (h *jobHistory) end(j *repairJob, err error) {
+	if h.c.o.Preview {
+		return
+	}
+	columns := map[string]any{"status": "SUCCESS", "finished_at": time.Now()}
+	if err != nil {
+		columns["status"], columns["exception_message"], columns["exception_stacktrace"] = "FAILED", err.Error(), err.Error()
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.rows = append(h.rows, h.c.jobRow(j, columns)); !h.busy {
+		h.busy = true
+		h.writing.Go(h.write)
 	}
 }
 
-// writeHistory writes a row of system_distributed, at ONE; a failure is logged, as in Cassandra.
-func (rs *repairService) writeHistory(ctx context.Context, table string, key, clustering [][]byte, columns map[string]any) {
+func (h *jobHistory) write() {
+	for {
+		h.mu.Lock()
+		rows := h.rows
+		h.rows, h.busy = nil, len(rows) > 0
+		h.mu.Unlock()
+		if len(rows) == 0 {
+			return
+		}
+		h.c.rs.writeHistory(h.c.rs.life, rows...)
+	}
+}
+
+// close records that the open jobs have failed with err, and returns when all is written.
+func (h *jobHistory) close(jobs []*repairJob, err error) {
+	for _, j := range jobs {
+		if j.open > 0 {
+			h.end(j, err)
+		}
+	}
+	h.writing.Wait()
+}
+
+// historyRow returns a row of a table of system_distributed.
+func (rs *repairService) historyRow(table string, key, clustering [][]byte, columns map[string]any) request.Mutation {
 	t := rs.Schema().Table("system_distributed", table)
-	m := rs.rowOf(t, key, clustering, columns, t.Options.DefaultTTL)
-	if err := rs.proxy.Write(ctx, []request.Mutation{m}, cql.WriteSimple, cql.One); err != nil && ctx.Err() == nil {
-		rs.opts.Log.Warn("The history of repairs cannot be written", slog.Any("reason", err))
+	return rs.rowOf(t, key, clustering, columns, t.Options.DefaultTTL)
+}
+
+// historyRows is the most rows of the history in one write. They stay far below the size of a mutation.
+const historyRows = 1024
+
+// writeHistory writes rows of system_distributed, at ONE; a failure is logged, as in Cassandra.
+func (rs *repairService) writeHistory(ctx context.Context, rows ...request.Mutation) {
+	for some := range slices.Chunk(rows, historyRows) {
+		if err := rs.proxy.Write(ctx, some, cql.WriteSimple, cql.One); err != nil && ctx.Err() == nil {
+			rs.opts.Log.Warn("The history of repairs cannot be written", slog.Any("reason", err))
+		}
 	}
 }

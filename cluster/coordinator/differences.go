@@ -116,21 +116,15 @@ func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	return differing, nil
 }
 
-// sources picks a source replica for each element that some replica lacks. It prefers this node.
+// sources picks a source replica for each element that some replica lacks. It prefers this node, and then its
+// data center.
 func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	order := make([]int, len(has))
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortStableFunc(order, func(i, j int) int {
-		switch {
-		case r.c.isSelf(r.nodes[i]):
-			return -1
-		case r.c.isSelf(r.nodes[j]):
-			return 1
-		}
-		return 0
-	})
+	rank := func(n *ring.Node) int { return slices.Index([]bool{r.c.isSelf(n), n.DC == r.c.self.DC, true}, true) }
+	slices.SortStableFunc(order, func(i, j int) int { return rank(r.nodes[i]) - rank(r.nodes[j]) })
 	from := make([][]uint64, len(has))
 	seen := map[answer.Element]bool{}
 	for _, i := range order {

@@ -49,5 +49,8 @@ func (r *repair) recheck(rd *request.Read, count int) error {
 func (r *repair) inFull(keys request.KeyRange) error {
 	all := *r.Repair
 	all.Range, all.Only = keys, request.AllData
-	return r.c.Repair(r.ctx, &all)
+	begun := r.c.clock.Now()
+	err := r.c.Repair(r.ctx, &all)
+	r.waited += r.c.clock.Now().Sub(begun) // that repair has rested for its own work
+	return err
 }

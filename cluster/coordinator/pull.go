@@ -10,17 +10,46 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Pull gives this node the rows and deletions in a range that any of the sources has and it lacks.
-func (c *Coordinator) Pull(ctx context.Context, t *schema.Table, r request.KeyRange, sources []*ring.Node) error {
-	return c.PullAsIs(ctx, t, r, sources, nil)
-}
-
-// PullAsIs is Pull where some of the sources have answered ErrLacking. They give what they have.
-func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) error {
+// PullFrom returns the Among of a Repair or a Part by which this node pulls from some sources.
+func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring.Node, error) {
 	if !c.holds(sources) {
 		sources = append(slices.Clip(sources), c.self)
 	}
-	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, Among: func([]*ring.Node) ([]*ring.Node, error) { return sources, nil }})
+	return func([]*ring.Node) ([]*ring.Node, error) { return sources, nil }
+}
+
+// PullAsIs gives this node the rows and deletions in a range that any of the sources has and it lacks. Some of the sources
+// may have answered ErrLacking. They give what they have.
+func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) error {
+	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, Among: c.PullFrom(sources)})
+}
+
+// copy writes all rows that the source has in the range, with one round trip.
+func (r *repair) copy() error {
+	var all *answer.Answer
+	r.nodes = []*ring.Node{r.source}
+	err := r.all(askAll, nil, &request.Read{Table: r.Table, Range: r.Range, Now: r.c.trusted().Unix(), ForRepair: true}, func(_ int, b []byte) (err error) {
+		if len(b) == 0 {
+			return errGrown
+		}
+		all, err = answer.Decode(b, r.Table)
+		return err
+	})
+	if err == nil {
+		all, err = answer.Merge(r.layout, []*answer.Answer{all}, false)
+	}
+	if err != nil {
+		return err
+	}
+	ms := answer.Diff(r.layout, all, &answer.Answer{}, nil, false)
+	defer r.c.Depart().Add(-1)
+	if r.c.truncating(r.Table.ID, r.begun) {
+		return errTruncating
+	}
+	r.Tally.Differing.Add(1)
+	r.Tally.Elements.Add(int64(len(all.Elements())))
+	r.nodes = []*ring.Node{r.c.self}
+	return r.send([][]request.Mutation{ms})
 }
 
 // ScanNode calls take with the partitions that one node has in a range. A wide partition comes in several parts.

@@ -29,8 +29,8 @@ type Repair struct {
 	Rows int
 	// Lane groups the replicas. Those with the same lane name are asked one at a time. Nil asks all in parallel.
 	Lane func(*ring.Node) string
-	// Rest returns the pause after a piece, given how long the piece took. Nil means no pause.
-	Rest func(took time.Duration) time.Duration
+	// Rest returns the pause after a piece, given how long this node has worked on it. Nil means no pause.
+	Rest func(worked time.Duration) time.Duration
 	// Reached, unless nil, is told after a piece up to which token the range is repaired.
 	Reached func(token.Token)
 	// Preview finds the differences without repairing them.
@@ -45,6 +45,11 @@ type Repair struct {
 	// lacking are the replicas that take part with what they have left. With Pull this node always does.
 	lacking []*ring.Node
 	prune   *Pruning
+	// source, unless nil, has all that a pull needs. Its rows are copied without a comparison, if they fit into one answer.
+	source *ring.Node
+	// hasty says that a timeout ends the repair. heard, unless nil, is told how long each answer took.
+	hasty bool
+	heard func(from *ring.Node, took time.Duration)
 }
 
 // Tally counts what a repair has done. Bytes are those of messages between nodes.
@@ -87,25 +92,24 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 		r.Tally = new(Tally)
 	}
 	for try := 1; ; try++ {
-		r.begun = c.clock.Now()
+		r.begun, r.waited = c.clock.Now(), 0
 		more, err := r.next()
 		switch {
 		case err == nil && !more:
-			return nil
+			return r.rest()
 		case err == nil:
 			try, r.rows = 0, usual
 			r.Tally.Pieces.Add(1)
 			if r.Reached != nil && !r.left.Start.Open {
 				r.Reached(r.left.Start.Token)
 			}
-			if r.Rest == nil {
-				continue
-			}
-			if err := c.sleep(ctx, r.Rest(c.clock.Now().Sub(r.begun))); err != nil {
+			if err := r.rest(); err != nil {
 				return err
 			}
 		case ctx.Err() != nil:
 			return ctx.Err()
+		case r.hasty && errors.Is(err, messaging.ErrTimeout):
+			return err
 		case errors.Is(err, errTruncating):
 			try = 0
 			if err := c.sleep(ctx, repairPause/10); err != nil {
@@ -121,6 +125,14 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 			}
 		}
 	}
+}
+
+// rest pauses after a piece. The time in which this node has only waited for others does not count as work.
+func (r *repair) rest() error {
+	if r.Rest == nil {
+		return nil
+	}
+	return r.c.sleep(r.ctx, r.Rest(r.c.clock.Now().Sub(r.begun)-r.waited))
 }
 
 // sleep returns after a while.
@@ -148,8 +160,11 @@ type repair struct {
 	rows   int
 	// rechecked is the last partition that recheck has compared in full.
 	rechecked []byte
-	// begun is when the current piece was begun.
-	begun time.Time
+	// begun is when the current piece was begun. waited is how long it has waited for other nodes.
+	begun  time.Time
+	waited time.Duration
+	// copied says that the source was tried.
+	copied bool
 
 	// p and nodes are the placement and the replicas of the current piece.
 	p     *ring.Placement
@@ -162,6 +177,12 @@ type repair struct {
 func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
+	}
+	if r.source != nil && !r.copied {
+		r.copied = true
+		if err := r.copy(); err == nil || r.hasty && errors.Is(err, messaging.ErrTimeout) {
+			return false, err
+		}
 	}
 	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only}
 	last := false // the piece's range is the last one
@@ -361,7 +382,7 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 				done(nil, nil)
 				return
 			}
-			r.c.call(nodes[i], m, done)
+			r.call(nodes[i], m, done)
 		}
 	}, func(int, []byte) error { return nil })
 }
@@ -388,11 +409,22 @@ func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read
 	}
 	m := messaging.Message{Verb: messaging.Compare, Body: appendCompare(nil, step, numbers, rd), Timeout: r.c.timeouts.Load().Range, Epoch: r.p.Epoch}
 	r.Tally.Compared.Add(int64(len(m.Body)))
-	r.c.call(n, m, func(b []byte, err error) {
+	r.call(n, m, func(b []byte, err error) {
 		if step >= askParts {
 			r.Tally.Fetched.Add(int64(len(b)))
 		} else {
 			r.Tally.Compared.Add(int64(len(b)))
+		}
+		done(b, err)
+	})
+}
+
+// call sends a request, and tells heard how long its answer took.
+func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
+	begun := r.c.clock.Now()
+	r.c.call(n, m, func(b []byte, err error) {
+		if err == nil && r.heard != nil {
+			r.heard(n, r.c.clock.Now().Sub(begun))
 		}
 		done(b, err)
 	})
@@ -434,9 +466,10 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 		enter(self)
 	}
 	for range nodes {
+		idle := r.c.clock.Now()
 		select {
 		case x := <-replies:
-			if x.err == nil {
+			if r.waited += r.c.clock.Now().Sub(idle); x.err == nil {
 				x.err = take(x.i, x.b)
 			}
 			if x.err != nil {

@@ -21,7 +21,6 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/request"
 )
 
 // Acceptor is this node's part in Paxos.
@@ -53,6 +52,8 @@ type Data struct {
 	Streams *stream.Service
 	// Sessions is how many nodes are streamed from at once.
 	Sessions int
+	// Window is that of coordinator.Sweep. With 0 the Paxos state is copied one range at a time too.
+	Window   int64
 	Receipts Receipts
 	Log      *slog.Logger
 
@@ -128,13 +129,17 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	rest := &coordinator.Sweep{Pull: true, Window: d.Window}
 	for _, p := range pieces {
 		if p.streamed {
 			p.sources = p.sources[1:]
 		}
-		if err := d.Coordinator.Pull(ctx, p.table, request.Between(p.ranges), p.sources); err != nil {
-			return fmt.Errorf("%s.%s: %w", p.table.Keyspace, p.table.Name, err)
+		if len(p.sources) > 0 {
+			rest.Parts = append(rest.Parts, coordinator.Part{Table: p.table, Range: p.ranges, Among: d.Coordinator.PullFrom(p.sources)})
 		}
+	}
+	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
+		return err
 	}
 	if err := errors.Join(d.noteGaps(pieces), d.Engine.Sync()); err != nil {
 		return err
@@ -165,10 +170,7 @@ func (d *Data) noteGaps(pieces []*piece) error {
 // commit that the state mentions.
 func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move) (pieces []*piece, err error) {
 	shifts, tables := s.Shifts(m), sorted(d.Engine.Tables())
-	var learner Learner
-	if d.Learner != nil {
-		learner = d.Learner()
-	}
+	var legacies []legacy
 	for _, keyspace := range slices.Sorted(maps.Keys(shifts)) {
 		for _, x := range shifts[keyspace] {
 			if !ring.Has(x.Takers(), d.Self) {
@@ -193,20 +195,60 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					if n.ID == d.Self || ring.Has(asked, n.ID) {
 						continue
 					}
-					asked = append(asked, n)
-					if learner != nil { // first: the Paxos state has rows that were removed since
-						if err := learner.Learn(ctx, n, keyspace, x.Range); err != nil {
-							return nil, err
-						}
-					}
-					if err := d.Acceptor.Inherit(ctx, d.Coordinator, n, keyspace, x.Range); err != nil {
-						return nil, err
-					}
+					asked, legacies = append(asked, n), append(legacies, legacy{n, keyspace, x.Range})
 				}
 			}
 		}
 	}
-	return pieces, nil
+	return pieces, d.inherit(ctx, legacies)
+}
+
+// legacy is what a source remembers of a range of a keyspace, beside its rows.
+type legacy struct {
+	from     *ring.Node
+	keyspace string
+	ranges   token.Range
+}
+
+// A range's Paxos state comes in answers of at most answerBytes, and maxInheriting ranges come at once.
+const answerBytes, maxInheriting = 1 << 20, 32
+
+// inherit takes over the sources' events, and then their Paxos state, which has rows that were removed since. Most ranges
+// have little state, so many are asked for at once. Those that fail beside the others are tried again alone.
+func (d *Data) inherit(ctx context.Context, legacies []legacy) error {
+	if d.Learner != nil {
+		learner := d.Learner()
+		for _, l := range legacies {
+			if err := learner.Learn(ctx, l.from, l.keyspace, l.ranges); err != nil {
+				return err
+			}
+		}
+	}
+	take := func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) }
+	taken := make([]bool, len(legacies))
+	if atOnce := min(d.Window/answerBytes, maxInheriting); atOnce > 1 {
+		group, crowded := errgroup.WithContext(ctx)
+		group.SetLimit(int(atOnce))
+		for i, l := range legacies {
+			group.Go(func() (err error) {
+				if crowded.Err() == nil {
+					err = take(l)
+					taken[i] = err == nil
+				}
+				return err
+			})
+		}
+		_ = group.Wait() // an error that stays is returned below
+	}
+	for i, l := range legacies {
+		if taken[i] {
+			continue
+		}
+		if err := take(l); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // stream copies the files of some pieces from their first source, except those that an earlier try has brought.

@@ -81,7 +81,8 @@ type repairing struct {
 	err   error
 }
 
-// repair starts a repair of the whole ring after a delay, in pieces of the given number of rows.
+// repair starts a repair of the whole ring after a delay, in pieces of the given number of rows. If that number is a
+// positive multiple of three, the repair is a sweep instead.
 func (n *node) repair(after time.Duration, rows int) *repairing {
 	x := &repairing{}
 	n.ring.world.After(after, func() {
@@ -91,7 +92,13 @@ func (n *node) repair(after time.Duration, rows int) *repairing {
 		open := request.KeyBound{Open: true}
 		coord, life := n.coord, n.life
 		go func() {
-			err := coord.Repair(life, &coordinator.Repair{Table: n.ring.table, Range: request.KeyRange{Start: open, End: open}, Rows: rows, Tally: &x.tally})
+			var err error
+			if rows > 0 && rows%3 == 0 {
+				whole := token.Union(token.Murmur3{}, token.Range{})[0]
+				err = coord.Sweep(life, &coordinator.Sweep{Parts: []coordinator.Part{{Table: n.ring.table, Range: whole}}, Tally: &x.tally})
+			} else {
+				err = coord.Repair(life, &coordinator.Repair{Table: n.ring.table, Range: request.KeyRange{Start: open, End: open}, Rows: rows, Tally: &x.tally})
+			}
 			if life.Err() == nil {
 				x.err, x.ended = err, true
 				n.ring.world.Note("%v has repaired %d of %d pieces: %v", n.host.Addr(), x.tally.Differing.Load(), x.tally.Pieces.Load(), err)

@@ -102,6 +102,11 @@ func (r *Replica) Serve(p Peers) {
 		defer cancel()
 		return coordinator.Compare(ctx, r, q.Body, r.opts.Table)
 	})
+	handle(messaging.Survey, func(q *messaging.Request) ([]byte, error) {
+		ctx, cancel := p.Context(q.Deadline)
+		defer cancel()
+		return coordinator.Survey(ctx, r, q.Body, r.opts.Table, func() time.Time { return time.UnixMicro(r.opts.Count()) })
+	})
 	for _, v := range [...]messaging.Verb{messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit} {
 		handle(v, func(q *messaging.Request) ([]byte, error) {
 			step, err := paxos.DecodeRequest(q.Body)

@@ -1,0 +1,296 @@
+package coordinator
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"hash/crc32"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// survey asks a replica for the checksums of many ranges, of any tables. The replica cuts each range at marks that follow
+// from the data alone. So equal replicas choose the same marks, and after a difference they soon do so again.
+//
+// The body of a Survey request has a request.RepairState, the numbers below as uvarints, and each read with its length.
+type survey struct {
+	only request.RepairState
+	asIs bool
+	// rows is how many live rows the replica reads at a time. After each step it rests rest times as long as that took.
+	rows, rest int
+	// The replica stops at the first mark after so much weight or time.
+	weight int64
+	time   time.Duration
+	reads  []*request.Read // only their tables, ranges and times count
+}
+
+// profile is a replica's answer for one range of a survey.
+type profile struct {
+	// marks are in the order of the range. The last one has no key if it is the end of the range. A replica that could not
+	// read the range has none.
+	marks []mark
+}
+
+// mark is the end of a partition, with totals from the start of the range.
+type mark struct {
+	key    []byte
+	sum    uint64 // of the elements
+	weight int64
+	// skipped counts the partitions that were too large to be read to their end.
+	skipped int64
+}
+
+const (
+	// The weight of data is roughly their size in bytes, with so much more for each partition, row and cell.
+	rowWeight, cellWeight = 128, 16
+	// A mark comes after usualWeight on average, and after mostWeight at the latest. The data between two marks then fit
+	// into one answer, unless they end with a large partition.
+	usualWeight, mostWeight = 256 << 10, 640 << 10
+	// maxSurveyWeight bounds the marks of a reply.
+	maxSurveyWeight = 64 << 20
+	// leastRest is the shortest pause. Shorter ones are added up.
+	leastRest = 2 * time.Millisecond
+)
+
+func (p *profile) last() mark { return p.marks[len(p.marks)-1] }
+
+func (s *survey) append(dst []byte) []byte {
+	only := byte(s.only)
+	if s.asIs {
+		only |= asIs
+	}
+	dst = append(dst, only)
+	for _, n := range [...]int64{int64(s.rows), int64(s.rest), s.weight, s.time.Microseconds()} {
+		dst = binary.AppendUvarint(dst, uint64(n))
+	}
+	var one []byte
+	for _, rd := range s.reads {
+		one = request.AppendRead(one[:0], rd)
+		dst = append(binary.AppendUvarint(dst, uint64(len(one))), one...)
+	}
+	return dst
+}
+
+// Survey answers a Survey request. now is a monotonic clock.
+func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table, now func() time.Time) ([]byte, error) {
+	in := row.Reader{B: body}
+	only := in.Byte()
+	number := func(most int64) int64 { return int64(min(in.Uvarint(), uint64(most))) }
+	s := &survey{
+		only: request.RepairState(only &^ asIs), asIs: only&asIs != 0, rows: int(number(pieceRows)), rest: int(number(100)),
+		weight: number(maxSurveyWeight), time: time.Duration(number(time.Hour.Microseconds())) * time.Microsecond,
+	}
+	for len(in.B) > 0 && len(s.reads) < maxStretches {
+		rd, err := request.DecodeRead(in.Bytes(), table)
+		if err != nil {
+			return nil, err
+		}
+		s.reads = append(s.reads, rd)
+	}
+	if in.Bad || len(in.B) > 0 {
+		return nil, row.ErrEncoding
+	}
+	return s.answer(ctx, r, now)
+}
+
+// answer returns the reply: the microseconds that it took (8 bytes), then a profile for each of the first reads. A profile
+// has the number of its marks. A mark has its key with the length, its sum (8 bytes), its weight and skipped.
+func (s *survey) answer(ctx context.Context, r Replica, now func() time.Time) ([]byte, error) {
+	x := &surveyor{survey: s, replica: r, now: now, begun: now()}
+	out := make([]byte, 8)
+	for i, rd := range s.reads {
+		if i > 0 && x.tired() {
+			break
+		}
+		marks := x.profile(ctx, rd)
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		out = binary.AppendUvarint(out, uint64(len(marks)))
+		for _, m := range marks {
+			out = binary.LittleEndian.AppendUint64(append(binary.AppendUvarint(out, uint64(len(m.key))), m.key...), m.sum)
+			out = binary.AppendUvarint(binary.AppendUvarint(out, uint64(m.weight)), uint64(m.skipped))
+		}
+		if len(marks) > 0 && marks[len(marks)-1].key != nil {
+			break
+		}
+	}
+	binary.LittleEndian.PutUint64(out, uint64(now().Sub(x.begun).Microseconds()))
+	return out, nil
+}
+
+// decodeProfiles decodes the reply to a survey of some reads, and how long the replica took.
+func decodeProfiles(b []byte, reads int) (out []profile, took time.Duration, err error) {
+	in := row.Reader{B: b}
+	took = time.Duration(in.Int64()) * time.Microsecond
+	for len(in.B) > 0 && len(out) < reads {
+		var p profile
+		for n := in.Uvarint(); n > 0 && !in.Bad; n-- {
+			m := mark{key: in.Bytes(), sum: uint64(in.Int64()), weight: int64(in.Uvarint()), skipped: int64(in.Uvarint())}
+			if len(m.key) == 0 {
+				if m.key = nil; n > 1 {
+					in.Fail()
+				}
+			}
+			p.marks = append(p.marks, m)
+		}
+		out = append(out, p)
+	}
+	if in.Bad || len(in.B) > 0 || len(out) == 0 {
+		return nil, 0, errReply
+	}
+	return out, took, nil
+}
+
+// surveyor is the progress of a survey on a replica.
+type surveyor struct {
+	*survey
+	replica Replica
+	now     func() time.Time
+	begun   time.Time
+	buf     []byte
+	spent   int64         // the weight that was read
+	owed    time.Duration // the rest that was not taken yet
+}
+
+func (x *surveyor) late() bool { return x.now().Sub(x.begun) > x.time }
+
+func (x *surveyor) tired() bool { return x.spent >= x.weight || x.late() }
+
+// profile reads a range to its end, or to a mark at which the survey is over. It returns nil after an error. The
+// coordinator then compares that range by the steps of a repair, which report the error.
+func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
+	if of.Table == nil {
+		return nil
+	}
+	whole := request.Read{Table: of.Table, Range: of.Range, Now: of.Now, RowLimit: x.rows, ForRepair: true, Only: x.only, AsIs: x.asIs}
+	var m marker
+	for rd := whole; ; {
+		begun := x.now()
+		var a *answer.Answer
+		var err error
+		if x.buf, err = x.replica.Answer(ctx, x.buf[:0], &rd); err == nil {
+			a, err = answer.Decode(x.buf, rd.Table)
+		}
+		if err != nil {
+			return nil
+		}
+		parts, more := a.Partitions, a.More
+		if rd.Keys != nil { // the head of the partition was counted with its first rows
+			if more = true; len(parts) == 0 {
+				parts = []answer.Partition{{Key: rd.Keys[0], Token: whole.Range.Start.Token, Whole: true}}
+			}
+			parts[0].Deletion, parts[0].Static = row.Live, nil
+		}
+		from := 0
+		for i := range parts {
+			p := &parts[i]
+			x.spent += m.weigh(p)
+			if !p.Whole && m.partition > mostWeight && len(p.Key) > 0 && x.late() {
+				p.Whole = true
+				m.total.skipped++
+			}
+			if !p.Whole || !m.endsAt(p.Key) {
+				continue
+			}
+			m.add(parts[from : i+1])
+			m.mark(p.Key)
+			if from = i + 1; x.tired() {
+				return m.marks
+			}
+		}
+		m.add(parts[from:])
+		if x.pause(ctx, x.now().Sub(begun)) != nil {
+			return nil
+		}
+		if len(parts) == 0 || !more && parts[len(parts)-1].Whole {
+			return append(m.marks, m.total)
+		}
+		last := &parts[len(parts)-1]
+		key := bytes.Clone(last.Key) // the next answer takes the buffer
+		whole.Range.Start = request.KeyBound{Token: last.Token, Key: key}
+		if rd = whole; !last.Whole {
+			after := last.Last()
+			position := &request.Position{Key: key, Clustering: make([][]byte, len(after))}
+			for i := range after {
+				position.Clustering[i] = bytes.Clone(after[i])
+			}
+			rd.Range, rd.Keys, rd.After = request.KeyRange{}, [][]byte{key}, position
+		}
+	}
+}
+
+// pause rests after a step that took some time. It leaves the time to reach the next mark and to answer.
+func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
+	if x.owed += took * time.Duration(x.rest); x.owed < leastRest {
+		return ctx.Err()
+	}
+	begun := x.now()
+	t := time.NewTimer(min(x.owed, x.time+x.time/2-begun.Sub(x.begun)))
+	defer t.Stop()
+	select {
+	case <-t.C:
+	case <-ctx.Done():
+	}
+	x.owed -= x.now().Sub(begun)
+	return ctx.Err()
+}
+
+// marker adds up the partitions of a range and sets its marks.
+type marker struct {
+	marks []mark
+	total mark
+	// partition is the weight of the current partition so far. marked is the total weight at the last mark.
+	partition, marked int64
+}
+
+// weigh counts a partition, or its next rows, and returns their weight.
+func (m *marker) weigh(p *answer.Partition) (weight int64) {
+	if m.partition == 0 {
+		weight = rowWeight + int64(len(p.Key)) + weightOf(p.Static)
+	}
+	for i := range p.Items {
+		weight += rowWeight + weightOf(p.Items[i].Row)
+	}
+	m.partition += weight
+	m.total.weight += weight
+	return weight
+}
+
+func weightOf(r *row.Row) (weight int64) {
+	if r == nil {
+		return 0
+	}
+	for _, v := range r.Clustering {
+		weight += int64(len(v))
+	}
+	for i := range r.Cells {
+		weight += cellWeight + int64(len(r.Cells[i].Path)+len(r.Cells[i].Value))
+	}
+	return weight
+}
+
+// endsAt ends the current partition, and reports whether it gets a mark. The chance of that grows with its weight.
+func (m *marker) endsAt(key []byte) bool {
+	weight := m.partition
+	m.partition = 0
+	return len(key) > 0 && (int64(crc32.ChecksumIEEE(key)%usualWeight) < weight || m.total.weight-m.marked >= mostWeight)
+}
+
+// add adds the elements of some partitions to the sum.
+func (m *marker) add(parts []answer.Partition) {
+	for _, e := range (&answer.Answer{Partitions: parts}).Elements() {
+		m.total.sum += uint64(e)
+	}
+}
+
+// mark sets a mark after the partition that was added last.
+func (m *marker) mark(key []byte) {
+	at := m.total
+	at.key = bytes.Clone(key)
+	m.marks, m.marked = append(m.marks, at), at.weight
+}

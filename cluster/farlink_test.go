@@ -1,0 +1,138 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+)
+
+// linkTrip is the round trip between the two data centers of a farLink.
+const linkTrip = 200 * time.Millisecond
+
+// farLink is the network of two data centers in a synctest bubble. The third byte of an address names the data center.
+// Work takes no time in a bubble, so the time of an operation counts its round trips.
+type farLink struct {
+	mu        sync.Mutex // guards the rest
+	listeners map[netip.AddrPort]*pipeListener
+	// byteTime is how long the link takes for a byte. free is when it has sent all, and crossed how many bytes, by the data
+	// center that they come from.
+	byteTime time.Duration
+	free     [2]time.Time
+	crossed  [2]int
+}
+
+func sideOf(a netip.AddrPort) int { return int(a.Addr().As4()[2]) }
+
+type pipeListener struct {
+	addr   netip.AddrPort
+	conns  chan net.Conn
+	closed chan struct{}
+	once   sync.Once
+}
+
+func (l *pipeListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *pipeListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
+	return nil
+}
+
+func (l *pipeListener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
+
+func (f *farLink) listen(at netip.AddrPort) net.Listener {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.listeners[at] = &pipeListener{addr: at, conns: make(chan net.Conn), closed: make(chan struct{})}
+	return f.listeners[at]
+}
+
+// dialer returns the Dial of a node. A connection over the link takes a round trip, as with TCP.
+func (f *farLink) dialer(from netip.AddrPort) func(context.Context, string, string) (net.Conn, error) {
+	return func(_ context.Context, _, address string) (net.Conn, error) {
+		to := netip.MustParseAddrPort(address)
+		if sideOf(from) != sideOf(to) {
+			time.Sleep(linkTrip)
+		}
+		f.mu.Lock()
+		l := f.listeners[to]
+		f.mu.Unlock()
+		if l == nil {
+			return nil, net.ErrClosed
+		}
+		here, a := net.Pipe()
+		there, b := net.Pipe()
+		select {
+		case l.conns <- there:
+		case <-l.closed:
+			return nil, net.ErrClosed
+		}
+		go f.carry(a, b, sideOf(from), sideOf(to))
+		go f.carry(b, a, sideOf(to), sideOf(from))
+		return here, nil
+	}
+}
+
+// carry copies one direction of a connection. Its writer never waits, because a bubble's time stands still while a
+// goroutine waits for a writer's lock.
+func (f *farLink) carry(in, out net.Conn, from, to int) {
+	sent, arrived := make(chan struct{}), make(chan struct{}) // of the packet before
+	close(sent)
+	close(arrived)
+	for buf := make([]byte, 16<<10); ; {
+		n, err := in.Read(buf)
+		b, mayLeave, mayArrive := slices.Clone(buf[:n]), sent, arrived
+		left, came := make(chan struct{}), make(chan struct{})
+		sent, arrived = left, came
+		go func() {
+			defer close(came)
+			<-mayLeave // so connections take turns
+			if from != to {
+				time.Sleep(f.book(from, n))
+			}
+			if close(left); from != to {
+				time.Sleep(linkTrip / 2)
+			}
+			if <-mayArrive; err != nil {
+				out.Close()
+			} else {
+				out.Write(b)
+			}
+		}()
+		if err != nil {
+			return
+		}
+	}
+}
+
+// book returns how long it takes until the link has sent some more bytes from a data center.
+func (f *farLink) book(from, bytes int) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	wait := max(time.Until(f.free[from]), 0) + time.Duration(bytes)*f.byteTime
+	f.free[from] = time.Now().Add(wait)
+	f.crossed[from] += bytes
+	return wait
+}
+
+// measure returns the round trips that an operation takes beyond the time for its bytes, and the bytes from each side.
+func (f *farLink) measure(byteTime time.Duration, operation func()) (trips int, crossed [2]int) {
+	f.mu.Lock()
+	f.byteTime, f.crossed = byteTime, [2]int{}
+	f.mu.Unlock()
+	begun := time.Now()
+	operation()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.byteTime = 0
+	return int((time.Since(begun) - time.Duration(max(f.crossed[0], f.crossed[1]))*byteTime) / linkTrip), f.crossed
+}

@@ -1,0 +1,145 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// maxSweepParts is about the most ranges of tables that one sweep holds in memory.
+const maxSweepParts = 16384
+
+// sweepWindow returns the Window of this node's sweeps.
+func (o *Options) sweepWindow() int64 {
+	if o.Peers == nil {
+		return 0
+	}
+	return cmp.Or(o.Peers.RepairWindow, 32<<20)
+}
+
+// repairJob is the repair of a table in the ranges of a session.
+type repairJob struct {
+	session *repairSession
+	table   *schema.Table
+	open    int // its parts that have not ended
+}
+
+// runSessions repairs the sessions, many at a time, so that they share their round trips.
+func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally) error {
+	if !c.o.Full {
+		if err := c.notify(ctx, sessions, preparing); err != nil {
+			return err
+		}
+	}
+	finished := 0
+	for left := sessions; len(left) > 0; {
+		n, ranges := 0, 0
+		for ; n < len(left) && ranges*len(c.tables) < maxSweepParts; n++ {
+			ranges += len(left[n].ranges)
+		}
+		if err := c.sweep(ctx, left[:n], tally, func(s *repairSession) {
+			finished++
+			c.rs.addLine(c.run, "Repair session %s for range [%s] finished (progress: %d%%)", uuidText(s.id), strings.Join(c.texts(s.ranges), ", "), 100*finished/len(sessions))
+		}); err != nil {
+			return err
+		}
+		left = left[n:]
+	}
+	return nil
+}
+
+// sweep repairs all tables in some sessions, and calls finished for each session, one call at a time.
+func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally, finished func(*repairSession)) (err error) {
+	what := c.newSweep(tally)
+	var jobs, jobOf []*repairJob
+	open := map[*repairSession]int{}
+	for _, s := range sessions {
+		ranges := token.Union(c.rs.opts.Partitioner, s.ranges...)
+		for _, t := range c.tables {
+			j := &repairJob{session: s, table: t, open: len(ranges)}
+			for _, r := range ranges {
+				what.Parts, jobOf = append(what.Parts, coordinator.Part{Table: t, Range: r, Among: c.among}), append(jobOf, j)
+			}
+			jobs = append(jobs, j)
+			open[s] += len(ranges)
+		}
+		if open[s] == 0 {
+			finished(s)
+		}
+	}
+	history := c.writeJobs(ctx, jobs)
+	defer func() { history.close(jobs, err) }()
+	what.Ended = func(part int) {
+		j := jobOf[part]
+		if j.open--; j.open == 0 {
+			history.end(j, nil)
+		}
+		if open[j.session]--; open[j.session] == 0 {
+			finished(j.session)
+		}
+	}
+	if c.o.PaxosOnly {
+		return c.finishRounds(ctx, what, jobOf)
+	}
+	return c.rs.coord.Sweep(ctx, what)
+}
+
+// newSweep returns a sweep with the command's options and no parts.
+func (c *repairCommand) newSweep(tally *coordinator.Tally) *coordinator.Sweep {
+	p, whole := c.rs.opts.Partitioner, 0.0
+	for _, r := range c.ranges {
+		whole += p.Share(r)
+	}
+	what := &coordinator.Sweep{
+		Preview: c.o.Preview, Pull: c.o.Pull, Only: c.only(), Tally: tally, Threads: c.o.JobThreads, Window: c.rs.opts.sweepWindow(), Rest: c.rest,
+		Excused: c.rs.awaitDrop, Reached: func(r token.Range) {
+			if whole > 0 {
+				c.rs.repairs.advance(c.run, p.Share(r)/whole)
+			}
+		},
+	}
+	switch c.o.Parallelism {
+	case "sequential":
+		what.Lane = func(*ring.Node) string { return "" }
+	case "dc_parallel":
+		what.Lane = func(x *ring.Node) string { return x.DC }
+	}
+	return what
+}
+
+// finishRounds is the sweep of --paxos-only.
+func (c *repairCommand) finishRounds(ctx context.Context, what *coordinator.Sweep, jobOf []*repairJob) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(what.Threads)
+	var reporting sync.Mutex
+	for i, p := range what.Parts {
+		group.Go(func() (err error) {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			for _, x := range append(slices.Clip(jobOf[i].session.nodes), c.rs.self) {
+				err = errors.Join(err, c.rs.replica.FinishRounds(ctx, c.rs.coord, x, p.Table, p.Range))
+			}
+			if err != nil && !what.Excused(ctx, p.Table, err) {
+				return fmt.Errorf("%s.%s: %w", p.Table.Keyspace, p.Table.Name, err)
+			}
+			reporting.Lock()
+			defer reporting.Unlock()
+			what.Reached(p.Range)
+			what.Ended(i)
+			return nil
+		})
+	}
+	return group.Wait()
+}
