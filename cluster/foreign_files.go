@@ -144,3 +144,22 @@ func (c *census) judgeInTable(file string, f storage.FolderOf) {
 func (c *census) folderName(f storage.FolderOf) string {
 	return path.Base(strings.TrimSuffix(f.Dir, path.Join("/snapshots", c.tag)))
 }
+
+// leftOutOf returns a line for each SSTable of a single folder that an import leaves out. An SSTable that it would not even
+// see is an error.
+func leftOutOf(fsys vfs.FS, dir string) (lines []string, err error) {
+	if err := sstable.CheckNames(fsys, dir); err != nil {
+		return nil, err
+	}
+	void, err := sstable.Void(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	found, err := sstable.List(fsys, dir)
+	for _, d := range found {
+		if void[d] {
+			lines = append(lines, path.Join(dir, d.String())+" is left out: "+sstable.VoidReason)
+		}
+	}
+	return lines, err
+}

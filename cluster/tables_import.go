@@ -7,6 +7,7 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -37,8 +38,14 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			return r, admin.Refused("Directory %s does not exist", dir)
 		}
 	}
+	var notes []string
 	for _, dir := range i.Directories {
-		count, err := ops.engine.ImportFolder(ctx, t.ID, ops.disks.Logical(dir), o)
+		count := 0
+		left, err := leftOutOf(ops.opts.FS, ops.disks.Logical(dir))
+		if err == nil {
+			notes = append(notes, left...)
+			count, err = ops.engine.ImportFolder(ctx, t.ID, ops.disks.Logical(dir), o)
+		}
 		if errors.Is(err, storage.ErrForeign) {
 			err = fmt.Errorf("%w. helenus sstable load sends them to their replicas; with --no-tokens this node takes only its own", err)
 		}
@@ -60,6 +67,7 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 	if r.Imported > 0 {
 		r.Warning, err = ops.afterImport(ctx, t)
 	}
+	r.Warning = strings.TrimSpace(strings.Join(append(notes, r.Warning), "\n"))
 	return r, err
 }
 

@@ -41,6 +41,14 @@ func (tf *tableFolders) unlisted(st *store) ([]sstable.Descriptor, error) {
 	}), err
 }
 
+// checkNames returns an error if a store's folder has an SSTable that unlisted cannot see.
+func (tf *tableFolders) checkNames(st *store) error {
+	if err := sstable.CheckNames(tf.opts.FS, st.dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
 // Refresh imports the SSTables that an operator put into the table's own folder and returns their number. After an
 // error none was imported. Source: nodetool refresh.
 func (e *Engine) Refresh(ctx context.Context, table schema.UUID) (int, error) {
@@ -52,6 +60,9 @@ func (e *Engine) Refresh(ctx context.Context, table schema.UUID) (int, error) {
 		return 0, ErrUnknownTable
 	}
 	fresh, err := e.unlisted(st)
+	if err == nil {
+		err = e.checkNames(st)
+	}
 	if err != nil || len(fresh) == 0 {
 		return 0, err
 	}
@@ -69,6 +80,9 @@ func (e *Engine) adopt(stats *Stats) {
 		if err != nil {
 			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.dir, err))
 			continue
+		}
+		if err := e.checkNames(st); err != nil {
+			stats.Left = append(stats.Left, err)
 		}
 		if t := st.table.Load(); len(fresh) > 0 && !e.opts.Restored && e.needsRewrite(t) {
 			stats.ToRefresh = append(stats.ToRefresh, t)

@@ -106,7 +106,11 @@ func load(cmd *cobra.Command, args []string, o loader.Options) error {
 		if err != nil {
 			return err
 		}
-		if void[t.desc] || slices.Contains(tables[:i], t) {
+		if slices.Contains(tables[:i], t) {
+			continue
+		}
+		if void[t.desc] {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s is left out: %s\n", t, sstable.VoidReason)
 			continue
 		}
 		r, err := sstable.Open(vfs.OS{}, t.dir, t.desc)

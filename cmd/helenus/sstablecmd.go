@@ -161,6 +161,9 @@ func findTables(args []string) ([]tableFile, error) {
 			out = append(out, tableFile{filepath.ToSlash(filepath.Dir(arg)), desc})
 			continue
 		}
+		if err := sstable.CheckNames(vfs.OS{}, filepath.ToSlash(arg)); err != nil {
+			return out, err
+		}
 		descs, err := sstable.List(vfs.OS{}, filepath.ToSlash(arg))
 		if err != nil {
 			return out, fmt.Errorf("%s: %w", arg, err)

@@ -1,0 +1,24 @@
+package sstable
+
+import (
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// CheckNames returns an error if a folder has a Data.db that List passes over, such as one with a name from before
+// Cassandra 2.2. Whoever takes the tables of somebody's folder calls it first, or rows would be missing without a word.
+func CheckNames(fsys vfs.FS, dir string) error {
+	names, err := fsys.List(dir)
+	for _, name := range names {
+		if _, component, _ := ParseFile(name); component != CompData && strings.HasSuffix(name, "-"+CompData) && !vfs.IsClutter(name) {
+			return fmt.Errorf("%s has no name of Cassandra 3.0 or later: run nodetool upgradesstables there first, or move the file away", path.Join(dir, name))
+		}
+	}
+	return err
+}
+
+// VoidReason tells a user why a table that Void returns is left out.
+const VoidReason = "a transaction log says that it is unfinished, or that a compaction has replaced it"
