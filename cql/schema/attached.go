@@ -36,7 +36,7 @@ func (x *Index) derive() {
 		if x.Column.Type.Kind == types.Vector {
 			x.Attached.Similarity = cmp.Or(strings.ToLower(x.Options["similarity_function"]), "cosine")
 		}
-		a := Analysis{lower: x.Options["case_sensitive"] == "false", normalize: x.Options["normalize"] == "true", ascii: x.Options["ascii"] == "true"}
+		a := Analysis{lower: !x.truth("case_sensitive", true), normalize: x.truth("normalize", false), ascii: x.truth("ascii", false)}
 		if _, ok := x.Options[indexAnalyzer]; ok {
 			a = Analysis{words: true, lower: true}
 		}

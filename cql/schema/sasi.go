@@ -6,24 +6,8 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/blevesearch/snowballstem"
-	"github.com/blevesearch/snowballstem/danish"
-	"github.com/blevesearch/snowballstem/dutch"
-	"github.com/blevesearch/snowballstem/english"
-	"github.com/blevesearch/snowballstem/finnish"
-	"github.com/blevesearch/snowballstem/french"
-	"github.com/blevesearch/snowballstem/german"
-	"github.com/blevesearch/snowballstem/hungarian"
-	"github.com/blevesearch/snowballstem/italian"
-	"github.com/blevesearch/snowballstem/norwegian"
-	"github.com/blevesearch/snowballstem/portuguese"
-	"github.com/blevesearch/snowballstem/romanian"
-	"github.com/blevesearch/snowballstem/russian"
-	"github.com/blevesearch/snowballstem/spanish"
-	"github.com/blevesearch/snowballstem/swedish"
-	"github.com/blevesearch/snowballstem/turkish"
-
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lexicon"
 )
 
 const (
@@ -48,13 +32,6 @@ const (
 	ModeContains Mode = "CONTAINS"
 	ModeSparse   Mode = "SPARSE"
 )
-
-// stemmers has Cassandra's languages, by its keys. Other languages are not stemmed.
-var stemmers = map[string]func(*snowballstem.Env) bool{
-	"da": danish.Stem, "de": german.Stem, "en": english.Stem, "es": spanish.Stem, "fl": finnish.Stem,
-	"fr": french.Stem, "hu": hungarian.Stem, "it": italian.Stem, "nl": dutch.Stem, "no": norwegian.Stem,
-	"pt": portuguese.Stem, "ro": romanian.Stem, "ru": russian.Stem, "sv": swedish.Stem, "tr": turkish.Stem,
-}
 
 // truth returns an option as Java reads a boolean.
 func (x *Index) truth(option string, otherwise bool) bool {
@@ -88,9 +65,13 @@ func sasiOf(x *Index) (*SASI, *Analysis) {
 		a := &Analysis{
 			words: true, normalize: true, lower: x.truth("tokenization_normalize_lowercase", false), upper: x.truth("tokenization_normalize_uppercase", false),
 		}
-		locale := strings.ToLower(cmp.Or(x.Options["tokenization_locale"], "en"))
-		if language := locale[:min(2, len(locale))]; x.truth("tokenization_enable_stemming", false) && stemmers[language] != nil {
+		locale := strings.ToLower(x.Options["tokenization_locale"]) // Cassandra has no default, although its manual names one
+		language := locale[:min(2, len(locale))]
+		if x.truth("tokenization_enable_stemming", false) && lexicon.HasStems(language) {
 			a.stemmer = language
+		}
+		if x.truth("tokenization_skip_stop_words", false) {
+			a.stop = lexicon.StopWordsOf(language)
 		}
 		return s, a
 	}
@@ -141,8 +122,6 @@ func checkAnalyzer(x *Index) error {
 		return cql.Configf("Options to normalize terms cannot be both uppercase and lowercase at the same time")
 	case a.delimiter != "" && has("delimiter") && len(utf16.Encode([]rune(x.Options["delimiter"]))) != 1:
 		return cql.Configf("Only single character delimiters supported, was %s", x.Options["delimiter"])
-	case a.words && x.truth("tokenization_skip_stop_words", false):
-		return cql.Configf("tokenization_skip_stop_words is not supported by Helenus, which has no lists of stop words")
 	}
 	return nil
 }

@@ -1,0 +1,63 @@
+package lexicon
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/blevesearch/snowballstem"
+	"github.com/blevesearch/snowballstem/danish"
+	"github.com/blevesearch/snowballstem/dutch"
+	"github.com/blevesearch/snowballstem/english"
+	"github.com/blevesearch/snowballstem/finnish"
+	"github.com/blevesearch/snowballstem/french"
+	"github.com/blevesearch/snowballstem/german"
+	"github.com/blevesearch/snowballstem/hungarian"
+	"github.com/blevesearch/snowballstem/italian"
+	"github.com/blevesearch/snowballstem/norwegian"
+	"github.com/blevesearch/snowballstem/portuguese"
+	"github.com/blevesearch/snowballstem/romanian"
+	"github.com/blevesearch/snowballstem/russian"
+	"github.com/blevesearch/snowballstem/spanish"
+	"github.com/blevesearch/snowballstem/swedish"
+	"github.com/blevesearch/snowballstem/turkish"
+)
+
+// stemmers has Cassandra's languages, by its keys. Other languages are not stemmed.
+var stemmers = map[string]func(*snowballstem.Env) bool{
+	"da": danish.Stem, "de": german.Stem, "en": english.Stem, "es": spanish.Stem, "fl": finnish.Stem,
+	"fr": french.Stem, "hu": hungarian.Stem, "it": italian.Stem, "nl": dutch.Stem, "no": norwegian.Stem,
+	"pt": portuguese.Stem, "ro": romanian.Stem, "ru": russian.Stem, "sv": swedish.Stem, "tr": turkish.Stem,
+}
+
+// HasStems reports whether Stem knows a language.
+func HasStems(language string) bool { return stemmers[language] != nil }
+
+// Stem returns the stem of a word, in a language that HasStems knows. The library has the rules from before Snowball 2.0,
+// which changed those for the diaeresis in Russian and French.
+func Stem(language, word string) string {
+	marked := word
+	switch language {
+	case "ru":
+		marked = strings.ReplaceAll(word, "ё", "е")
+	case "fr":
+		if strings.ContainsAny(word, "ëï") {
+			end := len(word) - len(frenchVerbEnding.FindString(word))
+			marked = markDiaeresis.Replace(word[:end]) + word[end:]
+		}
+	}
+	env := snowballstem.NewEnv(marked)
+	switch stemmed := stemmers[language](env); {
+	case !stemmed: // the Turkish rules say so of some words that they have shortened
+		return word
+	case language == "fr" && marked != word:
+		return unmarkDiaeresis.Replace(env.Current())
+	}
+	return env.Current()
+}
+
+// Snowball 2.0 writes a French diaeresis as an H before the vowel, and removes no ending of a verb in -ir after that H.
+var (
+	markDiaeresis    = strings.NewReplacer("ë", "He", "ï", "Hi")
+	unmarkDiaeresis  = strings.NewReplacer("He", "ë", "Hi", "ï", "H", "")
+	frenchVerbEnding = regexp.MustCompile(`ï(e|es|ments?|s|t|r|ra|rai|raient|rais|rait|ras|rent|rez|riez|rions|rons|ront|ssaient|ssais|ssait|ssante?s?|sse|ssent|sses|ssez|ssiez|ssions|ssons)?$`)
+)

@@ -1,0 +1,121 @@
+// Package lexicon holds what the analyzers of indexes know about scripts and languages: where words end, which words are
+// too common to be searched, their stems, and the ASCII forms of letters.
+// cql/schema puts these steps together.
+package lexicon
+
+import (
+	"iter"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// maxWord is the most UTF-16 units of a word; longer ones are left out. Source: StandardTokenizerOptions.
+const maxWord = 255
+
+// Words returns the words of a text, by the rules of UAX #29 as they were in Unicode 6.3. A run of Thai, Lao, Khmer or
+// Burmese is one word, and so is each ideograph and each hiragana. The libraries for UAX #29 follow later rules, and split
+// such runs into letters.
+//
+// Source: org.apache.cassandra.index.sasi.analyzer.StandardTokenizerImpl. Deviation: Cassandra drops the letters that
+// Unicode has added since 6.3. Here they make words.
+func Words(s string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		// No word begins with a connector before this offset. It keeps a long run of underscores from being read again and again.
+		bare := 0
+		for at := 0; at < len(s); {
+			r, size := utf8.DecodeRuneInString(s[at:])
+			end := at
+			switch c := classOf(r); {
+			case c == connector && at < bare:
+			case c == letter || c == hebrew || c == digit || c == katakana || c == connector:
+				end, bare = wordEnd(s, at)
+			case c == ideograph:
+				_, end = unit(s, at)
+			case c == unspaced || c == unspacedMark:
+				end = unspacedEnd(s, at)
+			}
+			if end == at {
+				at += size
+				continue
+			}
+			if word := s[at:end]; !isTooLong(word) && !yield(word) {
+				return
+			}
+			at = end
+		}
+	}
+}
+
+// wordEnd returns the end of the word that begins at start, and how far it has read. end is start if there are only connectors.
+func wordEnd(s string, start int) (end, read int) {
+	// last is the class of the unit before. joined says that punctuation has tied that unit to the one before it.
+	last, joined, begun := connector, false, false
+	for end, read = start, start; ; {
+		c, next := unit(s, read)
+		switch {
+		case c == connector, c == katakana && (last == katakana || last == connector):
+			last, joined = c, false
+		case (c == letter || c == hebrew || c == digit) && last != katakana:
+			last, joined = c, false
+		case c == singleQuote && last == hebrew && !joined:
+			last = closed
+		case c >= midLetter:
+			following, after := unit(s, next)
+			switch {
+			case c == doubleQuote && last == hebrew && !joined && following == hebrew:
+				last = closed
+			case c != doubleQuote && c != midDigit && (last == letter || last == hebrew) && (following == letter || following == hebrew),
+				c != doubleQuote && c != midLetter && last == digit && following == digit:
+				last, joined = following, true
+			default:
+				return end, read
+			}
+			next = after
+		default:
+			return end, read
+		}
+		if read, begun = next, begun || c != connector; begun {
+			end = read
+		}
+	}
+}
+
+// unit returns the class of the character at an offset, and the end of the marks that follow the character.
+func unit(s string, at int) (c class, end int) {
+	if at == len(s) {
+		return other, at
+	}
+	r, size := utf8.DecodeRuneInString(s[at:])
+	for end = at + size; end < len(s) && s[end] >= utf8.RuneSelf; end += size {
+		var next rune
+		next, size = utf8.DecodeRuneInString(s[end:])
+		if c := classOf(next); c != mark && c != unspacedMark {
+			break
+		}
+	}
+	return classOf(r), end
+}
+
+func unspacedEnd(s string, at int) int {
+	for i, r := range s[at:] {
+		if c := classOf(r); c != unspaced && c != unspacedMark {
+			return at + i
+		}
+	}
+	return len(s)
+}
+
+func isTooLong(word string) bool {
+	if len(word) <= maxWord {
+		return false
+	}
+	units := 0
+	for _, r := range word {
+		units += utf16.RuneLen(r)
+	}
+	return units > maxWord
+}
+
+// UnicodeVersion names the tables that Words takes its letters from. They come with Go.
+const UnicodeVersion = unicode.Version
