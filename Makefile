@@ -11,7 +11,7 @@ PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -103,6 +103,9 @@ clients-ring: build ## the same against three nodes, of which one is killed and 
 
 cqlsh: build ## one script through helenus cqlsh and the real cqlsh, against Helenus and Cassandra; records it anew (needs Python 3, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh
+
+cqlsh-fields: build ## 20,000 generated CSV fields through COPY FROM of helenus cqlsh and of the real cqlsh; records the sample anew (needs Python 3)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -fields 20000
 
 bench-copy: build ## COPY of a million rows each way beside the real cqlsh, as ratios (needs Python 3)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -copy 1000000
