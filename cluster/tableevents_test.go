@@ -391,3 +391,45 @@ func TestReplaceBesideDead(t *testing.T) {
 		d.expect(k, k+1, 1, n)
 	}
 }
+
+// TestUnrecordedDrop lets a node see a DROP that it cannot record. The table is made again with its id, before or after the
+// node's next start, and must get nothing of the old one.
+func TestUnrecordedDrop(t *testing.T) {
+	for _, scene := range []string{"start before CREATE", "start after CREATE"} {
+		t.Run(scene, func(t *testing.T) {
+			t.Parallel()
+			fault := &diskFault{hits: func(op vfs.Op, name string) bool { return op == vfs.OpSync && strings.Contains(name, "commitlog") }}
+			d := newDiverging(t, func(o *Options) {
+				withoutHints(o)
+				fault.install(o)
+			})
+			d.insertWithout()
+			n := d.nodes[1]
+			d.must(n.engine.Flush(t.Context()))
+			fault.node.Store(&n.self.Internode)
+			d.must(n.replica.Apply(d.mutation(1000, 1)))
+			if n.engine.Sync() == nil {
+				t.Fatal("the commit log has not failed")
+			}
+			d.change(&schema.RemoveKeyspace{Name: "k"})
+			early := scene == "start after CREATE"
+			if early {
+				d.table = testKeyspace(t, d.nodes[0], 3)
+			}
+			epoch := d.nodes[0].Schema().Epoch
+			await(t, "the node has the schema", func() bool { return n.Schema().Epoch == epoch })
+			disk := d.kill(n)
+			fault.node.Store(nil)
+			d.resume(n, disk)
+			if d.awaitUp(); !early {
+				d.table = testKeyspace(t, d.nodes[0], 3)
+			}
+			d.stop(d.nodes[0]) // each majority now has the node
+			for k := range fewKeys {
+				if d.count(d.nodes[1], request.Read{Keys: [][]byte{keyOf(k)}}, cql.Serial) > 0 {
+					t.Fatalf("key %d is back", k)
+				}
+			}
+		})
+	}
+}

@@ -41,6 +41,7 @@ func (tr *truncator) noteDrops(list []tableevents.Drop) {
 			tr.opts.Log.Warn("Cannot record the drop of a table", slog.Any("reason", err))
 		}
 	}
+	_ = tr.engine.Sync()      // before the engine records the new epoch, after which no start repeats the drop
 	tr.background.Go(func() { // the record must outlive the commit log, as the drop does
 		defer tr.disks.lendReserve()()
 		_ = tr.engine.Flush(tr.life, tr.events.Table.ID) // the engine repeats it
@@ -74,6 +75,13 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *storage.Run) (
 			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table)))
 		}
 	}
+	var unrecorded []tableevents.Drop // the metadata log has them, and the commit log has failed or lost its end
+	for _, id := range last.Dropped(s.Generation, tr.Schema()) {
+		if tr.events.Records().Drop(id).Epoch < last.Epoch {
+			unrecorded = append(unrecorded, tableevents.Drop{Table: id, Epoch: s.Schema.Epoch, Generation: s.Generation})
+		}
+	}
+	tr.noteDrops(unrecorded)
 	return err
 }
 

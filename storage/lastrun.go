@@ -140,6 +140,16 @@ func decodeTruncation(b []byte) truncation {
 // Had reports whether the run's last schema had a table, or had just dropped it.
 func (r *Run) Had(table schema.UUID) bool { return r.tables.Has(table) }
 
+// Dropped returns the tables of the run that a later schema lacks.
+func (r *Run) Dropped(generation uint64, s *schema.Snapshot) (ids []schema.UUID) {
+	for id := range r.tables.Keys() {
+		if !s.ByID.Has(id) && r.dropped(id, generation, s.Epoch) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // dropped reports whether a table that a schema lacks is known to be dropped: the run had it, and that schema is a
 // later one. r may be nil.
 func (r *Run) dropped(table schema.UUID, generation, epoch uint64) bool {

@@ -71,6 +71,9 @@ func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*store) {
 	for _, st := range dropped {
 		run.tables = run.tables.With(st.id, st.id)
 	}
+	if e.log != nil && e.log.Failed() { // nothing is written with s, and the next start must still carry out its drops
+		return
+	}
 	e.report(e.runs.begin(run), "record of the schema's epoch")
 }
 

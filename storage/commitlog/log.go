@@ -379,6 +379,13 @@ func (l *Log) Flush() error {
 	return l.Sync()
 }
 
+// Failed reports whether a write or a sync has failed, after which the log takes no record any more.
+func (l *Log) Failed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.err != nil
+}
+
 // Sync makes everything appended before durable.
 func (l *Log) Sync() error {
 	l.mu.Lock()
