@@ -246,9 +246,12 @@ func TestMigrate(t *testing.T) {
 		t.Helper()
 		helenus(t, code, pattern, append([]string{"migrate", "--roles", "--host", r.Admin(0)}, args...)...)
 	}
+	for _, dir := range dirs { // a table from before Cassandra 2.1 has no id in the name of its folder
+		must(t, os.Rename(glob(dir + "/shop/users-*")[0], dir+"/shop/users"))
+	}
 	migrate(1, "name each node once", dirs[0], dirs[1], dirs[0])
 	migrate(1, "has no snapshot move", "--snapshot", "move", dirs[0])
-	files, _ := filepath.Glob(dirs[2] + "/shop/users-*/*-Data.db")
+	files, _ := filepath.Glob(dirs[2] + "/shop/users/*-Data.db")
 	good, err := os.ReadFile(files[0])
 	must(t, err)
 	bad := slices.Clone(good)
