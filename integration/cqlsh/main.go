@@ -1,6 +1,6 @@
 // Command cqlsh compares helenus cqlsh with the real cqlsh: make cqlsh. It pipes one script into both, against a Helenus
 // and against a Cassandra, and records what the real one prints against Cassandra for the quick test. With -copy it
-// measures COPY instead.
+// measures COPY instead, and with -fields it compares what COPY FROM stores of generated fields.
 package main
 
 import (
@@ -24,6 +24,8 @@ var (
 	python    = flag.String("python", "cqlsh", "the real cqlsh")
 	cassandra = flag.String("cassandra", "", "host:port of a Cassandra")
 	copyRows  = flag.Int("copy", 0, "measure COPY of so many rows")
+	fields    = flag.Int("fields", 0, "load so many generated fields with both shells")
+	seed      = flag.Uint64("seed", sampleSeed, "the seed of the fields")
 )
 
 func main() {
@@ -32,9 +34,12 @@ func main() {
 	binary, err := start.Binary()
 	if err == nil {
 		ours, theirs := shell{binary, "cqlsh"}, shell{*python}
-		if *copyRows > 0 {
+		switch {
+		case *copyRows > 0:
 			err = measureCopy(ours, theirs, *copyRows)
-		} else {
+		case *fields > 0:
+			err = compareFields(ours, theirs, *fields, *seed)
+		default:
 			err = compareAll(ours, theirs)
 		}
 	}

@@ -39,3 +39,28 @@ func TestRecorded(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestRecordedFields compares what COPY FROM stores with what cqlsh 6.2.2 has stored of the same generated fields.
+func TestRecordedFields(t *testing.T) {
+	ours, address := setUp(t)
+	text, err := os.ReadFile(fieldsRecording())
+	if err != nil {
+		t.Fatal(err)
+	}
+	fields, want := drawFields(sampleSize, sampleSeed), strings.Fields(string(text))
+	if want[0] != fingerprint(fields) {
+		t.Fatal("the generator has changed: make cqlsh-fields records the sample anew")
+	}
+	ft, err := newFieldTables(address, fields)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ft.conn.Close()
+	got, err := ft.load(ours, "ours")
+	if err == nil {
+		_, err = ft.judge(got, want[1:])
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

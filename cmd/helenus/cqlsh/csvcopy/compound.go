@@ -15,12 +15,15 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 		return nil, errors.New("Invalid composite string, it should start and end with matching parentheses")
 	}
 	body := strings.TrimSuffix(s[1:len(s)-1], ",")
+	if body == "" && len(s) > 2 {
+		return nil, errors.New("it has a comma and no elements")
+	}
 	if c.DecimalSep != "," && c.ThousandsSep != "," || !slices.ContainsFunc(t.Elems, (*types.Type).IsNumeric) {
 		return c.items(t, body, false)
 	}
 	// A comma between two digits parts elements, as in cqlsh. It belongs to a number if the elements are parted by a comma
 	// and a blank, as COPY TO writes them, or if nothing else can be meant.
-	spaced, _ := split(body, ", ", false)
+	spaced, _ := c.split(body, ", ", false)
 	if v, err = c.items(t, body, len(spaced) > 1); err != nil {
 		if other, wrong := c.items(t, body, len(spaced) <= 1); wrong == nil {
 			return other, nil
@@ -31,7 +34,7 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 
 // items reads what is between the brackets. inNumbers says that a comma between two digits is a part of a number.
 func (c converter) items(t *types.Type, body string, inNumbers bool) (v []byte, err error) {
-	items, err := split(body, ",", inNumbers)
+	items, err := c.split(body, ",", inNumbers)
 	if err != nil {
 		return nil, err
 	}
@@ -83,6 +86,9 @@ func (c converter) fields(t *types.Type, items []string) (v []byte, err error) {
 		return nil, fmt.Errorf("it has %d fields, and the type %d", len(items), len(t.Elems))
 	}
 	values := make([][]byte, len(t.Elems))
+	if t.Kind == types.Tuple { // nulls for the missing fields would give a partition key another token than cqlsh gives it
+		values = values[:len(items)]
+	}
 	for i, text := range items {
 		if t.Kind == types.UDT {
 			var name string
@@ -122,7 +128,7 @@ func (c converter) element(t *types.Type, s string) ([]byte, error) {
 // pair reads key: value. A time of day has colons too, but no blank after them.
 func (c converter) pair(s string) (key, value string, err error) {
 	for _, separator := range []string{": ", ":"} {
-		if parts, err := split(s, separator, false); err == nil && len(parts) == 2 {
+		if parts, err := c.split(s, separator, false); err == nil && len(parts) == 2 {
 			return parts[0], parts[1], nil
 		}
 	}
@@ -130,22 +136,27 @@ func (c converter) pair(s string) (key, value string, err error) {
 }
 
 // split cuts s at the separators outside of quotes and brackets, and trims the parts.
-func split(s, separator string, inNumbers bool) (parts []string, err error) {
+func (c converter) split(s, separator string, inNumbers bool) (parts []string, err error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, nil
 	}
-	inNumber := func(i int) bool { return inNumbers && i > 0 && i+1 < len(s) && isDigit(s[i-1]) && isDigit(s[i+1]) }
+	betweenDigits := func(i int) bool { return i > 0 && i+1 < len(s) && isDigit(s[i-1]) && isDigit(s[i+1]) }
 	from, depth, inQuotes := 0, 0, false
+	inWord := false // the quote has opened within a word, as in it's, so it may be no quote
 	for i := range len(s) {
 		switch {
-		case s[i] == '\'':
-			inQuotes = !inQuotes
+		case s[i] == '\'' && (inQuotes || c.ThousandsSep != "'" || !betweenDigits(i)):
+			if inQuotes = !inQuotes; inQuotes {
+				inWord = i > 0 && strings.IndexByte(" \t,:([{'", s[i-1]) < 0
+			}
+		case inQuotes && inWord && s[i] == ',':
+			return nil, errors.New("a text with an apostrophe needs quotes, and the apostrophe twice")
 		case inQuotes:
 		case s[i] == '{' || s[i] == '[' || s[i] == '(':
 			depth++
 		case s[i] == '}' || s[i] == ']' || s[i] == ')':
 			depth--
-		case depth == 0 && strings.HasPrefix(s[i:], separator) && !inNumber(i):
+		case depth == 0 && strings.HasPrefix(s[i:], separator) && (!inNumbers || !betweenDigits(i)):
 			parts, from = append(parts, strings.TrimSpace(s[from:i])), i+len(separator)
 		}
 	}

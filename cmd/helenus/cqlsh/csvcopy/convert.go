@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -51,23 +53,57 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 			return types.AppendDate(dst, int32(days)), nil
 		} else if !strings.Contains(s[1:], "-") {
 			return nil, errors.New("a date is written as YYYY-MM-DD")
-		} else if len(s) < len("YYYY-MM-DD") && shortDate.FindString(s) == s {
-			s, _ = paddedDate(s)
+		} else if len(s) != len("YYYY-MM-DD") || s[0] == '+' || s[8] == ' ' {
+			if found := looseDate.FindStringSubmatch(s); found != nil {
+				s = fmt.Sprintf("%s-%02s-%02s", found[1], found[2], strings.TrimSpace(found[3]))
+			}
 		}
 	case types.Blob, types.Custom:
-		if len(s) < 2 || !strings.EqualFold(s[:2], "0x") {
+		if len(s) < 2 || !strings.EqualFold(s[:2], "0x") && s[:2] != `\x` { // PostgreSQL's
 			return nil, errors.New("a blob begins with 0x")
 		}
-		return hex.AppendDecode(dst, []byte(s[2:]))
+		for group := range strings.FieldsSeq(s[2:]) {
+			if dst, err = hex.AppendDecode(dst, []byte(group)); err != nil {
+				return nil, err
+			}
+		}
+		return dst, nil
 	case types.UUID, types.Timeuuid:
-		if len(s) == 38 {
-			s = strings.TrimSuffix(strings.TrimPrefix(s, "{"), "}")
-		} else if len(s) == 32 && !strings.Contains(s, "-") {
-			s = s[:8] + "-" + s[8:12] + "-" + s[12:16] + "-" + s[16:20] + "-" + s[20:]
+		return appendUUID(dst, t, s)
+	case types.Inet:
+		address, err := netip.ParseAddr(s)
+		if err != nil || address.Zone() != "" {
+			return nil, errors.New("it is no IP address")
+		}
+		return append(dst, address.AsSlice()...), nil
+	case types.Time:
+		if len(s) == len("HH:MM:SS.nnnnnnnnn") && isDigit(s[0]) && s[8] == '.' { // as COPY TO writes it
+			break
+		}
+		if found := looseTime.FindStringSubmatch(s); found != nil {
+			s = fmt.Sprintf("%02s:%02s:%02s.%s", found[1], found[2], found[3], (found[4] + "000000000")[:9])
+		} else if strings.Contains(s, ":") {
+			return nil, errors.New("a time is written as HH:MM:SS, with up to nine digits after a point")
 		}
 	}
 	v, err := t.FromString(s)
 	return append(dst, v...), err
+}
+
+// The dates and times of day that cqlsh reads.
+var (
+	looseDate = regexp.MustCompile(`^\+?(\d{4})-(\d\d?)-([ \d]?\d)$`)
+	looseTime = regexp.MustCompile(`^(\d\d?):(\d\d?):(\d\d?)(?:\.(\d{0,9}))?$`)
+)
+
+// appendUUID reads 32 hex digits. As in Python, hyphens may be anywhere, and braces or the prefix of a URN around them.
+func appendUUID(dst []byte, t *types.Type, s string) ([]byte, error) {
+	digits := strings.ReplaceAll(strings.Trim(strings.TrimPrefix(strings.TrimPrefix(s, "urn:"), "uuid:"), "{}"), "-", "")
+	out, err := hex.AppendDecode(dst, []byte(digits))
+	if err != nil || len(digits) != 32 {
+		return nil, errors.New("a UUID has 32 hex digits")
+	}
+	return out, t.Validate(out[len(dst):])
 }
 
 func (c converter) boolean(dst []byte, s string) ([]byte, error) {
@@ -77,57 +113,4 @@ func (c converter) boolean(dst []byte, s string) ([]byte, error) {
 		}
 	}
 	return nil, fmt.Errorf("it is neither %s nor %s; BOOLSTYLE sets other words", c.True, c.False)
-}
-
-func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err error) {
-	if c.ThousandsSep != "" || c.DecimalSep != "." {
-		if s, err = c.plainNumber(s); err != nil {
-			return nil, err
-		}
-	}
-	var n int64
-	var x float64
-	switch t.Kind {
-	case types.Int:
-		n, err = strconv.ParseInt(s, 10, 32)
-		dst = types.AppendInt32(dst, int32(n))
-	case types.Bigint, types.Counter:
-		n, err = strconv.ParseInt(s, 10, 64)
-		dst = types.AppendInt64(dst, n)
-	case types.Float:
-		x, err = strconv.ParseFloat(s, 32)
-		dst = types.AppendFloat32(dst, float32(x))
-	case types.Double:
-		x, err = strconv.ParseFloat(s, 64)
-		dst = types.AppendFloat64(dst, x)
-	default:
-		var v []byte
-		v, err = t.FromString(s)
-		dst = append(dst, v...)
-	}
-	switch {
-	case err == nil && s != "":
-		return dst, nil
-	case strings.Contains(s, ",") || t.IsInteger() && strings.Contains(s, "."):
-		return nil, fmt.Errorf("it is not of type %s; DECIMALSEP and THOUSANDSSEP set the separators", t)
-	}
-	return nil, fmt.Errorf("it is not of type %s", t)
-}
-
-// plainNumber removes the thousands separators, and makes the decimal one a point.
-func (c converter) plainNumber(s string) (string, error) {
-	whole, fraction, found := strings.Cut(s, c.DecimalSep)
-	if c.ThousandsSep != "" {
-		if last := strings.LastIndex(whole, c.ThousandsSep); last >= 0 && len(whole)-last-len(c.ThousandsSep) != 3 {
-			return "", fmt.Errorf("THOUSANDSSEP '%s' is not followed by three digits", c.ThousandsSep)
-		}
-		whole = strings.ReplaceAll(whole, c.ThousandsSep, "")
-	}
-	if strings.Contains(whole, ".") && (found || c.ThousandsSep != "" || !c.inCompound) {
-		return "", fmt.Errorf("it has a point, but DECIMALSEP is '%s'", c.DecimalSep)
-	}
-	if found {
-		return whole + "." + fraction, nil
-	}
-	return whole, nil
 }

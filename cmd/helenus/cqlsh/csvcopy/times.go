@@ -115,6 +115,9 @@ func (c converter) timestamp(s string) (int64, error) {
 	}
 	ms, err := types.ParseTimestamp(s)
 	if err != nil {
+		if ms, err := strconv.ParseInt(s, 10, 64); err == nil { // with a plus
+			return ms, nil
+		}
 		if t, matches, err := timeFormatOf(display.DefaultTimeFormat).parse(s); matches && c.TimeFormat == display.DefaultTimeFormat {
 			return t.UnixMilli(), err
 		}

@@ -1,0 +1,113 @@
+package csvcopy
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/helenusdb/helenus/cql/types"
+)
+
+// number reads the numbers that Python reads.
+func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err error) {
+	for i := range len(s) {
+		if s[i] == '_' || s[i] > unicode.MaxASCII {
+			s = asciiDigits(s)
+			break
+		}
+	}
+	if c.ThousandsSep != "" || c.DecimalSep != "." {
+		if s, err = c.plainNumber(s); err != nil {
+			return nil, err
+		}
+	}
+	var n int64
+	var x float64
+	switch t.Kind {
+	case types.Int:
+		n, err = strconv.ParseInt(s, 10, 32)
+		dst = types.AppendInt32(dst, int32(n))
+	case types.Bigint, types.Counter:
+		n, err = strconv.ParseInt(s, 10, 64)
+		dst = types.AppendInt64(dst, n)
+	case types.Float: // rounded twice, as in cqlsh
+		if x, err = parseFloat(s); math.IsInf(float64(float32(x)), 0) && !math.IsInf(x, 0) {
+			err = strconv.ErrRange
+		}
+		dst = binary.BigEndian.AppendUint32(dst, math.Float32bits(float32(x)))
+	case types.Double:
+		x, err = parseFloat(s)
+		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(x))
+	default:
+		var v []byte
+		v, err = t.FromString(s)
+		dst = append(dst, v...)
+	}
+	switch {
+	case err == nil && s != "":
+		return dst, nil
+	case strings.Contains(s, ",") || t.IsInteger() && strings.Contains(s, "."):
+		return nil, fmt.Errorf("it is not of type %s; DECIMALSEP and THOUSANDSSEP set the separators", t)
+	}
+	return nil, fmt.Errorf("it is not of type %s", t)
+}
+
+// parseFloat differs from strconv in that it takes no hex, and makes Python's NaN, which has a sign.
+func parseFloat(s string) (float64, error) {
+	x, err := strconv.ParseFloat(s, 64)
+	switch {
+	case err == nil && strings.ContainsAny(s, "xX"):
+		return 0, strconv.ErrSyntax
+	case math.IsNaN(x) || err != nil && (strings.EqualFold(s, "-nan") || strings.EqualFold(s, "+nan")):
+		const quietNaN = 0x7ff8 << 48
+		if s[0] == '-' {
+			return math.Float64frombits(1<<63 | quietNaN), nil
+		}
+		return math.Float64frombits(quietNaN), nil
+	}
+	return x, err
+}
+
+// asciiDigits replaces the digits of other scripts, and removes each underscore between two digits.
+func asciiDigits(s string) string {
+	in, out := []rune(s), []rune(nil)
+	for i, r := range in {
+		switch {
+		case r == '_' && i > 0 && i+1 < len(in) && unicode.IsDigit(in[i-1]) && unicode.IsDigit(in[i+1]):
+			continue
+		case unicode.IsDigit(r): // Unicode has digits in runs from 0 to 9
+			zero := r
+			for unicode.IsDigit(zero - 1) {
+				zero--
+			}
+			r = '0' + (r-zero)%10
+		}
+		out = append(out, r)
+	}
+	return string(out)
+}
+
+// pointedThousands matches a number whose point may be a thousands separator.
+var pointedThousands = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}\.\d{3}$`)
+
+// plainNumber removes the thousands separators, and makes the decimal one a point.
+func (c converter) plainNumber(s string) (string, error) {
+	whole, fraction, found := strings.Cut(s, c.DecimalSep)
+	if c.ThousandsSep != "" {
+		if last := strings.LastIndex(whole, c.ThousandsSep); last >= 0 && len(whole)-last-len(c.ThousandsSep) != 3 {
+			return "", fmt.Errorf("THOUSANDSSEP '%s' is not followed by three digits", c.ThousandsSep)
+		}
+		whole = strings.ReplaceAll(whole, c.ThousandsSep, "")
+	}
+	if strings.Contains(whole, ".") && (found || !c.inCompound && pointedThousands.MatchString(s)) {
+		return "", fmt.Errorf("it has a point, but DECIMALSEP is '%s'", c.DecimalSep)
+	}
+	if found {
+		return whole + "." + fraction, nil
+	}
+	return whole, nil
+}
