@@ -204,6 +204,16 @@ func (m *machine) decimalOfDouble(f float64) *decimal {
 	return m.parseDecimal(primitiveText(kDouble, bitsOf(f)))
 }
 
+// exactDecimal returns the number that a double is.
+func (m *machine) exactDecimal(f float64) *decimal {
+	if !isFinite(f) {
+		throw(cNumberFormat, "Infinite or NaN")
+	}
+	r := new(big.Rat).SetFloat64(f)
+	scale := int64(r.Denom().BitLen() - 1)
+	return m.newDecimal(new(big.Int).Mul(r.Num(), m.power(big.NewInt(5), scale)), scale)
+}
+
 // roundingMode returns an argument that is a RoundingMode or its number.
 func (a args) roundingMode(i int, number bool) int {
 	if !number {
@@ -251,14 +261,7 @@ func defineBigDecimal() {
 	})
 	c.def("new(BigInteger); new(BigInteger, int)", func(m *machine, a args) value { return ref(m.newDecimal(a.big(0), int64(a.or(1, 0)))) })
 	c.def("static BigDecimal valueOf(double)", func(m *machine, a args) value { return ref(m.decimalOfDouble(a.float(0))) })
-	c.def("new(double)", func(m *machine, a args) value {
-		if !isFinite(a.float(0)) {
-			throw(cNumberFormat, "Infinite or NaN")
-		}
-		r := new(big.Rat).SetFloat64(a.float(0))
-		scale := int64(r.Denom().BitLen() - 1)
-		return ref(m.newDecimal(new(big.Int).Mul(r.Num(), m.power(big.NewInt(5), scale)), scale))
-	})
+	c.def("new(double)", func(m *machine, a args) value { return ref(m.exactDecimal(a.float(0))) })
 	c.def("int signum()", func(_ *machine, a args) value { return integer(a.decimal(0).Unscaled.Sign()) })
 	c.def("int scale()", func(_ *machine, a args) value { return integer(int(a.decimal(0).Scale)) })
 	c.def("int precision()", func(m *machine, a args) value { return integer(m.precision(a.decimal(0))) })

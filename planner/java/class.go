@@ -97,7 +97,8 @@ var loadLibrary = sync.OnceFunc(func() {
 	for _, define := range []func(){
 		defineObject, defineThrowables, defineBoxes, defineCharacter, defineMath, defineString, defineBuilders, defineRegex, defineFormat,
 		defineCollections, defineLists, defineMaps, defineCollectionHelpers, defineArrays, defineBigInteger, defineBigDecimal, defineBuffer,
-		defineDates, defineCalendar, defineDateFormat, defineTime, defineUtilities, defineRecords, defineContext,
+		defineDates, defineCalendar, defineDateFormat, defineZones, defineTimeFields, defineCyclics, defineMoments, defineSpan, definePeriod,
+		defineFormatter, defineNumberFormat, defineOptional, defineUtilities, defineRecords, defineContext,
 	} {
 		define()
 	}

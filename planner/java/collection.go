@@ -130,7 +130,22 @@ func defineCollections() {
 	cIterator.def("E next()", func(m *machine, a args) value { return ref(a[0].o.(*iterator).next(m)) })
 	cIterator.def("void remove()", func(m *machine, a args) value { a[0].o.(*iterator).remove(m); return value{} })
 
-	c := cCollection // without toArray, which does not compile in Cassandra's sandbox
+	c := cCollection
+	c.def("Object[] toArray(); T[] toArray(T[])", func(m *machine, a args) value {
+		all, into := m.snapshot(a.collection(0)), &array{t: tObjects}
+		if len(a) > 1 {
+			into = a.array(1)
+		}
+		if into.len() < len(all) || len(a) == 1 {
+			into = m.newArray(into.t, len(all))
+		} else if into.len() > len(all) {
+			into.refs[len(all)] = nil
+		}
+		for i, o := range all {
+			into.store(int64(i), ref(o))
+		}
+		return ref(into)
+	})
 	c.def("int size()", func(_ *machine, a args) value { return integer(a.collection(0).size()) })
 	c.def("boolean isEmpty()", func(_ *machine, a args) value { return boolean(a.collection(0).size() == 0) })
 	c.def("boolean contains(Object)", func(m *machine, a args) value { return boolean(a.collection(0).contains(m, a[1].o)) })

@@ -147,15 +147,9 @@ func (c civil) yearDay() int64 { return c.days() - civil{year: c.year, day: 1}.d
 // yearOfEra counts backward before the year 1.
 func (c civil) yearOfEra() int64 { return max(c.year, 1-c.year) }
 
-// week is the week of the year in the United States: it begins on Sunday, and the first has 1 January.
-func (c civil) week() int64 {
-	c.day += 6 - c.weekday()
-	return (civilOf(c.days()*dayMillis, time.UTC).yearDay()-1)/7 + 1
-}
-
-// in returns the moment in a zone. When the clocks change, the time is taken as standard time.
-func (c civil) in(l *time.Location) int64 {
-	local := c.days()*dayMillis + c.millis
+// fromLocal returns the moment at which the clocks of a zone show some milliseconds since 1970. When the clocks change, the
+// time is taken as standard time.
+func fromLocal(local int64, l *time.Location) int64 {
 	if after := offsetAt(local+dayMillis, l); offsetAt(local-after, l) == after {
 		return local - after
 	}

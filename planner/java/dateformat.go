@@ -18,6 +18,7 @@ type dateFormat struct {
 	pattern units
 	zone    *zone
 	strict  bool
+	root    bool // its locale is Locale.ROOT
 }
 
 func (*dateFormat) class() *class           { return cSimpleDateFormat }
@@ -38,14 +39,14 @@ func (m *machine) dateParts(pattern units) (parts []datePart) {
 			parts, i = append(parts, datePart{letter: u}), i+1
 		case u == '\'':
 			quoted = !quoted
-		case quoted || u|0x20 < 'a' || u|0x20 > 'z':
+		case quoted || !isPatternLetter(u):
 			parts = append(parts, datePart{letter: u})
-		case strings.ContainsRune("FWY", rune(u)):
-			panic(unsupported(string(rune(u)) + " in a date pattern"))
-		case !strings.ContainsRune("GyMLwdDEuaHkKhmsSzZX", rune(u)):
+		case !strings.ContainsRune(dateLetters+"zZX", rune(u)):
 			throwf(cIllegalArgument, "Illegal pattern character '%c'", u)
 		case i > 0 && pattern[i-1] == u:
-			parts[len(parts)-1].count++
+			if parts[len(parts)-1].count++; u == 'X' && parts[len(parts)-1].count > 3 {
+				throw(cIllegalArgument, "invalid ISO 8601 format: length=4")
+			}
 		default:
 			parts = append(parts, datePart{u, 1})
 		}
@@ -56,47 +57,58 @@ func (m *machine) dateParts(pattern units) (parts []datePart) {
 	return parts
 }
 
-// names returns the words for the values of a part, or nil if it is a number.
-func (p datePart) names() (all []string) {
-	switch {
-	case p.letter == 'G':
-		return []string{"BC", "AD"}
-	case p.letter == 'a':
-		return []string{"AM", "PM"}
-	case p.letter == 'E':
-		for d := range time.Weekday(7) {
-			all = append(all, d.String())
-		}
-	case (p.letter == 'M' || p.letter == 'L') && p.count > 2:
-		for i := range time.Month(12) {
-			all = append(all, (i + 1).String())
-		}
-	}
-	return all
+// dateLetters are the letters of a pattern that stand for fields, and dateLetterFields are those fields.
+const dateLetters = "GyYMLwWdDEuFaHkKhmsS"
+
+var dateLetterFields = [len(dateLetters)]int{
+	fieldEra, fieldYear, fieldYear, fieldMonth, fieldMonth, fieldWeek, fieldMonthWeek, fieldDay, fieldYearDay, fieldWeekday, fieldWeekday,
+	fieldWeekdayCount, fieldHalfDay, fieldHourOfDay, fieldHourOfDay, fieldHour, fieldHour, fieldMinute, fieldSecond, fieldMillisecond,
 }
 
-func (p datePart) isZone() bool   { return p.letter|0x20 == 'z' || p.letter == 'X' }
-func (p datePart) isNumber() bool { return p.count > 0 && !p.isZone() && p.names() == nil }
+func (p datePart) field() int {
+	return dateLetterFields[strings.IndexByte(dateLetters, byte(p.letter))]
+}
+
+// names returns the words for the values of a part that is no number, from the lowest on.
+func (p datePart) names(style textStyle, root bool) []string {
+	switch {
+	case p.letter == 'G' && root:
+		return []string{"BCE", "CE"}
+	case p.letter == 'G':
+		return fieldNames(fieldOfEra, shortText, root)
+	case p.letter == 'a':
+		return fieldNames(fieldOfHalfDay, style, root)
+	case p.letter == 'E':
+		names := fieldNames(fieldOfWeekday, style, root)
+		return slices.Concat(names[6:], names[:6])
+	}
+	return fieldNames(fieldOfMonth, style, root)
+}
+
+func (p datePart) isZone() bool { return p.letter|0x20 == 'z' || p.letter == 'X' }
+
+func (p datePart) isNumber() bool {
+	return p.count > 0 && !strings.ContainsRune("GaEzZX", rune(p.letter)) && (p.count <= 2 || p.field() != fieldMonth)
+}
 
 // of returns the number that a part shows, or the index of its name.
 func (p datePart) of(c civil) int64 {
-	switch p.letter {
-	case 'G':
-		return min(max(c.year, 0), 1)
+	switch v := c.field(p.field(), americanWeeks); p.letter {
+	case 'Y':
+		return c.weekYear(americanWeeks)
 	case 'M', 'L':
-		return c.month + boolean(p.count <= 2).n
+		return v + boolean(p.count <= 2).n
 	case 'E':
-		return c.weekday()
+		return v - 1
 	case 'u':
-		return (c.weekday()+6)%7 + 1
+		return (v+5)%7 + 1
 	case 'k':
-		return (c.field(fieldHourOfDay)+23)%24 + 1
+		return (v+23)%24 + 1
 	case 'h':
-		return (c.field(fieldHour)+11)%12 + 1
+		return (v+11)%12 + 1
+	default:
+		return v
 	}
-	return c.field([]int{
-		fieldYear, fieldWeek, fieldDay, fieldYearDay, fieldHalfDay, fieldHourOfDay, fieldHour, fieldMinute, fieldSecond, fieldMillisecond,
-	}[strings.IndexByte("ywdDaHKmsS", byte(p.letter))])
 }
 
 func (f *dateFormat) format(m *machine, millis int64) (out units) {
@@ -107,11 +119,11 @@ func (f *dateFormat) format(m *machine, millis int64) (out units) {
 		case p.count == 0:
 		case p.isZone():
 			text = ascii(f.zoneText(p, ruled(millis, f.zone.Location)))
+		case !p.isNumber() && p.count < 4:
+			text = ascii(p.names(shortText, f.root)[p.of(c)])
 		case !p.isNumber():
-			if text = ascii(p.names()[p.of(c)]); p.count < 4 {
-				text = text[:min(len(text), 3)]
-			}
-		case p.letter == 'y' && p.count == 2:
+			text = ascii(p.names(fullText, f.root)[p.of(c)])
+		case p.field() == fieldYear && p.count == 2:
 			text = ascii(fmt.Sprintf("%02d", p.of(c)%100))
 		default:
 			text = ascii(strconv.FormatInt(p.of(c), 10))
@@ -123,25 +135,24 @@ func (f *dateFormat) format(m *machine, millis int64) (out units) {
 }
 
 func (f *dateFormat) zoneText(p datePart, t time.Time) string {
-	name, _ := t.Zone()
 	switch {
-	case p.letter == 'Z':
-		return t.Format("-0700")
+	case p.letter == 'z':
+		return zoneName(f.zone, t, p.count > 3)
+	case p.letter == 'X' && offsetOf(t) == 0:
+		return "Z"
 	case p.letter == 'X':
-		return t.Format([]string{"Z07", "Z0700", "Z07:00"}[min(p.count, 3)-1])
-	case name == "":
-		return f.zone.id
-	case p.count > 3 || name[0] < 'A':
-		panic(unsupported("this name of the time zone " + f.zone.id))
+		return (&timePart{least: min(p.count, 2), most: min(p.count, 2), colons: p.count == 3}).offsetText(offsetOf(t))
 	}
-	return name
+	return (&timePart{least: 2, most: 2}).offsetText(offsetOf(t) / 60 * 60)
 }
 
-// dateReader reads the parts of a date from a text.
+// dateReader reads the parts of a date from a text into a calendar.
 type dateReader struct {
-	rest   string
-	values map[uint16]int64 // by letter
-	zone   *time.Location
+	*dateFormat
+	rest string
+	into calendar
+	// byWeeks says that the year is that of a week.
+	byWeeks bool
 }
 
 func (r *dateReader) word(w string) bool {
@@ -171,30 +182,54 @@ func (r *dateReader) read(p datePart, abuts bool) bool {
 		r.rest = rest
 		return ok
 	}
+	if !p.isNumber() && !p.isZone() {
+		for _, style := range []textStyle{fullText, shortText} {
+			if i := slices.IndexFunc(p.names(style, r.root), r.word); i >= 0 {
+				r.into.set(p.field(), int64(i)+boolean(p.letter == 'E').n)
+				return true
+			}
+		}
+		return false
+	}
 	width := len(r.rest)
 	if r.rest = strings.TrimLeft(r.rest, " \t"); p.isZone() {
+		if len(r.rest) < width && p.letter != 'X' && r.rest >= "A" { // Java then overlooks the offset of GMT+01:00
+			panic(unsupported("parsing more blanks before the name of a time zone"))
+		}
 		return r.readZone(p)
 	}
-	if names := p.names(); names != nil {
-		i := slices.IndexFunc(names, func(name string) bool { return r.word(name) || r.word(name[:min(len(name), 3)]) })
-		r.values[p.letter] = int64(i) + boolean(len(names) == 12).n
-		return i >= 0
-	}
 	if abuts {
-		width = p.count - (width - len(r.rest))
+		if width = p.count - (width - len(r.rest)); width > len(r.rest) {
+			return false
+		}
 	}
 	n, length := r.number(width)
-	if p.letter == 'y' && p.count <= 2 && length == 2 && n >= 0 { // the century is that from 80 years ago on
-		first := int64(time.Now().Year() - 80)
-		n = first + floorMod(n-first, 100)
+	switch dial := clockFields[p.field()][1]; p.letter {
+	case 'y', 'Y':
+		if r.byWeeks = p.letter == 'Y'; p.count <= 2 && length == 2 && n >= 0 { // the century is that from 80 years ago on
+			first := int64(time.Now().Year() - 80)
+			n = first + floorMod(n-first, 100)
+		}
+	case 'M', 'L':
+		n--
+	case 'u':
+		if n >= 1 && n <= 7 {
+			n = n%7 + 1
+		}
+	case 'h', 'k':
+		if r.strict && (n < 1 || n > dial) {
+			return false
+		} else if n == dial {
+			n = 0
+		}
 	}
-	r.values[p.letter] = n
+	r.into.set(p.field(), n)
 	return length > 0
 }
 
 func (r *dateReader) readZone(p datePart) bool {
-	named := p.letter == 'X' && r.word("Z") || p.letter != 'X' && (r.word("GMT") || r.word("UTC"))
-	if r.zone = time.UTC; named && p.letter == 'X' {
+	named := p.letter == 'X' && strings.HasPrefix(r.rest, "Z") && r.word("Z") || p.letter != 'X' && (r.word("GMT") || r.word("UTC"))
+	if r.into.zone = utc; named && p.letter == 'X' {
 		return true
 	}
 	sign := 60
@@ -207,64 +242,64 @@ func (r *dateReader) readZone(p datePart) bool {
 	default:
 		return named
 	}
-	hours, length := r.number(2)
+	digits := func() (int64, int) { return r.number(min(len(r.rest)-len(strings.TrimLeft(r.rest, "0123456789")), 2)) }
+	hours, length := digits()
 	minutes, more := int64(0), 2
 	if (named || p.letter == 'X' && p.count > 2) && !r.word(":") {
 		return false
 	}
 	if p.letter != 'X' || p.count > 1 {
-		minutes, more = r.number(2)
+		minutes, more = digits()
 	}
-	r.zone = time.FixedZone("", sign*int(60*hours+minutes))
-	return length > 0 && more == 2 && hours <= 23 && minutes <= 59
+	r.into.zone = &zone{Location: time.FixedZone("", sign*int(60*hours+minutes))}
+	if east := int64(sign) * (60*hours + minutes); r.strict && (east < -13*3600 || east > 14*3600) {
+		return false
+	}
+	return (length == 2 || length == 1 && named) && more == 2 && hours <= 23 && minutes <= 59
 }
 
 func (f *dateFormat) parse(m *machine, text units) int64 {
-	r := &dateReader{rest: m.goText(text), values: map[uint16]int64{'y': 1970, 'G': 1}, zone: f.zone.Location}
+	r := &dateReader{dateFormat: f, rest: m.goText(text), into: calendar{zone: f.zone, weeks: americanWeeks, stale: true}}
 	fail := func() { throwf(cParse, `Unparseable date: "%s"`, text) }
 	parts := m.dateParts(f.pattern)
 	for i, p := range parts {
-		if p.count > 0 && p.letter == 'w' {
-			panic(unsupported("parsing the week of a date"))
-		}
 		if m.step(20); !r.read(p, i+1 < len(parts) && parts[i+1].isNumber()) {
 			fail()
 		}
 	}
-	v := r.values
-	c := civil{year: v['y'], day: 1}
-	if v['G'] == 0 {
-		c.year = 1 - c.year
+	if len(parts) == 0 {
+		fail()
 	}
-	hour := v['K'] + 12*v['a']
-	for _, letter := range "hkHDLMd" {
-		switch n, ok := v[uint16(letter)]; {
-		case !ok:
-		case letter == 'h':
-			hour = n - 12*boolean(n == 12).n + 12*v['a']
-		case letter == 'k' || letter == 'H':
-			hour = n - 24*boolean(n == 24 && letter == 'k').n
-		case letter == 'D' || letter == 'd':
-			c.day = n
-		default:
-			c.month = n - 1
-		}
+	x := &r.into
+	if m.step(calendarSteps); r.byWeeks {
+		r.applyWeekYear()
 	}
-	c.millis = ((hour*60+v['m'])*60+v['s'])*1000 + v['S']
-	millis := c.in(r.zone)
-	for letter, n := range v {
-		if p := (datePart{letter, 1}); f.strict && letter != 'G' && p.of(civilOf(millis, r.zone)) != n {
+	given := *x
+	x.complete()
+	for field, stamp := range given.stamps {
+		if f.strict && stamp > 0 && given.fields[field] != x.fields[field] {
 			fail()
 		}
 	}
-	return millis
+	return x.millis
+}
+
+// applyWeekYear takes the date from the year, the week and the weekday. Java ignores a month and a day beside those.
+func (r *dateReader) applyWeekYear() {
+	x := &r.into
+	year, weekday := x.fields[fieldYear], x.or(fieldWeekday, 1)
+	if r.strict || year <= reformYear || weekday < 1 || weekday > 7 {
+		panic(unsupported("parsing this date by Y"))
+	}
+	day := x.weeks.firstWeek(startOfYear(year)) + weekday - 1 + 7*(x.or(fieldWeek, 1)-1)
+	x.setDate(civilOf(day*dayMillis, time.UTC))
 }
 
 func defineDateFormat() {
 	cSimpleDateFormat.def("new(String); new(String, Locale)", func(m *machine, a args) value {
 		m.dateParts(a.units(0))
 		m.alloc(5 * objectBytes)
-		return ref(&dateFormat{pattern: a.units(0), zone: utc})
+		return ref(&dateFormat{pattern: a.units(0), zone: utc, root: a.isRoot(1)})
 	}).vetted(func(m *machine, pattern *str) { m.dateParts(pattern.u) })
 	def := func(signatures string, run func(m *machine, f *dateFormat, a args) value) {
 		cDateFormat.def(signatures, func(m *machine, a args) value { return run(m, a[0].o.(*dateFormat), a) })

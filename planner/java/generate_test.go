@@ -26,8 +26,12 @@ type local struct {
 }
 
 // unrepeatable matches the members whose results differ from call to call, or from machine to machine.
-var unrepeatable = regexp.MustCompile(`\.(now|random\w*|currentTimeMillis|nanoTime|getInstance|systemDefault|printStackTrace|getMessage|getLocalizedMessage)\(|` +
+var unrepeatable = regexp.MustCompile(`\.(now|random\w*|currentTimeMillis|nanoTime|getInstance|systemDefault|getID|toZoneId|printStackTrace|getMessage|getLocalizedMessage)\(|` +
 	`^(Date|Random|Object)\.new\(\)|^GregorianCalendar\.|^(Set|Map)\.of|^(Object|Class|UDFContext|Comparable|Iterable)\.|Exception\.|^(Throwable|Error)\.|\.getBytes\(\)|^String\.new\(byte`)
+
+// hasOwnGenerator matches the members that need fitting patterns or fields, or that Cassandra's sandbox lets compile
+// only in some places. dateGenerator writes those.
+var hasOwnGenerator = regexp.MustCompile(`toArray|orElseThrow|DateTimeFormatter|(Decimal|Number)Format|TemporalField|TextStyle|^Calendar\.(clone|clear\(int|set(First|Minimal))|^Zone(Id|Offset)\.of\(`)
 
 // plainTypes print the same on every machine.
 var plainTypes = strings.Fields(`int int int long long double double float short byte char boolean boolean String String String String Integer Long
@@ -73,6 +77,7 @@ var literals = map[string][]string{
 	"BigDecimal":   {`new java.math.BigDecimal("2.50")`, `new java.math.BigDecimal("-1E+3")`, `new java.math.BigDecimal("0.007")`, "dec"},
 	"CharSequence": {"s", `"b"`},
 	"Temporal":     {"ts.toInstant()", "java.time.LocalDate.of(2020, 1, 31)", "java.time.LocalDateTime.of(2021, 3, 14, 2, 30)"},
+	"TemporalUnit": {"java.time.temporal.ChronoUnit.DAYS", "java.time.temporal.ChronoUnit.MILLIS", "java.time.temporal.ChronoUnit.MONTHS"},
 	"Number":       {"dec", "vi", "l"},
 }
 
@@ -84,7 +89,7 @@ func newGenerator(seed uint64) *generator {
 			list := slices.Clone(c.methods[name])
 			slices.SortFunc(list, func(a, b *method) int { return strings.Compare(a.label(), b.label()) })
 			for _, f := range list {
-				if !unrepeatable.MatchString(f.label()) && c != cUDT && c != cUserType {
+				if !unrepeatable.MatchString(f.label()) && !hasOwnGenerator.MatchString(f.label()+f.result.String()) && c != cUDT && c != cUserType {
 					g.all, g.members[f.result.class] = append(g.all, f), append(g.members[f.result.class], f)
 				}
 			}
@@ -250,7 +255,7 @@ func (g *generator) call(f *method, b bindings, depth int) string {
 		case p == tInt && f.name == "compile":
 			args = append(args, g.word("0 2 8 32"))
 		case p == tInt && f.owner == cCalendar && i == 0 && len(f.params) < 3:
-			args = append(args, "Calendar."+g.word(map[bool]string{true: "DATE", false: "YEAR MONTH DATE HOUR_OF_DAY MINUTE DAY_OF_YEAR"}[f.name == "getActualMaximum"]))
+			args = append(args, "Calendar."+g.word(map[bool]string{true: "DATE", false: "YEAR MONTH DATE HOUR_OF_DAY MINUTE DAY_OF_YEAR"}[strings.HasPrefix(f.name, "getActual")]))
 		case p == tInt && g.IntN(3) > 0: // mostly an index or a size
 			args = append(args, pick(g, literals["int"]))
 		case p == tInt:

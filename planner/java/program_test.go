@@ -60,15 +60,17 @@ func TestLanguage(t *testing.T) {
 
 func TestOutsideOfSubset(t *testing.T) {
 	for body, want := range map[string]string{
-		"\n\nreturn new java.text.DecimalFormat(s).format(1);": "Line 3: java.text.DecimalFormat cannot be resolved to a type",
-		"return java.nio.file.Files.readString(s);":            "Line 1: java.nio.file.Files cannot be resolved",
-		"Thread.sleep(1); return s;":                           "Line 1: Thread cannot be resolved",
-		"return System.getenv(s);":                             "Line 1: The method getenv(String) is undefined for the type System",
-		"return Class.forName(s).getName();":                   "Line 1: The method forName(String) is undefined for the type Class",
-		"List.of(s).forEach(x -> {});":                         "Line 1: Lambdas and method references are not supported",
-		"return new Object() { }.toString();":                  "Line 1: Anonymous classes are not supported",
-		`return String.format("%tY", 1L);`:                     "Line 1: Helenus does not support %t in a format",
-		`return s.replaceAll("(?x) a", s);`:                    "Line 1: Helenus does not support (?x) in a regular expression",
+		"\n\nreturn new java.text.MessageFormat(s).format(1);":           "Line 3: java.text.MessageFormat cannot be resolved to a type",
+		`return new java.text.DecimalFormat("¤0").format(1);`:            "Line 1: Helenus does not support the sign for a currency in a pattern",
+		`java.time.format.DateTimeFormatter.ofPattern("h B"); return s;`: "Line 1: Helenus does not support B in a pattern of DateTimeFormatter",
+		"return java.nio.file.Files.readString(s);":                      "Line 1: java.nio.file.Files cannot be resolved",
+		"Thread.sleep(1); return s;":                                     "Line 1: Thread cannot be resolved",
+		"return System.getenv(s);":                                       "Line 1: The method getenv(String) is undefined for the type System",
+		"return Class.forName(s).getName();":                             "Line 1: The method forName(String) is undefined for the type Class",
+		"List.of(s).forEach(x -> {});":                                   "Line 1: Lambdas and method references are not supported",
+		"return new Object() { }.toString();":                            "Line 1: Anonymous classes are not supported",
+		`return String.format("%tY", 1L);`:                               "Line 1: Helenus does not support %t in a format",
+		`return s.replaceAll("(?x) a", s);`:                              "Line 1: Helenus does not support (?x) in a regular expression",
 	} {
 		_, err := Compile(plainSignature, body)
 		if e, ok := errors.AsType[*syntax.Error](err); !ok || !e.Unsupported || e.Error() != want {
@@ -87,14 +89,17 @@ func TestBounds(t *testing.T) {
 		`Set<Object> h = new HashSet<>(); for (;;) h.add(new Object());`:                                ErrTimeout,
 		`java.math.BigInteger n = java.math.BigInteger.TEN.pow(70000); for (;;) s = n.toString();`:      ErrTimeout,
 		`for (;;) s += s;`: errHeap,
-		`return "" + new long[Integer.MAX_VALUE].length;`:                                                     errHeap,
-		`return "" + new int[100000][100000].length;`:                                                         errHeap,
-		`try { return s.repeat(Integer.MAX_VALUE); } catch (Throwable e) { return s; }`:                       errHeap,
-		`return String.format("%999999999d", 1);`:                                                             errHeap,
-		`List<Object> l = new ArrayList<>(); for (;;) l.add(new byte[100000]);`:                               errHeap,
-		`return new java.math.BigDecimal("1e-999999999").toPlainString();`:                                    errHeap,
-		`List<Object> a = new ArrayList<>(), b = new ArrayList<>(); a.add(b); b.add(a); return a.toString();`: errStack,
-		`return "" + "a".repeat(100000).matches("(a|b)*");`:                                                   errStack,
+		`return "" + new long[Integer.MAX_VALUE].length;`:                                                                        errHeap,
+		`return "" + new int[100000][100000].length;`:                                                                            errHeap,
+		`try { return s.repeat(Integer.MAX_VALUE); } catch (Throwable e) { return s; }`:                                          errHeap,
+		`var f = new java.text.DecimalFormat(); f.setMinimumFractionDigits(1 << 30); return f.format(java.math.BigDecimal.ONE);`: errHeap,
+		`return new java.text.DecimalFormat("0").format(new java.math.BigDecimal("1e999999999"));`:                               errHeap,
+		`return "" + java.time.format.DateTimeFormatter.ofPattern("d ".repeat(1 << 20));`:                                        errHeap,
+		`return String.format("%999999999d", 1);`:                                                                                errHeap,
+		`List<Object> l = new ArrayList<>(); for (;;) l.add(new byte[100000]);`:                                                  errHeap,
+		`return new java.math.BigDecimal("1e-999999999").toPlainString();`:                                                       errHeap,
+		`List<Object> a = new ArrayList<>(), b = new ArrayList<>(); a.add(b); b.add(a); return a.toString();`:                    errStack,
+		`return "" + "a".repeat(100000).matches("(a|b)*");`:                                                                      errStack,
 	} {
 		pauses := 150
 		if errors.Is(want, errHeap) { // a long copy pauses often

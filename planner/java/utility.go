@@ -2,6 +2,7 @@ package java
 
 import (
 	"cmp"
+	"crypto/md5"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/binary"
@@ -155,6 +156,12 @@ func defineUUID() {
 		var b [16]byte
 		rand.Read(b[:]) // it never fails
 		b = types.NewUUID(b)
+		return ref(m.newUUID(b[:]))
+	})
+	c.def("static UUID nameUUIDFromBytes(byte[])", func(m *machine, a args) value {
+		m.step(20 + a.array(0).len()/4)
+		b := md5.Sum(a.array(0).bytes)
+		b[6], b[8] = b[6]&0x0f|0x30, b[8]&0x3f|0x80
 		return ref(m.newUUID(b[:]))
 	})
 	c.def("static UUID fromString(String)", func(m *machine, a args) value {

@@ -1,0 +1,24 @@
+--- Dates, numbers and ids as people write them.
+CREATE KEYSPACE o_library WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+USE o_library;
+CREATE TABLE t (k int, c int, ts timestamp, s text, d double, l list<int>, PRIMARY KEY (k, c));
+INSERT INTO t (k, c, ts, s, d, l) VALUES (1, 1, '2020-12-31 23:30:00+0000', '29/02/2020', 1234567.125, [3, 1]);
+INSERT INTO t (k, c, ts, s, d, l) VALUES (1, 2, '2021-07-04 00:00:00+0000', '31/04/2021', -0.005, [2]);
+CREATE FUNCTION f0 (ts timestamp) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return java.time.format.DateTimeFormatter.ofPattern("EEE, d MMM yyyy HH:mm z").withZone(java.time.ZoneId.of("Europe/Berlin")).format(ts.toInstant());';
+SELECT f0(ts) FROM t;
+CREATE FUNCTION f1 (s text) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return "" + java.time.LocalDate.parse(s, java.time.format.DateTimeFormatter.ofPattern("dd/MM/yyyy")).getDayOfWeek();';
+SELECT f1(s) FROM t;
+CREATE FUNCTION f2 (ts timestamp) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return "" + java.time.Period.between(java.time.LocalDate.of(1980, 2, 29), ts.toInstant().atZone(java.time.ZoneOffset.UTC).toLocalDate());';
+SELECT f2(ts) FROM t;
+CREATE FUNCTION f3 (ts timestamp) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return "" + ts.toInstant().truncatedTo(java.time.temporal.ChronoUnit.HOURS).atOffset(java.time.ZoneOffset.ofHours(2)).with(java.time.temporal.TemporalAdjusters.lastDayOfMonth());';
+SELECT f3(ts) FROM t;
+CREATE FUNCTION f4 (ts timestamp) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return new java.text.SimpleDateFormat("YYYY-ww W F").format(ts);';
+SELECT f4(ts) FROM t;
+CREATE FUNCTION f5 (d double) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return new java.text.DecimalFormat("#,##0.00").format(d) + " " + java.text.NumberFormat.getPercentInstance().format(d);';
+SELECT f5(d) FROM t;
+CREATE FUNCTION f6 (s text) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return UUID.nameUUIDFromBytes(s.getBytes()) + Optional.ofNullable(s).orElse("none");';
+SELECT f6(s) FROM t;
+CREATE FUNCTION f7 (l list<int>) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return Arrays.toString(l.toArray());';
+SELECT f7(l) FROM t;
+CREATE FUNCTION monday (ts timestamp) CALLED ON NULL INPUT RETURNS timestamp LANGUAGE java AS 'Calendar c = Calendar.getInstance(); c.setFirstDayOfWeek(Calendar.MONDAY); c.setTime(ts); c.set(Calendar.DAY_OF_WEEK, Calendar.MONDAY); c.set(Calendar.AM_PM, Calendar.AM); return c.getTime();';
+SELECT monday(ts) FROM t;
