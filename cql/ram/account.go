@@ -16,6 +16,8 @@ const (
 	allowance = 32 << 10
 	// step is the unit in which a Tab charges. It charges nothing for the first slack bytes.
 	step, slack = 8 << 10, 4 << 10
+	// largeShare is the part of a pool, as 1 in so many, from which on a request takes its memory before it begins.
+	largeShare = 16
 )
 
 // Huge is more than any pool has. Estimates stop there, so that their sums and small multiples do not overflow.
@@ -193,15 +195,15 @@ func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time
 	return nil
 }
 
-// Queue makes a request that is about to begin wait behind those that wait for memory, until it has room for usual bytes.
-// Else it would take their memory bit by bit, and be refused after most of its work. A request that holds memory does not
-// wait. One that gets nothing goes on, because it may need less than usual.
+// Queue makes a request that is about to begin wait for room for usual bytes, if that is a large share of the pool or if
+// others wait. Else it would take memory bit by bit, and be refused after most of its work. A request that holds memory
+// does not wait. One that gets nothing goes on, because it may need less than usual.
 func (a Account) Queue(ctx context.Context, usual int, deadline time.Time) {
 	if usual <= allowance || !a.lock() {
 		return
 	}
 	p, held := a.l.pool, a.l.held
-	if a.l.mu.Unlock(); held == 0 && p.waiting.Load() > 0 {
+	if a.l.mu.Unlock(); held == 0 && (p.waiting.Load() > 0 || int64(usual) > p.limit/largeShare) {
 		a.hold(p.await(ctx, 0, min(withMargin(usual), p.limit), deadline))
 	}
 }
