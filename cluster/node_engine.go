@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"
 )
@@ -88,6 +89,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
 		Timeouts:  n.opts.Timeouts,
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
+		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, HasElders: n.clock.HasElders,
 		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.fence,
 	})
 	n.following.Lock()

@@ -91,6 +91,9 @@ func (s *indexScan) NextPartition() bool {
 		case s.span.Behind(e.Token, e.Key):
 			s.i, s.done = len(s.entries), true
 			return false
+		case s.read.Skips(e.Token, e.Key):
+			s.i++
+			continue
 		}
 		if s.tok, s.key = e.Token, e.Key; s.openNext() {
 			if s.static = s.part.Static(); s.static != nil { // it outlives this part

@@ -56,6 +56,9 @@ func (e *Engine) Cold() bool { return e.waits != nil && e.waits.Cold() }
 
 // readStore reads without filters and indexes.
 func (e *Engine) readStore(ctx context.Context, r *request.Read, st *store) row.Iterator {
+	if r.Within != nil {
+		return newWithin(r, func(one *request.Read) row.Iterator { return e.readStore(ctx, one, st) })
+	}
 	v := st.acquire()
 	it := e.readFrom(ctx, r, st, v)
 	if len(v.tables) == 0 {

@@ -132,7 +132,7 @@ func (a *attachedRead) matching(e index.Entry) (*row.Row, error) {
 	r := a.read
 	a.closeNear()
 	one, ok := sliceOf(r, e)
-	if !ok {
+	if !ok || r.Skips(e.Token, e.Key) {
 		return nil, nil
 	}
 	sub := &request.Read{Table: r.Table, Keys: [][]byte{e.Key}, Slices: []row.Slice{one}, Now: r.Now, Memory: r.Memory}

@@ -28,22 +28,15 @@ func (e *Engine) Split(r *request.Read) *request.Split {
 	}
 	v := st.acquire()
 	defer v.release()
-	var bytes, partitions int64
-	for i := range 1 + len(v.frozen) {
-		m := v.flushable(i)
-		bytes, partitions = bytes+m.Bytes(), partitions+int64(m.Partitions())
-	}
-	for _, t := range v.tables {
-		bytes, partitions = bytes+t.reader.DataLength(), partitions+t.reader.EstimatedKeys()
-	}
-	pieces := min(bytes/leastPiece/int64(max(len(v.tables), 1)), partitions/piecePartitions)
+	held := v.estimate()
+	pieces := min(held.Bytes/leastPiece/int64(max(len(v.tables), 1)), held.Partitions/piecePartitions)
 	if pieces < fewPieces {
 		return nil
 	}
 	times, measured := e.measures(st, r)
 	m := measurement{e: e, r: r, into: &st.metrics, times: times, begun: time.Now()}
 	return &request.Split{
-		Least: math.MaxUint64 / uint64(pieces), Most: math.MaxUint64 / uint64(min(max(bytes/mostPiece, fewPieces), pieces)),
+		Least: math.MaxUint64 / uint64(pieces), Most: math.MaxUint64 / uint64(min(max(held.Bytes/mostPiece, fewPieces), pieces)),
 		MaxTombstones: e.opts.Tombstones.Fail, Measured: measured,
 		End: func(t *request.Tally, _ error) {
 			s := scanned{e: e, r: r, live: t.Live, tombstones: t.Tombstones}

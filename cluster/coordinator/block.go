@@ -35,6 +35,7 @@ type block struct {
 	need     int
 	epoch    uint64 // of their placement
 	begun    time.Time
+	doubted  bool
 
 	mu    sync.Mutex // guards the rest
 	acks  *Acks
@@ -57,7 +58,17 @@ type contact struct {
 
 // startBlock reads rd from replicas and calls done with the merged answer. rd must not use filters or an index.
 func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
-	b := &block{c: c, ctx: ctx, rd: rd, epoch: p.Epoch, begun: c.clock.Now(), done: done}
+	(&block{c: c, ctx: ctx, rd: rd, done: done}).start(p, replicas, cl)
+}
+
+// startDoubted is startBlock where the replicas are known to differ. All send data, which saves a round trip.
+func (c *Coordinator) startDoubted(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
+	(&block{c: c, ctx: ctx, rd: rd, doubted: true, done: done}).start(p, replicas, cl)
+}
+
+func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consistency) {
+	c, done := b.c, b.done
+	b.epoch, b.begun = p.Epoch, c.clock.Now()
 	b.replicas = c.appendCandidates(b.three[:0], replicas, cl)
 	b.acks = newAcks(p, cl, c.self.DC, b.replicas)
 	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
@@ -69,12 +80,12 @@ func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *req
 	}
 	b.mu.Lock()
 	for b.asked = b.two[:0]; len(b.asked) < b.need; {
-		b.asked = append(b.asked, contact{data: len(b.asked) == 0})
+		b.asked = append(b.asked, contact{data: len(b.asked) == 0 || b.doubted})
 	}
 	b.speculateLocked()
 	b.mu.Unlock()
 	for i := b.need - 1; i >= 0; i-- { // nearest last: a local read blocks, and the others can work meanwhile
-		b.send(i, i == 0)
+		b.send(i, i == 0 || b.doubted)
 	}
 }
 
@@ -145,15 +156,23 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	if rd.Keys == nil {
 		m.Verb, m.Timeout = messaging.ReadRange, c.timeouts.Load().Range
 	}
-	begun := c.clock.Now()
+	if rd.HasParts() {
+		m.Verb = messaging.ReadParts
+	}
+	begun, large := c.clock.Now(), rd.HasParts() || len(rd.Keys) > 1 // its time says nothing of the node
 	c.call(n, m, func(reply []byte, err error) {
-		c.speeds.add(n, c.clock.Now().Sub(begun), err)
+		if !large || isSilent(err) {
+			c.speeds.add(n, c.clock.Now().Sub(begun), err)
+		}
 		done(reply, err)
 	})
 }
 
 // Reply appends what a replica sends when it is asked for kind.
 func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
+	if rd.Within != nil && (kind != AskMatches || !rd.Searches()) {
+		return replyRanges(ctx, r, dst, rd, kind)
+	}
 	switch kind {
 	case AskMatches:
 		it, err := r.Read(ctx, rd)

@@ -109,6 +109,10 @@ type Options struct {
 	Purged func(*schema.Table) int64
 	// Lacks reports whether the local replica would refuse a read with ErrLacking. Nil means never.
 	Lacks func(*request.Read) bool
+	// Held estimates what the local replica holds of a table. Nil means nothing.
+	Held func(*schema.Table) request.Held
+	// HasElders reports whether a peer is known to run a version without messaging.PaxosRead. Nil means never.
+	HasElders func() bool
 	// Fence returns the oldest epoch whose requests the local replica accepts. Nil means 0.
 	Fence func() uint64
 	// Contended, unless nil, is told when a Paxos round has to be repeated.
@@ -147,7 +151,10 @@ type state struct {
 	lacks   func(*request.Read) bool
 	hints   Hints
 	speeds  speeds
-	paces   sync.Map // by table id: *pace
+	held    func(*schema.Table) request.Held
+	elders  func() bool
+	yields  yields
+	paces   sync.Map // by paceKey: *pace
 	layouts [256]atomic.Pointer[row.Layout]
 	repairs atomic.Int64
 	rounds  atomic.Uint32 // counts Paxos rounds; does not start at 0
@@ -179,12 +186,18 @@ func New(o Options) *Coordinator {
 	if o.Purged == nil {
 		o.Purged = func(*schema.Table) int64 { return 0 }
 	}
+	if o.Held == nil {
+		o.Held = func(*schema.Table) request.Held { return request.Held{} }
+	}
+	if o.HasElders == nil {
+		o.HasElders = func() bool { return false }
+	}
 	if o.Lacks == nil {
 		o.Lacks = func(*request.Read) bool { return false }
 	}
 	c := &Coordinator{local: o.Replica, net: o.Net, timeouts: new(atomic.Pointer[Timeouts]), state: &state{
 		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, counter: o.Count, trusted: o.Trusted, random: o.Random, newID: o.NewID, hints: o.Hints,
-		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged,
+		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged, held: o.Held, elders: o.HasElders,
 	}}
 	if o.Random != nil {
 		c.rounds.Store(uint32(o.Random(1 << 32)))

@@ -47,7 +47,7 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	}
 	s := c.newScan(ctx, p, rd, cl)
 	if cl.IsSerial() && rd.Keys != nil {
-		s.start = c.startSerial
+		s.start, s.size.most = c.startSerial, 1
 	}
 	return request.Resuming(merge.RowsIn(ctx, scratch, c.layoutOf(rd.Table), s), rd), nil
 }
@@ -78,7 +78,7 @@ func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	if units, local = len(rd.Keys), c.IsLocal(p, rd, cl); rd.Keys == nil && local {
 		units = 1
 	} else if rd.Keys == nil {
-		units = len((&scan{p: p, rd: rd}).split(rd.Range))
+		units = len(spansIn(p, rd.Range))
 	}
 	return units, p.BlockFor(cl, c.self.DC), replicas, local
 }
@@ -110,10 +110,8 @@ func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ri
 		groups = append(groups, p.Replicas(c.token(key)))
 	}
 	if rd.Keys == nil {
-		for _, x := range p.Spans() {
-			if _, some := cut(rd.Range, &x); some {
-				groups = append(groups, x.Replicas)
-			}
+		for _, x := range spansIn(p, rd.Range) {
+			groups = append(groups, x.Replicas)
 		}
 	}
 	return groups

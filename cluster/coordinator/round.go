@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// round runs Paxos for one operation on a partition: prepare, read, decide, propose, commit. It retries with new
-// ballots. Package paxos explains the protocol. Source: org.apache.cassandra.service.paxos.Paxos.
+// round runs Paxos for one operation on a partition: prepare, read, decide, propose, commit. shortround.go joins or leaves out
+// steps where it can. It retries with new ballots. Package paxos explains the protocol. Source: org.apache.cassandra.service.paxos.Paxos.
 type round struct {
 	c   *Coordinator
 	ctx context.Context
@@ -33,6 +33,8 @@ type round struct {
 	commitAt   cql.Consistency
 	reading    bool
 	unanimous  bool // every replica must take each step
+	looked     bool // a read has tried to do without a ballot
+	elder      bool // a voter does not know PaxosRead
 	decide     func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
 	done       func(a *answer.Answer, applied bool, err error)
 
@@ -69,13 +71,16 @@ func (r *round) elect() {
 
 // votes gathers the replies to one step.
 type votes struct {
-	mu      sync.Mutex // guards the rest
-	acks    *Acks
-	left    int
-	replies []vote // from the voters that agreed
-	refused int
-	silent  int          // voters that did not answer and may have agreed
-	next    func(*votes) // nil once it was called
+	mu       sync.Mutex // guards the rest
+	acks     *Acks
+	left     int
+	replies  []vote // from the voters that agreed
+	refused  int
+	silent   int  // voters that did not answer and may have agreed
+	unserved bool // a voter does not know the verb
+	// held delays next until this node has voted.
+	held bool
+	next func(*votes) // nil once it was called
 }
 
 type vote struct {
@@ -88,6 +93,9 @@ func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: r.electorate.ID, Change: change}
 	body := q.Append(nil)
 	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), left: 1, next: next}
+	if v == messaging.PaxosRead {
+		q.Read, s.held = r.readHere, true
+	}
 	s.acks.joint(r.p, r.c.self.DC, r.electorate.Voters, r.c.token(q.Key))
 	var self *ring.Node
 	for _, n := range r.electorate.Voters {
@@ -133,10 +141,17 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
+	if s.next == nil && s.unserved { // lost reads the votes without the lock
+		s.mu.Unlock()
+		return
+	}
 	s.left--
 	switch {
 	case from == nil:
+		s.held = false
 	case errors.Is(err, messaging.ErrUnreachable):
+	case messaging.IsUnserved(err):
+		s.unserved = true
 	case err != nil && isSilent(err): // also a replica that found the epoch outdated after it had voted
 		s.silent++
 	case err != nil:
@@ -149,7 +164,7 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 		r.know(max(reply.Promised.Time, reply.Committed.Time))
 	}
 	next := s.next
-	if next == nil || s.acks.Status() == Waiting && s.left > 0 {
+	if next == nil || s.held || s.acks.Status() == Waiting && s.left > 0 && !s.unserved {
 		s.mu.Unlock()
 		return
 	}
@@ -178,9 +193,18 @@ func (r *round) begin() {
 		return
 	}
 	r.flying.Store(flying)
+	short := r.isShort()
+	if short && r.reading && !r.looked {
+		r.look()
+		return
+	}
 	r.ballot = paxos.Ballot{Time: max(r.c.micros(), r.seen.Load()+1), Node: r.c.author()}
 	r.know(r.ballot.Time)
-	r.ask(messaging.PaxosPrepare, nil, r.prepared)
+	if short {
+		r.ask(messaging.PaxosRead, r.question(), r.prepared)
+	} else {
+		r.ask(messaging.PaxosPrepare, nil, r.prepared)
+	}
 }
 
 // author returns the second half of a ballot. It is unique per round, because two rounds may get the same time when
@@ -249,6 +273,9 @@ func (r *round) doubtful(s *votes) error {
 // answers.
 func (r *round) lost(s *votes) {
 	switch {
+	case s.unserved:
+		r.elder = true
+		r.begin()
 	case s.refused > 0:
 		r.again()
 	case s.acks.Status() == Failed && r.reading:
@@ -290,7 +317,11 @@ func (r *round) prepared(s *votes) {
 		}
 	}
 	if len(behind) == 0 {
-		r.read()
+		if a := r.agreed(replies); a != nil {
+			r.propose(a, isSettled(replies))
+		} else {
+			r.read()
+		}
 		return
 	}
 	r.commit(&paxos.Request{Ballot: last.Committed, Change: last.Update, Electorate: paxos.Repeated}, behind, len(behind), func(ok int) {
@@ -362,7 +393,7 @@ func (r *round) read() {
 			all.Partitions[0].Whole = true
 		}
 		if r.reading || len(all.Partitions) == 0 || all.Partitions[0].Whole {
-			r.propose(all)
+			r.propose(all, false)
 			return
 		}
 		p := &all.Partitions[0]
@@ -372,8 +403,9 @@ func (r *round) read() {
 	r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
 }
 
-// propose evaluates the condition and proposes the result, which is an empty change if there is nothing to write.
-func (r *round) propose(a *answer.Answer) {
+// propose evaluates the condition and proposes the result, which is an empty change if there is nothing to write. settled says
+// that no other round is open.
+func (r *round) propose(a *answer.Answer, settled bool) {
 	ms, applied, err := r.decide(a, r.ballot.Time)
 	if err != nil {
 		r.fail(err)
@@ -382,6 +414,11 @@ func (r *round) propose(a *answer.Answer) {
 	var change []byte
 	if applied && len(ms) > 0 {
 		change = request.EncodeMutations(nil, ms)
+	}
+	if change == nil && settled { // the empty change only closes this round, for the next one
+		r.ask(messaging.PaxosPropose, nil, func(*votes) {})
+		r.done(a, applied, nil)
+		return
 	}
 	r.ask(messaging.PaxosPropose, change, func(s *votes) {
 		switch {
@@ -428,7 +465,15 @@ func (r *round) carryOut(change []byte) {
 	if r.commitAt == cql.Any {
 		w.mu.Lock()
 		w.hinted = true // counts as hinted: the next proposer finds the accepted change and commits it
-		w.mu.Unlock()
+		done := w.done
+		if held {
+			done = nil
+		} else {
+			w.done = nil
+		}
+		if w.mu.Unlock(); done != nil {
+			done(nil)
+		}
 	}
 	w.end(nil, nil)
 }

@@ -24,131 +24,93 @@ type scan struct {
 	p   *ring.Placement
 	rd  *request.Read
 	cl  cql.Consistency
-	// start asks for a block: startBlock, or startMatches.
+	// start asks for a block of one partition, or of spans with the same replicas. It is nil in a search, which gathers every block.
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
-	units []unit
-	first [1]unit
-	// width is the number of units requested in parallel. It grows while they return few rows.
-	width int
+	// What has not arrived yet. resumed is the partition in whose middle a range begins.
+	resumed *request.Position
+	keys    [][]byte
+	after   *request.Position // within the first of keys
+	rest    request.KeyRange
+	ranged  bool // rest has something
+
+	size sizer
 	// narrow is set when there was no memory to read ahead.
 	narrow bool
-	paid   ram.Tab        // for the units
-	block  *answer.Answer // the unread rest of the first unit's block
-	part   row.Partition
-	rows   scanRows
-	err    error
+	// next asks for the first of keys or of rest. It is on its way if it has a reply.
+	next  wave
+	block *answer.Answer // what is unread of it
+	// failure is why nothing follows the block.
+	failure error
+	part    row.Partition
+	rows    scanRows
+	err     error
 }
 
-// unit is a partition, or a range with one set of replicas, together with its pending request.
-type unit struct {
-	rd       *request.Read
-	replicas []*ring.Node // of a range, at epoch
-	epoch    uint64
-	reply    chan reply
-	ahead    ram.Account // that of a request which was sent before its turn
+// wave is the requests for one block: of some partitions, or of a range that has some spans of the ring.
+type wave struct {
+	rd     *request.Read
+	pieces int  // the number of partitions or spans
+	last   bool // the range ends where that of the scan does
+	reply  chan fetched
+	ahead  ram.Account // pays for a wave that the scan can do without, or with less of
 }
 
-type reply struct {
-	a   *answer.Answer
-	err error
+// fetched is the result of a wave.
+type fetched struct {
+	// block may come with err, which is then about what follows it.
+	block *answer.Answer
+	err   error
+	// If the block has More, keys is the number of partitions that it has covered, or rest is where it ends in the range.
+	keys int
+	rest request.KeyBound
 }
-
-// maxWidth bounds how many units are asked for at once.
-const maxWidth = 16
 
 func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) *scan {
-	s := &scan{c: c, ctx: ctx, p: p, rd: rd, cl: cl, width: 1, start: c.startBlock}
-	if rd.Keys != nil {
-		const unitBytes = 512
-		s.paid = rd.Memory.Tab()
-		if s.err = s.paid.Take(unitBytes * len(rd.Keys)); s.err != nil {
-			return s
+	s := &scan{c: c, ctx: ctx, p: p, rd: rd, cl: cl, start: c.startBlock, keys: rd.Keys, rest: rd.Range, ranged: rd.Keys == nil}
+	s.size = sizer{rd: rd, most: mostPieces, keys: mostKeys}
+	switch a := rd.After; {
+	case a == nil:
+	case s.ranged:
+		if s.rest.Start = (request.KeyBound{Token: c.token(a.Key), Key: a.Key}); a.Clustering != nil {
+			s.resumed = a
 		}
-		s.addKeys()
-		s.width = maxWidth
-	} else {
-		s.addSpans()
+	default: // earlier pages have finished the partitions before it
+		i := slices.IndexFunc(s.keys, func(key []byte) bool { return bytes.Equal(key, a.Key) })
+		if i < 0 {
+			s.keys = nil
+		} else if a.Clustering == nil {
+			s.keys = s.keys[i+1:]
+		} else {
+			s.keys, s.after = s.keys[i:], a
+		}
 	}
 	return s
 }
 
-// addKeys adds a unit for each partition that earlier pages have not finished.
-func (s *scan) addKeys() {
-	a := s.rd.After
-	if a == nil && len(s.rd.Keys) == 1 {
-		s.units = append(s.first[:0], unit{rd: s.rd})
-		return
-	}
-	for i, key := range s.rd.Keys {
-		one := *s.rd
-		one.Keys, one.After = s.rd.Keys[i:i+1:i+1], nil
-		if a != nil {
-			if !bytes.Equal(a.Key, key) {
-				continue
-			}
-			one.After, a = a, nil
-			if one.After.Clustering == nil {
-				continue
-			}
-		}
-		s.units = append(s.units, unit{rd: &one})
-	}
-}
-
-// addSpans adds the units of a range read. The rest of the previous page's last partition comes first.
-func (s *scan) addSpans() {
-	rg, a := s.rd.Range, s.rd.After
-	if a != nil {
-		tok := s.c.token(a.Key)
-		if a.Clustering != nil {
-			one := *s.rd
-			one.Keys = [][]byte{a.Key}
-			s.units = append(s.units, unit{rd: &one})
-		}
-		rg.Start = request.KeyBound{Token: tok, Key: a.Key}
-	}
-	s.units = append(s.units, s.split(rg)...)
-}
-
-// split returns a unit for each span of the ring that overlaps rg.
-func (s *scan) split(rg request.KeyRange) (units []unit) {
-	for _, x := range s.p.Spans() {
-		one := *s.rd
-		one.After = nil
-		var some bool
-		if one.Range, some = cut(rg, &x); some {
-			units = append(units, unit{rd: &one, replicas: x.Replicas, epoch: s.p.Epoch})
-		}
-	}
-	return units
-}
-
-// cut returns the intersection of a range and a span.
-func cut(rg request.KeyRange, x *ring.Span) (out request.KeyRange, some bool) {
-	if !x.OpenStart && (rg.Start.Open || rg.Start.Token.Compare(x.Start) <= 0) {
-		rg.Start = request.KeyBound{Token: x.Start}
-	}
-	if !x.OpenEnd && (rg.End.Open || x.End.Less(rg.End.Token)) {
-		rg.End = request.KeyBound{Token: x.End, Inclusive: true}
-	}
-	return rg, rg.Start.Open || rg.End.Open || rg.Start.Token.Compare(rg.End.Token) <= 0
-}
-
-// ask sends the requests for the next units, unless the client is gone.
-func (s *scan) ask() {
-	if s.err = s.ctx.Err(); s.err != nil {
+// ask sends the next wave, if anything is left and none is on its way. ahead says that the reader does not wait for it yet.
+func (s *scan) ask(ahead bool) {
+	if s.next.reply != nil || len(s.keys) == 0 && !s.ranged || ahead && s.narrow {
 		return
 	}
 	s.renew()
-	for i := 0; i < min(s.width, len(s.units)); i++ {
-		if u := s.units[i]; u.reply == nil {
-			if u.rd.Keys == nil && u.epoch != s.p.Epoch {
-				s.units = slices.Replace(s.units, i, i+1, s.split(u.rd.Range)...)
-			}
-			s.send(&s.units[i], i > 0)
+	w := wave{rd: s.rd, pieces: 1}
+	switch {
+	case s.ranged:
+		spans := spansIn(s.p, s.rest)
+		if s.ranged = len(spans) > 0; !s.ranged {
+			return
 		}
+		w.pieces = s.size.spans(s.c, s.p, spans, s.rest)
+		w.rd, w.last = new(*s.rd), w.pieces == len(spans)
+		w.rd.Range, w.rd.After, w.rd.RowLimit = request.KeyRange{Start: s.rest.Start, End: clip(s.rest, &spans[w.pieces-1]).End}, nil, s.size.limit()
+	case len(s.rd.Keys) > 1:
+		w.pieces = min(len(s.keys), s.size.keys, s.size.most)
+		w.rd = new(*s.rd)
+		w.rd.Keys, w.rd.After, w.rd.RowLimit = s.keys[:w.pieces:w.pieces], s.after, s.size.limit()
 	}
+	s.next = w
+	s.send(&s.next, ahead)
 }
 
 // renew takes the newest placement, because a node may leave the ring during a long scan.
@@ -158,83 +120,163 @@ func (s *scan) renew() {
 	}
 }
 
-// send requests the next block of a unit. A read can do without one that is ahead of its turn.
-func (s *scan) send(u *unit, ahead bool) {
-	rd, replicas := u.rd, u.replicas
-	if u.ahead = (ram.Account{}); ahead && rd.Memory != u.ahead {
+// send sends the requests of a wave.
+func (s *scan) send(w *wave, ahead bool) {
+	rd := w.rd
+	if (ahead || w.pieces > 1) && rd.Memory != w.ahead {
 		rd = new(*rd)
 		rd.Memory = rd.Memory.Beside()
-		u.ahead = rd.Memory
+		w.ahead = rd.Memory
 	}
-	if u.rd.Keys != nil {
-		replicas = s.p.Replicas(s.c.token(u.rd.Keys[0]))
+	replies := make(chan fetched, 1)
+	w.reply = replies
+	replicas := s.replicasOf(rd)
+	if replicas == nil || s.start == nil {
+		s.c.startGather(s.ctx, s.p, rd, s.cl, s.start == nil, func(o fetched) { replies <- o })
+		return
 	}
-	replies := make(chan reply, 1) // the callback must not use u: units move when one is split
-	u.reply = replies
-	s.start(s.ctx, s.p, rd, replicas, s.cl, func(a *answer.Answer, err error) { replies <- reply{a, err} })
+	s.start(s.ctx, s.p, rd, replicas, s.cl, func(a *answer.Answer, err error) {
+		o := fetched{block: a, err: err, keys: 1}
+		if err != nil {
+			o.block = nil
+		} else if a.More {
+			last := &a.Partitions[len(a.Partitions)-1]
+			o.rest = request.KeyBound{Token: last.Token, Key: last.Key}
+		}
+		replies <- o
+	})
 }
 
-// fetch waits for the block of the first unit.
-func (s *scan) fetch(u *unit) *answer.Answer {
-	select {
-	case r := <-u.reply:
-		if r.err != nil && u.ahead.Err() != nil {
-			s.width, s.narrow = 1, true
-			s.send(u, false)
-			return s.fetch(u)
-		}
-		if r.err != nil {
-			s.err = r.err
-			return nil
-		}
-		return r.a
-	case <-s.ctx.Done():
-		s.err = s.ctx.Err()
+// replicasOf returns the replicas of a wave's only partition, or those that all its spans have. Otherwise it returns nil.
+func (s *scan) replicasOf(rd *request.Read) []*ring.Node {
+	switch {
+	case len(rd.Keys) > 1:
+		return nil
+	case rd.Keys != nil:
+		return s.p.Replicas(s.c.token(rd.Keys[0]))
+	}
+	spans := spansIn(s.p, rd.Range)
+	if slices.ContainsFunc(spans, func(x ring.Span) bool { return !sameNodes(x.Replicas, spans[0].Replicas) }) {
 		return nil
 	}
+	return spans[0].Replicas
+}
+
+// await waits for the result of a wave, unless the client is gone.
+func (s *scan) await(w *wave) fetched {
+	select {
+	case o := <-w.reply:
+		return o
+	case <-s.ctx.Done():
+		return fetched{err: s.ctx.Err()}
+	}
+}
+
+// fetch returns the next block, or nil at the end and after an error.
+func (s *scan) fetch() *answer.Answer {
+	if a := s.resumed; a != nil {
+		if s.resumed = nil; s.c.hasSmallPartitions(s.rd) {
+			s.ask(true)
+		}
+		block := s.partition(a.Key, a, s.rd.Distinct)
+		s.size.got(block)
+		return block
+	}
+	for {
+		if s.err = s.ctx.Err(); s.err == nil && s.failure != nil {
+			s.err = s.failure
+		}
+		if s.err != nil {
+			return nil
+		}
+		if s.ask(false); s.next.reply == nil {
+			return nil
+		}
+		w := s.next
+		o := s.await(&w)
+		s.next = wave{}
+		switch {
+		case o.err == nil:
+		case w.ahead.Err() != nil:
+			s.narrow, s.size.most = true, 1
+		case w.pieces > 1 && !isTimeout(o.err): // a replica has failed for all its pieces, and the reader may not need the bad one
+			s.size.most = w.pieces / 2
+		default:
+			s.failure = o.err
+		}
+		if o.block != nil {
+			s.advance(&w, &o)
+			return o.block
+		}
+	}
+}
+
+func isTimeout(err error) bool {
+	e, _ := answerOf(err).(*cql.Error)
+	return e != nil && e.Code == cql.CodeReadTimeout
+}
+
+// advance goes past a block. It asks for the next one at once if the reader is likely to need that.
+func (s *scan) advance(w *wave, o *fetched) {
+	if !s.ranged {
+		covered := w.pieces
+		if o.block.More {
+			covered = o.keys
+		}
+		if covered > 0 {
+			s.keys, s.after, s.size.keys = s.keys[covered:], nil, min(2*covered+1, mostKeys)
+		}
+		if len(s.keys) == 0 {
+			return
+		}
+		s.size.got(o.block)
+	} else {
+		from := s.rest.Start
+		if s.rest.Start = o.rest; !o.block.More {
+			s.rest.Start, s.ranged = behind(w.rd.Range.End), !w.last
+		}
+		s.size.learn(s.c, s.p, o.block, from, s.rest.Start)
+	}
+	if s.failure == nil && s.size.needsMore(o.block) {
+		s.ask(true)
+	}
+}
+
+// partition returns a block of one partition, or nil after an error.
+func (s *scan) partition(key []byte, after *request.Position, distinct bool) *answer.Answer {
+	one := *s.rd
+	one.Keys, one.After, one.Distinct = [][]byte{key}, after, distinct
+	w := wave{rd: &one, pieces: 1}
+	s.renew()
+	s.send(&w, false)
+	o := s.await(&w)
+	s.err = o.err
+	return o.block
 }
 
 // Next implements row.Source.
 func (s *scan) Next() *row.Partition {
-	for s.err == nil && len(s.units) > 0 {
-		if s.block == nil {
-			if s.ask(); s.err != nil {
-				return nil
-			}
-			u := &s.units[0]
-			if s.block = s.fetch(u); s.block == nil {
-				return nil
-			}
-			if u.rd.Keys != nil {
-				s.block.More = false // that was its only partition
-			}
-			if len(s.block.Partitions) == 0 && !s.narrow {
-				s.width = min(2*s.width, maxWidth)
-			}
+	for s.err == nil {
+		if s.block != nil && len(s.block.Partitions) > 0 {
+			return s.give()
 		}
-		if len(s.block.Partitions) > 0 {
-			return s.give(&s.units[0])
+		if s.block != nil {
+			s.block.Paid.Close()
 		}
-		if !s.block.More {
-			s.units = s.units[1:]
+		if s.block = nil; len(s.keys) == 0 && !s.ranged && s.resumed == nil {
+			break
 		}
-		s.block.Paid.Close()
-		s.block = nil
+		s.block = s.fetch()
 	}
 	return nil
 }
 
 // give returns the next partition of the block.
-func (s *scan) give(u *unit) *row.Partition {
+func (s *scan) give() *row.Partition {
 	p := &s.block.Partitions[0]
 	s.block.Partitions = s.block.Partitions[1:]
-	if len(s.block.Partitions) == 0 && s.block.More {
-		next := *u.rd // for the next block
-		next.Range.Start = request.KeyBound{Token: p.Token, Key: p.Key}
-		u.rd, u.reply = &next, nil
-	}
 	s.rows.paid.Close()
-	s.rows = scanRows{s: s, p: p, left: p.Items, whole: p.Whole}
+	s.rows = scanRows{s: s, p: p, left: p.Items, whole: p.Whole, doubted: p.Doubted}
 	s.part = row.Partition{Key: p.Key, Token: p.Token, Deletion: p.Deletion, Static: p.Static, Rows: &s.rows}
 	return &s.part
 }
@@ -244,7 +286,6 @@ func (s *scan) Err() error { return s.err }
 
 // Close implements row.Source.
 func (s *scan) Close() {
-	s.paid.Close()
 	s.rows.paid.Close()
 	if s.block != nil {
 		s.block.Paid.Close()
@@ -253,22 +294,31 @@ func (s *scan) Close() {
 
 // scanRows gives the rows of a partition, asking for more where the block ends.
 type scanRows struct {
-	s     *scan
-	p     *answer.Partition
-	left  []row.Unfiltered
-	whole bool
-	last  [][]byte // the clustering of the last row
-	paid  ram.Tab  // for the last of the further blocks
-	err   error
+	s       *scan
+	p       *answer.Partition
+	left    []row.Unfiltered
+	whole   bool
+	doubted bool     // of left: see answer.Partition
+	last    [][]byte // the clustering of the last row
+	paid    ram.Tab  // for the last of the further blocks
+	err     error
+}
+
+// fill reports whether a row is left, and fetches it if need be.
+func (r *scanRows) fill() bool {
+	for len(r.left) == 0 {
+		if r.whole || r.err != nil {
+			return false
+		}
+		r.more()
+	}
+	return true
 }
 
 // Next implements row.Unfiltereds.
 func (r *scanRows) Next() *row.Unfiltered {
-	for len(r.left) == 0 {
-		if r.whole || r.err != nil {
-			return nil
-		}
-		r.more()
+	if !r.fill() {
+		return nil
 	}
 	u := &r.left[0]
 	r.left = r.left[1:]
@@ -280,28 +330,21 @@ func (r *scanRows) Next() *row.Unfiltered {
 
 // more requests the rows after the last one.
 func (r *scanRows) more() {
-	one := *r.s.rd
-	one.Keys, one.After, one.Distinct = [][]byte{r.p.Key}, nil, false
+	var after *request.Position
 	if r.last != nil {
-		one.After = &request.Position{Key: r.p.Key, Clustering: r.last}
+		after = &request.Position{Key: r.p.Key, Clustering: r.last}
 	} else if a := r.s.rd.After; a != nil && a.Clustering != nil && bytes.Equal(a.Key, r.p.Key) {
-		one.After = a
+		after = a
 	}
-	r.s.renew()
-	u := unit{rd: &one}
 	r.paid.Close()
-	r.s.send(&u, false)
-	a := r.s.fetch(&u)
-	if a != nil {
-		r.paid = a.Paid
-	}
-	switch {
-	case a == nil:
+	a := r.s.partition(r.p.Key, after, false)
+	if a == nil {
 		r.err = r.s.err
-	case len(a.Partitions) == 0:
-		r.whole = true
-	default:
-		r.left, r.whole = a.Partitions[0].Items, a.Partitions[0].Whole
+		return
+	}
+	if r.paid, r.whole = a.Paid, true; len(a.Partitions) > 0 {
+		p := &a.Partitions[0]
+		r.left, r.whole, r.doubted = p.Items, p.Whole, p.Doubted
 	}
 }
 

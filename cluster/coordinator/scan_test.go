@@ -36,6 +36,7 @@ func scanAcrossRingChanges(t *testing.T, seed uint64) {
 	defer cancel()
 	open := request.KeyBound{Open: true}
 	s := c.newScan(ctx, now, &request.Read{Range: request.KeyRange{Start: open, End: open}}, cql.One)
+	s.size.most = 1
 	s.start = func(_ context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, _ cql.Consistency, done func(*answer.Answer, error)) {
 		a, from, to := &answer.Answer{}, rd.Range.Start, rd.Range.End
 		for _, k := range want {

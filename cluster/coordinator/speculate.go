@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 // pace holds a table's read latencies and the resulting delay of speculative retries. Source: the option
@@ -25,34 +26,58 @@ type pace struct {
 // judgeEvery is the number of reads after which the delay is recomputed. Older reads are then forgotten.
 const judgeEvery = 1024
 
-func (c *Coordinator) paceOf(t *schema.Table) *pace {
-	if v, ok := c.paces.Load(t.ID); ok {
+// paceKey names a pace. wide is for ranges and lists of keys.
+type paceKey struct {
+	table schema.UUID
+	wide  bool
+}
+
+func (c *Coordinator) paceOf(key paceKey) *pace {
+	if v, ok := c.paces.Load(key); ok {
 		return v.(*pace)
 	}
 	p := new(pace)
 	p.took.Store(new(latency.Histogram))
-	v, _ := c.paces.LoadOrStore(t.ID, p)
+	v, _ := c.paces.LoadOrStore(key, p)
 	return v.(*pace)
+}
+
+// leastWide is the least wait of a wide read by a percentile. Such reads differ much in size, and cost much to repeat.
+const leastWide = 50 * time.Millisecond
+
+// patience returns the pace of a read, and after how long one more replica is asked. ok is false for never.
+func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, ok bool) {
+	wide, timeout := len(rd.Keys) != 1, c.timeouts.Load().Read
+	if rd.Keys == nil {
+		timeout = c.timeouts.Load().Range
+	}
+	p = c.paceOf(paceKey{rd.Table.ID, wide})
+	wait = time.Duration(p.wait.Load()) * time.Microsecond
+	switch policy := rd.Table.Options.SpeculativeRetry; {
+	case policy == "ALWAYS":
+		return p, 0, true
+	case wait == 0:
+		return p, timeout / 2, policy != "NONE"
+	case wait >= timeout:
+		return p, 0, false
+	case wide && !strings.Contains(strings.ToLower(policy), "ms"):
+		wait = min(max(2*wait, leastWide), max(wait, timeout/2))
+	}
+	return p, wait, true
 }
 
 // speculateLocked arranges to ask one more replica if the answers take longer than usual.
 func (b *block) speculateLocked() {
-	if len(b.asked) == len(b.replicas) || b.rd.Keys == nil || len(b.acks.quotas) > 1 {
+	if len(b.asked) == len(b.replicas) || len(b.acks.quotas) > 1 {
 		return
 	}
-	p := b.c.paceOf(b.rd.Table)
+	p, wait, ok := b.c.patience(b.rd)
 	done := b.done
 	b.done = func(a *answer.Answer, err error) {
 		p.add(b.c.clock.Now().Sub(b.begun), b.rd.Table.Options.SpeculativeRetry)
 		done(a, err)
 	}
-	wait := time.Duration(p.wait.Load()) * time.Microsecond
-	switch policy := b.rd.Table.Options.SpeculativeRetry; {
-	case policy == "ALWAYS":
-		wait = 0
-	case wait == 0 && policy != "NONE":
-		wait = b.c.timeouts.Load().Read / 2
-	case wait == 0 || wait >= b.c.timeouts.Load().Read:
+	if !ok {
 		return
 	}
 	b.stop = b.c.clock.AfterFunc(wait, func() {

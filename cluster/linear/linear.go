@@ -26,13 +26,17 @@ type Result struct {
 	unknown bool
 }
 
+// Failed is the result of a step that has ended with an error. It may have taken effect. It cannot do so any more once a later
+// step on its register has succeeded, because clients read to find out.
+var Failed = Result{unknown: true}
+
 // History is what clients did. It is safe for concurrent use.
 type History struct {
 	mu  sync.Mutex // guards ops
 	ops []*porcupine.Operation
 }
 
-// Begin records the start of a step. Call end with its result, or never if the result is unknown.
+// Begin records the start of a step. Call end with its result, with Failed, or never if the client has heard nothing.
 func (h *History) Begin(s Step, at int64) (end func(r Result, at int64)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -82,7 +86,23 @@ func (h *History) known() []porcupine.Operation {
 		}
 		open = left
 	}
+	for i := range list {
+		if list[i].Output.(Result).unknown {
+			list[i].Return = h.settledAt(&list[i])
+		}
+	}
 	return list
+}
+
+// settledAt returns the first end of a step that has begun on the same register after op has failed, and has succeeded.
+func (h *History) settledAt(op *porcupine.Operation) int64 {
+	at := int64(math.MaxInt64)
+	for _, later := range h.ops {
+		if later.Call > op.Return && !later.Output.(Result).unknown && later.Input.(Step).Key == op.Input.(Step).Key {
+			at = min(at, later.Return)
+		}
+	}
+	return at
 }
 
 // model is an atomic register.

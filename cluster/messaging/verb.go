@@ -46,6 +46,8 @@ const (
 	RepairNote   Verb = 58 // a repair begins or has ended
 	TruncateStep Verb = 59 // a step of a truncation that all replicas take together
 	SiftedHint   Verb = 60 // a hint that its keeper has found to be still valid
+	ReadParts    Verb = 61 // a read of several ranges, or with a limit on its size
+	PaxosRead    Verb = 62 // a prepare, or only a look at the state, with a read of the partition
 
 	// A far data center: cluster/coordinator.
 	Relay   Verb = 70 // pass this write on to some replicas; without a body, do you pass writes on

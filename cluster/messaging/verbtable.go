@@ -60,6 +60,8 @@ var traits = [...]trait{
 	Write:        {name: "MUTATION_REQ", lane: Small, timeout: WriteTimeout},
 	Read:         {name: "READ_REQ", lane: Small, timeout: ReadTimeout},
 	ReadRange:    {name: "RANGE_REQ", lane: Small, timeout: RangeTimeout},
+	ReadParts:    {name: "_READ_PARTS", lane: Small, timeout: RangeTimeout},
+	PaxosRead:    {name: "_PAXOS_READ", lane: Small, timeout: WriteTimeout},
 	ReadRepair:   {name: "READ_REPAIR_REQ", lane: Small, timeout: WriteTimeout},
 	CounterLead:  {name: "COUNTER_MUTATION_REQ", lane: Small, timeout: CounterTimeout},
 	Hint:         {name: "HINT_REQ", lane: Small, timeout: WriteTimeout},

@@ -3,7 +3,8 @@
 // A change takes three steps, each on a majority of the partition's replicas (of one data center for LOCAL_SERIAL). In
 // Prepare they promise to refuse older ballots and report their state. In Propose they accept the change. In Commit
 // they apply it. A proposer that finds an accepted, uncommitted change finishes it first. A read or a failed condition
-// proposes an empty change, so that an older change accepted by a minority can never resurface.
+// proposes an empty change, so that an older change accepted by a minority can never resurface. It need not wait for that if
+// no such change can exist: see Settled.
 //
 // Two majorities overlap only if they have the same set of voters. So each request identifies the proposer's set, and
 // an acceptor with a different set refuses it.
@@ -16,6 +17,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -107,7 +109,10 @@ type Request struct {
 	// Electorate is the ring.Electorate that the proposer knows, by its ID. In a Commit it is 0 or Repeated.
 	Electorate uint64
 	// Change is that of Propose and Commit, as request.EncodeMutations writes it; empty for none.
+	// In a PaxosRead it says what to read, and a zero Ballot asks for no promise.
 	Change []byte
+	// Read gives the acceptor the answer for a PaxosRead. It is not encoded.
+	Read func() ([]byte, error)
 }
 
 // Repeated marks the Commit of a change that an acceptor has reported as committed, however long ago.
@@ -117,6 +122,33 @@ const Repeated = 1
 type Reply struct {
 	Done bool
 	State
+	// Seen is set in the reply to a PaxosRead that is Done.
+	Seen *Seen
+}
+
+// Seen is what an acceptor has found, in one moment with its State.
+type Seen struct {
+	// Before is the newest ballot that it had promised until then.
+	Before Ballot
+	// Answer is that of the read, or empty if the read has failed.
+	Answer []byte
+}
+
+// Settled reports whether the replies of a majority to a PaxosRead show that no round is open. A change is proposed only after
+// a majority has promised, so one of these acceptors knows of each. They have then all committed the last change, and all older
+// proposals are beaten for good.
+func Settled(replies []*Reply) bool {
+	first := replies[0]
+	decided := max(first.Committed.Time, first.Accepted.Time)
+	for _, r := range replies {
+		if r.Committed != first.Committed || len(r.Proposal) > 0 {
+			return false
+		}
+		if r.Accepted != first.Accepted { // an empty change counts only if all have accepted it
+			decided = first.Committed.Time
+		}
+	}
+	return !slices.ContainsFunc(replies, func(r *Reply) bool { return r.Seen == nil || r.Seen.Before.Time > decided })
 }
 
 // ErrEncoding reports a malformed request or reply.
@@ -144,7 +176,11 @@ func (r *Reply) Append(dst []byte) []byte {
 	}
 	dst = appendBallot(append(dst, done), r.Promised)
 	dst = appendBytes(appendBallot(dst, r.Accepted), r.Proposal)
-	return appendBytes(appendBallot(dst, r.Committed), r.Update)
+	dst = appendBytes(appendBallot(dst, r.Committed), r.Update)
+	if r.Seen != nil {
+		dst = appendBytes(appendBallot(dst, r.Seen.Before), r.Seen.Answer)
+	}
+	return dst
 }
 
 // decoder reads fields from b. If the input is too short, it sets bad and returns zeros from then on.
@@ -209,5 +245,8 @@ func DecodeReply(b []byte) (*Reply, error) {
 	r.Done = len(done) == 1 && done[0] == 1
 	r.Promised, r.Accepted, r.Proposal = d.ballot(), d.ballot(), d.bytes()
 	r.Committed, r.Update = d.ballot(), d.bytes()
+	if len(d.b) > 0 {
+		r.Seen = &Seen{d.ballot(), d.bytes()}
+	}
 	return r, d.end()
 }

@@ -55,3 +55,48 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// TestSettled goes through the states of three acceptors after two proposers have got any distance. Where two of them count
+// as settled, no later proposer may find an open change, whichever two it asks.
+func TestSettled(t *testing.T) {
+	older, newer := Ballot{Time: 1}, Ballot{Time: 2}
+	majorities, settled := [][]int{{0, 1}, {0, 2}, {1, 2}}, 0
+	for steps := range 1 << 12 { // a bit for each message that arrives
+		var states [3]State
+		for i, round := range []struct {
+			ballot Ballot
+			change []byte
+		}{{older, []byte("x")}, {newer, nil}} {
+			promised, found := 0, false
+			for n := range states {
+				if steps>>(6*i+n)&1 == 1 && states[n].Prepare(round.ballot) {
+					promised, found = promised+1, found || len(states[n].Proposal) > 0
+				}
+			}
+			for n := range states {
+				if promised >= 2 && !found && steps>>(6*i+3+n)&1 == 1 {
+					states[n].Propose(round.ballot, round.change)
+				}
+			}
+		}
+		for _, asked := range majorities {
+			var replies []*Reply
+			for _, n := range asked {
+				replies = append(replies, &Reply{State: states[n], Seen: &Seen{Before: states[n].Promised}})
+			}
+			if !Settled(replies) {
+				continue
+			}
+			settled++
+			for _, later := range majorities {
+				a, b := states[later[0]], states[later[1]]
+				if len(a.Proposal) > 0 && a.Accepted.Time >= b.Accepted.Time || len(b.Proposal) > 0 && b.Accepted.Time >= a.Accepted.Time {
+					t.Fatalf("%v of %+v count as settled, and %v bring a change back", asked, states, later)
+				}
+			}
+		}
+	}
+	if settled == 0 {
+		t.Error("nothing counts as settled")
+	}
+}

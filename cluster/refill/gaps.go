@@ -188,6 +188,9 @@ func (g *Gaps) Touches(rd *request.Read) bool {
 		return false
 	case rd.Keys != nil:
 		return slices.ContainsFunc(rd.Keys, func(key []byte) bool { return g.HasKey(rd.Table, key) })
+	case rd.Within != nil:
+		lost := g.Of(rd.Table)
+		return slices.ContainsFunc(rd.Within, func(keys request.KeyRange) bool { return g.overlap(lost, keys) })
 	}
 	return g.overlap(g.Of(rd.Table), rd.Range)
 }

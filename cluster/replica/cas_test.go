@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/linear"
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
@@ -47,6 +48,70 @@ func conditional(t *testing.T, seed uint64) (got tally) {
 		t.Errorf("seed %d: %v", seed, err)
 	}
 	return got
+}
+
+// TestLoneProposals cuts proposers off in the middle of their rounds, so that changes stay behind on single replicas. Reads and
+// conditions that fail must not let such a change return after they have denied it. Some commits are lost too, and in some runs a node
+// has an earlier version.
+func TestLoneProposals(t *testing.T) {
+	many(t, 10, func(t *testing.T, seed uint64) (got tally) {
+		r := newRing(t, seed, 3+int(seed%2), 3)
+		defer r.close()
+		w, random := r.world, r.world.Rand()
+		if seed%4 == 3 {
+			r.nodes[0].playElder()
+		}
+		w.Faults.MinDelay, w.Faults.MaxDelay = time.Millisecond, 4*time.Millisecond
+		for _, n := range r.nodes {
+			n.coord.SetTimeouts(coordinator.Timeouts{Read: 30 * time.Millisecond, Write: 30 * time.Millisecond, CAS: 60 * time.Millisecond})
+		}
+		history := r.competeBy([][]byte{intBytes(0)}, &got, func(n *node, in linear.Step, done func(linear.Result, error)) {
+			if in.Read && random.IntN(2) == 0 {
+				in.Read, in.From = false, -1 // a condition that fails is a read too
+			} else if !in.Read && random.IntN(4) > 0 {
+				w.After(time.Duration(2+random.IntN(12))*time.Millisecond, func() { w.Partition(n.host) })
+				w.After(time.Duration(20+random.IntN(200))*time.Millisecond, w.Heal)
+			}
+			n.step(in, done)
+		})
+		w.Run(competing + 20*time.Second)
+		got.trace = w.Trace()
+		if err := history.Check(30 * time.Second); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+		return got
+	})
+}
+
+// TestPlainWriteAtSerial leaves a plain write on each majority. A read at SERIAL through any node must find it.
+func TestPlainWriteAtSerial(t *testing.T) {
+	for absent := range 3 {
+		r := newRing(t, 1, 3, 3)
+		r.hintless = true
+		r.world.Partition(r.nodes[absent].host)
+		x := &register{key: intBytes(0), next: 7}
+		r.nodes[(absent+1)%3].write(x, new(tally))
+		r.world.Run(5 * time.Second)
+		r.world.Heal()
+		r.world.Partition(r.nodes[(absent+1)%3].host)
+		for _, n := range []*node{r.nodes[absent], r.nodes[(absent+2)%3]} {
+			var got linear.Result
+			n.step(linear.Step{Key: string(x.key), Read: true}, func(out linear.Result, _ error) { got = out })
+			if r.world.Run(5 * time.Second); x.acked != 7 || got.Value != 7 {
+				t.Errorf("%v reads %d after %d was written", n.host.Addr(), got.Value, x.acked)
+			}
+		}
+		r.close()
+	}
+}
+
+// playElder makes a node refuse the verbs that earlier versions do not know.
+func (n *node) playElder() {
+	for _, v := range []messaging.Verb{messaging.ReadParts, messaging.PaxosRead} {
+		n.host.Handle(v, func(_ *messaging.Request, reply func([]byte, error)) {
+			reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
+		})
+	}
 }
 
 // TestElectorate adds replicas while one node keeps the old placement for a while. That node must not decide anything
@@ -145,6 +210,7 @@ func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, li
 				w.Note("%+v: %+v, %v", in, out, err)
 				if err != nil {
 					got.failed++
+					end(linear.Failed, w.Now().UnixNano())
 					return
 				}
 				end(out, w.Now().UnixNano())

@@ -24,9 +24,10 @@ type acceptor struct {
 	table *schema.Table // system.paxos
 	// asked is set once other nodes may have run Paxos rounds here. Until then Agree stores no Paxos state. Instead,
 	// alone holds the time of its last decision, or of the node's start, and older ballots are refused.
-	asked   atomic.Bool
-	alone   atomic.Int64
-	columns struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
+	asked    atomic.Bool
+	alone    atomic.Int64
+	unsynced unsynced
+	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
 }
 
 // lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
@@ -59,8 +60,8 @@ func (a *acceptor) isEmpty() bool {
 	return !it.NextPartition() && it.Err() == nil
 }
 
-// Paxos runs a messaging.PaxosPrepare, PaxosPropose or PaxosCommit step. The new state is as durable as commitlog_sync
-// requires before it returns.
+// Paxos runs a messaging.PaxosPrepare, PaxosRead, PaxosPropose or PaxosCommit step. The new state is as durable as
+// commitlog_sync requires before it returns.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
 	if q.Ballot.Time > lastBallot {
@@ -85,6 +86,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 			ms, q = nil, &paxos.Request{Table: q.Table, Key: q.Key, Ballot: q.Ballot}
 		}
 	}
+	if v == messaging.PaxosRead && q.Ballot.IsZero() {
+		return a.look(q, limits)
+	}
 	a.asked.Store(true)
 	unlock := r.engine.LockPartition(a.table, q.Key)
 	s, version, err := a.load(q.Table, q.Key)
@@ -97,9 +101,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		s.Promised.Time = max(s.Promised.Time, at) // what the proposer has to beat
 		return limits.reply(false, s), nil
 	}
-	done := false
+	done, before := false, s.Promised
 	switch v {
-	case messaging.PaxosPrepare:
+	case messaging.PaxosPrepare, messaging.PaxosRead:
 		done = s.Prepare(q.Ballot)
 	case messaging.PaxosPropose:
 		done = s.Propose(q.Ballot, q.Change)
@@ -114,11 +118,20 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		return limits.reply(false, s), err
 	}
 	commit, err := r.apply(append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
+	reply := limits.reply(true, s)
+	if v == messaging.PaxosRead && err == nil {
+		reply.Seen = seen(q, before)
+	}
+	if v == messaging.PaxosPropose && err == nil && !commit.Done() {
+		waiting := a.unsynced.of(q.Key)
+		waiting.Add(1)
+		defer waiting.Add(-1)
+	}
 	unlock()
 	if err == nil {
 		err = commit.Wait()
 	}
-	return limits.reply(true, s), err
+	return reply, err
 }
 
 // Agree runs prepare, propose and commit in one step, for a partition with no other replica. Nodes that join later

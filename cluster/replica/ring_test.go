@@ -45,6 +45,9 @@ type testRing struct {
 	nodes     []*node
 	deletions *schema.Table // its rows come and go
 	hintless  bool          // nodes keep no hints
+	elders    bool          // coordinators take the others for an earlier version
+	// sent, unless nil, is told of each request of a coordinator.
+	sent func(to netip.AddrPort, m messaging.Message)
 }
 
 // node is a simulated node. It persists across restarts.
@@ -104,12 +107,16 @@ func emptyRing(t testing.TB, seed uint64, table *schema.Table) *testRing {
 
 // newRingOf is newRing with another table of registers.
 func newRingOf(t testing.TB, seed uint64, nodes, rf int, table *schema.Table) *testRing {
-	r := emptyRing(t, seed, table)
+	return emptyRing(t, seed, table).withNodes(nodes, 4, rf)
+}
+
+// withNodes starts nodes with some tokens each.
+func (r *testRing) withNodes(nodes, tokens, rf int) *testRing {
 	var members []*ring.Node
 	for i := range nodes {
 		h := r.world.AddHost(netip.MustParseAddrPort(fmt.Sprintf("127.0.0.%d:7000", i+1)))
 		x := &ring.Node{ID: schema.UUID{byte(i + 1), 15: byte(i + 1)}, Internode: h.Addr(), DC: "dc1", Rack: "r1"}
-		for range 4 {
+		for range tokens {
 			x.Tokens = append(x.Tokens, token.Murmur3{}.Random(h.Rand()))
 		}
 		members = append(members, x)
@@ -201,6 +208,7 @@ func (n *node) start() {
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: keeper{k, n.ring}, Self: n.self, Replica: r, Net: n, Clock: n.host, Token: token.Murmur3{}.Token, Micros: clock, Random: n.host.Rand().Int64N,
 		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence,
+		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, HasElders: func() bool { return n.ring.elders },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
 	var replay func()
@@ -467,5 +475,8 @@ func (n *node) read(x *register, got *tally) {
 }
 
 func (n *node) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
+	if n.ring.sent != nil {
+		n.ring.sent(to, m)
+	}
 	n.host.Call(to, m, done)
 }

@@ -61,9 +61,12 @@ func TestRows(t *testing.T) {
 }
 
 func rows(t *testing.T, seed uint64) (got tally) {
-	r := newRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
+	r := newRing(t, seed, 3+2*int(seed%3), 1+int(seed/3%3))
 	w := r.world
 	random := w.Rand()
+	if seed%4 == 3 {
+		r.nodes[0].playElder()
+	}
 	w.Faults.Drop, w.Faults.Duplicate = random.Float64()*0.05, random.Float64()*0.05
 	parts := make([]*partition, partitionsAll)
 	for i := range parts {
@@ -149,7 +152,7 @@ func (n *node) change(p *partition, cl cql.Consistency, got *tally) {
 	})
 }
 
-// scan reads a partition, a slice or the whole table in pages, and checks the result.
+// scan reads some partitions, slices of them or the whole table in pages, and checks the result.
 func (n *node) scan(parts []*partition, got *tally) {
 	w := n.ring.world
 	random := w.Rand()
@@ -159,8 +162,12 @@ func (n *node) scan(parts []*partition, got *tally) {
 		open := request.KeyBound{Open: true}
 		rd.Range = request.KeyRange{Start: open, End: open}
 	} else {
-		parts = parts[random.IntN(len(parts)):][:1]
-		rd.Keys = [][]byte{parts[0].key}
+		if parts = parts[random.IntN(len(parts)):]; random.IntN(3) > 0 {
+			parts = parts[:1]
+		}
+		for _, p := range parts {
+			rd.Keys = append(rd.Keys, p.key)
+		}
 		if random.IntN(2) == 0 {
 			first = random.IntN(rowsEach)
 			last = first + random.IntN(rowsEach-first)

@@ -80,11 +80,11 @@ func (r *Replica) Serve(p Peers) {
 		}
 		return nil, r.DropBatch(schema.UUID(q.Body))
 	})
-	read := func(q *messaging.Request) ([]byte, error) {
-		if len(q.Body) == 0 {
+	answer := func(q *messaging.Request, body []byte) ([]byte, error) {
+		if len(body) == 0 {
 			return nil, errEmpty
 		}
-		rd, err := request.DecodeRead(q.Body[1:], r.opts.Table)
+		rd, err := request.DecodeRead(body[1:], r.opts.Table)
 		switch {
 		case err != nil:
 			return nil, err
@@ -93,10 +93,12 @@ func (r *Replica) Serve(p Peers) {
 		}
 		ctx, cancel := p.Context(q.Deadline)
 		defer cancel()
-		return coordinator.Reply(ctx, r.noting(q), nil, rd, q.Body[0])
+		return coordinator.Reply(ctx, r.noting(q), nil, rd, body[0])
 	}
+	read := func(q *messaging.Request) ([]byte, error) { return answer(q, q.Body) }
 	handle(messaging.Read, read)
 	handle(messaging.ReadRange, read)
+	handle(messaging.ReadParts, read)
 	handle(messaging.Compare, func(q *messaging.Request) ([]byte, error) {
 		ctx, cancel := p.Context(q.Deadline)
 		defer cancel()
@@ -107,15 +109,19 @@ func (r *Replica) Serve(p Peers) {
 		defer cancel()
 		return coordinator.Survey(ctx, r, q.Body, r.opts.Table, func() time.Time { return time.UnixMicro(r.opts.Count()) })
 	})
-	for _, v := range [...]messaging.Verb{messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit} {
+	for _, v := range [...]messaging.Verb{messaging.PaxosPrepare, messaging.PaxosRead, messaging.PaxosPropose, messaging.PaxosCommit} {
 		handle(v, func(q *messaging.Request) ([]byte, error) {
 			step, err := paxos.DecodeRequest(q.Body)
 			if err != nil {
 				return nil, err
 			}
+			step.Read = func() ([]byte, error) { return answer(q, step.Change) }
 			reply, err := r.Paxos(v, step)
-			if err != nil {
+			if err != nil || v == messaging.PaxosCommit {
 				return nil, err
+			}
+			if !reply.Done || v == messaging.PaxosPropose { // only a promise needs the changes
+				reply.Proposal, reply.Update = nil, nil
 			}
 			return reply.Append(nil), nil
 		})

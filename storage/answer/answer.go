@@ -23,6 +23,8 @@ type Answer struct {
 	Partitions []Partition
 	// More says that there may be partitions after the last.
 	More bool
+	// Size is the length of the partitions' encoding, if they were decoded.
+	Size int
 	// Paid is the memory of the answer. Its reader closes it.
 	Paid ram.Tab
 }
@@ -38,6 +40,8 @@ type Partition struct {
 	// known about the rows.
 	Items []row.Unfiltered
 	Whole bool
+	// Doubted says that the replicas of a search have not all found these rows. It is not encoded.
+	Doubted bool
 }
 
 // The encoding of an answer: a byte (1 for More), the number of partitions as 4 bytes little-endian, then each
@@ -106,29 +110,21 @@ const partitionBytes, itemBytes = 128, 256
 
 // DecodeFor is Decode for a request, which pays for b and for the result. See Answer.Paid.
 func DecodeFor(account ram.Account, b []byte, t *schema.Table) (*Answer, error) {
-	r := decoder{Reader: row.Reader{B: b}, large: len(b) > row.SmallRow}
-	a := &Answer{More: r.Byte() == 1}
-	r.tab = account.Tab()
-	r.pay(len(b))
-	if len(r.B) < 4 {
-		return nil, row.ErrEncoding
+	a := &Answer{Paid: account.Tab(), Size: len(b)}
+	var r decoder
+	more, n := r.begin(b, &a.Paid)
+	if r.pay(n * partitionBytes); r.Bad {
+		return nil, r.err()
 	}
-	n := binary.LittleEndian.Uint32(r.B)
-	if r.B = r.B[4:]; uint64(n) > uint64(len(r.B)/minPartition) {
-		return nil, row.ErrEncoding
-	}
-	if r.pay(int(n) * partitionBytes); r.refusal != nil {
-		return nil, r.refusal
-	}
-	a.Partitions = make([]Partition, n)
+	a.More, a.Partitions = more, make([]Partition, n)
 	for i := range a.Partitions {
 		a.Partitions[i].decode(&r, len(t.Clustering))
 	}
-	if a.Paid = r.tab; r.refusal != nil {
-		return nil, r.refusal
+	if len(r.B) > 0 {
+		r.Fail()
 	}
-	if r.Bad || len(r.B) > 0 || a.More && n == 0 {
-		return nil, row.ErrEncoding
+	if r.Bad {
+		return nil, r.err()
 	}
 	return a, nil
 }
@@ -137,8 +133,34 @@ func DecodeFor(account ram.Account, b []byte, t *schema.Table) (*Answer, error) 
 type decoder struct {
 	row.Reader
 	large   bool
-	tab     ram.Tab
+	tab     *ram.Tab
 	refusal error
+}
+
+// headBytes is the length of what comes before the partitions.
+const headBytes = 5
+
+// begin reads the head of an answer.
+func (r *decoder) begin(b []byte, tab *ram.Tab) (more bool, partitions int) {
+	if len(b) < headBytes {
+		r.Fail()
+		return false, 0
+	}
+	r.B, r.large, r.tab = b[headBytes:], len(b) > row.SmallRow, tab
+	more, n := b[0] == 1, binary.LittleEndian.Uint32(b[1:])
+	if uint64(n) > uint64(len(r.B)/minPartition) || more && n == 0 {
+		r.Fail()
+		return false, 0
+	}
+	r.pay(len(b))
+	return more, int(n)
+}
+
+func (r *decoder) err() error {
+	if r.refusal == nil && r.Bad {
+		return row.ErrEncoding
+	}
+	return r.refusal
 }
 
 func (r *decoder) pay(n int) {

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -13,9 +14,14 @@ import (
 
 // Limits of one answer. The coordinator requests the rest with another read.
 const (
-	maxRows  = 10_000
-	maxBytes = 1 << 20
+	MaxRows  = 10_000
+	MaxBytes = 1 << 20
 )
+
+// limitsOf returns after how many live rows, and after how many bytes, the answer to a read ends.
+func limitsOf(rd *request.Read) (rows, bytes int) {
+	return min(cmp.Or(max(rd.RowLimit, 0), MaxRows), MaxRows), min(cmp.Or(rd.MaxBytes, MaxBytes), MaxBytes)
+}
 
 // Append encodes the answer to a read from the data in src: everything that the read asks for, or its first part with
 // as many live rows as the reader needs. It drops tombstones older than gcBefore, in seconds, as if everything had been
@@ -23,13 +29,11 @@ const (
 // values. What has expired at now becomes a tombstone. longestTTL is that of merge.LapseOf. It closes src.
 func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, now, gcBefore int64, longestTTL int32) ([]byte, error) {
 	e := row.New[encoder](rd.Scratch)
-	e.out, e.l, e.rd, e.rows, e.inPartition = dst, l, rd, rd.RowLimit, rd.PartitionLimit
+	e.out, e.l, e.rd, e.inPartition = dst, l, rd, rd.PartitionLimit
+	e.rows, e.maxBytes = limitsOf(rd)
 	e.room.Give(&e.row)
 	e.tab = rd.Memory.Tab()
 	defer e.tab.Close()
-	if e.rows <= 0 || e.rows > maxRows {
-		e.rows = maxRows
-	}
 	if rd.Distinct {
 		e.inPartition = 1
 	}
@@ -43,7 +47,7 @@ func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, now, gc
 	head := len(e.out)
 	count := 0
 	var err error
-	for e.rows > 0 && len(e.out)-head < maxBytes && err == nil {
+	for e.rows > 0 && len(e.out)-head < e.maxBytes && err == nil {
 		p := src.Next()
 		if p == nil {
 			err = src.Err()
@@ -55,7 +59,7 @@ func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, now, gc
 	if err != nil {
 		return dst, err
 	}
-	if (e.rows <= 0 || len(e.out)-head >= maxBytes) && (rd.Keys == nil || count < len(rd.Keys)) {
+	if (e.rows <= 0 || len(e.out)-head >= e.maxBytes) && (rd.Keys == nil || count < len(rd.Keys)) {
 		e.out[head-5] = 1
 	}
 	binary.LittleEndian.PutUint32(e.out[head-4:], uint32(count))
@@ -69,6 +73,7 @@ type encoder struct {
 	rd  *request.Read
 	// rows is the number of live rows that may follow, inPartition the number per partition; 0 means no limit.
 	rows, inPartition int
+	maxBytes          int
 	row, static       row.Row
 	room              row.Room
 	tab               ram.Tab
@@ -134,7 +139,7 @@ func (e *encoder) partition(p *row.Partition) error {
 			live++
 			e.rows--
 		}
-		if e.rows == 0 || e.inPartition > 0 && live == e.inPartition || len(e.out)-start > maxBytes {
+		if e.rows == 0 || e.inPartition > 0 && live == e.inPartition || len(e.out)-start > e.maxBytes {
 			if whole = len(e.l.Table.Clustering) == 0; !open.IsLive() {
 				at := row.Cut{Values: r.Clustering, After: !e.rd.Reversed}
 				e.out = appendItem(e.out, &row.Unfiltered{Marker: row.Marker{Cut: at, Closed: open, Opened: row.Live}})

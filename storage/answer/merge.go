@@ -46,7 +46,7 @@ func Merge(l *row.Layout, answers []*Answer, reversed bool) (*Answer, error) {
 				next[i]++
 			}
 		}
-		p, err := mergePartition(l, parts, reversed)
+		p, err := MergePartition(l, parts, reversed)
 		if err != nil {
 			return nil, err
 		}
@@ -62,8 +62,8 @@ func comparePartitions(a, b *Partition) int {
 	return bytes.Compare(a.Key, b.Key)
 }
 
-// mergePartition merges the answers' parts of one partition; a part may be nil.
-func mergePartition(l *row.Layout, parts []*Partition, reversed bool) (*Partition, error) {
+// MergePartition merges the answers' parts of one partition; a part may be nil.
+func MergePartition(l *row.Layout, parts []*Partition, reversed bool) (*Partition, error) {
 	out := &Partition{Whole: true}
 	var last *row.Row // the last row that all parts cover
 	for _, p := range parts {

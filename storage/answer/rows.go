@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"github.com/helenusdb/helenus/storage/request"
@@ -11,11 +12,9 @@ import (
 // to its limits. It closes the iterator. Such answers can be merged, but cannot show what a replica lacks.
 func AppendRows(dst []byte, rd *request.Read, it row.Iterator) ([]byte, error) {
 	defer it.Close()
-	left := rd.RowLimit
-	if left <= 0 || left > maxRows {
-		left = maxRows
-	}
-	head := len(dst) + 5
+	left, maxBytes := limitsOf(rd)
+	var buf row.Row
+	head := len(dst) + headBytes
 	dst = append(dst, 0, 0, 0, 0, 0)
 	count := uint32(0)
 	for left > 0 && len(dst)-head < maxBytes {
@@ -30,12 +29,12 @@ func AppendRows(dst []byte, rd *request.Read, it row.Iterator) ([]byte, error) {
 		dst = append(dst, partWhole)
 		if s := it.Static(); s != nil {
 			dst[flags] |= partStatic
-			dst = row.AppendBody(dst, s)
+			dst = row.AppendBody(dst, shown(&buf, s, rd))
 		}
 		any := false
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
 			any = true
-			dst = appendItem(dst, &row.Unfiltered{Row: r})
+			dst = appendItem(dst, &row.Unfiltered{Row: shown(&buf, r, rd)})
 			if left--; left == 0 || len(dst)-head >= maxBytes {
 				if len(rd.Table.Clustering) > 0 {
 					dst[flags] &^= partWhole
@@ -51,4 +50,40 @@ func AppendRows(dst []byte, rd *request.Read, it row.Iterator) ([]byte, error) {
 	dst[head-5] = 1
 	binary.LittleEndian.PutUint32(dst[head-4:], count)
 	return dst, it.Err()
+}
+
+// shown returns the cells of a live row that a read asks for, in buf. What else a replica has read depends on where its data lie,
+// and would make equal rows differ. A row without such cells stays as it is, because the rest shows that it exists.
+func shown(buf, r *row.Row, rd *request.Read) *row.Row {
+	*buf = row.Row{Clustering: r.Clustering, Liveness: row.NoLiveness, Deletion: row.Live, Cells: buf.Cells[:0]}
+	if rd.Table.IsStrict() {
+		buf.Liveness = r.Liveness
+	}
+	for i := range r.Cells {
+		if row.Requested(rd.Columns, r.Cells[i].Column) {
+			buf.Cells = append(buf.Cells, r.Cells[i])
+		}
+	}
+	if len(buf.Cells) == 0 {
+		return r
+	}
+	return buf
+}
+
+// Shows reports whether a replica's part of a partition, from AppendRows, has all of the merged one. part may be nil.
+func Shows(part, merged *Partition) bool {
+	if part == nil || len(part.Items) < len(merged.Items) || (part.Static == nil) != (merged.Static == nil) {
+		return false
+	}
+	var a, b []byte
+	same := func(x, y *row.Row) bool {
+		a, b = appendItem(a[:0], &row.Unfiltered{Row: x}), appendItem(b[:0], &row.Unfiltered{Row: y})
+		return bytes.Equal(a, b)
+	}
+	for i := range merged.Items {
+		if x, y := part.Items[i].Row, merged.Items[i].Row; x == nil || y == nil || !same(x, y) {
+			return false
+		}
+	}
+	return merged.Static == nil || same(part.Static, merged.Static)
 }

@@ -2,6 +2,7 @@ package request
 
 import (
 	"bytes"
+	"sort"
 
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -24,6 +25,12 @@ func (r *KeyRange) Behind(tok token.Token, key []byte) bool {
 	}
 	c := b.compare(tok, key)
 	return c > 0 || c == 0 && !b.Inclusive
+}
+
+// Skips reports whether a partition lies between the ranges of Within.
+func (r *Read) Skips(tok token.Token, key []byte) bool {
+	i := sort.Search(len(r.Within), func(i int) bool { return !r.Within[i].Behind(tok, key) })
+	return r.Within != nil && (i == len(r.Within) || r.Within[i].Before(tok, key))
 }
 
 // compare orders a partition and the bound. 0 means the partition that the bound names.

@@ -22,8 +22,9 @@ import (
 //	after   if readAfter: key with its length; values if readClustering
 //	filter  if readFilter: count, then each: column, operator byte, key and value as values, values
 //	index   if readIndex: its name and the term, with their lengths
+//	parts   if readParts: MaxBytes; the count of Within, then two bounds for each
 //
-// With readNearest the last filter is Nearest. Versions that ignore the flag read it as "has a vector".
+// Earlier versions refuse readParts. With readNearest the last filter is Nearest. Versions that ignore the flag read it as "has a vector".
 const (
 	readReversed = 1 << iota
 	readKeys
@@ -36,6 +37,7 @@ const (
 	readDistinct
 	readBypassCache
 	readNearest
+	readParts
 
 	boundOpen      = 1
 	boundInclusive = 2
@@ -66,6 +68,9 @@ func AppendRead(dst []byte, r *Read) []byte {
 		if on {
 			flags |= 1 << i
 		}
+	}
+	if r.HasParts() {
+		flags |= readParts
 	}
 	dst = binary.AppendVarint(binary.AppendUvarint(dst, flags), r.Now)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.RowLimit)), uint64(r.PartitionLimit))
@@ -105,8 +110,17 @@ func AppendRead(dst []byte, r *Read) []byte {
 	if r.Index != nil {
 		dst = appendBytes(appendBytes(dst, []byte(r.Index.Name)), r.Term)
 	}
+	if r.HasParts() {
+		dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.MaxBytes)), uint64(len(r.Within)))
+		for i := range r.Within {
+			dst = appendBound(appendBound(dst, &r.Within[i].Start), &r.Within[i].End)
+		}
+	}
 	return dst
 }
+
+// HasParts reports whether a read has Within or MaxBytes, which earlier versions do not know.
+func (r *Read) HasParts() bool { return r.Within != nil || r.MaxBytes > 0 }
 
 // Clone returns a deep copy, for callers that keep the read after the call. It shares the table and the notes.
 func (r *Read) Clone() (*Read, error) {
@@ -201,6 +215,9 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 		}
 		r.Term = d.Bytes()
 	}
+	if has(readParts) {
+		d.parts(r)
+	}
 	if d.Bad || len(d.B) > 0 {
 		return nil, row.ErrEncoding
 	}
@@ -232,6 +249,16 @@ func (d *readDecoder) bound() KeyBound {
 		b.Key = d.Bytes()
 	}
 	return b
+}
+
+func (d *readDecoder) parts(r *Read) {
+	r.MaxBytes = d.limit()
+	for n := d.count(); n > 0 && !d.Bad; n-- {
+		r.Within = append(r.Within, KeyRange{d.bound(), d.bound()})
+	}
+	if r.Within != nil && (r.Keys != nil || r.After != nil) {
+		d.Fail()
+	}
 }
 
 // nearest takes the last filter for what it is.

@@ -55,6 +55,11 @@ type Read struct {
 	// Keys lists the partitions to read, in the desired order and without duplicates; nil means that Range is used.
 	Keys  [][]byte
 	Range KeyRange
+	// Within, if set, lists the only parts of Range to read. They are disjoint and in order, and After is nil. The storage
+	// engine takes it only for a search by an index: see Searches.
+	Within []KeyRange
+	// MaxBytes is the size at which an answer may end; 0 means the usual size.
+	MaxBytes int
 	// Slices selects rows; they are disjoint and in stored order. Nil selects all rows, an empty list only the static
 	// row.
 	Slices   []row.Slice
@@ -127,6 +132,9 @@ func (r *Read) ByName() bool {
 	return r.Keys != nil && (n == 0 || len(r.Slices) == 1 && len(r.Slices[0].Start.Values) == n &&
 		slices.EqualFunc(r.Slices[0].Start.Values, r.Slices[0].End.Values, bytes.Equal))
 }
+
+// Searches reports whether an index may serve a read.
+func (r *Read) Searches() bool { return r.Nearest != nil || r.Indexed() }
 
 // WantsStatic reports whether a read requests static columns.
 func (r *Read) WantsStatic() bool {

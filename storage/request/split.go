@@ -33,3 +33,6 @@ func (t *Tally) Add(next *Tally) {
 		t.Key = next.Key
 	}
 }
+
+// Held is an estimate of what a replica holds of a table.
+type Held struct{ Partitions, Rows, Bytes int64 }

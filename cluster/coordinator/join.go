@@ -1,0 +1,209 @@
+package coordinator
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// finish makes one block of the replies to a gather. As for one partition, replicas get what they lack before the client sees it.
+func (g *gather) finish(done func(fetched)) {
+	if g.end == 0 {
+		done(fetched{err: g.err})
+		return
+	}
+	o, err := g.join()
+	if err != nil {
+		o.block.Paid.Close()
+		done(fetched{err: err})
+		return
+	}
+	g.repair(func(err error) {
+		if err != nil {
+			o.block.Paid.Close()
+			o = fetched{err: err}
+		}
+		done(o)
+	})
+}
+
+// join goes through the pieces until a reply ends short, or the block has the rows that were asked for.
+func (g *gather) join() (o fetched, err error) {
+	o.block = &answer.Answer{Paid: g.rd.Memory.Tab()}
+	answered := slices.DeleteFunc(g.calls, func(x *call) bool { return !x.good() })
+	for _, x := range answered {
+		x.cursor.Open(x.reply, g.rd.Table, &o.block.Paid)
+	}
+	g.calls = answered
+	wanted, whole := answer.MaxRows, true
+	if g.rd.RowLimit > 0 {
+		wanted = min(wanted, g.rd.RowLimit)
+	}
+	for whole && o.keys < g.end && (wanted > 0 || g.rd.Nearest != nil) {
+		before := len(o.block.Partitions)
+		if whole, err = g.joinPiece(o.keys, &o); err != nil {
+			return o, err
+		}
+		for i := before; i < len(o.block.Partitions); i++ {
+			wanted -= liveRows(&o.block.Partitions[i], g.rd.Now)
+		}
+		if whole {
+			o.keys++
+		}
+	}
+	if o.block.More = o.keys < len(g.pieces); o.keys == g.end {
+		o.err = g.err
+	}
+	for _, x := range answered {
+		if err := x.cursor.Err(); err != nil {
+			return o, err
+		}
+		if !o.block.More && !x.cursor.Ended() {
+			return o, errReply
+		}
+	}
+	return o, nil
+}
+
+// joinPiece adds the partitions of a piece to the block, and reports whether they are all.
+func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
+	calls := slices.DeleteFunc(g.pieces[i].calls, func(x *call) bool { return !x.good() })
+	var rg request.KeyRange
+	if g.spans != nil {
+		rg = clip(g.rd.Range, &g.spans[i])
+		o.rest = rg.Start
+	}
+	for {
+		var first *call
+		for _, x := range calls {
+			switch c := &x.cursor; {
+			case c.Short():
+				return false, nil
+			case c.Ended(), g.spans == nil && !bytes.Equal(c.Key, g.rd.Keys[i]), g.spans != nil && rg.Behind(c.Token, c.Key):
+			case first == nil || c.Before(&first.cursor):
+				first = x
+			}
+		}
+		if first == nil {
+			o.rest = behind(rg.End)
+			return true, nil
+		}
+		o.block.Partitions = append(o.block.Partitions, answer.Partition{})
+		p := &o.block.Partitions[len(o.block.Partitions)-1]
+		if err := g.joinPartition(o.block, p, first, calls); err != nil || g.spans == nil {
+			return true, err
+		}
+		o.rest = request.KeyBound{Token: p.Token, Key: p.Key}
+	}
+}
+
+// joinPartition makes p of the next partition of first, and of the same one of the other calls.
+func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
+	encoded := first.cursor.Take(p)
+	if err := first.cursor.Err(); err != nil {
+		return err
+	}
+	block.Size += len(encoded)
+	var parts []*answer.Partition // by calls; nil while all are equal
+	for i, x := range calls {
+		if x == first || x.cursor.Skip(encoded) {
+			continue
+		}
+		if parts == nil {
+			parts = slices.Repeat([]*answer.Partition{new(*p)}, len(calls))
+		}
+		if parts[i] = nil; !x.cursor.Ended() && bytes.Equal(x.cursor.Key, p.Key) {
+			parts[i] = new(answer.Partition)
+			if x.cursor.Take(parts[i]); x.cursor.Err() != nil {
+				return x.cursor.Err()
+			}
+		}
+	}
+	if parts == nil || g.kind == AskMatches && g.need == 1 && g.rd.Nearest == nil { // at ONE any replica's rows will do
+		return nil
+	}
+	if err := block.Paid.Take(2 * len(encoded) * len(parts)); err != nil {
+		return err
+	}
+	layout := g.c.layoutOf(g.rd.Table)
+	merged, err := answer.MergePartition(layout, parts, g.rd.Reversed)
+	if err != nil {
+		return err
+	}
+	*p = *merged
+	for i, part := range parts {
+		if g.kind == AskMatches {
+			p.Doubted = p.Doubted || !answer.Shows(part, p)
+			continue
+		}
+		theirs := &answer.Answer{}
+		if part != nil {
+			theirs.Partitions = []answer.Partition{*part}
+		}
+		calls[i].repairs = append(calls[i].repairs, answer.Diff(layout, &answer.Answer{Partitions: []answer.Partition{*p}}, theirs, g.rd.Columns, g.rd.Reversed)...)
+	}
+	return nil
+}
+
+// errNotRepaired makes a scan go on with fewer pieces. The read repair of a single one can turn to another replica.
+var errNotRepaired = errors.New("a replica has refused a read repair")
+
+// repair sends the replicas what they lack, and calls done when all have it.
+func (g *gather) repair(done func(error)) {
+	if !slices.ContainsFunc(g.calls, func(x *call) bool { return len(x.repairs) > 0 }) {
+		done(nil)
+		return
+	}
+	g.c.repairs.Add(1)
+	defer g.c.Depart().Add(-1)
+	if g.rd.Table.Options.ReadRepair == "NONE" || g.c.truncating(g.rd.Table.ID, g.begun) {
+		done(nil)
+		return
+	}
+	var left atomic.Int64
+	var failed atomic.Bool
+	end := func(err error) {
+		switch {
+		case err == nil:
+			if left.Add(-1) == 0 {
+				done(nil)
+			}
+		case failed.Swap(true):
+		case isEarly(err):
+			done(errNotRepaired)
+		default:
+			done((&Acks{Consistency: g.cl, Need: g.need, received: g.need}).ReadTimeout(true))
+		}
+	}
+	left.Store(1)
+	for _, x := range g.calls {
+		for ms := x.repairs; len(ms) > 0; {
+			n, size := 0, 0
+			for ; n < len(ms) && size < answer.MaxBytes/4; n++ {
+				size += len(ms[n].Data)
+			}
+			left.Add(1)
+			g.write(x, ms[:n], end)
+			ms = ms[n:]
+		}
+	}
+	end(nil)
+}
+
+func (g *gather) write(x *call, ms []request.Mutation, done func(error)) {
+	flying := g.c.Depart()
+	end := func(_ []byte, err error) {
+		defer flying.Add(-1)
+		done(err)
+	}
+	if g.c.isSelf(x.to) {
+		end(nil, g.c.fenced(g.p.Epoch, func() error { return g.c.local.Apply(ms) }))
+		return
+	}
+	g.c.call(x.to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: g.c.timeouts.Load().Write, Epoch: g.p.Epoch}, end)
+}

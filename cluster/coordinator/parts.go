@@ -1,0 +1,82 @@
+package coordinator
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// askParts is ask for a read that may have Within or MaxBytes. A node of an earlier version is asked range by range.
+func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func([]byte, error)) {
+	c.ask(ctx, epoch, n, rd, kind, func(reply []byte, err error) {
+		if !messaging.IsUnserved(err) || !rd.HasParts() {
+			done(reply, err)
+			return
+		}
+		askOne := func(one *request.Read, done func([]byte, error)) {
+			one.MaxBytes = 0
+			c.ask(ctx, epoch, n, one, kind, done)
+		}
+		if rd.Within == nil {
+			askOne(new(*rd), done)
+			return
+		}
+		askRanges(answer.NewChain(rd), 1, askOne, done)
+	})
+}
+
+// mostRanges is how many ranges an earlier version is asked for at once.
+const mostRanges = 16
+
+// askRanges asks for the next n ranges of a chain, then for twice as many, until the chain is full.
+func askRanges(chain *answer.Chain, n int, ask func(*request.Read, func([]byte, error)), done func([]byte, error)) {
+	if n = min(n, chain.Left(), mostRanges); n == 0 {
+		done(chain.Bytes(), nil)
+		return
+	}
+	reads, replies, errs := make([]*request.Read, n), make([][]byte, n), make([]error, n)
+	for i := range reads {
+		reads[i] = chain.Read(i)
+	}
+	var ended atomic.Int64
+	for i, one := range reads {
+		ask(one, func(reply []byte, err error) {
+			if replies[i], errs[i] = reply, err; ended.Add(1) < int64(n) {
+				return
+			}
+			for j := 0; j < n && chain.Left() > 0; j++ {
+				if err = errs[j]; err == nil {
+					err = chain.Add(replies[j])
+				}
+				if err != nil {
+					done(nil, err)
+					return
+				}
+			}
+			askRanges(chain, 2*n, ask, done)
+		})
+	}
+}
+
+// replyRanges is Reply for a read with Within that no index serves.
+func replyRanges(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
+	chain := answer.NewChain(rd)
+	var b []byte
+	for chain.Left() > 0 {
+		var err error
+		if b, err = Reply(ctx, r, b[:0], chain.Read(0), kind); err == nil {
+			err = chain.Add(b)
+		}
+		if err != nil {
+			return dst, err
+		}
+	}
+	if len(dst) == 0 {
+		return chain.Bytes(), nil
+	}
+	return append(dst, chain.Bytes()...), nil
+}

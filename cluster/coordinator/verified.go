@@ -1,0 +1,230 @@
+package coordinator
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// verified reads the doubted candidates of a search again at the full consistency level. The others need no second read: a
+// cell that is live on each replica is deleted on none.
+type verified struct {
+	found  *scan
+	rd     *request.Read
+	ofRows bool // rows were found, not whole partitions
+	// resumed is the key of the partition in whose middle the read goes on, until that has been read.
+	resumed []byte
+	// early has the second reads that were sent before their turn.
+	early map[*answer.Partition]*scan
+	part  row.Partition
+	rows  verifiedRows
+	err   error
+}
+
+const (
+	// verifyRows is how many rows of a partition are read again at once.
+	verifyRows = 256
+	// verifyAhead is how many partitions are.
+	verifyAhead = 64
+)
+
+// Next implements row.Source.
+func (v *verified) Next() *row.Partition {
+	for v.err == nil {
+		v.rows.close()
+		var first *row.Partition
+		if key := v.resumed; key != nil {
+			v.resumed, v.rows = nil, verifiedRows{v: v, key: key}
+			first = v.rows.more()
+		} else {
+			if first = v.found.Next(); first == nil {
+				return nil
+			}
+			v.rows = verifiedRows{v: v, key: first.Key, found: &v.found.rows}
+			if p := v.found.rows.p; p.Doubted {
+				first = v.again(p)
+			}
+		}
+		if first != nil {
+			v.part = *first
+			v.part.Rows = &v.rows
+			return &v.part
+		}
+	}
+	return nil
+}
+
+// again reads a doubted partition. The reads of the next ones go out together with it.
+func (v *verified) again(p *answer.Partition) *row.Partition {
+	if len(v.early) == 0 && !v.found.narrow {
+		v.early = map[*answer.Partition]*scan{}
+		v.askEarly(p)
+		for i, later := 0, v.found.block.Partitions; i < len(later) && len(v.early) < verifyAhead; i++ {
+			v.askEarly(&later[i])
+		}
+	}
+	s := v.early[p]
+	if s == nil {
+		return v.rows.more()
+	}
+	delete(v.early, p)
+	v.rows.ended = true
+	return v.rows.open(s)
+}
+
+// askEarly sends the second read of a partition, if it is doubted and one read covers it.
+func (v *verified) askEarly(p *answer.Partition) {
+	if !p.Doubted || v.ofRows && (!p.Whole || len(p.Items) > verifyRows || len(p.Items) == 0) {
+		return
+	}
+	one := v.readOf(p.Key, nil)
+	if v.ofRows {
+		one.Slices = v.slicesOf(p.Items)
+	}
+	v.early[p] = v.scanOf(one)
+	v.early[p].ask(true)
+}
+
+// readOf returns the read of a whole partition, from where the page begins or from after the clustering last.
+func (v *verified) readOf(key []byte, last [][]byte) *request.Read {
+	one := *v.rd
+	one.Keys, one.Filter, one.Index, one.Term, one.After = [][]byte{key}, nil, nil, nil, nil
+	one.RowLimit, one.PartitionLimit = 0, 0
+	switch a := v.rd.After; {
+	case v.ofRows:
+	case last != nil:
+		one.After = &request.Position{Key: key, Clustering: last}
+	case a != nil && a.Clustering != nil && bytes.Equal(a.Key, key):
+		one.After = a
+	}
+	return &one
+}
+
+// slicesOf returns candidate rows as slices, in stored order.
+func (v *verified) slicesOf(rows []row.Unfiltered) []row.Slice {
+	out := make([]row.Slice, 0, len(rows))
+	for _, u := range rows {
+		if u.Row != nil {
+			b := row.Bound{Values: u.Row.Clustering, Inclusive: true}
+			out = append(out, row.Slice{Start: b, End: b})
+		}
+	}
+	if v.rd.Reversed {
+		slices.Reverse(out)
+	}
+	return out
+}
+
+func (v *verified) scanOf(rd *request.Read) *scan {
+	f := v.found
+	s := f.c.newScan(f.ctx, f.p, rd, f.cl)
+	s.start = f.c.startDoubted
+	return s
+}
+
+// Err implements row.Source.
+func (v *verified) Err() error {
+	if v.err != nil {
+		return v.err
+	}
+	return v.found.Err()
+}
+
+// Close implements row.Source.
+func (v *verified) Close() {
+	v.rows.close()
+	v.found.Close()
+}
+
+// verifiedRows gives the rows of one partition.
+type verifiedRows struct {
+	v     *verified
+	key   []byte
+	found *scanRows // the candidates; nil for a resumed partition
+	// again is the last second read, and rows what is left of it.
+	again *scan
+	rows  row.Unfiltereds
+	ended bool // no candidate is left
+}
+
+// more reads the next candidate rows that still exist, or the rest of the partition. It returns nil at the end.
+func (r *verifiedRows) more() *row.Partition {
+	for !r.ended && r.v.err == nil {
+		var last [][]byte
+		if r.found != nil {
+			last = r.found.last
+		}
+		one := r.v.readOf(r.key, last)
+		if r.ended = !r.v.ofRows; r.v.ofRows {
+			if one.Slices = r.v.slicesOf(r.next()); len(one.Slices) == 0 || r.v.err != nil {
+				r.ended = true
+				return nil
+			}
+		}
+		if p := r.open(r.v.scanOf(one)); p != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+// open goes on with the rows of a second read. It returns nil if that has found no partition.
+func (r *verifiedRows) open(s *scan) *row.Partition {
+	r.close()
+	r.again = s
+	p := s.Next()
+	if r.v.err = s.Err(); p != nil {
+		r.rows = p.Rows
+	}
+	return p
+}
+
+func (r *verifiedRows) close() {
+	if r.again != nil {
+		r.again.Close()
+	}
+	r.again, r.rows = nil, nil
+}
+
+// next returns the next candidate rows.
+func (r *verifiedRows) next() (rows []row.Unfiltered) {
+	for len(rows) < verifyRows {
+		u := r.found.Next()
+		if u == nil {
+			r.ended, r.v.err = true, r.found.Err()
+			break
+		}
+		rows = append(rows, *u)
+	}
+	return rows
+}
+
+// Next implements row.Unfiltereds.
+func (r *verifiedRows) Next() *row.Unfiltered {
+	for r.v.err == nil {
+		if r.rows != nil {
+			if u := r.rows.Next(); u != nil {
+				return u
+			}
+			r.v.err, r.rows = r.rows.Err(), nil
+			continue
+		}
+		switch {
+		case r.ended:
+			return nil
+		case !r.found.fill():
+			r.ended, r.v.err = true, r.found.Err()
+		case r.found.doubted:
+			r.more()
+		default:
+			return r.found.Next()
+		}
+	}
+	return nil
+}
+
+// Err implements row.Unfiltereds.
+func (r *verifiedRows) Err() error { return r.v.err }

@@ -1,0 +1,61 @@
+package answer
+
+import (
+	"encoding/binary"
+
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Chain makes the answer to a read with Within from the answers to its ranges.
+type Chain struct {
+	rd          *request.Read
+	out         []byte
+	partitions  int
+	rows, bytes int // what may follow
+	added       int // the number of ranges
+	short       bool
+}
+
+// NewChain returns an empty chain.
+func NewChain(rd *request.Read) *Chain {
+	c := &Chain{rd: rd, out: make([]byte, headBytes)}
+	c.rows, c.bytes = limitsOf(rd)
+	return c
+}
+
+// Left returns how many ranges may still be added.
+func (c *Chain) Left() int {
+	if c.short || c.rows <= 0 || c.bytes <= 0 {
+		return 0
+	}
+	return len(c.rd.Within) - c.added
+}
+
+// Read returns the read of the i-th of those ranges.
+func (c *Chain) Read(i int) *request.Read {
+	one := *c.rd
+	one.Range, one.Within, one.RowLimit, one.MaxBytes = c.rd.Within[c.added+i], nil, c.rows, c.bytes
+	return &one
+}
+
+// Add takes the answer to the next range. A partition counts as one row, because rows are not decoded.
+func (c *Chain) Add(b []byte) error {
+	if len(b) < headBytes {
+		return row.ErrEncoding
+	}
+	n := int(binary.LittleEndian.Uint32(b[1:]))
+	c.out = append(c.out, b[headBytes:]...)
+	c.partitions, c.rows, c.bytes = c.partitions+n, c.rows-n, c.bytes-len(b)+headBytes
+	c.added, c.short = c.added+1, b[0] == 1
+	return nil
+}
+
+// Bytes returns the encoded answer.
+func (c *Chain) Bytes() []byte {
+	if c.short || c.added < len(c.rd.Within) {
+		c.out[0] = 1
+	}
+	binary.LittleEndian.PutUint32(c.out[1:], uint32(c.partitions))
+	return c.out
+}
