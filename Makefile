@@ -11,7 +11,7 @@ PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -47,6 +47,9 @@ bench-shapes: build ## over 30 shapes of work beside Cassandra in one run, each 
 
 bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, as ratios
 	cd integration && $(GO) run ./bench -ring $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-far: build ## rings of five with a delay between the nodes, beside Cassandra: round trips and processor time of each kind of statement
+	cd integration && $(GO) run ./bench -far 5 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and the speed of a stream
 	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)

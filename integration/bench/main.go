@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -burst and -cores select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -far, -burst and -cores select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -40,6 +40,7 @@ var (
 	rows    = flag.Int("rows", 100_000, "number of rows to write and read")
 	ring    = flag.Bool("ring", false, "measure clusters of three nodes")
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
+	far     = flag.Int("far", 0, "measure rings of so many nodes with a delay between them")
 	value   = flag.Int("value", 100, "bytes of a value")
 	scans   = flag.Bool("scans", false, "measure reads of many rows")
 	only    = flag.String("only", "", "the names of the loads, shapes, scans or indexes to measure, with commas between")
@@ -50,7 +51,7 @@ var (
 	shaped  = flag.Bool("shapes", false, "measure many shapes of work, each also at ten times its size")
 	indexes = flag.Bool("index", false, "measure indexes and vector searches")
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
-	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans")
+	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far or -ring")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
 	memtable = flag.Int("memtable", 0, "memory for memtables in MiB, for both servers; 0 means their defaults")
@@ -90,7 +91,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *burst+*grow > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *burst+*grow+*far > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -117,6 +118,8 @@ func run(bin string) error {
 		return runGrow(bin)
 	}
 	switch {
+	case *far > 0:
+		return runFar(bin, dir)
 	case *ring:
 		return runRings(bin, dir)
 	case *sizes != "":
@@ -293,7 +296,7 @@ func launch(name, dir, bin string, args ...string) (*target, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	for time.Since(began) < 10*time.Second {
+	for time.Since(began) < time.Minute {
 		if b, err := os.ReadFile(ready); err == nil {
 			t := &target{name: name, addr: strings.TrimSpace(string(b)), pids: []int{cmd.Process.Pid}, ready: time.Since(began), got: map[string][]figures{}}
 			t.stop = func() {

@@ -35,6 +35,14 @@ func runRings(bin, dir string) error {
 		return err
 	}
 	targets := []*target{helenus}
+	if *before != "" {
+		earlier, err := launchEarlierRing(dir)
+		defer earlier.stop()
+		if err != nil {
+			return err
+		}
+		targets = append(targets, earlier)
+	}
 	cassandra, err := launchCassandraRing("")
 	if cassandra != nil {
 		defer cassandra.stop()
@@ -49,7 +57,7 @@ func runRings(bin, dir string) error {
 			return err
 		}
 	}
-	if len(targets) > 1 {
+	if targets[len(targets)-1] == cassandra {
 		_, _ = cassandra.measure(bin, dir, "write", 3) // Cassandra's nodes refuse the first writes until all of them have the table
 		for _, w := range []string{"write", "mixed"} {
 			if _, err := cassandra.measure(bin, dir, w, *warmup/2); err != nil {
@@ -69,6 +77,35 @@ func runRings(bin, dir string) error {
 		return err
 	}
 	return write(targets)
+}
+
+// launchEarlierRing starts three nodes of the program that -before names. The caller stops the target, even after an error.
+func launchEarlierRing(dir string) (*target, error) {
+	t := &target{name: "before", addr: "127.0.42.1:9042", stop: func() {}, got: map[string][]figures{}}
+	for i := 1; i <= 3; i++ {
+		n, err := ringHelenus(*before, dir, fmt.Sprint("127.0.42.", i), "127.0.42.1", "")
+		if err != nil {
+			return t, err
+		}
+		t.add(n)
+	}
+	return t, nil
+}
+
+// add makes a node a part of a ring.
+func (t *target) add(n *target) {
+	others := t.stop
+	t.pids, t.stop = append(t.pids, n.pids...), func() { n.stop(); others() }
+}
+
+// ringHelenus starts a node of a ring with some lines of cassandra.yaml.
+func ringHelenus(bin, dir, host, seed, yaml string) (*target, error) {
+	config := filepath.Join(dir, host+".yaml")
+	if err := os.WriteFile(config, []byte(yaml), 0o600); err != nil {
+		return nil, err
+	}
+	return launch(host, dir, bin, "start", "--config", config, "--data-dir", filepath.Join(dir, host), "--listen-address", host,
+		"--internode-address", host, "--admin-address", host, "--seeds", seed)
 }
 
 // replicate creates the load's keyspace with a replica on each node.
