@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
@@ -70,6 +71,17 @@ type stop struct {
 
 // maxStops is the most replicas of a route.
 const maxStops = 256
+
+// routeRoom returns how many bytes a route to some of the replicas may need. It is 0 if none of them is far.
+func (c *Coordinator) routeRoom(replicas []*ring.Node) (bytes int) {
+	const frameBytes, stopBytes = 3 + 8 + 4, 16 + 1 + 18
+	for _, n := range replicas {
+		if n.DC != c.self.DC {
+			bytes = max(bytes, frameBytes) + stopBytes
+		}
+	}
+	return bytes
+}
 
 func (r *route) append(dst []byte) []byte {
 	start := len(dst)

@@ -22,7 +22,7 @@ type forwarder struct {
 const (
 	// probeEvery is the pause between the probes of a node that is silent or slow. askElderEvery is that for a node of an
 	// earlier version.
-	probeEvery, askElderEvery = time.Second, time.Minute
+	probeEvery, askElderEvery = time.Second, 10 * time.Second
 	// A forwarder is slow if it takes a quarter and evenTrip longer than the best one.
 	evenTrip = 5 * time.Millisecond
 	// A relayed write is overdue after two round trips, spareTime, and byteTime for each of its bytes.

@@ -188,6 +188,25 @@ func TestWriteCrossesOnce(t *testing.T) {
 	}
 }
 
+// TestTwoFarDataCenters checks that each far data center gets its own route, although both follow the same bytes.
+func TestTwoFarDataCenters(t *testing.T) {
+	r := newFarRing(1, 1, 4)
+	var members []*ring.Node
+	for i, n := range r.nodes {
+		n.self.DC, members = []string{"near", "far", "third", "far", "third"}[i], append(members, n.self)
+	}
+	s, _ := ring.ParseStrategy(map[string]string{"class": "NetworkTopologyStrategy", "near": "1", "far": "2", "third": "2"})
+	r.placement = ring.NewPlacement(ring.New(members), s, members[0])
+	for range 10 {
+		if trips, err := r.write(cql.All); err != nil || trips != 1 {
+			t.Errorf("%v after %d round trips", err, trips)
+		}
+	}
+	if copies := r.copies(); copies != 20 {
+		t.Errorf("10 writes have crossed %d times", copies)
+	}
+}
+
 // TestSilentForwarder checks that a paused or dead far node delays at most the first write that it should forward.
 func TestSilentForwarder(t *testing.T) {
 	for name, fault := range map[string]func(*simulator.Host){"paused": func(h *simulator.Host) { h.Pause(time.Hour) }, "dead": (*simulator.Host).Crash} {

@@ -50,8 +50,8 @@ const (
 	// A mark comes after usualWeight on average, and after mostWeight at the latest. The data between two marks then fit
 	// into one answer, unless they end with a large partition.
 	usualWeight, mostWeight = 256 << 10, 640 << 10
-	// maxSurveyWeight bounds the marks of a reply.
-	maxSurveyWeight = 64 << 20
+	// maxSurveyWeight bounds the marks of a reply. The key of a mark counts keyCost times, so long keys do too.
+	maxSurveyWeight, keyCost = 256 << 20, 64
 	// leastRest is the shortest pause. Shorter ones are added up.
 	leastRest = 2 * time.Millisecond
 )
@@ -199,6 +199,7 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			}
 			m.add(parts[from : i+1])
 			m.mark(p.Key)
+			x.spent += keyCost * int64(len(p.Key))
 			if from = i + 1; x.tired() {
 				return m.marks
 			}

@@ -125,6 +125,10 @@ func (s *sweep) spawn(f func()) {
 // plan cuts the parts into stretches and groups them.
 func (s *sweep) plan() (groups []*surveyGroup) {
 	byKey, threads := map[string]*surveyGroup{}, map[schema.UUID]int{}
+	weight := int64(maxSurveyWeight)
+	if s.Pull { // the link is idle during the first survey
+		weight /= 8
+	}
 	for i, part := range s.Parts {
 		if _, ok := threads[part.Table.ID]; !ok {
 			threads[part.Table.ID] = len(threads) % s.window.threads
@@ -143,7 +147,7 @@ func (s *sweep) plan() (groups []*surveyGroup) {
 			}
 			g := byKey[string(key)]
 			if g == nil {
-				g = &surveyGroup{sweep: s, nodes: nodes, weight: maxSurveyWeight, stretches: maxStretches}
+				g = &surveyGroup{sweep: s, nodes: nodes, weight: weight, stretches: maxStretches}
 				byKey[string(key)], groups = g, append(groups, g)
 			}
 			g.left = append(g.left, x)

@@ -191,7 +191,8 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
 	live := make([]*ring.Node, 0, len(replicas))
-	w := &writing{c: c, kind: t, body: request.EncodeMutations(nil, ms), made: made, shared: len(replicas) > 1 || t == cql.WriteBatch, done: done}
+	body := request.EncodeMutations(make([]byte, 0, request.EncodedSize(ms)+c.routeRoom(replicas)), ms)
+	w := &writing{c: c, kind: t, body: body, made: made, shared: len(replicas) > 1 || t == cql.WriteBatch, done: done}
 	self := false
 	for _, n := range replicas {
 		switch {
