@@ -189,7 +189,7 @@ func TestFarRepair(t *testing.T) {
 			}
 		}
 		c.fill(c.nodes[:1], *farRows+1000)
-		c.within("a repair of 1,000 rows", 50+*farRows/10_000, 0, repair(true))
+		c.within("a repair of 1,000 rows", 35+*farRows/50_000, 0, repair(true))
 		for _, x := range c.nodes {
 			c.expect(x, *farRows+1000)
 		}

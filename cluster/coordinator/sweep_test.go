@@ -265,6 +265,18 @@ func TestSweepFindsEachRow(t *testing.T) {
 	})
 }
 
+// TestSweepOfSkippedPartition checks that a difference is found at the end of a partition which no survey reads in time.
+func TestSweepOfSkippedPartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newSweptRing(t, 2)
+		r.put(r.replicas, 0, 0, 3900, 300, 1)
+		r.put(r.replicas[1:], 0, 3899, 1, 300, 2)
+		r.replicas[0].readTime, r.replicas[1].readTime = 2*time.Second, 2*time.Second
+		r.sweep(Sweep{})
+		r.expect(r.replicas[:1], r.replicas[1], 1)
+	})
+}
+
 // TestPullKeepsLinkFull pulls 12 MB over links of several widths. That may take 30 round trips more than the bytes need.
 func TestPullKeepsLinkFull(t *testing.T) {
 	for _, byteTime := range []time.Duration{0, 50 * time.Nanosecond, time.Microsecond, 5 * time.Microsecond} {
