@@ -164,18 +164,27 @@ type runJournal struct {
 	mu      sync.Mutex         // guards the rest
 	run     *Run               // nil before the first record
 	journal *commitlog.Journal // nil before the first record, and after a failure
+	listed  idSet
 	// truncation is written whenever the journal begins anew.
 	truncation truncation
 }
 
-// begin records the schema that writes are about to use.
-func (j *runJournal) begin(r Run) error {
+// begin records the schema that writes are about to use. listed are its tables, without those that it drops.
+func (j *runJournal) begin(r Run, listed idSet) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.listed = listed
 	r.flushed = j.run != nil && j.run.flushed
 	before := j.run
 	j.run = &r
 	return j.write(before)
+}
+
+// lacks reports whether a table is not in the schema.
+func (j *runJournal) lacks(table schema.UUID) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.run != nil && !j.listed.Has(table)
 }
 
 // noteFlushed records that all writes are in SSTables, and that none follows.

@@ -89,10 +89,11 @@ func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 		o.manifest.forget(f.store.id, f.Descriptor())
 	}
 	if st := files[len(files)-1].store; st.gone.Load() {
-		removeEmpty(o.opts.FS, dir)
 		if st.ofIndex {
-			removeEmpty(o.opts.FS, path.Dir(dir))
+			removeEmpty(o.opts.FS, dir)
+			dir = path.Dir(dir)
 		}
+		removeDropped(o.opts.FS, dir)
 	}
 	return nil
 }

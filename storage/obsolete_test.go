@@ -31,3 +31,24 @@ func TestDeletionListsFolderOnce(t *testing.T) {
 		t.Errorf("%d listings, %v", lists.Load(), err)
 	}
 }
+
+// TestDroppedKeyspaceLeavesNoFolder drops the only table of a keyspace, with and without a snapshot.
+func TestDroppedKeyspaceLeavesNoFolder(t *testing.T) {
+	for _, saved := range []bool{false, true} {
+		table, fs := kvTable("t"), vfs.NewMem()
+		e, _ := openAt(t, Options{FS: fs}, schemaAt(1, table))
+		mustApply(t, e, kv(table, 1, 1, 1, 1))
+		if mustFlush(t, e, table.ID); saved {
+			errorsOf(t, e.Snapshot(t.Context(), "s", snapshotOptions(), table.ID))
+		}
+		e.SetSchema(schemaAt(2))
+		if _, err := fs.Stat("/d/" + table.Keyspace); err == nil != saved {
+			t.Errorf("snapshot %t: %v", saved, err)
+		}
+		errorsOf(t, e.ClearSnapshots(func(*Snapshot) bool { return true }))
+		if _, err := fs.Stat("/d/" + table.Keyspace); err == nil {
+			t.Errorf("snapshot %t: the folder is left", saved)
+		}
+		errorsOf(t, e.Close())
+	}
+}

@@ -268,6 +268,9 @@ func (sn *snapshotter) ClearSnapshots(pick func(*Snapshot) bool) error {
 	for i := range all {
 		if pick(&all[i]) {
 			errs = append(errs, sn.removeSnapshot(all[i].dir))
+			if sn.runs.lacks(all[i].ID) {
+				removeDropped(sn.opts.FS, path.Dir(path.Dir(all[i].dir)))
+			}
 		}
 	}
 	return errors.Join(errs...)

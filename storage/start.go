@@ -276,6 +276,24 @@ func removeEmpty(fsys vfs.FS, dirs ...string) {
 	}
 }
 
+// keptFolders are the node's own, which a keyspace of that name shares.
+var keptFolders = []string{"cdc_raw", "commitlog", "hints", "saved_caches"}
+
+// removeDropped removes the folders of dropped tables, and then those of their keyspaces, if they are empty.
+func removeDropped(fsys vfs.FS, dirs ...string) {
+	removeEmpty(fsys, dirs...)
+	var keyspaces []string
+	for _, dir := range dirs {
+		if parent := path.Dir(dir); !slices.Contains(keptFolders, path.Base(parent)) {
+			keyspaces = append(keyspaces, parent)
+		}
+	}
+	slices.Sort(keyspaces)
+	for _, dir := range slices.Compact(keyspaces) {
+		_ = fsys.RemoveDir(dir) // it fails unless the folder is empty
+	}
+}
+
 // buildIndexes builds in the background the indexes that lack entries for the SSTables.
 func (e *Engine) buildIndexes() {
 	ctx, cancel := context.WithCancel(context.Background())

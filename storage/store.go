@@ -376,7 +376,7 @@ func (e *Engine) discard(list []*store) {
 		for i, st := range list {
 			dirs[i] = st.dir
 		}
-		removeEmpty(e.opts.FS, dirs...)
+		removeDropped(e.opts.FS, dirs...)
 	}
 }
 

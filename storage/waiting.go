@@ -74,7 +74,7 @@ func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*store) {
 	if e.log != nil && e.log.Failed() { // nothing is written with s, and the next start must still carry out its drops
 		return
 	}
-	e.report(e.runs.begin(run), "record of the schema's epoch")
+	e.report(e.runs.begin(run, e.before.tables), "record of the schema's epoch")
 }
 
 // strays takes the replayed mutations of tables that the schema lacks.
