@@ -77,7 +77,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	var hints coordinator.Hints
 	var batchlog coordinator.BatchlogStrategy
 	if n.peers != nil {
-		batchlog = n.opts.Peers.Batchlog
+		batchlog = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog)
 		if hints, err = n.openHints(); err != nil {
 			return errors.Join(err, engine.Close())
 		}

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -48,7 +47,7 @@ type PeerOptions struct {
 	NoHintsFor          []string
 	PhiConvictThreshold float64
 	// Batchlog is batchlog_endpoint_strategy.
-	Batchlog coordinator.BatchlogStrategy
+	Batchlog string
 	// RepairWindow bounds the bytes of rows that one repair, rebuild or move has on their way; 0 means 32 MiB.
 	RepairWindow int64
 	// NoSchedule is auto_repair: false. Repairs then run only on request.

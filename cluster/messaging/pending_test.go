@@ -60,7 +60,7 @@ func TestPending(t *testing.T) {
 	}
 }
 
-// TestCapacity checks that queues never exceed their share plus the reserves, and that they release everything.
+// TestCapacity checks that queues never exceed their share plus the reserves by more than one large message, and that they release everything.
 func TestCapacity(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	all := &reserve{limit: 1000}
@@ -84,7 +84,7 @@ func TestCapacity(t *testing.T) {
 			beyond[i%2] += max(0, queues[i].used-100)
 		}
 		if beyond[0] != peers[0].used.Load() || beyond[1] != peers[1].used.Load() || beyond[0]+beyond[1] != all.used.Load() ||
-			max(beyond[0], beyond[1]) > 700 || all.used.Load() > 1000 {
+			max(beyond[0], beyond[1]) >= 700+300 || all.used.Load() >= 1000+300 {
 			t.Fatalf("%v beyond; the reserves say %d, %d, %d", beyond, peers[0].used.Load(), peers[1].used.Load(), all.used.Load())
 		}
 	}

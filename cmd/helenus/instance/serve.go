@@ -16,7 +16,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
@@ -149,7 +148,7 @@ func isMember(o *cluster.Options) bool {
 // listenForPeers opens the port for other nodes. own is the address that they know.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
-		Dial: f.Dial, Batchlog: coordinator.BatchlogStrategy(cfg.Internode.BatchlogStrategy),
+		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
 	}
