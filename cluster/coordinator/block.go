@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -179,7 +180,8 @@ func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind by
 		if err != nil {
 			return dst, err
 		}
-		return answer.AppendRows(dst, rd, it)
+		b, err := answer.AppendRows(dst, rd, it)
+		return b, cmp.Or(rd.Memory.Err(), err) // an iterator that is refused memory may just end
 	case AskDigest:
 		b, err := r.Answer(ctx, nil, rd)
 		d := answer.DigestOf(b)
@@ -303,7 +305,7 @@ func (b *block) errorLocked(data bool) error {
 			b.acks.Fail(b.replicas[i], failure(b.replicas[i], err))
 		}
 	}
-	if b.acks.Status() == Failed {
+	if b.acks.Status() == Failed || b.rd.Keys == nil && len(b.acks.failures) > 0 { // a scan tries again with fewer spans
 		return b.acks.ReadFailure(data)
 	}
 	return b.acks.ReadTimeout(data)

@@ -201,6 +201,8 @@ func (s *scan) fetch() *answer.Answer {
 			s.narrow, s.size.most = true, 1
 		case w.pieces > 1 && !isTimeout(o.err): // a replica has failed for all its pieces, and the reader may not need the bad one
 			s.size.most = w.pieces / 2
+		case w.pieces > 1 && s.start == nil && s.rd.RowLimit == 0: // an aggregate may take any time, if each span is in time
+			s.size.most = 1
 		default:
 			s.failure = o.err
 		}

@@ -13,7 +13,8 @@ import (
 
 const (
 	mostPieces = math.MaxInt32
-	mostKeys   = 1024
+	// mostKeys are looked up one after the other, on a cold disk too, well within a time-out.
+	mostKeys = 256
 	// mostTested is about how many rows the replicas test against filters in one wave. That is far within a time-out.
 	mostTested = 1_000_000
 	// filterShare is the share of rows that filters are taken to pass, until a block tells.
@@ -99,7 +100,7 @@ func (z *sizer) guess(c *Coordinator, p *ring.Placement) {
 			rows = held.Partitions
 		}
 		if z.expected.rows = float64(rows) / share; !plain {
-			z.held, z.expected.rows = z.expected.rows, z.expected.rows*filterShare
+			z.held, z.expected.rows = float64(held.Rows)/share, z.expected.rows*filterShare
 		}
 	}
 	firstPage := z.rd.After == nil && z.rd.Range.Start.Open

@@ -44,7 +44,8 @@ func (v *verified) Next() *row.Partition {
 				return nil
 			}
 			v.rows = verifiedRows{v: v, key: first.Key, found: &v.found.rows}
-			if p := v.found.rows.p; p.Doubted {
+			// A merge keeps deleted counters, so those of a later block need the partition's deletion.
+			if p := v.found.rows.p; p.Doubted || v.rd.Table.Counter && !p.Whole {
 				first = v.again(p)
 			}
 		}

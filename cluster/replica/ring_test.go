@@ -35,17 +35,18 @@ import (
 
 // testRing is a simulated cluster whose nodes have a coordinator, a replica and a storage engine.
 type testRing struct {
-	t         testing.TB
-	world     *simulator.World
-	table     *schema.Table // of registers
-	counters  *schema.Table
-	viewed    *schema.Table // has a materialized view
-	byID      map[schema.UUID]*schema.Table
-	placement *ring.Placement
-	nodes     []*node
-	deletions *schema.Table // its rows come and go
-	hintless  bool          // nodes keep no hints
-	elders    bool          // coordinators take the others for an earlier version
+	t          testing.TB
+	world      *simulator.World
+	table      *schema.Table // of registers
+	counters   *schema.Table
+	viewed     *schema.Table // has a materialized view
+	byID       map[schema.UUID]*schema.Table
+	placement  *ring.Placement
+	nodes      []*node
+	deletions  *schema.Table // its rows come and go
+	hintless   bool          // nodes keep no hints
+	elders     bool          // coordinators take the others for an earlier version
+	tombstones storage.TombstoneLimits
 	// sent, unless nil, is told of each request of a coordinator.
 	sent func(to netip.AddrPort, m messaging.Message)
 }
@@ -151,7 +152,7 @@ func (r *testRing) close() {
 func (n *node) start() {
 	n.compactedAt.Store(n.host.Now().Unix())
 	e, err := storage.Open("data", storage.Options{
-		FS: n.host.FS(), Sync: storage.SyncBatch, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
+		Tombstones: n.ring.tombstones, FS: n.host.FS(), Sync: storage.SyncBatch, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
 		Compaction: storage.CompactionOptions{
 			Now: func() time.Time { return time.Unix(n.compactedAt.Load(), 0) }, PurgeLimit: n.purgeLimit, Paused: n.member != nil, Throughput: -1, Concurrent: 1,
 		},

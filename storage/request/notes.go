@@ -37,7 +37,14 @@ func (n *Notes) Open() Notebook {
 }
 
 // Add adds a note, unless Take was already called: a replica that nobody waited for may finish late.
-func (b Notebook) Add(text string) { b.write(func(n *Notes) { n.texts = append(n.texts, text) }) }
+// A read that is repeated adds its note once.
+func (b Notebook) Add(text string) {
+	b.write(func(n *Notes) {
+		if !slices.Contains(n.texts, text) {
+			n.texts = append(n.texts, text)
+		}
+	})
+}
 
 // Used notes an index.
 func (b Notebook) Used(name string) {
