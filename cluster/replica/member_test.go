@@ -188,7 +188,14 @@ func (p *pipe) Read(b []byte) (int, error) {
 	kind, _, _ = strings.Cut(kind, `"`)
 	c.point("stream "+kind, p.from)
 	body := append(intBytes(p.number), p.out.Next(frameHeader+int(binary.LittleEndian.Uint32(p.out.Bytes()[1:])))...)
-	host.AfterFunc(time.Duration(host.Rand().Int64N(int64(c.streamDelay))), func() {
+	delay := time.Duration(host.Rand().Int64N(int64(c.streamDelay)))
+	switch kind { // files take the time, so that tombstones can become old before the rows that they hide arrive
+	case "FILE":
+		delay *= 3
+	case "RECEIVED":
+		delay = 0
+	}
+	host.AfterFunc(delay, func() {
 		host.Call(p.to, messaging.Message{Verb: streamVerb, Body: body, Timeout: time.Second}, func(b []byte, err error) {
 			c.streamed(p, kind)
 			p.in.Write(b)

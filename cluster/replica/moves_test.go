@@ -287,7 +287,7 @@ func (c *changing) isolate(m *member, length time.Duration) {
 // cut off just before reads leave it. That matters most with one copy.
 func (c *changing) streamed(p *pipe, kind string) {
 	switch {
-	case kind == "RECEIVED" && c.streamDelay > time.Second:
+	case kind == "FILE" && c.streamDelay > time.Second:
 		c.compact(p.from)
 	case kind == "COMPLETE" && c.rough && c.world.Rand().IntN(1+6*(len(p.from.placement().Sets()[0])-1)) == 0:
 		c.isolate(c.members[p.to.Addr().As4()[3]-1], longestFault-time.Second/10)
