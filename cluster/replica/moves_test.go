@@ -46,6 +46,8 @@ type changing struct {
 	rough, mortal bool
 	leastCopies   int
 	seen          map[string]int
+	// returned is called when a node that was cut off is back, before it has heard what it has missed.
+	returned func(*member)
 }
 
 func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
@@ -280,6 +282,7 @@ func (c *changing) isolate(m *member, length time.Duration) {
 		for _, x := range c.nodes {
 			x.cutOff = false
 		}
+		c.returned(m)
 	})
 }
 

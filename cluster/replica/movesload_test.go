@@ -58,7 +58,23 @@ func (c *changing) load(got *tally) *movingLoad {
 			}
 		})
 	}
+	c.returned = l.writeOutdated
 	return l
+}
+
+// writeOutdated lets a node write many rows if it has missed a step of a move.
+func (l *movingLoad) writeOutdated(m *member) {
+	if !slices.Contains(l.serving(), m) || m.machine.State().Epoch == l.newest.Epoch {
+		return
+	}
+	for range 20 {
+		switch x := l.rows[l.world.Rand().IntN(len(l.rows))]; x.dc {
+		case "":
+			l.writeBy(m, cql.Quorum, x)
+		case m.self.DC:
+			l.writeBy(m, cql.LocalQuorum, x)
+		}
+	}
 }
 
 // client picks a node in a data center, or anywhere, and the level for it. It returns nil if none takes clients.
@@ -88,10 +104,12 @@ func (l *movingLoad) ok(err error, must bool, count *int) bool {
 }
 
 func (l *movingLoad) write(x *versioned) {
-	m, cl := l.client(x.dc)
-	if m == nil {
-		return
+	if m, cl := l.client(x.dc); m != nil {
+		l.writeBy(m, cl, x)
 	}
+}
+
+func (l *movingLoad) writeBy(m *member, cl cql.Consistency, x *versioned) {
 	x.tried++
 	v := x.tried
 	var b request.Builder
