@@ -188,18 +188,20 @@ func (p *pipe) Read(b []byte) (int, error) {
 	kind, _, _ = strings.Cut(kind, `"`)
 	c.point("stream "+kind, p.from)
 	body := append(intBytes(p.number), p.out.Next(frameHeader+int(binary.LittleEndian.Uint32(p.out.Bytes()[1:])))...)
-	delay := time.Duration(host.Rand().Int64N(int64(c.streamDelay)))
-	switch kind { // files take the time, so that tombstones can become old before the rows that they hide arrive
+	there, back := time.Duration(host.Rand().Int64N(int64(c.streamDelay))), time.Duration(0)
+	switch kind { // a file takes its time after the sender has admitted it, so its move may end and its tombstones age meanwhile
 	case "FILE":
-		delay *= 3
+		there, back = 0, 3*there
 	case "RECEIVED":
-		delay = 0
+		there = 0
 	}
-	host.AfterFunc(delay, func() {
+	host.AfterFunc(there, func() {
 		host.Call(p.to, messaging.Message{Verb: streamVerb, Body: body, Timeout: time.Second}, func(b []byte, err error) {
-			c.streamed(p, kind)
-			p.in.Write(b)
-			answered <- err
+			host.AfterFunc(back, func() {
+				c.streamed(p, kind)
+				p.in.Write(b)
+				answered <- err
+			})
 		})
 	})
 	select {
