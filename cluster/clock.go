@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/clock"
+	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/loop"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
 )
 
 // timers is the monotonic clock in the form that the coordinator takes.
@@ -119,5 +122,28 @@ func (cs *clockService) stopClockWatch() {
 func (cs *clockService) saveClock() {
 	if cs.opts.Dir != "" {
 		_ = cs.clock.Close(cs.opts.FS, cs.opts.Dir)
+	}
+}
+
+// countOn implements replica.Options.CountOn.
+func (n *core) countOn(ctx context.Context, x *ring.Node) (int64, error) {
+	if x.ID == n.self.ID {
+		return n.clock.Count(), nil
+	}
+	var answer []byte
+	ended := make(chan error, 1)
+	n.net.Call(x.Internode, messaging.Message{Verb: messaging.ReadClock, To: x.ID, Timeout: n.coord.Timeouts().Misc}, func(b []byte, err error) {
+		answer = b
+		ended <- err
+	})
+	select {
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	case err := <-ended:
+		if err != nil && !messaging.IsUnserved(err) {
+			return 0, &coordinator.ReplicaError{Node: x, Err: err}
+		}
+		count, _ := clock.CountIn(answer)
+		return count, nil
 	}
 }

@@ -152,6 +152,28 @@ func TestPurgeAfterFastBallots(t *testing.T) {
 	s.expectEmpty()
 }
 
+// TestJoinAfterFastBallots has ballots that were a little ahead, and counters that are far ahead. So the commits look young to a
+// node that joins, although their rows are deleted and purged.
+func TestJoinAfterFastBallots(t *testing.T) {
+	t.Parallel()
+	const ahead = 6 * time.Second
+	s := newSkewed(t, withoutHints, 3, 0, 0, 0)
+	grace(t, s.nodes[0], s.table, 1)
+	for _, n := range s.nodes {
+		n.clock.Pass(time.Now().Add(time.Hour).UnixMicro())
+	}
+	s.set(ahead, s.nodes[0])
+	await(t, "the node has noticed its clock", func() bool { return time.Until(time.UnixMicro(s.nodes[0].clock.Timestamp())) > ahead/2 })
+	s.insertIf(s.nodes[0])
+	passed := time.Now().Add(ahead)
+	s.set(0, s.nodes[0])
+	s.purgeAt(fewKeys, time.Now().Add(year))
+	time.Sleep(time.Until(passed))
+	s.add()
+	s.awaitUp()
+	s.expectEmpty()
+}
+
 // TestJoinerWithSlowClock puts back a copy of a node that has joined after a TRUNCATE and a DROP, and thinks that it was before.
 func TestJoinerWithSlowClock(t *testing.T) {
 	t.Parallel()

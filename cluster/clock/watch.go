@@ -97,8 +97,16 @@ func (w *Watch) ask(peers []Peer, done func()) {
 // Serve answers messaging.ReadClock. It is safe on any goroutine.
 func (c *Clock) Serve(_ *messaging.Request, reply func([]byte, error)) {
 	if reply != nil {
-		reply(c.tell().append(nil), nil)
+		reply(binary.BigEndian.AppendUint64(c.tell().append(nil), uint64(c.Count())), nil)
 	}
+}
+
+// CountIn returns the peer's counter in its answer to messaging.ReadClock. It follows the report.
+func CountIn(answer []byte) (count int64, ok bool) {
+	if len(answer) < reportSize+8 {
+		return 0, false
+	}
+	return int64(binary.BigEndian.Uint64(answer[reportSize:])), true
 }
 
 // reportSize is that of four big-endian numbers and a flag. Later versions may append to them.

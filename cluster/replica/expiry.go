@@ -83,7 +83,11 @@ func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, sto
 
 // timeOf returns the trusted time, in microseconds, at which this node's counter had a value.
 func (a *acceptor) timeOf(count int64) int64 {
-	now, counter := a.r.opts.Now().UnixMicro(), a.r.opts.Count()
+	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
+}
+
+// timeOf returns the trusted time at which any node's counter had a value. counter is its value at the trusted time now.
+func timeOf(count, counter, now int64) int64 {
 	age := counter - count
 	if counter-now > clockSlack.Microseconds() { // a counter that leads runs a sixteenth slower
 		age += age / 15

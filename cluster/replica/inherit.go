@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -55,6 +56,7 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, rg token.Range, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
 	var truncatedAt func(schema.UUID) int64 // that node's
+	var counter, now int64                  // its counter, and the trusted time at which it had that
 	return c.ScanNode(ctx, n, r.acceptor.table, request.Between(rg), kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {
@@ -65,13 +67,19 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 					if truncatedAt, err = r.opts.TruncatedOn(ctx, n); err != nil {
 						return err
 					}
+					if counter, err = r.opts.CountOn(ctx, n); err != nil {
+						return err
+					}
+					now = r.opts.Now().UnixMicro()
 				}
 				s, version := r.acceptor.stateOf(item.Row)
 				dropTruncated(s, version, truncatedAt(t.ID))
-				if s.Committed.Time > r.opts.Now().Add(clockSlack).UnixMicro() { // its age is unknown here, and it comes with the data
+				storedAt := r.opts.Now().UnixMicro()
+				if version >= leastCount {
+					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
+				}
+				if s.Committed.Time > storedAt+clockSlack.Microseconds() { // a fast ballot would look young here, and its change comes with the data
 					s.Update = nil
-				} else if version >= leastCount {
-					r.acceptor.dropPurged(t.ID, p.Key, s, r.acceptor.committedAt(item.Row, s, version)) // no counter is behind the trusted time
 				}
 				if err := take(t, p.Key, s); err != nil {
 					return err

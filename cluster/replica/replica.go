@@ -42,6 +42,8 @@ type Options struct {
 	// asks another node for its own TruncatedAt. Both may be nil.
 	TruncatedAt func(table schema.UUID) int64
 	TruncatedOn func(context.Context, *ring.Node) (func(table schema.UUID) int64, error)
+	// CountOn asks another node for its Count. It gives 0 for an earlier version, and may be nil.
+	CountOn func(context.Context, *ring.Node) (int64, error)
 	// HasElders reports whether a peer runs a version whose Paxos rounds may outlast a TRUNCATE. Nil means never.
 	HasElders func() bool
 	// Remade reports whether a table may have been dropped and made again since an epoch. Nil means never.
@@ -76,6 +78,9 @@ func New(o Options) *Replica {
 	}
 	if o.TruncatedOn == nil {
 		o.TruncatedOn = func(context.Context, *ring.Node) (func(schema.UUID) int64, error) { return o.TruncatedAt, nil }
+	}
+	if o.CountOn == nil {
+		o.CountOn = func(context.Context, *ring.Node) (int64, error) { return 0, nil }
 	}
 	if o.HasElders == nil {
 		o.HasElders = func() bool { return false }
