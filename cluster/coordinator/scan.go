@@ -3,6 +3,7 @@ package coordinator
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -214,8 +215,8 @@ func (s *scan) fetch() *answer.Answer {
 }
 
 func isTimeout(err error) bool {
-	e, _ := answerOf(err).(*cql.Error)
-	return e != nil && e.Code == cql.CodeReadTimeout
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && e.Code == cql.CodeReadTimeout
 }
 
 // advance goes past a block. It asks for the next one at once if the reader is likely to need that.

@@ -1,10 +1,9 @@
 package coordinator
 
 import (
+	"hash/crc32"
 	"math"
 	"sync/atomic"
-
-	"github.com/spaolacci/murmur3"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/storage/answer"
@@ -37,7 +36,7 @@ type sizer struct {
 
 // yield is the live rows and the bytes that a read would get from the whole ring.
 type yield struct {
-	read        uint64 // the hash of the read, without its position
+	read        uint32 // the hash of the read, without its position
 	rows, bytes float64
 }
 
@@ -85,7 +84,7 @@ func (z *sizer) spans(c *Coordinator, p *ring.Placement, spans []ring.Span, rest
 func (z *sizer) guess(c *Coordinator, p *ring.Placement) {
 	rd := *z.rd
 	rd.Range, rd.After, rd.Now, rd.RowLimit = request.KeyRange{}, nil, 0, 0
-	z.begun, z.expected.read = true, murmur3.Sum64(request.AppendRead(nil, &rd))
+	z.begun, z.expected.read = true, crc32.ChecksumIEEE(request.AppendRead(nil, &rd))
 	share, end := 0.0, endOf(p)
 	for _, x := range p.Spans() {
 		if c.holds(x.Replicas) {

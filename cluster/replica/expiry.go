@@ -43,7 +43,7 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	}
 	o := &a.r.opts
 	if at := o.TruncatedAt(t.ID); at > 0 && o.HasElders() {
-		l.truncated = at*1000 + 999
+		l.truncated = a.timeOf(at*1000 + 999) // the counter may lead, and ballots must not follow it
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
 	l.repeat = max(l.truncated, purged)

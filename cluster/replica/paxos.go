@@ -20,8 +20,9 @@ import (
 // acceptor keeps what this replica promised and accepted in the table system.paxos, until they expire (expiry.go).
 // Source: org.apache.cassandra.db.SystemKeyspace.savePaxosWritePromise.
 type acceptor struct {
-	r     *Replica
-	table *schema.Table // system.paxos
+	r       *Replica
+	table   *schema.Table // system.paxos
+	started int64         // the trusted time of the node's start
 	// asked is set once other nodes may have run Paxos rounds here. Until then Agree stores no Paxos state. Instead,
 	// alone holds the time of its last decision, or of the node's start, and older ballots are refused.
 	asked    atomic.Bool
@@ -42,7 +43,8 @@ func newAcceptor(r *Replica, table *schema.Table) *acceptor {
 	a.columns.promised, a.columns.accepted, a.columns.proposal = id("in_progress_ballot"), id("proposal_ballot"), id("proposal")
 	a.columns.committed, a.columns.update = id("most_recent_commit_at"), id("most_recent_commit")
 	a.columns.commitMark = id("most_recent_commit_version")
-	a.alone.Store(r.opts.Now().UnixMicro())
+	a.started = r.opts.Now().UnixMicro()
+	a.alone.Store(a.started)
 	a.asked.Store(!a.isEmpty())
 	return a
 }
@@ -218,6 +220,8 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
 			if len(s.Update) > 0 && version >= leastCount {
 				a.dropPurged(table, key, s, a.timeOf(a.committedAt(x, s, version)))
+			} else if s.Committed.Time > a.started+clockSlack.Microseconds() { // an earlier version has stored a fast ballot, of unknown age
+				s.Update = nil
 			}
 		}
 	}
