@@ -91,7 +91,7 @@ func fillShopOf(t *testing.T, nodes int, s *gocql.Session, flush func(node int))
 	}
 	exec(t, s, "ALTER TABLE shop.t DROP again", "ALTER TABLE shop.t ADD again int", "DELETE FROM shop.t WHERE k = 1", "DELETE FROM shop.t WHERE k = 2 AND c > 1",
 		"DELETE FROM shop.t WHERE k = 3 AND c = 0", "DELETE v, m[1] FROM shop.t WHERE k = 4 AND c = 0", "UPDATE shop.hits SET n = n - 5 WHERE k = 1",
-		"UPDATE shop.t USING TTL 100000 SET v = 3 WHERE k = 5 AND c = 0", "UPDATE shop.users SET age = 50 WHERE k = 1 IF EXISTS")
+		"UPDATE shop.t USING TTL 300000000 SET v = 3 WHERE k = 5 AND c = 0", "UPDATE shop.users SET age = 50 WHERE k = 1 IF EXISTS")
 	return []string{
 		"SELECT JSON * FROM shop.t", "SELECT k, c, writetime(v) FROM shop.t", "SELECT k, c FROM shop.t WHERE v = 3", "SELECT k, c FROM shop.t WHERE w = 'w2'",
 		"SELECT * FROM shop.hits", "SELECT * FROM shop.users", "SELECT * FROM shop.ages", "DESCRIBE TABLE shop.t", "LIST ALL PERMISSIONS OF clerk",
@@ -154,7 +154,7 @@ func TestBackupUnderLoad(t *testing.T) {
 				}
 			}
 			var ttl int
-			if err := s.Query("SELECT ttl(v) FROM shop.t WHERE k = 5 AND c = 0").Scan(&ttl); err != nil || ttl < 99000 || ttl > 100000 {
+			if err := s.Query("SELECT ttl(v) FROM shop.t WHERE k = 5 AND c = 0").Scan(&ttl); err != nil || ttl < 299999000 || ttl > 300000000 {
 				t.Errorf("TTL %d, %v", ttl, err)
 			}
 			var early [len(before)]int64
