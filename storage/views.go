@@ -17,7 +17,7 @@ import (
 
 // ViewRouter decides where updates of materialized views go. changes are the updates that follow from a change in the
 // base partition with token base. It returns the updates to write on this node, in the same record as the base change,
-// and a function, possibly nil, to call after that write.
+// and a function, possibly nil, to call when that write is as durable as commitlog_sync asks.
 type ViewRouter func(base token.Token, changes []request.Mutation) (here []request.Mutation, then func())
 
 // SetViewRouter replaces the router. Without one, all view updates are written on this node.
@@ -43,23 +43,29 @@ const maxDerived = 1 << 20
 // no other such write intervenes between reading the old rows and writing. Source:
 // org.apache.cassandra.db.Keyspace.applyInternal, db.view.TableViews.
 func (e *Engine) applyWithViews(ms []request.Mutation) (Commit, error) {
-	defer e.lockBases(ms)()
-	for {
-		d := deriver{engine: e, now: e.now().Unix(), local: e.latest().Unix(), seen: make([]*readState, len(ms))}
-		if err := d.derive(ms); err != nil {
-			return Commit{}, err
-		}
-		commit, again, err := e.apply(append(slices.Clip(ms), d.out...), viewCheck{seen: d.seen})
-		if again {
-			continue // the table was truncated, or a view created or dropped; it may also have been a flush, which is harmless
-		}
-		if err == nil {
-			for _, f := range d.then {
-				f()
+	var (
+		d      deriver
+		commit Commit
+		err    error
+	)
+	func() {
+		defer e.lockBases(ms)()
+		// It goes again if the table was truncated, or a view created or dropped. It may also have been a flush, which is harmless.
+		for again := true; again; {
+			d = deriver{engine: e, now: e.now().Unix(), local: e.latest().Unix(), seen: make([]*readState, len(ms))}
+			if err = d.derive(ms); err != nil {
+				return
 			}
+			commit, again, err = e.apply(append(slices.Clip(ms), d.out...), viewCheck{seen: d.seen})
 		}
-		return commit, err
+	}()
+	// A power cut may take the write back until its sync, and a view on another node would keep its part.
+	if err == nil && len(d.then) > 0 && commit.Wait() == nil {
+		for _, f := range d.then {
+			f()
+		}
 	}
+	return commit, err
 }
 
 // lockBases locks the base partitions that have views.

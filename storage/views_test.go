@@ -351,3 +351,33 @@ func BenchmarkViewedWrite(b *testing.B) {
 		}
 	}
 }
+
+// TestViewUpdatesWaitForSync checks that no other node hears of a write that a power cut could still take back.
+func TestViewUpdatesWaitForSync(t *testing.T) {
+	var syncs atomic.Int64
+	fs := &vfs.Faulty{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
+		if op == vfs.OpSync && strings.Contains(name, "commitlog") {
+			runtime.Gosched()
+			syncs.Add(1)
+		}
+		return nil
+	}}
+	base, all := viewedTables(math.MaxInt32)
+	e, _ := mustOpen(t, "/d", Options{FS: fs, Sync: SyncBatch}, all...)
+	defer e.Close()
+	sent := 0
+	e.SetViewRouter(func(_ token.Token, changes []request.Mutation) ([]request.Mutation, func()) {
+		before := syncs.Load()
+		return changes, func() {
+			if sent++; syncs.Load() == before {
+				t.Error("the updates are sent before the sync")
+			}
+		}
+	})
+	for i := range 20 {
+		mustApply(t, e, put(base, int32Value(i), [][]byte{int32Value(1)}, number(3, i, 1)))
+	}
+	if sent == 0 {
+		t.Error("no updates were sent")
+	}
+}
