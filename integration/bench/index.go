@@ -32,7 +32,15 @@ func runIndexes(bin, dir string) error {
 	}
 	defer helenus.stop()
 	r := &indexRun{targets: []*target{helenus}, dir: dir}
-	if cassandra, why := launchCassandra(indexSettings); cassandra != nil {
+	rival := "Cassandra"
+	if *before != "" {
+		earlier, err := launchHelenus("before", *before, dir, indexSettings)
+		if err != nil {
+			return err
+		}
+		defer earlier.stop()
+		r.targets, rival = append(r.targets, earlier), "before"
+	} else if cassandra, why := launchCassandra(indexSettings); cassandra != nil {
 		defer cassandra.stop()
 		r.targets = append(r.targets, cassandra)
 	} else {
@@ -47,7 +55,7 @@ func runIndexes(bin, dir string) error {
 			return err
 		}
 	}
-	fmt.Printf("%-44s %12s %12s %7s\n", "processor time, or size", "Helenus", "Cassandra", "ratio")
+	fmt.Printf("%-44s %12s %12s %7s\n", "processor time, or size", "Helenus", rival, "ratio")
 	if wanted("terms") {
 		if err := r.terms(); err != nil {
 			return err
