@@ -44,16 +44,16 @@ func optionSets() (list []copyOptions) {
 
 // with returns the options as COPY takes them. cqlsh loses a whole batch for one value that it cannot bind.
 func (o copyOptions) with() string {
-	text := "MAXBATCHSIZE = 1 AND MINBATCHSIZE = 1 AND MAXATTEMPTS = 1 AND MAXINSERTERRORS = -1 AND NUMPROCESSES = 1"
+	options := []string{"MAXBATCHSIZE = 1 AND MINBATCHSIZE = 1 AND MAXATTEMPTS = 1 AND MAXINSERTERRORS = -1 AND NUMPROCESSES = 1"}
 	for _, option := range [][2]string{
 		{"THOUSANDSSEP", o.thousands}, {"DECIMALSEP", o.decimal}, {"NULL", o.null}, {"DATETIMEFORMAT", o.format}, {"BOOLSTYLE", o.truths[0] + "," + o.truths[1]},
 		{"DELIMITER", o.delimiter}, {"QUOTE", o.quote}, {"ESCAPE", o.escape},
 	} {
 		if option[1] != "" {
-			text += " AND " + option[0] + " = " + quoted(option[1])
+			options = append(options, option[0]+" = "+quoted(option[1]))
 		}
 	}
-	return text
+	return strings.Join(options, " AND ")
 }
 
 // protect returns a field as the file has it.
@@ -99,11 +99,11 @@ func newFieldTables(address string, fields []field) (*fieldTables, error) {
 	}
 	statements := []string{"CREATE KEYSPACE fields WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", createAddress}
 	for _, table := range []string{"ours", "theirs", "meant"} {
-		columns := "k int PRIMARY KEY"
+		columns := []string{"k int PRIMARY KEY"}
 		for i, t := range fieldTypes {
-			columns += fmt.Sprintf(", c%02d %s", i, strings.Replace(t.String(), "frozen<address>", "address", 1))
+			columns = append(columns, fmt.Sprintf("c%02d %s", i, strings.Replace(t.String(), "frozen<address>", "address", 1)))
 		}
-		statements = append(statements, "CREATE TABLE fields."+table+" ("+strings.ReplaceAll(columns, "address", "frozen<address>")+")")
+		statements = append(statements, "CREATE TABLE fields."+table+" ("+strings.ReplaceAll(strings.Join(columns, ", "), "address", "frozen<address>")+")")
 	}
 	for _, text := range statements {
 		if _, err := conn.Query(text); err != nil {
@@ -129,15 +129,15 @@ func (ft *fieldTables) load(s shell, table string) ([]stored, error) {
 		row[0], row[1+f.column] = fmt.Sprint(key), o.protect(f.text, key%2 == 0)
 		files[f.options] = append(files[f.options], strings.Join(row, o.delimiter)+"\n"...)
 	}
-	var script string
+	var script strings.Builder
 	for i, o := range sets {
-		script += fmt.Sprintf("COPY fields.%s FROM '%d.csv' WITH %s;\n", table, i, o.with())
+		fmt.Fprintf(&script, "COPY fields.%s FROM '%d.csv' WITH %s;\n", table, i, o.with())
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i, ".csv")), files[i], 0o600); err != nil {
 			return nil, err
 		}
 	}
 	cmd := s.command(dir, ft.address, "--request-timeout=120", "--connect-timeout=60")
-	cmd.Stdin = strings.NewReader(script)
+	cmd.Stdin = strings.NewReader(script.String())
 	if out, _ := cmd.CombinedOutput(); bytes.Count(out, []byte(" rows imported from 1 files")) != len(sets) { // the exit code tells of refused rows
 		return nil, fmt.Errorf("%s has not run each COPY: %s", s, out[max(0, len(out)-2000):])
 	}
