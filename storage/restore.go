@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"iter"
 	"log/slog"
 	"path"
@@ -12,8 +13,10 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // RestoreStats reports the results of a restore.
@@ -26,8 +29,47 @@ type RestoreStats struct {
 }
 
 // restoredName is a journal in the engine's folder, with one record for each segment and point in time that Restore has
-// finished.
-const restoredName = "restored.journal"
+// finished. It is written whole, between two fences: a journal that was cut would have old segments restored again, and
+// with them deleted rows. Earlier versions wrote no fences, and take one for the record of an unknown segment.
+const restoredName, restoredFence = "restored.journal", "-"
+
+// readRestored returns the records of that journal, without the fences.
+func readRestored(fsys vfs.FS, name string) (marks []string, err error) {
+	info, err := fsys.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	records, err := commitlog.ReadJournal(fsys, name)
+	fences := 0
+	for _, r := range records {
+		if string(r) == restoredFence {
+			fences++
+		} else {
+			marks = append(marks, string(r))
+		}
+	}
+	if err == nil && (fences == 1 || len(records) == 0 && info.Size != commitlog.EmptyJournalSize) {
+		err = fmt.Errorf("%s is cut: %w", name, ErrCorrupt)
+	}
+	if errors.Is(err, ErrCorrupt) {
+		err = fmt.Errorf("%w. Delete it if it is damaged, and take the segments that were restored before out of restore_directories", err)
+	}
+	return marks, err
+}
+
+func writeRestored(fsys vfs.FS, name string, marks []string) error {
+	var records [][]byte
+	for _, r := range slices.Concat([]string{restoredFence}, marks, []string{restoredFence}) {
+		records = append(records, []byte(r))
+	}
+	journal, err := commitlog.ReplaceJournal(fsys, name, format.V1, records)
+	if err != nil {
+		return err
+	}
+	return journal.Close()
+}
 
 // Restore applies archived commit log segments, from this node or another, as writes with their original timestamps,
 // and flushes the result. Segments may come in any order; each is read before the next is requested. It skips mutations
@@ -43,16 +85,10 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 	if e.dir == "" {
 		return r.stats, errNoFiles
 	}
-	journal, done, err := commitlog.OpenJournal(e.opts.FS, path.Join(e.dir, restoredName))
-	if errors.Is(err, ErrCorrupt) {
-		return r.stats, fmt.Errorf("%w. Delete it if it is damaged, and take the segments that were restored before out of restore_directories", err)
-	}
-	if err != nil {
+	journal := path.Join(e.dir, restoredName)
+	var err error
+	if r.done, err = readRestored(e.opts.FS, journal); err != nil {
 		return r.stats, err
-	}
-	defer func() { _ = journal.Close() }() // each record was already synced
-	for _, mark := range done {
-		r.done = append(r.done, string(mark))
 	}
 	for name, err := range segments {
 		if err == nil {
@@ -68,12 +104,7 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 	if err := e.Flush(ctx); err != nil {
 		return r.stats, err
 	}
-	for _, mark := range r.marks {
-		if err := journal.Append([]byte(mark)); err != nil {
-			return r.stats, err
-		}
-	}
-	return r.stats, nil
+	return r.stats, writeRestored(e.opts.FS, journal, append(r.done, r.marks...))
 }
 
 // restore is the state of one restore.

@@ -29,6 +29,8 @@ const (
 	journalMagic  = "HELENUSJ"
 	journalHeader = 8
 	journalRecord = 8
+	// EmptyJournalSize is the size of a journal without records, in bytes.
+	EmptyJournalSize = journalHeader
 	// MaxJournalRecord is the maximum length of a record's body, in bytes.
 	MaxJournalRecord = 64 << 20
 	// versionRecord is the beginning of the body of a version record.

@@ -13,7 +13,8 @@ import (
 
 // ListName is a file in the first directory that names the others, one per line. Without it, a start could take the
 // SSTables of a disk that is not mounted for ones that an operator has removed. It has no seal, because
-// earlier versions would take that for a directory. A start refuses a name that the settings lack.
+// earlier versions would take that for a directory. A start refuses a name that the settings lack. An empty first and last
+// line show that the list is whole; earlier versions wrote none.
 const ListName = "data.directories"
 
 const maxList = 1 << 20 // bytes
@@ -32,7 +33,11 @@ func Listed(fsys vfs.FS, dir string) ([]string, error) {
 		return nil, err
 	}
 	text := string(b)
-	if !strings.HasSuffix(text, "\n") || strings.Contains(text, "\x00") {
+	end := "\n"
+	if strings.HasPrefix(text, "\n") {
+		end = "\n\n"
+	}
+	if !strings.HasSuffix(text, end) || strings.Contains(text, "\x00") {
 		return nil, fmt.Errorf("%s is cut or zeroed. Delete it if it is damaged, and start with all data_file_directories mounted", path.Join(dir, ListName))
 	}
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' }), nil
@@ -40,5 +45,5 @@ func Listed(fsys vfs.FS, dir string) ([]string, error) {
 
 // WriteList writes the list durably.
 func (s *Set) WriteList() error {
-	return vfs.ReplaceFile(s.FS, path.Join(s.dirs[0], ListName), []byte(strings.Join(s.dirs[1:], "\n")+"\n"))
+	return vfs.ReplaceFile(s.FS, path.Join(s.dirs[0], ListName), []byte("\n"+strings.Join(s.dirs[1:], "\n")+"\n\n"))
 }
