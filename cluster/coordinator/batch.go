@@ -118,7 +118,7 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 // org.apache.cassandra.config.Config.BatchlogEndpointStrategy. Deviation: the default is DynamicRemote.
 type BatchlogStrategy string
 
-// The strategies. The zero value means DynamicRemote.
+// The strategies. Each takes its two keepers from different racks if it can. The zero value means DynamicRemote.
 const (
 	RandomRemote  BatchlogStrategy = "random_remote"  // any nodes, of other racks if possible
 	PreferLocal   BatchlogStrategy = "prefer_local"   // any node of this rack, and any of another
@@ -142,14 +142,24 @@ func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
 		}
 		return list
 	}
-	near, far = rank(near), rank(far)
+	near, far = rank(near), twoRacksFirst(rank(far))
 	switch {
 	case len(near) > 0 && c.batchlog == PreferLocal:
 		return slices.Concat(near[:1], far, near[1:])
 	case len(near) > 0 && c.batchlog == Dynamic:
-		return append(rank(append(far, near[0])), near[1:]...)
+		return append(twoRacksFirst(rank(append(far, near[0]))), near[1:]...)
 	}
 	return append(far, near...)
+}
+
+// twoRacksFirst gives the second place to the best node that is not in the rack of the first, if there is one.
+func twoRacksFirst(nodes []*ring.Node) []*ring.Node {
+	if i := slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.Rack != nodes[0].Rack }); i > 1 {
+		other := nodes[i]
+		copy(nodes[2:], nodes[1:i])
+		nodes[1] = other
+	}
+	return nodes
 }
 
 // batch is a logged batch that is stored on its keepers.

@@ -32,7 +32,7 @@ func (n *keeperNet) Call(to netip.AddrPort, m messaging.Message, done func([]byt
 }
 
 // TestBatchKeepers makes 40 logged batches on nodes whose racks are letters. The first node coordinates and is the only
-// replica. The last one is slow.
+// replica. The last one is slow. The racks of the keepers are those that ReplicaPlans.filterBatchlogEndpoints allows.
 func TestBatchKeepers(t *testing.T) {
 	for _, x := range []struct {
 		strategy BatchlogStrategy
@@ -42,13 +42,16 @@ func TestBatchKeepers(t *testing.T) {
 		least, most int
 	}{
 		{"", "aaaa", "aa", 1, 1},
-		{"", "aabcc", "bc cc", 1, 1},
+		{"", "aabcc", "bc", 1, 1},
+		{"", "aabbb", "bb", 1, 1},
+		{"", "aaab", "ab", 40, 40},
 		{DynamicRemote, "aabc", "bc", 40, 40},
 		{Dynamic, "aabc", "ab ac bc", 1, 1},
 		{Dynamic, "aaab", "ab", 40, 40},
-		{RandomRemote, "aabcc", "bc cc", 15, 39},
+		{Dynamic, "abbbc", "bc", 40, 40},
+		{RandomRemote, "aabcc", "bc", 10, 30},
 		{PreferLocal, "aaabc", "ab ac", 10, 30},
-		{PreferLocal, "abc", "bc", 40, 40},
+		{PreferLocal, "abbbc", "bc", 40, 40},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			net := &keeperNet{fakeNet: &fakeNet{replicas: map[netip.AddrPort]*fake{}}, racks: map[netip.AddrPort]string{}}
