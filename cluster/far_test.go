@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -136,7 +137,7 @@ func (c *farCluster) within(what string, most int, byteTime time.Duration, opera
 	return crossed
 }
 
-// TestFarWrite checks on real nodes that a write crosses the link once, and takes one round trip at most.
+// TestFarWrite checks on real nodes that a write or a commit of Paxos crosses the link once, and takes one round trip at most.
 func TestFarWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := openFar(t, []byte{0, 1, 1, 1}, 3, 1)
@@ -156,10 +157,34 @@ func TestFarWrite(t *testing.T) {
 				t.Errorf("%v: %d bytes have crossed", cl, crossed[0])
 			}
 		}
+		commit := func() {
+			for k := writes; k < 2*writes; k++ {
+				step := largeStep{newRegisterStep(c.tables[0], linear.Step{Key: string(keyOf(k))}), size}
+				_, err := c.nodes[0].CAS(t.Context(), step, cql.LocalSerial, cql.All)
+				c.must(err)
+			}
+		}
+		if crossed := c.within("commits of Paxos", writes, 0, commit); crossed[0] > writes*size*5/4 || crossed[1] > writes*size/4 {
+			t.Errorf("commits of Paxos: %v bytes have crossed", crossed)
+		}
 		for _, n := range c.nodes {
-			c.expect(n, writes)
+			c.expect(n, 2*writes)
 		}
 	})
+}
+
+// largeStep is a conditional write of a value of some size, whose condition always holds.
+type largeStep struct {
+	*registerStep
+	size int
+}
+
+func (s largeStep) Decide(_ row.Iterator, timestamp int64) ([]request.Mutation, bool, error) {
+	var b request.Builder
+	b.Reset(s.read.Table, []byte(s.Key), token.Murmur3{}.Token([]byte(s.Key)))
+	b.Row(nil)
+	b.Cell(row.Cell{Column: 2, Value: make([]byte, s.size), Timestamp: timestamp, Local: row.NoLocal})
+	return []request.Mutation{b.Mutation()}, true, nil
 }
 
 // TestFarRepair counts the round trips of repairs of 20 tables, and of a rebuild.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -188,22 +187,9 @@ func (g *gather) repair(done func(error)) {
 				size += len(ms[n].Data)
 			}
 			left.Add(1)
-			g.write(x, ms[:n], end)
+			g.c.writeRepair(x.to, g.p.Epoch, ms[:n], end)
 			ms = ms[n:]
 		}
 	}
 	end(nil)
-}
-
-func (g *gather) write(x *call, ms []request.Mutation, done func(error)) {
-	flying := g.c.Depart()
-	end := func(_ []byte, err error) {
-		defer flying.Add(-1)
-		done(err)
-	}
-	if g.c.isSelf(x.to) {
-		end(nil, g.c.fenced(g.p.Epoch, func() error { return g.c.local.Apply(ms) }))
-		return
-	}
-	g.c.call(x.to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: g.c.timeouts.Load().Write, Epoch: g.p.Epoch}, end)
 }

@@ -137,18 +137,25 @@ func (m *mend) merge() {
 
 // write sends a repair to a replica. If that one refuses it, a replica that was not read gets the whole result instead.
 func (m *mend) write(to *ring.Node, ms []request.Mutation) {
-	flying := m.c.Depart()
-	end := func(_ []byte, err error) {
-		defer flying.Add(-1)
+	m.c.writeRepair(to, m.epoch, ms, func(err error) {
 		if !isRefusal(err) || !m.writeElsewhere() {
 			m.end(err)
 		}
+	})
+}
+
+// writeRepair sends a read repair to a replica, which may be this node. It counts as a write under way until done has returned.
+func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Mutation, done func(error)) {
+	flying := c.Depart()
+	end := func(_ []byte, err error) {
+		defer flying.Add(-1)
+		done(err)
 	}
-	if m.c.isSelf(to) {
-		end(nil, m.c.fenced(m.epoch, func() error { return m.c.local.Apply(ms) }))
+	if c.isSelf(to) {
+		end(nil, c.fenced(epoch, func() error { return c.local.Apply(ms) }))
 		return
 	}
-	m.c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: m.c.timeouts.Load().Write, Epoch: m.epoch}, end)
+	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
 }
 
 // writeElsewhere sends the result to a further replica, and reports whether there was one. Source:

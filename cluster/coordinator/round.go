@@ -438,42 +438,31 @@ func (r *round) propose(a *answer.Answer, settled bool) {
 func (r *round) carryOut(change []byte) {
 	acks := newWriteAcks(r.p, r.commitAt, r.c.self.DC, r.writers, r.c.token(r.rd.Keys[0]))
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Change: change}
-	body := q.Append(nil)
-	w := &writing{c: r.c, kind: cql.WriteSimple, body: change, made: r.c.made(), acks: acks, left: len(r.writers) + 1}
+	w := &writing{c: r.c, kind: cql.WriteSimple, body: change, made: r.c.made(), decided: true, acks: acks, left: len(r.writers) + 1}
 	w.done = func(err error) {
 		if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeWriteTimeout {
 			err = acks.CASTimeout(cql.WriteSimple, r.contentions)
 		}
 		r.done(nil, true, err)
 	}
-	held := len(r.rd.Table.Views) > 0 && ring.Has(r.writers, r.c.self.ID)
-	if held {
+	self := ring.Has(r.writers, r.c.self.ID)
+	if self && len(r.rd.Table.Views) > 0 {
 		w.hold(func() error { return r.commitHere(q) })
+		self = false
 	}
+	live := make([]*ring.Node, 0, len(r.writers))
 	for _, n := range r.writers {
 		switch {
 		case r.c.isSelf(n):
-			if !held {
-				w.end(n, r.commitHere(q))
-			}
 		case r.c.net.Alive(n):
-			r.call(n, messaging.PaxosCommit, body, func(_ []byte, err error) { w.end(n, err) })
+			live = append(live, n)
 		default:
 			w.end(n, messaging.ErrUnreachable)
 		}
 	}
-	if r.commitAt == cql.Any {
-		w.mu.Lock()
-		w.hinted = true // counts as hinted: the next proposer finds the accepted change and commits it
-		done := w.done
-		if held {
-			done = nil
-		} else {
-			w.done = nil
-		}
-		if w.mu.Unlock(); done != nil {
-			done(nil)
-		}
+	w.spread(live, messaging.Message{Verb: messaging.PaxosCommit, Body: q.Append(nil), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, r.flying.Load())
+	if self {
+		w.end(r.c.self, r.commitHere(q))
 	}
 	w.end(nil, nil)
 }

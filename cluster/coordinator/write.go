@@ -176,6 +176,8 @@ type writing struct {
 	made time.Time
 	// shared says that other replicas, their hints or a batch log get the write. Overloaded would say that nobody has it.
 	shared bool
+	// decided says that a majority has accepted the write in Paxos. The next proposer would commit it, so it meets ANY.
+	decided bool
 
 	mu     sync.Mutex // guards the rest
 	acks   *Acks
@@ -243,13 +245,14 @@ func (w *writing) awaited() bool {
 	return w.done != nil
 }
 
-// end records a replica's result.
+// end records a replica's result. With a nil node it records that all replicas were asked.
 func (w *writing) end(n *ring.Node, err error) {
 	silent := isSilent(err)
 	hinted := silent && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch // ANY is not met by late hints for a logged batch
+	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
 	w.mu.Lock()
 	w.left--
-	w.hinted = w.hinted || hinted
+	w.hinted = w.hinted || hinted || kept
 	status := w.acks.Status()
 	switch {
 	case n == nil || silent:
@@ -266,7 +269,7 @@ func (w *writing) end(n *ring.Node, err error) {
 		w.release()
 	}
 	done := w.done
-	if done == nil || w.held != nil || status == Waiting && w.left > 0 {
+	if done == nil || w.held != nil || status == Waiting && w.left > 0 && !kept {
 		w.mu.Unlock()
 		return
 	}
