@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/cable"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -36,7 +37,7 @@ type farCluster struct {
 
 // openFar opens nodes in some data centers. The keyspace has some copies in each of the two.
 func openFar(t *testing.T, sides []byte, copies, tables int) *farCluster {
-	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*pipeListener{}}, t: t}
+	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*cable.Pipes{}}, t: t}
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // for what is still on the link
 	for _, side := range sides {
 		c.add(side)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/cable"
 )
 
 // linkTrip is the round trip between the two data centers of a farLink.
@@ -16,7 +18,7 @@ const linkTrip = 200 * time.Millisecond
 // Work takes no time in a bubble, so the time of an operation counts its round trips.
 type farLink struct {
 	mu        sync.Mutex // guards the rest
-	listeners map[netip.AddrPort]*pipeListener
+	listeners map[netip.AddrPort]*cable.Pipes
 	// byteTime is how long the link takes for a byte. free is when it has sent all, and crossed how many bytes, by the data
 	// center that they come from.
 	byteTime time.Duration
@@ -26,33 +28,10 @@ type farLink struct {
 
 func sideOf(a netip.AddrPort) int { return int(a.Addr().As4()[2]) }
 
-type pipeListener struct {
-	addr   netip.AddrPort
-	conns  chan net.Conn
-	closed chan struct{}
-	once   sync.Once
-}
-
-func (l *pipeListener) Accept() (net.Conn, error) {
-	select {
-	case c := <-l.conns:
-		return c, nil
-	case <-l.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (l *pipeListener) Close() error {
-	l.once.Do(func() { close(l.closed) })
-	return nil
-}
-
-func (l *pipeListener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
-
 func (f *farLink) listen(at netip.AddrPort) net.Listener {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.listeners[at] = &pipeListener{addr: at, conns: make(chan net.Conn), closed: make(chan struct{})}
+	f.listeners[at] = cable.NewPipes(at)
 	return f.listeners[at]
 }
 
@@ -69,13 +48,11 @@ func (f *farLink) dialer(from netip.AddrPort) func(context.Context, string, stri
 		if l == nil {
 			return nil, net.ErrClosed
 		}
-		here, a := net.Pipe()
-		there, b := net.Pipe()
-		select {
-		case l.conns <- there:
-		case <-l.closed:
-			return nil, net.ErrClosed
+		b, err := l.Connect(context.Background(), netip.AddrPort{})
+		if err != nil {
+			return nil, err
 		}
+		here, a := net.Pipe()
 		go f.carry(a, b, sideOf(from), sideOf(to))
 		go f.carry(b, a, sideOf(to), sideOf(from))
 		return here, nil

@@ -1,5 +1,5 @@
 // Package cable simulates a node's network cable, which can be pulled and plugged in while the node runs. Tests and
-// helenus demo use it.
+// helenus demo use it. Pipes connects to a server within the process, without any network.
 //
 // Floor: below all.
 package cable

@@ -104,7 +104,7 @@ var floors = map[string]string{
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs",
 	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/cqlsh cmd/helenus/faults cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/nodetool cmd/helenus/progressbar cql cql/auth cql/certs cql/schema cql/textfile cql/token parser planner storage storage/disks storage/format storage/request storage/sstable storage/vfs",
 	"cmd/helenus/faults":    "storage/vfs",
-	"cmd/helenus/instance":  "cluster cluster/admin cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/vfs",
+	"cmd/helenus/instance":  "cluster cluster/admin cluster/cable cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/vfs",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",

@@ -26,8 +26,8 @@ var indexedTable = []string{
 	"CREATE CUSTOM INDEX name ON ks.t (name) USING 'org.apache.cassandra.index.sasi.SASIIndex' WITH OPTIONS = {'mode': 'CONTAINS'}",
 }
 
-// pagedInts returns the first column of all pages.
-func (s *site) pagedInts(c *client.Conn, level cql.Consistency, size int32, text string) (list []int) {
+// pages returns the rows of all pages, each as format makes it.
+func pages[T any](s *site, c *client.Conn, level cql.Consistency, size int32, text string, format func([][]byte) T) (list []T) {
 	s.t.Helper()
 	for p := (wire.QueryParams{Consistency: level, PageSize: size}); ; {
 		res, err := c.Do(wire.OpQuery, (&wire.Query{Text: []byte(text), QueryParams: p}).Append(nil, c.Version()))
@@ -35,12 +35,18 @@ func (s *site) pagedInts(c *client.Conn, level cql.Consistency, size int32, text
 			s.t.Fatalf("%s: %v", text, err)
 		}
 		for _, r := range res.Rows {
-			list = append(list, int(types.Int32(r[0])))
+			list = append(list, format(r))
 		}
 		if p.PagingState = res.PagingState; p.PagingState == nil {
 			return list
 		}
 	}
+}
+
+// pagedInts returns the first column of all pages.
+func (s *site) pagedInts(c *client.Conn, level cql.Consistency, size int32, text string) []int {
+	s.t.Helper()
+	return pages(s, c, level, size, text, func(r [][]byte) int { return int(types.Int32(r[0])) })
 }
 
 // TestIndexesOnReplicasThatDiffer lets each replica miss a third of the writes, which change one column at a time. Searches at

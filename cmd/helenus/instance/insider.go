@@ -5,13 +5,17 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/helenusdb/helenus/cluster/cable"
 	"github.com/helenusdb/helenus/cql/server"
 )
+
+// pipesAddress is the address of a server for clients within the process.
+var pipesAddress = netip.MustParseAddrPort("127.0.0.1:0")
 
 // Insider serves clients in this process, also before others are accepted. With authentication on, they are the first
 // superuser.
 type Insider struct {
-	listener *pipeListener
+	listener *cable.Pipes
 	server   *server.Server
 	served   chan error
 }
@@ -22,14 +26,14 @@ func (t *nativeTransport) inside() *Insider {
 	if o.Auth != nil {
 		o.Auth = superuser(t.superuser)
 	}
-	c := &Insider{newPipeListener(), server.New(o), make(chan error, 1)}
+	c := &Insider{cable.NewPipes(pipesAddress), server.New(o), make(chan error, 1)}
 	go func() { c.served <- c.server.Serve(c.listener) }()
 	return c
 }
 
 // Connect opens a connection.
 func (c *Insider) Connect(ctx context.Context) (net.Conn, error) {
-	return c.listener.connect(ctx, netip.AddrPort{})
+	return c.listener.Connect(ctx, netip.AddrPort{})
 }
 
 // Close ends all connections.

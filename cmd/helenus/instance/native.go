@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cluster/cable"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/session"
@@ -39,7 +40,7 @@ type nativeTransport struct {
 	listener     net.Listener // refuses clients until the first start; nil afterwards
 	stopRefusing func()
 	serving      sync.WaitGroup
-	pipes        *pipeListener                 // of the running server, for the console; nil until it is needed
+	pipes        *cable.Pipes                  // of the running server, for the console; nil until it is needed
 	server       atomic.Pointer[server.Server] // nil while it is off
 }
 
@@ -92,7 +93,7 @@ func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net
 	t.mu.Lock()
 	srv := t.server.Load()
 	if srv != nil && t.pipes == nil {
-		l := newPipeListener()
+		l := cable.NewPipes(pipesAddress)
 		t.pipes = l
 		t.serving.Go(func() { _ = srv.Serve(l) }) // it ends only with the server
 	}
@@ -101,7 +102,7 @@ func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net
 	if pipes == nil {
 		return nil, errNoCQL
 	}
-	return pipes.connect(ctx, from)
+	return pipes.Connect(ctx, from)
 }
 
 // Stop implements cluster.NativeTransport: it returns when clients have their answers, or ctx ends.

@@ -10,24 +10,12 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
-	"github.com/helenusdb/helenus/cql/wire"
 )
 
 // pagedRows returns the rows of all pages, with long values cut.
-func (s *site) pagedRows(c *client.Conn, level cql.Consistency, size int32, text string) (list []string) {
+func (s *site) pagedRows(c *client.Conn, level cql.Consistency, size int32, text string) []string {
 	s.t.Helper()
-	for p := (wire.QueryParams{Consistency: level, PageSize: size}); ; {
-		res, err := c.Do(wire.OpQuery, (&wire.Query{Text: []byte(text), QueryParams: p}).Append(nil, c.Version()))
-		if err != nil {
-			s.t.Fatalf("%s: %v", text, err)
-		}
-		for _, r := range res.Rows {
-			list = append(list, fmt.Sprintf("%.8x", r))
-		}
-		if p.PagingState = res.PagingState; p.PagingState == nil {
-			return list
-		}
-	}
+	return pages(s, c, level, size, text, func(r [][]byte) string { return fmt.Sprintf("%.8x", r) })
 }
 
 // drawChange returns a write with the place of its table as #. Some values are so large that answers end by their size.

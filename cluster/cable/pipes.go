@@ -1,4 +1,4 @@
-package instance
+package cable
 
 import (
 	"context"
@@ -7,19 +7,21 @@ import (
 	"sync"
 )
 
-// pipeListener accepts connections from this process.
-type pipeListener struct {
+// Pipes is a net.Listener that accepts connections from this process.
+type Pipes struct {
+	addr   netip.AddrPort
 	conns  chan net.Conn
 	once   sync.Once
 	closed chan struct{}
 }
 
-func newPipeListener() *pipeListener {
-	return &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
+// NewPipes returns a listener that reports addr as its address.
+func NewPipes(addr netip.AddrPort) *Pipes {
+	return &Pipes{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
-// connect opens a connection. The server sees from as the client's address, if that is valid.
-func (l *pipeListener) connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
+// Connect opens a connection. The server sees from as the client's address, if that is valid.
+func (l *Pipes) Connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
 	near, far := net.Pipe()
 	if from.IsValid() {
 		far = relayed{far, from}
@@ -35,7 +37,7 @@ func (l *pipeListener) connect(ctx context.Context, from netip.AddrPort) (net.Co
 }
 
 // Accept implements net.Listener.
-func (l *pipeListener) Accept() (net.Conn, error) {
+func (l *Pipes) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.conns:
 		return c, nil
@@ -45,13 +47,13 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (l *pipeListener) Close() error {
+func (l *Pipes) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	return nil
 }
 
 // Addr implements net.Listener.
-func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+func (l *Pipes) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
 
 // relayed is a pipe that stands for a client elsewhere.
 type relayed struct {
