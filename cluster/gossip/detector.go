@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"bytes"
 	"errors"
 	"net/netip"
 	"sync"
@@ -104,14 +105,14 @@ func (d *Detector) do(change func(s *circuits, now time.Time)) {
 	}
 	s := &d.circuits
 	change(s, d.host.Now())
-	echo := s.echo
+	echo, body := s.echo, sign[d.leaving]
 	s.echo = nil
 	if len(s.changed) > 0 {
 		d.publishLocked()
 	}
 	d.mu.Unlock()
 	for _, peer := range echo {
-		m := messaging.Message{Verb: messaging.Echo, Timeout: patience}
+		m := messaging.Message{Verb: messaging.Echo, Body: body, Timeout: patience}
 		d.host.Call(peer, m, func(reply []byte, err error) {
 			d.do(func(s *circuits, now time.Time) { s.echoed(peer, outcomeOf(reply, err), now) })
 		})
@@ -150,10 +151,11 @@ func outcomeOf(reply []byte, err error) outcome {
 	return refused
 }
 
-// sign maps the leaving flag to the answer to an echo.
+// sign maps the leaving flag to the body of an echo and of its answer. An earlier version sends echoes without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo. If the sender is marked down, it is probed in turn.
+// answer replies to an echo. If the sender is marked down, it is probed in turn. Two nodes that both appear down would
+// do that without end.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -161,7 +163,7 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	if reply != nil {
 		reply(sign[leaving], nil)
 	}
-	if !d.Alive(r.From) {
+	if both := leaving && bytes.Equal(r.Body, sign[true]); !both && !d.Alive(r.From) {
 		d.Suspect(r.From, false)
 	}
 }
@@ -184,13 +186,14 @@ func (d *Detector) Leave(done func()) { d.announce(true, messaging.Shutdown, don
 // Return undoes Leave.
 func (d *Detector) Return() { d.announce(false, messaging.Echo, func() {}) }
 
-// announce changes this node's answer to echoes and prompts live peers to probe it.
+// announce changes this node's answer to echoes and prompts peers to probe it. A node that returns also prompts those that
+// appear down, because they may be starting too.
 func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	d.mu.Lock()
 	d.leaving = leaving
 	peers := make([]netip.AddrPort, 0, len(d.circuits.all))
 	for _, c := range d.circuits.all {
-		if c.up {
+		if c.up || !leaving {
 			peers = append(peers, c.addr)
 		}
 	}

@@ -116,6 +116,26 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// TestTwoLeave checks that two nodes which both appear down do not answer each echo with another one, and that they still see
+// each other at once when they return.
+func TestTwoLeave(t *testing.T) {
+	r := newRing(t, 1, 2)
+	r.Faults = simulator.Faults{MinDelay: time.Millisecond}
+	r.within(time.Second, "they see each other", func() bool { return r.sees(0, 0, 1) && r.sees(1, 0, 1) })
+	for _, d := range r.detectors {
+		d.Leave(func() {})
+	}
+	messages := 0
+	r.Log(func(string) { messages++ })
+	if r.Run(20 * time.Second); messages > 200 {
+		t.Errorf("%d messages in 20 seconds", messages)
+	}
+	for _, d := range r.detectors {
+		d.Return()
+	}
+	r.within(10*time.Millisecond, "they are back", func() bool { return r.sees(0, 0, 1) && r.sees(1, 0, 1) })
+}
+
 // alternate checks that a node's up and down events alternate.
 func alternate(t *testing.T, i int, told []Event) {
 	t.Helper()
