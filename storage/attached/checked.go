@@ -15,9 +15,10 @@ import (
 const (
 	// checkedBlock is the number of bytes that have one checksum.
 	checkedBlock = 1 << 10
-	// trustTime is how long a block that has passed is used without another check. Mapped bytes change when the system
-	// drops their page and reads it again from a bad disk, and it does not drop pages that were just used.
-	trustTime = 2 * time.Second
+	// Mapped bytes change when the system drops their page and reads it again from a bad disk. It does not drop pages that
+	// were just used, so a block that has passed is trusted for trustTime. The trust lasts up to longTrustTime while the
+	// process has had no page read. It has an end, because another program may have read the page.
+	trustTime, longTrustTime = 2 * time.Second, time.Minute
 )
 
 // checked is a mapped file whose blocks are compared with their checksums before they are used. Its methods that read the
@@ -26,10 +27,11 @@ type checked struct {
 	data []byte
 	// sums has the CRC-32C of each block. They were taken while the whole file was checked.
 	sums []uint32
-	// trusted has a bit for each block that has passed since the time since, which counts from opened.
-	trusted []atomic.Uint32
-	since   atomic.Int64
-	opened  time.Time
+	// trusted has a bit for each block that has passed since the time since. Then vfs.PagesRead was pagesRead, and looked
+	// is when that was last compared. Both times count from opened.
+	trusted                  []atomic.Uint32
+	since, looked, pagesRead atomic.Int64
+	opened                   time.Time
 	// changed reports whether a program has written to the file or cut it. Mapped bytes show that at once.
 	changed func() bool
 }
@@ -53,15 +55,22 @@ func (c *checked) sumBlocks(in vfs.File, size int64) (whole uint32, err error) {
 	return whole, nil
 }
 
-// expire ends the trust in all blocks if it is older than trustTime.
+// expire ends the trust in all blocks when its time is over.
 func (c *checked) expire() {
-	now, since := int64(time.Since(c.opened)), c.since.Load()
-	if now-since > int64(trustTime) {
+	if now := time.Since(c.opened); now-time.Duration(c.looked.Load()) > trustTime {
+		c.expireAt(now, vfs.PagesRead())
+	}
+}
+
+func (c *checked) expireAt(now time.Duration, pagesRead int64) {
+	if pagesRead != c.pagesRead.Load() || now-time.Duration(c.since.Load()) > longTrustTime {
 		for i := range c.trusted {
 			c.trusted[i].Store(0)
 		}
-		c.since.Store(now)
+		c.since.Store(int64(now))
+		c.pagesRead.Store(pagesRead)
 	}
+	c.looked.Store(int64(now))
 }
 
 // blocksOf returns the first and the last block of some bytes of the file.

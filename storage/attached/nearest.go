@@ -229,7 +229,8 @@ func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []floa
 	entry := func(at uint32) index.Entry { return rows.entry(id(at)) }
 	var pass func(uint32) bool
 	if len(s.sieves) > 0 {
-		pass = func(at uint32) bool { return s.sieves.pass(rows.print(id(at))) }
+		run := rowMap{File: f, whole: true}
+		pass = func(at uint32) bool { i := run.seek(p.ids[at]); return s.sieves.pass(run.prints[i]) }
 	}
 	return &ranking{file: f, entry: entry, best: func(limit int) ([]vector.Hit, bool) {
 		first, end := 0, len(p.ids)
@@ -238,6 +239,7 @@ func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []floa
 		}
 		top, left := vector.Top{Limit: limit}, end-first
 		if len(s.sieves) > 0 {
+			need(&f.checked, p.ids[first:end]) // for pass
 			left = min(left, int(s.expected()))
 		} else if p.graph != nil && p.graph.WidthFor(limit, left) > 0 && !isFew(left, p.set.Dim) {
 			p.graph.Search(query, p.graph.WidthFor(limit, left), uint32(first), uint32(end), &top)

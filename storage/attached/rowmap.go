@@ -63,6 +63,8 @@ func (w *rowWriter) flush() {
 // rowMap reads the row map of a file, under its guard. It remembers the last part.
 type rowMap struct {
 	*File
+	// whole has seek check all prints of a part. That is cheaper for a reader of most rows.
+	whole           bool
 	first           uint32
 	entries         []byte
 	offsets, prints []uint32
@@ -80,6 +82,9 @@ func (m *rowMap) seek(id uint32) uint32 {
 	if id-m.first >= uint32(len(m.prints)) {
 		p := &m.Rows[sort.Search(len(m.Rows), func(i int) bool { return m.Rows[i].End > id })]
 		m.first, m.entries, m.offsets, m.prints = p.First, m.bytes(p.Blobs[0]), numbers[uint32](m.File, p.Blobs[1]), numbers[uint32](m.File, p.Blobs[2])
+		if m.whole {
+			need(&m.checked, m.prints)
+		}
 	}
 	return id - m.first
 }

@@ -1,0 +1,5 @@
+//go:build unix && !linux
+
+package vfs
+
+func quickStat(fd int) (fileStamp, error) { return stat(fd) }
