@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
@@ -134,7 +135,7 @@ func TestPurgeAfterFastBallots(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	var rounds sync.WaitGroup
 	rounds.Go(func() {
-		for ballot := time.Now().Add(year + time.Hour).UnixMicro(); pause(ctx, 100*time.Millisecond) == nil; ballot++ {
+		for ballot := time.Now().Add(year + time.Hour).UnixMicro(); backoff.Sleep(ctx, 100*time.Millisecond) == nil; ballot++ {
 			for k := range 2 * fewKeys {
 				n := s.nodes[k%2]
 				_, _ = n.replica.Paxos(messaging.PaxosPrepare, &paxos.Request{

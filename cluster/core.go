@@ -194,15 +194,6 @@ func (n *core) movedSince(before *metadata.State) bool {
 // Joining reports whether the node has yet to take over its share of the data.
 func (n *core) Joining() bool { return stateOf(n.metadata(), n.self.ID) == "JOINING" }
 
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // Retiring reports whether the node is leaving its cluster, and so must not take clients.
 func (n *core) Retiring() bool { return n.retiring.Load() }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
@@ -133,7 +134,7 @@ const loadEvery = time.Minute
 
 // gossipLoad periodically gossips this node's data size.
 func (gs *gossipService) gossipLoad() {
-	for ok := true; ok; ok = pause(gs.life, loadEvery) == nil {
+	for ok := true; ok; ok = backoff.Sleep(gs.life, loadEvery) == nil {
 		if load, err := gs.load(); err == nil {
 			gs.peers.gossip.Set(gossip.Load, strconv.FormatInt(load, 10)+".0")
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 const (
@@ -31,18 +32,18 @@ func (mb *membership) leaveWhenRemoved() {
 		mb.opts.Log.Warn("Client connections did not end in order", slog.Any("reason", err))
 	}
 	mb.gossiper.ServeClients(false)
-	for begun := time.Now(); !mb.expelled.Load() && !mb.handedOver() && pause(mb.life, leaveLook) == nil; {
+	for begun := time.Now(); !mb.expelled.Load() && !mb.handedOver() && backoff.Sleep(mb.life, leaveLook) == nil; {
 		if time.Since(begun) > handOverTime {
 			mb.opts.Log.Warn("This node leaves with hints or batches for nodes that are down: repair those when they are back")
 			break
 		}
 	}
 	for mb.metadata().Node(mb.self.ID) != nil && !mb.seenRemoved() {
-		if pause(mb.life, leaveLook) != nil {
+		if backoff.Sleep(mb.life, leaveLook) != nil {
 			return
 		}
 	}
-	_ = pause(mb.life, time.Second) // other nodes may not know yet, and still send writes
+	_ = backoff.Sleep(mb.life, time.Second) // other nodes may not know yet, and still send writes
 	mb.gossiper.Leave()
 	mb.opts.Log.Info("DECOMMISSIONED: This node has left the cluster and can be stopped")
 	mb.decommissioned.Store(true)

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -112,7 +113,7 @@ func (mb *membership) Decommission(ctx context.Context, force bool) error {
 		if mb.mode() == "NORMAL" {
 			return errCancelled
 		}
-		if err := pause(ctx, leaveLook); err != nil {
+		if err := backoff.Sleep(ctx, leaveLook); err != nil {
 			return err
 		}
 	}

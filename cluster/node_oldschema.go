@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -39,7 +40,7 @@ func (n *Node) awaitSchemaOfData(ctx context.Context, s *metadata.State) (*metad
 			n.opts.Log.Warn("Waiting for the schema from the other nodes", slog.Any("reason", why))
 			told = time.Now()
 		}
-		if err := pause(ctx, schemaLook); err != nil {
+		if err := backoff.Sleep(ctx, schemaLook); err != nil {
 			return nil, err
 		}
 	}

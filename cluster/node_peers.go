@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/replica"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -90,7 +91,7 @@ func (n *Node) serve() {
 	n.background.Go(n.logWaits)
 	defer p.gossip.Return()
 	n.background.Go(func() {
-		for pause(n.life, coordinator.ReplayEvery) == nil {
+		for backoff.Sleep(n.life, coordinator.ReplayEvery) == nil {
 			if err := n.coord.ReplayBatches(); err != nil {
 				n.opts.Log.Error("Cannot read the batch log", slog.Any("reason", err))
 			}

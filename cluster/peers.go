@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // PeerOptions say how a node speaks with others.
@@ -136,7 +137,7 @@ func (p *peers) start(ctx context.Context, n *core) error {
 
 // followSeeds looks up the seeds again while the node has no cluster or misses a member.
 func (p *peers) followSeeds(n *core) {
-	for pause(n.life, resolveEvery) == nil {
+	for backoff.Sleep(n.life, resolveEvery) == nil {
 		if nodes := n.nodes(); len(nodes) == 0 || slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) {
 			p.meta.SetSeeds(n.opts.Peers.SeedSource.Resolve(n.life))
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/compaction"
 )
@@ -129,7 +130,7 @@ func (rf *refillService) startRefills() {
 	rf.background.Go(rf.keepPaxosSmall)
 	rf.background.Go(func() { // the batch log of a node that was down needs the repairs, and a new node the truncations
 		for _, err := rf.fetchTableEvents(rf.life); err != nil; _, err = rf.fetchTableEvents(rf.life) {
-			if pause(rf.life, time.Second) != nil {
+			if backoff.Sleep(rf.life, time.Second) != nil {
 				return
 			}
 		}
@@ -152,7 +153,7 @@ const (
 )
 
 func (rf *refillService) keepPaxosSmall() {
-	for rf.engine.HasFiles() && pause(rf.life, paxosLook) == nil {
+	for rf.engine.HasFiles() && backoff.Sleep(rf.life, paxosLook) == nil {
 		err := rf.engine.Compactions().Rewrite(rf.life, paxosID, 1, func(t *compaction.Table) bool { return time.Since(time.UnixMilli(t.CreationMs)) > paxosAge })
 		if err != nil && rf.life.Err() == nil {
 			rf.opts.Log.Warn("Expired Paxos state was not removed", slog.Any("reason", err))

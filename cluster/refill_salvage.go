@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
@@ -41,7 +42,8 @@ func (s *salvager) damaged(err error) {
 func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	var again <-chan time.Time
 	hopeless := false // alone, and each salvage would lose rows
-	for pause := firstSalvage; ; {
+	pause := backoff.Pause{First: 100 * time.Millisecond, Most: 5 * time.Second}
+	for {
 		select {
 		case <-s.found:
 			hopeless = false
@@ -56,9 +58,10 @@ func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 			}
 		}
 		if len(e.Damaged()) == 0 {
-			again, pause = nil, firstSalvage
+			again = nil
+			pause.Reset()
 		} else {
-			again, pause = time.After(pause), min(2*pause, lastSalvage)
+			again = time.After(pause.Next())
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -56,9 +57,7 @@ func (rs *repairService) renewHeartbeat() {
 		if err != nil {
 			rs.opts.Log.Warn("The heartbeat file cannot be written", slog.Any("reason", err))
 		}
-		select {
-		case <-time.After(heartbeatEvery):
-		case <-rs.life.Done():
+		if backoff.Sleep(rs.life, heartbeatEvery) != nil {
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -54,19 +55,24 @@ func (ir *importRepairs) repair(t *schema.Table) error {
 // run makes up for the repairs that failed or that a restart has cut short, until the node ends.
 func (ir *importRepairs) run() {
 	rs := ir.repairs
-	for pause := leastImportPause; ; {
-		var again <-chan time.Time
+	// The cause may be a disk of any replica, and a node must go on soon after that disk works again.
+	pause := backoff.Pause{First: time.Second, Most: 5 * time.Second}
+	for {
+		failed := false
 		for _, t := range rs.engine.Tables() {
 			if err := ir.repair(t); err != nil && rs.life.Err() == nil {
-				again = time.After(pause)
+				failed = true
 				rs.opts.Log.Warn("The views of an imported table wait for its repair", slog.String("table", t.Keyspace+"."+t.Name), slog.Any("reason", err))
 			}
 		}
+		var again <-chan time.Time
+		if failed {
+			again = time.After(pause.Next())
+		}
 		select {
 		case <-again:
-			pause = min(2*pause, mostImportPause)
 		case <-ir.failed:
-			pause = leastImportPause
+			pause.Reset()
 		case <-rs.life.Done():
 			return
 		}

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // waitsEvery is how often a node looks at what waits. It logs what it has seen twice, so a quick restart is no news.
@@ -27,7 +29,7 @@ func (rep *reporter) waits() []string {
 // logWaits logs each wait once while it lasts, until the node ends.
 func (rep *reporter) logWaits() {
 	var seen, logged []string
-	for pause(rep.life, waitsEvery) == nil {
+	for backoff.Sleep(rep.life, waitsEvery) == nil {
 		now := rep.waits()
 		lasting := slices.DeleteFunc(slices.Clone(now), func(w string) bool { return !slices.Contains(seen, w) })
 		for _, w := range lasting {

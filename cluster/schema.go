@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/format"
@@ -84,10 +85,7 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 				"in time. It may still be made. %s", metadata.RecoverAdvice)
 		case o.Stale:
 			moving = o.Refused == metadata.ErrMoving.Error()
-			select {
-			case <-ctx.Done():
-			case <-time.After(rand.N(changeAgain)):
-			}
+			_ = backoff.Sleep(ctx, rand.N(changeAgain))
 			continue
 		case o.Refused != "":
 			return schema.Result{}, cql.Serverf("%s", o.Refused)

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
@@ -118,7 +119,7 @@ const expireEvery = time.Minute
 
 // expireSnapshots removes expired snapshots until the node ends.
 func (ops *tableOps) expireSnapshots() {
-	for pause(ops.life, expireEvery) == nil {
+	for backoff.Sleep(ops.life, expireEvery) == nil {
 		if err := ops.engine.ClearSnapshots(func(s *storage.Snapshot) bool { return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) }); err != nil {
 			ops.opts.Log.Error("Removal of expired snapshots", slog.String("error", err.Error()))
 		}

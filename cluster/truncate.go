@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -156,7 +157,7 @@ func (tr *truncator) settleTruncation() bool {
 	ctx, cancel := context.WithTimeout(tr.life, tr.coord.Timeouts().Truncate)
 	defer cancel()
 	for tr.engine.Sync() != nil || tr.engine.SyncManifest() != nil {
-		if tr.Healthy() != nil || pause(ctx, settleEvery) != nil {
+		if tr.Healthy() != nil || backoff.Sleep(ctx, settleEvery) != nil {
 			return false
 		}
 	}

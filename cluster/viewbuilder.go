@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -132,7 +133,7 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 			told = true
 			log.Error("Cannot build the materialized view: the node tries again until it succeeds", slog.Any("reason", err))
 		}
-		if pause(ctx, viewRetry) != nil {
+		if backoff.Sleep(ctx, viewRetry) != nil {
 			return
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // Root and the node's user need no login. The owner of a TCP connection does not show who calls, because root may run a
@@ -51,10 +53,7 @@ func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 	for ctx.Err() == nil {
 		c, err := d.Accept()
 		if err != nil { // for example, no descriptor is free
-			select {
-			case <-ctx.Done():
-			case <-time.After(100 * time.Millisecond):
-			}
+			_ = backoff.Sleep(ctx, 100*time.Millisecond)
 			continue
 		}
 		if isOwner(c) {

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // sendProfile answers as net/http/pprof does. Importing that package would add its handlers to the default server of a
@@ -48,9 +50,6 @@ func sendLockProfile(s *Server, w http.ResponseWriter, r *http.Request) error {
 	}
 	defer watchingLocks.Unlock()
 	defer runtime.SetMutexProfileFraction(runtime.SetMutexProfileFraction(1))
-	select {
-	case <-time.After(time.Duration(seconds) * time.Second):
-	case <-r.Context().Done():
-	}
+	_ = backoff.Sleep(r.Context(), time.Duration(seconds)*time.Second)
 	return sendProfile(s, w, r)
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"runtime/pprof"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // ProfileVerb needs nothing of the node.
@@ -31,10 +33,7 @@ func profile(ctx context.Context, _ any, a Profile) (Profiled, error) {
 	if err := pprof.StartCPUProfile(&out); err != nil {
 		return Profiled{}, Refused("%v", err)
 	}
-	select {
-	case <-time.After(time.Duration(a.Seconds) * time.Second):
-	case <-ctx.Done():
-	}
+	_ = backoff.Sleep(ctx, time.Duration(a.Seconds)*time.Second)
 	pprof.StopCPUProfile()
 	return Profiled{out.Bytes()}, ctx.Err()
 }

@@ -8,16 +8,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/socket"
 )
 
 // accept takes connections from l until the messenger is closed.
 func (m *Messenger) accept(l net.Listener) {
-	wait := time.Duration(0)
+	pause := backoff.Pause{First: 5 * time.Millisecond, Most: time.Second}
 	for {
 		c, err := l.Accept()
 		if err == nil {
-			wait = 0
+			pause.Reset()
 			if m.enter(c) {
 				m.running.Go(func() { m.greet(c) })
 			}
@@ -27,12 +28,8 @@ func (m *Messenger) accept(l net.Listener) {
 			return
 		}
 		// A temporary error: too many open files, or a peer that hung up at once.
-		wait = min(max(2*wait, 5*time.Millisecond), time.Second)
 		m.log.Warn("accepting a node failed", slog.String("error", err.Error()))
-		select {
-		case <-m.ctx.Done():
-		case <-time.After(wait):
-		}
+		_ = backoff.Sleep(m.ctx, pause.Next())
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -49,8 +50,6 @@ const (
 	drain     = time.Second
 	lookEvery = 100 * time.Millisecond
 	askWait   = 2 * time.Second
-	// A failed job is tried again after firstRetry, then after twice as long each time, up to lastRetry.
-	firstRetry, lastRetry = 250 * time.Millisecond, 5 * time.Second
 	// refusedRetry is the delay after a failure that only an operator can end.
 	refusedRetry = 5 * time.Minute
 )
@@ -89,7 +88,7 @@ type job struct {
 	step     metadata.MoveStep
 	cancel   func() // nil unless it runs
 	finished bool
-	pause    time.Duration
+	pause    backoff.Pause
 	again    time.Time
 }
 
@@ -115,7 +114,8 @@ func (m *Mover) Join(r *metadata.Register, done func(error)) {
 
 // Resume tries a failed job again now.
 func (m *Mover) Resume() {
-	m.job.again, m.job.pause = time.Time{}, 0
+	m.job.again = time.Time{}
+	m.job.pause.Reset()
 	m.Look()
 }
 
@@ -291,7 +291,7 @@ func (m *Mover) work(s *metadata.State) {
 		return
 	}
 	if j.step != step {
-		*j = job{step: step}
+		*j = job{step: step, pause: backoff.Pause{First: 250 * time.Millisecond, Most: 5 * time.Second}}
 	}
 	switch {
 	case run == nil || m.env.Now().Before(j.again):
@@ -300,11 +300,12 @@ func (m *Mover) work(s *metadata.State) {
 	default:
 		j.cancel = m.opts.Work(run, func(err error) {
 			if j.cancel, j.finished = nil, err == nil; err != nil {
-				if j.pause = min(max(2*j.pause, firstRetry), lastRetry); !stream.Retryable(err) {
-					j.pause = refusedRetry
+				wait := j.pause.Next()
+				if !stream.Retryable(err) {
+					wait = refusedRetry
 				}
-				j.again = m.env.Now().Add(j.pause)
-				m.data.Log.Warn("Moving data failed and will be tried again", slog.Duration("in", j.pause), slog.Any("reason", err))
+				j.again = m.env.Now().Add(wait)
+				m.data.Log.Warn("Moving data failed and will be tried again", slog.Duration("in", wait), slog.Any("reason", err))
 			}
 			m.Look()
 		})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
@@ -46,12 +47,8 @@ type Options struct {
 	Log     *slog.Logger
 }
 
-const (
-	// A Filler that has to wait looks again after firstRetry, then after twice as long each time, up to lastRetry.
-	firstRetry, lastRetry = 50 * time.Millisecond, time.Second
-	// saveEvery is how often the progress in a large gap is stored.
-	saveEvery = 10 * time.Second
-)
+// saveEvery is how often the progress in a large gap is stored.
+const saveEvery = 10 * time.Second
 
 // Filler closes gaps. It fetches from all other replicas, because a write that was acknowledged may be on any one of
 // them. It is safe for concurrent use.
@@ -69,7 +66,8 @@ func NewFiller(o Options) *Filler { return &Filler{opts: o, idle: make(chan stru
 // Run closes gaps until ctx ends.
 func (f *Filler) Run(ctx context.Context) {
 	g := f.opts.Gaps
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+	pause := backoff.Pause{First: 50 * time.Millisecond, Most: time.Second}
+	for {
 		had := g.Any()
 		waits := f.pass(ctx)
 		if ctx.Err() != nil {
@@ -78,13 +76,13 @@ func (f *Filler) Run(ctx context.Context) {
 		f.tell(waits)
 		var again <-chan time.Time
 		if g.Any() {
-			again = time.After(pause)
-		} else if pause = firstRetry; had {
+			again = time.After(pause.Next())
+		} else if pause.Reset(); had {
 			f.opts.Log.Info("This node has no rows left to fetch, and answers all reads again")
 		}
 		select {
 		case <-g.news:
-			pause = firstRetry
+			pause.Reset()
 		case <-again:
 		case <-ctx.Done():
 			return

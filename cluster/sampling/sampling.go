@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -34,10 +35,7 @@ type scheduledSampling struct {
 // Sample implements admin.Sampler.
 func (s *Service) Sample(ctx context.Context, a admin.Sampling) (admin.Samples, error) {
 	session := s.Samplers().Start(a.Capacity, func(t *schema.Table) bool { return a.Covers(t.Keyspace, t.Name) })
-	select {
-	case <-time.After(time.Duration(a.Duration) * time.Millisecond):
-	case <-ctx.Done():
-	}
+	_ = backoff.Sleep(ctx, time.Duration(a.Duration)*time.Millisecond)
 	s.Samplers().Stop(session)
 	out := admin.Samples{}
 	for _, name := range a.Samplers {

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/crew"
 	"github.com/helenusdb/helenus/cql/socket"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -123,11 +124,11 @@ func (s *Server) Serve(l net.Listener) error {
 		s.janitors.Go(s.janitor)
 	}
 	s.mu.Unlock()
-	wait := time.Duration(0)
+	pause := backoff.Pause{First: 5 * time.Millisecond, Most: time.Second}
 	for {
 		nc, err := l.Accept()
 		if err == nil {
-			wait = 0
+			pause.Reset()
 			s.start(nc)
 			continue
 		}
@@ -140,11 +141,10 @@ func (s *Server) Serve(l net.Listener) error {
 			return err
 		}
 		// Too many open files, or a client that disconnected at once. Later connections can succeed.
-		wait = min(max(2*wait, 5*time.Millisecond), time.Second)
 		s.log.Warn("accept failed", slog.String("error", err.Error()))
 		select {
 		case <-s.done:
-		case <-time.After(wait):
+		case <-time.After(pause.Next()):
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/planner/function"
 )
 
@@ -34,10 +35,7 @@ func (c *functionCaller) Pause(ran time.Duration) (err error) {
 		return err
 	}
 	if ran > longCall && !k.h.scans.quiet() {
-		select {
-		case <-time.After(restFactor * (ran - c.rested)): // with its turn, so that all long calls together rest that much
-		case <-c.ctx.Done():
-		}
+		_ = backoff.Sleep(c.ctx, restFactor*(ran-c.rested)) // with its turn, so that all long calls together rest that much
 	}
 	c.rested = ran
 	switch {

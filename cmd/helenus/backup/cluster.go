@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -123,9 +124,6 @@ func (c *Cluster) agree(ctx context.Context) error {
 		if time.Since(began) > agreeTime {
 			return errors.New("the ring or the schema is changing: try again when nodetool status shows all nodes as UN")
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(100 * time.Millisecond):
-		}
+		_ = backoff.Sleep(ctx, 100*time.Millisecond)
 	}
 }

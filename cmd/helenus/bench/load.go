@@ -15,6 +15,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // Options say what load to make. The zero value of a field means the default beside it.
@@ -309,10 +310,8 @@ func (w *worker) open(ctx context.Context, s *stream, h *hdrhistogram.Histogram,
 		n := w.l.started.Add(1) - 1
 		due := start.Add(time.Duration(float64(n) / w.l.o.Rate * float64(time.Second)))
 		if d := time.Until(due); d > 0 {
-			select {
-			case <-ctx.Done():
+			if backoff.Sleep(ctx, d) != nil {
 				return nil
-			case <-time.After(d):
 			}
 		} else if ctx.Err() != nil {
 			return nil

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/display"
-	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -52,7 +52,8 @@ func (sh *shell) showSession(ctx context.Context, id []byte) error {
 // awaitTrace polls, because servers write traces after they have answered.
 func (sh *shell) awaitTrace(ctx context.Context, id []byte, patience time.Duration) (trace, error) {
 	t := trace{id: string(types.AppendUUIDText(nil, id))}
-	for began, pause := time.Now(), 3*time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
+	pause := backoff.Pause{First: 3 * time.Millisecond, Most: 200 * time.Millisecond}
+	for began := time.Now(); ; {
 		rows, err := sh.session.Lookup(ctx, "SELECT request, coordinator, client, started_at, duration FROM system_traces.sessions WHERE session_id = "+t.id)
 		if err != nil {
 			return t, fmt.Errorf("Unable to fetch query trace: %w", sh.session.Explain(err))
@@ -64,7 +65,7 @@ func (sh *shell) awaitTrace(ctx context.Context, id []byte, patience time.Durati
 				t.duration = row[4]
 			}
 		}
-		if t.duration != nil || time.Since(began) >= patience || !remote.Pause(ctx, pause) {
+		if t.duration != nil || time.Since(began) >= patience || backoff.Sleep(ctx, pause.Next()) != nil {
 			return t, nil
 		}
 	}

@@ -12,13 +12,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/system"
-
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -223,12 +223,7 @@ var reachEvents = map[cluster.Reach]wire.Event{
 // ensureLater creates the default role once the replicas of the roles answer. The check for a default password was done
 // when the cluster was created.
 func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
+	for backoff.Sleep(ctx, time.Second) == nil {
 		if done, err := roles.EnsureSuperuser(ctx, true); err != nil && ctx.Err() == nil {
 			log.Error("The default role can't be created", slog.String("error", err.Error()))
 			return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/storage/row"
@@ -25,7 +26,6 @@ type step func(*session) error
 const (
 	maxPrepared = 1000
 	maxTries    = 8
-	firstPause  = 100 * time.Millisecond
 )
 
 func (s *session) work(jobs <-chan []step) error {
@@ -46,6 +46,7 @@ func (s *session) run(text string, values [][]byte, timestamp int64, idempotent 
 	if idempotent {
 		again = append(again, cql.CodeReadTimeout, cql.CodeWriteTimeout)
 	}
+	pause := backoff.Pause{First: 100 * time.Millisecond, Most: time.Minute}
 	for try := 0; ; try++ {
 		res, err := s.execute(text, values, timestamp)
 		if err == nil {
@@ -55,7 +56,7 @@ func (s *session) run(text string, values [][]byte, timestamp int64, idempotent 
 			return res, fmt.Errorf("%s: %w", text, err)
 		}
 		delete(s.prepared, text)
-		time.Sleep(firstPause << try)
+		time.Sleep(pause.Next())
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -141,10 +142,8 @@ func (r *Ring) Start(ctx context.Context) error {
 	defer cancel()
 	for _, x := range r.Nodes {
 		for len(r.Reached(x)) < len(r.Nodes)-1 {
-			select {
-			case <-ctx.Done():
+			if backoff.Sleep(ctx, 5*time.Millisecond) != nil {
 				return context.Cause(ctx)
-			case <-time.After(5 * time.Millisecond):
 			}
 		}
 	}

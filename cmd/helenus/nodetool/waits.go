@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // waitingVerbs are the verbs that return only when data have moved.
@@ -63,13 +64,8 @@ func poll(ctx context.Context, client *Client, every time.Duration, f func(conte
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		c := &call{parsed: new(parsed), client: client, out: io.Discard}
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(every):
-				f(ctx, c)
-			}
+		for backoff.Sleep(ctx, every) == nil {
+			f(ctx, c)
 		}
 	})
 	return func() {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // chunkBytes bounds a chunk of large rows.
@@ -73,7 +73,7 @@ func (j *Job) From(ctx context.Context) error {
 		err = cmp.Or(err, l.account(<-l.done))
 	}
 	writers.Wait()
-	remote.Pause(ctx, j.Session.Clock.Ahead()) // or another client's next write could lose
+	_ = backoff.Sleep(ctx, j.Session.Clock.Ahead()) // or another client's next write could lose
 	if ctx.Err() != nil {
 		j.Report(errors.New("The import is incomplete: it was interrupted"))
 	} else if err != nil && !errors.Is(err, errEnough) {
@@ -143,7 +143,7 @@ func (l *load) send(ctx context.Context, c *chunk) error {
 		return ctx.Err()
 	}
 	if l.rate > 0 {
-		remote.Pause(ctx, time.Duration(float64(l.sent)/float64(l.rate)*float64(time.Second))-time.Since(l.began))
+		_ = backoff.Sleep(ctx, time.Duration(float64(l.sent)/float64(l.rate)*float64(time.Second))-time.Since(l.began))
 	}
 	c.timestamp = l.Session.Clock.Reserve(len(c.records))
 	for ctx.Err() == nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // Job is one COPY. Its writers and functions are used only by the goroutine that runs it.
@@ -116,5 +117,5 @@ func notApplied(err error) bool {
 
 // backOff waits after a failed attempt, which counts from 1. It reports false if ctx ends.
 func backOff(ctx context.Context, attempt int) bool {
-	return remote.Pause(ctx, 100*time.Millisecond<<min(attempt, 7))
+	return backoff.Sleep(ctx, 100*time.Millisecond<<min(attempt, 7)) == nil
 }

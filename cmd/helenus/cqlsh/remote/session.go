@@ -182,13 +182,3 @@ func (c *Clock) Reserve(n int) int64 {
 
 // Ahead returns how far the reserved timestamps are ahead of the time.
 func (c *Clock) Ahead() time.Duration { return time.Until(time.UnixMicro(c.last)) }
-
-// Pause waits for d, and reports false if ctx ends before.
-func Pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
