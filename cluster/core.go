@@ -90,17 +90,11 @@ type network interface {
 // Schema returns the current schema.
 func (n *core) Schema() *schema.Snapshot { return n.state.Load().snapshot }
 
-// HostID returns the id of the node.
-func (n *core) HostID() schema.UUID { return n.self.ID }
-
 // TimeUUID implements exec.Writer.
 func (n *core) TimeUUID() schema.UUID { return n.uuids.Next() }
 
 // Timestamp implements exec.Writer.
 func (n *core) Timestamp(now int64) int64 { return n.clock.TimestampAt(now) }
-
-// MemoryBytes returns what the tables take in memory.
-func (n *core) MemoryBytes() int64 { return n.engine.MemoryBytes() }
 
 // Settle waits until all writes so far would survive a kill of the process. Every message to a client or peer waits for
 // it, so nobody sees a write, Paxos promise or counter value that a restart would lose. An error means that the commit

@@ -45,7 +45,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 	}
 	mem, random := vfs.NewMem(), rand.New(rand.NewPCG(1, 2))
 	n := open(mem)
-	table, host := testKeyspace(t, n, 1), n.HostID()
+	table, host := testKeyspace(t, n, 1), n.self.ID
 	write := func(key byte) {
 		var b request.Builder
 		b.Reset(table, []byte{0, 0, 0, key}, token.Murmur3{}.Token([]byte{0, 0, 0, key}))
@@ -96,8 +96,8 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 		for i, cut := range cuts {
 			n := open(cut)
 			got, err := n.tally(t.Context(), table, 0)
-			if err != nil || got.Rows != 1 || (n.HostID() == host) != withNode || exists(cut, "/d/"+restoreMark) {
-				t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.HostID(), host, err)
+			if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+restoreMark) {
+				t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.self.ID, host, err)
 			}
 			must(n.Close())
 		}

@@ -171,7 +171,7 @@ func (f *Foreign) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) er
 	}
 	f.Replication = map[string]map[string]string{}
 	for _, k := range records["keyspaces"] {
-		f.Replication[string(k["keyspace_name"])] = textMap(k["replication"])
+		f.Replication[string(k["keyspace_name"])], _ = types.TextMap(k["replication"]) // as far as it is valid
 	}
 	f.tables, f.views = map[[2]string]schema.UUID{}, map[[2]string]bool{}
 	for _, t := range records["tables"] {
@@ -187,20 +187,6 @@ func (f *Foreign) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) er
 		f.Functions, err = schema.FunctionsFromRecords(records)
 	}
 	return err
-}
-
-// textMap decodes a map of texts, as far as it is valid.
-func textMap(v []byte) map[string]string {
-	out := map[string]string{}
-	n, rest, err := types.Elements(v)
-	for ; n > 0 && err == nil; n-- {
-		var key, value []byte
-		if key, rest, err = types.NextElement(rest); err == nil {
-			value, rest, err = types.NextElement(rest)
-			out[string(key)] = string(value)
-		}
-	}
-	return out
 }
 
 // readRecords returns the rows of a system_schema table that are live at now (in seconds). For keys see

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -51,7 +52,7 @@ func TestForeignSchema(t *testing.T) {
 				t.Fatalf("%T: %v", c, err)
 			}
 		}
-		descs, err := schema.Describe(s, schema.DescribeDef{Kind: schema.DescribeKeyspace, Keyspace: "golden"})
+		descs, err := schema.Describe(s, schema.DescribeDef{Kind: cql.DescribeKeyspace, Keyspace: "golden"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,9 +14,6 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// A salvage that has failed or has to wait is tried again after firstSalvage, then after twice as long each time.
-const firstSalvage, lastSalvage = 100 * time.Millisecond, 5 * time.Second
-
 // salvager takes damaged SSTables out of a node's tables, and records the rows that go with them as gaps. A node that is
 // alone keeps those whose rows are damaged until nodetool scrub: nobody waits for it, and nobody has the rows.
 type salvager struct {

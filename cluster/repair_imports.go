@@ -17,10 +17,6 @@ type importRepairs struct {
 	failed  chan struct{} // wakes run
 }
 
-// The pause between attempts doubles from the first to the second. The cause may be a disk of any replica, and a node
-// must go on soon after that works again.
-const leastImportPause, mostImportPause = time.Second, 5 * time.Second
-
 func newImportRepairs(rs *repairService) *importRepairs {
 	return &importRepairs{repairs: rs, failed: make(chan struct{}, 1)}
 }

@@ -174,9 +174,9 @@ func (b *builder) batch(s *batchStatement) *ast.Batch {
 	out := &ast.Batch{Using: using(s.Using)}
 	switch s.Kind {
 	case "UNLOGGED":
-		out.Kind = ast.UnloggedBatch
+		out.Kind = cql.UnloggedBatch
 	case "COUNTER":
-		out.Kind = ast.CounterBatch
+		out.Kind = cql.CounterBatch
 	}
 	for _, e := range s.Statements {
 		switch {

@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -202,12 +203,12 @@ func (b *builder) alterUserType(s *alterUserType) *ast.AlterUserType {
 	out := &ast.AlterUserType{Type: s.Name.Name, IfExists: s.IfExists}
 	switch {
 	case s.Alter != nil:
-		out.Kind, out.Field, out.NewType = ast.TypeAlter, s.Alter.Name.Name, s.Alter.Type.TypeName
+		out.Kind, out.Field, out.NewType = cql.TypeAlter, s.Alter.Name.Name, s.Alter.Type.TypeName
 	case s.Add != nil:
-		out.Kind, out.FieldIf = ast.TypeAdd, s.Add.IfNotExists
+		out.Kind, out.FieldIf = cql.TypeAdd, s.Add.IfNotExists
 		out.Field, out.NewType = s.Add.Field.Name.Name, s.Add.Field.Type.TypeName
 	default:
-		out.Kind, out.FieldIf, out.Renames = ast.TypeRename, s.Rename.IfExists, renames(s.Rename)
+		out.Kind, out.FieldIf, out.Renames = cql.TypeRename, s.Rename.IfExists, renames(s.Rename)
 	}
 	return out
 }
@@ -239,38 +240,38 @@ func (b *builder) describe(s *describeStatement) *ast.Describe {
 	w := &s.What
 	switch {
 	case w.Cluster:
-		out.Kind = ast.DescribeCluster
+		out.Kind = cql.DescribeCluster
 	case w.Schema != nil:
-		out.Kind, out.Full = ast.DescribeSchema, w.Schema.Full
+		out.Kind, out.Full = cql.DescribeSchema, w.Schema.Full
 	case w.Keyspaces:
-		out.Kind = ast.DescribeKeyspaces
+		out.Kind = cql.DescribeKeyspaces
 	case w.Keyspace != nil:
-		out.Kind, out.Only = ast.DescribeKeyspace, w.Keyspace.Only
+		out.Kind, out.Only = cql.DescribeKeyspace, w.Keyspace.Only
 		if w.Keyspace.Name != nil {
 			out.Target.Keyspace = w.Keyspace.Name.Name.Name
 		}
 	case w.Tables:
-		out.Kind = ast.DescribeTables
+		out.Kind = cql.DescribeTables
 	case w.Table != nil:
-		out.Kind, out.Target = ast.DescribeTable, w.Table.Name
+		out.Kind, out.Target = cql.DescribeTable, w.Table.Name
 	case w.Index != nil:
-		out.Kind, out.Target = ast.DescribeIndex, w.Index.Name
+		out.Kind, out.Target = cql.DescribeIndex, w.Index.Name
 	case w.View != nil:
-		out.Kind, out.Target = ast.DescribeView, w.View.Name
+		out.Kind, out.Target = cql.DescribeView, w.View.Name
 	case w.Types:
-		out.Kind = ast.DescribeTypes
+		out.Kind = cql.DescribeTypes
 	case w.Type != nil:
-		out.Kind, out.Target = ast.DescribeType, w.Type.Name
+		out.Kind, out.Target = cql.DescribeType, w.Type.Name
 	case w.Functions:
-		out.Kind = ast.DescribeFunctions
+		out.Kind = cql.DescribeFunctions
 	case w.Function != nil:
-		out.Kind, out.Target = ast.DescribeFunction, w.Function.Name
+		out.Kind, out.Target = cql.DescribeFunction, w.Function.Name
 	case w.Aggregates:
-		out.Kind = ast.DescribeAggregates
+		out.Kind = cql.DescribeAggregates
 	case w.Aggregate != nil:
-		out.Kind, out.Target = ast.DescribeAggregate, w.Aggregate.Name
+		out.Kind, out.Target = cql.DescribeAggregate, w.Aggregate.Name
 	default:
-		out.Kind, out.Target = ast.DescribeGeneric, w.Generic.Name
+		out.Kind, out.Target = cql.DescribeGeneric, w.Generic.Name
 	}
 	return out
 }

@@ -118,7 +118,7 @@ func (e *lexError) answer(text string) *cql.Error {
 		return cql.Invalidf("%s", e.msg)
 	}
 	line, column := position(text, e.offset)
-	return syntaxError("line " + itoa(line) + ":" + itoa(column) + " " + e.msg)
+	return syntaxError("line " + strconv.Itoa(line) + ":" + strconv.Itoa(column) + " " + e.msg)
 }
 
 // at returns the byte at offset i, 0 beyond the end.

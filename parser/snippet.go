@@ -1,12 +1,6 @@
 package parser
 
-import (
-	"strconv"
-	"strings"
-)
-
-// itoa returns n in decimal.
-func itoa(n int) string { return strconv.Itoa(n) }
+import "strings"
 
 // snippet returns the part of the statement around an unexpected token, which is shown in brackets. It begins ten
 // tokens before the token at index bracket and ends with the token at index last, at most two after it; blanks count as

@@ -2,6 +2,7 @@ package parser
 
 import (
 	"sort"
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/participle/v2"
@@ -16,7 +17,7 @@ func (u *unexpected) answer(text string, toks []Token) error {
 	if at < len(toks) {
 		what = shownText(text, toks[at])
 		line, column := position(text, int(toks[at].Start))
-		msg = "line " + itoa(line) + ":" + itoa(column) + " "
+		msg = "line " + strconv.Itoa(line) + ":" + strconv.Itoa(column) + " "
 	}
 	if u.want == kindEOF && !u.atEnd() {
 		msg += "no viable alternative at input '" + what + "'"

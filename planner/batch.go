@@ -7,19 +7,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// BatchKind is the kind of a batch, numbered as in the protocol.
-type BatchKind uint8
-
-// The kinds of batches.
-const (
-	LoggedBatch BatchKind = iota
-	UnloggedBatch
-	CounterBatch
-)
-
 // BatchPlan is the body of a BATCH statement.
 type BatchPlan struct {
-	Kind       BatchKind
+	Kind       cql.BatchKind
 	Timestamp  Term // of the whole batch, microseconds, else nil
 	Statements []*ModificationPlan
 	// Slots is nil unless each statement counts its literals from 0. Then it has the batch's slot of each one's first.
@@ -30,7 +20,7 @@ func (*BatchPlan) planBody() {}
 
 // prepareBatch plans BEGIN BATCH ... APPLY BATCH. Source: BatchStatement.Parsed.
 func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
-	b := &BatchPlan{Kind: BatchKind(st.Kind)}
+	b := &BatchPlan{Kind: st.Kind}
 	attribute := func(e ast.Expr, name string, t *types.Type) (Term, error) {
 		if e == nil {
 			return nil, nil
@@ -107,7 +97,7 @@ func (p *Plan) noteTable(i int, t *schema.Table) {
 
 // CheckBatch returns an error if statements cannot be combined in a batch. timestamp says that the batch has a USING
 // TIMESTAMP of its own. Source: BatchStatement.validate.
-func CheckBatch(kind BatchKind, list []*ModificationPlan, timestamp bool) error {
+func CheckBatch(kind cql.BatchKind, list []*ModificationPlan, timestamp bool) error {
 	var conditional, counter, other, virtual, real, own bool
 	for _, m := range list {
 		conditional = conditional || m.If.Any()
@@ -121,7 +111,7 @@ func CheckBatch(kind BatchKind, list []*ModificationPlan, timestamp bool) error 
 		switch {
 		case conditional:
 			return cql.Invalidf("Cannot provide custom timestamp for conditional BATCH")
-		case kind == CounterBatch:
+		case kind == cql.CounterBatch:
 			return cql.Invalidf("Cannot provide custom timestamp for counter BATCH")
 		case own:
 			return cql.Invalidf("Timestamp must be set either on BATCH or individual statements")
@@ -130,13 +120,13 @@ func CheckBatch(kind BatchKind, list []*ModificationPlan, timestamp bool) error 
 		}
 	}
 	switch {
-	case kind == CounterBatch && other:
+	case kind == cql.CounterBatch && other:
 		return cql.Invalidf("Cannot include non-counter statement in a counter batch")
 	case counter && other:
 		return cql.Invalidf("Counter and non-counter mutations cannot exist in the same batch")
-	case kind == LoggedBatch && counter:
+	case kind == cql.LoggedBatch && counter:
 		return cql.Invalidf("Cannot include a counter statement in a logged batch")
-	case kind == LoggedBatch && virtual:
+	case kind == cql.LoggedBatch && virtual:
 		return cql.Invalidf("Cannot include a virtual table statement in a logged batch")
 	case virtual && real:
 		return cql.Invalidf("Mutations for virtual and regular tables cannot exist in the same batch")

@@ -170,7 +170,7 @@ func (s *scope) createType(st *ast.CreateType) (definition, error) {
 func (s *scope) alterType(st *ast.AlterUserType) (definition, error) {
 	ks, name, err := s.qualify(st.Type)
 	def := schema.TypeAlterDef{
-		Keyspace: ks, Name: name, IfExists: st.IfExists, FieldIf: st.FieldIf, Kind: schema.AlterTypeKind(st.Kind),
+		Keyspace: ks, Name: name, IfExists: st.IfExists, FieldIf: st.FieldIf, Kind: st.Kind,
 		Field: st.Field, Type: typeRef(st.NewType), Renames: renames(st.Renames),
 	}
 	return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.AlterType(n, def) }, err
@@ -278,7 +278,7 @@ func (s *scope) prepareOther(st ast.Statement) (*Plan, error) {
 		return &Plan{Kind: KindOther, Table: t, Body: &TruncatePlan{t, err, remembersRoles(t)}}, nil
 	case *ast.Describe:
 		def := schema.DescribeDef{
-			Kind: schema.DescribeKind(st.Kind), Full: st.Full, Only: st.Only, Internals: st.Internals,
+			Kind: st.Kind, Full: st.Full, Only: st.Only, Internals: st.Internals,
 			Keyspace: st.Target.Keyspace, Name: st.Target.Name, Current: s.keyspace,
 		}
 		s.shapeSafe = true

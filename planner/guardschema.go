@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -124,7 +125,7 @@ func (c *schemaGuard) after(st ast.Statement, change schema.Change) {
 			}
 		}
 	case *schema.PutType:
-		if st, ok := st.(*ast.AlterUserType); ok && st.Kind == ast.TypeAdd {
+		if st, ok := st.(*ast.AlterUserType); ok && st.Kind == cql.TypeAdd {
 			c.limit(guardrail.Fields, len(change.Type.Elems), st.Type.Name)
 			c.vectors(st.NewType, "Field "+st.Field)
 		}

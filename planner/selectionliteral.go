@@ -18,22 +18,6 @@ func firstType(list []selectable) *types.Type {
 	return nil
 }
 
-// allMatch returns the weakest match of several items with one receiver.
-func allMatch(list []selectable, recv Spec) (types.Assignability, error) {
-	if len(list) == 0 {
-		return types.WeaklyAssignable, nil
-	}
-	all := types.ExactMatch
-	for _, x := range list {
-		m, err := x.assignable(recv)
-		if err != nil || m == types.NotAssignable {
-			return m, err
-		}
-		all = min(all, m)
-	}
-	return all, nil
-}
-
 // buildAll builds all items. The expected types are used in turn.
 func buildAll(b *selectionBuilder, list []selectable, expected ...*types.Type) ([]Selector, error) {
 	out := make([]Selector, len(list))
@@ -286,4 +270,9 @@ func (x *tupleSelectable) build(b *selectionBuilder, expected *types.Type) (Sele
 	}
 	items, err := buildAll(b, x.items, t.Elems...)
 	return &tupleSelector{t, items}, err
+}
+
+// allMatch returns the weakest match of several items with one receiver.
+func allMatch(list []selectable, recv Spec) (types.Assignability, error) {
+	return weakestMatch(list, recv, selectable.assignable)
 }

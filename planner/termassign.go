@@ -35,7 +35,7 @@ func (s *scope) assignable(e ast.Expr, recv Spec) (types.Assignability, error) {
 		default:
 			return types.NotAssignable, unexpectedReceiver(recv.Type)
 		}
-		return s.allAssignable(e.Items, valueOf(recv))
+		return weakestMatch(e.Items, valueOf(recv), s.assignable)
 	case *ast.Set:
 		if len(e.Items) == 0 && (recv.Type.Kind == types.Map || recv.Type.Kind == types.Set) {
 			return types.WeaklyAssignable, nil
@@ -43,16 +43,16 @@ func (s *scope) assignable(e ast.Expr, recv Spec) (types.Assignability, error) {
 		if recv.Type.Kind != types.Set {
 			return types.NotAssignable, nil
 		}
-		return s.allAssignable(e.Items, valueOf(recv))
+		return weakestMatch(e.Items, valueOf(recv), s.assignable)
 	case *ast.Map:
 		if recv.Type.Kind != types.Map {
 			return types.NotAssignable, nil
 		}
-		k, err := s.allAssignable(e.Keys, keyOf(recv))
+		k, err := weakestMatch(e.Keys, keyOf(recv), s.assignable)
 		if err != nil || k == types.NotAssignable {
 			return k, err
 		}
-		v, err := s.allAssignable(e.Values, valueOf(recv))
+		v, err := weakestMatch(e.Values, valueOf(recv), s.assignable)
 		return min(k, v), err
 	case *ast.Tuple:
 		if len(e.Items) == 1 && !isTuple(recv.Type) {
@@ -73,14 +73,14 @@ func weakUnless(err error) (types.Assignability, error) {
 	return types.WeaklyAssignable, nil
 }
 
-// allAssignable returns the weakest match of items with one receiver. Without items it is a weak match.
-func (s *scope) allAssignable(items []ast.Expr, recv Spec) (types.Assignability, error) {
+// weakestMatch returns the weakest match of items with one receiver. Without items it is a weak match.
+func weakestMatch[T any](items []T, recv Spec, match func(T, Spec) (types.Assignability, error)) (types.Assignability, error) {
 	if len(items) == 0 {
 		return types.WeaklyAssignable, nil
 	}
 	all := types.ExactMatch
 	for _, e := range items {
-		m, err := s.assignable(e, recv)
+		m, err := match(e, recv)
 		if err != nil || m == types.NotAssignable {
 			return types.NotAssignable, err
 		}

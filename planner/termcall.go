@@ -303,13 +303,7 @@ func returnMatch(f *function.Function, recv *types.Type) types.Assignability {
 	if !recv.IsMultiCell() {
 		t = t.Freeze()
 	}
-	switch {
-	case recv.Equal(t):
-		return types.ExactMatch
-	case recv.IsValueCompatibleWith(t):
-		return types.WeaklyAssignable
-	}
-	return types.NotAssignable
+	return hintMatch(t, recv)
 }
 
 // callMatch says how well the result of a call fits recv. An invalid call is a weak match, and is rejected later with

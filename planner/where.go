@@ -263,11 +263,6 @@ func tokenType(p token.Partitioner) *types.Type {
 	return types.TBigint
 }
 
-// IsEmpty reports whether there is no WHERE clause.
-func (r *Restrictions) IsEmpty() bool {
-	return !r.HasPartitionKey() && !r.HasClustering() && len(r.other)+len(r.likes) == 0
-}
-
 // HasPartitionKey reports whether there is a restriction on a partition key column or on the token.
 func (r *Restrictions) HasPartitionKey() bool {
 	return r.token != nil || lastRestriction(r.partition) != nil

@@ -220,19 +220,7 @@ func (x *restriction) markerValues(env *Env) ([][]byte, error) {
 	case v == nil:
 		return nil, cql.Invalidf("Invalid null value for column %s", x.columns[0].Name)
 	}
-	n, rest, err := types.Elements(v)
-	if err != nil {
-		return nil, err
-	}
-	values := make([][]byte, 0, min(n, len(rest)))
-	for range n {
-		var e []byte
-		if e, rest, err = types.NextElement(rest); err != nil {
-			return nil, err
-		}
-		values = append(values, e)
-	}
-	return values, nil
+	return types.AllElements(v, 1)
 }
 
 // Range returns the token range to read; ok is false if it is empty. Source:

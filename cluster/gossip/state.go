@@ -35,7 +35,6 @@ const (
 	SSTableVersions
 	DiskUsage
 	IndexStatus
-	states = int(iota)
 )
 
 var stateNames = strings.Fields("STATUS LOAD SCHEMA DC RACK RELEASE_VERSION REMOVAL_COORDINATOR INTERNAL_IP RPC_ADDRESS X_11_PADDING " +

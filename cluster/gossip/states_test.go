@@ -69,7 +69,7 @@ func TestStates(t *testing.T) {
 		w.Faults = simulator.Faults{Drop: 0.1, Duplicate: 0.1, MaxDelay: 100 * time.Millisecond}
 		for i := range 100 {
 			w.After(time.Duration(w.Rand().Int64N(int64(time.Minute))), func() {
-				w.states[w.Rand().IntN(7)].Set(State(w.Rand().IntN(states)), fmt.Sprint(i%5))
+				w.states[w.Rand().IntN(7)].Set(State(w.Rand().IntN(len(stateNames))), fmt.Sprint(i%5))
 			})
 		}
 		w.Run(time.Minute)

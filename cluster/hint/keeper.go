@@ -23,12 +23,6 @@ type Env interface {
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 }
 
-// Target is a node that hints are for.
-type Target struct {
-	ID   schema.UUID
-	Addr netip.AddrPort
-}
-
 // Options configure a Keeper. FS, Dir, Find and Log must be set; other zero values mean Cassandra's defaults.
 type Options struct {
 	FS  vfs.FS

@@ -163,11 +163,6 @@ func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err
 	case strange, h.host == ours.host: // a copy of this node may ask whether this one runs
 		return false, nil
 	}
-	if m.opts.Admit != nil {
-		if err := m.opts.Admit(h.host, h.addr); err != nil {
-			return false, &refusal{refusedHost, err.Error()}
-		}
-	}
 	if len(*m.peers.Load()) >= maxPeers && (*m.peers.Load())[h.addr] == nil {
 		return false, &refusal{refusedHost, "there are too many nodes"}
 	}

@@ -114,14 +114,7 @@ func TestLost(t *testing.T) {
 
 // TestRefused checks which peers are refused, and that a node without a cluster can use only the open verbs.
 func TestRefused(t *testing.T) {
-	b := node(t, func(o *setup) {
-		o.Admit = func(host [16]byte, _ netip.AddrPort) error {
-			if host[0] == 0xbb {
-				return errors.New("it was removed from the cluster")
-			}
-			return nil
-		}
-	}, func(m *Messenger) {
+	b := node(t, nil, func(m *Messenger) {
 		m.Handle(Discover, func(_ *Request, reply func([]byte, error)) { reply(make([]byte, 1<<20), nil) })
 	})
 	for _, c := range []struct {
@@ -130,8 +123,7 @@ func TestRefused(t *testing.T) {
 		want   Refusals
 	}{
 		{"another cluster", func(o *setup) { o.cluster[0]++ }, Refusals{Cluster: 1}},
-		{"removed", func(o *setup) { o.host[0] = 0xbb }, Refusals{Cluster: 1, Host: 1}},
-		{"the same address", func(o *setup) { o.Address = b.opts.Address }, Refusals{Cluster: 1, Host: 2}},
+		{"the same address", func(o *setup) { o.Address = b.opts.Address }, Refusals{Cluster: 1, Host: 1}},
 	} {
 		if _, err := node(t, c.change, nil).dial(b.opts.Address, Small); err == nil {
 			t.Errorf("%s: let in", c.name)
@@ -190,4 +182,20 @@ func TestOneWay(t *testing.T) {
 			t.Errorf("%d bytes, %v", len(got), err)
 		}
 	}
+}
+
+// Refusals returns how many connections were refused since the start, and why.
+func (m *Messenger) Refusals() Refusals {
+	s := &m.stats
+	return Refusals{Strangers: s.strangers.Load(), Cluster: s.cluster.Load(), Version: s.version.Load(), Host: s.host.Load(),
+		Insecure: s.insecure.Load()}
+}
+
+// Refusals count the connections that were not let in.
+type Refusals struct {
+	Strangers int64 // not a Helenus handshake
+	Cluster   int64 // of another cluster
+	Version   int64 // no version in common
+	Host      int64 // using another node's address
+	Insecure  int64 // not encrypted, or without a certificate that is trusted
 }

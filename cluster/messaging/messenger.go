@@ -36,8 +36,6 @@ type Options struct {
 	// says that its cluster has the name ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
-	// Admit, if set, is asked whether a host of the cluster may connect. An error says why not.
-	Admit func(host [16]byte, addr netip.AddrPort) error
 	// Settle, if set, is called before each send, so that peers never see state that a kill would lose. After an error
 	// nothing is sent.
 	Settle func() error

@@ -69,15 +69,6 @@ type verbStats struct {
 	queue, answer                           latency.Histogram
 }
 
-// Refusals count the connections that were not let in.
-type Refusals struct {
-	Strangers int64 // not a Helenus handshake
-	Cluster   int64 // of another cluster
-	Version   int64 // no version in common
-	Host      int64 // banned, or using another node's address
-	Insecure  int64 // not encrypted, or without a certificate that is trusted
-}
-
 // stats are the figures of the messenger itself.
 type stats struct {
 	verbs                                       [len(traits)]verbStats
@@ -100,13 +91,6 @@ func (s *stats) drop(h *header) {
 	} else {
 		s.verb(h.verb).droppedReplies.Add(1)
 	}
-}
-
-// Refusals returns how many connections were refused since the start, and why.
-func (m *Messenger) Refusals() Refusals {
-	s := &m.stats
-	return Refusals{Strangers: s.strangers.Load(), Cluster: s.cluster.Load(), Version: s.version.Load(), Host: s.host.Load(),
-		Insecure: s.insecure.Load()}
 }
 
 // Verbs returns the figures of all verbs, by number.

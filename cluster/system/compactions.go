@@ -24,7 +24,7 @@ func compactionHistory(s Source, yield func(record)) {
 			"bytes_out":             long(c.BytesOut),
 			"columnfamily_name":     text(c.Table),
 			"compacted_at":          long(c.At.UnixMilli()),
-			"compaction_properties": textMap(map[string]string{"compaction_type": c.Kind.String()}),
+			"compaction_properties": types.AppendTextMap(nil, map[string]string{"compaction_type": c.Kind.String()}),
 			"keyspace_name":         text(c.Keyspace),
 			"rows_merged":           merged,
 		})

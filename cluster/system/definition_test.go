@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 )
@@ -69,7 +70,7 @@ func TestDescribe(t *testing.T) {
 	var got []string
 	for _, k := range Keyspaces() {
 		for _, internals := range []bool{false, true} {
-			rows, err := schema.Describe(n, schema.DescribeDef{Kind: schema.DescribeKeyspace, Name: k.Name, Internals: internals})
+			rows, err := schema.Describe(n, schema.DescribeDef{Kind: cql.DescribeKeyspace, Name: k.Name, Internals: internals})
 			if err != nil {
 				t.Fatal(err)
 			}

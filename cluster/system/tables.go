@@ -285,7 +285,7 @@ func clients(s Source, yield func(record)) {
 		yield(record{
 			"address":          inet(c.Address),
 			"port":             port(c.Address),
-			"client_options":   textMap(c.Options),
+			"client_options":   types.AppendTextMap(nil, c.Options),
 			"connection_stage": text(c.Stage),
 			"driver_name":      text(c.DriverName),
 			"driver_version":   text(c.DriverVersion),

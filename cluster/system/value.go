@@ -1,7 +1,6 @@
 package system
 
 import (
-	"maps"
 	"net/netip"
 	"slices"
 
@@ -42,13 +41,4 @@ func textSet(items []string) []byte {
 		return nil
 	}
 	return types.AppendTexts(nil, slices.Compact(slices.Sorted(slices.Values(items))))
-}
-
-// textMap returns a frozen map<text, text>.
-func textMap(m map[string]string) []byte {
-	v := types.AppendCount(nil, len(m))
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		v = types.AppendElement(types.AppendElement(v, []byte(k)), []byte(m[k]))
-	}
-	return v
 }

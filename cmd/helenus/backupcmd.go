@@ -125,7 +125,7 @@ func listBackups(ctx context.Context, cmd *cobra.Command, s backup.Store) error 
 		if m.Complete {
 			state = "complete"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%q\n", m.Name, m.Created.Format(time.RFC3339), state, len(m.Spans), len(m.SSTables), backup.Bytes(m.Size()), m.Cluster)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%q\n", m.Name, m.Created.Format(time.RFC3339), state, len(m.Spans), len(m.SSTables), progressbar.Bytes(m.Size()), m.Cluster)
 	}
 	return errors.Join(err, w.Flush())
 }
@@ -138,7 +138,7 @@ func verifyBackupCommand() *cobra.Command {
 			return err
 		}
 		if err = backup.Verify(ctx, s, m, defaultJobs); err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is intact: %d SSTables, %s\n", m.Name, len(m.SSTables), backup.Bytes(m.Size()))
+			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is intact: %d SSTables, %s\n", m.Name, len(m.SSTables), progressbar.Bytes(m.Size()))
 		}
 		return err
 	})
@@ -154,7 +154,7 @@ func removeBackupCommand() *cobra.Command {
 		}
 		freed, err := backup.Remove(ctx, s, name)
 		if err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is removed: %s freed\n", name, backup.Bytes(freed))
+			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is removed: %s freed\n", name, progressbar.Bytes(freed))
 		}
 		return err
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -114,14 +115,7 @@ func placeOf(dir string) (p tablePlace) {
 	return p
 }
 
-func prettySize(n int64) string {
-	for i, unit := range []string{"TiB", "GiB", "MiB", "KiB"} {
-		if one := int64(1) << (40 - 10*i); n >= one {
-			return fmt.Sprintf("%.3f %s", float64(n)/float64(one), unit)
-		}
-	}
-	return fmt.Sprint(n, " B")
-}
+func prettySize(n int64) string { return cql.PrettySize(float64(n), " ", "TiB") }
 
 func csvQuote(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }
 

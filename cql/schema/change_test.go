@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -207,7 +208,7 @@ func TestViews(t *testing.T) {
 		t.Errorf("version %v and not %v, %d views", r.Version, n.Version, len(r.Table("k", "p").Views))
 	}
 	const want = "CREATE MATERIALIZED VIEW k.v AS\n    SELECT *\n    FROM k.p\n    WHERE (aa) IN (1, 2) AND b IS NOT NULL\n    PRIMARY KEY (b, aa)\n"
-	if d, err := schema.Describe(r, schema.DescribeDef{Kind: schema.DescribeView, Keyspace: "k", Name: "v"}); err != nil || !strings.HasPrefix(d[0].Create(), want) {
+	if d, err := schema.Describe(r, schema.DescribeDef{Kind: cql.DescribeView, Keyspace: "k", Name: "v"}); err != nil || !strings.HasPrefix(d[0].Create(), want) {
 		t.Errorf("%v, %v", d, err)
 	}
 }
@@ -278,7 +279,7 @@ func FuzzDecodeChange(f *testing.F) {
 			t.Fatalf("%x\n%x", once, again)
 		}
 		if n, err := schema.Apply(schema.NewSnapshot(&schema.Keyspace{Name: "k"}), c); err == nil {
-			_, _ = schema.Describe(n, schema.DescribeDef{Kind: schema.DescribeSchema, Full: true, Internals: true})
+			_, _ = schema.Describe(n, schema.DescribeDef{Kind: cql.DescribeSchema, Full: true, Internals: true})
 			_ = schema.CatalogOf("system_schema", "columns").Rows(n)
 			_ = schema.CatalogOf("system_schema", "tables").Rows(n)
 		}

@@ -73,7 +73,7 @@ func AppendChange(dst []byte, c Change) []byte {
 	switch c := c.(type) {
 	case *PutKeyspace:
 		dst = appendString(append(dst, opPutKeyspace), c.Name)
-		return appendStringMap(appendBool(dst, c.DurableWrites), c.Replication)
+		return appendStringMap(types.AppendBool(dst, c.DurableWrites), c.Replication)
 	case *RemoveKeyspace:
 		return appendString(append(dst, opRemoveKeyspace), c.Name)
 	case *PutTable:
@@ -152,19 +152,12 @@ func decodeChange(b []byte, maxDepth int) (Change, error) {
 	return c, nil
 }
 
-func appendBool(dst []byte, v bool) []byte {
-	if v {
-		return append(dst, 1)
-	}
-	return append(dst, 0)
-}
-
 // appendOptBool encodes nil, false and true as 0, 1 0 and 1 1.
 func appendOptBool(dst []byte, v *bool) []byte {
 	if v == nil {
 		return append(dst, 0)
 	}
-	return appendBool(append(dst, 1), *v)
+	return types.AppendBool(append(dst, 1), *v)
 }
 
 func appendString(dst []byte, s string) []byte {
@@ -184,7 +177,7 @@ func appendStringMap(dst []byte, m map[string]string) []byte {
 }
 
 func appendType(dst []byte, t *types.Type) []byte {
-	dst = appendBool(append(dst, byte(t.Kind)), t.Frozen)
+	dst = types.AppendBool(append(dst, byte(t.Kind)), t.Frozen)
 	switch t.Kind {
 	case types.Custom:
 		return appendString(dst, t.Class)
@@ -206,7 +199,7 @@ func appendType(dst []byte, t *types.Type) []byte {
 func appendColumn(dst []byte, c *Column) []byte {
 	dst = binary.AppendUvarint(appendString(dst, c.Name), uint64(c.ID))
 	dst = binary.AppendVarint(append(dst, byte(c.Kind)), int64(c.Position))
-	dst = appendBool(appendType(dst, c.Type), c.Desc)
+	dst = types.AppendBool(appendType(dst, c.Type), c.Desc)
 	return binary.AppendVarint(dst, c.DroppedAt)
 }
 
@@ -220,7 +213,7 @@ func appendDropped(dst []byte, m map[string]DroppedColumn) []byte {
 
 func appendTable(dst []byte, t *Table) []byte {
 	dst = append(appendString(appendString(dst, t.Keyspace), t.Name), t.ID[:]...)
-	dst = binary.AppendUvarint(appendBool(appendBool(dst, t.Virtual), t.Counter), uint64(t.NextColumn))
+	dst = binary.AppendUvarint(types.AppendBool(types.AppendBool(dst, t.Virtual), t.Counter), uint64(t.NextColumn))
 	columns := t.AllColumns()
 	dst = binary.AppendUvarint(dst, uint64(len(columns)))
 	for _, c := range columns {
@@ -250,13 +243,13 @@ func appendPlain(dst []byte, t *Table) []byte {
 		return appendTable(append(dst, opPutTable), t)
 	}
 	dst = append(appendTable(append(dst, opPutView), t), v.Base[:]...)
-	dst = binary.AppendUvarint(appendBool(appendBool(appendString(dst, v.BaseName), v.All), v.Strict), uint64(len(v.Where)))
+	dst = binary.AppendUvarint(types.AppendBool(types.AppendBool(appendString(dst, v.BaseName), v.All), v.Strict), uint64(len(v.Where)))
 	for _, x := range v.Where {
 		dst = binary.AppendUvarint(dst, uint64(len(x.Columns)))
 		for _, id := range x.Columns {
 			dst = binary.AppendUvarint(dst, uint64(id))
 		}
-		dst = binary.AppendUvarint(appendString(appendBool(dst, x.Tuple), x.Text), uint64(len(x.Filters)))
+		dst = binary.AppendUvarint(appendString(types.AppendBool(dst, x.Tuple), x.Text), uint64(len(x.Filters)))
 		for _, f := range x.Filters {
 			dst = appendString(append(binary.AppendUvarint(dst, uint64(f.Column)), f.Op), string(f.Value))
 			dst = binary.AppendUvarint(dst, uint64(len(f.Values)))

@@ -3,6 +3,8 @@ package schema
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/helenusdb/helenus/cql/types"
 )
 
 // A table with a part that format 4 has added is encoded as opPutExtended, the table or view as before, and then its
@@ -28,10 +30,10 @@ func appendNote(dst []byte, n Note) []byte {
 func appendExtras(dst []byte, t *Table) []byte {
 	dst = appendNote(append(dst, byte(t.Compact)), t.Notes[0])
 	for _, c := range t.AllColumns() {
-		if dst = appendBool(dst, c.Mask != nil); c.Mask != nil {
+		if dst = types.AppendBool(dst, c.Mask != nil); c.Mask != nil {
 			dst = append(appendSignature(dst, c.Mask.Keyspace, c.Mask.Name, c.Mask.Types), c.Mask.Secret[:]...)
 			for _, v := range c.Mask.Values {
-				dst = appendString(appendBool(dst, v != nil), string(v))
+				dst = appendString(types.AppendBool(dst, v != nil), string(v))
 			}
 		}
 		dst = binary.AppendUvarint(dst, uint64(len(c.Checks)))

@@ -15,10 +15,10 @@ func appendSignature(dst []byte, ks, name string, args []*types.Type) []byte {
 }
 
 func appendFunction(dst []byte, f *Function) []byte {
-	dst = appendBool(appendType(appendSignature(dst, f.Keyspace, f.Name, f.Args), f.Returns), f.Aggregate != nil)
+	dst = types.AppendBool(appendType(appendSignature(dst, f.Keyspace, f.Name, f.Args), f.Returns), f.Aggregate != nil)
 	if a := f.Aggregate; a != nil {
 		dst = appendType(appendString(appendString(dst, a.StateFunc), a.FinalFunc), a.StateType)
-		if dst = appendBool(dst, a.Initial != nil); a.Initial != nil {
+		if dst = types.AppendBool(dst, a.Initial != nil); a.Initial != nil {
 			dst = appendString(dst, string(a.Initial))
 		}
 		return dst
@@ -26,7 +26,7 @@ func appendFunction(dst []byte, f *Function) []byte {
 	for _, n := range f.ArgNames {
 		dst = appendString(dst, n)
 	}
-	return appendString(appendBool(dst, f.CalledOnNull), f.Body)
+	return appendString(types.AppendBool(dst, f.CalledOnNull), f.Body)
 }
 
 func (d *decoder) types() (all []*types.Type) {

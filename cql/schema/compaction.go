@@ -318,12 +318,4 @@ func humanBytes(s string) (n float64, why string) {
 	return f * scale, ""
 }
 
-// prettyBytes prints a size like FBUtilities.prettyPrintMemory.
-func prettyBytes(n float64) string {
-	for i, unit := range []string{"EiB", "PiB", "TiB", "GiB", "MiB", "KiB"} {
-		if scale := float64(uint64(1) << (60 - 10*i)); n >= scale {
-			return fmt.Sprintf("%.3f%s", n/scale, unit)
-		}
-	}
-	return fmt.Sprintf("%.0fB", n)
-}
+func prettyBytes(n float64) string { return cql.PrettySize(n, "", "EiB") }

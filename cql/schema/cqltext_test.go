@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -237,10 +238,10 @@ func (s *script) run(n *schema.Snapshot, env *schema.Env, current string) (r sch
 			d.FieldIf = s.accept("if", "not", "exists")
 			d.Field, d.Type = s.next(), s.typ()
 		case s.accept("rename"):
-			d.Kind, d.FieldIf = schema.TypeRename, s.accept("if", "exists")
+			d.Kind, d.FieldIf = cql.TypeRename, s.accept("if", "exists")
 			d.Renames = s.renames()
 		case s.accept("alter"):
-			d.Kind = schema.TypeAlter
+			d.Kind = cql.TypeAlter
 			s.next()
 			s.expect("type")
 			s.typ()
@@ -371,11 +372,11 @@ func (s *script) describe(current string) (d schema.DescribeDef, ok bool) {
 		"keyspaces", "tables", "types", "functions", "aggregates", "schema", "cluster", "keyspace", "table", "index",
 		"materialized", "type", "function", "aggregate",
 	}
-	d.Kind = schema.DescribeGeneric
+	d.Kind = cql.DescribeGeneric
 	d.Full, d.Only = s.accept("full"), s.accept("only")
 	for i, k := range kinds {
 		if s.accept(k) {
-			d.Kind = schema.DescribeKind(i)
+			d.Kind = cql.DescribeKind(i)
 			s.accept("view")
 			break
 		}

@@ -1,5 +1,7 @@
 package schema
 
+import "github.com/helenusdb/helenus/cql"
+
 // Env holds everything besides the schema that a schema statement depends on. So the functions of this package have no
 // side effects.
 type Env struct {
@@ -122,22 +124,12 @@ type TypeDef struct {
 	Types          []*TypeRef
 }
 
-// AlterTypeKind is the kind of an ALTER TYPE.
-type AlterTypeKind uint8
-
-// The kinds of ALTER TYPE, in the order of ast.AlterTypeKind.
-const (
-	TypeAdd AlterTypeKind = iota
-	TypeRename
-	TypeAlter
-)
-
 // TypeAlterDef is ALTER TYPE. IfExists belongs to the type, FieldIf to IF [NOT] EXISTS after the verb.
 type TypeAlterDef struct {
 	Keyspace, Name string
 	IfExists       bool
 	FieldIf        bool
-	Kind           AlterTypeKind
+	Kind           cql.AlterTypeKind
 	Field          string
 	Type           *TypeRef
 	Renames        []Rename

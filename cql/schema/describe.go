@@ -8,36 +8,11 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// DescribeKind is the kind of a DESCRIBE, in the order of ast.DescribeKind.
-type DescribeKind uint8
-
-// The kinds of DESCRIBE. DescribeGeneric is DESCRIBE name.
-const (
-	DescribeKeyspaces DescribeKind = iota
-	DescribeTables
-	DescribeTypes
-	DescribeFunctions
-	DescribeAggregates
-	DescribeSchema
-	DescribeCluster
-	DescribeKeyspace
-	DescribeTable
-	DescribeIndex
-	DescribeView
-	DescribeType
-	DescribeFunction
-	DescribeAggregate
-	DescribeGeneric
-)
-
-// IsListing reports whether the result lists names without create_statement.
-func (k DescribeKind) IsListing() bool { return k <= DescribeAggregates }
-
 // DescribeDef is DESCRIBE. Full means FULL SCHEMA, Only means ONLY KEYSPACE, and Internals means WITH INTERNALS.
 // Keyspace and Name are
 // the target as written; the name of a keyspace can be in either. Current is the session's keyspace or "".
 type DescribeDef struct {
-	Kind                  DescribeKind
+	Kind                  cql.DescribeKind
 	Full, Only, Internals bool
 	Keyspace, Name        string
 	Current               string
@@ -83,23 +58,23 @@ const longDescription = 32
 func describe(s *Snapshot, d DescribeDef) ([]Description, error) {
 	w := &describer{s: s, d: d}
 	switch d.Kind {
-	case DescribeKeyspaces:
+	case cql.DescribeKeyspaces:
 		for _, k := range s.sortedKeyspaces() {
 			w.row(k, "keyspace", k.Name, nil)
 		}
 		return w.rows, nil
-	case DescribeTables, DescribeTypes, DescribeFunctions, DescribeAggregates:
+	case cql.DescribeTables, cql.DescribeTypes, cql.DescribeFunctions, cql.DescribeAggregates:
 		return w.listing()
-	case DescribeSchema:
+	case cql.DescribeSchema:
 		for _, k := range s.sortedKeyspaces() {
 			if d.Full || !IsSystem(k.Name) {
 				w.keyspace(k)
 			}
 		}
 		return w.rows, nil
-	case DescribeKeyspace:
+	case cql.DescribeKeyspace:
 		return w.named(d.Name + d.Keyspace)
-	case DescribeGeneric:
+	case cql.DescribeGeneric:
 		if d.Keyspace == "" && s.Keyspaces.At(d.Name) != nil {
 			return w.named(d.Name)
 		}
@@ -147,19 +122,19 @@ func (w *describer) listing() ([]Description, error) {
 	}
 	for _, k := range keyspaces {
 		switch w.d.Kind {
-		case DescribeTables:
+		case cql.DescribeTables:
 			for _, n := range ignoringCase(k.TableNames()) {
 				if k.Tables.At(n).View == nil {
 					w.row(k, "table", n, nil)
 				}
 			}
-		case DescribeTypes:
+		case cql.DescribeTypes:
 			for _, n := range ignoringCase(k.TypeNames()) {
 				w.row(k, "type", n, nil)
 			}
-		case DescribeFunctions:
+		case cql.DescribeFunctions:
 			w.functions(k, "function", k.Functions)
-		case DescribeAggregates:
+		case cql.DescribeAggregates:
 			w.functions(k, "aggregate", k.Functions)
 		}
 	}
@@ -174,7 +149,7 @@ func (w *describer) element() ([]Description, error) {
 		ks = d.Current
 	}
 	if ks == "" {
-		if d.Kind == DescribeGeneric {
+		if d.Kind == cql.DescribeGeneric {
 			return nil, cql.Invalidf("'%s' not found in keyspaces", d.Name)
 		}
 		return nil, cql.Invalidf("No keyspace specified and no current keyspace")
@@ -185,29 +160,29 @@ func (w *describer) element() ([]Description, error) {
 	}
 	t, indexed := k.Tables.At(d.Name), w.s.IndexTable(ks, d.Name)
 	switch d.Kind {
-	case DescribeTable:
+	case cql.DescribeTable:
 		if t == nil || t.View != nil {
 			return nil, cql.Invalidf("Table '%s' not found in keyspace '%s'", d.Name, ks)
 		}
 		w.table(k, t)
-	case DescribeIndex:
+	case cql.DescribeIndex:
 		if indexed == nil {
 			return nil, cql.Invalidf("Table for existing index '%s' not found in '%s'", d.Name, ks)
 		}
 		w.index(k, indexed, indexed.Index(d.Name))
-	case DescribeType:
+	case cql.DescribeType:
 		if k.Types[d.Name] == nil {
 			return nil, cql.Invalidf("User defined type '%s' not found in '%s'", d.Name, ks)
 		}
 		w.row(k, "type", d.Name, func() string { return k.describeType(k.Types[d.Name]) })
-	case DescribeView:
+	case cql.DescribeView:
 		if t != nil && t.View != nil {
 			w.view(k, t)
 			break
 		}
 		return nil, cql.Invalidf("Materialized view '%s' not found in '%s'", d.Name, ks)
-	case DescribeFunction, DescribeAggregate:
-		kind := map[DescribeKind]string{DescribeFunction: "function", DescribeAggregate: "aggregate"}[d.Kind]
+	case cql.DescribeFunction, cql.DescribeAggregate:
+		kind := map[cql.DescribeKind]string{cql.DescribeFunction: "function", cql.DescribeAggregate: "aggregate"}[d.Kind]
 		if !w.functions(k, kind, k.Overloads(d.Name)) {
 			return nil, cql.Invalidf("User defined %s '%s' not found in '%s'", kind, d.Name, ks)
 		}
@@ -262,7 +237,7 @@ func (w *describer) table(k *Keyspace, t *Table) {
 
 // printTable keeps the text only for DESCRIBE TABLE, so that one DESCRIBE SCHEMA does not fill the memory with all.
 func (w *describer) printTable(t *Table) string {
-	if w.d.Kind != DescribeTable || w.d.Internals {
+	if w.d.Kind != cql.DescribeTable || w.d.Internals {
 		return createTable(t, w.d.Internals) + t.noteStatements()
 	}
 	text, ok := w.s.printed.Load(t)
@@ -318,4 +293,9 @@ func (k *Keyspace) typesInOrder() []*UserType {
 		add(k.Types[n])
 	}
 	return order
+}
+
+// DescribeAll executes DESCRIBE SCHEMA.
+func DescribeAll(s *Snapshot) ([]Description, error) {
+	return Describe(s, DescribeDef{Kind: cql.DescribeSchema})
 }

@@ -113,20 +113,9 @@ func (r Record) mapped(name string) (map[string]string, error) {
 	if r[name] == nil {
 		return nil, nil
 	}
-	n, rest, err := types.Elements(r[name])
+	out, err := types.TextMap(r[name])
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	out := map[string]string{}
-	for range n {
-		var k, v []byte
-		if k, rest, err = types.NextElement(rest); err == nil {
-			v, rest, err = types.NextElement(rest)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		out[string(k)] = string(v)
 	}
 	return out, nil
 }

@@ -94,7 +94,7 @@ func runRecorded(t *testing.T, file string) {
 			current = s.next()
 			continue
 		} else if def, ok := s.describe(current); ok {
-			if def.Kind == schema.DescribeCluster {
+			if def.Kind == cql.DescribeCluster {
 				continue
 			}
 			got = describeLines(n, def)

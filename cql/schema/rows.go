@@ -7,7 +7,7 @@ import (
 )
 
 func keyspaceRows(k *Keyspace) [][][]byte {
-	return [][][]byte{{[]byte(k.Name), boolValue(k.DurableWrites), textMap(k.Replication)}}
+	return [][][]byte{{[]byte(k.Name), boolValue(k.DurableWrites), types.AppendTextMap(nil, k.Replication)}}
 }
 
 func virtualKeyspaceRows(k *Keyspace) [][][]byte { return [][][]byte{{[]byte(k.Name)}} }
@@ -50,11 +50,11 @@ func tableRow(t *Table) [][]byte {
 		[]byte(o.AdditionalWritePolicy),
 		falseOrNull(o.AllowAutoSnapshot),
 		doubleValue(o.BloomFilterFPChance),
-		textMap(o.Caching),
+		types.AppendTextMap(nil, o.Caching),
 		nil, // cdc is only stored if the setting cdc_enabled is true
 		[]byte(o.Comment),
-		textMap(o.Compaction),
-		textMap(o.Compression),
+		types.AppendTextMap(nil, o.Compaction),
+		types.AppendTextMap(nil, o.Compression),
 		doubleValue(o.CRCCheckChance),
 		doubleValue(0), // dclocal_read_repair_chance
 		intValue(o.DefaultTTL),
@@ -112,7 +112,7 @@ func droppedRows(k *Keyspace, t *Table) (rows [][][]byte) {
 
 func indexRows(k *Keyspace, t *Table) (rows [][][]byte) {
 	for _, x := range t.Indexes {
-		rows = append(rows, [][]byte{[]byte(k.Name), []byte(t.Name), []byte(x.Name), []byte(x.Kind), textMap(x.Options)})
+		rows = append(rows, [][]byte{[]byte(k.Name), []byte(t.Name), []byte(x.Name), []byte(x.Kind), types.AppendTextMap(nil, x.Options)})
 	}
 	return rows
 }
@@ -136,14 +136,6 @@ func falseOrNull(v *bool) []byte {
 		return boolValue(false)
 	}
 	return nil
-}
-
-func textMap(m map[string]string) []byte {
-	v := types.AppendCount(nil, len(m))
-	for _, k := range sortedKeys(m) {
-		v = types.AppendElement(types.AppendElement(v, []byte(k)), []byte(m[k]))
-	}
-	return v
 }
 
 func blobMap(m map[string][]byte) []byte {

@@ -80,11 +80,11 @@ func AlterType(s *Snapshot, d TypeAlterDef) (Result, error) {
 	var err error
 	changed := false
 	switch d.Kind {
-	case TypeAdd:
+	case cql.TypeAdd:
 		changed, err = addField(s, k, &t, d)
-	case TypeRename:
+	case cql.TypeRename:
 		changed, err = renameFields(k, &t, d)
-	case TypeAlter:
+	case cql.TypeAlter:
 		err = cql.Invalidf("Altering field types is no longer supported")
 	}
 	if err != nil {

@@ -23,9 +23,8 @@ import (
 
 // head returns an envelope header.
 func head(v byte, op wire.Opcode, flags wire.Flags, stream int16, n int) []byte {
-	b := wire.AppendHeader(nil, wire.Header{Flags: flags, Stream: stream, Opcode: op, Length: int32(n)})
-	b[0] = v
-	return b
+	b := binary.BigEndian.AppendUint16([]byte{v, byte(flags)}, uint16(stream))
+	return binary.BigEndian.AppendUint32(append(b, byte(op)), uint32(n))
 }
 
 // bodied returns an envelope.
@@ -419,8 +418,8 @@ func TestLogin(t *testing.T) {
 		c := dial(t, addr, v)
 		c.startup(wire.NoCompression, nil)
 		e := c.read()
-		class, err := wire.DecodeAuthenticate(e.Body)
-		if e.Opcode != wire.OpAuthenticate || err != nil || class != (loginer{}).Class() {
+		r := wire.NewReader(e.Body)
+		if e.Opcode != wire.OpAuthenticate || r.String() != (loginer{}).Class() {
 			t.Fatalf("%s %q", e.Opcode, e.Body)
 		}
 		c.switchOver(wire.NoCompression)

@@ -74,7 +74,7 @@ func (e *echoConn) Serve(r *Request) {
 	case "gosilent":
 		r.Go(patient, func() {})
 	case "event":
-		e.c.SendEvent(&wire.Event{Type: wire.SchemaChange, Change: wire.Created, Target: wire.TargetKeyspace, Keyspace: "k"})
+		e.c.srv.Broadcast(&wire.Event{Type: wire.SchemaChange, Change: wire.Created, Target: wire.TargetKeyspace, Keyspace: "k"})
 		r.Void()
 	case "warn":
 		r.AddWarning("first")
@@ -287,3 +287,6 @@ func shutdown(t *testing.T, s *Server, d time.Duration) error {
 	defer cancel()
 	return s.Shutdown(ctx)
 }
+
+// Void answers with a VOID result.
+func (r *Request) Void() { r.Reply(wire.OpResult, wire.AppendVoid(r.Begin())) }

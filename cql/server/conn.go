@@ -115,17 +115,11 @@ type identity struct {
 	user    string
 }
 
-// ID returns a number that is unique among the server's connections, until the counter wraps around.
-func (c *Conn) ID() uint32 { return c.id }
-
 // Version returns the protocol version, 0 before STARTUP.
 func (c *Conn) Version() cql.Version { return cql.Version(c.version.Load()) }
 
 // RemoteAddr returns the client's address.
 func (c *Conn) RemoteAddr() netip.AddrPort { return c.remote }
-
-// Context ends when the client disconnects or the server is closed.
-func (c *Conn) Context() context.Context { return c.ctx }
 
 // User returns the role that logged in, or "" without authentication.
 func (c *Conn) User() string {
@@ -156,14 +150,6 @@ func (c *Conn) Registered(t wire.EventType) bool { return wire.EventType(c.event
 
 // SetKeyspace sets the keyspace in use, as shown by Server.Clients.
 func (c *Conn) SetKeyspace(name string) { c.keyspace.Store(&name) }
-
-// SendEvent queues e if the client registered for its kind. If a client has MaxEventBytes of unread events, it is
-// disconnected. An event that is sent while a request is handled arrives before the answer to that request.
-func (c *Conn) SendEvent(e *wire.Event) {
-	if c.Registered(e.Type) {
-		c.sendEvent(wire.AppendEvent(nil, c.Version(), e))
-	}
-}
 
 // sendEvent queues an EVENT with this body.
 func (c *Conn) sendEvent(body []byte) {

@@ -98,7 +98,7 @@ func TestEventBeforeResult(t *testing.T) {
 		if e := c.read(); e.Opcode != wire.OpResult {
 			t.Fatal(e.Opcode)
 		}
-		c.send(5, wire.OpRegister, wire.AppendRegister(nil, wire.SchemaChange))
+		c.send(5, wire.OpRegister, wire.AppendStringList(nil, []string{"SCHEMA_CHANGE"}))
 		c.read()
 		for range 50 {
 			c.query(5, "event")
@@ -119,7 +119,7 @@ func TestSlowConsumer(t *testing.T) {
 	_ = slow.net.(*net.TCPConn).SetReadBuffer(4 << 10)
 	good := connect(t, addr, cql.V5, wire.NoCompression)
 	for _, c := range []*client{slow, good} {
-		c.send(1, wire.OpRegister, wire.AppendRegister(nil, wire.SchemaChange))
+		c.send(1, wire.OpRegister, wire.AppendStringList(nil, []string{"SCHEMA_CHANGE"}))
 		c.read()
 	}
 	const events = 20_000

@@ -161,7 +161,7 @@ func (h *inTurn) Serve(r *Request) {
 	r.Go(patient, func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		for c := r.Conn(); c.Clogged(); h.mu.Lock() {
+		for c := r.conn; c.Clogged(); h.mu.Lock() {
 			h.mu.Unlock()
 			c.AwaitReader()
 		}

@@ -54,9 +54,6 @@ func putOutput(o *wire.Output) {
 	outputs.Put(o)
 }
 
-// Conn returns the client that sent r.
-func (r *Request) Conn() *Conn { return r.conn }
-
 // Context ends when the client disconnects, the server is closed, or the request was answered because of its timeout.
 func (r *Request) Context() context.Context {
 	if r.watched != nil {
@@ -154,9 +151,6 @@ func (r *Request) Flush() {
 		r.conn.flush()
 	}
 }
-
-// Void answers with a VOID result.
-func (r *Request) Void() { r.Reply(wire.OpResult, wire.AppendVoid(r.Begin())) }
 
 // Error answers with the *cql.Error that err wraps, or else with a server error, which is logged.
 func (r *Request) Error(err error) {

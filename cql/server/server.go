@@ -229,7 +229,8 @@ func (s *Server) remove(c *Conn) {
 	s.mu.Unlock()
 }
 
-// Broadcast sends e to every client that registered for its kind.
+// Broadcast sends e to every client that registered for its kind. A client that has MaxEventBytes of unread events is
+// disconnected. An event that is sent while a request is handled arrives before the answer to that request.
 func (s *Server) Broadcast(e *wire.Event) {
 	var bodies [cql.V6 + 1][]byte
 	for _, c := range s.all() {

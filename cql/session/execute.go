@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -34,7 +33,7 @@ func (h *Handler) heavy(st *statement) bool {
 	case *planner.UsePlan:
 		return false
 	case *planner.DescribePlan:
-		return body.Def.Kind != schema.DescribeTable
+		return body.Def.Kind != cql.DescribeTable
 	}
 	return true
 }

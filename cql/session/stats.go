@@ -3,8 +3,8 @@ package session
 import (
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/planner"
 )
 
 // counters counts executions. Source: org.apache.cassandra.metrics.CQLMetrics.
@@ -37,7 +37,7 @@ func (h *Handler) Metrics() Metrics {
 	sts, evicted := h.prepared.all()
 	return Metrics{
 		PreparedCount: int64(len(sts)), PreparedEvicted: evicted, PreparedExecuted: h.counters.executed.Load(), RegularExecuted: h.counters.regular.Load(),
-		LoggedBatches: h.modifier.BatchSizes(planner.LoggedBatch), UnloggedBatches: h.modifier.BatchSizes(planner.UnloggedBatch),
-		CounterBatches: h.modifier.BatchSizes(planner.CounterBatch),
+		LoggedBatches: h.modifier.BatchSizes(cql.LoggedBatch), UnloggedBatches: h.modifier.BatchSizes(cql.UnloggedBatch),
+		CounterBatches: h.modifier.BatchSizes(cql.CounterBatch),
 	}
 }

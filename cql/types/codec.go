@@ -2,6 +2,8 @@ package types
 
 import (
 	"encoding/binary"
+	"maps"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql"
 )
@@ -84,24 +86,52 @@ func AppendTexts(dst []byte, texts []string) []byte {
 	return dst
 }
 
+// AppendTextMap appends a map<text, text>.
+func AppendTextMap(dst []byte, m map[string]string) []byte {
+	dst = AppendCount(dst, len(m))
+	for _, k := range slices.Sorted(maps.Keys(m)) {
+		dst = AppendElement(AppendElement(dst, []byte(k)), []byte(m[k]))
+	}
+	return dst
+}
+
+// AllElements returns the elements of a collection, which share v's memory. width is 1 for a list or a set. It is 2 for a
+// map, whose keys and values then alternate. With an error, the elements before the damage are returned.
+func AllElements(v []byte, width int) ([][]byte, error) {
+	n, rest, err := Elements(v)
+	elems := make([][]byte, 0, min(n, len(rest)/4/width)*width)
+	for i := 0; i/width < n && err == nil; i++ {
+		var e []byte
+		if e, rest, err = NextElement(rest); err == nil {
+			elems = append(elems, e)
+		}
+	}
+	return elems, err
+}
+
 // Texts returns the entries of a list<text> or set<text>; null has none.
-func Texts(v []byte) ([]string, error) {
+func Texts(v []byte) (texts []string, err error) {
 	if v == nil {
 		return nil, nil
 	}
-	n, rest, err := Elements(v)
+	elems, err := AllElements(v, 1)
 	if err != nil {
 		return nil, err
 	}
-	var out []string
-	for range n {
-		var e []byte
-		if e, rest, err = NextElement(rest); err != nil {
-			return nil, err
-		}
-		out = append(out, string(e))
+	for _, e := range elems {
+		texts = append(texts, string(e))
 	}
-	return out, nil
+	return texts, nil
+}
+
+// TextMap returns the entries of a map<text, text>. With an error, the entries before the damage are returned.
+func TextMap(v []byte) (map[string]string, error) {
+	elems, err := AllElements(v, 2)
+	m := map[string]string{}
+	for i := 0; i+1 < len(elems); i += 2 {
+		m[string(elems[i])] = string(elems[i+1])
+	}
+	return m, err
 }
 
 // AppendField appends a field of a tuple or UDT; nil is null.

@@ -1,12 +1,6 @@
 package types
 
-import (
-	"strconv"
-
-	"github.com/helenusdb/helenus/cql"
-)
-
-func itoa(n int) string { return strconv.Itoa(n) }
+import "github.com/helenusdb/helenus/cql"
 
 // QuoteIdent returns name as printed by DESCRIBE; see cql.QuoteIdent.
 func QuoteIdent(name string) string { return cql.QuoteIdent(name) }

@@ -19,10 +19,8 @@ func (t *Type) AppendJSON(dst, v []byte) []byte {
 		return t.appendJSONArray(dst, v)
 	case Map:
 		return t.appendJSONMap(dst, v)
-	case Tuple:
-		return t.appendJSONTuple(dst, v)
-	case UDT:
-		return t.appendJSONObject(dst, v)
+	case Tuple, UDT:
+		return t.appendJSONFields(dst, v)
 	}
 	if t.Kind != Blob && len(v) == 0 {
 		return append(dst, `""`...)
@@ -120,10 +118,13 @@ func (t *Type) appendJSONMap(dst, v []byte) []byte {
 	return append(dst, '}')
 }
 
-// appendJSONTuple appends a tuple as an array; fields missing at the end are null.
-func (t *Type) appendJSONTuple(dst, v []byte) []byte {
-	start, whole := len(dst), v
-	dst = append(dst, '[')
+// appendJSONFields appends a tuple as an array, or a UDT as an object. Fields that are missing at the end are null.
+func (t *Type) appendJSONFields(dst, v []byte) []byte {
+	start, whole, brackets := len(dst), v, "[]"
+	if t.Kind == UDT {
+		brackets = "{}"
+	}
+	dst = append(dst, brackets[0])
 	for i, e := range t.Elems {
 		field, tail, _, err := NextField(v)
 		if err != nil {
@@ -132,30 +133,13 @@ func (t *Type) appendJSONTuple(dst, v []byte) []byte {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
+		if t.Kind == UDT {
+			dst = append(AppendJSONName(dst, t.Fields[i]), ": "...)
+		}
 		dst = e.AppendJSON(dst, field)
 		v = tail
 	}
-	return append(dst, ']')
-}
-
-// appendJSONObject appends a UDT.
-func (t *Type) appendJSONObject(dst, v []byte) []byte {
-	start, whole := len(dst), v
-	dst = append(dst, '{')
-	for i, e := range t.Elems {
-		field, tail, _, err := NextField(v)
-		if err != nil {
-			return appendJSONBlob(dst[:start], whole)
-		}
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = AppendJSONName(dst, t.Fields[i])
-		dst = append(dst, ": "...)
-		dst = e.AppendJSON(dst, field)
-		v = tail
-	}
-	return append(dst, '}')
+	return append(dst, brackets[1])
 }
 
 // AppendJSONName appends the name of a column or field as a JSON key. If it has capitals, it has CQL quotes within the

@@ -24,15 +24,6 @@ type JSONObject struct {
 	index  map[string]int
 }
 
-// Get returns the value of key.
-func (o *JSONObject) Get(key string) (value any, ok bool) {
-	i, ok := o.index[key]
-	if !ok {
-		return nil, false
-	}
-	return o.Values[i], true
-}
-
 // put adds or replaces a member.
 func (o *JSONObject) put(key string, value any) {
 	if i, ok := o.index[key]; ok {

@@ -4,7 +4,10 @@
 // Source: org.apache.cassandra.db.marshal, org.apache.cassandra.serializers.
 package types
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // Kind identifies a native type or the structure of a compound one.
 type Kind uint8
@@ -192,7 +195,7 @@ func (t *Type) print(b *strings.Builder) {
 		}
 		if t.Kind == Vector {
 			b.WriteString(", ")
-			b.WriteString(itoa(t.Dim))
+			b.WriteString(strconv.Itoa(t.Dim))
 		}
 		b.WriteByte('>')
 	case UDT:

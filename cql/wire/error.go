@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/types"
 )
 
 // AppendError appends the body of an ERROR for clients with version v. Codes and fields that v does not have are
@@ -46,14 +47,14 @@ func AppendError(dst []byte, v cql.Version, err *cql.Error) []byte {
 	case *cql.ReadTimeout:
 		head()
 		counts(d.Consistency, d.Received, d.BlockFor)
-		dst = appendBool(dst, d.DataPresent)
+		dst = types.AppendBool(dst, d.DataPresent)
 	case *cql.ReadFailure:
 		if v < cql.V4 {
 			code, msg = cql.CodeReadTimeout, timeoutText(d.Received)
 		}
 		head()
 		counts(d.Consistency, d.Received, d.BlockFor)
-		dst = appendBool(appendFailures(dst, v, d.Failures), d.DataPresent)
+		dst = types.AppendBool(appendFailures(dst, v, d.Failures), d.DataPresent)
 	case *cql.WriteFailure:
 		if v < cql.V4 {
 			code, msg = cql.CodeWriteTimeout, timeoutText(d.Received)
@@ -106,13 +107,6 @@ func appendFailures(dst []byte, v cql.Version, list []cql.Failure) []byte {
 		}
 	}
 	return dst
-}
-
-func appendBool(dst []byte, b bool) []byte {
-	if b {
-		return append(dst, 1)
-	}
-	return append(dst, 0)
 }
 
 // newDetail returns an empty Detail of the type for code, or nil if it has none.

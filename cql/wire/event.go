@@ -82,19 +82,6 @@ func appendSchemaChange(dst []byte, v cql.Version, e *Event) []byte {
 	return dst
 }
 
-// DecodeEvent decodes the body of an EVENT.
-func DecodeEvent(body []byte) (Event, error) {
-	r := NewReader(body)
-	e := Event{Type: readEventType(&r)}
-	if e.Type == SchemaChange {
-		readSchemaChange(&r, &e)
-	} else {
-		e.Change = r.String()
-		e.Address = r.Inet()
-	}
-	return e, r.Err()
-}
-
 func readSchemaChange(r *Reader, e *Event) {
 	e.Change, e.Target, e.Keyspace = r.String(), r.String(), r.String()
 	if e.Target != TargetKeyspace {
@@ -127,15 +114,4 @@ func DecodeRegister(body []byte) (EventType, error) {
 		}
 	}
 	return set, r.Err()
-}
-
-// AppendRegister appends the body of a REGISTER for a set of event kinds.
-func AppendRegister(dst []byte, set EventType) []byte {
-	var names []string
-	for t := TopologyChange; t <= TraceComplete; t <<= 1 {
-		if set&t != 0 {
-			names = append(names, t.String())
-		}
-	}
-	return AppendStringList(dst, names)
 }

@@ -103,13 +103,6 @@ func DecodeHeader(b []byte) Header {
 	}
 }
 
-// AppendHeader appends h. It sets the beta flag for a beta version.
-func AppendHeader(dst []byte, h Header) []byte {
-	var b [HeaderSize]byte
-	putHeader(b[:], h)
-	return append(dst, b[:]...)
-}
-
 func putHeader(b []byte, h Header) {
 	_ = b[HeaderSize-1]
 	b[0] = byte(h.Version)

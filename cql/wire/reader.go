@@ -229,21 +229,6 @@ func (r *Reader) StringMap() map[string]string {
 	return m
 }
 
-// StringMultimap reads a [string multimap].
-func (r *Reader) StringMultimap() map[string][]string {
-	n := r.count(4, shortStringText)
-	m := make(map[string][]string, n)
-	for range n {
-		k := r.String()
-		v := r.StringList()
-		if r.err != nil {
-			return nil
-		}
-		m[k] = v
-	}
-	return m
-}
-
 // SkipBytesMap skips a [bytes map], the format of a custom payload.
 func (r *Reader) SkipBytesMap() {
 	for range r.count(6, shortStringText) {
@@ -282,16 +267,6 @@ func (r *Reader) InetAddr() netip.Addr {
 		r.Fail(cql.Protocolf("Invalid address length %d", n))
 	}
 	return a
-}
-
-// Inet reads an [inet].
-func (r *Reader) Inet() netip.AddrPort {
-	a := r.InetAddr()
-	port := r.Int()
-	if port < 0 || port > 0xffff {
-		r.Fail(cql.Protocolf("Invalid port %d", port))
-	}
-	return netip.AddrPortFrom(a, uint16(port))
 }
 
 // Consistency reads a [consistency] and rejects unknown codes.

@@ -96,13 +96,6 @@ func AppendSupported(dst []byte) []byte {
 	return AppendStringList(AppendString(dst, OptionCQLVersion), []string{cql.LanguageVersion})
 }
 
-// DecodeSupported decodes the body of a SUPPORTED.
-func DecodeSupported(body []byte) (map[string][]string, error) {
-	r := NewReader(body)
-	m := r.StringMultimap()
-	return m, r.Err()
-}
-
 // AppendAuthenticate appends the body of an AUTHENTICATE that names the Java class of the authenticator.
 func AppendAuthenticate(dst []byte, class string) []byte { return AppendString(dst, class) }
 
@@ -115,11 +108,4 @@ func DecodeAuthToken(body []byte) ([]byte, error) {
 	r := NewReader(body)
 	token := r.Bytes()
 	return token, r.Err()
-}
-
-// DecodeAuthenticate decodes the body of an AUTHENTICATE.
-func DecodeAuthenticate(body []byte) (class string, err error) {
-	r := NewReader(body)
-	class = r.String()
-	return class, r.Err()
 }

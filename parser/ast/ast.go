@@ -3,6 +3,8 @@
 // org.apache.cassandra.cql3.statements.*.Raw; Parser.g.
 package ast
 
+import "github.com/helenusdb/helenus/cql"
+
 // Statement is a parsed statement. String (in print.go) prints it as CQL that parses to the same tree.
 type Statement interface {
 	statement()
@@ -244,19 +246,9 @@ type Delete struct {
 	If       []Condition
 }
 
-// BatchKind is the kind of a batch, numbered as in the protocol.
-type BatchKind uint8
-
-// The kinds of batches.
-const (
-	LoggedBatch BatchKind = iota
-	UnloggedBatch
-	CounterBatch
-)
-
 // Batch is BEGIN BATCH ... APPLY BATCH. Its statements are *Insert, *Update and *Delete.
 type Batch struct {
-	Kind       BatchKind
+	Kind       cql.BatchKind
 	Using      Using
 	Statements []Statement
 }
@@ -440,22 +432,12 @@ type CreateType struct {
 	Types       []*TypeName
 }
 
-// AlterTypeKind is the kind of an ALTER TYPE.
-type AlterTypeKind uint8
-
-// The kinds of ALTER TYPE.
-const (
-	TypeAdd AlterTypeKind = iota
-	TypeRename
-	TypeAlter
-)
-
 // AlterUserType is ALTER TYPE.
 type AlterUserType struct {
 	Type     Name
 	IfExists bool
 	FieldIf  bool // ADD IF NOT EXISTS, RENAME IF EXISTS
-	Kind     AlterTypeKind
+	Kind     cql.AlterTypeKind
 	Field    string
 	NewType  *TypeName
 	Renames  []Rename
@@ -492,31 +474,9 @@ type DropIndex struct {
 // Use is USE.
 type Use struct{ Keyspace string }
 
-// DescribeKind is the kind of a DESCRIBE.
-type DescribeKind uint8
-
-// The kinds of DESCRIBE. DescribeGeneric is DESCRIBE name.
-const (
-	DescribeKeyspaces DescribeKind = iota
-	DescribeTables
-	DescribeTypes
-	DescribeFunctions
-	DescribeAggregates
-	DescribeSchema
-	DescribeCluster
-	DescribeKeyspace
-	DescribeTable
-	DescribeIndex
-	DescribeView
-	DescribeType
-	DescribeFunction
-	DescribeAggregate
-	DescribeGeneric
-)
-
 // Describe is DESCRIBE. Full means FULL SCHEMA, Only ONLY KEYSPACE, Internals WITH INTERNALS.
 type Describe struct {
-	Kind                  DescribeKind
+	Kind                  cql.DescribeKind
 	Full, Only, Internals bool
 	Target                Name
 }

@@ -542,18 +542,18 @@ func (s *Describe) String() string {
 		p.when(s.Only, "ONLY ")
 		p.WriteString(describeWords[s.Kind])
 		switch s.Kind {
-		case DescribeKeyspace:
+		case cql.DescribeKeyspace:
 			if s.Target.Keyspace != "" {
 				p.words(" ", ident(s.Target.Keyspace))
 			}
-		case DescribeTable, DescribeIndex, DescribeView:
+		case cql.DescribeTable, cql.DescribeIndex, cql.DescribeView:
 			p.words(" ", s.Target.String())
-		case DescribeType:
+		case cql.DescribeType:
 			p.words(" ", s.Target.typeName())
-		case DescribeFunction, DescribeAggregate:
+		case cql.DescribeFunction, cql.DescribeAggregate:
 			p.WriteByte(' ')
 			p.function(s.Target)
-		case DescribeGeneric: // Quote the name, because it can be one of the keywords above.
+		case cql.DescribeGeneric: // Quote the name, because it can be one of the keywords above.
 			if s.Target.Keyspace != "" {
 				p.words(quote(s.Target.Keyspace), ".")
 			}

@@ -1,5 +1,7 @@
 package ast
 
+import "github.com/helenusdb/helenus/cql"
+
 // clauses writes the entries of a WITH clause: WITH before the first, AND before the others.
 type clauses struct {
 	*printer
@@ -245,13 +247,13 @@ func (s *AlterUserType) String() string {
 		p.when(s.IfExists, "IF EXISTS ")
 		p.WriteString(s.Type.typeName())
 		switch s.Kind {
-		case TypeAdd:
+		case cql.TypeAdd:
 			p.WriteString(" ADD ")
 			p.when(s.FieldIf, "IF NOT EXISTS ")
 			p.words(ident(s.Field), " ", s.NewType.String())
-		case TypeRename:
+		case cql.TypeRename:
 			p.renames(s.FieldIf, s.Renames)
-		case TypeAlter:
+		case cql.TypeAlter:
 			p.words(" ALTER ", ident(s.Field), " TYPE ", s.NewType.String())
 		}
 	})

@@ -29,7 +29,7 @@ type batchStatement struct {
 // Batch executes the statements of a BATCH message together. env is that of the request. It only accepts INSERT, UPDATE
 // and DELETE, in allowed combinations. Source: org.apache.cassandra.cql3.statements.BatchStatement.execute.
 func (m *Modifier) Batch(
-	ctx context.Context, kind planner.BatchKind, items []BatchItem, env *planner.Env, o *Options, sink Sink,
+	ctx context.Context, kind cql.BatchKind, items []BatchItem, env *planner.Env, o *Options, sink Sink,
 ) (Result, error) {
 	list := make([]batchStatement, len(items))
 	for i, it := range items {
@@ -61,7 +61,7 @@ func (m *Modifier) BatchText(ctx context.Context, p *planner.BatchPlan, env *pla
 
 // batch executes a batch. timestamp is its own USING TIMESTAMP, else nil.
 func (m *Modifier) batch(
-	ctx context.Context, kind planner.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
+	ctx context.Context, kind cql.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
 	sink Sink,
 ) (Result, error) {
 	if err := checkBatch(kind, list, timestamp != nil); err != nil || len(list) == 0 {
@@ -102,7 +102,7 @@ func (m *Modifier) batch(
 		return res, nil
 	}
 	t := writeType(ms[0].Table, len(ms))
-	if kind == planner.LoggedBatch && len(ms) > 1 {
+	if kind == cql.LoggedBatch && len(ms) > 1 {
 		t = cql.WriteBatch
 	}
 	return res, m.w.Write(ctx, ms, t, o.Consistency)
@@ -110,12 +110,12 @@ func (m *Modifier) batch(
 
 // BatchSizes returns the distribution of the number of partitions in non-conditional batches of a kind. Source:
 // org.apache.cassandra.metrics.BatchMetrics.
-func (m *Modifier) BatchSizes(kind planner.BatchKind) latency.Distribution {
+func (m *Modifier) BatchSizes(kind cql.BatchKind) latency.Distribution {
 	return m.sizes[kind].Distribution()
 }
 
 // checkBatch checks the combination of a batch's statements.
-func checkBatch(kind planner.BatchKind, list []batchStatement, timestamp bool) error {
+func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error {
 	plans := make([]*planner.ModificationPlan, len(list))
 	for i := range list {
 		plans[i] = list[i].plan
@@ -157,8 +157,8 @@ func (m *Modifier) conditionalBatch(
 }
 
 // graceWarning returns a warning for a logged batch on tables with gc_grace_seconds = 0.
-func graceWarning(kind planner.BatchKind, list []batchStatement) []string {
-	if kind != planner.LoggedBatch {
+func graceWarning(kind cql.BatchKind, list []batchStatement) []string {
+	if kind != cql.LoggedBatch {
 		return nil
 	}
 	var tables []*schema.Table

@@ -6,7 +6,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -17,12 +16,9 @@ type BatchLimits struct {
 	WarnBytes, FailBytes, UnloggedPartitions int
 }
 
-// DefaultBatchLimits holds Cassandra's defaults.
-var DefaultBatchLimits = BatchLimits{WarnBytes: 5 << 10, FailBytes: 50 << 10, UnloggedPartitions: 10}
-
 // checkSize returns warnings about a batch that is large or affects many partitions, and an error if it is too large.
 // Batches with a single partition are not checked. Source: BatchStatement.verifyBatchSize, verifyBatchType.
-func (m *Modifier) checkSize(st *writeState, kind planner.BatchKind) (warnings []string, err error) {
+func (m *Modifier) checkSize(st *writeState, kind cql.BatchKind) (warnings []string, err error) {
 	if len(st.parts) < 2 {
 		return nil, nil
 	}
@@ -52,7 +48,7 @@ func (m *Modifier) checkSize(st *writeState, kind planner.BatchKind) (warnings [
 		warnings = append(warnings, fmt.Sprintf("Batch for %s is of size %d, exceeding specified threshold of %d by %d.",
 			tableNames(tables), size, m.limits.WarnBytes, size-m.limits.WarnBytes))
 	}
-	if kind != planner.LoggedBatch && over(len(keys), m.limits.UnloggedPartitions) {
+	if kind != cql.LoggedBatch && over(len(keys), m.limits.UnloggedPartitions) {
 		warnings = append(warnings, fmt.Sprintf("Unlogged batch covering %d partitions detected against table%s %s. You should use a "+
 			"logged batch for atomicity, or asynchronous writes for performance.", len(keys), plural(len(tables)), tableNames(tables)))
 	}

@@ -157,7 +157,7 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	}
 	if p.NeedsRead() {
 		for _, values := range t.clusterings {
-			c.reads = append(c.reads, cloneValues(values))
+			c.reads = append(c.reads, row.CloneValues(values))
 		}
 	}
 	if !p.If.Any() {
@@ -166,17 +166,9 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	var clustering [][]byte
 	static := len(t.clusterings) == 0
 	if !static {
-		clustering = cloneValues(t.clusterings[0])
+		clustering = row.CloneValues(t.clusterings[0])
 	}
 	return c.addConditions(p, env, clustering, static)
-}
-
-func cloneValues(values [][]byte) [][]byte {
-	out := make([][]byte, len(values))
-	for i, v := range values {
-		out[i] = bytes.Clone(v)
-	}
-	return out
 }
 
 // addConditions adds the conditions of a statement on a row or, with static set, on the static row.

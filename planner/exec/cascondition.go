@@ -74,14 +74,7 @@ func (c *boundCondition) values() ([][]byte, error) {
 	case v == nil:
 		return nil, cql.Invalidf("Invalid null list in IN condition")
 	}
-	n, rest, err := types.Elements(v)
-	for ; err == nil && n > 0; n-- {
-		var e []byte
-		if e, rest, err = types.NextElement(rest); err == nil {
-			list = append(list, e)
-		}
-	}
-	return list, err
+	return types.AllElements(v, 1)
 }
 
 // current returns the value that the condition tests, nil for null. A multi-cell collection or user type is serialized.

@@ -28,7 +28,7 @@ var errDescribeChanged = cql.Invalidf("The schema has changed since the previous
 func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current string, o *Options, sink Sink) (Result, error) {
 	def := p.Def
 	def.Current = current
-	if def.Kind == schema.DescribeCluster {
+	if def.Kind == cql.DescribeCluster {
 		return Result{}, describeCluster(w.Describe(), current != "", sink)
 	}
 	snap := w.Schema()

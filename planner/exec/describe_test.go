@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner"
 )
@@ -24,7 +25,7 @@ func TestDescribe(t *testing.T) {
 	n := newTestNode()
 	n.must(t, "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "USE ks",
 		"CREATE TABLE a (k int PRIMARY KEY)", "CREATE TABLE b (k int PRIMARY KEY)", "CREATE TABLE c (k int PRIMARY KEY)")
-	listing := &planner.DescribePlan{Def: schema.DescribeDef{Kind: schema.DescribeTables}}
+	listing := &planner.DescribePlan{Def: schema.DescribeDef{Kind: cql.DescribeTables}}
 	var names []string
 	o := Options{PageSize: 2}
 	for pages := 0; ; pages++ {
@@ -68,7 +69,7 @@ func TestDescribe(t *testing.T) {
 		}
 	}
 
-	cluster := &planner.DescribePlan{Def: schema.DescribeDef{Kind: schema.DescribeCluster}}
+	cluster := &planner.DescribePlan{Def: schema.DescribeDef{Kind: cql.DescribeCluster}}
 	for current, columns := range map[string]int{"": 3, "ks": 4} {
 		sink := &rowSink{}
 		if _, err := Describe(context.Background(), describedCluster{n.memory}, cluster, current, &Options{}, sink); err != nil {

@@ -303,7 +303,7 @@ type testNode struct {
 
 func newTestNode() *testNode {
 	mem := newMemory()
-	return &testNode{memory: mem, m: NewModifier(mem, DefaultBatchLimits, OverflowReject), now: 1000}
+	return &testNode{memory: mem, m: NewModifier(mem, defaultBatchLimits, OverflowReject), now: 1000}
 }
 
 // rowSink stores the rows of a result.
@@ -369,3 +369,6 @@ func (n *testNode) functions() *function.Env {
 		Random: func() [16]byte { return n.TimeUUID() },
 	}
 }
+
+// defaultBatchLimits holds Cassandra's defaults.
+var defaultBatchLimits = BatchLimits{WarnBytes: 5 << 10, FailBytes: 50 << 10, UnloggedPartitions: 10}

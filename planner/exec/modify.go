@@ -19,7 +19,7 @@ type Modifier struct {
 	w      Writer
 	limits BatchLimits
 	states sync.Pool // pools *writeState
-	sizes  [planner.CounterBatch + 1]latency.Histogram
+	sizes  [cql.CounterBatch + 1]latency.Histogram
 }
 
 // NewModifier returns a Modifier that writes to w.

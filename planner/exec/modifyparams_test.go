@@ -40,7 +40,7 @@ func TestExpiryOverflow(t *testing.T) {
 		n := newCellNode(t, "CREATE TABLE t (k int PRIMARY KEY, v int)",
 			"CREATE TABLE d (k int PRIMARY KEY, v int) WITH default_time_to_live = 630720000")
 		n.now = 1563800000
-		n.m = NewModifier(n.w, DefaultBatchLimits, c.policy)
+		n.m = NewModifier(n.w, defaultBatchLimits, c.policy)
 		var res Result
 		var err error
 		p, _ := n.plan(t, c.text)
@@ -68,7 +68,7 @@ func TestExpiryOverflow(t *testing.T) {
 func TestExpiryOverflowOfConditions(t *testing.T) {
 	n := newCellNode(t, "CREATE TABLE t (k int PRIMARY KEY, v int)")
 	n.now = 1563800000
-	m := NewModifier(n.memory, DefaultBatchLimits, OverflowCap)
+	m := NewModifier(n.memory, defaultBatchLimits, OverflowCap)
 	p, _ := n.plan(t, "INSERT INTO t (k, v) VALUES (1, 1) IF NOT EXISTS USING TTL 630720000")
 	for _, want := range []int{1, 0} {
 		res, err := m.Modify(context.Background(), p.Body.(*planner.ModificationPlan), n.env(), &n.o, &rowSink{})

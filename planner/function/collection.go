@@ -17,7 +17,7 @@ func collectionFactories() map[string]*factory {
 	of := func(p param, ret func(t *types.Type) *types.Type, f func(t *types.Type, elems [][]byte) ([]byte, error)) *factory {
 		return &factory{params: []param{p}, make: func(name string, args []*types.Type, _ *types.Type) (*Function, error) {
 			return scalar(name, args, ret(args[0]), func(values [][]byte) ([]byte, error) {
-				elems, err := elements(args[0], values[0])
+				elems, err := types.AllElements(values[0], len(args[0].Elems))
 				if err != nil {
 					return nil, err
 				}
@@ -35,19 +35,6 @@ func collectionFactories() map[string]*factory {
 		"collection_sum":   of(numeric, elementType, sumElements),
 		"collection_avg":   of(numeric, elementType, averageElements),
 	}
-}
-
-// elements returns the elements of a collection. For a map, keys and values alternate.
-func elements(t *types.Type, v []byte) ([][]byte, error) {
-	n, rest, err := types.Elements(v)
-	var elems [][]byte
-	for i := 0; i < n*len(t.Elems) && err == nil; i++ {
-		var e []byte
-		if e, rest, err = types.NextElement(rest); err == nil {
-			elems = append(elems, e)
-		}
-	}
-	return elems, err
 }
 
 // mapKeys implements map_keys, which returns the keys as a frozen set.

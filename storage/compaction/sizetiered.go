@@ -1,9 +1,6 @@
 package compaction
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // sizeTiered merges SSTables of similar size. Source: SizeTieredCompactionStrategy.
 type sizeTiered struct{ o *options }
@@ -84,27 +81,19 @@ next:
 	return out
 }
 
-// interesting returns the most frequently read bucket with at least least SSTables, reduced to its most most frequently
-// read ones, or nil. If two are equal, the one with smaller SSTables wins. Source:
-// SizeTieredCompactionStrategy.mostInterestingBucket.
+// interesting returns up to most SSTables of the bucket with the smallest SSTables among those that have at least least, or
+// nil. Source: SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not count.
 func (o *options) interesting(buckets []*bucket, least, most int) []*Table {
 	var best []*Table
-	var bestHotness float64
 	var bestAverage int64
 	for _, b := range buckets {
 		if len(b.tables) < least {
 			continue
 		}
-		tables := slices.Clone(b.tables)
-		slices.SortStableFunc(tables, func(a, b *Table) int { return cmp.Compare(b.Hotness, a.Hotness) })
-		tables = tables[:min(len(tables), most)]
-		hotness, average := 0.0, totalSize(tables)/int64(len(tables))
-		for _, t := range tables {
-			hotness += t.Hotness
-		}
-		if best == nil || hotness > bestHotness || hotness == bestHotness && average < bestAverage {
-			best, bestHotness, bestAverage = tables, hotness, average
+		tables := b.tables[:min(len(b.tables), most)]
+		if average := totalSize(tables) / int64(len(tables)); best == nil || average < bestAverage {
+			best, bestAverage = tables, average
 		}
 	}
-	return best
+	return slices.Clone(best)
 }

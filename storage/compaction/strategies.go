@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // state is the repair state of an SSTable. SSTables of different states are never merged: repaired data stays apart
@@ -52,7 +53,7 @@ func (s *Strategies) groups(v *Inventory) []group {
 		}
 	}
 	slices.SortFunc(states, func(a, b state) int {
-		return cmp.Or(compareBool(a.repaired, b.repaired), slices.Compare(a.pending[:], b.pending[:]))
+		return cmp.Or(row.CompareBools(a.repaired, b.repaired), slices.Compare(a.pending[:], b.pending[:]))
 	})
 	var out []group
 	for _, k := range states {
@@ -64,16 +65,6 @@ func (s *Strategies) groups(v *Inventory) []group {
 		out = append(out, group{s.byState[k], &part})
 	}
 	return out
-}
-
-func compareBool(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
 }
 
 // Next returns the next background task of the repair state with the most pending tasks, or nil.

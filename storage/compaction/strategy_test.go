@@ -39,10 +39,9 @@ func tb(id int, sizeMiB float64, from, to float64, edit ...func(*Table)) *Table 
 	return t
 }
 
-func level(n int) func(*Table)   { return func(t *Table) { t.Level = n } }
-func hot(h float64) func(*Table) { return func(t *Table) { t.Hotness = h } }
-func suspect(t *Table)           { t.Suspect = true }
-func repaired(t *Table)          { t.RepairedAt = 1 }
+func level(n int) func(*Table) { return func(t *Table) { t.Level = n } }
+func suspect(t *Table)         { t.Suspect = true }
+func repaired(t *Table)        { t.RepairedAt = 1 }
 func times(low, high int64) func(*Table) {
 	return func(t *Table) { t.MinTimestamp, t.MaxTimestamp = low, high }
 }
@@ -125,8 +124,7 @@ func TestNext(t *testing.T) {
 		{"bucket_high", "SizeTiered bucket_high=1.2", join(many(1, 3, 100), many(4, 1, 149)), "", "nothing"},
 		{"just too large", "SizeTiered", join(many(1, 3, 100), many(4, 1, 150)), "", "nothing"},
 		{"smaller of two buckets", "SizeTiered", join(many(1, 4, 1000), many(5, 4, 100)), "", "COMPACTION [5 6 7 8] L0"},
-		{"hotter of two buckets", "SizeTiered", join(many(1, 4, 1000, hot(1)), many(5, 4, 100)), "", "COMPACTION [1 2 3 4] L0"},
-		{"at most max_threshold, the hottest", "SizeTiered max_threshold=4", join(many(1, 3, 100), many(4, 4, 100, hot(1))), "", "COMPACTION [4 5 6 7] L0"},
+		{"at most max_threshold", "SizeTiered max_threshold=4", join(many(1, 3, 100), many(4, 4, 100)), "", "COMPACTION [1 2 3 4] L0"},
 		{"running and suspect ones", "SizeTiered", join(many(1, 4, 1), many(5, 1, 1, suspect)), "2", "nothing"},
 		{"min_threshold", "SizeTiered min_threshold=2", many(1, 2, 1), "", "COMPACTION [1 2] L0"},
 		{"the largest for its tombstones", "SizeTiered", join(many(1, 1, 1, tombstones(900, old)), many(2, 1, 90, tombstones(900, old))), "",
@@ -358,7 +356,6 @@ func randomTable(r *rand.Rand, id int) *Table {
 		expiredAt(now - 20*day)(t)
 		tombstones(900, now-20*day)(t)
 	}
-	t.Hotness = float64(r.IntN(3))
 	return t
 }
 

@@ -53,15 +53,13 @@ type Table struct {
 	Keys int64 // partitions
 	// MeanCells is the average number of cells in a partition.
 	MeanCells int64
-	// Hotness is the number of reads per second and key over the last two hours.
-	Hotness float64
 	// Coverage is the fraction of the token space that the SSTable covers, 0 if not recorded.
 	Coverage float64
 	// Suspect says that a read found damage. Strategies skip such SSTables.
 	Suspect bool
 }
 
-// Describe fills in the fields known from statistics. The caller sets ID, Size, CreationMs, First, Last and Hotness.
+// Describe fills in the fields known from statistics. The caller sets ID, Size, CreationMs, First and Last.
 func Describe(s *sstable.Statistics) Table {
 	t := Table{
 		MinTimestamp: s.Stats.MinTimestamp, MaxTimestamp: s.Stats.MaxTimestamp,

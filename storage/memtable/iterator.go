@@ -40,8 +40,7 @@ type Iterator struct {
 	tok   token.Token
 	key   []byte
 	view
-	static  slab.Ref
-	resumed bool
+	static slab.Ref
 	// The rows of the current partition: refs holds the addresses of a page, i the next of them. The other fields say
 	// how many rows the page may have, whether another page may follow, and after which row this one began. slice is
 	// the slice, in reading order, where the page ended.
@@ -101,9 +100,6 @@ func (it *Iterator) Token() token.Token { return it.tok }
 
 // PartitionDeletion implements row.Iterator.
 func (it *Iterator) PartitionDeletion() row.Deletion { return it.del }
-
-// Resumed reports whether the read continues in the middle of the current partition.
-func (it *Iterator) Resumed() bool { return it.resumed }
 
 // NextPartition implements row.Iterator.
 func (it *Iterator) NextPartition() bool {
@@ -169,7 +165,7 @@ func (it *Iterator) resumeIn(key []byte) [][]byte {
 func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
 	it.shard = s
 	it.tok, it.key = readKey(s.arena.Chunks(), p.key)
-	it.behind, it.resumed, it.slice = resume, resume != nil, 0
+	it.behind, it.slice = resume, 0
 	it.limit = firstRows
 	it.pageLocked(p)
 }
@@ -317,28 +313,8 @@ func (it *Iterator) hide(r *row.Row, d row.Deletion) {
 		}
 	}
 	if it.layout.Drops {
-		it.dropColumns(r)
+		it.layout.DropColumns(r)
 	}
-}
-
-// dropColumns removes the cells of dropped columns from a row.
-func (it *Iterator) dropColumns(r *row.Row) {
-	n := 0
-	for i := range r.Cells {
-		if c := &r.Cells[i]; !it.layout.Hides(c.Column, c.Timestamp) {
-			r.Cells[n] = *c
-			n++
-		}
-	}
-	r.Cells = r.Cells[:n]
-	n = 0
-	for _, c := range r.Complex {
-		if !it.layout.Hides(c.Column, c.Timestamp) {
-			r.Complex[n] = c
-			n++
-		}
-	}
-	r.Complex = r.Complex[:n]
 }
 
 // nextPage notes the next page of rows in the current partition and reports whether there is one.

@@ -174,7 +174,7 @@ func (r *partitionRows) hide(x *row.Row, d row.Deletion) {
 		}
 	}
 	if it.layout.Drops {
-		it.dropColumns(x)
+		it.layout.DropColumns(x)
 	}
 }
 

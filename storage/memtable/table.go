@@ -57,27 +57,11 @@ func (m *Table) Apply(mut *request.Mutation) error {
 }
 
 // Bytes returns the memory used by the table.
-func (m *Table) Bytes() int64 {
-	var n int64
-	for i := range m.shards {
-		s := &m.shards[i]
-		s.mu.RLock()
-		n += s.bytes()
-		s.mu.RUnlock()
-	}
-	return n
-}
+func (m *Table) Bytes() int64 { return m.sum((*shard).bytes) }
 
 // Partitions returns the number of partitions.
 func (m *Table) Partitions() int {
-	n := 0
-	for i := range m.shards {
-		s := &m.shards[i]
-		s.mu.RLock()
-		n += s.index.Len()
-		s.mu.RUnlock()
-	}
-	return n
+	return int(m.sum(func(s *shard) int64 { return int64(s.index.Len()) }))
 }
 
 // Stats returns the statistics of everything written, including data that was replaced.
@@ -97,16 +81,7 @@ func (m *Table) MinTimestamp() int64 { return m.Stats().MinTimestamp }
 
 // Operations returns the number of changes written: rows, static rows, partition deletions and range deletions. Source:
 // org.apache.cassandra.db.partitions.BTreePartitionUpdate.operationCount.
-func (m *Table) Operations() int64 {
-	var n int64
-	for i := range m.shards {
-		s := &m.shards[i]
-		s.mu.RLock()
-		n += s.operations
-		s.mu.RUnlock()
-	}
-	return n
-}
+func (m *Table) Operations() int64 { return m.sum(func(s *shard) int64 { return s.operations }) }
 
 // Raw merges all versions of a row, or of the static row if static is set, into out, and reports whether there are any.
 // It keeps what partition and range deletions hide, and deleted counter cells, because the leader of a counter continues
@@ -141,4 +116,15 @@ func (m *Table) Visit(tok token.Token, key []byte, static bool, clustering [][]b
 	r := it.rows.fold(l, &v, chain{newest: ref, static: static}, nil)
 	it.hide(r, v.cover(r, static))
 	f(r)
+}
+
+// sum adds a figure of each shard, which is read under the shard's lock.
+func (m *Table) sum(figure func(*shard) int64) (n int64) {
+	for i := range m.shards {
+		s := &m.shards[i]
+		s.mu.RLock()
+		n += figure(s)
+		s.mu.RUnlock()
+	}
+	return n
 }

@@ -195,7 +195,7 @@ func BenchmarkPoint(b *testing.B) {
 		for i := 0; b.Loop(); i++ {
 			key := intValue(i % partitions)
 			tok := token.Murmur3{}.Token(key)
-			n := NewNames(l, slices, columns, 1)
+			n := newNames(l, slices, columns, 1)
 			for k, m := range tables {
 				if !n.Reduce(int64(len(tables) - k)) {
 					break

@@ -54,22 +54,13 @@ type name struct {
 	bufs       [2]row.Row
 }
 
-// NewNames returns a reader of the rows that slices select. It returns nil if Names cannot be used: a slice is not a
-// single row, the table has counters, or a requested column is multi-cell. columns are the requested regular and static
-// columns, nil for all; if none is static, the static row may be missing. now, in seconds, decides which rows have
-// expired.
-func NewNames(l *row.Layout, rows []row.Slice, columns []schema.ColumnID, now int64) *Names {
-	if n := new(Names); n.Reset(l, rows, columns, now) {
-		return n
-	}
-	return nil
-}
-
 // maxKeptNames is the number of rows for which Reset keeps memory.
 const maxKeptNames = 64
 
-// Reset is NewNames with reused memory. It returns false where NewNames returns nil. Earlier results of n become
-// invalid.
+// Reset makes n a reader of the selected rows. It returns false if Names cannot be used: a slice is not a single row, the
+// table has counters, or a requested column is multi-cell. columns are the requested regular and static columns, nil for
+// all; if none is static, the static row may be missing. now, in seconds, decides which rows have expired. Earlier results
+// of n become invalid.
 func (n *Names) Reset(l *row.Layout, rows []row.Slice, columns []schema.ColumnID, now int64) bool {
 	t := l.Table
 	if l.Counter || len(t.Clustering) > 0 && len(rows) == 0 {

@@ -112,7 +112,7 @@ func TestNames(t *testing.T) {
 		}
 		slices.SortFunc(sources, func(a, b *facts) int { return int(b.maxTimestamp() - a.maxTimestamp()) })
 		now := int64(99 + g.IntN(4))
-		n := NewNames(l, rows, columns, now)
+		n := newNames(l, rows, columns, now)
 		var all []*row.Partition
 		whole := newFacts()
 		reversed := g.IntN(2) == 0
@@ -208,7 +208,7 @@ func TestNamesComplete(t *testing.T) {
 		{"static", []schema.ColumnID{colStatic, colA}, static, [3]bool{false, true, true}},
 	} {
 		for i, want := range x.goesOn {
-			n := NewNames(l, []row.Slice{{Start: b, End: b}}, x.columns, 60)
+			n := newNames(l, []row.Slice{{Start: b, End: b}}, x.columns, 60)
 			if err := n.Add(x.p.partition(false)); err != nil {
 				t.Fatal(err)
 			}
@@ -219,8 +219,8 @@ func TestNamesComplete(t *testing.T) {
 	}
 }
 
-// TestNewNames checks which reads can use Names.
-func TestNewNames(t *testing.T) {
+// TestNamesApply checks which reads can use Names.
+func TestNamesApply(t *testing.T) {
 	v := func(values ...int) row.Bound {
 		b := row.Bound{Inclusive: true}
 		for _, x := range values {
@@ -255,8 +255,16 @@ func TestNewNames(t *testing.T) {
 		"without clustering": {row.NewLayout(plain), nil, nil, true},
 		"the same, sliced":   {row.NewLayout(plain), []row.Slice{row.All}, nil, true},
 	} {
-		if got := NewNames(x.l, x.rows, x.columns, 1) != nil; got != x.want {
+		if got := newNames(x.l, x.rows, x.columns, 1) != nil; got != x.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
+}
+
+// newNames returns a reader of the rows, or nil if Names cannot read them.
+func newNames(l *row.Layout, rows []row.Slice, columns []schema.ColumnID, now int64) *Names {
+	if n := new(Names); n.Reset(l, rows, columns, now) {
+		return n
+	}
+	return nil
 }

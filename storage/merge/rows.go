@@ -118,7 +118,7 @@ func (it *rows) visible(buf, r *row.Row, d row.Deletion) *row.Row {
 			copyRow(buf, r)
 			r = buf
 		}
-		dropHidden(it.l, r)
+		it.l.DropColumns(r)
 	}
 	if r.IsEmpty() {
 		return nil
@@ -142,26 +142,6 @@ func hides(l *row.Layout, r *row.Row) bool {
 		}
 	}
 	return false
-}
-
-// dropHidden removes the data of dropped columns from a row.
-func dropHidden(l *row.Layout, r *row.Row) {
-	n := 0
-	for i := range r.Cells {
-		if c := &r.Cells[i]; !l.Hides(c.Column, c.Timestamp) {
-			r.Cells[n] = *c
-			n++
-		}
-	}
-	r.Cells = r.Cells[:n]
-	n = 0
-	for _, c := range r.Complex {
-		if !l.Hides(c.Column, c.Timestamp) {
-			r.Complex[n] = c
-			n++
-		}
-	}
-	r.Complex = r.Complex[:n]
 }
 
 // Err implements row.Iterator.

@@ -110,3 +110,23 @@ func CompareClustering(t *schema.Table, a, b [][]byte) int {
 	}
 	return 0
 }
+
+// DropColumns removes the data of dropped columns from a row.
+func (l *Layout) DropColumns(r *Row) {
+	n := 0
+	for i := range r.Cells {
+		if c := &r.Cells[i]; !l.Hides(c.Column, c.Timestamp) {
+			r.Cells[n] = *c
+			n++
+		}
+	}
+	r.Cells = r.Cells[:n]
+	n = 0
+	for _, c := range r.Complex {
+		if !l.Hides(c.Column, c.Timestamp) {
+			r.Complex[n] = c
+			n++
+		}
+	}
+	r.Complex = r.Complex[:n]
+}

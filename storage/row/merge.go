@@ -1,5 +1,10 @@
 package row
 
+import (
+	"bytes"
+	"slices"
+)
+
 // Merge merges two versions of a row into dst: the winning marker, row deletion, column deletions and cells. Deleted
 // data is dropped, except deleted counter cells, whose shards a later increment needs (Shadow hides them from readers).
 // dst must be neither a nor b. Its slices are reused, and it shares their bytes. The clustering is a's.
@@ -183,4 +188,13 @@ func (r *Row) valueBytes() (n int) {
 		n += len(r.Cells[i].Path) + len(r.Cells[i].Value)
 	}
 	return n
+}
+
+// CloneValues returns a deep copy of values. Null values stay null.
+func CloneValues(values [][]byte) [][]byte {
+	out := slices.Clone(values)
+	for i, v := range out {
+		out[i] = bytes.Clone(v)
+	}
+	return out
 }

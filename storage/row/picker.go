@@ -47,7 +47,7 @@ func (p *Picker) add(spans []Span) {
 	p.spans = append(p.spans, spans...)
 	slices.SortFunc(p.spans, func(a, b Span) int {
 		if a.Column != b.Column || a.From == nil || b.From == nil {
-			return cmp.Or(cmp.Compare(a.Column, b.Column), boolCompare(a.From != nil, b.From != nil))
+			return cmp.Or(cmp.Compare(a.Column, b.Column), CompareBools(a.From != nil, b.From != nil))
 		}
 		return p.layout.CompareCells(&Cell{Column: a.Column, Path: a.From}, &Cell{Column: b.Column, Path: b.From})
 	})

@@ -26,7 +26,7 @@ func CompareCuts(t *schema.Table, a, b Cut) int {
 	}
 	switch {
 	case len(a.Values) == len(b.Values):
-		return boolCompare(a.After, b.After)
+		return CompareBools(a.After, b.After)
 	case len(a.Values) < len(b.Values):
 		return side(a.After)
 	}
@@ -49,7 +49,8 @@ func (c Cut) CompareEncodedRow(t *schema.Table, r *Reader) int {
 	return -side(c.After)
 }
 
-func boolCompare(a, b bool) int {
+// CompareBools orders false before true.
+func CompareBools(a, b bool) int {
 	switch {
 	case a == b:
 		return 0

@@ -51,9 +51,6 @@ type Bound struct {
 	Values [][]byte
 }
 
-// Cut returns the position of a bound that is not a row.
-func (b Bound) Cut() row.Cut { return row.Cut{Values: b.Values, After: b.Kind.side() > 0} }
-
 // valueType describes how values of a type are encoded: fixed is their length, or -1 if each value has its own.
 type valueType struct{ fixed int }
 

@@ -1,7 +1,6 @@
 package sstable
 
 import (
-	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -179,14 +178,7 @@ func Components(fsys vfs.FS, dir string, d Descriptor) ([]string, error) {
 
 // WriteTOC writes and syncs the TOC.txt of a table with the given components.
 func WriteTOC(fsys vfs.FS, dir string, d Descriptor, components []string) error {
-	f, err := fsys.Create(path.Join(dir, d.File(CompTOC)))
-	if err != nil {
-		return err
-	}
-	if _, err = f.WriteAt(contents(components), 0); err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
+	return vfs.WriteFile(fsys, path.Join(dir, d.File(CompTOC)), contents(components))
 }
 
 // contents returns the content of TOC.txt, which also lists TOC.txt itself.

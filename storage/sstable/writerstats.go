@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -80,22 +81,15 @@ func (s *Stats) appendTo(dst []byte) []byte {
 	}
 	dst = appendUint64(u32(dst, uint32(s.Level)), uint64(s.RepairedAt))
 	dst = appendPrefix(appendPrefix(dst, s.MinClustering), s.MaxClustering)
-	dst = appendBool(dst, s.LegacyCounters)
+	dst = types.AppendBool(dst, s.LegacyCounters)
 	dst = appendUint64(appendUint64(dst, uint64(s.Columns)), uint64(s.Rows))
 	dst = s.LogLower.appendTo(dst)
 	dst = u32(dst, uint32(len(s.LogIntervals)))
 	for _, i := range s.LogIntervals {
 		dst = i[1].appendTo(i[0].appendTo(dst))
 	}
-	dst = appendBool(appendID(dst, s.PendingRepair), s.Transient)
+	dst = types.AppendBool(appendID(dst, s.PendingRepair), s.Transient)
 	return appendID(dst, s.HostID)
-}
-
-func appendBool(dst []byte, v bool) []byte {
-	if v {
-		return append(dst, 1)
-	}
-	return append(dst, 0)
 }
 
 func appendID(dst []byte, id *schema.UUID) []byte {

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -60,7 +61,7 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 	if err != nil {
 		return nil, err
 	}
-	o.Report.printf("Snapshot of %s at epoch %d: %d nodes, %d SSTables, %s", m.Created.Format(time.RFC3339), m.Epoch, len(m.Spans), len(m.SSTables), Bytes(m.Size()))
+	o.Report.printf("Snapshot of %s at epoch %d: %d nodes, %d SSTables, %s", m.Created.Format(time.RFC3339), m.Epoch, len(m.Spans), len(m.SSTables), progressbar.Bytes(m.Size()))
 	o.Report.expect(m.Size())
 	if err := fill(ctx, c, s, m, &o); err != nil {
 		return nil, fmt.Errorf("%w\nThe backup is not complete. Continue it with --name %s", err, m.Name)
@@ -271,7 +272,7 @@ func (m *Manifest) describe() (*bytes.Buffer, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows, err := schema.Describe(s, schema.DescribeDef{Kind: schema.DescribeSchema})
+	rows, err := schema.DescribeAll(s)
 	text := bytes.NewBufferString("-- Backup " + m.Name + "\n")
 	for _, r := range rows {
 		if slices.Contains(m.Keyspaces, r.Keyspace) {

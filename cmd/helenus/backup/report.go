@@ -21,9 +21,6 @@ type Report struct {
 	printed                  time.Time
 }
 
-// Bytes formats a size.
-func Bytes(n int64) string { return progressbar.Bytes(n) }
-
 func (r *Report) printf(format string, args ...any) { fmt.Fprintf(r.Out, format+"\n", args...) }
 
 func (r *Report) expect(bytes int64) {
@@ -38,7 +35,7 @@ func (r *Report) advance(bytes int64) {
 	r.Out.Set(r.done, r.total)
 	if !r.Out.Shown() && time.Since(r.printed) >= reportEvery {
 		r.printed = time.Now()
-		r.printf("%s of %s", Bytes(r.done), Bytes(r.total))
+		r.printf("%s of %s", progressbar.Bytes(r.done), progressbar.Bytes(r.total))
 	}
 }
 
@@ -72,5 +69,5 @@ func (t *transfer) end(copied bool) {
 
 // String sums up the work after its end.
 func (r *Report) String() string {
-	return fmt.Sprintf("%d SSTables copied (%s), %d were there already", r.copied, Bytes(r.copiedBytes), r.skipped)
+	return fmt.Sprintf("%d SSTables copied (%s), %d were there already", r.copied, progressbar.Bytes(r.copiedBytes), r.skipped)
 }

@@ -314,17 +314,22 @@ func seconds(name string, at func(*Config) *time.Duration) setting {
 }
 
 func size(name, old, unit string, at func(*Config) *int64) setting {
-	return setting{name: name, old: old, unit: unit, set: func(c *Config, v *yaml.Node, isOld bool) error {
+	return quantity(name, old, unit, at, sizeUnits, parseSize)
+}
+
+// quantity returns a setting whose value has one of the units. Under its old name, the value is a plain number of oldUnit.
+func quantity(name, old, oldUnit string, at func(*Config) *int64, units []unit, parse func(string) (int64, error)) setting {
+	return setting{name: name, old: old, unit: oldUnit, set: func(c *Config, v *yaml.Node, isOld bool) error {
 		text := v.Value
 		if isOld {
-			text += unit
+			text += oldUnit
 		}
-		n, err := parseSize(text)
+		n, err := parse(text)
 		if err == nil {
 			*at(c) = n
 		}
 		return err
-	}, value: func(c *Config) string { return withUnit(*at(c), sizeUnits) }}
+	}, value: func(c *Config) string { return withUnit(*at(c), units) }}
 }
 
 // anySize matches sizes as Docker, Kubernetes and Java write them.
@@ -347,17 +352,7 @@ func looseSize(name string, at func(*Config) *int64) setting {
 
 // rate returns a setting in bytes per second. Source: org.apache.cassandra.config.DataRateSpec.
 func rate(name, old, unit string, at func(*Config) *int64) setting {
-	return setting{name: name, old: old, unit: unit, set: func(c *Config, v *yaml.Node, isOld bool) error {
-		text := v.Value
-		if isOld {
-			text += unit
-		}
-		n, err := parseUnit(text, rateUnits, "a rate such as 64MiB/s")
-		if err == nil {
-			*at(c) = n
-		}
-		return err
-	}, value: func(c *Config) string { return withUnit(*at(c), rateUnits) }}
+	return quantity(name, old, unit, at, rateUnits, func(text string) (int64, error) { return parseUnit(text, rateUnits, "a rate such as 64MiB/s") })
 }
 
 // The units of DurationSpec, DataStorageSpec and DataRateSpec. They are case-sensitive, and fractions are not allowed.

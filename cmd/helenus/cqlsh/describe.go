@@ -115,14 +115,10 @@ type ownedRange struct {
 
 func ownership(res client.Result) (ranges []ownedRange) {
 	for _, v := range column(res, "range_ownership") {
-		n, rest, err := types.Elements([]byte(v))
-		for ; n > 0 && err == nil; n-- {
-			var end, list []byte
-			if end, rest, err = types.NextElement(rest); err == nil {
-				list, rest, err = types.NextElement(rest)
-			}
-			if replicas, invalid := types.Texts(list); err == nil && invalid == nil {
-				ranges = append(ranges, ownedRange{string(end), replicas})
+		elems, _ := types.AllElements([]byte(v), 2) // as far as they are valid
+		for i := 0; i+1 < len(elems); i += 2 {
+			if replicas, err := types.Texts(elems[i+1]); err == nil {
+				ranges = append(ranges, ownedRange{string(elems[i]), replicas})
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"crypto/x509"
+	"encoding/binary"
 	"encoding/pem"
 	"io"
 	"math/big"
@@ -183,7 +184,8 @@ func TestOtherServers(t *testing.T) {
 		version := make([]byte, 1)
 		if c.Read(version); version[0] > 4 {
 			body := wire.AppendError(nil, cql.V4, cql.Protocolf("Invalid or unsupported protocol version: 5"))
-			c.Write(append(wire.AppendHeader(nil, wire.Header{Version: cql.V4, Response: true, Length: int32(len(body))}), body...))
+			header := []byte{0x84, 0, 0, 0, byte(wire.OpError)} // a response of protocol 4 on stream 0
+			c.Write(append(binary.BigEndian.AppendUint32(header, uint32(len(body))), body...))
 		} else if node, err := net.Dial("tcp", u.db.Address()); err == nil {
 			defer node.Close()
 			go io.Copy(c, node)

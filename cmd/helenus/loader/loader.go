@@ -159,7 +159,7 @@ func (f *feeder) partitions(ctx context.Context, source row.Source) error {
 					f.send(ctx, f.deletion(w, "", u.Marker.Closed))
 				}
 			}
-			open = row.Cut{Values: cloned(u.Marker.Values), After: u.Marker.After}
+			open = row.Cut{Values: row.CloneValues(u.Marker.Values), After: u.Marker.After}
 		}
 		if err := errors.Join(p.Rows.Err(), ctx.Err()); err != nil {
 			return err

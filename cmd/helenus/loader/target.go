@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
@@ -78,14 +77,6 @@ func (c clause) with(term string, value []byte) clause {
 }
 
 func (c clause) asWhere() string { return " WHERE " + strings.Join(c.terms, " AND ") }
-
-func cloned(values [][]byte) [][]byte {
-	out := slices.Clone(values)
-	for i, v := range out {
-		out[i] = bytes.Clone(v)
-	}
-	return out
-}
 
 // where selects a partition, and in it the rows that begin with some clustering values.
 func (t *target) where(key []byte, prefix [][]byte) (w clause) {

@@ -1,13 +1,13 @@
 package nodetool
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -51,19 +51,8 @@ func size(n int64) string {
 	return strings.TrimRight(strings.TrimRight(s, "0"), ".") + " " + units[i]
 }
 
-// memory prints bytes with the unit that fits and three decimals. Source:
-// org.apache.cassandra.utils.FBUtilities.prettyPrintMemory.
-func memory(n int64) string {
-	switch {
-	case n >= 1<<30:
-		return fmt.Sprintf("%.3fGiB", float64(n)/(1<<30))
-	case n >= 1<<20:
-		return fmt.Sprintf("%.3fMiB", float64(n)/(1<<20))
-	case n >= 1<<10:
-		return fmt.Sprintf("%.3fKiB", float64(n)/(1<<10))
-	}
-	return fmt.Sprintf("%dB", n)
-}
+// memory prints bytes with the unit that fits and three decimals.
+func memory(n int64) string { return cql.PrettySize(float64(n), "", "GiB") }
 
 // double prints a number as Java does.
 func double(f float64) string {

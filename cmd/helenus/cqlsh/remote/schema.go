@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/display"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -95,7 +96,7 @@ func (s *Session) isCompact(ctx context.Context, keyspace, table string) bool {
 func (s *Session) AwaitSchema(ctx context.Context) bool {
 	for began := time.Now(); time.Since(began) < 10*time.Second; {
 		behind := s.behind(ctx)
-		if len(behind) == 0 || time.Since(began) > time.Second && !slices.ContainsFunc(behind, s.listens) || !Pause(ctx, 50*time.Millisecond) {
+		if len(behind) == 0 || time.Since(began) > time.Second && !slices.ContainsFunc(behind, s.listens) || backoff.Sleep(ctx, 50*time.Millisecond) != nil {
 			return true
 		}
 	}
