@@ -207,24 +207,24 @@ func appendVarint(dst, v []byte) []byte {
 	for len(v) > 1 && (v[0] == 0 && v[1] < 0x80 || v[0] == 0xff && v[1] >= 0x80) {
 		v = v[1:]
 	}
-	if len(v) < longVarint+1 {
+	sign, magnitude := byte(int8(v[0])>>7), v
+	if v[0] == sign {
+		magnitude = v[1:]
+	}
+	if len(magnitude) < longVarint {
 		n := int64(int8(v[0]))
 		for _, b := range v[1:] {
 			n = n<<8 | int64(b)
 		}
 		return appendLong(dst, n)
 	}
-	sign := byte(int8(v[0]) >> 7)
-	if v[0] == sign {
-		v = v[1:]
-	}
 	dst = append(dst, ^sign)
 	start := len(dst)
-	dst = appendUvint(dst, uint64(len(v)-longVarint))
+	dst = appendUvint(dst, uint64(len(magnitude)-longVarint))
 	for i := start; i < len(dst); i++ {
 		dst[i] ^= sign
 	}
-	return append(dst, v...)
+	return append(dst, magnitude...)
 }
 
 // appendUUID appends a UUID with its version first. The time of a version 1 UUID starts with its most significant bits.
