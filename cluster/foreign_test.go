@@ -12,14 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// goldenSchema holds system_schema SSTables written by Cassandra, one folder per table. It is outside the repository.
-const goldenSchema = "../../shared/golden-sstables/live-5.0.6/system_schema"
-
 // TestForeignSchema reads a schema from Cassandra's files and compares its CREATE statements with Cassandra's own.
 func TestForeignSchema(t *testing.T) {
-	if _, err := os.Stat(goldenSchema); err != nil {
-		t.Skipf("%s is not there", goldenSchema)
-	}
 	printed, err := os.ReadFile(filepath.Join(goldenSchema, "describe.cql"))
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +73,7 @@ func TestForeignSchema(t *testing.T) {
 			}
 		}
 		t.Logf("%s: %d statements are equal; left out: %s", format, equal, strings.Join(left, "; "))
-		if equal < 30 {
+		if equal < goldenStatements {
 			t.Errorf("%d statements", equal)
 		}
 	}

@@ -17,10 +17,6 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// goldenLive holds SSTables written by Cassandra, one folder per table and format, with the rows that its driver read.
-// It is outside the repository.
-const goldenLive = "../../../shared/golden-sstables/live-5.0.6"
-
 // goldenRows is rows.json: each row's values as text and in hexadecimal.
 type goldenRows struct {
 	Table   string
@@ -100,9 +96,6 @@ func dataDirectory(t *testing.T, format string) string {
 // TestImportGolden imports a Cassandra's data directory, starts a node on it, and compares every row of every table with what
 // Cassandra's driver read.
 func TestImportGolden(t *testing.T) {
-	if _, err := os.Stat(goldenLive); err != nil {
-		t.Skipf("%s is not there", goldenLive)
-	}
 	for _, format := range []string{"nb", "da"} {
 		dir := dataDirectory(t, format)
 		data := filepath.Join(t.TempDir(), "helenus")
@@ -139,7 +132,7 @@ func TestImportGolden(t *testing.T) {
 			rows += compareRows(t, r, format, &g)
 		}
 		t.Logf("%s: %d tables, %d rows", format, tables, rows)
-		if tables < 50 {
+		if tables < goldenTables {
 			t.Errorf("%s: %d tables", format, tables)
 		}
 		n.stop(t)

@@ -77,9 +77,6 @@ func TestLoad(t *testing.T) {
 
 // TestLoadGolden loads SSTables of Cassandra twice, and compares the rows with what its driver read.
 func TestLoadGolden(t *testing.T) {
-	if _, err := os.Stat(goldenLive); err != nil {
-		t.Skipf("%s is not there", goldenLive)
-	}
 	dir, schemaOnly, data := dataDirectory(t, "da"), dataDirectory(t, "da"), filepath.Join(t.TempDir(), "data")
 	os.RemoveAll(filepath.Join(schemaOnly, "golden"))
 	imported := succeed(t, "import", "--data-dir", data, "--skip-unsupported", schemaOnly)
@@ -100,7 +97,7 @@ func TestLoadGolden(t *testing.T) {
 		}
 		tables, rows = tables+1, rows+compareRows(t, o.rawClient, "da", &g)
 	}
-	if t.Logf("%d tables, %d rows", tables, rows); tables < 50 {
+	if t.Logf("%d tables, %d rows", tables, rows); tables < goldenTables {
 		t.Error("too few tables")
 	}
 }

@@ -85,10 +85,10 @@ func encode(h Header, comp Compression, p *Prefix, body []byte) []byte {
 // TestSamples decodes each of Cassandra's frames and encodes the result, which must give the same bytes.
 func TestSamples(t *testing.T) {
 	for _, s := range samples(t) {
+		if strings.HasPrefix(s.name, "OPTIONS v66") || s.name == "OPTIONS v5, SUPPORTED" && s.response {
+			continue // TestVersionError and TestSupported have these
+		}
 		t.Run(s.name, func(t *testing.T) {
-			if strings.HasPrefix(s.name, "OPTIONS v66") || s.name == "OPTIONS v5, SUPPORTED" && s.response {
-				t.Skip("see TestVersionError, TestSupported")
-			}
 			e := decodeOne(t, s.bytes, s.response)
 			var p Prefix
 			comp := NoCompression

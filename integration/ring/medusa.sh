@@ -11,4 +11,4 @@ if [ -z "${HELENUS_MEDUSA:-}" ]; then
     "$venv/bin/pip" install --quiet cassandra-medusa==0.31.0
   fi
 fi
-exec go test -count=1 -timeout 30m -run TestMedusa -v .
+exec go test -tags outside -count=1 -timeout 30m -run TestMedusa -v .

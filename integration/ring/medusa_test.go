@@ -1,3 +1,5 @@
+//go:build outside
+
 package ring
 
 import (
@@ -137,7 +139,7 @@ func (s *site) with(f func(*gocql.Session)) {
 // TestMedusa has Medusa back up a cluster, and restore it in place, on empty disks, into a ring that runs, and to other machines.
 func TestMedusa(t *testing.T) {
 	if os.Getenv("HELENUS_MEDUSA") == "" {
-		t.Skip("make medusa installs Medusa and runs this")
+		t.Fatal("make medusa installs Medusa and runs this")
 	}
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {

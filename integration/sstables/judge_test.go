@@ -1,3 +1,5 @@
+//go:build outside
+
 package sstables
 
 import (
@@ -27,11 +29,11 @@ func number(name string, preset int) int {
 	return preset
 }
 
-// judge returns the running Cassandra, or skips the test if none is configured.
+// judge returns the running Cassandra.
 func judge(t *testing.T) *Judge {
 	script := os.Getenv("JUDGE_CASSANDRA")
 	if script == "" {
-		t.Skip("make sstables starts a Cassandra and sets JUDGE_CASSANDRA")
+		t.Fatal("make sstables starts a Cassandra and sets JUDGE_CASSANDRA")
 	}
 	j, err := Start(script, t.TempDir())
 	if err != nil {

@@ -11,12 +11,12 @@ export JUDGE_CASSANDRA=${JUDGE_CASSANDRA:-$PWD/../oracle/cassandra}
 bti=${SSTABLES_BTI:-20}
 was_running=$("$JUDGE_CASSANDRA" status)
 [ "${JUDGE_KEEP:-0}" = 1 ] || [ "$was_running" = running ] || trap '"$JUDGE_CASSANDRA" stop' EXIT
-go test -count=1 -timeout 3h -v "$@" .
+go test -tags outside -count=1 -timeout 3h -v "$@" .
 [ "${JUDGE_KEEP:-0}" = 1 ] || [ "$was_running" = running ] || "$JUDGE_CASSANDRA" stop
 if [ "$bti" -gt 0 ]; then
   export JUDGE_HOST=127.0.8.7 JUDGE_YAML='storage_compatibility_mode: NONE
 sstable:
   selected_format: bti'
   trap '"$JUDGE_CASSANDRA" stop' EXIT
-  SSTABLES_FORMAT=bti SSTABLES_SCHEMAS=$bti go test -count=1 -timeout 1h -run HelenusTables -v "$@" .
+  SSTABLES_FORMAT=bti SSTABLES_SCHEMAS=$bti go test -tags outside -count=1 -timeout 1h -run HelenusTables -v "$@" .
 fi

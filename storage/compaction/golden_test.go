@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,19 +15,11 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// goldenRoots are the folders with SSTables that Cassandra wrote, in all versions: a small set, and a larger one
-// outside of the repository.
-var goldenRoots = []string{"../sstable/testdata", "../../../shared/golden-sstables"}
-
 // TestGolden upgrades and scrubs SSTables that Cassandra wrote, in all versions and with all types. Their content must
 // not change. It skips index tables, which have their own sort order.
 func TestGolden(t *testing.T) {
 	n := 0
 	for _, root := range goldenRoots {
-		if _, err := os.Stat(root); err != nil {
-			t.Logf("%s is not there", root)
-			continue
-		}
 		err := filepath.WalkDir(root, func(dir string, d fs.DirEntry, err error) error {
 			if err != nil || !d.IsDir() {
 				return err

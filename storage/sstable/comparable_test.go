@@ -21,7 +21,7 @@ type vectors struct {
 func TestComparable(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join(goldenRoot, "vectors.json"))
 	if err != nil {
-		t.Skip("the vectors are not there")
+		t.Fatal(err)
 	}
 	var vs vectors
 	if err := json.Unmarshal(b, &vs); err != nil {
@@ -46,7 +46,7 @@ func TestComparable(t *testing.T) {
 			}
 		}
 	}
-	if n < 300 {
+	if n < goldenValues {
 		t.Errorf("%d values only", n)
 	}
 }

@@ -2,16 +2,11 @@ package sstable
 
 import (
 	"io/fs"
-	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// goldenRoot is a folder outside the repository with SSTables that Cassandra wrote, in all versions. testdata has a
-// subset, so the tests also work without goldenRoot.
-const goldenRoot = "../../../shared/golden-sstables"
 
 // golden is one table with its folder.
 type golden struct {
@@ -25,10 +20,6 @@ func (g golden) String() string { return g.dir + "/" + g.desc.String() }
 func goldens(t testing.TB) []golden {
 	var list []golden
 	for _, root := range []string{"testdata", goldenRoot} {
-		if _, err := os.Stat(root); err != nil {
-			t.Logf("%s is not there: only the other tables are read", root)
-			continue
-		}
 		err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || !d.IsDir() {
 				return err

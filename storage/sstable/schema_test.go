@@ -97,7 +97,7 @@ var alterations = regexp.MustCompile(`(?m)^ALTER .*;$`)
 func TestGoldenRows(t *testing.T) {
 	cases, err := filepath.Glob(filepath.Join(goldenRoot, "live-5.0.6", "*", "schema.cql"))
 	if err != nil || len(cases) == 0 {
-		t.Skip("the tables are not there")
+		t.Fatal("the tables are not there: ", err)
 	}
 	read, skipped := 0, 0
 	all := goldens(t)
@@ -134,7 +134,7 @@ func TestGoldenRows(t *testing.T) {
 		}
 	}
 	t.Log(read, "sets of tables are compared,", skipped, "cases are not")
-	if read < 100 {
+	if read < goldenSets {
 		t.Error("these are too few")
 	}
 }

@@ -131,7 +131,7 @@ func TestWriterCompression(t *testing.T) {
 		g := golden{goldenRoot + "/live-5.0.6/" + name + "/nb", Descriptor{}}
 		descs, err := List(vfs.OS{}, g.dir)
 		if err != nil || len(descs) == 0 {
-			t.Skip(g.dir, "is not there")
+			t.Fatal(g.dir, " has no tables: ", err)
 		}
 		g.desc = descs[0]
 		r := g.open(t)

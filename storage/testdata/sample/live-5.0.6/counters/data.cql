@@ -1,0 +1,3 @@
+-- times 3
+UPDATE golden.counters SET n = n + # WHERE k = #;
+UPDATE golden.counters SET n = n - 10 WHERE k = 2;

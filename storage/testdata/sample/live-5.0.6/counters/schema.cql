@@ -1,0 +1,1 @@
+CREATE TABLE golden.counters (k int PRIMARY KEY, n counter);

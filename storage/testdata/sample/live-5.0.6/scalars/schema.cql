@@ -1,0 +1,1 @@
+CREATE TABLE golden.scalars (a text, b int, c timeuuid, big bigint, bytes blob, day date, dec decimal, dur duration, ip inet, real double, yes boolean, v vector<float, 2>, PRIMARY KEY ((a, b), c)) WITH CLUSTERING ORDER BY (c DESC) AND comment = 'it''s a sample';
