@@ -140,21 +140,21 @@ func TestRepliesNotRead(t *testing.T) {
 // TestPausedReceiver checks that requests which expired in socket buffers are dropped.
 func TestPausedReceiver(t *testing.T) {
 	var served atomic.Int32
-	resume := make(chan struct{})
+	paused, resume := make(chan struct{}), make(chan struct{})
 	b := node(t, nil, func(m *Messenger) {
 		m.Handle(Read, func(_ *Request, reply func([]byte, error)) {
 			served.Add(1)
 			reply(nil, nil)
 		})
 		m.Handle(Truncate, func(*Request, func([]byte, error)) {})
-		m.Handle(Hint, func(*Request, func([]byte, error)) { <-resume }) // block to imitate a paused machine; real handlers must not
+		m.Handle(Hint, func(*Request, func([]byte, error)) { close(paused); <-resume }) // block to imitate a paused machine; real handlers must not
 	})
 	a := node(t, nil, nil)
 	if _, err := ask(a, b.opts.Address, Message{Verb: Read}); err != nil {
 		t.Fatal(err)
 	}
 	a.Call(b.opts.Address, Message{Verb: Hint, Timeout: time.Second}, nil)
-	time.Sleep(20 * time.Millisecond)
+	<-paused
 	for range 10 {
 		a.Call(b.opts.Address, Message{Verb: Read, Timeout: 100 * time.Millisecond}, func([]byte, error) {})
 	}

@@ -6,10 +6,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
-func TestBcryptIsPaidOnceAndBounded(t *testing.T) {
+func TestBcryptIsPaidOnceAndBounded(t *testing.T) { synctest.Test(t, bcryptIsPaidOnceAndBounded) }
+
+func bcryptIsPaidOnceAndBounded(t *testing.T) {
 	stored := "first"
 	p, err := NewPassword(func(string) (Role, bool, error) { return Role{SaltedHash: stored, CanLogin: true}, true, nil }, 3)
 	if err != nil {

@@ -164,7 +164,8 @@ func TestInFlightLimit(t *testing.T) {
 			c.add(int16(i), wire.OpQuery, 0, queryBody(cql.V4, "wait"))
 		}
 		c.flush()
-		time.Sleep(50 * time.Millisecond)
+		eventually(t, func() bool { return s.Stats().Flying >= 5 })
+		time.Sleep(50 * time.Millisecond) // lets a server without a limit go on; a slow machine cannot fail the test
 		if served := s.Clients()[0].Requests; served > 12 {
 			t.Errorf("%+v: %d requests were accepted", limits, served)
 		}

@@ -7,12 +7,15 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
 // TestScansTakeTurns checks the limit of concurrent reads, that long ones let others run, and that cancelled ones stop
 // waiting.
-func TestScansTakeTurns(t *testing.T) {
+func TestScansTakeTurns(t *testing.T) { synctest.Test(t, scansTakeTurns) }
+
+func scansTakeTurns(t *testing.T) {
 	s := newScans()
 	var running, most atomic.Int32
 	run := func(d time.Duration) time.Duration {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -535,7 +536,9 @@ func TestGarbage(t *testing.T) {
 }
 
 // TestBackground lets the loop compact flushed SSTables, stops tasks, and disables and enables it.
-func TestBackground(t *testing.T) {
+func TestBackground(t *testing.T) { synctest.Test(t, background) }
+
+func background(t *testing.T) {
 	s := newStore(t, vfs.NewMem(), testTable("SizeTiered"))
 	m := newManager(t, s)
 	m.SetAuto(s.table.ID, false)
@@ -550,7 +553,7 @@ func TestBackground(t *testing.T) {
 		s.flush()
 		m.Notify(s.table.ID)
 	}
-	time.Sleep(20 * time.Millisecond)
+	time.Sleep(time.Hour)
 	if n := count(); n != 8 || m.Auto(s.table.ID) {
 		t.Errorf("%d SSTables while compaction is disabled", n)
 	}
@@ -611,7 +614,9 @@ func wait(t testing.TB, done func() bool) {
 
 // TestThroughput checks that reading obeys the limit, that progress is shown, that a new limit applies at once, and
 // that a task can be stopped.
-func TestThroughput(t *testing.T) {
+func TestThroughput(t *testing.T) { synctest.Test(t, throughput) }
+
+func throughput(t *testing.T) {
 	mem := vfs.NewMem()
 	s := newStore(t, mem, testTable("SizeTiered"))
 	m := newManager(t, s)
