@@ -10,8 +10,20 @@ BIN       := bin/helenus
 PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
 
+# make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
+LONG := TestMoveThroughCrashes TestGrow/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
+	TestManyRoles TestSmallNode TestFormats TestWideRing TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring
+LONG_INTEGRATION := TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
+	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
+	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
+	TestGoClientsOnRing TestNoInternalErrorsInExtras
+SIMULATED := ./cluster/coordinator ./cluster/metadata ./cluster/replica ./cluster/upkeep
+empty :=
+space := $(empty) $(empty)
+any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
+
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -28,10 +40,29 @@ demo: build ## a cluster of three nodes in one process, with sample data and a p
 cluster: build ## a cluster of three nodes at 127.0.0.1 to 127.0.0.3, a process each, until Ctrl-C
 	./integration/cluster.sh $(BIN)
 
-test: build ## build and run every test; only Go is needed
-	@code=0; $(GO) test -tags invariants -timeout 25m ./... || code=1; \
-	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m ./...) || code=1; \
-	echo "not run here: cqlsh and the Python, Java, Node.js and Rust drivers; make clients installs and runs them"; exit $$code
+test: build ## the tests of every package, in a few minutes; only Go is needed
+	@$(MAKE) --no-print-directory -k -j2 test-module test-integration
+	@echo "not run here: the long runs of make test-long, and cqlsh and the Python, Java, Node.js and Rust drivers of make clients"
+
+test-module:
+	@SIMULATOR_SEEDS=3 $(GO) test -tags invariants -timeout 25m -p 3 -parallel 4 -skip $(call any-of,$(LONG)) ./...
+
+test-integration:
+	@cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -skip $(call any-of,$(LONG_INTEGRATION)) ./...
+
+test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, and the tests that take long
+	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m $(SIMULATED) || code=1; \
+	$(GO) test -tags invariants -timeout 25m -run $(call any-of,$(LONG)) ./... || code=1; \
+	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./...) || code=1; \
+	exit $$code
+
+golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository
+	@test -d ../shared/golden-sstables || { echo "../shared/golden-sstables is missing"; exit 1; }
+	$(GO) test -tags invariants,golden -count=1 ./storage/sstable
+	$(GO) test -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster ./cmd/helenus
+
+sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
+	./integration/sstables/sample.sh
 
 race: ## the tests under the race detector (needs a C compiler)
 	CGO_ENABLED=1 $(GO) test -tags invariants -race ./...
@@ -129,7 +160,7 @@ medusa: build ## cassandra-medusa backs up and restores a node and a ring of thr
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./ring/medusa.sh
 
 migrate: build ## four nodes of Cassandra, one of them stale, move into three of Helenus and back (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_LIVE=1 $(GO) test ./ring -run TestMigrateLive -count=1 -timeout 30m -v
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -tags outside ./ring -run TestMigrateLive -count=1 -timeout 30m -v
 
 abuse: build ## a million malformed frames, half-sent headers, floods and endless functions beside a good client
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_FRAMES=1000000 ABUSE_SECONDS=15 ABUSE_STRICT=1 $(GO) test ./abuse -run 'Campaign|HarmfulFunctions' -count=1 -timeout 40m -v
@@ -149,7 +180,7 @@ narrow: ## hold that the program compiles where a word has 32 bits
 
 lint: ## go vet, staticcheck, formatting
 	$(GO) vet ./...
-	cd integration && $(GO) vet ./...
+	cd integration && $(GO) vet -tags outside ./...
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
 

@@ -204,6 +204,7 @@ func (m *moving) check() {
 // TestGrow adds nodes to a ring under load, with one to three copies, and then lets them leave again. Every acknowledged write is there afterwards,
 // and no operation fails.
 func TestGrow(t *testing.T) {
+	t.Parallel()
 	for copies := 1; copies <= 3; copies++ {
 		t.Run(fmt.Sprintf("%d copies", copies), func(t *testing.T) {
 			g := &growing{t: t}
@@ -234,6 +235,7 @@ func TestGrow(t *testing.T) {
 // TestMoveThroughCrashes kills the joining node or one of its sources, and restarts it. The move must finish and keep
 // all acknowledged writes. HELENUS_MOVES sets the number of rounds (3).
 func TestMoveThroughCrashes(t *testing.T) {
+	t.Parallel()
 	rounds := 3
 	if n, err := strconv.Atoi(os.Getenv("HELENUS_MOVES")); err == nil {
 		rounds = n
@@ -285,6 +287,7 @@ func TestMoveThroughCrashes(t *testing.T) {
 
 // TestRemoveDead removes one dead node, whose data the others must re-replicate, and replaces a second.
 func TestRemoveDead(t *testing.T) {
+	t.Parallel()
 	g := &growing{t: t}
 	for range 5 {
 		g.add()
@@ -362,6 +365,7 @@ func firstValue(t testing.TB, it row.Iterator) (v int64) {
 
 // TestRemovedUnawares removes a node that is only cut off. When it is connected again, it must stop answering.
 func TestRemovedUnawares(t *testing.T) {
+	t.Parallel()
 	d := newDiverging(t, nil)
 	n := d.nodes[2]
 	d.remove(n)

@@ -55,6 +55,7 @@ func await(t testing.TB, what string, holds func() bool) {
 // TestPartition cuts a node off. Both sides must see each other as down, the node must accept writes that need no other
 // replica, and the ring must heal afterwards.
 func TestPartition(t *testing.T) {
+	t.Parallel()
 	nodes, cables := openRingWithCables(t, 3)
 	tb := testKeyspace(t, nodes[0], 3)
 	cables[0].Pull()

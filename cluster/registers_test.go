@@ -73,6 +73,7 @@ func (s *registerStep) run(n *Node) (linear.Result, error) {
 // one or two nodes are cut off, sometimes repeatedly. The history must be linearizable. HELENUS_PARTITIONS sets the
 // number of rounds (2).
 func TestRegistersThroughPartitions(t *testing.T) {
+	t.Parallel()
 	partitions := 2
 	if s := os.Getenv("HELENUS_PARTITIONS"); s != "" {
 		partitions, _ = strconv.Atoi(s)

@@ -46,6 +46,7 @@ func scheduled(t *testing.T, nodes []*Node) (parts []admin.ScheduledRepair) {
 // TestSchedule checks that scheduled repairs deliver a missed write without any read, and that exactly one node repairs
 // each range.
 func TestSchedule(t *testing.T) {
+	t.Parallel()
 	nodes := openRingWith(t, 3, func(_ int, o *Options) { o.NumTokens = 2 })
 	table := testKeyspace(t, nodes[0], 3)
 	key := keyOf(1)
@@ -84,6 +85,7 @@ func TestSchedule(t *testing.T) {
 
 // TestScheduleAfterRestart checks that the repair times and the pause survive a restart.
 func TestScheduleAfterRestart(t *testing.T) {
+	t.Parallel()
 	g := &growing{t: t}
 	for range 2 {
 		g.add()
@@ -145,6 +147,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 
 // TestNoSchedule checks that there is no schedule on a single node or with auto_repair off.
 func TestNoSchedule(t *testing.T) {
+	t.Parallel()
 	at := netip.MustParseAddrPort("127.0.0.1:7000") // where nobody listens
 	alone, err := Open(t.Context(), Options{
 		FS: vfs.NewMem(), ClusterName: "c", DC: "dc", Rack: "r", NumTokens: 1, Partitioner: token.Murmur3{}, Internode: at, Native: at, Log: slog.New(slog.DiscardHandler),

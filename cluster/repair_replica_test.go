@@ -126,6 +126,7 @@ func TestIncrementalRepair(t *testing.T) {
 // TestPurgeAfterRepair lets a replica miss deletions for longer than gc_grace_seconds. There are more of them than a
 // client may read.
 func TestPurgeAfterRepair(t *testing.T) {
+	t.Parallel()
 	d := newDiverging(t, func(o *Options) { o.Storage.Tombstones.Fail = 3 })
 	a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
 	d.put(0, 1000, 1, a, b, c)
@@ -159,6 +160,7 @@ func (a aged) Stat(name string) (vfs.Info, error) {
 
 // TestPurgeByTime checks tombstone_gc: timeout. Tombstones go without a repair, so a long absence is refused.
 func TestPurgeByTime(t *testing.T) {
+	t.Parallel()
 	d := newDiverging(t, func(o *Options) { o.PurgeByTime, o.FS = true, aged{o.FS} })
 	n := d.nodes[2]
 	d.put(0, 10, 0, n)
@@ -174,6 +176,7 @@ func TestPurgeByTime(t *testing.T) {
 
 // TestPaxosRepair leaves a change accepted by one replica. The repair must commit it.
 func TestPaxosRepair(t *testing.T) {
+	t.Parallel()
 	d := newDiverging(t, nil)
 	_, err := d.nodes[2].replica.Paxos(messaging.PaxosPropose, &paxos.Request{
 		Table: d.table.ID, Key: keyOf(1), Ballot: paxos.Ballot{Time: time.Now().UnixMicro()}, Change: request.EncodeMutations(nil, d.mutation(1, 7)),
@@ -187,6 +190,7 @@ func TestPaxosRepair(t *testing.T) {
 }
 
 func TestRebuild(t *testing.T) {
+	t.Parallel()
 	d := newDiverging(t, nil)
 	a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
 	d.put(0, 100, 1, a)
@@ -208,6 +212,7 @@ func TestRebuild(t *testing.T) {
 
 // TestJoinLater lets a node in memory wait outside of the ring, and then join. It gets rows instead of files.
 func TestJoinLater(t *testing.T) {
+	t.Parallel()
 	d := newDiverging(t, nil)
 	d.put(0, 300, 1, d.nodes...)
 	d.adjust = func(o *Options) { o.Dir, o.Peers.StayOutside = "", true }

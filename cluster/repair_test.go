@@ -141,6 +141,7 @@ func TestRepairCancelled(t *testing.T) {
 
 // TestRepairWithoutReplica checks that a repair fails and names a replica that is down, and skips it with --force.
 func TestRepairWithoutReplica(t *testing.T) {
+	t.Parallel()
 	g := &growing{t: t}
 	for range 3 {
 		g.add()

@@ -8,6 +8,7 @@ import (
 
 // TestRestart checks that a restarted node has caught up with the metadata log when Open returns.
 func TestRestart(t *testing.T) {
+	t.Parallel()
 	options := make([]Options, 3)
 	nodes := openRingWith(t, 3, func(i int, o *Options) { options[i] = *o })
 	if err := nodes[2].Close(); err != nil {
