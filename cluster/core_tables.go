@@ -17,6 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/snapshot"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // tablesOf returns the tables and materialized views of a keyspace.
@@ -51,7 +53,7 @@ func (n *core) withViews(table schema.UUID) []schema.UUID {
 func (n *core) IndexTables(t *schema.Table) []*schema.Table { return n.engine.IndexTables(t.ID) }
 
 // eachLive calls f for each live SSTable of a table. A dropped table has none.
-func (n *core) eachLive(t *schema.Table, f func(*storage.File)) error {
+func (n *core) eachLive(t *schema.Table, f func(*table.File)) error {
 	live, err := n.engine.Live(t.ID)
 	if err != nil {
 		return unlessDropped(err) // such a table has no files
@@ -64,7 +66,7 @@ func (n *core) eachLive(t *schema.Table, f func(*storage.File)) error {
 }
 
 // fileSize returns the size of a component on disk, 0 when it is not there.
-func (n *core) fileSize(f *storage.File, component string) int64 {
+func (n *core) fileSize(f *table.File, component string) int64 {
 	info, err := n.opts.FS.Stat(path.Join(f.Dir(), f.Descriptor().File(component)))
 	if err != nil {
 		return 0
@@ -75,7 +77,7 @@ func (n *core) fileSize(f *storage.File, component string) int64 {
 // load returns the bytes of all SSTables.
 func (n *core) load() (bytes int64, err error) {
 	for _, t := range n.engine.Tables() {
-		if err := n.eachLive(t, func(f *storage.File) { bytes += f.Size() }); err != nil {
+		if err := n.eachLive(t, func(f *table.File) { bytes += f.Size() }); err != nil {
 			return 0, err
 		}
 	}
@@ -127,8 +129,8 @@ func (n *core) purged(t *schema.Table, at token.Token) int64 {
 }
 
 // snapshotOptions returns the options for a snapshot taken now.
-func (n *core) snapshotOptions(ttl time.Duration) storage.SnapshotOptions {
-	o := storage.SnapshotOptions{Now: n.clock.Latest(), CQL: func(t *schema.Table) string {
+func (n *core) snapshotOptions(ttl time.Duration) snapshot.Options {
+	o := snapshot.Options{Now: n.clock.Latest(), CQL: func(t *schema.Table) string {
 		return schema.SnapshotCQL(n.Schema().Keyspaces.At(t.Keyspace), t)
 	}}
 	if ttl > 0 {

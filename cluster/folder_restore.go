@@ -15,8 +15,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -57,8 +59,8 @@ type nodeRestore struct {
 // changes nothing. Of several snapshots the newest counts.
 func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	base := schema.NewSnapshot(system.Keyspaces()...)
-	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, storage.TableDir(dir, nodeCarrier(base))
-	nodes, err := storage.ReadParcels(fsys, dir, nodeCarrier(base))
+	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, folder.Dir(dir, nodeCarrier(base))
+	nodes, err := snapshot.ReadParcels(fsys, dir, nodeCarrier(base))
 	if err != nil {
 		return nil, unreadable(err)
 	}
@@ -77,7 +79,7 @@ func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	if r.node != nil {
 		return r, nil
 	}
-	schemas, err := storage.ReadParcels(fsys, dir, schemaCarrier(base))
+	schemas, err := snapshot.ReadParcels(fsys, dir, schemaCarrier(base))
 	if err != nil {
 		return nil, unreadable(err)
 	}
@@ -127,7 +129,7 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 		mark = vfs.Seal(slices.Clone(r.schema))
 	}
 	// Without the record of the last run, no table counts as dropped and no newer schema is awaited.
-	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(storage.RunName)), fsys.SyncDir(r.dir))
+	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
 	if err == nil && r.replaces() { // then peers that have seen this node run later know that it lacks rows
 		err = remove(fsys, r.path(metadata.LifeName))
 	}
@@ -139,10 +141,10 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 		err = errors.Join(remove(fsys, log), fsys.SyncDir(r.dir))
 	}
 	if err == nil {
-		err = storage.RemoveParcels(fsys, r.dir, schemaCarrier(r.base)) // first: alone it would make this node a new one
+		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base)) // first: alone it would make this node a new one
 	}
 	if err == nil {
-		err = storage.RemoveParcels(fsys, r.dir, nodeCarrier(r.base))
+		err = snapshot.RemoveParcels(fsys, r.dir, nodeCarrier(r.base))
 	}
 	return err
 }
@@ -247,9 +249,9 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 			return err
 		}
 		if n.Schema().ByID.At(t.ID) == nil {
-			return fmt.Errorf("another table %s.%s exists, so the files in %s are not loaded", t.Keyspace, t.Name, storage.TableDir(n.opts.Dir, t))
+			return fmt.Errorf("another table %s.%s exists, so the files in %s are not loaded", t.Keyspace, t.Name, folder.Dir(n.opts.Dir, t))
 		}
-		if _, err := n.engine.Refresh(ctx, t.ID); err != nil {
+		if _, err := n.engine.Transfers().Refresh(ctx, t.ID); err != nil {
 			return fmt.Errorf("table %s.%s: %w", t.Keyspace, t.Name, err)
 		}
 	}

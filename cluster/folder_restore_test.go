@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -68,7 +69,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 	for _, withNode := range []bool{true, false} {
 		disk := killed.CrashClone(random)
 		for _, x := range saved {
-			dir := storage.TableDir("/d", x)
+			dir := folder.Dir("/d", x)
 			if !withNode && x == saved[1] {
 				must(errors.Join(vfs.RemoveAll(disk, dir), disk.SyncDir(dir+"/snapshots/s")))
 				continue

@@ -14,8 +14,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/offline"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -27,14 +29,14 @@ type ForeignOptions struct {
 	IgnoreLog bool
 	// Roles also imports system_auth: roles, password hashes and permissions.
 	Roles  bool
-	Import storage.ImportOptions
+	Import transfer.ImportOptions
 	// Progress, if set, is called after each table with the number of SSTables imported.
 	Progress func(table *schema.Table, sstables int)
 }
 
 // Foreign is what was found in the data directories of a Cassandra node.
 type Foreign struct {
-	folders []storage.FolderOf
+	folders []folder.Listed
 	changes []schema.Change
 	// Views are the statements that create the materialized views. The caller must run them; the rows are rebuilt from
 	// the base tables.
@@ -61,7 +63,7 @@ const authKeyspace = "system_auth"
 
 // HasRoles reports whether the directories hold the tables of roles.
 func (f *Foreign) HasRoles() bool {
-	return slices.ContainsFunc(f.folders, func(x storage.FolderOf) bool { return x.Keyspace == authKeyspace })
+	return slices.ContainsFunc(f.folders, func(x folder.Listed) bool { return x.Keyspace == authKeyspace })
 }
 
 // Elsewhere returns the imported keyspaces that have no replica in data center dc according to s. A single node there
@@ -123,9 +125,9 @@ func readForeign(ctx context.Context, fsys vfs.FS, dirs []string) (*Foreign, err
 }
 
 // foreignFolders returns the folders of tables in some data directories.
-func foreignFolders(fsys vfs.FS, dirs []string) (all []storage.FolderOf, err error) {
+func foreignFolders(fsys vfs.FS, dirs []string) (all []folder.Listed, err error) {
 	for _, dir := range dirs {
-		folders, err := storage.Folders(fsys, dir)
+		folders, err := folder.List(fsys, dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%s does not exist", dir)
 		}
@@ -190,9 +192,9 @@ func (f *Foreign) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) er
 }
 
 // readRecords returns the rows of a system_schema table that are live at now (in seconds). For keys see
-// storage.ReadFolders.
+// offline.ReadFolders.
 func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now int64) (records []schema.Record, err error) {
-	err = storage.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {
+	err = offline.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {
 		r := schema.Record{}
 		for name, v := range values {
 			if v != nil {

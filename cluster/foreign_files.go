@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -31,7 +31,7 @@ type census struct {
 }
 
 // account gives the folders without an id that of their table, and adds what is left out to Left and Notes.
-func (f *Foreign) account(fsys vfs.FS, dirs []string, folders []storage.FolderOf, tag string) error {
+func (f *Foreign) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag string) error {
 	c := &census{Foreign: f, fs: fsys, tag: tag, left: map[string]int{}}
 	if err := c.identify(folders); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (f *Foreign) account(fsys vfs.FS, dirs []string, folders []storage.FolderOf
 
 // identify sets the ids of the folders that Cassandra made before 2.1. It still uses such a folder if there is one. Source:
 // org.apache.cassandra.db.Directories.
-func (c *census) identify(folders []storage.FolderOf) error {
+func (c *census) identify(folders []folder.Listed) error {
 	for i, f := range folders {
 		if f.ID != (schema.UUID{}) {
 			continue
@@ -79,7 +79,7 @@ func isDataFile(name string) bool {
 }
 
 // walk judges the files in a folder and below it. within is its path below the data directory.
-func (c *census) walk(dir string, within []string, folders []storage.FolderOf) error {
+func (c *census) walk(dir string, within []string, folders []folder.Listed) error {
 	names, err := c.fs.List(dir)
 	if err != nil {
 		return err
@@ -99,8 +99,8 @@ func (c *census) walk(dir string, within []string, folders []storage.FolderOf) e
 	return nil
 }
 
-func (c *census) judge(file string, within []string, folders []storage.FolderOf) error {
-	i := slices.IndexFunc(folders, func(f storage.FolderOf) bool { return f.Dir == path.Dir(file) })
+func (c *census) judge(file string, within []string, folders []folder.Listed) error {
+	i := slices.IndexFunc(folders, func(f folder.Listed) bool { return f.Dir == path.Dir(file) })
 	switch below := within[min(len(within), 2):]; {
 	case len(within) == 2 && within[0] == "system" && strings.HasPrefix(within[1], "tablets-"):
 		return fmt.Errorf("%s: these are folders of ScyllaDB with tablets. The tokens of its nodes do not say which rows each one owns", path.Dir(file))
@@ -120,7 +120,7 @@ func (c *census) judge(file string, within []string, folders []storage.FolderOf)
 }
 
 // judgeInTable judges a file in a folder that the import reads.
-func (c *census) judgeInTable(file string, f storage.FolderOf) {
+func (c *census) judgeInTable(file string, f folder.Listed) {
 	table, name := [2]string{f.Keyspace, f.Table}, path.Base(file)
 	id, known := c.tables[table]
 	d, _, _ := sstable.ParseFile(name) // the import refuses a version that it cannot read
@@ -141,7 +141,7 @@ func (c *census) judgeInTable(file string, f storage.FolderOf) {
 }
 
 // folderName returns the name of a table's own folder, also for a snapshot in it.
-func (c *census) folderName(f storage.FolderOf) string {
+func (c *census) folderName(f folder.Listed) string {
 	return path.Base(strings.TrimSuffix(f.Dir, path.Join("/snapshots", c.tag)))
 }
 

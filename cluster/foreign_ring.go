@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -22,7 +22,7 @@ import (
 type ForeignNode struct {
 	// Dir is its first data directory.
 	Dir     string
-	Folders []storage.FolderOf
+	Folders []folder.Listed
 	// Self is nil if the folders do not say which tokens the node has. Peers are the others that it knows.
 	Self  *ring.Node
 	Peers []*ring.Node
@@ -111,7 +111,7 @@ func (c *ForeignCluster) Missing() (missing []*ring.Node) {
 }
 
 // snapshotFolders returns the folders of a snapshot. The live ones stand in for tables of the node's own that it lacks.
-func snapshotFolders(fsys vfs.FS, dir string, live []storage.FolderOf, tag string) (out []storage.FolderOf, err error) {
+func snapshotFolders(fsys vfs.FS, dir string, live []folder.Listed, tag string) (out []folder.Listed, err error) {
 	found := false
 	for _, f := range live {
 		if in := path.Join(f.Dir, "snapshots", tag); exists(fsys, in) {
@@ -128,7 +128,7 @@ func snapshotFolders(fsys vfs.FS, dir string, live []storage.FolderOf, tag strin
 }
 
 // readForeignNode reads system.local and the table of peers.
-func readForeignNode(ctx context.Context, fsys vfs.FS, dir string, folders []storage.FolderOf) (*ForeignNode, error) {
+func readForeignNode(ctx context.Context, fsys vfs.FS, dir string, folders []folder.Listed) (*ForeignNode, error) {
 	n := &ForeignNode{Dir: dir, Folders: folders}
 	read := func(table string, keys ...string) ([]schema.Record, error) {
 		var dirs []string

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -41,9 +42,9 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if err := n.watchLosses(&o); err != nil {
 		return err
 	}
-	var last *storage.Run
+	var last *manifest.Run
 	if n.opts.Dir != "" {
-		last, _ = storage.LastRun(n.opts.FS, n.opts.Dir) // Open reports the error
+		last, _ = manifest.LastRun(n.opts.FS, n.opts.Dir) // Open reports the error
 	}
 	engine, err := storage.Open(n.opts.Dir, o)
 	if err != nil {

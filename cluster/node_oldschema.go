@@ -9,7 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/manifest"
 )
 
 // A node whose schema is older than its data looks for a newer one every schemaLook, and complains every schemaPatience.
@@ -24,7 +24,7 @@ func (n *Node) awaitSchemaOfData(ctx context.Context, s *metadata.State) (*metad
 	if n.opts.Dir == "" {
 		return s, nil
 	}
-	run, err := storage.LastRun(n.opts.FS, n.opts.Dir)
+	run, err := manifest.LastRun(n.opts.FS, n.opts.Dir)
 	if err != nil || run == nil {
 		return s, err
 	}
@@ -33,7 +33,7 @@ func (n *Node) awaitSchemaOfData(ctx context.Context, s *metadata.State) (*metad
 		if time.Since(told) > schemaPatience {
 			why := fmt.Errorf("%s is older than the data: it has %d changes of the schema, they were written after %d. Put the newest copy of it back, "+
 				"or start a node that has it. To go on without, delete %s and start again: tables that the schema lacks are kept, columns are not",
-				path.Join(n.opts.Dir, metadataName), s.Schema.Epoch, run.Epoch, path.Join(n.opts.Dir, storage.RunName))
+				path.Join(n.opts.Dir, metadataName), s.Schema.Epoch, run.Epoch, path.Join(n.opts.Dir, manifest.RunName))
 			if len(s.Topology.Nodes()) == 1 {
 				return nil, why
 			}

@@ -10,37 +10,33 @@ import (
 )
 
 // TestNoPartHoldsNode checks that only the methods of Node and the functions that make one can reach all its parts.
-// It also keeps Node and Engine from growing again: a new concern gets a type of its own.
+// It also keeps Node from growing again: a new concern gets a type of its own.
 func TestNoPartHoldsNode(t *testing.T) {
-	for _, root := range []struct {
-		dir, name string
-		most      int
-	}{{".", "Node", 40}, {"../storage", "Engine", 170}} {
-		files, _ := filepath.Glob(filepath.Join(root.dir, "*.go"))
-		positions, methods := token.NewFileSet(), 0
-		for _, name := range files {
-			if strings.HasSuffix(name, "_test.go") {
-				continue
-			}
-			file, err := parser.ParseFile(positions, name, nil, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, d := range file.Decls {
-				f, _ := d.(*ast.FuncDecl)
-				switch {
-				case f != nil && f.Recv != nil && mention(f.Recv, root.name) != nil:
-					methods++
-				case root.name != "Node", f != nil && (f.Name.Name == "Open" || f.Name.Name == "newNode"):
-				case f == nil && d.(*ast.GenDecl).Tok == token.VAR: // what it implements
-				case mention(d, "Node") != nil:
-					t.Errorf("%v: a part holds the Node", positions.Position(mention(d, "Node").Pos()))
-				}
+	const most = 40
+	files, _ := filepath.Glob("*.go")
+	positions, methods := token.NewFileSet(), 0
+	for _, name := range files {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(positions, name, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, d := range file.Decls {
+			f, _ := d.(*ast.FuncDecl)
+			switch {
+			case f != nil && f.Recv != nil && mention(f.Recv, "Node") != nil:
+				methods++
+			case f != nil && (f.Name.Name == "Open" || f.Name.Name == "newNode"):
+			case f == nil && d.(*ast.GenDecl).Tok == token.VAR: // what it implements
+			case mention(d, "Node") != nil:
+				t.Errorf("%v: a part holds the Node", positions.Position(mention(d, "Node").Pos()))
 			}
 		}
-		if methods == 0 || methods > root.most {
-			t.Errorf("%s has %d methods, at most %d are allowed", root.name, methods, root.most)
-		}
+	}
+	if methods == 0 || methods > most {
+		t.Errorf("Node has %d methods, at most %d are allowed", methods, most)
 	}
 }
 

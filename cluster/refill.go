@@ -59,7 +59,7 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 	tag := fmt.Sprintf("refilled-%d-%s", time.Now().UnixMilli(), t.Name)
 	rf.opts.Log.Warn("This node has rows that the other replicas have deleted and purged. It removes them, and keeps a snapshot",
 		slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
-	return rf.engine.Snapshot(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)
+	return rf.engine.Snapshots().Take(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)
 }
 
 // rejoin does to an older copy of the folder what the node has done since: truncations, drops and cleanups.

@@ -14,10 +14,10 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -41,8 +41,8 @@ func (d *diverging) awaitDown(n *Node) {
 
 // flushed flushes a table and returns the path of a component of its newest SSTable.
 func (d *diverging) flushed(n *Node, t *schema.Table, component string) (name string) {
-	var newest *storage.File
-	d.must(n.engine.Flush(d.t.Context(), t.ID), n.eachLive(t, func(f *storage.File) {
+	var newest *table.File
+	d.must(n.engine.Flush(d.t.Context(), t.ID), n.eachLive(t, func(f *table.File) {
 		if newest == nil || f.MaxTimestamp() > newest.MaxTimestamp() {
 			newest, name = f, path.Join(f.Dir(), f.Descriptor().File(component))
 		}

@@ -18,10 +18,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // The states of a repair that replicas are told. Source: ConsistentSession.State.
@@ -104,7 +104,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 // Otherwise, once incremental repairs stop, new tombstones would never be compacted with the data that they hide.
 func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error {
 	split, p := false, rs.state.Load().placements.Of(t.Keyspace)
-	if err := rs.eachLive(t, func(f *storage.File) { split = split || f.RepairedAt() != 0 }); err != nil || !split || p == nil {
+	if err := rs.eachLive(t, func(f *table.File) { split = split || f.RepairedAt() != 0 }); err != nil || !split || p == nil {
 		return err
 	}
 	ranges := rs.ledger.Shared(p)
@@ -281,7 +281,7 @@ func (rs *repairService) RepairSummary(tables []*schema.Table) ([]admin.RepairSu
 				s.Sessions, prepared = s.Sessions+1, slices.MaxFunc([]time.Time{prepared, note.prepared}, time.Time.Compare)
 			}
 		}
-		err := rs.eachLive(t, func(f *storage.File) {
+		err := rs.eachLive(t, func(f *table.File) {
 			if f.UnrepairedAt(prepared) {
 				s.PendingBytes, s.PendingSSTables = s.PendingBytes+f.Size(), s.PendingSSTables+1
 			}

@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -91,7 +91,7 @@ func (d *diverging) compacted(n *Node, repaired, unrepaired int) {
 	d.t.Helper()
 	got := map[bool]int{}
 	d.must(n.engine.Flush(d.t.Context()), n.engine.Compactions().Major(d.t.Context(), d.table.ID, false),
-		n.eachLive(d.table, func(f *storage.File) { got[f.RepairedAt() != 0]++ }))
+		n.eachLive(d.table, func(f *table.File) { got[f.RepairedAt() != 0]++ }))
 	if got[true] != repaired || got[false] != unrepaired {
 		d.t.Errorf("%d repaired and %d unrepaired SSTables, want %d and %d", got[true], got[false], repaired, unrepaired)
 	}

@@ -5,7 +5,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // Estimates implements system.Source. Tools such as Spark use the estimates to split a full scan.
@@ -67,7 +67,7 @@ func (rep *reporter) estimateOf(t *schema.Table, p *ring.Placement) (*estimate, 
 		}
 	}
 	bytes, count := 0.0, 0.0
-	err = rep.eachLive(t, func(f *storage.File) {
+	err = rep.eachLive(t, func(f *table.File) {
 		sizes := f.Reader().Statistics().Stats.Partitions()
 		bytes, count = bytes+sizes.Mean()*float64(sizes.Count()), count+float64(sizes.Count())
 	})

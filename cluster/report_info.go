@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // reporter tells what the other parts do: to nodetool, in system tables and as metrics. It changes nothing.
@@ -44,7 +45,7 @@ func (rep *reporter) Info() (admin.Info, error) {
 	}
 	var repaired, all int64
 	for _, t := range rep.engine.Tables() {
-		err := rep.eachLive(t, func(f *storage.File) {
+		err := rep.eachLive(t, func(f *table.File) {
 			length := f.Reader().DataLength()
 			i.Load += f.Size()
 			i.UncompressedLoad += length

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // requestKinds are Cassandra's names of the kinds.
@@ -134,7 +135,7 @@ func (rep *reporter) tableMetrics(now time.Time) []metrics.Table {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if now.Sub(c.measured) > snapshotsEvery {
-		if all, err := rep.engine.Snapshots(); err == nil {
+		if all, err := rep.engine.Snapshots().List(); err == nil {
 			c.snapshots, c.measured = map[schema.UUID]int64{}, now
 			for _, s := range all {
 				c.snapshots[s.ID] += s.TablesFreed
@@ -170,7 +171,7 @@ func (rep *reporter) tableMetrics(now time.Time) []metrics.Table {
 	return out
 }
 
-func (rep *reporter) fileMetrics(files []*storage.File) *metrics.Files {
+func (rep *reporter) fileMetrics(files []*table.File) *metrics.Files {
 	var sums tableSums
 	s, sizes, cells := admin.TableStats{CompressionRatio: math.NaN()}, sstable.NewSpread(), sstable.NewSpread()
 	for _, f := range files {

@@ -4,13 +4,12 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/gossip"
-	"github.com/helenusdb/helenus/cluster/stream"
-
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 func (s systemSource) Gossip() []gossip.Endpoint  { return s.rep.gossiper.endpoints() }
@@ -97,7 +96,7 @@ func (s systemSource) Latencies() (out []system.TableLatencies) {
 	}
 	for _, t := range s.rep.engine.Tables() {
 		local, err := s.rep.engine.Latencies(t.ID)
-		var counts storage.TableStats
+		var counts table.TableStats
 		if err == nil {
 			counts, err = s.rep.engine.TableStats(t.ID)
 		}

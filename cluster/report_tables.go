@@ -6,12 +6,11 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/storage/compaction"
-	"github.com/helenusdb/helenus/storage/sstable"
-
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // TableFigures implements system.Source.
@@ -22,7 +21,7 @@ func (s systemSource) TableFigures() (out []system.TableFigures) {
 	for _, t := range s.rep.engine.Tables() {
 		reads := s.rep.engine.Summaries(t.ID, time.Now())
 		x := system.TableFigures{Keyspace: t.Keyspace, Table: t.Name, Rows: perRead(&reads.Rows), Tombstones: perRead(&reads.Tombstones)}
-		err := s.rep.eachLive(t, func(f *storage.File) {
+		err := s.rep.eachLive(t, func(f *table.File) {
 			stats := &f.Reader().Statistics().Stats
 			x.Disk, x.MaxSSTable, x.MaxPartition = x.Disk+f.Size(), max(x.MaxSSTable, f.Size()), max(x.MaxPartition, stats.Partitions().Max())
 			x.MaxDuration = max(x.MaxDuration, (stats.MaxTimestamp-stats.MinTimestamp)/1000)

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // currentVersion is the version of the tables that the engine writes.
@@ -59,7 +59,7 @@ func (rep *reporter) tableStats(t *schema.Table) (admin.TableStats, error) {
 		s.FilterFalseRatio = float64(e.BloomFilterFalsePositives) / float64(asked)
 	}
 	x := tableSums{now: time.Now().Unix() - int64(t.Options.GCGraceSeconds)}
-	if err := rep.eachLive(t, func(f *storage.File) { x.add(&s, f, rep.fileSize(f, sstable.CompFilter)) }); err != nil {
+	if err := rep.eachLive(t, func(f *table.File) { x.add(&s, f, rep.fileSize(f, sstable.CompFilter)) }); err != nil {
 		return s, err
 	}
 	x.finish(&s)
@@ -68,7 +68,7 @@ func (rep *reporter) tableStats(t *schema.Table) (admin.TableStats, error) {
 
 // SnapshotSpace implements admin.Reporter.
 func (rep *reporter) SnapshotSpace() (map[[2]string]int64, error) {
-	snapshots, err := rep.engine.Snapshots()
+	snapshots, err := rep.engine.Snapshots().List()
 	space := map[[2]string]int64{}
 	for i := range snapshots {
 		s := &snapshots[i]
@@ -78,7 +78,7 @@ func (rep *reporter) SnapshotSpace() (map[[2]string]int64, error) {
 }
 
 // mean returns the mean, or -1 if there are no samples.
-func mean(r storage.Recent) float64 {
+func mean(r table.Recent) float64 {
 	if r.Count == 0 {
 		return -1
 	}
@@ -97,7 +97,7 @@ type tableSums struct {
 	highest          int
 }
 
-func (x *tableSums) add(s *admin.TableStats, f *storage.File, filter int64) {
+func (x *tableSums) add(s *admin.TableStats, f *table.File, filter int64) {
 	st := &f.Reader().Statistics().Stats
 	length := f.Reader().DataLength()
 	s.MaxSSTable = max(s.MaxSSTable, f.Size())
@@ -154,7 +154,7 @@ func (x *tableSums) finish(s *admin.TableStats) {
 func (rep *reporter) TableHistograms(t *schema.Table) (admin.TableHistograms, error) {
 	h := admin.TableHistograms{Keyspace: t.Keyspace, Table: t.Name}
 	sizes, cells := sstable.NewSpread(), sstable.NewSpread()
-	err := rep.eachLive(t, func(f *storage.File) {
+	err := rep.eachLive(t, func(f *table.File) {
 		sizes.Merge(f.Reader().Statistics().Stats.Partitions())
 		cells.Merge(f.Reader().Statistics().Stats.Cells())
 	})

@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -115,7 +115,7 @@ func (s *splitting) pages(text string, o exec.Options) []string {
 }
 
 // openSplitting fills SSTables and a memtable with all kinds of rows and deletions.
-func openSplitting(t *testing.T, limits storage.TombstoneLimits) *splitting {
+func openSplitting(t *testing.T, limits reading.TombstoneLimits) *splitting {
 	n := openRingWith(t, 1, func(_ int, o *Options) { o.Dir, o.Storage.Tombstones = "data", limits })[0]
 	s := &splitting{Node: n, t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
 	testKeyspace(t, n, 1)
@@ -168,7 +168,7 @@ func (s *splitting) randomSelect(grouped bool) string {
 
 // TestSplitScans compares scans on several cores with the same scans on one.
 func TestSplitScans(t *testing.T) {
-	for _, limits := range []storage.TombstoneLimits{{}, {Warn: 20, Fail: 150}} {
+	for _, limits := range []reading.TombstoneLimits{{}, {Warn: 20, Fail: 150}} {
 		s := openSplitting(t, limits)
 		for range 400 {
 			// GROUP BY looks at the partition after a page, and counts its tombstones, unless a piece ends there.
@@ -194,7 +194,7 @@ func TestSplitScans(t *testing.T) {
 
 // TestSplitBesideFlushes counts while rows are written again and move between memtables and SSTables.
 func TestSplitBesideFlushes(t *testing.T) {
-	s := openSplitting(t, storage.TombstoneLimits{})
+	s := openSplitting(t, reading.TombstoneLimits{})
 	rewrite := func() {
 		for k := range 50 {
 			s.change("INSERT INTO x (k, c, n) VALUES (%d, 0, 1)", k)
@@ -221,7 +221,7 @@ func TestSplitBesideFlushes(t *testing.T) {
 func TestSplitMetrics(t *testing.T) {
 	var got []string
 	for _, split := range []bool{false, true} {
-		s, o := openSplitting(t, storage.TombstoneLimits{}), exec.Options{Consistency: cql.One}
+		s, o := openSplitting(t, reading.TombstoneLimits{}), exec.Options{Consistency: cql.One}
 		if split {
 			o.Cores = s
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 // Layout implements admin.Archiver.
@@ -67,7 +67,7 @@ func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) (out []a
 
 // SnapshotSSTables implements admin.Archiver.
 func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err error) {
-	all, err := ops.engine.Snapshots()
+	all, err := ops.engine.Snapshots().List()
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err erro
 		if t := ops.Schema().ByID.At(s.ID); s.Tag != tag || t != nil && t.View != nil {
 			continue
 		}
-		list, err := ops.engine.SnapshotSSTables(&s)
+		list, err := ops.engine.Snapshots().SSTables(&s)
 		if err != nil {
 			return nil, err
 		}
@@ -90,7 +90,7 @@ func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err erro
 
 // OpenSnapshotFile implements admin.Archiver.
 func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int64, error) {
-	f, err := ops.engine.OpenSnapshotFile(a.Keyspace, a.Table, a.TableID, a.Tag, a.Name)
+	f, err := ops.engine.Snapshots().OpenFile(a.Keyspace, a.Table, a.TableID, a.Tag, a.Name)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -105,7 +105,7 @@ func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int6
 }
 
 // restoreStaging returns a table and the place where a restore collects its files. A truncation or a change of the node's ranges begins a new attempt.
-func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *storage.Staging, error) {
+func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
 	s := ops.state.Load()
 	t := s.snapshot.ByID.At(r.TableID)
 	if t == nil {
@@ -114,7 +114,7 @@ func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *stor
 	if !s.meta.AtRest() || r.Spans != admin.HashSpans(ops.ownSpans(s.placements.Of(t.Keyspace))) {
 		return nil, nil, admin.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
-	area, err := ops.engine.Staging(t.ID, r.Backup, fmt.Sprintf("%s_%d", r.Spans, ops.events.EmptiedAt(t.ID)))
+	area, err := ops.engine.Transfers().Staging(t.ID, r.Backup, fmt.Sprintf("%s_%d", r.Spans, ops.events.EmptiedAt(t.ID)))
 	return t, area, err
 }
 

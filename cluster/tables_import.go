@@ -13,23 +13,25 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/archive"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 // RestoreLog restores archived segments of a commit log, as storage.Engine.Restore does. No client is let in before it returns.
-func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[string, error]) (storage.RestoreStats, error) {
+func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
 	return ops.engine.Restore(ctx, until, segments)
 }
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
 func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
 	if i.Refresh {
-		if r.Imported, err = ops.engine.Refresh(ctx, t.ID); err == nil && r.Imported > 0 {
+		if r.Imported, err = ops.engine.Transfers().Refresh(ctx, t.ID); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)
 		}
 		return r, err
 	}
-	o := storage.ImportOptions{KeepLevel: i.KeepLevel, KeepRepaired: i.KeepRepaired, NoVerify: i.NoVerify && !i.Extended, Copy: i.Copy}
+	o := transfer.ImportOptions{KeepLevel: i.KeepLevel, KeepRepaired: i.KeepRepaired, NoVerify: i.NoVerify && !i.Extended, Copy: i.Copy}
 	if !i.NoTokens {
 		o.Foreign = ops.members.data.Foreign(t)
 	}
@@ -44,9 +46,9 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 		left, err := leftOutOf(ops.opts.FS, ops.disks.Logical(dir))
 		if err == nil {
 			notes = append(notes, left...)
-			count, err = ops.engine.ImportFolder(ctx, t.ID, ops.disks.Logical(dir), o)
+			count, err = ops.engine.Transfers().ImportFolder(ctx, t.ID, ops.disks.Logical(dir), o)
 		}
-		if errors.Is(err, storage.ErrForeign) {
+		if errors.Is(err, transfer.ErrForeign) {
 			err = fmt.Errorf("%w. helenus sstable load sends them to their replicas; with --no-tokens this node takes only its own", err)
 		}
 		r.Imported += count
@@ -74,7 +76,7 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 // refreshAtStart loads the SSTables that were copied into the folder of a table with views while the node was stopped.
 func (ops *tableOps) refreshAtStart(t *schema.Table) {
 	log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
-	count, err := ops.engine.Refresh(ops.life, t.ID)
+	count, err := ops.engine.Transfers().Refresh(ops.life, t.ID)
 	if err == nil {
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.Int("sstables", count))
 		err = ops.views.refillViews(ops.life, t)
@@ -97,7 +99,7 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 		return nil
 	}
 	ranges, found := ops.members.data.Foreign(t), false
-	err := ops.eachLive(t, func(f *storage.File) {
+	err := ops.eachLive(t, func(f *table.File) {
 		share, err := f.Reader().Share(ranges)
 		found = found || share > 0 || err != nil
 	})
@@ -105,7 +107,7 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 		log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
 		if o := ops.opts.Snapshots; o.Auto {
 			tag := fmt.Sprintf("imported-%d-%s", time.Now().UnixMilli(), t.Name)
-			log, err = log.With(slog.String("snapshot", tag)), ops.engine.Snapshot(ctx, tag, ops.snapshotOptions(o.AutoTTL), t.ID)
+			log, err = log.With(slog.String("snapshot", tag)), ops.engine.Snapshots().Take(ctx, tag, ops.snapshotOptions(o.AutoTTL), t.ID)
 		}
 		if err == nil {
 			log.Warn("The imported SSTables have rows of which this node is no replica. It removes them; helenus sstable load sends rows to their replicas")
@@ -185,7 +187,7 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 			if folder.ID != t.ID {
 				continue
 			}
-			got, err := ops.engine.ImportFolder(ctx, t.ID, folder.Dir, o.Import)
+			got, err := ops.engine.Transfers().ImportFolder(ctx, t.ID, folder.Dir, o.Import)
 			if err != nil {
 				return fmt.Errorf("table %s.%s: %w", t.Keyspace, t.Name, err)
 			}

@@ -14,11 +14,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // tableOps carries out what operators do to tables: flushes, compactions, checks, snapshots, imports and backups.
@@ -43,14 +44,14 @@ func (ops *tableOps) SetCompactionThresholds(t *schema.Table, low, high int) err
 // recompress rewrites the SSTables whose compression is not that of their table.
 func (ops *tableOps) recompress(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) error {
 	differs := map[string]bool{}
-	if err := ops.eachLive(t, func(f *storage.File) { differs[f.Descriptor().String()] = !f.Reader().CompressedAs(t) }); err != nil {
+	if err := ops.eachLive(t, func(f *table.File) { differs[f.Descriptor().String()] = !f.Reader().CompressedAs(t) }); err != nil {
 		return err
 	}
 	return m.Rewrite(ctx, t.ID, jobs, func(x *compaction.Table) bool { return differs[x.ID] })
 }
 
 // checkTokens returns an error if an SSTable has a partition of which this node is no replica.
-func (ops *tableOps) checkTokens(ctx context.Context, t *schema.Table, f *storage.File) error {
+func (ops *tableOps) checkTokens(ctx context.Context, t *schema.Table, f *table.File) error {
 	placement, err := ops.placement(t)
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (ops *tableOps) KeySample() (out []string) {
 		if p == nil || p.Strategy.Kind == ring.Local {
 			continue
 		}
-		_ = ops.eachLive(t, func(f *storage.File) { // a dropped table has no keys
+		_ = ops.eachLive(t, func(f *table.File) { // a dropped table has no keys
 			for _, key := range f.Reader().SampleKeys() {
 				at := ops.opts.Partitioner.Token(key)
 				if replicas := p.Replicas(at); len(replicas) > 0 && replicas[0].ID == ops.self.ID {
@@ -140,7 +141,7 @@ func (ops *tableOps) VerifyTables(ctx context.Context, v admin.Verify, tables []
 	return nil
 }
 
-func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.Table, files []*storage.File) error {
+func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.Table, files []*table.File) error {
 	for _, f := range files {
 		name := path.Join(f.Dir(), f.Descriptor().String())
 		if err := ctx.Err(); err != nil {
@@ -162,7 +163,7 @@ func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.
 				return err
 			}
 			if v.MarkUnrepaired {
-				err = errors.Join(err, ops.engine.Relabel(t.ID, storage.Written{Descriptor: f.Descriptor(), Level: f.Level()}))
+				err = errors.Join(err, ops.engine.Relabel(t.ID, manifest.Written{Descriptor: f.Descriptor(), Level: f.Level()}))
 			}
 			if damaged := ops.opts.Storage.Damaged; v.FailurePolicy && damaged != nil {
 				damaged(fmt.Errorf("%s: %w", name, err))
@@ -185,7 +186,7 @@ func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.
 func (ops *tableOps) InvalidateCache(kind admin.CacheKind) error {
 	switch kind {
 	case admin.KeyCache:
-		ops.engine.ClearKeys()
+		ops.engine.Cache().ClearKeys()
 	case admin.RowCache:
 		ops.engine.ClearRows()
 	}
@@ -206,7 +207,7 @@ func (ops *tableOps) KeyFiles(t *schema.Table, key string, inHex bool) ([]admin.
 	}
 	var out []admin.KeyFile
 	var failed error
-	err = ops.eachLive(t, func(f *storage.File) {
+	err = ops.eachLive(t, func(f *table.File) {
 		part, err := f.Reader().Self().Lookup(k, []row.Slice{}, false)
 		if err != nil {
 			failed = err

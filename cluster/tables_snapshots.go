@@ -17,6 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/snapshot"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // SnapshotOptions say which snapshots and backups a node makes by itself.
@@ -39,18 +41,18 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		}
 	}}
 	h.Losing, h.Replicated = ops.refills.salvager.losing, ops.refills.salvager.replicated
-	h.Flushed = func(t *schema.Table, f *storage.File) {
+	h.Flushed = func(t *schema.Table, f *table.File) {
 		if b := t.Options.IncrementalBackups; b != nil && !*b || ops.settings.Get(tuning.IncrementalBackups) == 0 {
 			return
 		}
-		if err := e.Backup(f); err != nil {
+		if err := e.Snapshots().Backup(f); err != nil {
 			ops.opts.Log.Error("Incremental backup", slog.String("keyspace", t.Keyspace), slog.String("table", t.Name), slog.String("error", err.Error()))
 		}
 	}
 	if o.Auto {
 		allowed := func(t *schema.Table) bool { return t.Options.AllowAutoSnapshot == nil || *t.Options.AllowAutoSnapshot }
 		h.FlushBeforeDiscard = func(t *schema.Table, _ bool) bool { return allowed(t) }
-		h.Discard = func(t *schema.Table, files []*storage.File, dropped bool) error {
+		h.Discard = func(t *schema.Table, files []*table.File, dropped bool) error {
 			// Deviation: an empty table gets no snapshot.
 			if !allowed(t) || len(files) == 0 {
 				return nil
@@ -60,7 +62,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 			if dropped {
 				tag = fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), t.Name)
 			}
-			return e.SnapshotFiles(context.Background(), tag, options, t, files)
+			return e.Snapshots().TakeFiles(context.Background(), tag, options, t, files)
 		}
 	}
 	return h
@@ -77,8 +79,8 @@ func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, t
 			tables = append(slices.Delete(tables, i, i+1), carrier)
 		}
 	}
-	err := ops.engine.Snapshot(ctx, tag, o, ids(tables)...)
-	if errors.Is(err, storage.ErrSnapshotExists) {
+	err := ops.engine.Snapshots().Take(ctx, tag, o, ids(tables)...)
+	if errors.Is(err, snapshot.ErrExists) {
 		return admin.Refused("%v", err)
 	}
 	return err
@@ -86,7 +88,7 @@ func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, t
 
 // ListSnapshots implements admin.Snapshotter.
 func (ops *tableOps) ListSnapshots() ([]admin.Snapshot, error) {
-	all, err := ops.engine.Snapshots()
+	all, err := ops.engine.Snapshots().List()
 	out := make([]admin.Snapshot, 0, len(all))
 	for i := range all {
 		out = append(out, adminSnapshot(&all[i]))
@@ -95,7 +97,7 @@ func (ops *tableOps) ListSnapshots() ([]admin.Snapshot, error) {
 }
 
 // adminSnapshot converts a snapshot to its admin form.
-func adminSnapshot(s *storage.Snapshot) admin.Snapshot {
+func adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
 	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size}
 	if !s.Created.IsZero() {
 		out.Created = s.Created.UnixMilli()
@@ -108,7 +110,7 @@ func adminSnapshot(s *storage.Snapshot) admin.Snapshot {
 
 // ClearSnapshots implements admin.Snapshotter.
 func (ops *tableOps) ClearSnapshots(f func(*admin.Snapshot) bool) error {
-	return ops.engine.ClearSnapshots(func(s *storage.Snapshot) bool {
+	return ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool {
 		a := adminSnapshot(s)
 		return f(&a)
 	})
@@ -120,7 +122,7 @@ const expireEvery = time.Minute
 // expireSnapshots removes expired snapshots until the node ends.
 func (ops *tableOps) expireSnapshots() {
 	for backoff.Sleep(ops.life, expireEvery) == nil {
-		if err := ops.engine.ClearSnapshots(func(s *storage.Snapshot) bool { return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) }); err != nil {
+		if err := ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return !s.Expires.IsZero() && ops.clock.Earliest().After(s.Expires) }); err != nil {
 			ops.opts.Log.Error("Removal of expired snapshots", slog.String("error", err.Error()))
 		}
 	}

@@ -6,14 +6,14 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
 // TestTombstones checks that a read over too many tombstones reports that reason, whichever replica found them.
 func TestTombstones(t *testing.T) {
-	nodes := openRingWith(t, 3, func(_ int, o *Options) { o.Storage.Tombstones = storage.TombstoneLimits{Fail: 5} })
+	nodes := openRingWith(t, 3, func(_ int, o *Options) { o.Storage.Tombstones = reading.TombstoneLimits{Fail: 5} })
 	table := testKeyspace(t, nodes[0], 3)
 	for i := range 600 { // enough for more than five in one token range
 		key := []byte{0, 0, byte(i >> 8), byte(i)}

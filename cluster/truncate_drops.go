@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/manifest"
 )
 
 // dropsBetween returns the tables that a state has lost, also those that it has made again since. old may be nil.
@@ -59,7 +59,7 @@ func (tr *truncator) noteGone(list []tableevents.Drop) {
 
 // catchUpDrops carries out the drops that the metadata log has brought before the engine was open. The engine sees only
 // the newest schema, which may have the id again. last is the previous run, or nil.
-func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *storage.Run) (err error) {
+func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) (err error) {
 	s := tr.metadata()
 	if last == nil {
 		return nil

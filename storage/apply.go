@@ -1,25 +1,30 @@
 package storage
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
+
+// bloatCheck is the number of writes to a table in memory after which its indexes are checked for overwritten values.
+const bloatCheck = 4096
 
 // scratch holds the buffers of one write. The engine pools them.
 type scratch struct {
 	record   []byte
-	row      row.Row
-	attached attached.Scratch
+	buffers  table.WriteBuffers
 	mutation request.Mutation // used by replay
 }
 
@@ -44,7 +49,7 @@ type viewCheck struct {
 	refuse bool
 	// seen[i] is the table state from which the view updates of ms[i] were derived, nil for a table without views. The
 	// derived updates follow in ms.
-	seen []*readState
+	seen []*table.State
 }
 
 // apply writes ms as one record. If a table's state is not what views expects, nothing is written and changed is true.
@@ -53,7 +58,7 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 		return Commit{}, false, e.notTaking()
 	}
 	if p := e.throttle.pressure.Load(); p != nil {
-		if err := e.throttle.admit(p, ms); err != nil && !e.overridesFullDisk(err, ms) {
+		if err := e.throttle.admit(p, ms); err != nil && !e.opts.overridesFullDisk(err, ms) {
 			return Commit{}, false, err
 		}
 	}
@@ -63,10 +68,10 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 			return Commit{}, false, err
 		}
 	}
-	e.gate.RLock()
-	defer e.gate.RUnlock()
-	stores := e.stores.Load()
-	var sampled *store
+	e.tables.BeginWrite()
+	defer e.tables.EndWrite()
+	stores := e.tables.All()
+	var sampled *table.Store
 	var begun time.Time
 	for i := range ms {
 		if ms[i].Counter {
@@ -77,12 +82,12 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 			return Commit{}, false, unknownTable(ms[i].Table)
 		}
 		if views.refuse || i < len(views.seen) {
-			v := st.state.Load()
-			if len(v.layout.Table.Views) > 0 && (views.refuse || views.seen[i] != v) {
+			v := st.Current()
+			if len(v.Layout.Table.Views) > 0 && (views.refuse || views.seen[i] != v) {
 				return Commit{}, true, nil
 			}
 		}
-		if i == 0 && st.metrics.writes.Load()%sampleWrites == 0 {
+		if i == 0 && st.Metrics.SamplesWrite() {
 			sampled, begun = st, time.Now()
 		}
 	}
@@ -93,18 +98,18 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 	} else {
 		seq, commit, err = e.appendCaptured(ms, sc, captured)
 	}
-	if err != nil && e.overridesFullDisk(err, ms) {
+	if err != nil && e.opts.overridesFullDisk(err, ms) {
 		seq, err = e.log.LastSequence()+1, nil // it keeps no earlier record in the log
-		stores.At(e.opts.Essential).state.Load().mem.unlogged.Store(true)
+		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
 	}
 	if err == nil {
 		for i := range ms {
 			st := stores.At(ms[i].Table.ID)
-			if err = st.apply(&ms[i], seq, sc); err != nil {
+			if err = st.Apply(&ms[i], seq, &sc.buffers); err != nil {
 				break
 			}
-			if st.metrics.writes.Add(1)%bloatCheck == 0 && e.dir == "" {
-				e.indexer.check(st)
+			if st.Metrics.CountWrite()%bloatCheck == 0 && e.dir == "" {
+				e.indexer.Check(st)
 			}
 			if e.samplers.Active() {
 				e.samplers.Add(sampler.Writes, ms[i].Table, ms[i].Key, 1)
@@ -116,7 +121,7 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 		e.pool.Put(sc)
 	}
 	if sampled != nil {
-		sampled.metrics.writeTime.Add(int64(time.Since(begun)))
+		sampled.Metrics.WriteTook(time.Since(begun))
 	}
 	return commit, false, err
 }
@@ -131,7 +136,7 @@ func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, err
 	for i := range ms {
 		size := request.EncodedSize(ms[i : i+1])
 		if size > e.opts.MaxMutation {
-			return 0, Commit{}, e.tooLarge(ms[i:i+1], size)
+			return 0, Commit{}, e.opts.tooLarge(ms[i:i+1], size)
 		}
 		total += size
 	}
@@ -143,7 +148,7 @@ func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, err
 	seq, commit, err := e.log.Append(sc.record, tail)
 	switch {
 	case errors.Is(err, commitlog.ErrTooLarge):
-		err = e.tooLarge(ms, total)
+		err = e.opts.tooLarge(ms, total)
 	case vfs.IsFull(err):
 		err = errDiskFull // report it before the maintenance loop notices
 	}
@@ -155,7 +160,7 @@ const maxTopKeys = 1024
 
 // tooLarge returns the error for a mutation above max_mutation_size, or a batch that does not fit into a commit log
 // segment. Source: org.apache.cassandra.exceptions.MutationExceededMaxSizeException.
-func (env *environment) tooLarge(ms []request.Mutation, size int) error {
+func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 	var keys []byte
 	for i := range ms {
 		m := &ms[i]
@@ -168,30 +173,32 @@ func (env *environment) tooLarge(ms []request.Mutation, size int) error {
 			break
 		}
 	}
-	return cql.Invalidf("Encountered an oversized mutation (%d/%d) for keyspace: %s. Top keys are: %s", size, env.opts.MaxMutation,
+	return cql.Invalidf("Encountered an oversized mutation (%d/%d) for keyspace: %s. Top keys are: %s", size, o.MaxMutation,
 		ms[0].Table.Keyspace, keys)
 }
 
-// apply writes a mutation to the memtable and the indexes. seq is the sequence number of its log record.
-func (st *store) apply(m *request.Mutation, seq uint64, sc *scratch) error {
-	d := st.state.Load()
-	d.mem.wrote(seq)
-	st.noteBusy()
-	st.ttl.note(m.Stats.MaxTTL, m.Stats.MinTTL != row.NoStats.MinTTL)
-	if err := d.mem.Apply(m); err != nil {
-		return err
-	}
-	if err := d.mem.attached.Add(m, &sc.attached); err != nil || len(d.indexes) == 0 {
-		return err
-	}
-	// Index entries are added after the rows. Otherwise a reader could find an entry before its row, and remove it as
-	// stale.
-	for _, x := range d.indexes {
-		x.AddPartition(m.Token, m.Key)
-	}
-	return m.EachRow(&sc.row, func(clustering []byte) {
-		for _, x := range d.indexes {
-			x.AddRow(m.Token, m.Key, clustering == nil, clustering, &sc.row)
+// applyMakingRoom is Apply, but flushes instead of being refused for lack of memory.
+func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
+	_, err := e.Apply(ms)
+	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
+		if err = e.Flush(ctx); err == nil {
+			_, err = e.Apply(ms)
 		}
-	})
+	}
+	return err
+}
+
+// Restore applies archived commit log segments up to a time in Unix microseconds. See archive.Restore.
+func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
+	if e.dir == "" {
+		return archive.RestoreStats{}, folder.ErrNoFiles
+	}
+	definition := func(id schema.UUID) *schema.Table {
+		if st := e.tables.Get(id); st != nil {
+			return st.Schema()
+		}
+		return nil
+	}
+	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: e.applyMakingRoom, Flush: e.Flush}
+	return archive.Restore(ctx, to, until, segments)
 }

@@ -261,7 +261,7 @@ func bestOf(list []foundRow, n *request.Nearest, m vector.Metric) []foundRow {
 
 // filtered returns the rows of a read without any index.
 func filtered(t testing.TB, e *Engine, rd *request.Read) []foundRow {
-	all := e.readStore(t.Context(), rd, e.store(rd.Table.ID))
+	all := e.reader.ReadStore(t.Context(), rd, e.tables.Get(rd.Table.ID))
 	return collect(t, request.Matching(row.LiveFilter(all, rd.Table, rd.Now), rd, rd.Filter), rd.Table, 0)
 }
 
@@ -407,8 +407,8 @@ func TestGraphsGiveLiveRows(t *testing.T) {
 	}
 	check := func(when string) {
 		linked := 0
-		for _, f := range e.store(table.ID).state.Load().files() {
-			n, _ := e.indexer.indexesOf(f).Graphs()
+		for _, f := range e.tables.Get(table.ID).Current().Files() {
+			n, _ := f.Indexes().Graphs()
 			linked += n
 		}
 		if linked < rows*9/10 {

@@ -14,7 +14,7 @@ func TestBusyStores(t *testing.T) {
 	defer func() { errorsOf(t, e.Close()) }()
 	want := func(n int) {
 		t.Helper()
-		if got := len(e.busy.all()); got != n {
+		if got := len(e.tables.Busy()); got != n {
 			t.Fatalf("%d busy stores, want %d", got, n)
 		}
 	}

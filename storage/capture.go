@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // publishEvery is how often captured changes are written and shown to consumers. Each time costs two syncs.
@@ -53,45 +53,14 @@ func (e *Engine) appendCaptured(ms []request.Mutation, sc *scratch, body []byte)
 	return seq, commit, err
 }
 
-// recapture adds a replayed record that the log of changes has lost.
-func (r *replay) recapture(rec commitlog.Record) error {
-	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
-		if t := r.table(id); t != nil && cdc.Captured(t.table) {
-			return t.table
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	body, err := cdc.Encode(ms)
-	if body == nil {
-		return err
-	}
-	if r.synced != rec.Segment { // a killed process may not have synced it
-		f, err := r.engine.opts.FS.Open(path.Join(r.engine.logDir, path.Base(rec.Segment)))
-		if err == nil {
-			err = errors.Join(f.Sync(), f.Close())
-		}
-		if err != nil {
-			return err
-		}
-		r.synced = rec.Segment
-	}
-	if err := r.engine.changes.Admit(); err != nil && !errors.Is(err, cdc.ErrFull) && !vfs.IsFull(err) {
-		return err
-	}
-	return r.engine.changes.Add(body, func() (uint64, error) { return rec.Sequence, nil })
-}
-
 // checkpointChanges keeps a replay from judging earlier records by a schema that is about to change.
 func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 	if e.changes == nil || !e.ready.Load() {
 		return
 	}
 	for was, is := range next.ByID.Diff(e.listed) {
-		if st := e.store(cmp.Or(was, is).ID); st != nil && (cdc.Captured(st.table.Load()) || cdc.Captured(is)) {
-			e.report(e.changes.Checkpoint(e.log.LastSequence()), "checkpoint of captured changes")
+		if st := e.tables.Get(cmp.Or(was, is).ID); st != nil && (cdc.Captured(st.Schema()) || cdc.Captured(is)) {
+			e.bg.Report(e.changes.Checkpoint(e.log.LastSequence()), "checkpoint of captured changes")
 			return
 		}
 	}
@@ -99,12 +68,12 @@ func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 
 func (e *Engine) publishChanges() {
 	var told time.Time
-	for tick := time.Tick(publishEvery); !e.stopped(); {
+	for tick := time.Tick(publishEvery); !e.bg.Stopped(); {
 		select {
 		case <-tick:
-		case <-e.stop:
+		case <-e.bg.Done():
 		}
-		if err := cmp.Or(e.changes.Flush(), e.changes.Admit()); err != nil && time.Since(told) > tellAgain {
+		if err := cmp.Or(e.changes.Flush(), e.changes.Admit()); err != nil && time.Since(told) > background.TellAgain {
 			told = time.Now()
 			e.opts.Log.Error("Change data capture is stuck, which stops writes to its tables", slog.Any("reason", err))
 		}

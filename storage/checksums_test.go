@@ -34,8 +34,8 @@ func TestChecksumsOfSSTable(t *testing.T) {
 			must(e.Flush(t.Context()))
 		}
 	}
-	files := e.store(table.ID).state.Load().files()
-	dir, d, other := files[0].dir, files[0].Descriptor(), files[1].Descriptor()
+	files := e.tables.Get(table.ID).Current().Files()
+	dir, d, other := files[0].Dir(), files[0].Descriptor(), files[1].Descriptor()
 	read := func(d sstable.Descriptor, component string) []byte {
 		b, err := vfs.ReadFile(sound, path.Join(dir, d.File(component)), 1<<20)
 		must(err)

@@ -14,8 +14,10 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -210,7 +212,7 @@ func TestDropDuringCompaction(t *testing.T) {
 		e.Compactions().SetThroughput(0)
 		waitFor(t, func() bool { return len(e.Compactions().Running()) == 0 })
 		waitFor(t, func() bool {
-			names, _ := fs.List(tableDir("/d", table))
+			names, _ := fs.List(folder.Dir("/d", table))
 			return len(names) == 0
 		})
 		if !drop && values(t, e, table) != "" {
@@ -226,12 +228,12 @@ func TestDropDuringCompaction(t *testing.T) {
 // not deleted must be there.
 func TestCompactionStress(t *testing.T) {
 	ctx := context.Background()
-	table := compacted("a", map[string]string{"class": "LeveledCompactionStrategy", "sstable_size_in_mb": "1"})
+	def := compacted("a", map[string]string{"class": "LeveledCompactionStrategy", "sstable_size_in_mb": "1"})
 	sized := compacted("a", map[string]string{"class": "SizeTieredCompactionStrategy", "min_threshold": "2"})
 	other := kvTable("b")
 	fs := vfs.NewMem()
 	opts := Options{FS: fs, Sync: SyncBatch, Compaction: CompactionOptions{Throughput: -1}}
-	e, _ := mustOpen(t, "/d", opts, table, other)
+	e, _ := mustOpen(t, "/d", opts, def, other)
 	m := e.Compactions()
 	end := time.Now().Add(1500 * time.Millisecond)
 	var all sync.WaitGroup
@@ -240,7 +242,7 @@ func TestCompactionStress(t *testing.T) {
 		all.Go(func() {
 			for time.Now().Before(end) {
 				err := f(r)
-				for _, fine := range []error{compaction.ErrStopped, compaction.ErrGone, compaction.ErrUnknownStore, ErrUnknownTable, ErrNotLive} {
+				for _, fine := range []error{compaction.ErrStopped, compaction.ErrGone, compaction.ErrUnknownStore, ErrUnknownTable, table.ErrNotLive} {
 					if errors.Is(err, fine) {
 						err = nil
 					}
@@ -255,47 +257,47 @@ func TestCompactionStress(t *testing.T) {
 	var writes atomic.Int64
 	again(func(r *rand.Rand) error {
 		n := int(writes.Load())
-		mustApply(t, e, kv(table, n, 1, n, 10), kv(table, n%50, 2, n, int64(n+1)))
+		mustApply(t, e, kv(def, n, 1, n, 10), kv(def, n%50, 2, n, int64(n+1)))
 		writes.Add(1)
 		return nil
 	})
-	again(func(r *rand.Rand) error { return e.Flush(ctx, table.ID) })
-	again(func(r *rand.Rand) error { return m.Major(ctx, table.ID, r.IntN(2) == 0) })
+	again(func(r *rand.Rand) error { return e.Flush(ctx, def.ID) })
+	again(func(r *rand.Rand) error { return m.Major(ctx, def.ID, r.IntN(2) == 0) })
 	again(func(r *rand.Rand) error {
 		switch r.IntN(6) {
 		case 0:
-			return m.GarbageCollect(ctx, table.ID, compaction.ProvideCell, r.IntN(3))
+			return m.GarbageCollect(ctx, def.ID, compaction.ProvideCell, r.IntN(3))
 		case 1:
-			return m.Upgrade(ctx, table.ID, true, r.IntN(3))
+			return m.Upgrade(ctx, def.ID, true, r.IntN(3))
 		case 2:
-			_, err := m.Scrub(ctx, table.ID, 0)
+			_, err := m.Scrub(ctx, def.ID, 0)
 			return err
 		case 3:
-			_, err := m.Verify(ctx, table.ID)
+			_, err := m.Verify(ctx, def.ID)
 			return err
 		case 4:
-			return m.Relevel(ctx, table.ID)
+			return m.Relevel(ctx, def.ID)
 		}
 		short, cancel := context.WithTimeout(ctx, time.Duration(r.IntN(2000))*time.Microsecond)
 		defer cancel()
-		if err := m.Major(short, table.ID, false); err != nil && short.Err() == nil {
+		if err := m.Major(short, def.ID, false); err != nil && short.Err() == nil {
 			return err
 		}
 		return nil
 	})
 	again(func(r *rand.Rand) error {
-		m.SetAuto(table.ID, r.IntN(3) > 0)
+		m.SetAuto(def.ID, r.IntN(3) > 0)
 		m.SetConcurrent(1 + r.IntN(3))
 		m.SetThroughput(int64(r.IntN(2)) * 1 << 20)
 		m.Stop(compaction.Kind(r.IntN(5)))
-		m.Pending(table.ID)
+		m.Pending(def.ID)
 		m.Running()
 		m.History()
 		time.Sleep(time.Millisecond)
 		return nil
 	})
 	again(func(r *rand.Rand) error {
-		tables := [][]*schema.Table{{table, other}, {sized, other}, {sized}}[r.IntN(3)]
+		tables := [][]*schema.Table{{def, other}, {sized, other}, {sized}}[r.IntN(3)]
 		e.SetSchema(snapshotOf(tables...))
 		mustFlush(t, e)
 		if len(tables) == 2 && r.IntN(2) == 0 {
@@ -308,7 +310,7 @@ func TestCompactionStress(t *testing.T) {
 	check := func() {
 		t.Helper()
 		got := map[string]bool{}
-		for v := range strings.FieldsSeq(values(t, e, table)) {
+		for v := range strings.FieldsSeq(values(t, e, def)) {
 			got[v] = true
 		}
 		for n := range int(writes.Load()) {
@@ -321,7 +323,7 @@ func TestCompactionStress(t *testing.T) {
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
-	e, _ = mustOpen(t, "/d", opts, table, other)
+	e, _ = mustOpen(t, "/d", opts, def, other)
 	check()
 	if err := e.Close(); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // ApplyCounter applies counter mutations as their leading replica. Holding the partition locks, it reads the counter
@@ -30,13 +31,13 @@ func (e *Engine) ApplyCounter(ms []request.Mutation, host schema.UUID, clockMicr
 		if !ms[i].Counter {
 			continue
 		}
-		st := e.store(ms[i].Table.ID)
+		st := e.tables.Get(ms[i].Table.ID)
 		if st == nil {
 			return nil, Commit{}, unknownTable(ms[i].Table)
 		}
-		l.state = st.acquire()
+		l.state = st.Acquire()
 		out[i], err = l.lead(&ms[i])
-		l.state.release()
+		l.state.Release()
 		if err != nil {
 			return nil, Commit{}, err
 		}
@@ -56,7 +57,7 @@ func (e *Engine) lockAll(ms []request.Mutation) (unlock func()) {
 
 // leader turns counter increments into shards.
 type leader struct {
-	state   *readState
+	state   *table.State
 	host    schema.UUID
 	clock   int64
 	builder request.Builder
@@ -130,7 +131,7 @@ func (l *leader) lead(m *request.Mutation) (request.Mutation, error) {
 // read loads the shards of one row, or of the static row, into there. It ignores deletions.
 func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) error {
 	clear(l.there)
-	for _, mem := range append(slices.Clip(l.state.frozen), l.state.mem) {
+	for _, mem := range append(slices.Clip(l.state.Frozen), l.state.Mem) {
 		if mem.Raw(m.Token, m.Key, static, clustering, &l.row) {
 			l.note(&l.row)
 		}
@@ -143,12 +144,12 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 			wanted[0] = row.Slice{Start: b, End: b}
 		}
 	}
-	for i := range l.state.tables {
-		t := &l.state.tables[i]
-		if t.err != nil {
-			return t.err
+	for i := range l.state.SSTables {
+		t := &l.state.SSTables[i]
+		if t.Err != nil {
+			return t.Err
 		}
-		p, err := t.projection.Lookup(m.Key, wanted, false)
+		p, err := t.Projection.Lookup(m.Key, wanted, false)
 		if err != nil {
 			return err
 		}

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/storage/disks"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -33,14 +36,14 @@ func TestDisksPowerCuts(t *testing.T) {
 	for k := range 12 {
 		mustApply(t, e, kv(table, k, 1, 1, 1))
 		if mustFlush(t, e); k == 2 {
-			e.Snapshot(t.Context(), "s", SnapshotOptions{Now: time.Now()}, table.ID)
+			e.Snapshots().Take(t.Context(), "s", snapshot.Options{Now: time.Now()}, table.ID)
 		}
 		mu.Lock()
 		flushed++
 		mu.Unlock()
 	}
 	e.Close()
-	snapshot := tableDir("/d", table) + "/snapshots/s"
+	snapshot := folder.Dir("/d", table) + "/snapshots/s"
 	for _, dir := range set.Places(snapshot) {
 		if found, err := sstable.List(mem, dir); len(found) != 1 {
 			t.Errorf("%s has %v: %v", dir, found, err)
@@ -51,7 +54,7 @@ func TestDisksPowerCuts(t *testing.T) {
 		if got := readAll(t, e, everythingOf(table)); got < want || len(stats.Replaced)+len(stats.Left)+len(stats.Taken) > 0 {
 			t.Fatalf("%d of %d rows, %+v", got, want, stats)
 		}
-		if n, err := e.ImportFolder(t.Context(), table.ID, snapshot, ImportOptions{}); want > 2 && (n != 3 || err != nil) {
+		if n, err := e.Transfers().ImportFolder(t.Context(), table.ID, snapshot, transfer.ImportOptions{}); want > 2 && (n != 3 || err != nil) {
 			t.Fatalf("the snapshot has %d SSTables: %v", n, err)
 		}
 		e.Close()

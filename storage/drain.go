@@ -34,10 +34,10 @@ func (e *Engine) Drain(ctx context.Context) error {
 			return err
 		}
 	}
-	e.report(e.runs.noteFlushed(), "record of the drain")
-	e.saver.saveAll()
-	if e.opts.Archive != nil {
-		e.archiver.catchUp(ctx, e, true)
+	e.bg.Report(e.runs.NoteFlushed(), "record of the drain")
+	e.saver.SaveAll()
+	if e.archiver != nil {
+		e.archiver.CatchUp(ctx, true)
 	}
 	return e.releaseLog()
 }
@@ -45,8 +45,8 @@ func (e *Engine) Drain(ctx context.Context) error {
 // dirty reports whether a memtable holds a write that is not on disk. Entries of an index under construction do not
 // count, because the next start rebuilds it.
 func (e *Engine) dirty() bool {
-	for st := range e.stores.Load().Values() {
-		if v := st.state.Load(); !v.mem.clean() || len(v.frozen) > 0 {
+	for st := range e.tables.All().Values() {
+		if v := st.Current(); !v.Mem.Clean() || len(v.Frozen) > 0 {
 			return true
 		}
 	}

@@ -67,9 +67,9 @@ func TestQuietLogIsArchived(t *testing.T) {
 	errorsOf(t, mem.MkdirAll("/backup"))
 	var ahead atomic.Int64
 	o := Options{FS: mem, Archive: func(ctx context.Context, from, name string) error {
-		return copyFile(ctx, mem, from, path.Join("/backup", name))
+		return copyWhole(mem, from, path.Join("/backup", name))
 	}}
-	o.Compaction.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Add(int64(archiveWithin)))) }
+	o.Compaction.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Add(int64(10 * time.Second)))) }
 	archived := func() (writes int) {
 		names, _ := mem.List("/backup")
 		for _, name := range names {

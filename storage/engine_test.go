@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -67,7 +68,7 @@ func kvTable(name string) *schema.Table {
 		col{"v", schema.Regular, types.TInt, false}, col{"w", schema.Regular, types.TInt, false})
 }
 
-// assignCacheIDs returns a cell with an int value.
+// number returns a cell with an int value.
 func number(id schema.ColumnID, v int, ts int64) row.Cell {
 	return row.Cell{Column: id, Value: int32Value(v), Timestamp: ts, Local: row.NoLocal}
 }
@@ -599,7 +600,7 @@ func TestConcurrent(t *testing.T) {
 		for n := 1; !done.Load(); n++ {
 			r := request.Read{Table: table, Index: v, Term: int32Value(n), Range: request.KeyRange{Start: open, End: open}}
 			it, err := e.Read(context.Background(), &r)
-			if errors.Is(err, ErrIndexNotBuilt) {
+			if errors.Is(err, reading.ErrIndexNotBuilt) {
 				continue
 			}
 			if err != nil {
@@ -659,7 +660,7 @@ func TestIndexNotBuilt(t *testing.T) {
 	e.SetSchema(snapshotOf(indexed))
 	open := request.KeyBound{Open: true}
 	r := request.Read{Table: indexed, Index: x, Term: int32Value(5), Range: request.KeyRange{Start: open, End: open}}
-	if _, err := e.Read(context.Background(), &r); !errors.Is(err, ErrIndexNotBuilt) || e.IndexBuilt(indexed.ID, x.Name) {
+	if _, err := e.Read(context.Background(), &r); !errors.Is(err, reading.ErrIndexNotBuilt) || e.IndexBuilt(indexed.ID, x.Name) {
 		t.Errorf("read by an index that is not built yet: %v", err)
 	}
 	if err := e.BuildIndex(context.Background(), indexed.ID, x.Name); err != nil {
@@ -712,7 +713,7 @@ func TestIndexClean(t *testing.T) {
 		return n
 	}
 	entries := func(i, v int) int {
-		x := e.store(table.ID).state.Load().indexes[i]
+		x := e.tables.Get(table.ID).Current().Indexes[i]
 		page, err := x.Page(nil, int32Value(v), index.Entry{}, true, 1<<30)
 		if err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -86,7 +87,7 @@ func TestTruncateFlushed(t *testing.T) {
 		mustFlush(t, e)
 	}
 	files := func(table *schema.Table) int {
-		names, _ := fs.List(tableDir("/d", table))
+		names, _ := fs.List(folder.Dir("/d", table))
 		return len(names)
 	}
 	if files(a) == 0 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -14,10 +15,10 @@ import (
 // take locks, and must not block for long: start a goroutine for slow work.
 type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
-	Flushed func(table *schema.Table, f *File)
+	Flushed func(table *schema.Table, f *table.File)
 	// Discard is called before a truncation or drop discards a table's data. The files stay during the call. Memtables
 	// were flushed before if FlushBeforeDiscard returned true. TruncateAfter fails if Discard does.
-	Discard func(table *schema.Table, files []*File, dropped bool) error
+	Discard func(table *schema.Table, files []*table.File, dropped bool) error
 	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
 	// durable first.
 	Bringing func(table *schema.Table)
@@ -33,10 +34,9 @@ type Hooks struct {
 func (e *Engine) SetHooks(h Hooks) { e.hooks.Store(&h) }
 
 // flushedHook calls the Flushed hook.
-func (e *Engine) flushedHook(st *store, f *File) {
-	st.metrics.flushBytes.Add(f.size)
-	if h := e.hooks.Load().Flushed; h != nil && !st.ofIndex {
-		h(st.table.Load(), f)
+func (e *Engine) flushedHook(f *table.File) {
+	if h := e.hooks.Load().Flushed; h != nil && !f.Store().OfIndex {
+		h(f.Store().Schema(), f)
 	}
 }
 
@@ -45,29 +45,38 @@ const discardTimeout = time.Minute
 
 // beforeDiscard calls the hooks that precede the loss of the stores' data. A lack of room is only logged, because
 // discarding data is the way to make room.
-func (e *Engine) beforeDiscard(list []*store, dropped bool) (failed error) {
+func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error) {
 	h := e.hooks.Load()
 	if e.log == nil || h.Discard == nil {
 		return nil
 	}
 	note := func(err error, doing string, t *schema.Table) {
-		if e.report(err, doing+" of "+t.Keyspace+"."+t.Name); !vfs.IsFull(err) {
+		if e.bg.Report(err, doing+" of "+t.Keyspace+"."+t.Name); !vfs.IsFull(err) {
 			failed = errors.Join(failed, err)
 		}
 	}
-	flushed := slices.DeleteFunc(slices.Clone(list), func(st *store) bool {
-		return h.FlushBeforeDiscard == nil || !h.FlushBeforeDiscard(st.table.Load(), dropped)
+	flushed := slices.DeleteFunc(slices.Clone(list), func(st *table.Store) bool {
+		return h.FlushBeforeDiscard == nil || !h.FlushBeforeDiscard(st.Schema(), dropped)
 	})
-	e.freeze(flushed...) // so that they are written side by side
+	e.tables.Freeze(flushed...) // so that they are written side by side
 	for _, st := range flushed {
 		ctx, cancel := context.WithTimeout(context.Background(), discardTimeout)
-		note(e.flushStores(ctx, []*store{st}), "flush for the snapshot", st.table.Load())
+		note(e.tables.Flush(ctx, []*table.Store{st}), "flush for the snapshot", st.Schema())
 		cancel()
 	}
 	for _, st := range list {
-		v := st.acquire()
-		note(h.Discard(st.table.Load(), v.files(), dropped), "snapshot", st.table.Load())
-		v.release()
+		v := st.Acquire()
+		note(h.Discard(st.Schema(), v.Files(), dropped), "snapshot", st.Schema())
+		v.Release()
 	}
 	return failed
+}
+
+// bringing calls the Bringing hook, and makes what it has written durable.
+func (e *Engine) bringing(t *schema.Table) error {
+	if h := e.hooks.Load().Bringing; h != nil {
+		h(t)
+		return e.syncLog()
+	}
+	return nil
 }

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,9 +15,11 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -92,7 +93,7 @@ func TestImportCassandra(t *testing.T) {
 		opts := Options{FS: fs, SegmentSize: minSegment, Sync: SyncBatch}
 		e, _ := mustOpen(t, "/d", opts, table)
 		place(t, fs, "sstable/testdata/"+version+"/plain", "/in", nil)
-		n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{})
+		n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{})
 		if n != 1 || err != nil {
 			t.Fatalf("%s: %d, %v", version, n, err)
 		}
@@ -149,7 +150,7 @@ func TestImportRefused(t *testing.T) {
 			v.damage(fs)
 			before, _ = fs.List("/in")
 		}
-		n, err := e.ImportFolder(context.Background(), v.table.ID, "/in", ImportOptions{})
+		n, err := e.Transfers().ImportFolder(context.Background(), v.table.ID, "/in", transfer.ImportOptions{})
 		if n != 0 || err == nil || !strings.Contains(err.Error(), v.want) {
 			t.Errorf("%s: %d, %v", name, n, err)
 		}
@@ -164,7 +165,7 @@ func TestImportRefused(t *testing.T) {
 	fs := vfs.NewMem()
 	e, _ := mustOpen(t, "/d", Options{FS: fs, SegmentSize: minSegment, Sync: SyncBatch}, table)
 	defer e.Close()
-	if _, err := e.ImportFolder(context.Background(), table.ID, "/nodir", ImportOptions{}); err == nil || err.Error() != "Directory /nodir does not exist" {
+	if _, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/nodir", transfer.ImportOptions{}); err == nil || err.Error() != "Directory /nodir does not exist" {
 		t.Error(err)
 	}
 }
@@ -180,12 +181,12 @@ func TestImportVoid(t *testing.T) {
 	log := "ADD:[/tmp/cassandra-oracle/n1/data/system/table_estimates-176c39cdb93d33a5a2188eb06a56f66e/nb-188-big-,0,8][2284389317]\n"
 	logName := "/in/nb_txn_flush_0fcc0d80-e8e2-11f1-946a-6bd2e6c0886e.log"
 	errorsOf(t, vfs.WriteFile(fs, logName, []byte(log)))
-	if n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{Copy: true}); n != 0 || err != nil {
+	if n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{Copy: true}); n != 0 || err != nil {
 		t.Errorf("not committed: %d, %v", n, err)
 	}
 	errorsOf(t, vfs.WriteFile(fs, logName, []byte(log+"COMMIT:[,0,0][2613697770]\n")))
 	before, _ := fs.List("/in")
-	if n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{Copy: true}); n != 1 || err != nil {
+	if n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{Copy: true}); n != 1 || err != nil {
 		t.Errorf("committed: %d, %v", n, err)
 	}
 	if after, _ := fs.List("/in"); len(after) != len(before) {
@@ -213,13 +214,13 @@ func TestImportOtherVolume(t *testing.T) {
 	e, _ := mustOpen(t, "/d", Options{FS: fs, SegmentSize: minSegment, Sync: SyncBatch}, table)
 	defer e.Close()
 	place(t, mem, "sstable/testdata/nb/plain", "/in", nil)
-	if n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{}); n != 1 || err != nil || links == 0 {
+	if n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{}); n != 1 || err != nil || links == 0 {
 		t.Fatalf("%d, %v, %d links", n, err, links)
 	}
 	if n := plainRows(t, e, table); n != 300 {
 		t.Errorf("%d rows", n)
 	}
-	if names, _ := mem.List(path.Join(tableDir("/d", table), importDir)); len(names) != 0 {
+	if names, _ := mem.List(path.Join(folder.Dir("/d", table), "import")); len(names) != 0 {
 		t.Errorf("left behind: %v", names)
 	}
 }
@@ -232,15 +233,15 @@ func TestRefresh(t *testing.T) {
 	e, _ := mustOpen(t, "/d", Options{FS: fs, SegmentSize: minSegment, Sync: SyncBatch}, table)
 	defer e.Close()
 	ctx := context.Background()
-	if n, err := e.Refresh(ctx, table.ID); n != 0 || err != nil {
+	if n, err := e.Transfers().Refresh(ctx, table.ID); n != 0 || err != nil {
 		t.Errorf("no folder: %d, %v", n, err)
 	}
-	dir := tableDir("/d", table)
+	dir := folder.Dir("/d", table)
 	place(t, fs, "sstable/testdata/nb/plain", dir, nil)
-	if n, err := e.Refresh(ctx, table.ID); n != 1 || err != nil {
+	if n, err := e.Transfers().Refresh(ctx, table.ID); n != 1 || err != nil {
 		t.Fatalf("%d, %v", n, err)
 	}
-	if n, err := e.Refresh(ctx, table.ID); n != 0 || err != nil {
+	if n, err := e.Transfers().Refresh(ctx, table.ID); n != 0 || err != nil {
 		t.Errorf("again: %d, %v", n, err)
 	}
 	if n := plainRows(t, e, table); n != 300 {
@@ -250,16 +251,16 @@ func TestRefresh(t *testing.T) {
 	if err != nil || len(descs) != 1 || descs[0].ID == "1" {
 		t.Errorf("%v, %v", descs, err)
 	}
-	d, err := e.Next(table.ID)
+	d, err := e.tables.Get(table.ID).NextName()
 	if err != nil {
 		t.Fatal(err)
 	}
 	place(t, fs, "sstable/testdata/nb/plain", dir, func(name string) string { return strings.Replace(name, "nb-1-", "nb-"+d.ID+"-", 1) })
-	if n, err := e.Refresh(ctx, table.ID); n != 0 || err != nil {
+	if n, err := e.Transfers().Refresh(ctx, table.ID); n != 0 || err != nil {
 		t.Errorf("a table that the engine is writing: %d, %v", n, err)
 	}
 	place(t, fs, "sstable/testdata/nb/plain", dir, nil) // the number of a removed table
-	if n, err := e.Refresh(ctx, table.ID); n != 1 || err != nil {
+	if n, err := e.Transfers().Refresh(ctx, table.ID); n != 1 || err != nil {
 		t.Errorf("a number that was used before: %d, %v", n, err)
 	}
 	if n := plainRows(t, e, table); n != 300 {
@@ -290,7 +291,7 @@ func TestImportCrash(t *testing.T) {
 		mu.Lock()
 		left = 1 + r.IntN(70)
 		mu.Unlock()
-		if n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{NoVerify: seed%2 == 0}); n != 1 || err != nil {
+		if n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{NoVerify: seed%2 == 0}); n != 1 || err != nil {
 			t.Fatal(n, err)
 		}
 		mu.Lock()
@@ -306,22 +307,10 @@ func TestImportCrash(t *testing.T) {
 			t.Errorf("seed %d: %d rows, done %t", seed, rows, done)
 		}
 		if rows == 0 {
-			if n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{}); n != 1 || err != nil {
+			if n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{}); n != 1 || err != nil {
 				t.Errorf("seed %d: again %d, %v", seed, n, err)
 			}
 		}
 		errorsOf(t, e.Close())
-	}
-}
-
-// TestCopyFile copies files of sizes around copyStep.
-func TestCopyFile(t *testing.T) {
-	fs := vfs.NewMem()
-	for _, size := range []int{0, 1, copyStep - 1, copyStep, copyStep + 1} {
-		b := bytes.Repeat([]byte{7, 1, 3}, size/3+1)[:size]
-		errorsOf(t, errors.Join(vfs.WriteFile(fs, "/a", b), copyFile(context.Background(), fs, "/a", "/b")))
-		if got, err := vfs.ReadFile(fs, "/b", int64(size)); err != nil || !bytes.Equal(got, b) {
-			t.Errorf("%d bytes: %d, %v", size, len(got), err)
-		}
 	}
 }

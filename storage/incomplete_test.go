@@ -8,6 +8,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/snapshot"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -42,7 +44,7 @@ func TestIncomplete(t *testing.T) {
 				e, _ := mustOpen(t, "/d", opts, table)
 				dir := "/in"
 				if way == "refresh" || way == "start" {
-					dir = e.store(table.ID).dir
+					dir = e.tables.Get(table.ID).Dir
 				}
 				place(t, fs, "sstable/testdata/nb/plain", dir, nil)
 				if err := damage(fs, dir); err != nil {
@@ -51,11 +53,11 @@ func TestIncomplete(t *testing.T) {
 				n, err := 1, error(nil)
 				switch way {
 				case "import":
-					n, err = e.ImportFolder(context.Background(), table.ID, dir, ImportOptions{})
+					n, err = e.Transfers().ImportFolder(context.Background(), table.ID, dir, transfer.ImportOptions{})
 				case "copy":
-					n, err = e.ImportFolder(context.Background(), table.ID, dir, ImportOptions{Copy: true})
+					n, err = e.Transfers().ImportFolder(context.Background(), table.ID, dir, transfer.ImportOptions{Copy: true})
 				case "refresh":
-					n, err = e.Refresh(context.Background(), table.ID)
+					n, err = e.Transfers().Refresh(context.Background(), table.ID)
 				}
 				if n != 1 || err != nil {
 					t.Fatal(n, err)
@@ -70,7 +72,7 @@ func TestIncomplete(t *testing.T) {
 					e, _ = mustOpen(t, "/d", opts, table)
 					way = ""
 				}
-				if err := e.Snapshot(context.Background(), "s", SnapshotOptions{}); err != nil {
+				if err := e.Snapshots().Take(context.Background(), "s", snapshot.Options{}); err != nil {
 					t.Error(err)
 				}
 				if n := plainRows(t, e, table); n != 300 {
@@ -96,7 +98,7 @@ func TestImportOldFrozen(t *testing.T) {
 		opts := Options{FS: fs, SegmentSize: minSegment, Sync: SyncBatch}
 		e, _ := mustOpen(t, "/d", opts, table)
 		place(t, fs, root+"/"+version+"/t", "/in", nil)
-		if n, err := e.ImportFolder(context.Background(), table.ID, "/in", ImportOptions{}); n != 1 || err != nil {
+		if n, err := e.Transfers().ImportFolder(context.Background(), table.ID, "/in", transfer.ImportOptions{}); n != 1 || err != nil {
 			t.Fatal(version, n, err)
 		}
 		for range 2 {

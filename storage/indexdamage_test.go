@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vector"
 )
 
@@ -58,7 +59,7 @@ func newSearchedTable(t testing.TB, rows, tags, dim int) *searchedTable {
 	return s
 }
 
-func (s *searchedTable) file() *File { return s.e.store(s.table.ID).state.Load().files()[0] }
+func (s *searchedTable) file() *table.File { return s.e.tables.Get(s.table.ID).Current().Files()[0] }
 
 // answers returns the rows of all searches.
 func (s *searchedTable) answers(t *testing.T) (texts []string) {
@@ -80,7 +81,7 @@ func (s *searchedTable) answers(t *testing.T) (texts []string) {
 
 // damage zeroes a KiB of the index file, or cuts the file there. A silent one keeps the file's time, as a bad disk does.
 func (s *searchedTable) damage(t *testing.T, at int64, cut, silent bool) os.FileInfo {
-	f, err := os.OpenFile(s.file().indexName(), os.O_RDWR, 0)
+	f, err := os.OpenFile(indexFileOf(s.file()), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,10 +111,10 @@ func TestDamagedIndexFile(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			s := newSearchedTable(t, 500, 40, 3)
-			want, ix, size := s.answers(t), s.e.Indexer(), s.file().indexes.size.Load()
+			want, ix, size := s.answers(t), s.e.Indexer(), s.file().Size()-s.file().SizeWithoutIndexes()
 			for at := int64(0); at < size; at += 1024 {
 				if how == "rot" { // no search has read the new file yet
-					if err := ix.rebuild(t.Context(), s.e.store(s.table.ID)); err != nil {
+					if err := ix.Rebuild(t.Context(), s.e.tables.Get(s.table.ID)); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -129,7 +130,7 @@ func TestDamagedIndexFile(t *testing.T) {
 					t.Fatalf("at %d: searches find %d rows, and not the %d from before", at, len(got), len(want))
 				}
 				for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
-					now, err := os.Stat(s.file().indexName())
+					now, err := os.Stat(indexFileOf(s.file()))
 					if err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime()) && how != "write" && how != "cut") {
 						break
 					}

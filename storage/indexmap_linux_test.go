@@ -36,7 +36,7 @@ func mappingsOf(t *testing.T, name string) (list []mapping) {
 func TestMappedIndexIsTakenBack(t *testing.T) {
 	t.Parallel()
 	s := newSearchedTable(t, 1000, 2, 256)
-	want, name := s.answers(t), s.file().indexName()
+	want, name := s.answers(t), indexFileOf(s.file())
 	m := mappingsOf(t, name)[0]
 	if m.resident < 900 || m.private > 0 {
 		t.Fatalf("after searches in 1,000 KiB of vectors, %d KiB are resident, and %d KiB belong to no file", m.resident, m.private)
@@ -64,7 +64,7 @@ func TestDeletedIndexIsUnmapped(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	s := newSearchedTable(t, 300, 2, 8)
 	s.answers(t)
-	name := s.file().indexName()
+	name := indexFileOf(s.file())
 	expect := func(n int, when string) {
 		t.Helper()
 		if got := len(mappingsOf(t, name)); got != n {

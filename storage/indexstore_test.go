@@ -11,10 +11,14 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
+
+// longestKey is the size of the longest value that an index keeps whole in its key.
+const longestKey = 16 << 10
 
 // found returns the number of rows that an index read returns.
 func found(t testing.TB, e *Engine, table *schema.Table, x *schema.Index, term []byte) int {
@@ -64,7 +68,7 @@ func TestIndexOnDisk(t *testing.T) {
 	check(20, 20, 20, 20, 20)
 	restart()
 	check(20, 20, 20, 20, 20)
-	if n := e.store(table.ID).state.Load().entryStores()[0].state.Load().mem.Partitions(); n != 0 {
+	if n := e.tables.Get(table.ID).Current().IndexStores()[0].Current().Mem.Partitions(); n != 0 {
 		t.Errorf("%d values are in memory", n)
 	}
 	for i := range 50 {
@@ -75,7 +79,7 @@ func TestIndexOnDisk(t *testing.T) {
 	restart()
 	check(10, 10, 10, 10, 60)
 	entries := func(v int) int {
-		page, err := e.store(table.ID).state.Load().index(x.Name).Page(nil, int32Value(v), index.Entry{}, true, 1000)
+		page, err := e.tables.Get(table.ID).Current().Index(x.Name).Page(nil, int32Value(v), index.Entry{}, true, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +88,7 @@ func TestIndexOnDisk(t *testing.T) {
 	if entries(0) != 10 {
 		t.Errorf("%d entries are left of a value that 10 rows have", entries(0))
 	}
-	if err := e.Compactions().Major(context.Background(), indexID(table, x), false); err != nil {
+	if err := e.Compactions().Major(context.Background(), e.IndexTables(table.ID)[0].ID, false); err != nil {
 		t.Fatal(err)
 	}
 	check(10, 10, 10, 10, 60)
@@ -99,7 +103,7 @@ func TestIndexOnDisk(t *testing.T) {
 	if check(0, 0, 0, 1, 0); entries(4) != 0 {
 		t.Error("the index holds what was before a truncation")
 	}
-	dir := tableDir("/d", table) + "/." + x.Name
+	dir := folder.Dir("/d", table) + "/." + x.Name
 	if names, _ := fs.List(dir); len(names) == 0 {
 		t.Error("the index has no files")
 	}
@@ -111,7 +115,7 @@ func TestIndexOnDisk(t *testing.T) {
 	}
 	check(0, 0, 0, 1, 0)
 	e.SetSchema(snapshotOf())
-	waitFor(t, func() bool { _, err := fs.Stat(tableDir("/d", table)); return err != nil })
+	waitFor(t, func() bool { _, err := fs.Stat(folder.Dir("/d", table)); return err != nil })
 	e.Close()
 }
 
@@ -157,23 +161,23 @@ func TestIndexEntries(t *testing.T) {
 			if n := r.IntN(4); n > 0 {
 				return []byte(strings.Repeat("v", n-1))
 			}
-			return []byte(strings.Repeat("w", maxKeptValue+r.IntN(2)))
+			return []byte(strings.Repeat("w", longestKey+r.IntN(2)))
 		}
 		entry := func() index.Entry {
 			key := int32Value(r.IntN(5))
 			return index.Entry{Token: token.Murmur3{}.Token(key), Key: key, Clustering: row.AppendValues(nil, [][]byte{int32Value(r.IntN(5))})}
 		}
 		for range 300 {
-			here := e.store(table.ID).state.Load().index(x.Name)
+			here := e.tables.Get(table.ID).Current().Index(x.Name)
 			switch n := r.IntN(20); {
 			case n < 10:
 				v, en := value(), entry()
 				model.Add(v, en)
-				e.addIndexed(func() { here.Add(v, en) })
+				e.tables.AsWrite(func() { here.Add(v, en) })
 			case n < 14:
 				v, en := value(), entry()
 				model.Remove(v, en)
-				e.addIndexed(func() { here.Remove(v, en) })
+				e.tables.AsWrite(func() { here.Remove(v, en) })
 			case n == 14:
 				mustFlush(t, e)
 			case n == 15:

@@ -1,25 +1,28 @@
 package storage
 
 import (
-	"context"
 	"errors"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // mergeAll writes all tables of l into one, as a compaction would.
-func mergeAll(t testing.TB, fs vfs.FS, e *Engine, l *Live) Written {
+func mergeAll(t testing.TB, fs vfs.FS, e *Engine, l *Live) manifest.Written {
 	t.Helper()
-	d, err := e.Next(l.Table.ID)
+	d, err := e.tables.Get(l.Table.ID).NextName()
 	if err != nil {
 		t.Fatal(err)
 	}
 	writeAll(t, fs, e, l, d)
-	return Written{Descriptor: d}
+	return manifest.Written{Descriptor: d}
 }
 
 // writeAll is mergeAll with a given name.
@@ -55,16 +58,16 @@ func writeAll(t testing.TB, fs vfs.FS, e *Engine, l *Live, d sstable.Descriptor)
 // TestExchange checks that an exchange is atomic for readers, that a read which began before it keeps the old tables
 // and their files, and that a restart finds the new ones.
 func TestExchange(t *testing.T) {
-	table := kvTable("a")
+	def := kvTable("a")
 	fs := vfs.NewMem()
 	opts := Options{FS: fs, Sync: SyncBatch, Compaction: CompactionOptions{Paused: true}}
-	e, _ := mustOpen(t, "/d", opts, table)
+	e, _ := mustOpen(t, "/d", opts, def)
 	for i := range 4 {
-		mustApply(t, e, kv(table, i, i, i, int64(i)), kv(table, 9, 9, i, int64(i)))
+		mustApply(t, e, kv(def, i, i, i, int64(i)), kv(def, 9, 9, i, int64(i)))
 		mustFlush(t, e)
 	}
-	want := values(t, e, table)
-	l, err := e.Live(table.ID)
+	want := values(t, e, def)
+	l, err := e.Live(def.ID)
 	if err != nil || len(l.Files) != 4 {
 		t.Fatal(l, err)
 	}
@@ -73,18 +76,18 @@ func TestExchange(t *testing.T) {
 		old = append(old, f.Descriptor().String())
 	}
 	made := mergeAll(t, fs, e, l)
-	if err := e.Exchange(table.ID, append(old, "nb-99-big"), []Written{made}); !errors.Is(err, ErrNotLive) {
+	if err := e.exchange(def.ID, append(old, "nb-99-big"), []manifest.Written{made}); !errors.Is(err, table.ErrNotLive) {
 		t.Errorf("exchange of an SSTable that is not live: %v", err)
 	}
 	made.Level = 3
-	if err := e.Exchange(table.ID, old, []Written{made}); err != nil {
+	if err := e.exchange(def.ID, old, []manifest.Written{made}); err != nil {
 		t.Fatal(err)
 	}
-	if got := values(t, e, table); got != want {
+	if got := values(t, e, def); got != want {
 		t.Errorf("holds %s, want %s", got, want)
 	}
 	there := func(d string) bool {
-		_, err := fs.Stat(tableDir("/d", table) + "/" + d + "-Data.db")
+		_, err := fs.Stat(folder.Dir("/d", def) + "/" + d + "-Data.db")
 		return err == nil
 	}
 	if !there(old[0]) {
@@ -92,24 +95,24 @@ func TestExchange(t *testing.T) {
 	}
 	l.Release()
 	waitFor(t, func() bool { return !there(old[0]) && !there(old[3]) })
-	if err := e.Relabel(table.ID, Written{Descriptor: made.Descriptor, Level: 2, RepairedAt: 77}); err != nil {
+	if err := e.Relabel(def.ID, manifest.Written{Descriptor: made.Descriptor, Level: 2, RepairedAt: 77}); err != nil {
 		t.Fatal(err)
 	}
 	e.Close()
-	e, stats := mustOpen(t, "/d", opts, table)
-	if got := values(t, e, table); got != want || stats.Tables != 1 {
+	e, stats := mustOpen(t, "/d", opts, def)
+	if got := values(t, e, def); got != want || stats.Tables != 1 {
 		t.Errorf("after a restart %s, %+v", got, stats)
 	}
-	l, _ = e.Live(table.ID)
+	l, _ = e.Live(def.ID)
 	if f := l.Files[0]; f.Level() != 2 || f.RepairedAt() != 77 {
 		t.Errorf("level %d, repaired at %d", f.Level(), f.RepairedAt())
 	}
 	l.Release()
 	// Import a table from another folder under a new name.
 	to := kvTable("b")
-	e.SetSchema(snapshotOf(table, to))
-	dir, _ := e.Dir(table.ID)
-	if err := e.Import(context.Background(), to.ID, dir, []Written{made}); err != nil {
+	e.SetSchema(snapshotOf(def, to))
+	dir, _ := e.Dir(def.ID)
+	if _, err := e.Transfers().ImportFolder(t.Context(), to.ID, dir, transfer.ImportOptions{Copy: true}); err != nil {
 		t.Fatal(err)
 	}
 	if got := values(t, e, to); got != want {
@@ -130,7 +133,7 @@ func TestUnfinished(t *testing.T) {
 	unfinished := mergeAll(t, fs, e, l)
 	l.Release()
 	e.Close()
-	dir := tableDir("/d", table)
+	dir := folder.Dir("/d", table)
 	if err := fs.Remove(dir + "/" + unfinished.Descriptor.File(sstable.CompTOC)); err != nil {
 		t.Fatal(err)
 	}
@@ -159,13 +162,13 @@ func TestUnfinished(t *testing.T) {
 		e.Close()
 	}
 	// With the operator's mark, the start accepts the loss.
-	errorsOf(t, vfs.WriteFile(fs, dir+"/"+restoredMark, nil))
+	errorsOf(t, vfs.WriteFile(fs, dir+"/"+folder.RestoredMark, nil))
 	e, stats = mustOpen(t, "/d", opts, table)
 	if got := values(t, e, table); got != "" || len(stats.Replaced) != 1 {
 		t.Errorf("%s, %+v", got, stats)
 	}
 	e.Close()
-	if _, err := fs.Stat(dir + "/" + restoredMark); err == nil {
+	if _, err := fs.Stat(dir + "/" + folder.RestoredMark); err == nil {
 		t.Error("it is said once and for all")
 	}
 }

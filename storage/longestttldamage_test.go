@@ -15,7 +15,7 @@ import (
 // TestDamagedLongestTTL overwrites a value of a long TTL by one of a short TTL, so that only longest-ttl.json knows of the
 // first. Whatever happens to that file, no later start may believe in a shorter TTL.
 func TestDamagedLongestTTL(t *testing.T) {
-	const long, name = 90_000, "/d/" + ttlFileName
+	const long, name = 90_000, "/d/longest-ttl.json"
 	table := newTable("expiring", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
 		col{"v", schema.Regular, types.TInt, false})
 	disk := vfs.NewMem()
@@ -54,7 +54,7 @@ func TestDamagedLongestTTL(t *testing.T) {
 		}
 		for start := range 2 {
 			e, _ := mustOpen(t, "/d", Options{FS: harmed}, table)
-			if got := e.store(table.ID).ttl.longest.Load(); got != c.want {
+			if got := e.tables.Get(table.ID).LongestTTL(); got != c.want {
 				t.Errorf("%s, start %d: the longest TTL is %d, not %d", what, start, got, c.want)
 			}
 			e.Close()

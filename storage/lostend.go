@@ -3,12 +3,10 @@ package storage
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
-	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/manifest"
 )
 
 // A log that damage has cut short looks like one that a power cut has torn. Checksums cannot tell the two apart, so the
@@ -24,14 +22,12 @@ func noteLogEnd(e *Engine) {
 	for {
 		select {
 		case <-tick.C:
-		case <-e.stop:
+		case <-e.bg.Done():
 			return
 		}
-		e.manifest.mu.Lock()
-		noted := e.manifest.state.reached
-		e.manifest.mu.Unlock()
+		noted, _ := e.manifest.Log()
 		if last := e.log.LastSequence(); last > noted && e.log.Sync() == nil { // a failed log tells its writers
-			e.report(e.manifest.commit(edit(nil).reached(last)), "note of the commit log's end")
+			e.bg.Report(e.manifest.Commit(manifest.Edit(nil).Reached(last)), "note of the commit log's end")
 		}
 	}
 }
@@ -40,7 +36,7 @@ func noteLogEnd(e *Engine) {
 // which of its records were truncated.
 func manifestAdvice(e *Engine) string {
 	return fmt.Sprintf("If %s is damaged, delete it and empty %s: the node then takes in all SSTables that it finds, and gives up the writes which "+
-		"were not flushed", path.Join(e.dir, manifestName), e.logDir)
+		"were not flushed", path.Join(e.dir, manifest.Name), e.logDir)
 }
 
 // checkManifestEnd refuses a manifest that lacks edits, before the start removes any file by it: the SSTables that it
@@ -52,24 +48,13 @@ func checkManifestEnd(e *Engine, emptied bool) error {
 	if emptied || e.opts.DiskLost || e.opts.Restored {
 		return nil
 	}
-	if e.before != nil && e.manifest.lacks(e.before.truncation) {
+	if e.before != nil && e.manifest.Lacks(e.before.Truncation) {
 		return fmt.Errorf("the manifest lacks the truncation of table %s that %s has, so deleted rows would come back: %w. %s",
-			e.before.truncation.table, RunName, ErrCorrupt, manifestAdvice(e))
+			e.before.Truncation.Table, manifest.RunName, ErrCorrupt, manifestAdvice(e))
 	}
-	for st := range e.stores.Load().Values() {
-		var live, begun []sstable.Descriptor
-		e.manifest.visit(st.id, func(t *tableState) {
-			live, begun = slices.Collect(maps.Keys(t.live)), slices.Collect(maps.Keys(t.begun))
-		})
-		has := func(name string) bool {
-			_, err := e.opts.FS.Stat(path.Join(st.dir, name))
-			return err == nil
-		}
-		// That is what a compaction leaves whose edit is lost.
-		i := slices.IndexFunc(begun, func(d sstable.Descriptor) bool { return has(d.File(sstable.CompTOC)) && !e.isBrought(st.dir, d, true) })
-		if i >= 0 && !has(restoredMark) && slices.ContainsFunc(live, func(d sstable.Descriptor) bool { return !has(d.File(sstable.CompData)) }) {
-			return fmt.Errorf("%s lacks SSTables, and %s there is complete although it is listed as unfinished: %w. %s. If SSTables were removed on "+
-				"purpose, create an empty file %s", st.dir, begun[i], ErrCorrupt, manifestAdvice(e), path.Join(st.dir, restoredMark))
+	for st := range e.tables.All().Values() {
+		if err := st.CheckEdits(manifestAdvice(e)); err != nil {
+			return err
 		}
 	}
 	return nil

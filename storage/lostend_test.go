@@ -5,13 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // TestManifestLosesTruncation cuts a truncation off the manifest. The rows are still in the commit log, or in an SSTable
 // that a reader has kept. The start must refuse, also after a restart in between, and its advice must work.
 func TestManifestLosesTruncation(t *testing.T) {
-	const name = "/d/" + manifestName
+	const name = "/d/" + manifest.Name
 	for _, v := range []struct{ flushed, restarted bool }{{false, false}, {true, false}, {false, true}} {
 		table, mem := kvTable("a"), vfs.NewMem()
 		o := Options{FS: mem, Sync: SyncBatch}

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/invariant"
+	"github.com/helenusdb/helenus/storage/background"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // The maintenance loop is a goroutine that keeps memory, commit log and disk use within their limits: it freezes memtables, and
@@ -20,21 +23,14 @@ func (e *Engine) Pressed() bool { return e.throttle.pressure.Load() != nil }
 
 // kick wakes the maintenance loop and the cleaner.
 func (e *Engine) kick() {
-	wake(e.throttle.wake)
-	wake(e.wakeCleaner)
+	background.Wake(e.throttle.wake)
+	background.Wake(e.wakeCleaner)
 }
 
 // relieved is kick for a memtable that has gone. That is news for the maintenance loop only if it holds writes back.
 func (e *Engine) relieved() {
-	if wake(e.wakeCleaner); e.Pressed() {
-		wake(e.throttle.wake)
-	}
-}
-
-func wake(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+	if background.Wake(e.wakeCleaner); e.Pressed() {
+		background.Wake(e.throttle.wake)
 	}
 }
 
@@ -52,7 +48,7 @@ func (e *Engine) runMaintenance() {
 		select {
 		case <-e.throttle.wake:
 		case <-due:
-		case <-e.stop:
+		case <-e.bg.Done():
 			return
 		}
 	}
@@ -64,20 +60,20 @@ func (e *Engine) runCleaner() {
 	defer timer.Stop()
 	for {
 		err := e.releaseLog()
-		e.report(err, "release of the commit log")
+		e.bg.Report(err, "release of the commit log")
 		if err == nil {
-			err = e.manifest.sync() // whoever made the edit has reported its failure
+			err = e.manifest.Sync() // whoever made the edit has reported its failure
 		}
 		var due <-chan time.Time
-		if !e.obsolete.deleteUnused() || err != nil {
+		if !e.tables.DeleteObsolete() || err != nil {
 			timer.Reset(time.Second)
 			due = timer.C
 		}
 		select {
 		case <-e.wakeCleaner:
 		case <-due:
-		case <-e.stop:
-			e.obsolete.deleteUnused() // files that readers were still using
+		case <-e.bg.Done():
+			e.tables.DeleteObsolete() // files that readers were still using
 			return
 		}
 	}
@@ -116,17 +112,17 @@ func (e *Engine) check(now time.Time) (next time.Duration) {
 // memtables.
 func (e *Engine) checkMemory() int64 {
 	type sized struct {
-		st    *store
+		st    *table.Store
 		bytes int64
 	}
 	var list []sized
 	var active, frozen int64
-	for _, st := range e.busy.all() {
-		v := st.state.Load()
-		for _, m := range v.frozen {
-			frozen += m.size()
+	for _, st := range e.tables.Busy() {
+		v := st.Current()
+		for _, m := range v.Frozen {
+			frozen += m.Size()
 		}
-		if n, dirty := v.active(); dirty {
+		if n, dirty := v.Active(); dirty {
 			active += n
 			list = append(list, sized{st, n})
 		}
@@ -138,7 +134,7 @@ func (e *Engine) checkMemory() int64 {
 		if active <= threshold {
 			break
 		}
-		e.freeze(s.st)
+		e.tables.Freeze(s.st)
 		active -= s.bytes
 	}
 	return total
@@ -147,14 +143,14 @@ func (e *Engine) checkMemory() int64 {
 // freezeAll freezes all memtables. On a full disk this frees space, because the log is larger than the SSTables that
 // replace it.
 func (e *Engine) freezeAll() {
-	var stores []*store
-	for _, st := range e.busy.all() {
-		if _, dirty := st.state.Load().active(); dirty && st.flushFailure.Load() == nil { // more memtables would only wait
+	var stores []*table.Store
+	for _, st := range e.tables.Busy() {
+		if _, dirty := st.Current().Active(); dirty && st.FlushError() == nil { // more memtables would only wait
 			stores = append(stores, st)
 		}
 	}
 	if len(stores) > 0 {
-		e.freeze(stores...)
+		e.tables.Freeze(stores...)
 	}
 }
 
@@ -164,30 +160,30 @@ func (e *Engine) checkLog() {
 	if seq == 0 {
 		return
 	}
-	var stores []*store
-	for _, st := range e.busy.all() {
-		if first := st.state.Load().mem.first.Load(); first != 0 && first <= seq {
+	var stores []*table.Store
+	for _, st := range e.tables.Busy() {
+		if first := st.Current().Mem.First(); first != 0 && first <= seq {
 			stores = append(stores, st)
 		}
 	}
 	if len(stores) > 0 {
-		e.freeze(stores...)
+		e.tables.Freeze(stores...)
 	}
 }
 
 // checkPeriods freezes memtables that are due by memtable_flush_period_in_ms and returns the time until the next one, 0
 // for none.
 func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
-	for _, st := range e.busy.all() {
-		period := time.Duration(st.table.Load().Options.MemtableFlushPeriodMs) * time.Millisecond
+	for _, st := range e.tables.Busy() {
+		period := time.Duration(st.Schema().Options.MemtableFlushPeriodMs) * time.Millisecond
 		if period <= 0 {
 			continue
 		}
-		m := st.state.Load().mem
-		due := m.born.Add(period).Sub(now)
+		m := st.Current().Mem
+		due := m.Born.Add(period).Sub(now)
 		if due <= 0 {
-			if !m.clean() {
-				e.freeze(st)
+			if !m.Clean() {
+				e.tables.Freeze(st)
 			}
 			due = period
 		}
@@ -265,48 +261,100 @@ func (e *Engine) checkDisk(was bool, used int64) error {
 // releaseLog releases the part of the log whose records are all in SSTables.
 func (e *Engine) releaseLog() error {
 	limit := uint64(math.MaxUint64)
-	if e.opts.Archive != nil {
-		limit = e.archiver.upTo.Load()
+	if e.archiver != nil {
+		limit = e.archiver.UpTo()
 	}
 	if _, some := e.log.Releasable(limit); !some {
 		return nil
 	}
-	seq, ok := e.log.Releasable(min(limit, e.flushedUpTo(e.busy.all)))
+	seq, ok := e.log.Releasable(min(limit, e.tables.FlushedUpTo(e.tables.Busy)))
 	if !ok {
 		return nil
 	}
 	if invariant.Enabled {
-		all := func() []*store { return slices.Collect(e.stores.Load().Values()) }
-		invariant.Check(seq <= e.flushedUpTo(all), "the commit log is released up to record %d, which is in no SSTable", seq)
+		all := func() []*table.Store { return slices.Collect(e.tables.All().Values()) }
+		invariant.Check(seq <= e.tables.FlushedUpTo(all), "the commit log is released up to record %d, which is in no SSTable", seq)
 	}
 	if e.changes != nil {
 		if err := e.changes.Checkpoint(seq); err != nil {
 			return err
 		}
 	}
-	if err := e.manifest.commit(edit(nil).released(seq)); err != nil {
+	if err := e.manifest.Commit(manifest.Edit(nil).Released(seq)); err != nil {
 		return err
 	}
 	return e.log.Release(seq)
 }
 
-// flushedUpTo returns the sequence number up to which the log is no longer needed by the stores that list returns
-// while nobody writes.
-func (e *Engine) flushedUpTo(list func() []*store) uint64 {
-	e.gate.Lock()
-	seq := e.sequence()
-	var views []*readState
-	for _, st := range list() {
-		views = append(views, st.state.Load())
-	}
-	// A memtable that is clean now holds nothing up to seq: later writes have higher sequence numbers.
-	e.gate.Unlock()
-	for _, v := range views {
-		for _, m := range append(slices.Clip(v.frozen), v.mem) {
-			if first := m.first.Load(); first != 0 && first <= seq {
-				seq = first - 1
-			}
+// stuck returns the error for writes while tables with failing flushes use so much memory that flushing others cannot
+// free enough; else nil.
+func (e *Engine) stuck() error {
+	held := int64(0)
+	var worst error
+	for st := range e.tables.All().Values() {
+		err := st.FlushError()
+		if err == nil {
+			continue
+		}
+		held += st.Current().Held()
+		if worst == nil || err.Error() < worst.Error() {
+			worst = err
 		}
 	}
-	return seq
+	if float64(held) <= slowFrom*float64(e.opts.MemtableSpace) {
+		return nil
+	}
+	return overloaded("memtables are full and cannot be flushed; writes are accepted again when they can: %v", worst)
+}
+
+// An idle engine releases memory: it flushes memtables that fill slowly although there is room, and drops cached pages
+// when there are hardly any reads. This also shortens the next replay.
+const (
+	// idlePeriod is the age at which a slowly filling memtable is flushed, and the period over which cache use is
+	// measured.
+	idlePeriod = 10 * time.Minute
+	// idleMemtable is the smallest memtable, in bytes, that is flushed early.
+	idleMemtable = 16 << 20
+	// idlePages is the number of page reads in idlePeriod that drivers and monitoring tools cause by themselves. Up to
+	// it, the cache counts as idle.
+	idlePages = 10_000
+)
+
+// idle holds the maintenance loop's last measurements.
+type idle struct {
+	looked time.Time // last check of the cache
+	pages  int64     // page requests at that time
+}
+
+// checkIdle freezes old memtables and empties an idle cache. It returns the time until the next check.
+func (e *Engine) checkIdle(now time.Time) time.Duration {
+	next := idlePeriod
+	for _, st := range e.tables.Busy() {
+		v := st.Current()
+		bytes, dirty := v.Active()
+		if !dirty {
+			continue
+		}
+		if v.Mem.Filling.IsZero() {
+			v.Mem.Filling = now
+		}
+		due := v.Mem.Filling.Add(idlePeriod).Sub(now)
+		if due <= 0 {
+			if due = idlePeriod; bytes >= idleMemtable {
+				e.tables.Freeze(st)
+			} else {
+				v.Mem.Filling = now
+			}
+		}
+		next = min(next, due)
+	}
+	if due := e.idle.looked.Add(idlePeriod).Sub(now); due > 0 {
+		return min(next, due)
+	}
+	s := e.cache.Stats()
+	if asked := s.PageHits + s.PageMisses; asked-e.idle.pages < idlePages && !e.idle.looked.IsZero() {
+		e.cache.Clear()
+	}
+	e.idle = idle{now, s.PageHits + s.PageMisses}
+	return next
 }

@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"strings"
@@ -381,8 +380,8 @@ func TestDiskFullOfMemtables(t *testing.T) {
 		}
 		fill()
 		waitFor(t, func() bool { // the memtables get flushed without help
-			v := e.store(table.ID).state.Load()
-			return v.mem.clean() && len(v.frozen) == 0
+			v := e.tables.Get(table.ID).Current()
+			return v.Mem.Clean() && len(v.Frozen) == 0
 		})
 		if n := len(acknowledged); n < capacity/3000/3 {
 			t.Errorf("mode %d: only %d writes were accepted", mode, n)
@@ -438,7 +437,7 @@ func TestIndexAfterRestart(t *testing.T) {
 		r.Index, r.Term = x, int32Value(v)
 		readAll(t, e, r)
 	}
-	page, err := e.store(table.ID).state.Load().index(x.Name).Page(nil, int32Value(3), index.Entry{}, true, 100)
+	page, err := e.tables.Get(table.ID).Current().Index(x.Name).Page(nil, int32Value(3), index.Entry{}, true, 100)
 	if len(page) != 10 || err != nil {
 		t.Errorf("the index has %d entries of a value that 10 rows have, %v", len(page), err)
 	}
@@ -479,7 +478,7 @@ func TestReadsDuringFlushes(t *testing.T) {
 	done.Store(true)
 	wg.Wait()
 	e.Close()
-	if s := fmt.Sprint(e.obsolete.files); s != "[]" {
-		t.Error(s)
+	if s, _ := e.TableStats(table.ID); s.TotalDiskSpaceUsed != 0 {
+		t.Errorf("%d bytes wait for their deletion", s.TotalDiskSpaceUsed)
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -14,7 +16,7 @@ func TestDeletionListsFolderOnce(t *testing.T) {
 	var lists atomic.Int64
 	table := blobTable("t")
 	fs := &vfs.Faulty{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
-		if op == vfs.OpList && name == tableDir("/d", table) {
+		if op == vfs.OpList && name == folder.Dir("/d", table) {
 			lists.Add(1)
 		}
 		return nil
@@ -39,13 +41,13 @@ func TestDroppedKeyspaceLeavesNoFolder(t *testing.T) {
 		e, _ := openAt(t, Options{FS: fs}, schemaAt(1, table))
 		mustApply(t, e, kv(table, 1, 1, 1, 1))
 		if mustFlush(t, e, table.ID); saved {
-			errorsOf(t, e.Snapshot(t.Context(), "s", snapshotOptions(), table.ID))
+			errorsOf(t, e.Snapshots().Take(t.Context(), "s", snapshotOptions(), table.ID))
 		}
 		e.SetSchema(schemaAt(2))
 		if _, err := fs.Stat("/d/" + table.Keyspace); err == nil != saved {
 			t.Errorf("snapshot %t: %v", saved, err)
 		}
-		errorsOf(t, e.ClearSnapshots(func(*Snapshot) bool { return true }))
+		errorsOf(t, e.Snapshots().Clear(func(*snapshot.Snapshot) bool { return true }))
 		if _, err := fs.Stat("/d/" + table.Keyspace); err == nil {
 			t.Errorf("snapshot %t: the folder is left", saved)
 		}

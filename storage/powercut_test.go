@@ -15,7 +15,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/snapshot"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -110,7 +113,7 @@ func (w *world) snap() {
 		tag := w.snaps[0].tag
 		w.snaps = w.snaps[1:]
 		w.begin()
-		if err := w.e.ClearSnapshots(func(s *Snapshot) bool { return s.Tag == tag }); err != nil {
+		if err := w.e.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return s.Tag == tag }); err != nil {
 			w.t.Fatal(err)
 		}
 		w.done()
@@ -119,7 +122,7 @@ func (w *world) snap() {
 	x := w.pick()
 	tag := fmt.Sprintf("tag%d", w.event)
 	w.begin()
-	if err := w.e.Snapshot(context.Background(), tag, SnapshotOptions{Now: time.Unix(w.now, 0)}, x.table.ID); err != nil {
+	if err := w.e.Snapshots().Take(context.Background(), tag, snapshot.Options{Now: time.Unix(w.now, 0)}, x.table.ID); err != nil {
 		w.t.Fatalf("snapshot of %s: %v", x.table.Name, err)
 	}
 	w.snaps = append(slices.Clip(w.snaps), snapped{tag, tableAt{x, x.table, x.m.floor}, w.event})
@@ -129,12 +132,12 @@ func (w *world) snap() {
 // verifySnapshots checks that all snapshots of a moment are listed, and restores one of them to compare its data.
 func (w *world) verifySnapshots(c cut, e *Engine) {
 	w.t.Helper()
-	listed, err := e.Snapshots()
+	listed, err := e.Snapshots().List()
 	if err != nil {
 		w.t.Fatalf("power cut before %s, event %d: snapshots: %v", c.op, w.event, err)
 	}
 	for _, s := range c.at.snaps {
-		if !slices.ContainsFunc(listed, func(l Snapshot) bool { return l.Tag == s.tag && !l.Created.IsZero() }) {
+		if !slices.ContainsFunc(listed, func(l snapshot.Snapshot) bool { return l.Tag == s.tag && !l.Created.IsZero() }) {
 			w.t.Fatalf("power cut before %s, event %d: snapshot %s of %s is gone", c.op, w.event, s.tag, s.at.table.Name)
 		}
 	}
@@ -151,8 +154,8 @@ func (w *world) verifySnapshots(c cut, e *Engine) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	dir := path.Join(tableDir("/data", s.at.table), "snapshots", s.tag)
-	if _, err := fresh.ImportFolder(context.Background(), s.at.table.ID, dir, ImportOptions{Copy: true}); err != nil {
+	dir := path.Join(folder.Dir("/data", s.at.table), "snapshots", s.tag)
+	if _, err := fresh.Transfers().ImportFolder(context.Background(), s.at.table.ID, dir, transfer.ImportOptions{Copy: true}); err != nil {
 		w.t.Fatalf("power cut before %s, event %d: snapshot %s: %v", c.op, w.event, s.tag, err)
 	}
 	w.cuts.mu.Lock()

@@ -12,7 +12,12 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -25,7 +30,7 @@ func copyTables(t testing.TB, fs vfs.FS, from, to, but string) {
 	}
 	for _, n := range names {
 		if _, _, err := sstable.ParseFile(n); err == nil && (but == "" || !strings.HasSuffix(n, but)) {
-			errorsOf(t, copyFile(context.Background(), fs, path.Join(from, n), path.Join(to, n)))
+			errorsOf(t, copyWhole(fs, path.Join(from, n), path.Join(to, n)))
 		}
 	}
 }
@@ -73,13 +78,13 @@ const wasThen = "1/1=10 2/1=20"
 func newRestoring(t *testing.T) *restoring {
 	r := &restoring{t: t, fs: vfs.NewMem(), table: withIndex(kvTable("a"))}
 	r.opts = Options{FS: r.fs, SegmentSize: minSegment, Sync: SyncBatch, Compaction: CompactionOptions{Paused: true}}
-	r.dir = tableDir("/d", r.table)
-	r.from = path.Join(r.dir, snapshotsDir, "s")
+	r.dir = folder.Dir("/d", r.table)
+	r.from = path.Join(r.dir, folder.SnapshotsDir, "s")
 	r.e, _ = mustOpen(t, "/d", r.opts, r.table)
 	mustApply(t, r.e, kv(r.table, 1, 1, 10, 1))
 	mustFlush(t, r.e)
 	mustApply(t, r.e, kv(r.table, 2, 1, 20, 1))
-	errorsOf(t, r.e.Snapshot(context.Background(), "s", SnapshotOptions{Now: time.Unix(1, 0)}, r.table.ID))
+	errorsOf(t, r.e.Snapshots().Take(context.Background(), "s", snapshot.Options{Now: time.Unix(1, 0)}, r.table.ID))
 	return r
 }
 
@@ -138,7 +143,7 @@ func TestRestore(t *testing.T) {
 		"under names that are dead": func(r *restoring) string {
 			errorsOf(t, r.e.Truncate(r.table.ID))
 			// The node was killed before it recorded that the files were deleted.
-			errorsOf(t, r.e.manifest.commit(edit(nil).remove(r.table.ID, sstable.Descriptor{Version: "nb", ID: "1", Format: "big"})))
+			errorsOf(t, r.e.manifest.Commit(manifest.Edit(nil).Remove(r.table.ID, sstable.Descriptor{Version: "nb", ID: "1", Format: "big"})))
 			errorsOf(t, r.e.Close())
 			time.Sleep(time.Millisecond) // for file systems with coarse timestamps
 			copyTables(t, r.fs, r.from, r.dir, "")
@@ -162,7 +167,7 @@ func TestRestore(t *testing.T) {
 			for _, f := range l.Files {
 				old = append(old, f.Descriptor().String())
 			}
-			errorsOf(t, r.e.Exchange(r.table.ID, old, []Written{mergeAll(t, r.fs, r.e, l)}))
+			errorsOf(t, r.e.exchange(r.table.ID, old, []manifest.Written{mergeAll(t, r.fs, r.e, l)}))
 			l.Release()
 			errorsOf(t, r.e.Close())
 			clearTables(t, r.fs, r.dir)
@@ -186,8 +191,8 @@ func TestRestore(t *testing.T) {
 			mustApply(t, r.e, kv(again, 4, 1, 40, 1))
 			mustFlush(t, r.e)
 			errorsOf(t, r.e.Close())
-			copyTables(t, r.fs, r.from, tableDir("/d", again), "nothing")
-			r.dir = tableDir("/d", again)
+			copyTables(t, r.fs, r.from, folder.Dir("/d", again), "nothing")
+			r.dir = folder.Dir("/d", again)
 			r.reopen()
 			return "" // checked below
 		},
@@ -195,7 +200,7 @@ func TestRestore(t *testing.T) {
 			r.later()
 			errorsOf(t, r.e.Truncate(r.table.ID))
 			copyTables(t, r.fs, r.from, r.dir, "")
-			if n, err := r.e.Refresh(ctx, r.table.ID); n != 2 || err != nil {
+			if n, err := r.e.Transfers().Refresh(ctx, r.table.ID); n != 2 || err != nil {
 				t.Errorf("%d, %v", n, err)
 			}
 			return wasThen
@@ -203,17 +208,17 @@ func TestRestore(t *testing.T) {
 		"import after a truncation": func(r *restoring) string {
 			r.later()
 			errorsOf(t, r.e.Truncate(r.table.ID))
-			if n, err := r.e.ImportFolder(ctx, r.table.ID, r.from, ImportOptions{Copy: true}); n != 2 || err != nil {
+			if n, err := r.e.Transfers().ImportFolder(ctx, r.table.ID, r.from, transfer.ImportOptions{Copy: true}); n != 2 || err != nil {
 				t.Errorf("%d, %v", n, err)
 			}
 			return wasThen
 		},
 		"snapshot and backups": func(r *restoring) string {
-			r.e.SetHooks(Hooks{Flushed: func(_ *schema.Table, f *File) { errorsOf(t, r.e.Backup(f)) }})
+			r.e.SetHooks(Hooks{Flushed: func(_ *schema.Table, f *table.File) { errorsOf(t, r.e.Snapshots().Backup(f)) }})
 			r.later()
 			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID), r.e.Close()))
 			copyTables(t, r.fs, r.from, r.dir, "")
-			copyTables(t, r.fs, path.Join(r.dir, backupsDir), r.dir, "")
+			copyTables(t, r.fs, path.Join(r.dir, folder.BackupsDir), r.dir, "")
 			r.reopen()
 			return wasThen + " 3/1=30"
 		},
@@ -273,11 +278,11 @@ func TestFolderFromTheStart(t *testing.T) {
 	table := kvTable("a")
 	e, _ := mustOpen(t, "/d", Options{FS: fs}, table)
 	defer e.Close()
-	if info, err := fs.Stat(tableDir("/d", table)); err != nil || !info.Dir {
+	if info, err := fs.Stat(folder.Dir("/d", table)); err != nil || !info.Dir {
 		t.Errorf("%+v, %v", info, err)
 	}
 	e.SetSchema(snapshotOf())
-	if _, err := fs.Stat(tableDir("/d", table)); err == nil {
+	if _, err := fs.Stat(folder.Dir("/d", table)); err == nil {
 		t.Error("it is there after the drop")
 	}
 }

@@ -1,121 +1,21 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
-	"log/slog"
+	"path"
 	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
-
-// Stats reports the results of a replay.
-type Stats struct {
-	Segments, Records, Mutations int
-	// Unknown counts mutations of tables that are not in the schema; Truncated those from before a truncation or flush.
-	Unknown, Truncated int
-	// TornBytes is the length of the incomplete record cut off from the last segment; SkippedBytes what SkipCorrupt
-	// skipped.
-	TornBytes, SkippedBytes int
-	// Tables counts the live SSTables. Removed counts those deleted because they were no longer live, or not yet when
-	// the node crashed.
-	Tables, Removed int
-	// Taken lists the tables that adopted SSTables from their folders, once for each SSTable.
-	Taken []*schema.Table
-	// ToRefresh lists the tables whose new SSTables wait for Refresh, because they change views that other nodes may hold.
-	ToRefresh []*schema.Table
-	// Left lists why SSTables found in table folders could not be adopted; they stay where they are. Replaced names
-	// live SSTables that were dropped because others had been put in their place.
-	Left     []error
-	Replaced []string
-	// Waiting names the folders and journals with data of tables that the schema lacks, although no DROP is known.
-	Waiting []string
-	// LogLost says that the commit log was emptied although it may have held writes.
-	LogLost bool
-}
-
-// Replay opens the SSTables, replays the log records that are not in them yet, and starts the engine with schema s, as
-// SetSchema takes it. If the log is damaged in a way that a crash cannot explain, or an SSTable is missing, the error
-// wraps ErrCorrupt and names file and offset. Missing index entries are rebuilt in the background.
-func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
-	e.SetSchema(s)
-	var stats Stats
-	if e.log != nil {
-		emptied, err := e.openLog(&stats)
-		if err != nil {
-			return stats, err
-		}
-		if err := checkManifestEnd(e, emptied); err != nil {
-			return stats, err
-		}
-		if err := e.openTables(s, emptied, &stats); err != nil {
-			return stats, err
-		}
-		if err := e.replayLog(s, &stats); err != nil {
-			return stats, err
-		}
-		e.report(e.runs.noteTruncation(e.manifest), "record of the last truncation")
-		e.noteSchema(s, nil)
-		e.log.Start()
-		e.replayed.Store(0)
-		if e.changes != nil {
-			if err := e.changes.Start(e.log.LastSequence()); err != nil {
-				return stats, err
-			}
-			e.kept.Go(e.publishChanges)
-		}
-		e.kept.Go(e.runMaintenance)
-		if !e.opts.InStep {
-			e.kept.Go(func() { noteLogEnd(e) })
-		}
-		e.kept.Go(e.runCleaner)
-		if e.saver.savesKeys() || e.saver.savesRows() {
-			e.kept.Go(e.saver.run)
-		}
-		if e.opts.Archive != nil {
-			e.archiver.open(e)
-			e.kept.Go(e.archive)
-		}
-		e.buildIndexes()
-	}
-	e.ready.Store(true)
-	e.taking.Store(true)
-	if e.compactions != nil {
-		e.startCompactions()
-	}
-	if e.log == nil {
-		return stats, nil
-	}
-	e.adopt(&stats)
-	for st := range e.stores.Load().Values() {
-		e.indexer.check(st)
-	}
-	err := e.findWaitingWrites(&stats)
-	return stats, err
-}
-
-func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
-	r := newReplay(e, s)
-	defer r.strays.close()
-	ls, err := e.log.ReplayInto(r.buffer, r.record)
-	if done := r.finish(); err == nil {
-		err = done
-	}
-	if err == nil {
-		err = r.strays.finish()
-	}
-	stats.Segments, stats.Records, stats.TornBytes, stats.SkippedBytes = ls.Segments, ls.Records, ls.TornBytes, ls.SkippedBytes
-	if ls.TornBytes > 0 {
-		e.opts.Log.Warn("The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
-			slog.Int("bytes", ls.TornBytes))
-	}
-	stats.Unknown, stats.Truncated, stats.Mutations = r.unknown, r.truncated, int(r.mutations.Load())
-	return err
-}
 
 const (
 	// Mutations that were read but not applied yet may use 1/replayPart of the memtable space.
@@ -130,7 +30,12 @@ const (
 // replay restores the log's data. One goroutine reads the log and distributes mutations to workers by token, so that
 // those of one partition stay in order. Workers read them directly from the segment's buffer.
 type replay struct {
-	engine  *Engine
+	fs      vfs.FS
+	logDir  string
+	changes *cdc.Log // nil without change data capture
+	// makeRoom is called between batches, when all mutations up to seq were given to the workers. It may wait for idle.
+	makeRoom func(seq uint64, idle *sync.WaitGroup) error
+
 	tables  map[schema.UUID]*replayTable
 	list    []*replayTable // indexed by number
 	last    *replayTable   // table of the previous mutation
@@ -143,8 +48,8 @@ type replay struct {
 	most  int // bytes read between two batches
 	bytes int // bytes read since the last batch
 
-	// flushable holds the segment buffers; the last is being filled.
-	flushable []*segmentMemory
+	// buffers holds the segment buffers; the last is being filled.
+	buffers []*segmentMemory
 	// synced is the last segment that recapture has synced.
 	synced string
 
@@ -157,7 +62,7 @@ type replay struct {
 type replayTable struct {
 	id     schema.UUID
 	number uint32
-	store  *store
+	store  *table.Store
 	table  *schema.Table
 	done   uint64 // mutations up to this sequence number are in SSTables or void
 }
@@ -176,9 +81,9 @@ type replayWorker struct {
 
 // replayBatch holds mutations of one segment.
 type replayBatch struct {
-	items     []replayItem
-	flushable *segmentMemory
-	segment   string
+	items   []replayItem
+	memory  *segmentMemory
+	segment string
 }
 
 // replayItem is the start and end of a mutation in its segment. There are millions of them, so it has no pointers.
@@ -190,16 +95,17 @@ type replayItem struct {
 }
 
 func newReplay(e *Engine, s *schema.Snapshot) *replay {
-	r := &replay{engine: e, tables: map[schema.UUID]*replayTable{}, strays: strays{e, s, map[schema.UUID]*stray{}}}
-	for id, st := range e.stores.Load().All() {
-		t := &replayTable{id: id, number: uint32(len(r.list)), store: st, table: st.table.Load()}
-		e.manifest.visit(id, func(s *tableState) { t.done = max(s.flushed, s.truncated) })
+	r := &replay{fs: e.opts.FS, logDir: e.logDir, changes: e.changes, makeRoom: e.makeRoomInReplay, tables: map[schema.UUID]*replayTable{}}
+	r.strays = strays{e.root, func(id schema.UUID) bool { return e.isDropped(id, s) }, map[schema.UUID]*stray{}}
+	for id, st := range e.tables.All().All() {
+		kept := e.manifest.Entry(id)
+		t := &replayTable{id: id, number: uint32(len(r.list)), store: st, table: st.Schema(), done: max(kept.Flushed, kept.Truncated)}
 		r.tables[id], r.list = t, append(r.list, t)
 	}
 	r.most = int(max(e.opts.MemtableSpace/replayPart/2, minReplayBatch))
-	r.flushable = []*segmentMemory{{}}
+	r.buffers = []*segmentMemory{{}}
 	if e.opts.MemtableSpace >= twoSegments*int64(e.opts.SegmentSize) {
-		r.flushable = append(r.flushable, &segmentMemory{})
+		r.buffers = append(r.buffers, &segmentMemory{})
 	}
 	r.workers = make([]replayWorker, runtime.GOMAXPROCS(0))
 	r.free = make(chan *replayBatch, 2*len(r.workers))
@@ -217,8 +123,8 @@ func newReplay(e *Engine, s *schema.Snapshot) *replay {
 // buffer returns a buffer for the next segment. It waits until all mutations in that buffer are applied.
 func (r *replay) buffer(size int) []byte {
 	r.give()
-	m := r.flushable[0]
-	r.flushable = append(r.flushable[1:], m)
+	m := r.buffers[0]
+	r.buffers = append(r.buffers[1:], m)
 	m.used.Wait()
 	if cap(m.bytes) < size {
 		m.bytes = make([]byte, size)
@@ -264,14 +170,14 @@ func (r *replay) record(rec commitlog.Record) error {
 	if err != nil {
 		return fmt.Errorf("segment %s, offset %d: %w: %w", rec.Segment, rec.Offset, err, ErrCorrupt)
 	}
-	if c := r.engine.changes; c != nil && c.Lacks(rec.Sequence) {
+	if c := r.changes; c != nil && c.Lacks(rec.Sequence) {
 		if err := r.recapture(rec); err != nil {
 			return fmt.Errorf("change data capture: %w", err)
 		}
 	}
 	if r.bytes += len(rec.Body); r.bytes >= r.most {
 		r.give()
-		return r.makeRoom(rec.Sequence)
+		return r.makeRoom(rec.Sequence, &r.idle)
 	}
 	return nil
 }
@@ -284,34 +190,24 @@ func (r *replay) give() {
 		if len(w.next.items) == 0 {
 			continue
 		}
-		w.next.flushable = r.flushable[len(r.flushable)-1]
-		w.next.flushable.used.Add(1)
+		w.next.memory = r.buffers[len(r.buffers)-1]
+		w.next.memory.used.Add(1)
 		r.idle.Add(1)
 		w.work <- w.next
 		w.next = <-r.free
 	}
 }
 
-// makeRoom flushes memtables when they use half of the memory, and waits while they use too much. Flushes that are due
-// for less than that wait until after the start. All mutations up to seq were given to the workers.
-func (r *replay) makeRoom(seq uint64) error {
-	e := r.engine
+// makeRoomInReplay flushes memtables when they use half of the memory, and waits while they use too much. Smaller
+// memtables are flushed after the start.
+func (e *Engine) makeRoomInReplay(seq uint64, idle *sync.WaitGroup) error {
 	if e.MemoryBytes() <= e.opts.MemtableSpace/2 {
 		return nil
 	}
-	r.idle.Wait()
+	idle.Wait()
 	e.replayed.Store(seq)
 	for e.checkMemory() > e.opts.MemtableSpace {
-		var oldest *flushable
-		for _, t := range r.tables {
-			if v := t.store.state.Load(); len(v.frozen) > 0 && (oldest == nil || v.frozen[0].upTo < oldest.upTo) {
-				oldest = v.frozen[0]
-			}
-		}
-		if oldest == nil {
-			continue
-		}
-		if err := e.await(oldest, nil); err != nil {
+		if err := e.tables.AwaitOldest(); err != nil {
 			return err
 		}
 	}
@@ -343,17 +239,17 @@ func (r *replay) work(batches <-chan *replayBatch) {
 		items := by.sort(b.items)
 		for i := range items {
 			if i%touchItems == 0 {
-				touched += touch(b.flushable.bytes, items[i:min(i+touchItems, len(items))])
+				touched += touch(b.memory.bytes, items[i:min(i+touchItems, len(items))])
 			}
-			if err := r.apply(&items[i], b.flushable.bytes, &sc); err != nil && r.failed.Load() == nil {
+			if err := r.apply(&items[i], b.memory.bytes, &sc); err != nil && r.failed.Load() == nil {
 				failed := fmt.Errorf("segment %s, offset %d: %w: %w", b.segment, items[i].start, err, ErrCorrupt)
 				r.failed.Store(&failed)
 			}
 		}
 		by.touched = touched
 		r.mutations.Add(int64(len(items)))
-		b.flushable.used.Done()
-		b.items, b.flushable = b.items[:0], nil
+		b.memory.used.Done()
+		b.items, b.memory = b.items[:0], nil
 		r.free <- b
 		r.idle.Done()
 	}
@@ -403,9 +299,40 @@ func (b *buckets) sort(items []replayItem) []replayItem {
 func (r *replay) apply(it *replayItem, segment []byte, sc *scratch) error {
 	t := r.list[it.table]
 	var err error
-	sc.mutation, err = request.DecodeMutation(segment[it.start:it.end:it.end], func(schema.UUID) *schema.Table { return t.table }, &sc.row)
+	sc.mutation, err = request.DecodeMutation(segment[it.start:it.end:it.end], func(schema.UUID) *schema.Table { return t.table }, &sc.buffers.Row)
 	if err != nil {
 		return err
 	}
-	return t.store.apply(&sc.mutation, it.seq, sc)
+	return t.store.Apply(&sc.mutation, it.seq, &sc.buffers)
+}
+
+// recapture adds a replayed record that the log of changes has lost.
+func (r *replay) recapture(rec commitlog.Record) error {
+	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
+		if t := r.table(id); t != nil && cdc.Captured(t.table) {
+			return t.table
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	body, err := cdc.Encode(ms)
+	if body == nil {
+		return err
+	}
+	if r.synced != rec.Segment { // a killed process may not have synced it
+		f, err := r.fs.Open(path.Join(r.logDir, path.Base(rec.Segment)))
+		if err == nil {
+			err = errors.Join(f.Sync(), f.Close())
+		}
+		if err != nil {
+			return err
+		}
+		r.synced = rec.Segment
+	}
+	if err := r.changes.Admit(); err != nil && !errors.Is(err, cdc.ErrFull) && !vfs.IsFull(err) {
+		return err
+	}
+	return r.changes.Add(body, func() (uint64, error) { return rec.Sequence, nil })
 }

@@ -6,12 +6,11 @@ import (
 	"iter"
 	"math"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
-	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -33,7 +32,7 @@ func TestArchiveAndRestore(t *testing.T) {
 		if full {
 			return errors.New("the tape is full")
 		}
-		return copyFile(ctx, mem, from, path.Join("/backup", name))
+		return copyWhole(mem, from, path.Join("/backup", name))
 	}}
 	e, _ := mustOpen(t, "/d", opts, table, other)
 	const writes = 500
@@ -66,7 +65,7 @@ func TestArchiveAndRestore(t *testing.T) {
 	if err := e.Sync(); err != nil {
 		t.Fatal(err)
 	}
-	archive := func() []string {
+	archived := func() []string {
 		mu.Lock()
 		defer mu.Unlock()
 		names, _ := mem.List("/backup")
@@ -75,13 +74,13 @@ func TestArchiveAndRestore(t *testing.T) {
 		}
 		return names
 	}
-	waitFor(t, func() bool { return len(archive()) >= len(kept)-2 && e.Stats().CommitLogBytes < 3*minSegment })
+	waitFor(t, func() bool { return len(archived()) >= len(kept)-2 && e.Stats().CommitLogBytes < 3*minSegment })
 	e.Close()
 
 	to, _ := mustOpen(t, "/new", Options{FS: mem, MemtableSpace: 1 << 20}, table)
-	restore := func(until int64) RestoreStats {
+	restore := func(until int64) archive.RestoreStats {
 		t.Helper()
-		s, err := to.Restore(ctx, until, named(archive()))
+		s, err := to.Restore(ctx, until, named(archived()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +96,7 @@ func TestArchiveAndRestore(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	want(100)
-	if s := restore(99); s.Segments != 0 || s.Skipped != len(archive()) {
+	if s := restore(99); s.Segments != 0 || s.Skipped != len(archived()) {
 		t.Errorf("the second time %+v", s)
 	}
 	restore(299)
@@ -116,31 +115,10 @@ func TestArchiveAndRestore(t *testing.T) {
 	} else if _, err := f.WriteAt([]byte(strings.Repeat("notes ", 20)), 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := to.Restore(ctx, 1, named(archive())); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "notes.txt") {
+	if _, err := to.Restore(ctx, 1, named(archived())); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "notes.txt") {
 		t.Errorf("a file that is not a segment: %v", err)
 	}
 	to.Close()
-}
-
-// TestCutRestoredJournal checks that a list of restored segments which is cut does not pass for a shorter one.
-func TestCutRestoredJournal(t *testing.T) {
-	mem, marks := vfs.NewMem(), []string{"first", "second"}
-	if err := writeRestored(mem, "/j", marks); err != nil {
-		t.Fatal(err)
-	}
-	whole, err := vfs.ReadFile(mem, "/j", 1<<10)
-	if got, readErr := readRestored(mem, "/j"); err != nil || readErr != nil || !slices.Equal(got, marks) {
-		t.Fatal(got, err, readErr)
-	}
-	for size := range len(whole) {
-		if err := vfs.WriteFile(mem, "/j", whole[:size]); err != nil {
-			t.Fatal(err)
-		}
-		// Earlier versions left an empty journal when they had nothing to restore.
-		if got, err := readRestored(mem, "/j"); errors.Is(err, ErrCorrupt) == (size == commitlog.EmptyJournalSize) {
-			t.Errorf("%d of %d bytes give %q, %v", size, len(whole), got, err)
-		}
-	}
 }
 
 // named iterates over file names.

@@ -33,7 +33,7 @@ func TestBackgroundWorkGoesOn(t *testing.T) {
 		mustApply(t, e, kv(indexed, 1, 1, 1, 1))
 		fillForCompaction(t, e, merged)
 		mustFlush(t, e)
-		sstables := func() int { return len(e.store(merged.ID).state.Load().tables) }
+		sstables := func() int { return len(e.tables.Get(merged.ID).Current().SSTables) }
 		before := sstables()
 
 		failing.Store(true)
@@ -45,7 +45,7 @@ func TestBackgroundWorkGoesOn(t *testing.T) {
 		if sstables() >= before {
 			t.Errorf("the table still has %d SSTables", sstables())
 		}
-		f := e.store(indexed.ID).state.Load().tables[0]
+		f := e.tables.Get(indexed.ID).Current().SSTables[0]
 		if _, err := disk.Stat(f.Dir() + "/" + f.Descriptor().File(sstable.CompAttached)); err != nil {
 			t.Errorf("the index is not built: %v", err)
 		}

@@ -6,9 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
-	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/savedcache"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -18,7 +17,7 @@ func TestSavedCaches(t *testing.T) {
 	table := cachingTable("ALL")
 	fs := vfs.NewMem()
 	opts := Options{FS: fs, CacheSize: 8 << 20, RowCacheSize: 4 << 20, Compaction: CompactionOptions{Paused: true},
-		SavedCaches: SavedCaches{KeyPeriod: time.Hour, RowPeriod: time.Hour}, Tuning: tuning.NewStore(tuning.Values{tuning.RowsToSave: 200})}
+		SavedCaches: savedcache.Options{KeyPeriod: time.Hour, RowPeriod: time.Hour}, Tuning: tuning.NewStore(tuning.Values{tuning.RowsToSave: 200})}
 	e, _ := mustOpen(t, "/d", opts, table)
 	const partitions = 1000
 	for p := range partitions {
@@ -60,7 +59,7 @@ func TestSavedCaches(t *testing.T) {
 	}
 	reopen()
 	read(0, partitions)
-	for _, name := range []string{savedKeys, savedRows} {
+	for _, name := range []string{"keys.cache", "rows.cache"} {
 		f, err := fs.Open("/d/saved_caches/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -96,7 +95,7 @@ func TestKeysNotCached(t *testing.T) {
 func FuzzSavedCaches(f *testing.F) {
 	table := cachingTable("ALL")
 	fs := vfs.NewMem()
-	opts := Options{FS: fs, RowCacheSize: 1 << 20, SavedCaches: SavedCaches{KeyPeriod: time.Hour, RowPeriod: time.Hour}}
+	opts := Options{FS: fs, RowCacheSize: 1 << 20, SavedCaches: savedcache.Options{KeyPeriod: time.Hour, RowPeriod: time.Hour}}
 	e, _ := mustOpen(f, "/d", opts, table)
 	for p := range 10 {
 		mustApply(f, e, kv(table, p, 1, p, 1))
@@ -111,7 +110,7 @@ func FuzzSavedCaches(f *testing.F) {
 	if err := e.Drain(context.Background()); err != nil {
 		f.Fatal(err)
 	}
-	for _, name := range []string{savedKeys, savedRows} {
+	for _, name := range []string{"keys.cache", "rows.cache"} {
 		b, err := vfs.ReadFile(fs, "/d/saved_caches/"+name, 1<<20)
 		if err != nil {
 			f.Fatal(err)
@@ -120,7 +119,7 @@ func FuzzSavedCaches(f *testing.F) {
 		f.Add(b[:len(b)/2])
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, name := range []string{savedKeys, savedRows} {
+		for _, name := range []string{"keys.cache", "rows.cache"} {
 			x, err := fs.Create("/d/saved_caches/" + name)
 			if err == nil {
 				_, err = x.WriteAt(b, 0)
@@ -129,8 +128,7 @@ func FuzzSavedCaches(f *testing.F) {
 				t.Fatal(err)
 			}
 		}
-		_ = e.saver.loadSaved(savedKeys, e.saver.loadKeys)
-		_ = e.saver.loadSaved(savedRows, func(id schema.UUID, r *row.Reader) bool { return e.saver.loadRows(context.Background(), id, r) })
+		e.saver.Load()
 		for p := range 10 {
 			r := everythingOf(table)
 			r.Keys = [][]byte{int32Value(p)}

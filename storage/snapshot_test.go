@@ -11,42 +11,46 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // snapshotTime is the creation time of the snapshots in these tests.
 var snapshotTime = time.Date(2026, 11, 25, 14, 54, 50, 252e6, time.UTC)
 
-func snapshotOptions() SnapshotOptions {
-	return SnapshotOptions{Now: snapshotTime, CQL: func(t *schema.Table) string { return "CREATE TABLE " + t.Name }}
+func snapshotOptions() snapshot.Options {
+	return snapshot.Options{Now: snapshotTime, CQL: func(t *schema.Table) string { return "CREATE TABLE " + t.Name }}
 }
 
 // listed returns "tag/table:files" for all snapshots, after reading every SSTable in them completely.
 func listed(t testing.TB, e *Engine) string {
 	t.Helper()
-	all, err := e.Snapshots()
+	all, err := e.Snapshots().List()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out []string
 	for _, s := range all {
-		descs, err := sstable.List(e.opts.FS, s.dir)
+		dir := path.Join(folder.Dir(e.dir, &schema.Table{Keyspace: s.Keyspace, Name: s.Table, ID: s.ID}), folder.SnapshotsDir, s.Tag)
+		descs, err := sstable.List(e.opts.FS, dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, d := range descs {
-			r, err := sstable.Open(e.opts.FS, s.dir, d)
+			r, err := sstable.Open(e.opts.FS, dir, d)
 			if err != nil {
-				t.Fatalf("%s: %v", s.dir, err)
+				t.Fatalf("%s: %v", dir, err)
 			}
 			if err := r.Verify(); err != nil {
-				t.Fatalf("%s: %v", s.dir, err)
+				t.Fatalf("%s: %v", dir, err)
 			}
 			r.Close()
 		}
-		if cql, err := vfs.ReadFile(e.opts.FS, path.Join(s.dir, snapshotSchema), 1000); err != nil || string(cql) != "CREATE TABLE "+s.Table {
-			t.Fatalf("%s: schema %q, %v", s.dir, cql, err)
+		if cql, err := vfs.ReadFile(e.opts.FS, path.Join(dir, "schema.cql"), 1000); err != nil || string(cql) != "CREATE TABLE "+s.Table {
+			t.Fatalf("%s: schema %q, %v", dir, cql, err)
 		}
 		out = append(out, fmt.Sprintf("%s/%s:%d", s.Tag, s.Table, len(descs)))
 	}
@@ -64,26 +68,26 @@ func TestSnapshot(t *testing.T) {
 	mustFlush(t, e, a.ID)
 	mustApply(t, e, kv(a, 2, 1, 1, 1))
 	o := snapshotOptions()
-	if err := e.Snapshot(ctx, "s1", o, a.ID, b.ID); err != nil {
+	if err := e.Snapshots().Take(ctx, "s1", o, a.ID, b.ID); err != nil {
 		t.Fatal(err)
 	}
 	if got := listed(t, e); got != "s1/a:2 s1/b:1" {
 		t.Errorf("listed %q", got)
 	}
-	if err := e.Snapshot(ctx, "s1", o, b.ID); err == nil || err.Error() != "Snapshot s1 already exists." {
+	if err := e.Snapshots().Take(ctx, "s1", o, b.ID); err == nil || err.Error() != "Snapshot s1 already exists." {
 		t.Errorf("again: %v", err)
 	}
 	mustApply(t, e, kv(b, 9, 1, 1, 1))
 	o.SkipFlush, o.Expires = true, snapshotTime.Add(time.Hour)
-	if err := e.Snapshot(ctx, "s2", o, b.ID); err != nil {
+	if err := e.Snapshots().Take(ctx, "s2", o, b.ID); err != nil {
 		t.Fatal(err)
 	}
-	all, err := e.Snapshots()
+	all, err := e.Snapshots().List()
 	if err != nil || len(all) != 3 || !all[2].Created.Equal(snapshotTime) || !all[2].Expires.Equal(o.Expires) || !all[0].Expires.IsZero() ||
 		all[2].ID != b.ID || all[2].TablesFreed != 0 || all[2].Freed == 0 || all[2].Size <= all[2].Freed {
 		t.Fatalf("%+v, %v", all, err)
 	}
-	manifest, err := vfs.ReadSealed(fs, path.Join(tableDir("/d", b), "snapshots/s2/manifest.json"), 1000)
+	manifest, err := vfs.ReadSealed(fs, path.Join(folder.Dir("/d", b), "snapshots/s2/manifest.json"), 1000)
 	if want := "{\n  \"files\": [\n    \"nb-1-big-Data.db\"\n  ],\n  \"created_at\": \"2026-11-25T14:54:50.252Z\",\n" +
 		"  \"expires_at\": \"2026-11-25T15:54:50.252Z\",\n  \"ephemeral\": false\n}\n"; err != nil || string(manifest) != want {
 		t.Errorf("manifest %s, %v", manifest, err)
@@ -101,27 +105,27 @@ func TestSnapshot(t *testing.T) {
 		t.Errorf("after truncate, drop and restart %q", got)
 	}
 	waitFor(t, func() bool {
-		all, err := e.Snapshots()
+		all, err := e.Snapshots().List()
 		return err == nil && all[0].TablesFreed > 0 && all[1].TablesFreed > 0
 	})
-	if err := e.ClearSnapshots(func(s *Snapshot) bool { return s.Tag == "s1" }); err != nil {
+	if err := e.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return s.Tag == "s1" }); err != nil {
 		t.Fatal(err)
 	}
 	if got := listed(t, e); got != "s2/b:1" {
 		t.Errorf("after clearing one %q", got)
 	}
-	if err := e.ClearSnapshots(func(s *Snapshot) bool { return true }); err != nil {
+	if err := e.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return true }); err != nil {
 		t.Fatal(err)
 	}
-	if names, err := fs.List(path.Join(tableDir("/d", b), snapshotsDir)); err == nil {
+	if names, err := fs.List(path.Join(folder.Dir("/d", b), folder.SnapshotsDir)); err == nil {
 		t.Errorf("after clearing all there is %v", names)
 	}
 	for _, tag := range []string{"", ".", "..", "a/b", `a\b`, strings.Repeat("x", 256)} {
-		if err := e.Snapshot(ctx, tag, o, a.ID); err == nil {
+		if err := e.Snapshots().Take(ctx, tag, o, a.ID); err == nil {
 			t.Errorf("tag %q was accepted", tag)
 		}
 	}
-	if err := e.Snapshot(ctx, "s", o, b.ID); err != nil {
+	if err := e.Snapshots().Take(ctx, "s", o, b.ID); err != nil {
 		t.Errorf("of a table that was dropped: %v", err)
 	}
 }
@@ -134,11 +138,11 @@ func TestSnapshotHooks(t *testing.T) {
 	defer e.Close()
 	n := 0
 	e.SetHooks(Hooks{
-		Flushed:            func(_ *schema.Table, f *File) { errorsOf(t, e.Backup(f)) },
+		Flushed:            func(_ *schema.Table, f *table.File) { errorsOf(t, e.Snapshots().Backup(f)) },
 		FlushBeforeDiscard: func(*schema.Table, bool) bool { return true },
-		Discard: func(table *schema.Table, files []*File, dropped bool) error {
+		Discard: func(table *schema.Table, files []*table.File, dropped bool) error {
 			n++
-			errorsOf(t, e.SnapshotFiles(context.Background(), fmt.Sprintf("%d-%t", n, dropped), snapshotOptions(), table, files))
+			errorsOf(t, e.Snapshots().TakeFiles(context.Background(), fmt.Sprintf("%d-%t", n, dropped), snapshotOptions(), table, files))
 			return nil
 		},
 	})
@@ -151,7 +155,7 @@ func TestSnapshotHooks(t *testing.T) {
 	if got := listed(t, e); got != "1-false/a:1 2-true/a:2" {
 		t.Errorf("listed %q", got)
 	}
-	if descs, err := sstable.List(fs, path.Join(tableDir("/d", a), backupsDir)); err != nil || len(descs) != 3 {
+	if descs, err := sstable.List(fs, path.Join(folder.Dir("/d", a), folder.BackupsDir)); err != nil || len(descs) != 3 {
 		t.Errorf("backups %v, %v", descs, err)
 	}
 }
@@ -189,13 +193,13 @@ func TestSnapshotCrash(t *testing.T) {
 		mustApply(t, e, kv(a, 2, 1, 1, 1))
 		ctx, o := context.Background(), snapshotOptions()
 		o.SkipFlush = true // background work would make the moment of the cut random
-		errorsOf(t, e.Snapshot(ctx, "kept", o, a.ID, b.ID))
-		errorsOf(t, e.Snapshot(ctx, "gone", o, a.ID))
-		errorsOf(t, e.ClearSnapshots(func(s *Snapshot) bool { return s.Tag == "gone" }))
+		errorsOf(t, e.Snapshots().Take(ctx, "kept", o, a.ID, b.ID))
+		errorsOf(t, e.Snapshots().Take(ctx, "gone", o, a.ID))
+		errorsOf(t, e.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return s.Tag == "gone" }))
 		left.Store(1 + r.Int64N(60))
-		errorsOf(t, e.Snapshot(ctx, "new", o, a.ID, b.ID))
+		errorsOf(t, e.Snapshots().Take(ctx, "new", o, a.ID, b.ID))
 		made := left.Load() > 0
-		errorsOf(t, e.ClearSnapshots(func(s *Snapshot) bool { return s.Tag == "new" }))
+		errorsOf(t, e.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return s.Tag == "new" }))
 		cleared := left.Load() > 0
 		left.Store(-1)
 		crashed.CompareAndSwap(nil, mem.CrashClone(r))
@@ -216,25 +220,11 @@ func TestSnapshotCrash(t *testing.T) {
 			t.Errorf("seed %d: data %s", seed, got)
 		}
 		// The tag of an interrupted snapshot can be used again.
-		errorsOf(t, e.ClearSnapshots(func(s *Snapshot) bool { return s.Tag == "new" }))
-		errorsOf(t, e.Snapshot(ctx, "new", o, a.ID, b.ID))
+		errorsOf(t, e.Snapshots().Clear(func(s *snapshot.Snapshot) bool { return s.Tag == "new" }))
+		errorsOf(t, e.Snapshots().Take(ctx, "new", o, a.ID, b.ID))
 		if got := listed(t, e); got != kept+" new/a:1 new/b:1" && got != kept+" new/a:2 new/b:1" {
 			t.Errorf("seed %d: made again: %s", seed, got)
 		}
 		errorsOf(t, e.Close())
-	}
-}
-
-// TestParseTableDir parses names of table folders and others.
-func TestParseTableDir(t *testing.T) {
-	table, id, ok := parseTableDir("t-32f528a0e8dd11f1946a6bd2e6c0886e")
-	if !ok || table != "t" || fmt.Sprintf("%x", id[:]) != "32f528a0e8dd11f1946a6bd2e6c0886e" {
-		t.Errorf("%s %x %t", table, id, ok)
-	}
-	for _, name := range []string{"", "t", "-32f528a0e8dd11f1946a6bd2e6c0886e", "t-32f528a0e8dd11f1946a6bd2e6c0886", "t-32f528a0e8dd11f1946a6bd2e6c088zz",
-		"t-+2f528a0e8dd11f1946a6bd2e6c0886e"} {
-		if _, _, ok := parseTableDir(name); ok {
-			t.Errorf("%q was accepted", name)
-		}
 	}
 }

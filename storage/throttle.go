@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
 // writeThrottle delays or refuses writes while memory or disk are short. The maintenance loop sets its pressure.
 type writeThrottle struct {
-	*environment
+	bg       *background.Group
+	space    int64         // Options.MemtableSpace
 	wake     chan struct{} // capacity 1; wakes the maintenance loop
 	pressure atomic.Pointer[pressure]
 	turn     atomic.Int64 // earliest time of the next write while writes are throttled, in Unix nanoseconds
@@ -57,7 +59,7 @@ func (t *writeThrottle) pace(rate float64, bytes int) {
 			if wait := time.Duration(turn - now); wait >= minSleep {
 				select {
 				case <-time.After(min(wait, maxSleep)):
-				case <-t.stop:
+				case <-t.bg.Done():
 				}
 			}
 			return
@@ -92,7 +94,7 @@ func (t *writeThrottle) admit(p *pressure, ms []request.Mutation) error {
 		case <-p.relieved:
 		case <-timeout:
 			return overloaded("memtables are full, and flushes are too slow")
-		case <-t.stop:
+		case <-t.bg.Done():
 			return ErrClosed
 		}
 	}
@@ -111,13 +113,10 @@ const maxUnseen = 8
 
 // wrote is called by the log after it has written some bytes.
 func (t *writeThrottle) wrote(bytes int64) {
-	if t.unseen.Add(bytes) > min(t.opts.MemtableSpace/maxUnseen, t.left.Load()/2) {
+	if t.unseen.Add(bytes) > min(t.space/maxUnseen, t.left.Load()/2) {
 		t.pressure.CompareAndSwap(nil, &pressure{relieved: make(chan struct{})})
 	}
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	background.Wake(t.wake)
 }
 
 // logRefusal logs when writes start or stop being refused.
@@ -125,9 +124,9 @@ func (t *writeThrottle) logRefusal(old, next *pressure) {
 	was, is := old != nil && old.refuse != nil, next != nil && next.refuse != nil
 	switch {
 	case is && !was:
-		t.opts.Log.Error("Writes are refused", slog.String("reason", next.refuse.Error()))
+		t.bg.Log.Error("Writes are refused", slog.String("reason", next.refuse.Error()))
 	case was && !is:
-		t.opts.Log.Info("Writes are accepted again")
+		t.bg.Log.Info("Writes are accepted again")
 	}
 }
 

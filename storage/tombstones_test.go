@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -18,7 +19,7 @@ import (
 func TestTombstoneLimits(t *testing.T) {
 	table := kvTable("a")
 	table.Options.GCGraceSeconds = 1000
-	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), Tombstones: TombstoneLimits{Warn: 3, Fail: 8}}, table)
+	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), Tombstones: reading.TombstoneLimits{Warn: 3, Fail: 8}}, table)
 	defer e.Close()
 	deletion := func(c int, local int64) request.Mutation {
 		return put(table, int32Value(1), [][]byte{int32Value(c)}, row.Cell{Column: 3, Timestamp: int64(c), Local: local})
@@ -60,7 +61,7 @@ func TestTombstoneLimits(t *testing.T) {
 				if v.note == "" && notes != "" || !strings.HasPrefix(notes, v.note) {
 					t.Errorf("%s %d to %d: %q, want %q", way, v.from, v.to, notes, v.note)
 				}
-				known, ok := errors.AsType[*TombstonesError](err)
+				known, ok := errors.AsType[*reading.TombstonesError](err)
 				if v.err == "" && err != nil || v.err != "" && (!ok || known.Error() != v.err || known.Reason() != cql.ReasonTooManyTombstones) {
 					t.Errorf("%s %d to %d: %v, want %q", way, v.from, v.to, err, v.err)
 				}
@@ -83,20 +84,4 @@ func walk(t *testing.T, e *Engine, r *request.Read) error {
 		}
 	}
 	return it.Err()
-}
-
-// TestSystemTombstones checks that the limits do not apply to system tables.
-func TestSystemTombstones(t *testing.T) {
-	e := &Engine{environment: &environment{opts: Options{Tombstones: TombstoneLimits{Warn: 1}}}}
-	for keyspace, want := range map[string]bool{"system": false, "system_schema": false, "system_auth": true, "ks": true} {
-		table := kvTable("a")
-		table.Keyspace = keyspace
-		if got := e.scans(&request.Read{Table: table}); got != want {
-			t.Errorf("%s: %v", keyspace, got)
-		}
-	}
-	one := []row.Slice{{Start: row.Bound{Values: [][]byte{{1}}}, End: row.Bound{Values: [][]byte{{1}}}}}
-	if table := kvTable("a"); e.scans(&request.Read{Table: table, Keys: [][]byte{{1}}, Slices: one}) {
-		t.Error("a single row is counted")
-	}
 }

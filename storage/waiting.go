@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -15,7 +14,10 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -32,56 +34,15 @@ const sizeSuffix = ".size"
 // waitingBatch is the size in bytes from which mutations are appended to such a journal.
 const waitingBatch = 4 << 20
 
-func (e *Engine) waitingPath(table schema.UUID) string {
-	return path.Join(e.dir, fmt.Sprintf(waitingName, table[:]))
-}
-
-// SetGeneration says to which generation of the metadata log the next schemas belong. The first schema of another
-// generation drops no table.
-func (e *Engine) SetGeneration(generation uint64) {
-	e.change.Lock()
-	defer e.change.Unlock()
-	e.generation = generation
-}
-
-// isDropped reports whether a table that s lacks is known to be dropped. The caller holds change, or is Replay.
-func (e *Engine) isDropped(table schema.UUID, s *schema.Snapshot) bool {
-	return e.dir == "" || e.before.dropped(table, e.generation, s.Epoch)
-}
-
-// noteSchema records s before any write uses it. The record still names the tables that s drops, so that a start
-// finishes their removal. The caller holds change, or is Replay.
-func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*store) {
-	if e.dir == "" {
-		return
-	}
-	run := Run{Generation: e.generation, Epoch: s.Epoch}
-	var since tableMap
-	if e.ready.Load() {
-		run.tables, since = e.before.tables, e.listed
-	}
-	for was, is := range s.ByID.Diff(since) {
-		if is == nil || is.Virtual {
-			run.tables = run.tables.Without(cmp.Or(was, is).ID)
-		} else if was == nil || was.Virtual {
-			run.tables = run.tables.With(is.ID, is.ID)
-		}
-	}
-	e.before = new(run)
-	for _, st := range dropped {
-		run.tables = run.tables.With(st.id, st.id)
-	}
-	if e.log != nil && e.log.Failed() { // nothing is written with s, and the next start must still carry out its drops
-		return
-	}
-	e.report(e.runs.begin(run, e.before.tables), "record of the schema's epoch")
+func waitingPath(dir string, table schema.UUID) string {
+	return path.Join(dir, fmt.Sprintf(waitingName, table[:]))
 }
 
 // strays takes the replayed mutations of tables that the schema lacks.
 type strays struct {
-	engine *Engine
-	schema *schema.Snapshot
-	tables map[schema.UUID]*stray
+	root      *folder.Root
+	isDropped func(schema.UUID) bool
+	tables    map[schema.UUID]*stray
 }
 
 // stray is such a table.
@@ -99,8 +60,8 @@ func (s *strays) add(seq uint64, one []byte) error {
 	id := schema.UUID(one[:16])
 	t := s.tables[id]
 	if t == nil {
-		t = &stray{dropped: s.engine.isDropped(id, s.schema)}
-		s.engine.manifest.visit(id, func(m *tableState) { t.done = max(m.flushed, m.truncated) })
+		kept := s.root.Manifest.Entry(id)
+		t = &stray{dropped: s.isDropped(id), done: max(kept.Flushed, kept.Truncated)}
 		s.tables[id] = t
 	}
 	if seq <= t.done {
@@ -121,7 +82,7 @@ func (s *strays) save(id schema.UUID, t *stray) (err error) {
 		return nil
 	}
 	if t.journal == nil {
-		if t.journal, _, err = commitlog.OpenJournal(s.engine.opts.FS, s.engine.waitingPath(id)); err != nil {
+		if t.journal, _, err = commitlog.OpenJournal(s.root.FS, waitingPath(s.root.Dir, id)); err != nil {
 			return err
 		}
 	}
@@ -132,22 +93,22 @@ func (s *strays) save(id schema.UUID, t *stray) (err error) {
 
 // finish saves the rest, and records that no later replay needs these mutations: a new table may get the same id.
 func (s *strays) finish() error {
-	var ed edit
+	var ed manifest.Edit
 	for id, t := range s.tables {
 		if err := s.save(id, t); err != nil {
 			return err
 		}
 		if t.journal != nil {
 			size := vfs.Seal(strconv.AppendInt(nil, t.journal.Size(), 10))
-			if err := vfs.ReplaceFile(s.engine.opts.FS, s.engine.waitingPath(id)+sizeSuffix, size); err != nil {
+			if err := vfs.ReplaceFile(s.root.FS, waitingPath(s.root.Dir, id)+sizeSuffix, size); err != nil {
 				return err
 			}
 		}
 		if t.last > 0 {
-			ed = ed.flushed(id, t.last)
+			ed = ed.Flushed(id, t.last)
 		}
 	}
-	return s.engine.manifest.commit(ed)
+	return s.root.Manifest.Commit(ed)
 }
 
 func (s *strays) close() {
@@ -170,30 +131,30 @@ func (e *Engine) findWaitingWrites(stats *Stats) error {
 			continue
 		}
 		id := schema.UUID(hex)
-		if st := e.store(id); st != nil {
+		if st := e.tables.Get(id); st != nil {
 			err = errors.Join(err, e.applyWaiting(st))
 		} else {
 			e.waiting[id] = true
-			stats.Waiting = append(stats.Waiting, e.waitingPath(id))
+			stats.Waiting = append(stats.Waiting, waitingPath(e.dir, id))
 		}
 	}
 	return err
 }
 
 // openWaiting opens the SSTables of a table that has waited, before its store is in use. Its indexes are built again.
-func (e *Engine) openWaiting(st *store) error {
-	st.swap(func(v *readState) { v.indexes, v.rebuilding = unbuilt(v.indexes, st.table.Load()), true })
-	return errors.Join(e.noteBuilt(st.state.Load().indexes, false), e.openStore(st, true, &Stats{}))
+func (e *Engine) openWaiting(st *table.Store) error {
+	st.BeginRebuild()
+	return errors.Join(e.tables.NoteBuilt(st.Current().Indexes, false), e.tables.Open(st, true, &folder.Findings{}, e.unopenable))
 }
 
 // admit completes the tables that openWaiting has opened, once their stores take writes. The caller holds change.
-func (e *Engine) admit(arrived []*store) {
+func (e *Engine) admit(arrived []*table.Store) {
 	for _, st := range arrived {
-		delete(e.waiting, st.id)
-		for _, s := range st.state.Load().entryStores() {
-			e.compactions.Add(compactionStore{e, s})
+		delete(e.waiting, st.ID)
+		for _, s := range st.Current().IndexStores() {
+			e.compactions.Add(table.Compactable{Store: s})
 		}
-		e.report(e.applyWaiting(st), "replay of "+e.waitingPath(st.id))
+		e.bg.Report(e.applyWaiting(st), "replay of "+waitingPath(e.dir, st.ID))
 	}
 	if len(arrived) > 0 {
 		e.buildIndexes()
@@ -201,8 +162,8 @@ func (e *Engine) admit(arrived []*store) {
 }
 
 // applyWaiting writes the mutations that have waited for a table, and removes their journal.
-func (e *Engine) applyWaiting(st *store) error {
-	name, t := e.waitingPath(st.id), st.table.Load()
+func (e *Engine) applyWaiting(st *table.Store) error {
+	name, t := waitingPath(e.dir, st.ID), st.Schema()
 	records, err := commitlog.ReadJournal(e.opts.FS, name)
 	missing := errors.Is(err, fs.ErrNotExist)
 	if err != nil && !missing {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -45,7 +47,7 @@ func TestWaitingJournalIsCut(t *testing.T) {
 		errorsOf(t, withTwoRows(t, o, other, table).Close())
 		e, _ := openAt(t, o, schemaAt(4, other))
 		errorsOf(t, e.Close())
-		name := e.waitingPath(table.ID)
+		name := waitingPath(e.dir, table.ID)
 		whole, err := vfs.ReadFile(o.FS, name, 1<<20)
 		switch errorsOf(t, err); harm {
 		case "cut":
@@ -73,7 +75,7 @@ func TestOlderSchema(t *testing.T) {
 			o := Options{FS: vfs.NewMem(), SegmentSize: minSegment}
 			errorsOf(t, withTwoRows(t, o, other, table).Close())
 			if v.unrecorded {
-				errorsOf(t, o.FS.Remove(path.Join("/d", RunName)))
+				errorsOf(t, o.FS.Remove(path.Join("/d", manifest.RunName)))
 			}
 			o.Generation = v.generation
 			e, _ := openAt(t, o, schemaAt(v.epoch, other))
@@ -133,7 +135,7 @@ func TestDropWhileDown(t *testing.T) {
 	o := Options{FS: mem.CrashClone(rand.New(rand.NewPCG(1, 1)))}
 	errorsOf(t, e.Close())
 	e, stats := openAt(t, o, schemaAt(6, other))
-	if left, _ := sstable.List(o.FS, tableDir("/d", table)); len(left) > 0 || len(stats.Waiting) > 0 {
+	if left, _ := sstable.List(o.FS, folder.Dir("/d", table)); len(left) > 0 || len(stats.Waiting) > 0 {
 		t.Errorf("%v are left, %v wait", left, stats.Waiting)
 	}
 	e.SetSchema(schemaAt(7, other, table))
@@ -143,20 +145,4 @@ func TestDropWhileDown(t *testing.T) {
 		t.Errorf("%q are back", got)
 	}
 	errorsOf(t, e.Close())
-}
-
-func FuzzRun(f *testing.F) {
-	f.Add((&Run{Generation: 1, Epoch: 300, tables: idSet{}.With(schema.UUID{1}, schema.UUID{1}), flushed: true}).encode(nil))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if r := decodeRun(b, nil); r != nil && !sameRun(r, decodeRun(r.encode(nil), nil)) {
-			t.Errorf("%+v is not read back", r)
-		}
-	})
-}
-
-func sameRun(a, b *Run) bool {
-	for range a.tables.Diff(b.tables) {
-		return false
-	}
-	return a.Generation == b.Generation && a.Epoch == b.Epoch && a.flushed == b.flushed
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -276,7 +277,7 @@ func TestNamesThatBeginAlike(t *testing.T) {
 		e = bugEngine(t, fs, &now, table)
 	}
 	e.Close()
-	names, err := fs.List(tableDir("/d", table))
+	names, err := fs.List(folder.Dir("/d", table))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -456,7 +457,7 @@ func testCorruptTable(t *testing.T, r *rand.Rand, compression map[string]string)
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
-	dir := tableDir("/d", table)
+	dir := folder.Dir("/d", table)
 	names, err := fs.List(dir)
 	if err != nil {
 		t.Fatal(err)

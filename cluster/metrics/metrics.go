@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // Node is the figures of a node at one moment. Sizes are bytes and times nanoseconds.
@@ -89,8 +89,8 @@ type Disk struct {
 // Table is a table or a materialized view.
 type Table struct {
 	Schema *schema.Table
-	storage.TableStats
-	storage.Summaries
+	table.TableStats
+	table.Summaries
 	*Files
 	PendingCompactions, Compacted, Snapshots int64
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
 )
 
 // TestRepairOfLoss applies random writes and deletions. One replica loses one in twenty of them, or a whole SSTable. A
@@ -182,7 +182,7 @@ func (n *node) loseTable(at int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	slices.SortFunc(live.Files, func(a, b *storage.File) int {
+	slices.SortFunc(live.Files, func(a, b *table.File) int {
 		x, y := a.Descriptor().ID, b.Descriptor().ID // decimal numbers
 		return cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y))
 	})

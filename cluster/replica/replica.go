@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -149,7 +150,7 @@ func reasoned(err error) error {
 	if errors.Is(err, storage.ErrUnknownTable) {
 		return errUnknownTable
 	}
-	if errors.Is(err, storage.ErrIndexNotBuilt) {
+	if errors.Is(err, reading.ErrIndexNotBuilt) {
 		return &messaging.Failure{Reason: cql.ReasonIndexNotAvailable, Text: err.Error()}
 	}
 	return err

@@ -29,6 +29,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -46,7 +47,7 @@ type testRing struct {
 	deletions  *schema.Table // its rows come and go
 	hintless   bool          // nodes keep no hints
 	elders     bool          // coordinators take the others for an earlier version
-	tombstones storage.TombstoneLimits
+	tombstones reading.TombstoneLimits
 	// sent, unless nil, is told of each request of a coordinator.
 	sent func(to netip.AddrPort, m messaging.Message)
 }

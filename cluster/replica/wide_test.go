@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -19,7 +19,7 @@ import (
 // plainRing is a farRing without rows, whose nodes have low limits on tombstones.
 func plainRing(t *testing.T, table *schema.Table, nodes int) farRing {
 	r := emptyRing(t, 1, table)
-	r.tombstones = storage.TombstoneLimits{Warn: 5, Fail: 200}
+	r.tombstones = reading.TombstoneLimits{Warn: 5, Fail: 200}
 	r.withNodes(nodes, 16, 3)
 	r.world.Faults = simulator.Faults{MinDelay: roundTrip / 2}
 	return farRing{r, r.nodes[0]}

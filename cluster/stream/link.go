@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 // A frame has a kind (1 byte), the length of its payload (4 bytes), the CRC32C of kind, length and payload (4 bytes),
@@ -41,17 +41,17 @@ const (
 
 // message is a request or an answer. Each kind uses a few of the fields.
 type message struct {
-	Kind    string           `json:"kind"`
-	Plan    Plan             `json:"plan,omitzero"`
-	Session schema.UUID      `json:"session,omitzero"`
-	Control bool             `json:"control,omitempty"`
-	NoFiles bool             `json:"no_files,omitempty"`
-	Wants   []Want           `json:"wants,omitempty"`
-	Parts   [][]storage.Part `json:"parts,omitempty"` // for each of Wants
-	Table   int              `json:"table,omitempty"` // Table and File are indexes of Parts
-	File    int              `json:"file,omitempty"`
-	Indexes bool             `json:"indexes,omitempty"` // the receiver takes the index file of an SSTable
-	Failure Failure          `json:"failure,omitzero"`
+	Kind    string            `json:"kind"`
+	Plan    Plan              `json:"plan,omitzero"`
+	Session schema.UUID       `json:"session,omitzero"`
+	Control bool              `json:"control,omitempty"`
+	NoFiles bool              `json:"no_files,omitempty"`
+	Wants   []Want            `json:"wants,omitempty"`
+	Parts   [][]transfer.Part `json:"parts,omitempty"` // for each of Wants
+	Table   int               `json:"table,omitempty"` // Table and File are indexes of Parts
+	File    int               `json:"file,omitempty"`
+	Indexes bool              `json:"indexes,omitempty"` // the receiver takes the index file of an SSTable
+	Failure Failure           `json:"failure,omitzero"`
 }
 
 var (

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 const (
@@ -96,7 +96,7 @@ func (t *tracker) update(change func(*Progress)) {
 }
 
 // prepared notes the files of the session and returns their size.
-func (t *tracker) prepared(tables [][]storage.Part) (bytes int64) {
+func (t *tracker) prepared(tables [][]transfer.Part) (bytes int64) {
 	parts := slices.Concat(tables...)
 	for _, p := range parts {
 		bytes += p.Bytes

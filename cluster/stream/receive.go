@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 const (
@@ -69,10 +69,10 @@ func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUI
 }
 
 func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)) error {
-	tables := make([]*storage.Incoming, len(wants))
+	tables := make([]*transfer.Incoming, len(wants))
 	for i, w := range wants {
 		var err error
-		if tables[i], err = r.opts.Engine.Incoming(w.Table); err != nil {
+		if tables[i], err = r.opts.Engine.Transfers().Incoming(w.Table); err != nil {
 			return err
 		}
 		defer tables[i].Close()
@@ -102,7 +102,7 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 }
 
 // files receives all files, and commits each table after its last one. Each data connection gets about the same bytes.
-func (r *receiving) files(ctx context.Context, tables []*storage.Incoming, parts [][]storage.Part, committed func(i int)) error {
+func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, parts [][]transfer.Part, committed func(i int)) error {
 	queues, loads, missing := make([][]asked, len(r.data)), make([]int64, len(r.data)), make([]int, len(tables))
 	for table, list := range parts {
 		for file, p := range list {
@@ -135,12 +135,12 @@ func (r *receiving) files(ctx context.Context, tables []*storage.Incoming, parts
 // asked is a request on a data connection.
 type asked struct {
 	*message
-	part  storage.Part
+	part  transfer.Part
 	tries int
 }
 
 // drain receives some files on one connection. It asks ahead, so that the sender does not wait between two files.
-func (r *receiving) drain(l *link, queue []asked, tables []*storage.Incoming, arrived func(table int) error) error {
+func (r *receiving) drain(l *link, queue []asked, tables []*transfer.Incoming, arrived func(table int) error) error {
 	var sent []asked
 	for len(queue)+len(sent) > 0 {
 		for ; len(queue) > 0 && len(sent) < maxAhead; queue = queue[1:] {
@@ -174,7 +174,7 @@ func (r *receiving) drain(l *link, queue []asked, tables []*storage.Incoming, ar
 }
 
 // file receives the answer to a request for a file.
-func (r *receiving) file(l *link, in *storage.Incoming, q asked) error {
+func (r *receiving) file(l *link, in *transfer.Incoming, q asked) error {
 	return in.Receive(q.part, func(sink sstable.Sink) error {
 		_, err := l.answer(q.message, func(component string, offset int64, b []byte) error {
 			r.moved(len(b))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/transfer"
 )
 
 // maxSending is how many sessions a node serves at once. Further receivers try again later.
@@ -31,7 +32,7 @@ type sending struct {
 	stop context.CancelFunc
 	// files is held shared while a file is sent, and alone to change tables.
 	files  sync.RWMutex
-	tables []*storage.Outgoing // nil for a table that was dropped
+	tables []*transfer.Outgoing // nil for a table that was dropped
 }
 
 // Conn is the sender's end of a connection.
@@ -135,17 +136,17 @@ func (c *Conn) init(ctx context.Context, q *message) error {
 	return nil
 }
 
-func (c *Conn) prepare(wants []Want) ([][]storage.Part, error) {
+func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 	x, o := c.session, &c.service.opts
 	x.files.Lock()
 	defer x.files.Unlock()
 	if x.tables != nil || x.ctx.Err() != nil {
 		return nil, errClosed
 	}
-	x.tables = make([]*storage.Outgoing, len(wants))
-	parts := make([][]storage.Part, len(wants))
+	x.tables = make([]*transfer.Outgoing, len(wants))
+	parts := make([][]transfer.Part, len(wants))
 	for i, w := range wants {
-		out, err := o.Engine.Outgoing(x.ctx, w.Table, w.Ranges, !o.NoEntire)
+		out, err := o.Engine.Transfers().Outgoing(x.ctx, w.Table, w.Ranges, !o.NoEntire)
 		if errors.Is(err, storage.ErrUnknownTable) {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/offline"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -74,7 +74,7 @@ func dataDirectory(t *testing.T, format string) string {
 	for _, table := range tables {
 		place(filepath.Join(system, table.Name()), filepath.Join(dir, "system_schema", table.Name()+"-"+strings.Repeat("0", 32)))
 	}
-	err = storage.ReadFolders(context.Background(), vfs.OS{}, []string{filepath.Join(system, "tables")}, []string{"keyspace_name", "table_name"}, 0,
+	err = offline.ReadFolders(context.Background(), vfs.OS{}, []string{filepath.Join(system, "tables")}, []string{"keyspace_name", "table_name"}, 0,
 		func(values map[string][]byte) error {
 			name := string(values["table_name"])
 			folder := map[string]string{"MixedCase": "quoted", "table": "reserved"}[name]

@@ -20,28 +20,29 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
-	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/offline"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// offline is a run of a tool on a table of a stopped node.
-type offline struct {
-	*storage.Offline
+// toolRun is a run of a tool on a table of a stopped node.
+type toolRun struct {
+	*offline.Folder
 	disks  *disks.Set
-	chosen []storage.Written
+	chosen []manifest.Written
 	out    io.Writer
 }
 
-func (o *offline) printf(format string, args ...any) { fmt.Fprintf(o.out, format+"\n", args...) }
+func (o *toolRun) printf(format string, args ...any) { fmt.Fprintf(o.out, format+"\n", args...) }
 
-func (o *offline) name(w storage.Written) string {
+func (o *toolRun) name(w manifest.Written) string {
 	return o.disks.Real(o.Dir + "/" + w.Descriptor.File(sstable.CompData))
 }
 
 // offlineCommand returns a tool for a table, or for some of its SSTables.
-func offlineCommand(verb, short string, run func(context.Context, *offline) error) *cobra.Command {
+func offlineCommand(verb, short string, run func(context.Context, *toolRun) error) *cobra.Command {
 	var f startFlags
 	cmd := &cobra.Command{
 		Use: verb + " (KEYSPACE TABLE | FILE...)", Short: short, Args: cobra.MinimumNArgs(1),
@@ -64,14 +65,14 @@ func offlineCommand(verb, short string, run func(context.Context, *offline) erro
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
-		o := &offline{out: cmd.OutOrStdout()}
+		o := &toolRun{out: cmd.OutOrStdout()}
 		return o.with(cfg, args[0], args[1], files, func() error { return run(ctx, o) })
 	}
 	return cmd
 }
 
 // with locks the node's folder and opens the table while run takes.
-func (o *offline) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
+func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
 	fsys, dir := ownersFS(cfg.DataDir), filepath.ToSlash(cfg.DataDir)
 	log, err := cluster.OpenMetadataLog(fsys, dir)
 	if err != nil {
@@ -91,7 +92,7 @@ func (o *offline) with(cfg *config.Config, keyspace, table string, files []strin
 		}
 	}
 	o.disks = disks.New(fsys, append([]string{dir}, more...)...)
-	if o.Offline, err = storage.OpenOffline(o.disks, dir, log.Host, log.State.Schema.Table(keyspace, table)); err != nil {
+	if o.Folder, err = offline.Open(o.disks, dir, log.Host, log.State.Schema.Table(keyspace, table)); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, o.Close()) }()
@@ -102,7 +103,7 @@ func (o *offline) with(cfg *config.Config, keyspace, table string, files []strin
 	}
 	for _, name := range files {
 		d, _, _ := sstable.ParseFile(filepath.Base(name))
-		i := slices.IndexFunc(live, func(w storage.Written) bool { return w.Descriptor == d })
+		i := slices.IndexFunc(live, func(w manifest.Written) bool { return w.Descriptor == d })
 		if folder, _ := filepath.Abs(filepath.Dir(name)); i < 0 || filepath.Base(folder) != filepath.Base(o.Dir) {
 			return fmt.Errorf("%s is no live SSTable of %s.%s", name, keyspace, table)
 		}
@@ -113,7 +114,7 @@ func (o *offline) with(cfg *config.Config, keyspace, table string, files []strin
 	return run()
 }
 
-func (o *offline) snapshot(before string) error {
+func (o *toolRun) snapshot(before string) error {
 	tag := fmt.Sprintf("pre-%s-%d", before, time.Now().UnixMilli())
 	if len(o.chosen) == 0 {
 		return nil
@@ -127,7 +128,7 @@ func (o *offline) snapshot(before string) error {
 
 func scrubCommand() *cobra.Command {
 	var skip bool
-	cmd := offlineCommand("scrub", "Rewrite SSTables without their damaged partitions", func(ctx context.Context, o *offline) error {
+	cmd := offlineCommand("scrub", "Rewrite SSTables without their damaged partitions", func(ctx context.Context, o *toolRun) error {
 		err := o.snapshot("scrub")
 		for i := 0; i < len(o.chosen) && err == nil; i++ {
 			err = o.scrub(ctx, o.chosen[i], skip)
@@ -138,7 +139,7 @@ func scrubCommand() *cobra.Command {
 	return cmd
 }
 
-func (o *offline) scrub(ctx context.Context, w storage.Written, skip bool) error {
+func (o *toolRun) scrub(ctx context.Context, w manifest.Written, skip bool) error {
 	r, err := o.Open(w.Descriptor)
 	unreadable, lost := errors.Is(err, sstable.ErrCorrupt) || errors.Is(err, fs.ErrNotExist), 0
 	if err == nil {
@@ -164,11 +165,11 @@ func (o *offline) scrub(ctx context.Context, w storage.Written, skip bool) error
 func splitCommand() *cobra.Command {
 	var mib int32
 	var noSnapshot bool
-	cmd := offlineCommand("split", "Split large SSTables", func(ctx context.Context, o *offline) (err error) {
+	cmd := offlineCommand("split", "Split large SSTables", func(ctx context.Context, o *toolRun) (err error) {
 		if mib < 1 {
 			return errors.New("--size must be at least 1")
 		}
-		o.chosen = slices.DeleteFunc(o.chosen, func(w storage.Written) bool {
+		o.chosen = slices.DeleteFunc(o.chosen, func(w manifest.Written) bool {
 			r, err := o.Open(w.Descriptor)
 			if err != nil {
 				return false // Split reports it
@@ -196,7 +197,7 @@ func splitCommand() *cobra.Command {
 
 func levelResetCommand() *cobra.Command {
 	var really bool
-	cmd := offlineCommand("levelreset", "Move SSTables to level 0", func(_ context.Context, o *offline) error {
+	cmd := offlineCommand("levelreset", "Move SSTables to level 0", func(_ context.Context, o *toolRun) error {
 		if !really {
 			return errors.New("leveled compaction will rewrite all of these SSTables: confirm with --really-reset")
 		}
@@ -215,7 +216,7 @@ func levelResetCommand() *cobra.Command {
 
 func repairedSetCommand() *cobra.Command {
 	var really, repaired, unrepaired bool
-	cmd := offlineCommand("repairedset", "Mark SSTables as repaired or unrepaired", func(_ context.Context, o *offline) error {
+	cmd := offlineCommand("repairedset", "Mark SSTables as repaired or unrepaired", func(_ context.Context, o *toolRun) error {
 		if !really || repaired == unrepaired {
 			return errors.New("give --really-set, and either --is-repaired or --is-unrepaired")
 		}
@@ -235,7 +236,7 @@ func repairedSetCommand() *cobra.Command {
 func utilCommand() *cobra.Command {
 	var kind string
 	var cleanup bool
-	cmd := offlineCommand("util", "List the files of a table", func(_ context.Context, o *offline) error {
+	cmd := offlineCommand("util", "List the files of a table", func(_ context.Context, o *toolRun) error {
 		if cleanup {
 			o.printf("Cleaning up...")
 			return o.Exchange(nil)
@@ -267,7 +268,7 @@ func utilCommand() *cobra.Command {
 
 // expiredBlockers prints the SSTables with live data that are not newer than a fully expired one. Source:
 // org.apache.cassandra.tools.SSTableExpiredBlockers.
-func expiredBlockers(_ context.Context, o *offline) error {
+func expiredBlockers(_ context.Context, o *toolRun) error {
 	stats := make([]*sstable.Stats, len(o.chosen))
 	for i, w := range o.chosen {
 		r, err := o.Open(w.Descriptor)

@@ -42,7 +42,7 @@ var mends = []mend{
 			"if hard != nil || snapshot != nil {\nhard = cmp.Or(hard, d.hard)\nm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit\n}"},
 		{log + "machine.go", "alone > d.hard.GetCommit() {", "m.alone {"},
 		{log + "machine.go", "\t\tm.alone = false\n\t}\n\tif !rd.MustSync", "\t}\n\tif !rd.MustSync"},
-		{"storage/lastrun.go", "return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch", "return true"},
+		{"storage/manifest/run.go", "return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch", "return true"},
 		{"cluster/node_oldschema.go", "if err != nil || run == nil {", "if err != nil || run == nil || s != nil {"},
 	}},
 	{"week: Paxos state outlives TRUNCATE, DROP and purge", "", []edit{

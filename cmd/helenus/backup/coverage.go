@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/folder"
 )
 
 // ownedSpans returns the ranges of which a Cassandra node is a replica. Its other rows are leftovers of a change of the
@@ -89,7 +89,7 @@ func mismatches(n *cluster.ForeignNode, s *schema.Snapshot, keyspaces []string) 
 	var lacked []string
 	for _, name := range keyspaces {
 		for _, t := range baseTables(s.Keyspaces.At(name)) {
-			if name != authKeyspace && !slices.ContainsFunc(n.Folders, func(f storage.FolderOf) bool { return f.ID == t.ID }) {
+			if name != authKeyspace && !slices.ContainsFunc(n.Folders, func(f folder.Listed) bool { return f.ID == t.ID }) {
 				lacked = append(lacked, name+"."+t.Name)
 			}
 		}

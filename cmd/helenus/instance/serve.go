@@ -32,6 +32,8 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
+	"github.com/helenusdb/helenus/storage/reading"
+	"github.com/helenusdb/helenus/storage/savedcache"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -195,10 +197,10 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
 		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: cfg.MemtableFlushWriters,
 		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
-		SavedCaches: storage.SavedCaches{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
+		SavedCaches: savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
 		Memory:      ram.NewPool(b.work),
 		Archive:     archiver(&cfg.Archiving),
-		Tombstones:  storage.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
+		Tombstones:  reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
 	}
 }
 

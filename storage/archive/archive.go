@@ -1,0 +1,162 @@
+// Package archive copies commit log segments to an archive, and restores their writes up to a point in time.
+package archive
+
+import (
+	"context"
+	"encoding/binary"
+	"log/slog"
+	"path"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/background"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// An Archiver looks for complete segments every archiveEvery, and retries a failed one after archiveRetry. A segment
+// that does not fill up is closed once it has had a write for archiveWithin.
+const (
+	archiveEvery  = time.Second
+	archiveRetry  = background.LongestPause
+	archiveWithin = 10 * time.Second
+)
+
+// archivedName is a journal in the commit log's folder. Its last record is the id of the last archived segment.
+const archivedName = "archived.journal"
+
+// archived reads the id of the last archived segment. If the journal is unreadable, all segments are archived again.
+func (a *Archiver) archived() (id uint64) {
+	journal, records, err := commitlog.OpenJournal(a.opts.FS, path.Join(a.opts.Dir, archivedName))
+	a.bg.Report(err, "list of archived segments")
+	if journal != nil {
+		_ = journal.Close() // only read, so nothing can be lost
+	}
+	for _, r := range records {
+		if len(r) == 8 {
+			id = binary.LittleEndian.Uint64(r)
+		}
+	}
+	return id
+}
+
+// Archiver passes each complete commit log segment to a function that copies it, oldest first. The log must keep
+// a segment until that has succeeded. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
+//
+// Deviation: Cassandra leaves the last segment of a quiet log alone, so its writes cannot be restored.
+type Archiver struct {
+	opts Options
+	log  *commitlog.Log
+	bg   *background.Group
+
+	upTo atomic.Uint64
+	// turn, of capacity 1, is full while segments are archived. It guards the rest.
+	turn chan struct{}
+	last uint64 // id of the last archived segment
+	// cutAt is the sequence number of the empty record that has closed a segment last. since is the time when writes in
+	// the current segment were first seen, zero while it has none.
+	cutAt   uint64
+	since   time.Time
+	failing bool
+}
+
+// Options configure an Archiver.
+type Options struct {
+	FS  vfs.FS
+	Dir string // of the commit log
+	// Copy archives a segment, given by its path and its file name. Archived is called after each success.
+	Copy     func(ctx context.Context, path, name string) error
+	Archived func()
+}
+
+// New returns an archiver that goes on where the previous run has stopped.
+func New(log *commitlog.Log, bg *background.Group, o Options) *Archiver {
+	a := &Archiver{opts: o, log: log, bg: bg, turn: make(chan struct{}, 1)}
+	a.last = a.archived()
+	for _, s := range log.Closed(0) {
+		if s.ID <= a.last {
+			a.upTo.Store(s.Last)
+		}
+	}
+	return a
+}
+
+// UpTo returns the last sequence number that was archived.
+func (a *Archiver) UpTo() uint64 { return a.upTo.Load() }
+
+// Run archives segments until the engine closes. It begins with what the previous run has left.
+func (a *Archiver) Run() {
+	for all := true; ; all = false {
+		next := archiveEvery
+		if !a.CatchUp(a.bg.Context(), all) {
+			next = archiveRetry
+		}
+		select {
+		case <-a.bg.Done():
+			return
+		case <-time.After(next):
+		}
+	}
+}
+
+// CatchUp archives the closed segments, and reports whether that has succeeded. It first closes the current one if that
+// is due, or with all.
+func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
+	select {
+	case a.turn <- struct{}{}:
+		defer func() { <-a.turn }()
+	case <-ctx.Done():
+		return false
+	}
+	if a.log.LastSequence() > a.cutAt {
+		if a.since.IsZero() {
+			a.since = time.Now()
+		}
+		if all || time.Since(a.since) >= archiveWithin {
+			a.bg.Report(a.cut(), "closing of a commit log segment")
+		}
+	}
+	for _, s := range a.log.Closed(a.last) {
+		err := a.opts.Copy(ctx, s.Path, path.Base(s.Path))
+		if err == nil {
+			err = a.noteArchived(s.ID)
+		}
+		if err != nil {
+			if !a.failing && !a.bg.Stopped() {
+				a.bg.Log.Error("Archiving a commit log segment failed. The segment is kept, and archiving is retried until it succeeds",
+					slog.String("segment", s.Path), slog.String("error", err.Error()))
+			}
+			a.failing = true
+			return false
+		}
+		a.last, a.failing, a.since = s.ID, false, time.Time{}
+		a.upTo.Store(s.Last)
+		a.opts.Archived() // the segment may be deletable now
+	}
+	return true
+}
+
+// cut closes the current segment by a record without mutations in the next one.
+func (a *Archiver) cut() error {
+	before := a.log.LastSequence()
+	a.log.Cut()
+	seq, _, err := a.log.Append(request.EncodeMutations(nil, nil))
+	if err != nil {
+		return err
+	}
+	if a.since = (time.Time{}); seq == before+1 { // else a write may have begun the new segment
+		a.cutAt = seq
+	}
+	return a.log.Sync()
+}
+
+// noteArchived durably records that all segments up to id are archived.
+func (a *Archiver) noteArchived(id uint64) error {
+	journal, err := commitlog.ReplaceJournal(a.opts.FS, path.Join(a.opts.Dir, archivedName), format.V1, [][]byte{binary.LittleEndian.AppendUint64(nil, id)})
+	if err != nil {
+		return err
+	}
+	return journal.Close()
+}

@@ -1,0 +1,202 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"iter"
+	"log/slog"
+	"path"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Target is the engine that a restore writes to.
+type Target struct {
+	FS    vfs.FS
+	Dir   string
+	Log   *slog.Logger
+	Table func(schema.UUID) *schema.Table // nil for an unknown table
+	Apply func(context.Context, []request.Mutation) error
+	Flush func(ctx context.Context, tables ...schema.UUID) error
+}
+
+// RestoreStats reports the results of a restore.
+type RestoreStats struct {
+	// Segments counts the segments read; Skipped those already restored to the same point in time.
+	Segments, Skipped int
+	// Mutations counts those applied; Later those after the point in time; Unknown those of tables that do not exist.
+	Mutations, Later, Unknown int
+	TornBytes                 int
+}
+
+// restoredName is a journal in the engine's folder, with one record for each segment and point in time that Restore has
+// finished. It is written whole, between two fences: a journal that was cut would have old segments restored again, and
+// with them deleted rows. Earlier versions wrote no fences, and take one for the record of an unknown segment.
+const restoredName, restoredFence = "restored.journal", "-"
+
+// readRestored returns the records of that journal, without the fences.
+func readRestored(fsys vfs.FS, name string) (marks []string, err error) {
+	info, err := fsys.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	records, err := commitlog.ReadJournal(fsys, name)
+	fences := 0
+	for _, r := range records {
+		if string(r) == restoredFence {
+			fences++
+		} else {
+			marks = append(marks, string(r))
+		}
+	}
+	if err == nil && (fences == 1 || len(records) == 0 && info.Size != commitlog.EmptyJournalSize) {
+		err = fmt.Errorf("%s is cut: %w", name, commitlog.ErrCorrupt)
+	}
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		err = fmt.Errorf("%w. Delete it if it is damaged, and take the segments that were restored before out of restore_directories", err)
+	}
+	return marks, err
+}
+
+func writeRestored(fsys vfs.FS, name string, marks []string) error {
+	var records [][]byte
+	for _, r := range slices.Concat([]string{restoredFence}, marks, []string{restoredFence}) {
+		records = append(records, []byte(r))
+	}
+	journal, err := commitlog.ReplaceJournal(fsys, name, format.V1, records)
+	if err != nil {
+		return err
+	}
+	return journal.Close()
+}
+
+// Restore applies archived commit log segments, from this node or another, as writes with their original timestamps,
+// and flushes the result. Segments may come in any order; each is read before the next is requested. It skips mutations
+// with any timestamp later than until, in Unix microseconds; math.MaxInt64 skips none. Existing data stays: the later
+// timestamp wins, but deleted data returns if its tombstone was purged. Nobody should write during a restore. After a
+// successful one the segments are recorded, and a repeated restore to the same time skips them. After an error it can
+// be called again.
+//
+// Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.maybeRestoreArchive,
+// CommitLogReplayer.pointInTimeExceeded.
+func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[string, error]) (RestoreStats, error) {
+	r := restore{to: to, until: until}
+	journal := path.Join(to.Dir, restoredName)
+	var err error
+	if r.done, err = readRestored(to.FS, journal); err != nil {
+		return r.stats, err
+	}
+	for name, err := range segments {
+		if err == nil {
+			err = r.segment(ctx, name)
+		}
+		if err != nil {
+			return r.stats, err
+		}
+	}
+	if len(r.marks) == 0 {
+		return r.stats, nil
+	}
+	if err := to.Flush(ctx); err != nil {
+		return r.stats, err
+	}
+	return r.stats, writeRestored(to.FS, journal, append(r.done, r.marks...))
+}
+
+// restore is the state of one restore.
+type restore struct {
+	to    Target
+	until int64
+	// done identifies the segments of earlier restores, marks those of this one.
+	done, marks []string
+	stats       RestoreStats
+}
+
+// segment applies the records of a segment, unless an earlier restore did. It verifies the whole segment first.
+func (r *restore) segment(ctx context.Context, name string) error {
+	fsys := r.to.FS
+	s, err := commitlog.ReadSegment(fsys, name, func(commitlog.Record) error { return nil })
+	if err != nil {
+		return err
+	}
+	mark := fmt.Sprintf("%d %016x %d %d", r.until, s.ID, s.Created, s.Records)
+	if slices.Contains(r.done, mark) {
+		r.stats.Skipped++
+		return nil
+	}
+	if s.Torn > 0 {
+		r.to.Log.Warn("An archived commit log segment is incomplete", slog.String("segment", name), slog.Int("bytes", s.Torn))
+	}
+	r.stats.Segments++
+	r.stats.TornBytes += s.Torn
+	r.marks = append(r.marks, mark)
+	_, err = commitlog.ReadSegment(fsys, name, func(rec commitlog.Record) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := r.record(ctx, rec); err != nil {
+			return fmt.Errorf("%s, offset %d: %w", name, rec.Offset, err)
+		}
+		return nil
+	})
+	return err
+}
+
+// record applies a record's mutations from before the point in time.
+func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
+	ms, err := request.DecodeMutations(rec.Body, r.to.Table)
+	if err != nil {
+		return fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
+	}
+	keep := ms[:0]
+	for i := range ms {
+		switch m := &ms[i]; {
+		case m.Table == nil:
+			r.stats.Unknown++
+		case latest(m) > r.until:
+			r.stats.Later++
+		default:
+			keep = append(keep, *m)
+		}
+	}
+	if len(keep) == 0 {
+		return nil
+	}
+	r.stats.Mutations += len(keep)
+	return r.to.Apply(ctx, keep)
+}
+
+// latest returns the greatest timestamp in a valid mutation.
+func latest(m *request.Mutation) int64 {
+	most := row.NoTimestamp
+	var x row.Row
+	for c := m.Changes(); c.Next(); {
+		if !c.Row && !c.Static {
+			most = max(most, c.Deletion.Timestamp)
+			continue
+		}
+		r := row.Reader{B: c.Encoded}
+		if c.Row {
+			x.Clustering = r.Values(x.Clustering[:0], len(m.Table.Clustering))
+		}
+		r.Body(&x)
+		most = max(most, x.Liveness.Timestamp, x.Deletion.Timestamp)
+		for i := range x.Complex {
+			most = max(most, x.Complex[i].Timestamp)
+		}
+		for i := range x.Cells {
+			most = max(most, x.Cells[i].Timestamp)
+		}
+	}
+	return most
+}

@@ -1,0 +1,234 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/materialized"
+	"github.com/helenusdb/helenus/storage/memtable"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/reading"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// viewHost is what a deriver needs of its engine.
+type viewHost struct {
+	tables *table.Set
+	reader *reading.Reader
+	token  func([]byte) token.Token
+	route  ViewRouter
+	// apply writes view updates in a record of their own, and then calls the functions of their routers.
+	apply func(updates []request.Mutation, then []func()) error
+}
+
+// deriver computes view updates.
+type deriver struct {
+	viewHost
+
+	now     int64
+	local   int64          // the time of tombstones
+	seen    []*table.State // read state of each mutation's table; nil for a table without views
+	builder request.Builder
+	changes []request.Mutation // not routed yet
+	out     []request.Mutation
+	bytes   int
+	then    []func()
+}
+
+func (d *deriver) derive(ms []request.Mutation) error {
+	for i := range ms {
+		if d.seen[i] != nil {
+			continue // handled with an earlier mutation of the same partition
+		}
+		st := d.tables.Get(ms[i].Table.ID)
+		if st == nil {
+			return unknownTable(ms[i].Table)
+		}
+		v := st.Acquire()
+		if len(v.Layout.Table.Views) == 0 {
+			v.Release()
+			continue
+		}
+		same := []*request.Mutation{}
+		for j := i; j < len(ms); j++ {
+			if ms[j].Table.ID == st.ID && bytes.Equal(ms[j].Key, ms[i].Key) {
+				d.seen[j] = v
+				same = append(same, &ms[j])
+			}
+		}
+		err := d.partition(st, v, same)
+		v.Release()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// partition computes the view updates for mutations of one partition of st, which is in state v.
+func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutation) error {
+	t := v.Layout.Table
+	over, wanted, err := touched(t, ms)
+	if err != nil || len(wanted) == 0 {
+		return err
+	}
+	written := memtable.New(t)
+	for _, m := range ms {
+		if err := written.Apply(m); err != nil {
+			return err
+		}
+	}
+	rd := request.Read{Table: t, Keys: [][]byte{ms[0].Key}, Slices: wanted, Now: d.now}
+	stored := func() row.Source { return d.reader.Whole(&rd, st, v) }
+	open := request.KeyBound{Open: true}
+	ctx := context.Background()
+	before := merge.Rows(ctx, v.Layout, stored())
+	defer before.Close()
+	after := merge.Rows(ctx, v.Layout, merge.Sources(v.Layout, []row.Source{written.SourceIn(request.KeyRange{Start: open, End: open}, wanted, nil), stored()}))
+	defer after.Close()
+	views := make([]*materialized.View, len(t.Views))
+	for i, view := range t.Views {
+		views[i] = materialized.New(t, view, d.token)
+	}
+	var was, is *row.Row
+	if after.NextPartition() {
+		over.partition = over.partition.Max(after.PartitionDeletion())
+		is = after.NextRow()
+	}
+	if before.NextPartition() {
+		was = before.NextRow()
+	}
+	for was != nil || is != nil {
+		var order int // compares the next old row with the next new one
+		switch {
+		case is == nil:
+			order = -1
+		case was == nil:
+			order = 1
+		default:
+			order = row.CompareClustering(t, was.Clustering, is.Clustering)
+		}
+		c := materialized.Change{Key: ms[0].Key, Now: d.now, Local: d.local}
+		if order <= 0 {
+			c.Before = was
+		}
+		if order >= 0 {
+			c.After = is
+		}
+		if err := d.row(views, c, over); err != nil {
+			return err
+		}
+		if err := d.applyPending(ms[0].Token, maxDerived); err != nil {
+			return err
+		}
+		if order <= 0 {
+			was = before.NextRow()
+		}
+		if order >= 0 {
+			is = after.NextRow()
+		}
+	}
+	if err := errors.Join(before.Err(), after.Err()); err != nil {
+		return err
+	}
+	return d.applyPending(ms[0].Token, 0)
+}
+
+// row computes the view updates for a changed row, after finding the deletions that cover it.
+func (d *deriver) row(views []*materialized.View, c materialized.Change, over deletions) error {
+	c.Deleted = over.partition
+	if c.After != nil {
+		c.Deleted = c.Deleted.Max(c.After.Deletion)
+	} else {
+		c.Deleted = c.Deleted.Max(over.ranges.Covering(c.Before.Clustering))
+	}
+	n := len(d.changes)
+	for _, v := range views {
+		var err error
+		if d.changes, err = v.Append(d.changes, &d.builder, &c); err != nil {
+			return err
+		}
+	}
+	for _, m := range d.changes[n:] {
+		d.bytes += len(m.Key) + len(m.Data)
+	}
+	return nil
+}
+
+// applyPending routes the collected updates of a base partition if they exceed above bytes, and writes them if they are too
+// large for one record.
+func (d *deriver) applyPending(base token.Token, above int) error {
+	if d.bytes <= above || len(d.changes) == 0 {
+		return nil
+	}
+	here, then := d.route(base, d.changes)
+	if d.out = append(d.out, here...); then != nil {
+		d.then = append(d.then, then)
+	}
+	if d.changes = nil; d.bytes < maxDerived {
+		return nil
+	}
+	return d.write()
+}
+
+// write writes the updates collected so far.
+func (d *deriver) write() error {
+	err := d.apply(d.out, d.then)
+	d.out, d.then, d.bytes = d.out[:0], nil, 0
+	return err
+}
+
+// deletions holds the partition and range deletions in a set of mutations.
+type deletions struct {
+	partition row.Deletion
+	ranges    *row.Ranges
+}
+
+// touched returns which rows of a partition the mutations may change: single rows in order, or the whole partition.
+func touched(t *schema.Table, ms []*request.Mutation) (over deletions, wanted []row.Slice, err error) {
+	over.partition = row.Live
+	whole := false
+	for _, m := range ms {
+		c := m.Changes()
+		for c.Next() {
+			switch {
+			case c.Static:
+			case c.Row:
+				r := row.Reader{B: c.Encoded}
+				at := row.Bound{Values: r.Values(nil, len(t.Clustering)), Inclusive: true}
+				wanted = append(wanted, row.Slice{Start: at, End: at})
+			case c.Range:
+				whole = true
+				over.ranges = over.ranges.Add(t, row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion})
+			default:
+				whole = true
+				over.partition = over.partition.Max(c.Deletion)
+			}
+		}
+		if err := c.Err(); err != nil {
+			return over, nil, err
+		}
+	}
+	if whole || len(wanted) > 0 && len(t.Clustering) == 0 {
+		return over, []row.Slice{row.All}, nil
+	}
+	compare := func(a, b row.Slice) int { return row.CompareClustering(t, a.Start.Values, b.Start.Values) }
+	slices.SortFunc(wanted, compare)
+	return over, slices.CompactFunc(wanted, func(a, b row.Slice) bool { return compare(a, b) == 0 }), nil
+}
+
+// maxDerived is roughly the size, in bytes, of the view updates that one record holds besides the base change. Updates
+// beyond it are written in earlier records. If the node stops in between, the base change was not acknowledged, and
+// repeating it repairs the views.
+const maxDerived = 1 << 20
+
+// ViewRouter decides where updates of materialized views go. changes are the updates that follow from a change in the
+// base partition with token base. It returns the updates to write on this node, in the same record as the base change,
+// and a function, possibly nil, to call when that write is as durable as commitlog_sync asks.
+type ViewRouter func(base token.Token, changes []request.Mutation) (here []request.Mutation, then func())

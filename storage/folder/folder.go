@@ -1,0 +1,162 @@
+package folder
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"path"
+	"slices"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Folder is the folder of one table's SSTables. Its methods are safe for concurrent use, except Recover.
+type Folder struct {
+	ID  schema.UUID
+	Dir string // "" in memory
+	// OfIndex marks the hidden table of an index.
+	OfIndex bool
+	// Touched and Tidy are set by Recover. Touched says that an operator has replaced live files before the start. Tidy
+	// says that the folder had only live SSTables, snapshots and backups.
+	Touched, Tidy bool
+
+	root *Root
+	made atomic.Bool // the folder exists
+}
+
+// Folder returns the folder of a table. It creates nothing.
+func (r *Root) Folder(id schema.UUID, dir string, ofIndex bool) *Folder {
+	return &Folder{ID: id, Dir: dir, OfIndex: ofIndex, root: r}
+}
+
+// Make creates the folder durably.
+func (f *Folder) Make() error {
+	if f.made.Load() {
+		return nil
+	}
+	fsys := f.root.FS
+	if err := fsys.MkdirAll(f.Dir); err != nil {
+		return err
+	}
+	var above []string
+	for d := f.Dir; d != f.root.Dir; {
+		d = path.Dir(d)
+		above = append(above, d)
+	}
+	if err := vfs.SyncDirs(fsys, above...); err != nil {
+		return err
+	}
+	f.made.Store(true)
+	return nil
+}
+
+// NextName creates the folder and returns an unused name for a new SSTable. If a crash leaves files of that name before
+// the SSTable is live, the next start removes them.
+func (f *Folder) NextName() (sstable.Descriptor, error) {
+	if err := f.Make(); err != nil {
+		return sstable.Descriptor{}, err
+	}
+	return f.Reserve(sstable.Descriptor{Version: "nb", Format: "big"}), nil
+}
+
+// Reserve returns like with an unused generation number. It skips numbers whose files a user has put into the folder.
+func (f *Folder) Reserve(like sstable.Descriptor) sstable.Descriptor {
+	for {
+		like.ID = strconv.FormatUint(f.root.Manifest.NextGeneration(f.ID), 10)
+		if _, err := f.root.FS.Stat(path.Join(f.Dir, like.File(sstable.CompData))); err != nil {
+			break
+		}
+	}
+	f.root.Background.Report(f.root.Manifest.Commit(manifest.Edit(nil).Begun(f.ID, like)), "manifest") // otherwise a start would take its files for a user's
+	return like
+}
+
+// Abandon releases the name of an SSTable whose files were removed. If their removal may not be durable, the next start
+// removes them again.
+func (f *Folder) Abandon(d sstable.Descriptor) {
+	if f.root.FS.SyncDir(f.Dir) == nil {
+		f.root.Manifest.Forget(f.ID, d)
+	}
+}
+
+// Link hard-links the files of an SSTable in the folder from into this folder, under a new name. It writes
+// TOC.txt and Checksums.db if they are missing or unusable.
+func (f *Folder) Link(from string, old, d sstable.Descriptor) error {
+	fsys, dir := f.root.FS, f.Dir
+	components, err := sstable.Components(fsys, from, old)
+	if err != nil {
+		return err
+	}
+	for _, c := range components {
+		if err := fsys.Link(path.Join(from, old.File(c)), path.Join(dir, d.File(c))); err != nil {
+			return err
+		}
+	}
+	if err := sstable.AddChecksums(fsys, dir, d); err != nil {
+		return err
+	}
+	if !slices.Contains(components, sstable.CompTOC) {
+		if err := sstable.WriteTOC(fsys, dir, d, components); err != nil {
+			return err
+		}
+	}
+	return fsys.SyncDir(dir)
+}
+
+// RemoveUnused removes SSTables that never became live.
+func (f *Folder) RemoveUnused(list []manifest.Written) (err error) {
+	for _, w := range list {
+		one := RemoveSSTables(f.root.FS, f.Dir, w.Descriptor)
+		if one == nil {
+			f.root.Manifest.Forget(f.ID, w.Descriptor)
+		}
+		err = errors.Join(err, one)
+	}
+	return err
+}
+
+// damagedDir, in the folder of a table, has the SSTables that were set aside. The engine never reads or removes them.
+const damagedDir = "damaged"
+
+// SetAside links the files of an SSTable into damagedDir. That takes no room until the SSTable goes.
+func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
+	if f.OfIndex {
+		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))
+		return nil
+	}
+	fsys, to := f.root.FS, path.Join(f.Dir, damagedDir)
+	names, err := fsys.List(f.Dir)
+	if err != nil {
+		return err
+	}
+	if err := fsys.MkdirAll(to); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if of, _, err := sstable.ParseFile(name); err != nil || of != d {
+			continue
+		}
+		if err := fsys.Link(path.Join(f.Dir, name), path.Join(to, name)); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	f.root.Background.Log.Error("A damaged SSTable is set aside. "+follows, slog.String("sstable", d.String()), slog.String("folder", to))
+	return errors.Join(fsys.SyncDir(to), fsys.SyncDir(f.Dir))
+}
+
+// GiveUp takes an SSTable that cannot be opened out of the manifest, and deletes its files.
+func (f *Folder) GiveUp(d sstable.Descriptor) error {
+	ed := manifest.Edit(nil).Remove(f.ID, d)
+	if f.OfIndex {
+		ed = ed.Built(f.ID, false)
+	}
+	if err := f.root.Manifest.Commit(ed); err != nil {
+		return err
+	}
+	return f.RemoveUnused([]manifest.Written{{Descriptor: d}})
+}

@@ -1,0 +1,150 @@
+package folder
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Folders within the folder of a table. Source: org.apache.cassandra.db.Directories.
+const (
+	SnapshotsDir = "snapshots"
+	BackupsDir   = "backups"
+)
+
+// FirstParcel is the least generation number of a parcel, which carries other bytes through backups. No other SSTable
+// gets that far.
+const FirstParcel = 1 << 30
+
+// lostDir is the file system's own folder if the volume is mounted at the engine's folder. The first release also moved
+// unrecognised SSTables there.
+const lostDir = "lost+found"
+
+// Dir returns the folder of a table's files within root. Source: org.apache.cassandra.db.Directories.
+func Dir(root string, t *schema.Table) string {
+	return path.Join(root, t.Keyspace, fmt.Sprintf("%s-%x", t.Name, t.ID[:]))
+}
+
+// parseTableDir splits the name of a table's folder.
+func parseTableDir(name string) (table string, id schema.UUID, ok bool) {
+	at := len(name) - 33
+	if at < 1 || name[at] != '-' {
+		return "", id, false
+	}
+	for i := range id {
+		b, err := strconv.ParseUint(name[at+1+2*i:at+3+2*i], 16, 8)
+		if err != nil {
+			return "", id, false
+		}
+		id[i] = byte(b)
+	}
+	return name[:at], id, true
+}
+
+// CheckName returns an error if the tag cannot be the name of a folder.
+func CheckName(tag string) error {
+	if tag == "" || tag == "." || tag == ".." || len(tag) > 255 || strings.ContainsAny(tag, "/\\\x00") {
+		return fmt.Errorf("snapshot name %q cannot be used as a folder name", tag)
+	}
+	return nil
+}
+
+// Listed is the folder of one table in a Cassandra data directory.
+type Listed struct {
+	Keyspace, Table string
+	ID              schema.UUID
+	Dir             string
+}
+
+// List returns the table folders in a data directory, <keyspace>/<table>-<id>. One of Cassandra before 2.1 has no id in
+// its name, and gets the zero id.
+func List(fsys vfs.FS, root string) ([]Listed, error) {
+	var out []Listed
+	err := eachKeyspaceEntry(fsys, path.Clean(root), func(ks, name, dir string) error {
+		if table, id, ok := parseTableDir(name); ok {
+			out = append(out, Listed{ks, table, id, dir})
+		} else if IsDir(fsys, dir) {
+			out = append(out, Listed{Keyspace: ks, Table: name, Dir: dir})
+		}
+		return nil
+	})
+	return out, err
+}
+
+// EachTableDir calls f with each table folder below root, <keyspace>/<table>-<id>, in the order of their names.
+func EachTableDir(fsys vfs.FS, root string, f func(ks, table string, id schema.UUID, dir string) error) error {
+	return eachKeyspaceEntry(fsys, root, func(ks, name, dir string) error {
+		if table, id, ok := parseTableDir(name); ok {
+			return f(ks, table, id, dir)
+		}
+		return nil
+	})
+}
+
+// eachKeyspaceEntry calls f with the name and the path of each entry in the folders of keyspaces.
+func eachKeyspaceEntry(fsys vfs.FS, root string, f func(ks, name, dir string) error) error {
+	keyspaces, err := fsys.List(root)
+	if err != nil {
+		return err
+	}
+	for _, ks := range keyspaces {
+		if ks == lostDir || vfs.IsClutter(ks) || !IsDir(fsys, path.Join(root, ks)) {
+			continue
+		}
+		folders, err := fsys.List(path.Join(root, ks))
+		if err != nil {
+			return err
+		}
+		for _, name := range folders {
+			if vfs.IsClutter(name) {
+				continue
+			}
+			if err := f(ks, name, path.Join(root, ks, name)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// IsDir reports whether a name is that of a folder.
+func IsDir(fsys vfs.FS, name string) bool {
+	info, err := fsys.Stat(name)
+	return err == nil && info.Dir
+}
+
+// FindSSTables returns the SSTables of a folder, without those that a transaction log marks as void.
+func FindSSTables(fsys vfs.FS, dir string) ([]sstable.Descriptor, error) {
+	void, err := sstable.Void(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	found, err := sstable.List(fsys, dir)
+	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool { return void[d] }), err
+}
+
+// Fingerprint identifies the content of an SSTable by its data checksum and statistics. It returns "" for a table
+// without a checksum.
+func Fingerprint(fsys vfs.FS, dir string, d sstable.Descriptor) (string, error) {
+	var both []byte
+	for _, c := range []string{sstable.CompDigest, sstable.CompStatistics} {
+		b, err := vfs.ReadFile(fsys, path.Join(dir, d.File(c)), math.MaxInt64)
+		if errors.Is(err, fs.ErrNotExist) {
+			return "", nil
+		}
+		if err != nil {
+			return "", err
+		}
+		both = append(both, b...)
+	}
+	return string(both), nil
+}

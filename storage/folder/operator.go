@@ -1,0 +1,135 @@
+package folder
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Operators restore a snapshot by copying files into a table's folder, either while the node runs (Refresh) or before
+// it starts (adopt). The manifest lists the engine's own SSTables, including those about to be written or removed; all
+// others belong to the operator. They are imported under new generation numbers, because theirs may collide with other
+// tables.
+
+// RestoredMark is an empty file that an operator creates in a table's folder to confirm that missing SSTables were
+// removed on purpose.
+const RestoredMark = "restored"
+
+// UnknownSSTables returns the SSTables in the folder that do not belong to the engine.
+func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
+	found, err := FindSSTables(f.root.FS, f.Dir) // list the files before reading the manifest: it names every SSTable that the engine began before
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	t := f.root.Manifest.Entry(f.ID)
+	found = slices.DeleteFunc(found, func(d sstable.Descriptor) bool {
+		_, live := t.Live[d]
+		return live || t.Dead[d] || t.Begun[d]
+	})
+	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool { // removed since then
+		_, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
+		return errors.Is(err, fs.ErrNotExist)
+	}), err
+}
+
+// CheckNames returns an error if the folder has an SSTable that UnknownSSTables cannot see.
+func (f *Folder) CheckNames() error {
+	if err := sstable.CheckNames(f.root.FS, f.Dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// isTouched reports whether files of live SSTables changed after the node stopped, so an operator has replaced them
+// with others of the same names. Then indexes and caches of the old ones are void. A false positive costs little.
+func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
+	for d := range live {
+		info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
+		if err == nil && info.ModTime.After(f.root.ended) {
+			return true
+		}
+	}
+	return false
+}
+
+// isBrought reports whether an SSTable, whose name the manifest lists as dead or begun, is a different one that an
+// operator put there. An SSTable that was live is older than the last write of the manifest, unless the clock went
+// back. One that was only begun belongs to another node if it is readable.
+func (f *Folder) isBrought(d sstable.Descriptor, begun bool) bool {
+	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
+	if err != nil || !begun {
+		return err == nil && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
+	}
+	if f.root.HostID == nil {
+		return false
+	}
+	r, err := sstable.Open(f.root.FS, f.Dir, d)
+	if err != nil {
+		return false
+	}
+	defer r.Close()
+	host := r.Statistics().Stats.HostID
+	return host == nil || *host != *f.root.HostID
+}
+
+// dropReplaced drops the live SSTables whose files are missing because the operator put others in their
+// place. It also deletes them from live. here lists the SSTables in the folder. Without a sign that this was intended
+// it returns an error, because rows would be lost.
+func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, meant bool, stats *Findings) error {
+	var gone []sstable.Descriptor
+	others := false
+	for d := range live {
+		if !here[d] {
+			gone = append(gone, d)
+		}
+	}
+	for d := range here {
+		_, known := live[d]
+		others = others || !known
+	}
+	if len(gone) == 0 {
+		return nil
+	}
+	mark := path.Join(f.Dir, RestoredMark)
+	_, err := f.root.FS.Stat(mark)
+	marked := err == nil
+	if !others && !marked && !meant && !f.OfIndex && !f.isSnapshot(here) {
+		return fmt.Errorf("table %s.%s: %s is missing from %s: restore it from a backup. If it was removed on purpose, "+
+			"create an empty file %s there and start again: %w", t.Keyspace, t.Name, gone[0], f.Dir, mark, commitlog.ErrCorrupt)
+	}
+	var ed manifest.Edit
+	for _, d := range gone {
+		ed = ed.Remove(f.ID, d).Forget(f.ID, d)
+		delete(live, d)
+		stats.Replaced = append(stats.Replaced, path.Join(f.Dir, d.String()))
+	}
+	if f.OfIndex { // rebuilt from the rows
+		ed = ed.Built(f.ID, false)
+	}
+	if err := f.root.Manifest.Commit(ed); err != nil || !marked {
+		return err
+	}
+	return errors.Join(f.root.FS.Remove(mark), f.root.FS.SyncDir(f.Dir))
+}
+
+// isSnapshot reports whether the tables are exactly those of one of the folder's snapshots.
+func (f *Folder) isSnapshot(tables map[sstable.Descriptor]bool) bool {
+	tags, err := f.root.FS.List(path.Join(f.Dir, SnapshotsDir))
+	return err == nil && len(tables) > 0 && slices.ContainsFunc(tags, func(tag string) bool {
+		found, err := sstable.List(f.root.FS, path.Join(f.Dir, SnapshotsDir, tag))
+		of := map[sstable.Descriptor]bool{}
+		for _, d := range found {
+			of[d] = true
+		}
+		return err == nil && maps.Equal(of, tables)
+	})
+}

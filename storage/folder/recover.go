@@ -1,0 +1,104 @@
+package folder
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Findings says what a start has changed in the folders of tables.
+type Findings struct {
+	// Removed counts the SSTables that were deleted because they were no longer live, or not yet when the node crashed.
+	Removed int
+	// Replaced names the live SSTables that were dropped because others had been put in their place.
+	Replaced []string
+}
+
+// Recover cleans the folder of t at a start, and returns its live SSTables. With meant it gives up those that are missing.
+func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[sstable.Descriptor]manifest.Written, error) {
+	live := f.root.Manifest.Entry(f.ID).Live
+	here, err := f.sweep(stats)
+	if err == nil {
+		err = f.dropReplaced(t, live, here, meant, stats)
+	}
+	if err != nil || len(live) == 0 {
+		return nil, err
+	}
+	f.made.Store(true)
+	f.Touched = f.isTouched(live)
+	return live, nil
+}
+
+// CheckEdits returns an error if the folder looks as if the manifest had lost the edit of a compaction: a live SSTable is
+// missing, and an unfinished one is complete. advice goes into the error.
+func (f *Folder) CheckEdits(advice string) error {
+	t := f.root.Manifest.Entry(f.ID)
+	live, begun := slices.Collect(maps.Keys(t.Live)), slices.Collect(maps.Keys(t.Begun))
+	has := func(name string) bool {
+		_, err := f.root.FS.Stat(path.Join(f.Dir, name))
+		return err == nil
+	}
+	i := slices.IndexFunc(begun, func(d sstable.Descriptor) bool { return has(d.File(sstable.CompTOC)) && !f.isBrought(d, true) })
+	if i >= 0 && !has(RestoredMark) && slices.ContainsFunc(live, func(d sstable.Descriptor) bool { return !has(d.File(sstable.CompData)) }) {
+		return fmt.Errorf("%s lacks SSTables, and %s there is complete although it is listed as unfinished: %w. %s. If SSTables were removed on "+
+			"purpose, create an empty file %s", f.Dir, begun[i], commitlog.ErrCorrupt, advice, path.Join(f.Dir, RestoredMark))
+	}
+	return nil
+}
+
+// sweep deletes the dead and half-written SSTables in the folder. It returns the remaining ones, which are live
+// or belong to the operator.
+func (f *Folder) sweep(stats *Findings) (map[sstable.Descriptor]bool, error) {
+	names, err := f.root.FS.List(f.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	here, tidy := map[sstable.Descriptor]bool{}, true
+	for _, n := range names {
+		if d, _, err := sstable.ParseFile(n); err == nil {
+			here[d] = true
+			f.root.Manifest.ReserveUpTo(f.ID, manifest.GenerationOf(d))
+			tidy = tidy && f.root.Manifest.IsLive(f.ID, d)
+		} else {
+			tidy = tidy && (n == SnapshotsDir || n == BackupsDir)
+		}
+	}
+	f.Tidy = tidy
+	void := map[sstable.Descriptor]bool{} // value: true if the SSTable was only begun
+	// A restore has replaced the folder unless it has live SSTables, and all of them. Its files may have their old times.
+	t := f.root.Manifest.Entry(f.ID)
+	replaced := len(t.Live) == 0
+	for d := range t.Live {
+		replaced = replaced || !here[d]
+	}
+	for d := range t.Dead {
+		void[d] = false
+	}
+	maps.Copy(void, t.Begun)
+	for d, begun := range void {
+		if here[d] && (f.root.Restored && replaced && !begun && !f.OfIndex || f.isBrought(d, begun)) {
+			f.root.Manifest.Forget(f.ID, d)
+			continue
+		}
+		if here[d] {
+			if err := RemoveSSTables(f.root.FS, f.Dir, d); err != nil {
+				return nil, err
+			}
+			stats.Removed++
+		}
+		f.root.Manifest.Forget(f.ID, d)
+		delete(here, d)
+	}
+	return here, nil
+}

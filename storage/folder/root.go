@@ -1,0 +1,129 @@
+// Package folder keeps the files in the folders of tables in step with the manifest. It names new SSTables, and tells
+// which files are live, left over, or an operator's. Start with Root and Folder.
+package folder
+
+import (
+	"errors"
+	"path"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/background"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// ErrNoFiles is returned by operations on files if the engine is in memory.
+var ErrNoFiles = errors.New("this node keeps everything in memory and has no files")
+
+// Root is the folder of an engine. It holds the manifest, and a folder for each keyspace.
+type Root struct {
+	FS         vfs.FS
+	Dir        string       // "" in memory
+	HostID     *schema.UUID // in the SSTables that this node has written; may be nil
+	Restored   bool         // an operator has put a snapshot of the whole node in place
+	Background *background.Group
+	Manifest   *manifest.Manifest // set by Open
+	ended      time.Time          // last write of the manifest before Open
+}
+
+// Open opens the manifest, or creates it.
+func (r *Root) Open(version *format.Folder) (err error) {
+	name := path.Join(r.Dir, manifest.Name)
+	if info, err := r.FS.Stat(name); err == nil {
+		r.ended = info.ModTime
+	}
+	r.Manifest, err = manifest.Open(r.FS, name, version)
+	return err
+}
+
+// Commit edits the manifest. It returns when the edit is durable, or when the engine closes: the edit is in effect in
+// memory at once. The next start may find it made or not, and has the files for both.
+func (r *Root) Commit(ed manifest.Edit) {
+	for pauses, err := background.Pauses(), r.Manifest.Commit(ed); err != nil && !r.Background.Stopped(); err = r.Manifest.Sync() {
+		r.Background.Report(err, "manifest")
+		_ = backoff.Sleep(r.Background.Context(), pauses.Next()) // a last attempt follows the stop
+	}
+}
+
+// Conclusions returns what a start would conclude from the files that are newer than the manifest. A tool records that
+// with its first edit, because the edit makes the manifest the newer file.
+func (r *Root) Conclusions() (ed manifest.Edit, err error) {
+	touched := false
+	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
+		f, t := r.Folder(id, dir, false), r.Manifest.Entry(id)
+		touched = touched || f.isTouched(t.Live)
+		for d := range t.Dead {
+			if f.isBrought(d, false) {
+				ed = ed.Forget(id, d)
+			}
+		}
+		return nil
+	})
+	for _, id := range r.Manifest.Tables() {
+		if touched && r.Manifest.Entry(id).Built {
+			ed = ed.Built(id, false)
+		}
+	}
+	return ed, err
+}
+
+// SortOutUnknown deletes the files of dropped tables and indexes. It tells waits of the other tables
+// that are not known and have SSTables, which wait for their schema.
+func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, waits func(id schema.UUID, dir string), stats *Findings) error {
+	unknown := map[schema.UUID]bool{} // value: true if it has files
+	for _, id := range r.Manifest.Tables() {
+		if !known[id] {
+			t := r.Manifest.Entry(id)
+			unknown[id] = len(t.Live)+len(t.Dead)+len(t.Begun) > 0
+		}
+	}
+	if len(unknown) == 0 {
+		return nil
+	}
+	fsys, waiting := r.FS, map[schema.UUID]bool{}
+	err := EachTableDir(fsys, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
+		if !unknown[id] {
+			return nil
+		}
+		if err := RemoveIndexes(fsys, dir, nil); err != nil {
+			return err
+		}
+		if dropped(id) {
+			return removeAllSSTables(fsys, dir)
+		}
+		here, err := r.Folder(id, dir, false).sweep(stats)
+		if len(here) > 0 {
+			waits(id, dir)
+			waiting[id] = true
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	var ed manifest.Edit
+	for id := range unknown {
+		if !waiting[id] {
+			ed = r.Manifest.Forgotten(ed, id)
+		}
+	}
+	return r.Manifest.Commit(ed)
+}
+
+// SkipGenerations gives the next SSTables of a restored node numbers that it has never used: the seconds since 2020.
+// Backups that were made after the restored one hold other files under the next numbers, and a differential backup
+// would take those for the new ones.
+func (r *Root) SkipGenerations(tables map[schema.UUID]bool, now time.Time) error {
+	if !r.Restored {
+		return nil
+	}
+	next := max(now.Sub(time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC))/time.Second, 0)
+	var ed manifest.Edit
+	for id := range tables {
+		ed = ed.Generation(id, uint64(min(next, FirstParcel/8*7)))
+	}
+	return r.Manifest.Commit(ed)
+}

@@ -1,0 +1,189 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// IndexTables returns the hidden tables of a table's indexes, named <table>.<index>. Live, TableStats and Latencies
+// accept them.
+func (e *Engine) IndexTables(table schema.UUID) []*schema.Table {
+	st := e.tables.Get(table)
+	if st == nil {
+		return nil
+	}
+	var out []*schema.Table
+	for _, s := range st.Current().IndexStores() {
+		out = append(out, s.Schema())
+	}
+	return out
+}
+
+// BuildIndex fills a new classic index from the table's data and returns when reads can use it. The Indexer builds the others.
+func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string) error {
+	return e.fillIndex(ctx, table, name, false)
+}
+
+// fillIndex implements BuildIndex. With again it also fills an index that is built.
+func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, again bool) error {
+	st := e.tables.Get(table)
+	if st == nil {
+		return ErrUnknownTable
+	}
+	v := st.Acquire()
+	defer v.Release()
+	x := v.Index(name)
+	if def := st.Schema().Index(name); x == nil && def != nil && !def.IsClassic() {
+		return nil
+	}
+	if x == nil {
+		return fmt.Errorf("index %s of table %s: %w", name, st.Schema().Name, ErrUnknownTable)
+	}
+	if x.Built() && !again {
+		return nil
+	}
+	// Writes that began before the index existed are in the read state, because SetSchema waited for them at the gate.
+	t := st.Schema()
+	open := request.KeyBound{Open: true}
+	everything := request.Read{Table: t, Range: request.KeyRange{Start: open, End: open}}
+	it := e.reader.ReadState(ctx, &everything, st, v)
+	defer it.Close()
+	var encoded []byte
+	for it.NextPartition() {
+		e.tables.AsWrite(func() {
+			x.AddPartition(it.Token(), it.Key())
+			if s := it.Static(); s != nil {
+				x.AddRow(it.Token(), it.Key(), true, nil, s)
+			}
+		})
+		if x.OfPartition() {
+			continue
+		}
+		for r := it.NextRow(); r != nil; r = it.NextRow() {
+			encoded = row.AppendValues(encoded[:0], r.Clustering)
+			e.tables.AsWrite(func() { x.AddRow(it.Token(), it.Key(), false, encoded, r) })
+		}
+	}
+	if err := it.Err(); err != nil {
+		return err
+	}
+	x.SetBuilt()
+	e.bg.Report(e.tables.KeepBuilt(ctx, st, []*index.Index{x}), "flush of an index") // without this the next start builds it again
+	return nil
+}
+
+// RebuildIndex adds the entries of all rows to an index again, and then removes the index's older SSTables, which may be
+// damaged. The index can be used meanwhile.
+func (e *Engine) RebuildIndex(ctx context.Context, id schema.UUID, name string) error {
+	st := e.tables.Get(id)
+	if st == nil {
+		return ErrUnknownTable
+	}
+	if def := st.Schema().Index(name); def != nil && !def.IsClassic() {
+		return e.indexer.Rebuild(ctx, st)
+	}
+	var entries *table.Store
+	var old []*table.File
+	if x := st.Current().Index(name); x != nil && table.StoreOf(x) != nil {
+		entries = table.StoreOf(x)
+		old = entries.Current().Files()
+	}
+	if err := e.fillIndex(ctx, id, name, true); err != nil || len(old) == 0 {
+		return err
+	}
+	if err := e.tables.Flush(ctx, []*table.Store{st}); err != nil {
+		return err
+	}
+	for _, f := range old {
+		// A compaction may have replaced it, which shows that it was intact.
+		if err := e.tables.Exchange(entries, []string{f.Descriptor().String()}, nil, nil); err != nil && !errors.Is(err, table.ErrNotLive) {
+			return err
+		}
+	}
+	return nil
+}
+
+// buildIndexes builds in the background the indexes that lack entries for the SSTables.
+func (e *Engine) buildIndexes() {
+	e.bg.Go(func() {
+		for id, st := range e.tables.All().All() {
+			if !st.Current().Rebuilding {
+				continue
+			}
+			var err error
+			for _, x := range st.Current().Indexes {
+				if !x.Built() && err == nil {
+					err = e.BuildIndex(e.bg.Context(), id, x.Definition.Name)
+					e.bg.Report(err, "build of index "+x.Definition.Name)
+				}
+			}
+			if err == nil {
+				st.EndRebuild()
+			}
+		}
+	})
+}
+
+// changeIndexes completes a change of a store's indexes from old: it frees dropped ones, marks new ones on an empty
+// table as built, and registers new ones with compaction.
+func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {
+	v := st.Current()
+	empty := v.Empty()
+	if empty {
+		v.SetBuilt()
+	}
+	if !e.ready.Load() || e.dir == "" {
+		return
+	}
+	e.dropIndexes(old, v.Indexes)
+	var added []*index.Index
+	for _, x := range v.Indexes {
+		if !slices.Contains(old, x) {
+			added = append(added, x)
+			e.compactions.Add(table.Compactable{Store: table.StoreOf(x)})
+		}
+	}
+	if empty {
+		e.bg.Report(e.tables.NoteBuilt(added, true), "manifest")
+	}
+}
+
+// dropIndexes frees the stores of dropped indexes.
+func (e *Engine) dropIndexes(old, next []*index.Index) {
+	kept := map[*table.Store]bool{}
+	for _, x := range next {
+		kept[table.StoreOf(x)] = true
+	}
+	for _, x := range old {
+		s := table.StoreOf(x)
+		if s == nil || kept[s] {
+			continue
+		}
+		e.compactions.Remove(s.ID)
+		e.tables.DropIndex(s)
+	}
+	e.relieved()
+}
+
+// adoptIndexes registers the indexes of new stores with compaction and records them as built: they have received all
+// writes from the start.
+func (e *Engine) adoptIndexes(stores []*table.Store) {
+	if !e.ready.Load() || e.dir == "" {
+		return
+	}
+	for _, st := range stores {
+		v := st.Current()
+		for _, s := range v.IndexStores() {
+			e.compactions.Add(table.Compactable{Store: s})
+		}
+		e.bg.Report(e.tables.NoteBuilt(v.Indexes, true), "manifest")
+	}
+}

@@ -1,0 +1,59 @@
+package indexing
+
+import (
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// IndexState describes an index that is not classic.
+type IndexState struct {
+	// Building says that a structure or a graph is missing.
+	Building bool
+	SSTables []SSTableIndex
+}
+
+// SSTableIndex describes the structure of an index beside one SSTable.
+type SSTableIndex struct {
+	File     *table.File // only for its names and tokens
+	Segments []attached.Segment
+	Shared   int64 // bytes that all indexes of the SSTable use
+}
+
+// State describes an index.
+func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
+	st := ix.tables.Get(id)
+	if st == nil {
+		return s
+	}
+	v := st.Acquire()
+	defer v.Release()
+	x := attached.Find(v.Attached, name)
+	if x == nil {
+		return s
+	}
+	sources := ix.Sources(v, func(*table.SSTable) bool { return true })
+	defer sources.Release()
+	s.Building = !sources.Have(x)
+	for i, f := range sources.Files {
+		if f.Has(x) {
+			segments, shared := f.Segments(x)
+			s.SSTables, s.Building = append(s.SSTables, SSTableIndex{v.SSTables[i].File, segments, shared}), s.Building || f.Waits(x)
+		}
+	}
+	return s
+}
+
+// Sources returns the indexes of a state's memtables, and of the SSTables that are wanted. The caller releases them.
+func (ix *Indexer) Sources(v *table.State, wanted func(*table.SSTable) bool) attached.Sources {
+	s := attached.Sources{Indexes: v.Attached, Partitioner: ix.opts.Partitioner}
+	for i := range 1 + len(v.Frozen) {
+		s.Memtables = append(s.Memtables, &v.Memtable(i).Attached)
+	}
+	for i := range v.SSTables {
+		if t := &v.SSTables[i]; wanted(t) {
+			s.Files = append(s.Files, t.HoldIndexes())
+		}
+	}
+	return s
+}

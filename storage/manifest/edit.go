@@ -1,0 +1,96 @@
+package manifest
+
+import (
+	"encoding/binary"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Written names a complete SSTable, with the level and the repair time that the manifest keeps for it.
+type Written struct {
+	Descriptor sstable.Descriptor
+	Level      int
+	RepairedAt int64 // Unix milliseconds; 0 if not repaired
+}
+
+// The operations of an edit, each a kind byte and its fields. Integers of fixed size are little-endian; a descriptor is
+// text with a uvarint length.
+const (
+	opTruncated  byte = iota + 1 // table, 16 bytes; sequence, 8
+	opFlushed                    // table; sequence, 8
+	opAdd                        // table; descriptor; level, 4 bytes; repairedAt, 8. If the SSTable is live already, these replace its values.
+	opRemove                     // table; descriptor: no longer live
+	opForget                     // table; descriptor: its files are deleted
+	opGeneration                 // table; number, 8
+	opDropped                    // table: forget its entry
+	opReached                    // sequence, 8
+	opReleased                   // sequence, 8
+	opBuilt                      // table of an index; 1 if it has all entries, else 0
+	opBegun                      // table; descriptor: a write has begun
+)
+
+// Edit is an atomic change of the manifest. Each method appends one operation.
+type Edit []byte
+
+// Truncated voids the log records of a table up to seq.
+func (e Edit) Truncated(table schema.UUID, seq uint64) Edit {
+	return binary.LittleEndian.AppendUint64(append(append(e, opTruncated), table[:]...), seq)
+}
+
+// Flushed says that the log records of a table up to seq are in SSTables.
+func (e Edit) Flushed(table schema.UUID, seq uint64) Edit {
+	return binary.LittleEndian.AppendUint64(append(append(e, opFlushed), table[:]...), seq)
+}
+
+// Add makes an SSTable live, or gives a live one a new level and repair time.
+func (e Edit) Add(table schema.UUID, w Written) Edit {
+	e = AppendText(append(append(e, opAdd), table[:]...), w.Descriptor.String())
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32(e, uint32(w.Level)), uint64(w.RepairedAt))
+}
+
+// Remove says that an SSTable is no longer live.
+func (e Edit) Remove(table schema.UUID, d sstable.Descriptor) Edit {
+	return AppendText(append(append(e, opRemove), table[:]...), d.String())
+}
+
+// Begun says that the files of a new SSTable are being written.
+func (e Edit) Begun(table schema.UUID, d sstable.Descriptor) Edit {
+	return AppendText(append(append(e, opBegun), table[:]...), d.String())
+}
+
+// Forget says that the files of an SSTable are deleted.
+func (e Edit) Forget(table schema.UUID, d sstable.Descriptor) Edit {
+	return AppendText(append(append(e, opForget), table[:]...), d.String())
+}
+
+// Generation reserves the generation numbers up to n.
+func (e Edit) Generation(table schema.UUID, n uint64) Edit {
+	return binary.LittleEndian.AppendUint64(append(append(e, opGeneration), table[:]...), n)
+}
+
+// Built says whether the hidden table of an index has all its entries.
+func (e Edit) Built(table schema.UUID, built bool) Edit {
+	e = append(append(e, opBuilt), table[:]...)
+	if built {
+		return append(e, 1)
+	}
+	return append(e, 0)
+}
+
+func (e Edit) dropped(table schema.UUID) Edit { return append(append(e, opDropped), table[:]...) }
+
+// Reached says that the commit log is durable up to seq.
+func (e Edit) Reached(seq uint64) Edit {
+	return binary.LittleEndian.AppendUint64(append(e, opReached), seq)
+}
+
+// Released says that the commit log may be deleted up to seq.
+func (e Edit) Released(seq uint64) Edit {
+	return binary.LittleEndian.AppendUint64(append(e, opReleased), seq)
+}
+
+// AppendText appends a text and, before it, its length as a uvarint.
+func AppendText(dst []byte, s string) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
+}

@@ -1,0 +1,242 @@
+// Package manifest keeps what a storage engine remembers on disk besides its commit log and its SSTables: the Manifest
+// of live SSTables, the last Run, the longest TTLs, and the History of compactions.
+package manifest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Name is the name of the manifest in the engine's folder.
+const Name = "manifest.journal"
+
+// Manifest records what must be durable besides the log and the SSTables: which SSTables are live, and up to which log
+// record each table is flushed or truncated. It is a journal of edits; after a crash each edit holds in full or not at
+// all. If writing the file fails, memory is ahead of it, and the next edit or Sync rewrites the whole file.
+//
+// Source: it corresponds to org.apache.cassandra.db.lifecycle.LogTransaction and the commit log intervals.
+type Manifest struct {
+	fs     vfs.FS
+	name   string
+	folder *format.Folder
+	// writing is held while the file is written. Take it before mu.
+	writing sync.Mutex
+	journal *commitlog.Journal // nil after a failure
+	content int64              // bytes of the state when it was last encoded
+	mu      sync.Mutex
+	state   state
+	later   Edit // in effect in memory; written with the next edit
+}
+
+// Open opens the manifest called name, or creates it.
+func Open(fs vfs.FS, name string, folder *format.Folder) (*Manifest, error) {
+	j, records, err := commitlog.OpenJournal(fs, name)
+	if err != nil {
+		return nil, err
+	}
+	m := &Manifest{fs: fs, name: name, folder: folder, journal: j, state: state{tables: map[schema.UUID]*Entry{}}}
+	for i, r := range records {
+		if err := m.state.apply(r); err != nil {
+			return nil, errors.Join(fmt.Errorf("manifest %s, edit %d: %w", name, i, err), j.Close())
+		}
+	}
+	if err := folder.Join(j); err != nil {
+		return nil, errors.Join(err, j.Close())
+	}
+	return m, nil
+}
+
+// A file below rewriteSize bytes is not rewritten; a larger one is when it exceeds rewriteFactor times the size that
+// its content had at the start or at the last rewrite.
+const (
+	rewriteSize   = 64 << 10
+	rewriteFactor = 4
+)
+
+// Commit makes an edit and returns when it is durable. After an error the edit is in effect in memory, and the next
+// successful Commit or Sync makes it durable. Until then, a crash may keep or lose it.
+func (m *Manifest) Commit(e Edit) error {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	m.mu.Lock()
+	err := m.state.apply(e)
+	e = append(m.later, e...)
+	m.later = nil
+	m.mu.Unlock()
+	if err != nil || len(e) == 0 && m.journal != nil {
+		return err
+	}
+	if m.journal != nil && !m.bloated() && m.journal.Append(e) == nil {
+		return nil
+	}
+	return m.replace()
+}
+
+// bloated reports whether the file is due to be rewritten. The caller holds writing.
+func (m *Manifest) bloated() bool {
+	over := func() bool { return m.journal.Size() > max(rewriteSize, rewriteFactor*m.content) }
+	if m.content == 0 && over() {
+		m.encode()
+	}
+	return over()
+}
+
+// encode returns the whole state. The caller holds writing.
+func (m *Manifest) encode() Edit {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	full := m.state.encode()
+	m.content = int64(len(full))
+	return full
+}
+
+// Sync makes durable the edits whose commit failed.
+func (m *Manifest) Sync() error {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	if m.journal != nil {
+		return nil
+	}
+	return m.replace()
+}
+
+// replace rewrites the file.
+func (m *Manifest) replace() error {
+	full := m.encode()
+	if m.journal != nil {
+		m.folder.Leave(m.journal)
+		_ = m.journal.Close() // full has its content
+		m.journal = nil
+	}
+	j, err := commitlog.ReplaceJournal(m.fs, m.name, m.folder.Version(), [][]byte{full})
+	if err != nil {
+		return err
+	}
+	m.journal = j
+	return m.folder.Join(j)
+}
+
+// Forget records that an SSTable which is no longer live, or never was, has no files any more. This becomes durable
+// with the next commit, which may be an empty one. Until then, the next start would delete files that a user has put
+// there under the same name.
+func (m *Manifest) Forget(id schema.UUID, d sstable.Descriptor) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := m.state.table(id)
+	delete(t.Dead, d)
+	delete(t.Begun, d)
+	m.later = m.later.Forget(id, d)
+}
+
+// NextGeneration returns a new generation number.
+func (m *Manifest) NextGeneration(id schema.UUID) uint64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := m.state.table(id)
+	t.generation++
+	return t.generation
+}
+
+// ReserveUpTo reserves all generation numbers up to n.
+func (m *Manifest) ReserveUpTo(id schema.UUID, n uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := m.state.table(id)
+	t.generation = max(t.generation, n)
+}
+
+// Close closes the file.
+func (m *Manifest) Close() error {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	if m.journal == nil {
+		return nil
+	}
+	return m.journal.Close()
+}
+
+// IsLive reports whether the manifest names an SSTable as part of a table.
+func (m *Manifest) IsLive(table schema.UUID, d sstable.Descriptor) (live bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, live = m.state.table(table).Live[d]
+	return live
+}
+
+// lastTruncation returns the last truncation. durable is false while the file is behind the memory.
+func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.truncation, m.journal != nil
+}
+
+// Lacks reports whether a truncation is missing. A dropped table's entry goes when its log records are released.
+func (m *Manifest) Lacks(t Truncation) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	entry := m.state.tables[t.Table]
+	return m.state.released < t.Seq && (entry == nil || entry.Truncated < t.Seq)
+}
+
+// Entry returns a copy of the entry of a table, and creates the entry if necessary.
+func (m *Manifest) Entry(id schema.UUID) Entry {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := *m.state.table(id)
+	t.Live, t.Dead, t.Begun = maps.Clone(t.Live), maps.Clone(t.Dead), maps.Clone(t.Begun)
+	return t
+}
+
+// Tables returns the ids of the tables that have an entry.
+func (m *Manifest) Tables() []schema.UUID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Keys(m.state.tables))
+}
+
+// Log returns the sequence number that the commit log is known to have reached, and the one up to which it is released.
+func (m *Manifest) Log() (reached, released uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.reached, m.state.released
+}
+
+// Void extends an edit by the removal of all live SSTables of a table.
+func (m *Manifest) Void(ed Edit, id schema.UUID) Edit {
+	for d := range m.Entry(id).Live {
+		ed = ed.Remove(id, d)
+	}
+	return ed
+}
+
+// Forgotten extends an edit by the end of a table or index that has no files any more.
+func (m *Manifest) Forgotten(ed Edit, id schema.UUID) Edit {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := m.state.table(id)
+	// Keep the marks as long as the log has records of the table: a new table with the same id must not replay them.
+	if max(t.Flushed, t.Truncated) <= m.state.released {
+		return ed.dropped(id)
+	}
+	for d := range t.Live {
+		ed = ed.Remove(id, d).Forget(id, d)
+	}
+	for d := range t.Dead {
+		ed = ed.Forget(id, d)
+	}
+	for d := range t.Begun {
+		ed = ed.Forget(id, d)
+	}
+	return ed.Built(id, false)
+}

@@ -1,0 +1,184 @@
+package manifest
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// state is the content of a manifest.
+type state struct {
+	tables map[schema.UUID]*Entry
+	// reached is a sequence number that the log is known to have reached. Records up to released may already be
+	// deleted.
+	reached, released uint64
+	// truncation is the one with the highest sequence number.
+	truncation Truncation
+}
+
+// Truncation names the edit that has voided a table's log records up to a sequence number.
+type Truncation struct {
+	Table schema.UUID
+	Seq   uint64
+}
+
+// Entry is the manifest's entry for one table of the schema.
+type Entry struct {
+	Live map[sstable.Descriptor]Written
+	// Dead lists SSTables that are no longer live but may still have files; begun those that never became live.
+	Dead, Begun map[sstable.Descriptor]bool
+	// Flushed and Truncated are sequence numbers: replay skips records up to the greater one.
+	Flushed, Truncated uint64
+	// generation is the highest generation number given to an SSTable.
+	generation uint64
+	// Built, for the hidden table of an index, says that it has all entries.
+	Built bool
+}
+
+// table returns the entry of a table and creates it if necessary.
+func (s *state) table(id schema.UUID) *Entry {
+	t := s.tables[id]
+	if t == nil {
+		t = &Entry{
+			Live: map[sstable.Descriptor]Written{}, Dead: map[sstable.Descriptor]bool{}, Begun: map[sstable.Descriptor]bool{},
+		}
+		s.tables[id] = t
+	}
+	return t
+}
+
+// apply applies an edit. Its error wraps ErrCorrupt.
+func (s *state) apply(e Edit) error {
+	r := row.Reader{B: e}
+	for len(r.B) > 0 {
+		kind := r.Byte()
+		if kind == opReached || kind == opReleased {
+			seq := uint64(r.Int64())
+			s.reached = max(s.reached, seq)
+			if kind == opReleased {
+				s.released = max(s.released, seq)
+			}
+			continue
+		}
+		if len(r.B) < 16 {
+			return commitlog.ErrCorrupt
+		}
+		id := schema.UUID(r.B[:16])
+		r.B = r.B[16:]
+		if kind == opDropped {
+			delete(s.tables, id)
+			continue
+		}
+		if err := s.table(id).apply(kind, &r); err != nil {
+			return err
+		}
+		if t := s.table(id); kind == opTruncated || kind == opFlushed {
+			s.reached = max(s.reached, t.Flushed, t.Truncated)
+			if kind == opTruncated && t.Truncated >= s.truncation.Seq {
+				s.truncation = Truncation{id, t.Truncated}
+			}
+		}
+	}
+	if r.Bad {
+		return commitlog.ErrCorrupt
+	}
+	return nil
+}
+
+// apply applies one operation, whose kind and table were already read.
+func (t *Entry) apply(kind byte, r *row.Reader) error {
+	switch kind {
+	case opTruncated:
+		t.Truncated = max(t.Truncated, uint64(r.Int64()))
+	case opFlushed:
+		t.Flushed = max(t.Flushed, uint64(r.Int64()))
+	case opGeneration:
+		t.generation = max(t.generation, uint64(r.Int64()))
+	case opBuilt:
+		t.Built = r.Byte() != 0
+	case opAdd, opRemove, opForget, opBegun:
+		d, _, err := sstable.ParseFile(string(r.Bytes()) + "-" + sstable.CompData)
+		if err != nil {
+			return fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
+		}
+		t.generation = max(t.generation, GenerationOf(d))
+		if kind == opBegun {
+			t.Begun[d] = true
+			break
+		}
+		delete(t.Begun, d)
+		if kind != opAdd {
+			delete(t.Live, d)
+			if t.Dead[d] = true; kind == opForget {
+				delete(t.Dead, d)
+			}
+			break
+		}
+		if len(r.B) < 12 {
+			return commitlog.ErrCorrupt
+		}
+		level := int32(binary.LittleEndian.Uint32(r.B))
+		r.B = r.B[4:]
+		delete(t.Dead, d)
+		t.Live[d] = Written{d, int(level), r.Int64()}
+	default:
+		return fmt.Errorf("operation %d: %w", kind, commitlog.ErrCorrupt)
+	}
+	if r.Bad {
+		return commitlog.ErrCorrupt
+	}
+	return nil
+}
+
+// GenerationOf returns the generation number of an SSTable, 0 if it is named by a time UUID.
+func GenerationOf(d sstable.Descriptor) uint64 {
+	n, err := strconv.ParseUint(d.ID, 10, 63)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+// encode returns the state as an edit of an empty manifest.
+func (s *state) encode() Edit {
+	var e Edit
+	if s.reached > 0 {
+		e = e.Reached(s.reached)
+	}
+	if s.released > 0 {
+		e = e.Released(s.released)
+	}
+	ids := slices.SortedFunc(maps.Keys(s.tables), func(a, b schema.UUID) int { return slices.Compare(a[:], b[:]) })
+	for _, id := range ids {
+		t := s.tables[id]
+		if t.Truncated > 0 {
+			e = e.Truncated(id, t.Truncated)
+		}
+		if t.Flushed > 0 {
+			e = e.Flushed(id, t.Flushed)
+		}
+		if t.generation > 0 {
+			e = e.Generation(id, t.generation)
+		}
+		if t.Built {
+			e = e.Built(id, true)
+		}
+		for _, w := range t.Live {
+			e = e.Add(id, w)
+		}
+		for d := range t.Dead {
+			e = e.Remove(id, d)
+		}
+		for d := range t.Begun {
+			e = e.Begun(id, d)
+		}
+	}
+	return e
+}

@@ -1,0 +1,102 @@
+package manifest
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"path"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// ttlFileName is a file in the engine's folder with the longest TTL of each table that has expiring values, as
+// sealed JSON.
+const ttlFileName = "longest-ttl.json"
+
+// TTLs keeps the longest TTL of each table, because flushes and compactions drop the overwritten values that would show it.
+type TTLs struct {
+	fs   vfs.FS
+	name string
+	// missing and damaged say how open has found the file.
+	missing, damaged bool
+
+	mu    sync.Mutex // guards saved and the file
+	saved map[schema.UUID]int32
+}
+
+// Open reads the file in an engine's folder.
+func (f *TTLs) Open(fsys vfs.FS, dir string) error {
+	f.fs, f.name, f.saved = fsys, path.Join(dir, ttlFileName), map[schema.UUID]int32{}
+	b, err := vfs.ReadFile(fsys, f.name, 64<<20)
+	if f.missing = errors.Is(err, fs.ErrNotExist); f.missing {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &f.saved) != nil || f.saved == nil {
+		f.saved, f.damaged = map[schema.UUID]int32{}, true
+	}
+	return nil
+}
+
+// Lost reports whether Open has found that the record of a table is lost. The file is written before the first SSTable
+// with an expiring value.
+func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
+	return f.damaged && hasSSTables || f.missing && expiring
+}
+
+// Recover gives the worst record to the tables whose records are lost. names lists the ones that have expiring values.
+func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, id := range lost {
+		f.saved[id] = row.Forever
+	}
+	if f.damaged || len(names) > 0 {
+		log.Warn("The record of the longest TTLs is missing or damaged. Until a table is truncated, its expired values wait for a repair as tombstones do",
+			slog.String("file", f.name), slog.Any("tables", names))
+		if err := f.write(f.saved); err != nil { // the next start finds the file as it is now
+			log.Warn("The record of the longest TTLs is not written", slog.Any("reason", err))
+		}
+	}
+}
+
+// Of returns the longest TTL of a table in seconds, or 0 if none is recorded.
+func (f *TTLs) Of(table schema.UUID) int32 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.saved[table]
+}
+
+// Forget removes the record of a table that was emptied.
+func (f *TTLs) Forget(table schema.UUID) error { return f.Set(table, func() int32 { return 0 }) }
+
+// Set durably records the longest TTL of a table. It calls longest under its lock, so an older value never replaces a newer one.
+func (f *TTLs) Set(table schema.UUID, longest func() int32) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	ttl := longest()
+	if f.saved[table] == ttl {
+		return nil
+	}
+	next := maps.Clone(f.saved)
+	if next[table] = ttl; ttl == 0 {
+		delete(next, table)
+	}
+	if err := f.write(next); err != nil {
+		return err
+	}
+	f.saved = next
+	return nil
+}
+
+func (f *TTLs) write(records map[schema.UUID]int32) error {
+	b, _ := json.Marshal(records) // it has nothing that could fail
+	return vfs.ReplaceFile(f.fs, f.name, vfs.Seal(b))
+}

@@ -1,0 +1,236 @@
+// Package offline reads and rewrites SSTables without an engine: those of a stopped node, and those of Cassandra.
+package offline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/snapshot"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Folder gives tools the SSTables of one table of a stopped node. It does not touch the commit log, and works even if
+// a damaged SSTable keeps the node from starting. Every change is one edit of the manifest. For one goroutine.
+type Folder struct {
+	Table *schema.Table
+	Dir   string // the table's folder
+	// Warn, unless nil, is told what a change of an SSTable costs.
+	Warn func(d sstable.Descriptor, text string)
+
+	fs       vfs.FS
+	root     *folder.Root
+	host     schema.UUID
+	manifest *manifest.Manifest
+	changed  bool // the manifest was edited
+}
+
+// Open opens the manifest in an engine's folder. The caller keeps the node from starting until Close.
+func Open(fsys vfs.FS, root string, host schema.UUID, t *schema.Table) (*Folder, error) {
+	if _, err := fsys.Stat(path.Join(root, manifest.Name)); err != nil {
+		return nil, err
+	}
+	version, err := format.Open(fsys, root)
+	if err != nil {
+		return nil, err
+	}
+	r := &folder.Root{FS: fsys, Dir: root}
+	err = r.Open(version)
+	return &Folder{Table: t, Dir: folder.Dir(root, t), fs: fsys, root: r, host: host, manifest: r.Manifest}, err
+}
+
+// Close closes the manifest.
+func (o *Folder) Close() error { return o.manifest.Close() }
+
+func byGeneration(a, b sstable.Descriptor) int {
+	return cmp.Or(cmp.Compare(manifest.GenerationOf(a), manifest.GenerationOf(b)), cmp.Compare(a.String(), b.String()))
+}
+
+// Live returns the live SSTables, oldest first.
+func (o *Folder) Live() (out []manifest.Written) {
+	live := o.manifest.Entry(o.Table.ID).Live
+	for _, d := range slices.SortedFunc(maps.Keys(live), byGeneration) {
+		out = append(out, live[d])
+	}
+	return out
+}
+
+// Obsolete returns the SSTables that were replaced or never finished, but may still have files.
+func (o *Folder) Obsolete() (out []sstable.Descriptor) {
+	t := o.manifest.Entry(o.Table.ID)
+	out = slices.AppendSeq(slices.Collect(maps.Keys(t.Dead)), maps.Keys(t.Begun))
+	slices.SortFunc(out, byGeneration)
+	return out
+}
+
+// Files returns the paths of the files that an SSTable has.
+func (o *Folder) Files(d sstable.Descriptor) (out []string, err error) {
+	names, err := o.fs.List(o.Dir)
+	for _, name := range names {
+		if strings.HasPrefix(name, d.String()+"-") {
+			out = append(out, path.Join(o.Dir, name))
+		}
+	}
+	return out, err
+}
+
+// Open opens an SSTable.
+func (o *Folder) Open(d sstable.Descriptor) (*sstable.Reader, error) {
+	return sstable.Open(o.fs, o.Dir, d, sstable.OpenOptions{Table: o.Table})
+}
+
+// commit edits the manifest. The first edit also records Root.Conclusions.
+func (o *Folder) commit(ed manifest.Edit) error {
+	if o.changed {
+		return o.manifest.Commit(ed)
+	}
+	first, err := o.root.Conclusions()
+	if err != nil {
+		return err
+	}
+	o.changed = true
+	return o.manifest.Commit(append(first, ed...))
+}
+
+// Exchange replaces SSTables and deletes their files. An added one that is live gets the new level and repair time.
+func (o *Folder) Exchange(added []manifest.Written, removed ...sstable.Descriptor) error {
+	var ed manifest.Edit
+	for _, w := range added {
+		ed = ed.Add(o.Table.ID, w)
+	}
+	for _, d := range removed {
+		ed = ed.Remove(o.Table.ID, d)
+	}
+	if err := o.commit(ed); err != nil {
+		return err
+	}
+	for _, d := range o.Obsolete() {
+		if err := folder.RemoveSSTables(o.fs, o.Dir, d); err != nil {
+			return err
+		}
+		o.manifest.Forget(o.Table.ID, d)
+	}
+	return o.commit(nil)
+}
+
+// Snapshot links whatever files some SSTables have into a snapshot.
+func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
+	dir, m := path.Join(o.Dir, folder.SnapshotsDir, tag), snapshot.Manifest{Created: new(time.Now().UTC().Truncate(time.Millisecond))}
+	if err := o.fs.MkdirAll(dir); err != nil {
+		return err
+	}
+	for _, w := range tables {
+		files, err := o.Files(w.Descriptor)
+		for _, name := range files {
+			err = errors.Join(err, o.fs.Link(name, path.Join(dir, path.Base(name))))
+		}
+		if err != nil {
+			return err
+		}
+		m.Files = append(m.Files, w.Descriptor.File(sstable.CompData))
+	}
+	return errors.Join(m.Write(o.fs, dir), o.fs.SyncDir(path.Dir(dir)), o.fs.SyncDir(o.Dir))
+}
+
+// Scrub rewrites an SSTable without its damaged partitions and returns their number. With intact set it fails instead of
+// losing any.
+func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lost int, err error) {
+	_, err = o.rewrite(ctx, w, math.MaxInt64, func(p *sstable.Projection) (row.Source, error) {
+		damaged, err := compaction.FindDamage(row.NewLayout(o.Table), p, func(int64) error { return ctx.Err() })
+		if lost = len(damaged); err == nil && lost > 0 && intact {
+			err = fmt.Errorf("%d partitions are damaged", lost)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return p.Salvage(damaged), nil
+	})
+	return lost, err
+}
+
+// Split replaces an SSTable by ones of about the given bytes, and returns their number. It does not split partitions.
+func (o *Folder) Split(ctx context.Context, w manifest.Written, size int64) (int, error) {
+	return o.rewrite(ctx, w, size, func(p *sstable.Projection) (row.Source, error) { return p.Stream(sstable.All()), nil })
+}
+
+func (o *Folder) rewrite(ctx context.Context, old manifest.Written, size int64, read func(*sstable.Projection) (row.Source, error)) (int, error) {
+	parts, err := o.writeParts(ctx, old, size, read)
+	if err != nil {
+		return 0, errors.Join(err, o.Exchange(nil))
+	}
+	return len(parts), o.Exchange(parts, old.Descriptor)
+}
+
+func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int64, read func(*sstable.Projection) (row.Source, error)) (parts []manifest.Written, err error) {
+	r, err := o.Open(old.Descriptor)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	projection, err := r.Project(o.Table)
+	if err != nil {
+		return nil, err
+	}
+	source, err := read(projection)
+	if err != nil {
+		return nil, err
+	}
+	defer source.Close()
+	if r.ExpiresLate() && o.Warn != nil {
+		o.Warn(old.Descriptor, table.ExpiryCapped)
+	}
+	options := r.RewriteOptions(o.Table)
+	options.Level, options.RepairedAt, options.HostID = int32(old.Level), old.RepairedAt, &o.host
+	options.ExpectedKeys /= max(r.DataSize()/size, 1)
+	for p := source.Next(); p != nil; {
+		part := old
+		if part.Descriptor, err = o.reserve(); err != nil {
+			return nil, err
+		}
+		w, err := sstable.NewWriter(o.fs, o.Dir, part.Descriptor, options)
+		if err != nil {
+			return nil, err
+		}
+		for ; err == nil && p != nil && (w.Keys() == 0 || w.Size() < size); p = source.Next() {
+			err = errors.Join(w.Append(p), ctx.Err())
+		}
+		if err == nil {
+			err = w.Finish()
+		}
+		if err != nil {
+			return nil, errors.Join(err, w.Abort())
+		}
+		if w.Keys() > 0 {
+			parts = append(parts, part)
+		}
+	}
+	return parts, source.Err()
+}
+
+// reserve returns an unused name, whose files a start deletes unless they have become live.
+func (o *Folder) reserve() (sstable.Descriptor, error) {
+	for {
+		d := sstable.Descriptor{Version: "nb", ID: strconv.FormatUint(o.manifest.NextGeneration(o.Table.ID), 10), Format: "big"}
+		if files, err := o.Files(d); err != nil {
+			return d, err
+		} else if len(files) == 0 {
+			return d, o.commit(manifest.Edit(nil).Begun(o.Table.ID, d))
+		}
+	}
+}

@@ -1,0 +1,217 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/storage/cdc"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/reading"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/savedcache"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// SyncMode says when a write is acknowledged (commitlog_sync).
+type SyncMode = commitlog.Mode
+
+// The sync modes.
+const (
+	SyncPeriodic = commitlog.Periodic
+	SyncBatch    = commitlog.Batch
+	SyncGroup    = commitlog.Group
+)
+
+// Options configure an Engine. Zero values mean Cassandra's defaults.
+type Options struct {
+	// Partitioner computes the tokens of partition keys; nil means Murmur3.
+	Partitioner token.Partitioner
+	// FS is the file system; nil means the operating system's.
+	FS vfs.FS
+	// CommitLogDir is the folder of the commit log; "" means commitlog within the engine's folder.
+	CommitLogDir string
+	Sync         SyncMode
+	SyncPeriod   time.Duration // commitlog_sync_period
+	GroupWindow  time.Duration // commitlog_sync_group_window
+	SegmentSize  int           // commitlog_segment_size, in bytes
+	// InStep makes the log work only within calls to it, without goroutines of its own, as simulations need.
+	InStep bool
+	// MaxMutation is max_mutation_size in bytes. 0 means half a log segment, which is also the maximum.
+	MaxMutation int
+	// SkipCorrupt makes Replay skip damaged parts of the log and lose what they held.
+	SkipCorrupt bool
+	// MemtableSpace limits the bytes of all memtables: the sum of memtable_heap_space and memtable_offheap_space. The
+	// largest memtable is flushed when the active ones exceed the fraction CleanupThreshold of it
+	// (memtable_cleanup_threshold); 0 means a half.
+	//
+	// Deviation: Cassandra's default is 1 / (flush writers + 1). Here one flush writer writes all memtables of a table,
+	// so one half can fill while the other is flushed, which leaves fewer SSTables to compact.
+	MemtableSpace    int64
+	CleanupThreshold float64
+	FlushWriters     int // memtable_flush_writers; 0 is 2
+	// LogSpace is commitlog_total_space. 0 means the least of 8 GiB, a quarter of the volume, and the memtable space
+	// (but at least 1 GiB). A start replays the whole log, and without a limit tables with few writes would keep it
+	// long.
+	LogSpace        int64
+	ColumnIndexSize int // column_index_size, in bytes
+	// Tuning holds the settings that can change while the engine runs; nil means their defaults.
+	Tuning *tuning.Store
+	// CacheSize limits the bytes of cached SSTable pages and key positions: file_cache_size plus key_cache_size. 0
+	// means a default, a negative value no cache.
+	CacheSize int64
+	// RowCacheSize limits the bytes of the row cache (row_cache_size); 0 disables it.
+	RowCacheSize int64
+	SavedCaches  savedcache.Options
+	// Tombstones limits how many tombstones a read may scan.
+	Tombstones reading.TombstoneLimits
+	// Memory is what the reads of other nodes are charged to; nil has no limit.
+	Memory *ram.Pool
+	// Guardrails checks the partitions of new SSTables; nil checks nothing.
+	Guardrails *guardrail.Rails
+	// Archive, unless nil, copies a log segment, given by its path and file name. One goroutine calls it, and the
+	// segment stays until it returns nil. It must return soon after its context is cancelled.
+	Archive func(ctx context.Context, path, name string) error
+	// CDC configures change data capture; nil turns it off. Its folder "" means cdc_raw within the engine's folder.
+	CDC *cdc.Options
+	// Essential is a small table that takes writes on a full disk too, because making room needs them. If the log has no
+	// room, they are durable only after Sync or a flush.
+	Essential schema.UUID
+	// DiskLost makes the start give up the SSTables whose files are missing.
+	DiskLost bool
+	// Restored says that an operator has put a snapshot of the whole node in place. It implies DiskLost.
+	Restored bool
+	// Generation is that of the metadata log which gives the schema to Replay.
+	Generation uint64
+	// LogLost, unless nil, is called by Replay when the commit log was emptied although it may have held writes. The
+	// next start no longer knows, so it has to make that fact durable. An error ends the replay.
+	LogLost func() error
+	// Damaged is told when a read first finds a live SSTable damaged, and LogFailed when the commit log fails for good.
+	// They may be nil, and must not block.
+	Damaged, LogFailed func(error)
+	// Folder is the format version of the engine's folder; if nil, the engine opens it itself.
+	Folder *format.Folder
+	// HostID is written into SSTable statistics; nil leaves it out.
+	HostID *schema.UUID
+	// Log receives errors of background work; nil discards them.
+	Log        *slog.Logger
+	Compaction CompactionOptions
+}
+
+// Defaults of Options.
+const (
+	defaultMemtableSpace    = 512 << 20
+	defaultFlushWriters     = 2
+	defaultCleanupThreshold = 0.5
+	defaultLogSpace         = 8 << 30
+	leastLogSpace           = 1 << 30
+	defaultCacheSize        = 64 << 20
+)
+
+func (o Options) withDefaults() Options {
+	if o.Partitioner == nil {
+		o.Partitioner = token.Murmur3{}
+	}
+	if o.FS == nil {
+		o.FS = vfs.OS{}
+	}
+	if o.SegmentSize == 0 {
+		o.SegmentSize = commitlog.DefaultSegmentSize
+	}
+	if o.MaxMutation == 0 {
+		o.MaxMutation = o.SegmentSize / 2
+	}
+	if o.MemtableSpace == 0 {
+		o.MemtableSpace = defaultMemtableSpace
+	}
+	if o.FlushWriters == 0 {
+		o.FlushWriters = defaultFlushWriters
+	}
+	if o.CleanupThreshold == 0 {
+		o.CleanupThreshold = defaultCleanupThreshold
+	}
+	if o.CacheSize == 0 {
+		o.CacheSize = defaultCacheSize
+	}
+	if o.Tuning == nil {
+		o.Tuning = tuning.NewStore(nil)
+	}
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	return o
+}
+
+// minSegment and maxSegment limit commitlog_segment_size, in bytes: positions in a segment are 32-bit numbers.
+const (
+	minSegment = 4 << 10
+	maxSegment = 2<<30 - 1
+)
+
+func (o Options) validate() error {
+	if o.SegmentSize < minSegment || o.SegmentSize > maxSegment {
+		return fmt.Errorf("commit log segments have %d bytes, but must have between %d and %d", o.SegmentSize, minSegment, maxSegment)
+	}
+	if o.MaxMutation < 0 || o.MaxMutation > o.SegmentSize/2 {
+		return fmt.Errorf("the maximum mutation size is %d bytes, but must be at most half a commit log segment, %d", o.MaxMutation, o.SegmentSize/2)
+	}
+	if o.MemtableSpace < 0 || o.LogSpace < 0 || o.FlushWriters < 1 || o.CleanupThreshold <= 0 || o.CleanupThreshold > 1 {
+		return fmt.Errorf("memtables of %d bytes, flushed at %v of them by %d writers, log of %d bytes: must be positive, at most all",
+			o.MemtableSpace, o.CleanupThreshold, o.FlushWriters, o.LogSpace)
+	}
+	return nil
+}
+
+// CompactionOptions configure compaction. Zero values mean Cassandra's defaults.
+type CompactionOptions struct {
+	// Throughput limits the bytes read per second (compaction_throughput). 0 means 64 MiB, a negative value no limit.
+	Throughput int64
+	// Concurrent is the number of compactions at a time (concurrent_compactors). 0 means one per processor, but at
+	// least 2 and at most 8.
+	Concurrent int
+	// Paused disables background compaction until it is enabled for a table (autocompaction_on_startup_enabled: false).
+	Paused bool
+	// Bootstrapping reports whether the node is still receiving the data of its token ranges; nil means never.
+	Bootstrapping func() bool
+	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.
+	PurgeLimit compaction.PurgeLimit
+	// Obsolete, unless nil, returns what tells the rows of a table that compactions drop, or nil for none.
+	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
+	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
+	Now func() time.Time
+	// Latest is the time for new tombstones and for numbers that must not repeat. Nil means Now.
+	Latest func() time.Time
+	// Horizon, unless nil, is the latest time by which an answer to another node may purge, whatever time its read has.
+	Horizon func() time.Time
+}
+
+// now returns the time that decides what has expired.
+func (o *Options) now() time.Time {
+	if f := o.Compaction.Now; f != nil {
+		return f()
+	}
+	return time.Now()
+}
+
+// latest returns the time for new tombstones and for numbers that must not repeat.
+func (o *Options) latest() time.Time {
+	if f := o.Compaction.Latest; f != nil {
+		return f()
+	}
+	return o.now()
+}
+
+// overridesFullDisk reports whether a write is accepted in spite of an error, as Options.Essential says.
+func (o *Options) overridesFullDisk(err error, ms []request.Mutation) bool {
+	return errors.Is(err, errDiskFull) && len(ms) == 1 && ms[0].Table.ID == o.Essential
+}

@@ -1,0 +1,134 @@
+package reading
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Answer appends the stored data that r asks for to dst, encoded as package answer does. The coordinator merges it with
+// the answers of other replicas. r has one key or a range, and neither a filter nor an index: whether a row matches is
+// known only after merging.
+//
+// A read without an account gets one and waits for its memory. It is not refused for its size, because repairs and moves
+// need every row: it runs alone instead.
+func (rd *Reader) Answer(ctx context.Context, dst []byte, r *request.Read, st *table.Store) ([]byte, error) {
+	a := answerings.Get().(*answering)
+	defer a.release()
+	a.read = *r
+	if a.read.Scratch = &a.scratch; r.Memory != (ram.Account{}) {
+		return a.run(ctx, rd, st, dst)
+	}
+	own := a.ledger.Open(rd.opts.Memory)
+	defer own.Close()
+	for a.read.Memory = own; ; a.scratch.Reset() {
+		b, err := a.run(ctx, rd, st, dst)
+		if err == nil || own.Err() == nil {
+			return b, err
+		}
+		least := 0
+		if !own.Refused() {
+			least, a.read.Memory = ram.Huge, ram.Account{}
+		}
+		if own.Await(ctx, least, 0, time.Now().Add(memoryPatience)) != nil {
+			return dst, errNoMemory{}
+		}
+	}
+}
+
+// memoryPatience is how long a read for another node waits for memory.
+const memoryPatience = 2 * time.Second
+
+// errNoMemory makes a coordinator ask another replica.
+type errNoMemory struct{}
+
+func (errNoMemory) Error() string { return "the replica has no memory free for the read" }
+
+// Reason is what other nodes are told.
+func (errNoMemory) Reason() cql.FailureReason { return cql.ReasonTimeout }
+
+func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []byte) ([]byte, error) {
+	r := &a.read
+	var m *measuredSource
+	if times, measured := rd.measures(st, r); measured {
+		m = &measuredSource{measurement: measurement{reader: rd, r: r, into: &st.Metrics, times: times, begun: time.Now()}}
+		defer m.end()
+	}
+	v := st.Acquire()
+	defer v.Release()
+	v = v.Only(r.Only)
+	var src row.Source
+	by := rd.lookups(r, st, v)
+	by.whole = true
+	if r.Keys != nil {
+		src = by
+	} else if src = rd.ranges(r, v); r.Reversed || r.Slices != nil || r.After != nil && r.After.Clustering != nil {
+		src = &lookedUp{heads: src, by: by}
+	} else {
+		by.Close()
+	}
+	if m != nil {
+		m.Source, src = src, m
+	}
+	now := r.Now
+	if horizon := rd.opts.Horizon; horizon != nil { // a read repair would store what a fast clock has turned into tombstones
+		now = min(now, horizon().Unix())
+	}
+	gcBefore := rd.opts.PurgeLimit.GCBefore(r.Table, now)
+	if r.ForRepair && st.Dir == "" {
+		gcBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
+	}
+	a.source = asked{src, ctx}
+	b, err := answer.Append(a.short[:0], v.Layout, r, rd.boundedSource(&a.source, r), now, gcBefore, st.LongestTTL())
+	if err = cmp.Or(r.Memory.Err(), err); len(dst) == 0 && cap(b) > len(a.short) {
+		return b, err
+	}
+	return append(dst, b...), err
+}
+
+// answering is the memory of one call of Answer. It copies the read, which other goroutines may be sending.
+type answering struct {
+	read    request.Read
+	scratch row.Scratch
+	source  asked
+	ledger  ram.Ledger
+	short   [4 << 10]byte // most answers fit, and are then allocated once
+}
+
+var answerings = sync.Pool{New: func() any { return new(answering) }}
+
+func (a *answering) release() {
+	a.read, a.source = request.Read{}, asked{}
+	a.scratch.Reset()
+	answerings.Put(a)
+}
+
+// asked is a source that stops when its context is cancelled.
+type asked struct {
+	row.Source
+	ctx context.Context
+}
+
+// Next implements row.Source.
+func (s asked) Next() *row.Partition {
+	if s.ctx.Err() != nil {
+		return nil
+	}
+	return s.Source.Next()
+}
+
+// Err implements row.Source.
+func (s asked) Err() error {
+	if err := s.ctx.Err(); err != nil {
+		return err
+	}
+	return s.Source.Err()
+}

@@ -1,0 +1,201 @@
+package reading
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// attachedRead is a read that an index of package attached may serve.
+type attachedRead struct {
+	ctx    context.Context
+	reader *Reader
+	read   *request.Read
+	store  *table.Store
+	search *attached.Search
+	// near is the row that was last read for its vector.
+	near row.Iterator
+}
+
+// readAttached returns the live rows that match. It tests all rows where no index is ready or worth its cost.
+func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
+	if r.Index != nil { // as earlier versions ask
+		term, ok := request.IndexFilter(r.Index, r.Term)
+		r = new(*r)
+		if r.Filter, r.Index = append(slices.Clip(r.Filter), term), nil; !ok {
+			r.Keys = [][]byte{}
+		}
+	}
+	a := &attachedRead{ctx: ctx, reader: rd, read: r, store: st}
+	it, err := a.candidates()
+	if it == nil && a.search != nil {
+		a.search.Close()
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case it != nil:
+	case r.Keys != nil:
+		it = rd.bounded(rd.ReadStore(ctx, r, st), r)
+	default: // the limits on tombstones must not depend on the choice
+		it = rd.ReadStore(ctx, r, st)
+	}
+	return request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter), nil
+}
+
+// candidates returns the rows that an index finds, or nil.
+func (a *attachedRead) candidates() (row.Iterator, error) {
+	rd, r := a.reader, a.read
+	if r.Keys != nil && (len(r.Keys) != 1 || r.Narrow()) {
+		return nil, nil
+	}
+	on := sstable.Range{Start: sstable.KeyBound(r.Range.Start), End: sstable.KeyBound(r.Range.End)}
+	v := a.store.Acquire()
+	sources := rd.indexer.Sources(v, func(t *table.SSTable) bool {
+		if r.Keys != nil {
+			return t.Reader().MayContain(r.Keys[0])
+		}
+		return t.Reader().InRange(on)
+	})
+	v.Release() // the rows are read from later states, which have them too
+	if err := a.guard(len(sources.Files)); err != nil {
+		sources.Release()
+		return nil, err
+	}
+	a.search = attached.NewSearch(sources, r)
+	defer a.noteDamage(sources)
+	if r.Nearest != nil {
+		found, ok, err := a.search.Nearest(a.matching)
+		switch a.closeNear(); {
+		case errors.Is(err, attached.ErrUnusable), errors.Is(err, attached.ErrDropped):
+			return nil, nil
+		case err != nil:
+			return nil, err
+		case ok:
+			return rd.newIndexScan(a.ctx, r, a.store, &nearest{a, found}), nil
+		}
+	}
+	if !a.search.Worthwhile() {
+		return nil, nil
+	}
+	// Until a row is handed out, a search that meets damage can still test all rows. Later it fails.
+	first, err := a.search.Page(nil)
+	if errors.Is(err, attached.ErrUnusable) {
+		return nil, nil
+	}
+	return rd.newIndexScan(a.ctx, r, a.store, &searched{a, sources, first, err}), nil
+}
+
+func isDamaged(f *attached.File) bool { return f.Damage() != nil }
+
+func (a *attachedRead) noteDamage(s attached.Sources) {
+	if slices.ContainsFunc(s.Files, isDamaged) {
+		a.reader.indexer.Check(a.store)
+	}
+}
+
+// tooManyIndexes fails a read by the guardrail sai_sstable_indexes_per_query.
+type tooManyIndexes struct{ error }
+
+// Reason is what clients and other nodes are told.
+func (tooManyIndexes) Reason() cql.FailureReason { return cql.ReasonTooManyIndexes }
+
+// guard checks the number of SSTables that a search of a range asks. Source: org.apache.cassandra.index.sai.plan.QueryController.
+func (a *attachedRead) guard(sstables int) error {
+	o, r := &a.reader.opts, a.read
+	warn, fail := o.Guardrails.Indexes(sstables)
+	if r.Keys != nil || !warn && !fail {
+		return nil
+	}
+	query := fmt.Sprintf("%.512s", r.CQL(nil, o.Partitioner.Format))
+	if fail {
+		text := fmt.Sprintf("1 nodes referenced %d SSTable indexes for a query without restrictions on partition key and aborted the query %s "+
+			"(see sai_sstable_indexes_per_query_fail_threshold)", sstables, query)
+		r.Notes.Add(text)
+		return tooManyIndexes{errors.New(text)}
+	}
+	r.Notes.Add(fmt.Sprintf("1 nodes referenced more than allowed number of indexes without restrictions on partition key, maximum on a node being "+
+		"%d indexes, and issued warnings for query %s (see sai_sstable_indexes_per_query_warn_threshold)", sstables, query))
+	return nil
+}
+
+// matching returns the live data of a row if it matches the read, else nil. It is valid until the next call.
+func (a *attachedRead) matching(e index.Entry) (*row.Row, error) {
+	r := a.read
+	a.closeNear()
+	one, ok := sliceOf(r, e)
+	if !ok || r.Skips(e.Token, e.Key) {
+		return nil, nil
+	}
+	sub := &request.Read{Table: r.Table, Keys: [][]byte{e.Key}, Slices: []row.Slice{one}, Now: r.Now, Memory: r.Memory}
+	a.near = request.Matching(row.LiveFilter(a.reader.ReadStore(a.ctx, sub, a.store), r.Table, r.Now), sub, r.Filter)
+	if a.near.NextPartition() {
+		if x := a.near.NextRow(); x != nil {
+			return x, nil
+		}
+	}
+	return nil, a.near.Err()
+}
+
+func (a *attachedRead) closeNear() {
+	if a.near != nil {
+		a.near.Close()
+		a.near = nil
+	}
+}
+
+// end tells what the search has done.
+func (a *attachedRead) end() {
+	for _, x := range a.search.Used() {
+		a.read.Notes.Used(x.Def.Name)
+	}
+	a.search.Close()
+}
+
+// searched is the candidates of a search.
+type searched struct {
+	*attachedRead
+	sources attached.Sources
+	// first is the first page until it is handed out, and err its error.
+	first []index.Entry
+	err   error
+}
+
+func (s *searched) page(dst []index.Entry) ([]index.Entry, error) {
+	if first := s.first; first != nil || s.err != nil {
+		s.first = nil
+		return first, s.err
+	}
+	return s.search.Page(dst)
+}
+
+func (s *searched) ofPartition() bool { return s.search.OfPartition() }
+
+func (s *searched) close() {
+	s.noteDamage(s.sources)
+	s.end()
+}
+
+// nearest is the rows with the best vectors.
+type nearest struct {
+	*attachedRead
+	left []index.Entry
+}
+
+func (n *nearest) page(dst []index.Entry) ([]index.Entry, error) {
+	dst, n.left = append(dst, n.left...), nil
+	return dst, nil
+}
+
+func (n *nearest) ofPartition() bool { return false }
+
+func (n *nearest) close() { n.end() }

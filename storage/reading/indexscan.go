@@ -1,0 +1,225 @@
+package reading
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// candidates are the rows or partitions that an index of any kind finds for a read, in order.
+type candidates interface {
+	// page appends the next ones to an empty dst, and none at the end. Their bytes stay valid.
+	page(dst []index.Entry) ([]index.Entry, error)
+	ofPartition() bool
+	close()
+}
+
+// indexScan reads the partitions and rows that candidates point to.
+type indexScan struct {
+	ctx    context.Context
+	reader *Reader
+	read   *request.Read
+	store  *table.Store
+	from   candidates
+	// classic is from, if that wants to know what was found for each entry.
+	classic *classicRead
+	span    request.KeyRange
+
+	entries []index.Entry
+	i       int
+	done    bool // there are no more pages
+
+	// The current partition. With an index of rows, part holds only some of its rows at a time.
+	tok    token.Token
+	key    []byte
+	static *row.Row
+	part   row.Iterator
+	err    error // error of an earlier part
+	sub    request.Read
+	keys   [1][]byte
+	slices []row.Slice
+	memory row.Scratch
+	// group holds the entries that part was opened for, and that were not yet compared with their rows.
+	group []index.Entry
+}
+
+// spanOf returns the range of a read that has at most one key.
+func spanOf(r *request.Read, p token.Partitioner) request.KeyRange {
+	if len(r.Keys) == 0 {
+		return r.Range
+	}
+	b := request.KeyBound{Token: p.Token(r.Keys[0]), Key: r.Keys[0], Inclusive: true}
+	return request.KeyRange{Start: b, End: b}
+}
+
+func (rd *Reader) newIndexScan(ctx context.Context, r *request.Read, st *table.Store, from candidates) *indexScan {
+	s := &indexScan{ctx: ctx, reader: rd, read: r, store: st, from: from, span: spanOf(r, rd.opts.Partitioner)}
+	if !r.Reversed { // else rows and entries do not come in the same order
+		s.classic, _ = from.(*classicRead)
+	}
+	if a := r.After; a != nil && a.Clustering == nil {
+		s.key = a.Key // an earlier page has finished it
+	}
+	return s
+}
+
+// peek returns the next entry, or nil.
+func (s *indexScan) peek() *index.Entry {
+	if s.i == len(s.entries) && !s.done {
+		var err error
+		s.entries, err = s.from.page(s.entries[:0])
+		s.i, s.done, s.err = 0, len(s.entries) == 0, cmp.Or(s.err, err)
+	}
+	if s.i == len(s.entries) || s.Err() != nil {
+		return nil
+	}
+	return &s.entries[s.i]
+}
+
+// NextPartition implements row.Iterator.
+func (s *indexScan) NextPartition() bool {
+	for e := s.peek(); e != nil; e = s.peek() {
+		switch {
+		case s.key != nil && bytes.Equal(e.Key, s.key), s.span.Before(e.Token, e.Key):
+			s.i++
+			continue
+		case s.span.Behind(e.Token, e.Key):
+			s.i, s.done = len(s.entries), true
+			return false
+		case s.read.Skips(e.Token, e.Key):
+			s.i++
+			continue
+		}
+		if s.tok, s.key = e.Token, e.Key; s.openNext() {
+			if s.static = s.part.Static(); s.static != nil { // it outlives this part
+				s.static = s.static.Clone()
+			}
+			return true
+		}
+	}
+	return false
+}
+
+// openNext opens the next entries of the current partition for which there is any data.
+func (s *indexScan) openNext() bool {
+	for e := s.peek(); e != nil && bytes.Equal(e.Key, s.key); e = s.peek() {
+		if s.open() {
+			return true
+		}
+		s.check(nil)
+	}
+	return false
+}
+
+// open opens what the page has left of the current partition, and reports whether there is any data.
+func (s *indexScan) open() bool {
+	r := s.read
+	s.closePart()
+	s.keys[0], s.group = s.key, s.group[:0]
+	s.sub = request.Read{Table: r.Table, Keys: s.keys[:], Now: r.Now, Reversed: r.Reversed, Memory: r.Memory, Scratch: &s.memory, BypassCache: r.BypassCache}
+	if s.from.ofPartition() {
+		s.i++
+		s.sub.Slices = r.Slices
+		if a := r.After; a != nil && bytes.Equal(a.Key, s.key) {
+			s.sub.After = a
+		}
+	} else {
+		for s.slices = s.slices[:0]; s.i < len(s.entries) && bytes.Equal(s.entries[s.i].Key, s.key); s.i++ {
+			if one, ok := sliceOf(r, s.entries[s.i]); ok {
+				s.slices, s.group = append(s.slices, one), append(s.group, s.entries[s.i])
+			}
+		}
+		if s.sub.Slices = s.slices; len(s.slices) == 0 {
+			return false
+		}
+	}
+	r.Notes.Candidates(max(len(s.group), 1))
+	s.part = s.reader.ReadStore(s.ctx, &s.sub, s.store)
+	if !s.part.NextPartition() {
+		return false
+	}
+	if s.classic != nil && s.from.ofPartition() {
+		s.classic.found(index.Entry{Token: s.tok, Key: s.key}, s.part.Static())
+	}
+	return true
+}
+
+// sliceOf returns the slice for an entry's row; ok is false if the read's slices leave it out.
+func sliceOf(r *request.Read, e index.Entry) (one row.Slice, ok bool) {
+	in := row.Reader{B: e.Clustering}
+	b := row.Bound{Values: in.Values(nil, len(r.Table.Clustering)), Inclusive: true}
+	ok = r.Slices == nil
+	for i := 0; i < len(r.Slices) && !ok; i++ {
+		ok = !r.Slices[i].BeforeStart(r.Table, b.Values) && !r.Slices[i].AfterEnd(r.Table, b.Values)
+	}
+	return row.Slice{Start: b, End: b}, ok
+}
+
+// NextRow implements row.Iterator.
+func (s *indexScan) NextRow() *row.Row {
+	for s.part != nil {
+		r := s.part.NextRow()
+		if s.check(r); r != nil || !s.openNext() {
+			return r
+		}
+	}
+	return nil
+}
+
+// check tells classic of the group's entries up to row r, or of all if r is nil. An entry before r has no row.
+func (s *indexScan) check(r *row.Row) {
+	for s.classic != nil && len(s.group) > 0 {
+		e := s.group[0]
+		s.group = s.group[1:]
+		if in := (row.Reader{B: e.Clustering}); r != nil && in.CompareEncoded(s.read.Table, r.Clustering) == 0 {
+			s.classic.found(e, r)
+			return
+		}
+		s.classic.found(e, nil)
+	}
+}
+
+// closePart closes the current part and keeps its error.
+func (s *indexScan) closePart() {
+	if s.part != nil {
+		s.err = cmp.Or(s.err, s.part.Err())
+		s.part.Close()
+		s.part = nil
+		s.memory.Reset()
+	}
+}
+
+// Key implements row.Iterator.
+func (s *indexScan) Key() []byte { return s.key }
+
+// Token implements row.Iterator.
+func (s *indexScan) Token() token.Token { return s.tok }
+
+// PartitionDeletion implements row.Iterator. Only live data is read by an index.
+func (s *indexScan) PartitionDeletion() row.Deletion { return row.Live }
+
+// Static implements row.Iterator.
+func (s *indexScan) Static() *row.Row { return s.static }
+
+// Err implements row.Iterator.
+func (s *indexScan) Err() error {
+	if s.err == nil && s.part != nil {
+		s.err = s.part.Err()
+	}
+	return cmp.Or(s.err, s.ctx.Err())
+}
+
+// Close implements row.Iterator.
+func (s *indexScan) Close() {
+	s.closePart()
+	if s.from != nil {
+		s.from.close()
+	}
+	s.from, s.done, s.entries, s.i = nil, true, nil, 0
+}

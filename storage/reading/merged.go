@@ -1,0 +1,181 @@
+package reading
+
+import (
+	"bytes"
+	"context"
+	"sort"
+
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// readMerged reads from several memtables or SSTables. The caller holds the read state.
+func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
+	switch {
+	case r.Keys != nil:
+		return merge.RowsIn(ctx, r.Scratch, v.Layout, rd.lookups(r, st, v))
+	case r.Reversed:
+		return merge.Rows(ctx, v.Layout, &lookedUp{heads: rd.ranges(r, v), by: rd.lookups(r, st, v)})
+	}
+	it := merge.Rows(ctx, v.Layout, rd.ranges(r, v))
+	if r.Slices != nil {
+		it = &sliced{Iterator: it, read: r}
+	}
+	if a := r.After; a != nil && a.Clustering != nil {
+		// If the read continues in the middle of a partition, look up the rest of it instead of scanning over the rows
+		// that were already returned.
+		rest := *r
+		rest.Keys = [][]byte{a.Key}
+		return &following{Iterator: merge.Rows(ctx, v.Layout, rd.lookups(&rest, st, v)), next: it}
+	}
+	return it
+}
+
+// following concatenates two iterators.
+type following struct {
+	row.Iterator
+	next row.Iterator
+}
+
+// NextPartition implements row.Iterator.
+func (f *following) NextPartition() bool {
+	if f.Iterator.NextPartition() {
+		return true
+	}
+	if f.next == nil || f.Iterator.Err() != nil {
+		return false
+	}
+	f.Iterator.Close()
+	f.Iterator, f.next = f.next, nil
+	return f.Iterator.NextPartition()
+}
+
+// Close implements row.Iterator.
+func (f *following) Close() {
+	f.Iterator.Close()
+	if f.next != nil {
+		f.next.Close()
+	}
+}
+
+// sliced drops the rows outside of a read's slices.
+type sliced struct {
+	row.Iterator
+	read *request.Read
+}
+
+// NextRow implements row.Iterator.
+func (s *sliced) NextRow() *row.Row {
+	for r := s.Iterator.NextRow(); r != nil; r = s.Iterator.NextRow() {
+		t, list := s.read.Table, s.read.Slices
+		i := sort.Search(len(list), func(i int) bool { return !list[i].AfterEnd(t, r.Clustering) })
+		if i < len(list) && !list[i].BeforeStart(t, r.Clustering) {
+			return r
+		}
+	}
+	return nil
+}
+
+// ranges returns the partitions of a read's range after the one where it continues. It may include rows outside of the
+// slices.
+func (rd *Reader) ranges(r *request.Read, v *table.State) row.Source {
+	rg := r.Range
+	if a := r.After; a != nil {
+		rg.Start = request.KeyBound{Token: rd.opts.Partitioner.Token(a.Key), Key: a.Key, Inclusive: r.Reversed && a.Clustering != nil}
+	}
+	on := sstable.Range{Start: sstable.KeyBound(rg.Start), End: sstable.KeyBound(rg.End)}
+	rows := r.Slices
+	if r.Reversed {
+		rows = []row.Slice{} // looked up later, see lookedUp
+	}
+	// If only some rows per partition are needed, seek to the next partition instead of scanning the rest.
+	parts := rows != nil || r.Distinct || r.PartitionLimit > 0
+	list := make([]row.Source, 0, 1+len(v.Frozen)+len(v.SSTables))
+	meter := &row.Meter{Tab: r.Memory.Tab()}
+	if !v.Mem.Empty() {
+		list = append(list, v.Mem.SourceIn(rg, rows, meter))
+	}
+	for _, m := range v.Frozen {
+		list = append(list, m.SourceIn(rg, rows, meter))
+	}
+	for i := range v.SSTables {
+		t := &v.SSTables[i]
+		switch {
+		case t.Err != nil:
+			list = append(list, failed{t.Err})
+		case !t.Reader().InRange(on) || !t.Projection.Covers(r.Slices) && !t.Reader().HasStatics() && !t.Reader().HasPartitionDeletions():
+		case parts:
+			list = append(list, sstable.Metered(t.Projection.ScanParts(on, rows), meter))
+		default:
+			list = append(list, sstable.Metered(t.Projection.Scan(on), meter))
+		}
+	}
+	for i := 0; r.BypassCache && i < len(list); i++ {
+		sstable.Sparing(list[i])
+	}
+	if len(list) > 1 {
+		meter.Copies = row.MergeCopies
+	}
+	return metered{merge.Sources(v.Layout, list), meter}
+}
+
+// metered is a source that gives its memory back when it is closed.
+type metered struct {
+	row.Source
+	meter *row.Meter
+}
+
+// Close implements row.Source.
+func (m metered) Close() {
+	m.Source.Close()
+	m.meter.Tab.Close()
+}
+
+// failed is a source that only returns an error.
+type failed struct{ err error }
+
+// Next implements row.Source.
+func (failed) Next() *row.Partition { return nil }
+
+// Err implements row.Source.
+func (f failed) Err() error { return f.err }
+
+// Close implements row.Source.
+func (failed) Close() {}
+
+// lookedUp replaces each partition of heads by a lookup, which can read backwards.
+type lookedUp struct {
+	heads row.Source
+	by    *lookups
+}
+
+// Next implements row.Source.
+func (l *lookedUp) Next() *row.Partition {
+	for h := l.heads.Next(); h != nil; h = l.heads.Next() {
+		slices := l.by.read.Slices
+		if a := l.by.read.After; a != nil && a.Clustering != nil && bytes.Equal(a.Key, h.Key) {
+			slices = l.by.behind(a.Clustering)
+		}
+		if p := l.by.lookup(h.Token, h.Key, slices); p != nil || l.by.err != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+// Err implements row.Source.
+func (l *lookedUp) Err() error {
+	if l.by.err != nil {
+		return l.by.err
+	}
+	return l.heads.Err()
+}
+
+// Close implements row.Source.
+func (l *lookedUp) Close() {
+	l.heads.Close()
+	l.by.Close()
+}

@@ -1,0 +1,67 @@
+package reading
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// pickedRow is an iterator over one row, of which the sources may have left out cells.
+type pickedRow struct {
+	row.Iterator
+	read   request.Read
+	picker row.Picker
+	// The partition and its row were read in advance. Each is returned once.
+	found bool
+	row   *row.Row
+}
+
+// readPicked reads the spans of one row. A client sees the row if any of its cells is live, also one outside of the
+// spans. If the spans do not settle that, a second try adds a few cells, and a third reads all.
+func readPicked(ctx context.Context, rd *Reader, r *request.Read, st *table.Store) row.Iterator {
+	p := row.New[pickedRow](r.Scratch)
+	p.read = *r
+	p.read.Picker = &p.picker
+	p.picker.Reset(st.Current().Layout, r.Spans, r.WantsStatic(), r.Memory)
+	for range 2 {
+		p.Iterator, p.row = rd.ReadStore(ctx, &p.read, st), nil
+		if p.found = p.Iterator.NextPartition(); p.found {
+			p.row = p.Iterator.NextRow()
+		}
+		if p.Err() != nil {
+			p.found = false
+			return p
+		}
+		if p.picker.Settles(p.row, r.Now) {
+			return p
+		}
+		p.Iterator.Close()
+		p.picker.Widen()
+	}
+	p.picker.Close()
+	return rd.ReadStore(ctx, r, st)
+}
+
+// NextPartition implements row.Iterator.
+func (p *pickedRow) NextPartition() (found bool) {
+	found, p.found = p.found, false
+	return found
+}
+
+// NextRow implements row.Iterator.
+func (p *pickedRow) NextRow() (r *row.Row) {
+	r, p.row = p.row, nil
+	return r
+}
+
+// Err implements row.Iterator.
+func (p *pickedRow) Err() error { return cmp.Or(p.picker.Err(), p.Iterator.Err()) }
+
+// Close implements row.Iterator.
+func (p *pickedRow) Close() {
+	p.Iterator.Close()
+	p.picker.Close()
+}

@@ -1,0 +1,163 @@
+// Package reading is the read path of a storage engine. A Reader merges the memtables and SSTables of a table, uses its
+// indexes and the row cache, and counts what each read scans.
+package reading
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/indexing"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sampler"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Options configure a Reader.
+type Options struct {
+	Partitioner token.Partitioner
+	Tombstones  TombstoneLimits
+	Guardrails  *guardrail.Rails // nil checks nothing
+	Log         *slog.Logger
+	// The rest is for Answer. Memory is charged for its reads; nil has no limit. It purges tombstones as PurgeLimit
+	// allows, and by no later time than Horizon, unless that is nil.
+	Memory     *ram.Pool
+	PurgeLimit compaction.PurgeLimit
+	Horizon    func() time.Time
+}
+
+// Reader reads the tables of one engine. It is safe for concurrent use.
+type Reader struct {
+	opts     Options
+	tables   *table.Set
+	indexer  *indexing.Indexer
+	samplers *sampler.Set
+	finders  sync.Pool // *finders
+}
+
+// New returns a reader that tells samplers of its reads.
+func New(tables *table.Set, indexer *indexing.Indexer, samplers *sampler.Set, o Options) *Reader {
+	return &Reader{opts: o, tables: tables, indexer: indexer, samplers: samplers, finders: sync.Pool{New: func() any { return new(finders) }}}
+}
+
+// ErrIndexNotBuilt is returned by a read that needs an index which does not yet contain all older data.
+var ErrIndexNotBuilt = errors.New("the index is not built yet")
+
+// Read returns the stored data that r asks for, including tombstones and expired data (row.LiveFilter drops them), but
+// without what a tombstone deletes and without cells of dropped columns. It may return columns that r did not ask for.
+// If r has a filter or reads by index, rows are matched by their live data at r.Now, and only live data is returned;
+// each partition then has a matching row, unless all terms are on its key and static row. If r continues in the middle
+// of a partition, that partition is returned only if a live row follows. r must not change until the iterator is
+// closed.
+//
+// Each page of a partition's rows is consistent as of one moment, and a scan uses a bounded amount of memory. The
+// context is checked between pages.
+func (rd *Reader) Read(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
+	times, measured := rd.measures(st, r)
+	var begun time.Time
+	if measured {
+		begun = time.Now()
+	}
+	var it row.Iterator
+	var err error
+	if r.Index != nil && r.Index.IsClassic() {
+		it, err = rd.readIndex(ctx, r, st)
+	} else if r.Nearest != nil || r.Indexed() {
+		it, err = rd.readAttached(ctx, r, st)
+	} else if r.Spans != nil && len(r.Keys) == 1 && r.ByName() && len(r.Filter) == 0 && r.After == nil && st.Current().CachedRows == 0 {
+		it = rd.bounded(readPicked(ctx, rd, r, st), r)
+	} else if it = rd.bounded(rd.ReadStore(ctx, r, st), r); len(r.Filter) > 0 {
+		it = request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if measured {
+		it = &measuredRows{it, measurement{reader: rd, r: r, into: &st.Metrics, times: times, begun: begun}}
+	}
+	return it, nil
+}
+
+// ReadStore reads without filters and indexes.
+func (rd *Reader) ReadStore(ctx context.Context, r *request.Read, st *table.Store) row.Iterator {
+	if r.Within != nil {
+		return newWithin(r, func(one *request.Read) row.Iterator { return rd.ReadStore(ctx, one, st) })
+	}
+	v := st.Acquire()
+	it := rd.ReadState(ctx, r, st, v)
+	if len(v.SSTables) == 0 {
+		return it
+	}
+	h := row.New[holding](r.Scratch)
+	*h = holding{it, v}
+	return h
+}
+
+// holding is an iterator that releases a read state when it is closed.
+type holding struct {
+	row.Iterator
+	v *table.State
+}
+
+// Close implements row.Iterator.
+func (h *holding) Close() {
+	h.Iterator.Close()
+	if v := h.v; v != nil {
+		h.v = nil
+		v.Release()
+	}
+}
+
+// ReadState reads from a given read state, without filters and indexes. The caller holds the state until the iterator is
+// closed.
+func (rd *Reader) ReadState(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
+	var it row.Iterator
+	if v.OnlyMemory() {
+		it = v.Mem.Read(ctx, r, rd.opts.Partitioner)
+	} else {
+		it = rd.readMerged(ctx, r, st, v)
+	}
+	if r.After == nil || r.After.Clustering == nil {
+		return it
+	}
+	return request.Resuming(it, r)
+}
+
+// within reads the ranges of request.Read.Within, one after the other.
+type within struct {
+	row.Iterator
+	one  request.Read
+	left []request.KeyRange
+	open func(*request.Read) row.Iterator
+}
+
+func newWithin(r *request.Read, open func(*request.Read) row.Iterator) *within {
+	w := &within{one: *r, left: r.Within, open: open}
+	w.one.Within, w.one.Scratch = nil, nil
+	w.openNext()
+	return w
+}
+
+func (w *within) openNext() {
+	w.one.Range, w.left = w.left[0], w.left[1:]
+	w.Iterator = w.open(&w.one)
+}
+
+// NextPartition implements row.Iterator.
+func (w *within) NextPartition() bool {
+	for !w.Iterator.NextPartition() {
+		if len(w.left) == 0 || w.Err() != nil {
+			return false
+		}
+		w.Close()
+		w.openNext()
+	}
+	return true
+}

@@ -1,0 +1,291 @@
+package reading
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// TombstoneLimits limit the tombstones that a read of one partition, or of a range, may scan. Above Warn, the client
+// and the log get a warning; above Fail, the read fails with a *TombstonesError. 0 means no limit. Settings:
+// tombstone_warn_threshold, tombstone_failure_threshold.
+type TombstoneLimits struct{ Warn, Fail int64 }
+
+// TombstonesError is returned by a read that scanned too many tombstones. Source:
+// org.apache.cassandra.db.filter.TombstoneOverwhelmingException.
+type TombstonesError struct{ text string }
+
+// Error returns Cassandra's text.
+func (e *TombstonesError) Error() string { return e.text }
+
+// Reason returns the failure reason for the client.
+func (*TombstonesError) Reason() cql.FailureReason { return cql.ReasonTooManyTombstones }
+
+// scanned counts the live rows and tombstones that a read scans. Source:
+// org.apache.cassandra.db.ReadCommand.withMetricsRecording.
+type scanned struct {
+	reader           *Reader
+	r                *request.Read
+	live, tombstones int64
+	err              error
+}
+
+// scans reports whether the tombstones of a read are counted.
+func (rd *Reader) scans(r *request.Read) bool {
+	if r.ForRepair {
+		return false
+	}
+	return rd.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()
+}
+
+// row counts a live row, and returns the number of the row's tombstones, to be passed to dead.
+func (s *scanned) row(x *row.Row) int64 {
+	live, dead := lifeOf(x, s.r.Now, s.r.Now-int64(s.r.Table.Options.GCGraceSeconds))
+	if live {
+		s.live++
+	}
+	return dead
+}
+
+// marker returns the number of tombstones that a bound of range deletions counts as.
+func (s *scanned) marker(m *row.Marker) int64 {
+	grace := s.r.Now - int64(s.r.Table.Options.GCGraceSeconds)
+	if !m.Opened.IsLive() && m.Opened.Local >= grace || !m.Closed.IsLive() && m.Closed.Local >= grace {
+		return 1
+	}
+	return 0
+}
+
+// lifeOf reports whether a row is live at now. dead is the number of its dead cells, or 1 if the row is deleted and has
+// no cells. Deletions before grace are not counted: Cassandra purges them, and here they may wait for a repair.
+// Both times are in seconds.
+func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
+	live = x.IsLive(now)
+	any := false
+	recent := func(d row.ComplexDeletion) bool { return d.Local >= grace }
+	for i := range x.Cells {
+		if c := &x.Cells[i]; !c.IsLive(now) {
+			any = true
+			if c.Local-int64(c.TTL) >= grace { // an expired cell is a tombstone from the time of its write
+				dead++
+			}
+		}
+	}
+	if !live && !any && (!x.Deletion.IsLive() && x.Deletion.Local >= grace || slices.ContainsFunc(x.Complex, recent)) {
+		dead++
+	}
+	return live, dead
+}
+
+// dead counts tombstones and reports whether the read may continue.
+func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
+	s.tombstones += n
+	if limit := s.reader.opts.Tombstones.Fail; limit == 0 || s.tombstones <= limit {
+		return true
+	}
+	t, p := s.r.Table, s.reader.opts.Partitioner
+	var at []byte
+	for i, c := range t.PartitionKey {
+		at = c.Type.AppendText(append(at, []string{"(", ":"}[min(i, 1)]...), request.KeyComponent(t, key, i))
+	}
+	at = append(at, ')')
+	for i, v := range clustering {
+		at = t.Clustering[i].Type.AppendText(append(at, ", "...), v)
+	}
+	s.err = &TombstonesError{fmt.Sprintf("Scanned over %d tombstones during query '%s' (last scanned row token was %s and partion key was (%s)); "+
+		"query aborted", s.tombstones, s.r.CQL(key, p.Format), p.Format(p.Token(key)), at)}
+	s.end(key)
+	s.reader.opts.Log.Error(s.err.Error())
+	return false
+}
+
+// end finishes the count of one partition, or of a range that ends with this partition.
+func (s *scanned) end(key []byte) {
+	if t := s.r.Tally; t != nil {
+		if t.Live, t.Tombstones = s.live, s.tombstones; key != nil && s.tombstones > 0 {
+			t.Key = bytes.Clone(key)
+		}
+		return
+	}
+	if limit := s.reader.opts.Tombstones.Warn; limit > 0 && s.tombstones > limit {
+		p := s.reader.opts.Partitioner
+		text := fmt.Sprintf("Read %d live rows and %d tombstone cells for query %.512s; token %s (see tombstone_warn_threshold)", s.live, s.tombstones,
+			s.r.CQL(key, p.Format), p.Format(p.Token(key)))
+		s.reader.opts.Log.Warn(text, slog.String("keyspace", s.r.Table.Keyspace), slog.String("table", s.r.Table.Name))
+		s.r.Notes.Add(text)
+	}
+	s.live, s.tombstones = 0, 0
+}
+
+// boundedRows is an iterator that counts rows and tombstones.
+type boundedRows struct {
+	row.Iterator
+	scanned
+	within bool         // inside a partition
+	last   row.Deletion // deletion of the last row
+	key    []byte       // of the previous partition, which may be the last
+}
+
+// bounded wraps an iterator so that it observes the tombstone limits.
+func (rd *Reader) bounded(it row.Iterator, r *request.Read) row.Iterator {
+	if !rd.scans(r) {
+		return it
+	}
+	b := row.New[boundedRows](r.Scratch)
+	b.Iterator, b.reader, b.r = it, rd, r
+	if t := r.Tally; t != nil {
+		b.live, b.tombstones = t.Live, t.Tombstones
+	}
+	return b
+}
+
+// NextPartition implements row.Iterator.
+func (b *boundedRows) NextPartition() bool {
+	if b.within && b.r.Keys != nil {
+		b.end(b.Iterator.Key())
+	}
+	if b.err != nil {
+		return false
+	}
+	var key []byte
+	if b.within && b.tombstones > 0 {
+		b.key = append(b.key[:0], b.Iterator.Key()...)
+		key = b.key
+	}
+	if b.within = b.Iterator.NextPartition(); !b.within {
+		b.end(key)
+		return false
+	}
+	b.last = row.Live
+	if static := b.Iterator.Static(); static != nil && b.r.WantsStatic() {
+		n := b.row(static)
+		return n == 0 || b.dead(n, b.Iterator.Key(), nil)
+	}
+	return true
+}
+
+// NextRow implements row.Iterator.
+func (b *boundedRows) NextRow() *row.Row {
+	if b.err != nil {
+		return nil
+	}
+	x := b.Iterator.NextRow()
+	if x == nil {
+		return nil
+	}
+	// A range deletion appears as the same deletion on each row in the range, and so do rows deleted by one write.
+	// Count it once.
+	same := !x.Deletion.IsLive() && x.Deletion == b.last && len(x.Cells) == 0
+	if b.last = x.Deletion; !same {
+		if n := b.row(x); n > 0 && !b.dead(n, b.Iterator.Key(), x.Clustering) {
+			return nil
+		}
+	}
+	return x
+}
+
+// Err implements row.Iterator.
+func (b *boundedRows) Err() error {
+	if b.err != nil {
+		return b.err
+	}
+	return b.Iterator.Err()
+}
+
+// Close implements row.Iterator.
+func (b *boundedRows) Close() {
+	if b.within {
+		b.end(b.Iterator.Key())
+		b.within = false
+	}
+	b.Iterator.Close()
+}
+
+// boundedSource is a source that counts rows and tombstones.
+type boundedSource struct {
+	row.Source
+	scanned
+	p     row.Partition // the last partition returned
+	rows  row.Unfiltereds
+	key   []byte
+	short [32]byte // room for most keys
+}
+
+// boundedSource wraps a source so that it observes the tombstone limits.
+func (rd *Reader) boundedSource(src row.Source, r *request.Read) row.Source {
+	if !rd.scans(r) {
+		return src
+	}
+	b := row.New[boundedSource](r.Scratch)
+	b.Source, b.reader, b.r, b.key = src, rd, r, b.short[:0]
+	return b
+}
+
+// Next implements row.Source.
+func (b *boundedSource) Next() *row.Partition {
+	if b.err != nil {
+		return nil
+	}
+	p := b.Source.Next()
+	if p == nil || b.r.Keys != nil {
+		b.scanned.end(b.key)
+	}
+	if p == nil {
+		return nil
+	}
+	b.p, b.rows, b.key = *p, p.Rows, append(b.key[:0], p.Key...)
+	b.p.Rows = (*boundedUnfiltereds)(b)
+	if p.Static != nil && b.r.WantsStatic() && !b.dead(b.row(p.Static), b.key, nil) {
+		return nil
+	}
+	return &b.p
+}
+
+// Close implements row.Source.
+func (b *boundedSource) Close() {
+	b.scanned.end(b.key)
+	b.Source.Close()
+}
+
+// Err implements row.Source.
+func (b *boundedSource) Err() error {
+	if b.err != nil {
+		return b.err
+	}
+	return b.Source.Err()
+}
+
+// boundedUnfiltereds iterates over the rows of the current partition.
+type boundedUnfiltereds boundedSource
+
+// Next implements row.Unfiltereds.
+func (b *boundedUnfiltereds) Next() *row.Unfiltered {
+	if b.err != nil {
+		return nil
+	}
+	u := b.rows.Next()
+	switch {
+	case u == nil:
+		return nil
+	case u.Row == nil && !b.dead(b.marker(&u.Marker), b.key, nil):
+		return nil
+	case u.Row != nil:
+		if n := b.row(u.Row); n > 0 && !b.dead(n, b.key, u.Row.Clustering) {
+			return nil
+		}
+	}
+	return u
+}
+
+// Err implements row.Unfiltereds.
+func (b *boundedUnfiltereds) Err() error {
+	if b.err != nil {
+		return b.err
+	}
+	return b.rows.Err()
+}

@@ -1,0 +1,116 @@
+package storage
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// SetSchema sets the tables and indexes. New tables start empty; dropped ones are freed and their files deleted. A new
+// index on a table with data receives all later writes, and BuildIndex adds the existing rows. A schema that is not a
+// later one drops no table.
+func (e *Engine) SetSchema(s *schema.Snapshot) {
+	e.change.Lock()
+	defer e.change.Unlock()
+	e.checkpointChanges(s)
+	next := *e.tables.All()
+	changed := map[*table.Store]*schema.Table{}
+	var fresh, arrived, dropped []*table.Store
+	for was, t := range s.ByID.Diff(e.listed) {
+		id := cmp.Or(t, was).ID
+		st := next.At(id)
+		switch {
+		case t == nil || t.Virtual:
+			if st != nil && e.isDropped(id, s) {
+				next, dropped = next.Without(id), append(dropped, st)
+			} else if st != nil {
+				st.SetListed(false)
+			}
+			continue
+		case st == nil && e.waiting[id]:
+			st = e.tables.NewStore(t)
+			e.bg.Report(e.openWaiting(st), "opening of "+t.Keyspace+"."+t.Name)
+			next, arrived = next.With(id, st), append(arrived, st)
+		case st == nil:
+			st = e.tables.NewStore(t)
+			next, fresh = next.With(id, st), append(fresh, st)
+		case st.Schema() != t:
+			changed[st] = t
+		}
+		st.SetListed(true)
+	}
+	if e.ready.Load() {
+		e.noteSchema(s, dropped)
+	}
+	e.viewed.Store(s.Views().Len() > 0)
+	indexes := e.tables.Replace(next, e.listed, s.ByID, changed)
+	e.listed = s.ByID
+	for st := range changed {
+		e.changeIndexes(indexes[st], st)
+		e.indexer.Check(st)
+	}
+	e.adoptIndexes(fresh)
+	for _, st := range fresh {
+		if st.Dir != "" { // operators copy snapshots into it; flushes make sure that it is durable
+			e.bg.Report(e.opts.FS.MkdirAll(st.Dir), "folder of a table")
+		}
+	}
+	added := slices.Concat(fresh, arrived)
+	e.compactSchema(added, dropped, changed)
+	e.discard(dropped)
+	e.admit(arrived)
+	for _, st := range arrived {
+		e.indexer.Check(st)
+	}
+	for _, st := range slices.AppendSeq(added, maps.Keys(changed)) {
+		if st.FlushesByTime() {
+			st.NoteBusy()
+			e.kick()
+		}
+	}
+}
+
+// SetGeneration says to which generation of the metadata log the next schemas belong. The first schema of another
+// generation drops no table.
+func (e *Engine) SetGeneration(generation uint64) {
+	e.change.Lock()
+	defer e.change.Unlock()
+	e.generation = generation
+}
+
+// isDropped reports whether a table that s lacks is known to be dropped. The caller holds change, or is Replay.
+func (e *Engine) isDropped(table schema.UUID, s *schema.Snapshot) bool {
+	return e.dir == "" || e.before.IsDropped(table, e.generation, s.Epoch)
+}
+
+// noteSchema records s before any write uses it. The record still names the tables that s drops, so that a start
+// finishes their removal. The caller holds change, or is Replay.
+func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
+	if e.dir == "" {
+		return
+	}
+	run := manifest.Run{Generation: e.generation, Epoch: s.Epoch}
+	var since table.Definitions
+	if e.ready.Load() {
+		run.Tables, since = e.before.Tables, e.listed
+	}
+	for was, is := range s.ByID.Diff(since) {
+		if is == nil || is.Virtual {
+			run.Tables = run.Tables.Without(cmp.Or(was, is).ID)
+		} else if was == nil || was.Virtual {
+			run.Tables = run.Tables.With(is.ID, is.ID)
+		}
+	}
+	e.before = new(run)
+	for _, st := range dropped {
+		run.Tables = run.Tables.With(st.ID, st.ID)
+	}
+	if e.log != nil && e.log.Failed() { // nothing is written with s, and the next start must still carry out its drops
+		return
+	}
+	e.bg.Report(e.runs.Begin(run, e.before.Tables), "record of the schema's epoch")
+}

@@ -1,0 +1,232 @@
+// Package snapshot keeps snapshots and incremental backups, which are hard links to SSTables.
+package snapshot
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"path"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Keeper makes, lists and removes the snapshots and incremental backups of one engine. It is safe for concurrent use.
+type Keeper struct {
+	Root        *folder.Root
+	Tables      *table.Set
+	Partitioner token.Partitioner
+	Links       *compaction.Limiter // snapshot_links_per_second
+	Flush       func(ctx context.Context, tables ...schema.UUID) error
+	// Dropped reports whether the schema lacks a table.
+	Dropped func(schema.UUID) bool
+
+	unreadable sync.Map // has the damaged manifests that were logged
+}
+
+// The files of a snapshot besides its SSTables.
+const (
+	snapshotManifest = "manifest.json"
+	snapshotSchema   = "schema.cql"
+)
+
+// maxSnapshotManifest limits the size of manifest.json, which is read into memory.
+const maxSnapshotManifest = 64 << 20
+
+// Options say how to make a snapshot.
+type Options struct {
+	// SkipFlush leaves out data that is only in memtables.
+	SkipFlush bool
+	// Now is the creation time. Expires is when the snapshot may be removed; zero means never.
+	Now, Expires time.Time
+	// CQL returns the statements that recreate a table; nil writes no schema file.
+	CQL func(*schema.Table) string
+	// Parcel, unless nil, returns bytes that the snapshot of a table carries in one more SSTable, or nil for none.
+	Parcel func(*schema.Table) ([]byte, error)
+
+	// throttled is not set for the snapshot of a DROP or TRUNCATE, which others wait for.
+	throttled bool
+}
+
+// Manifest is the content of manifest.json. Source: org.apache.cassandra.service.snapshot.SnapshotManifest.
+type Manifest struct {
+	Files     []string   `json:"files"`
+	Created   *time.Time `json:"created_at"`
+	Expires   *time.Time `json:"expires_at"`
+	Ephemeral bool       `json:"ephemeral"`
+}
+
+// ErrExists is wrapped by the error for a tag that is already used.
+var ErrExists = errors.New("the snapshot exists")
+
+// snapshotExists is that error, with Cassandra's text.
+type snapshotExists struct{ tag string }
+
+func (e *snapshotExists) Error() string { return "Snapshot " + e.tag + " already exists." }
+
+func (e *snapshotExists) Unwrap() error { return ErrExists }
+
+// Take hard-links the live SSTables of some tables into a folder named after the tag, with a manifest and the
+// schema. It fails if one of the tables already has a snapshot with this tag. When it returns nil the snapshot is
+// durable; a crash before leaves nothing that Snapshots would list. It passes over a table that is dropped meanwhile.
+func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...schema.UUID) error {
+	if sn.Root.Dir == "" {
+		return folder.ErrNoFiles
+	}
+	if err := folder.CheckName(tag); err != nil {
+		return err
+	}
+	for _, id := range tables {
+		st := sn.Tables.Get(id)
+		if st == nil {
+			continue
+		}
+		if _, err := sn.Root.FS.Stat(path.Join(st.Dir, folder.SnapshotsDir, tag, snapshotManifest)); err == nil {
+			return &snapshotExists{tag}
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	o.throttled = true
+	if !o.SkipFlush && len(tables) > 0 {
+		if err := sn.Flush(ctx, tables...); err != nil && !errors.Is(err, table.ErrUnknownTable) {
+			return err
+		}
+	}
+	for _, id := range tables {
+		st := sn.Tables.GetOrIndex(id)
+		if st == nil {
+			continue
+		}
+		v := st.Acquire()
+		err := sn.takeFiles(ctx, tag, o, v.Layout.Table, v.Files())
+		if v.Release(); err != nil && sn.Tables.Get(id) != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// TakeFiles makes a snapshot of the given SSTables, which the caller holds. Hooks use it for tables about to be
+// truncated or dropped.
+func (sn *Keeper) TakeFiles(ctx context.Context, tag string, o Options, t *schema.Table, files []*table.File) error {
+	if sn.Root.Dir == "" {
+		return folder.ErrNoFiles
+	}
+	if err := folder.CheckName(tag); err != nil {
+		return err
+	}
+	return sn.takeFiles(ctx, tag, o, t, files)
+}
+
+func (sn *Keeper) takeFiles(ctx context.Context, tag string, o Options, t *schema.Table, files []*table.File) error {
+	fsys, parent := sn.Root.FS, folder.Dir(sn.Root.Dir, t)
+	dir := path.Join(parent, folder.SnapshotsDir, tag)
+	// A folder without a manifest is left over from a crash.
+	if err := vfs.RemoveAll(fsys, dir); err != nil {
+		return err
+	}
+	if err := sn.makeSnapshot(ctx, dir, o, t, files); err != nil {
+		return errors.Join(err, vfs.RemoveAll(fsys, dir))
+	}
+	return vfs.SyncDirs(fsys, dir, path.Join(parent, folder.SnapshotsDir), parent, path.Dir(parent), sn.Root.Dir)
+}
+
+// makeSnapshot fills a folder, which the caller syncs.
+func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *schema.Table, files []*table.File) error {
+	fsys := sn.Root.FS
+	if err := fsys.MkdirAll(dir); err != nil {
+		return err
+	}
+	m := Manifest{Files: []string{}}
+	for _, f := range files {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		links, err := linkFiles(fsys, f, dir)
+		if err == nil && o.throttled {
+			err = sn.Links.Wait(ctx, int64(links))
+		}
+		if err != nil {
+			return err
+		}
+		m.Files = append(m.Files, f.Descriptor().File(sstable.CompData))
+	}
+	if o.Parcel != nil {
+		content, err := o.Parcel(t)
+		if err == nil && content != nil {
+			var d sstable.Descriptor
+			d, err = sn.writeParcel(dir, t, content)
+			m.Files = append(m.Files, d.File(sstable.CompData))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	writeSchema := func() error {
+		if o.CQL == nil {
+			return nil
+		}
+		return vfs.WriteFile(fsys, path.Join(dir, snapshotSchema), []byte(o.CQL(t)))
+	}
+	created := o.Now.UTC().Truncate(time.Millisecond)
+	m.Created = &created
+	if !o.Expires.IsZero() {
+		expires := o.Expires.UTC().Truncate(time.Millisecond)
+		m.Expires = &expires
+	}
+	return m.Write(fsys, dir, writeSchema)
+}
+
+// Write completes the snapshot in a folder, which the caller syncs. others write further files.
+func (m *Manifest) Write(fsys vfs.FS, dir string, others ...func() error) error {
+	b, err := json.MarshalIndent(m, "", "  ")
+	if err != nil {
+		return err
+	}
+	name := path.Join(dir, snapshotManifest)
+	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", vfs.Seal(append(b, '\n'))) })...); err != nil {
+		return err
+	}
+	// The manifest gets its name last, because a folder without one is not a snapshot.
+	if err := fsys.SyncDir(dir); err != nil {
+		return err
+	}
+	return fsys.Rename(name+".tmp", name)
+}
+
+// linkFiles hard-links the components of an SSTable into a folder, and returns their number.
+func linkFiles(fsys vfs.FS, f *table.File, dir string) (int, error) {
+	components, err := sstable.Components(fsys, f.Dir(), f.Descriptor())
+	if err != nil {
+		return 0, err
+	}
+	for _, c := range components {
+		name := f.Descriptor().File(c)
+		if err := fsys.Link(path.Join(f.Dir(), name), path.Join(dir, name)); err != nil && (c != sstable.CompAttached || !errors.Is(err, fs.ErrNotExist)) {
+			return 0, err
+		}
+	}
+	return len(components), nil
+}
+
+// Backup hard-links an SSTable into the folder of incremental backups. A hook may call it. Source:
+// org.apache.cassandra.db.ColumnFamilyStore, incremental_backups.
+func (sn *Keeper) Backup(f *table.File) error {
+	fsys, dir := sn.Root.FS, path.Join(f.Dir(), folder.BackupsDir)
+	if err := fsys.MkdirAll(dir); err != nil {
+		return err
+	}
+	if _, err := linkFiles(fsys, f, dir); err != nil {
+		return err
+	}
+	return errors.Join(fsys.SyncDir(dir), fsys.SyncDir(f.Dir()))
+}

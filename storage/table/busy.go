@@ -1,0 +1,57 @@
+package table
+
+import (
+	"slices"
+	"sync"
+)
+
+// busyStores lists the stores that the maintenance loop has to look at: those with data in memtables, and those that
+// are flushed by time. So tables without writes cost it nothing.
+type busyStores struct {
+	mu   sync.Mutex // guards list, and the changes of store.busy
+	list []*Store
+}
+
+// add lists a store. Call it after the store has become busy.
+func (b *busyStores) add(st *Store) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !st.busy.Swap(true) {
+		b.list = append(b.list, st)
+	}
+}
+
+// Busy returns the stores that have data in memtables or are flushed by time. The caller owns the slice.
+func (ts *Set) Busy() []*Store {
+	b := &ts.busy
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.list = slices.DeleteFunc(b.list, func(st *Store) bool {
+		if st.needsWatching() {
+			return false
+		}
+		st.busy.Store(false) // before the second look: a write that it misses finds the flag cleared
+		if st.needsWatching() {
+			st.busy.Store(true)
+			return false
+		}
+		return true
+	})
+	return slices.Clone(b.list)
+}
+
+// NoteBusy makes Set.Busy return the store for as long as it needs watching.
+func (st *Store) NoteBusy() {
+	if !st.busy.Load() {
+		st.set.busy.add(st)
+	}
+}
+
+func (st *Store) needsWatching() bool {
+	v := st.Current()
+	_, dirty := v.Active()
+	return dirty || len(v.Frozen) > 0 || st.FlushesByTime() && !st.gone.Load()
+}
+
+// FlushesByTime reports whether the table has a memtable_flush_period_in_ms.
+func (st *Store) FlushesByTime() bool { return st.Schema().Options.MemtableFlushPeriodMs > 0 }

@@ -1,0 +1,137 @@
+package table
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"path"
+
+	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Compactable adapts a store to compaction.Store.
+type Compactable struct{ Store *Store }
+
+// Schema implements compaction.Store.
+func (s Compactable) Schema() *schema.Table { return s.Store.Schema() }
+
+// Dir implements compaction.Store.
+func (s Compactable) Dir() string { return s.Store.Dir }
+
+// Next implements compaction.Store.
+func (s Compactable) Next() (sstable.Descriptor, error) { return s.Store.NextName() }
+
+// Forget implements compaction.Store.
+func (s Compactable) Forget(d sstable.Descriptor) { s.Store.Abandon(d) }
+
+// FlushBytes implements compaction.Store.
+func (s Compactable) FlushBytes() int64 {
+	n := s.Store.Metrics.flushes.Load()
+	if n == 0 {
+		return 0
+	}
+	return s.Store.Metrics.flushBytes.Load() / n
+}
+
+// Guard implements compaction.Guarded.
+func (s Compactable) Guard() *guardrail.Guard { return s.Store.set.opts.Guardrails.SSTable() }
+
+// Exchange implements compaction.Store.
+func (s Compactable) Exchange(removed []string, added []compaction.Output) error {
+	err := s.Store.set.Exchange(s.Store, removed, writtenBy(added), nil)
+	if errors.Is(err, ErrNotLive) {
+		return fmt.Errorf("%w: %w", compaction.ErrGone, err)
+	}
+	return err
+}
+
+// Relabel implements compaction.Store.
+func (s Compactable) Relabel(tables []compaction.Output) error {
+	return s.Store.set.Relabel(s.Store, writtenBy(tables))
+}
+
+func writtenBy(tables []compaction.Output) []manifest.Written {
+	out := make([]manifest.Written, len(tables))
+	for i, t := range tables {
+		out[i] = manifest.Written(t)
+	}
+	return out
+}
+
+// Acquire implements compaction.Store.
+func (s Compactable) Acquire() compaction.Moment {
+	v := s.Store.Acquire()
+	m := &compactionMoment{st: s.Store, v: v, live: make([]compaction.Live, len(v.SSTables))}
+	tables := make([]compaction.Table, len(v.SSTables))
+	for i := range v.SSTables {
+		t := &v.SSTables[i]
+		tables[i] = *t.described()
+		tables[i].Level, tables[i].RepairedAt, tables[i].Suspect = t.Level(), t.RepairedAt(), t.reader.Suspect()
+		m.live[i] = compaction.Live{Table: &tables[i], Projection: t.Projection, Reader: t.reader, Err: t.Err}
+		if t.Err != nil {
+			m.live[i].Projection = nil
+		}
+	}
+	return m
+}
+
+// described returns the properties of the file that compaction needs and that never change.
+func (f *File) described() *compaction.Table {
+	if t := f.known.Load(); t != nil {
+		return t
+	}
+	t := compaction.Describe(f.reader.Statistics())
+	t.ID, t.Size = f.Descriptor().String(), f.reader.DataSize()
+	t.First.Token, t.First.Bytes = f.reader.First()
+	t.Last.Token, t.Last.Bytes = f.reader.Last()
+	if info, err := f.fs.Stat(path.Join(f.dir, f.Descriptor().File(sstable.CompData))); err == nil {
+		t.CreationMs = info.ModTime.UnixMilli()
+	}
+	f.known.Store(&t)
+	return &t
+}
+
+// compactionMoment adapts a read state to compaction.Moment.
+type compactionMoment struct {
+	st   *Store
+	v    *State
+	live []compaction.Live
+}
+
+// Tables implements compaction.Moment.
+func (m *compactionMoment) Tables() []compaction.Live { return m.live }
+
+// MemtableMin implements compaction.Moment. Log records that are not in SSTables yet are in the memtables, so these
+// cover them.
+func (m *compactionMoment) MemtableMin() int64 {
+	least := m.v.Mem.MinTimestamp()
+	for _, f := range m.v.Frozen {
+		least = min(least, f.MinTimestamp())
+	}
+	return least
+}
+
+// MemtableBound implements compaction.Moment.
+func (m *compactionMoment) MemtableBound(tok token.Token, key []byte) (least int64, ok bool) {
+	least = math.MaxInt64
+	if m.v.Mem.Contains(tok, key) {
+		least, ok = m.v.Mem.MinTimestamp(), true
+	}
+	for _, f := range m.v.Frozen {
+		if f.Contains(tok, key) {
+			least, ok = min(least, f.MinTimestamp()), true
+		}
+	}
+	return least, ok
+}
+
+// Current implements compaction.Moment.
+func (m *compactionMoment) Current() bool { return m.st.Current() == m.v }
+
+// Release implements compaction.Moment.
+func (m *compactionMoment) Release() { m.v.Release() }

@@ -1,0 +1,123 @@
+package table
+
+import "github.com/helenusdb/helenus/storage/manifest"
+
+// Empty voids the data of some stores and their indexes in one step. With gone set, they accept no more writes.
+// After an error the data are gone from memory, but may return at the next start.
+func (ts *Set) Empty(list []*Store, gone bool) error {
+	var all []*Store
+	for _, st := range list {
+		st.publishing.Lock()
+		defer st.publishing.Unlock()
+		all = append(append(all, st), st.Current().IndexStores()...)
+	}
+	fresh := make([]*State, len(all))
+	for i, s := range all {
+		if s.OfIndex {
+			s.publishing.Lock()
+			defer s.publishing.Unlock()
+		}
+		if gone {
+			s.gone.Store(true)
+		}
+		fresh[i] = newState(s.Schema())
+		fresh[i].Indexes = emptyIndexes(s.Current().Indexes, s.Schema())
+	}
+	old := make([]emptied, len(all))
+	ts.gate.Lock()
+	var seq uint64
+	if ts.manifest != nil {
+		seq = ts.opts.Sequence()
+	}
+	for i, s := range all {
+		old[i] = s.clear(fresh[i])
+		s.truncations.Add(1)
+		s.ttl.longest.Store(0)
+	}
+	ts.gate.Unlock()
+	err := ts.voidUpTo(all, seq)
+	for i := range old {
+		if old[i].finish(ts); err == nil {
+			ts.bg.Report(ts.opts.TTLs.Forget(all[i].ID), "record of TTLs")
+		}
+	}
+	ts.opts.Freed()
+	return err
+}
+
+// voidUpTo durably records that the stores have no data from log records up to seq, and no live SSTables. This also
+// holds for a later table with the same id.
+func (ts *Set) voidUpTo(all []*Store, seq uint64) error {
+	if ts.manifest == nil {
+		return nil
+	}
+	// The recorded sequence number must not belong to a record that a crash can lose: the number would be used again.
+	if reached, _ := ts.manifest.Log(); seq > reached {
+		if err := ts.opts.SyncLog(); err != nil {
+			return err
+		}
+	}
+	var ed manifest.Edit
+	for _, s := range all {
+		if ed = ts.manifest.Void(ed, s.ID); s.OfIndex {
+			ed = ed.Built(s.ID, true) // an empty index is complete
+		} else {
+			ed = ed.Truncated(s.ID, seq)
+		}
+	}
+	return ts.manifest.Commit(ed)
+}
+
+// emptied is the data that a store had before clear.
+type emptied struct {
+	frozen []*Memtable
+	tables []*File
+}
+
+// clear replaces the state of a store. The caller holds the gate exclusively, and must call finish on the result.
+func (st *Store) clear(fresh *State) emptied {
+	var old emptied
+	st.swap(func(v *State) {
+		old.frozen = v.Frozen
+		for i := range v.SSTables {
+			f := v.SSTables[i].File
+			f.refs.Add(1)
+			old.tables = append(old.tables, f)
+		}
+		v.Mem, v.Frozen, v.SSTables, v.Indexes, v.Layout = fresh.Mem, nil, nil, fresh.Indexes, fresh.Layout
+		v.Rebuilding = false
+	})
+	return old
+}
+
+// finish frees the old data. Files are deleted when they have no readers, unless the manifest could not be written.
+func (old *emptied) finish(ts *Set) {
+	for _, m := range old.frozen {
+		close(m.done)
+		for _, f := range m.files {
+			if f != nil {
+				old.tables = append(old.tables, f)
+			}
+		}
+		m.files = nil
+	}
+	for _, f := range old.tables {
+		if ts.manifest.IsLive(f.store.ID, f.Descriptor()) {
+			f.unref()
+		} else {
+			ts.obsolete.add(f)
+		}
+	}
+}
+
+// DropIndex frees the store of a dropped index.
+func (ts *Set) DropIndex(s *Store) {
+	s.publishing.Lock()
+	defer s.publishing.Unlock()
+	s.gone.Store(true)
+	ts.gate.Lock()
+	was := s.clear(newState(s.Schema()))
+	ts.gate.Unlock()
+	ts.bg.Report(ts.manifest.Commit(ts.manifest.Void(nil, s.ID).Built(s.ID, false)), "drop of an index")
+	was.finish(ts)
+}

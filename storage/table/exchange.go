@@ -1,0 +1,170 @@
+package table
+
+import (
+	"fmt"
+	"log/slog"
+	"path"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/invariant"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Open opens the live SSTables of a store that is not in use yet. With meant it gives up those that are missing.
+// unopenable is told of an SSTable that cannot be opened, and returns nil to go on without it.
+func (ts *Set) Open(st *Store, meant bool, found *folder.Findings, unopenable func(*Store, sstable.Descriptor, error) error) error {
+	live, err := st.Recover(st.Schema(), meant, found)
+	if err != nil || len(live) == 0 {
+		return err
+	}
+	var tables []SSTable
+	for d, w := range live {
+		var f *File
+		if f, err = ts.openTable(st, w); err != nil {
+			if err = unopenable(st, d, err); err == nil {
+				continue
+			}
+			break
+		}
+		tables = append(tables, sstableOf(f, st.Schema()))
+	}
+	if err == nil {
+		st.swap(func(v *State) { v.SSTables = sorted(tables) })
+	}
+	for i := range tables {
+		if st.OfIndex {
+			ts.tick.Store(max(ts.tick.Load(), tables[i].MaxTimestamp()))
+		}
+		tables[i].unref()
+	}
+	return err
+}
+
+// Exchange removes some live SSTables, named as by Descriptor.String, and adds others, in one durable edit. If one to
+// remove is not live (ErrNotLive), or after any other error, nothing has changed and the files to add still belong to
+// the caller. Removed files are deleted when their last reader has finished. void lists SSTables in the folder that are
+// not live: the same edit marks their files for deletion.
+func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, void []sstable.Descriptor) error {
+	files := make([]*File, 0, len(added))
+	defer func() {
+		for _, f := range files {
+			f.unref()
+		}
+	}()
+	for _, a := range added {
+		f, err := ts.openTable(st, a)
+		if err != nil {
+			return err
+		}
+		files = append(files, f)
+		ts.opts.Opened(f, hasGraphs(st, removed))
+	}
+	if err := ts.saveTTL(st); err != nil {
+		return err
+	}
+	st.publishing.Lock()
+	defer st.publishing.Unlock()
+	if st.gone.Load() {
+		return fmt.Errorf("%w: the table was dropped", ErrNotLive)
+	}
+	gone := map[*File]bool{}
+	var ed manifest.Edit
+	live := st.Current().SSTables
+	for _, id := range removed {
+		i := slices.IndexFunc(live, func(t SSTable) bool { return t.Descriptor().String() == id })
+		if i < 0 {
+			return fmt.Errorf("%s: %w", id, ErrNotLive)
+		}
+		gone[live[i].File] = true
+		ed = ed.Remove(st.ID, live[i].Descriptor())
+	}
+	for _, d := range void {
+		ed = ed.Remove(st.ID, d)
+	}
+	for _, a := range added {
+		ed = ed.Add(st.ID, a)
+	}
+	ts.root.Commit(ed)
+	var old []*File
+	st.swap(func(v *State) {
+		var next []SSTable
+		for _, t := range v.SSTables {
+			if gone[t.File] {
+				t.refs.Add(1)
+				old = append(old, t.File)
+			} else {
+				next = append(next, t)
+			}
+		}
+		for _, f := range files {
+			next = append(next, sstableOf(f, v.Layout.Table))
+		}
+		v.SSTables = sorted(next)
+	})
+	ts.checkLive(st)
+	ts.tellLateExpiry(files, old)
+	for _, f := range old {
+		ts.obsolete.add(f)
+	}
+	ts.opts.Changed(st)
+	return nil
+}
+
+// Relabel changes the level and repair time of live SSTables without touching their files.
+func (ts *Set) Relabel(st *Store, tables []manifest.Written) error {
+	st.publishing.Lock()
+	defer st.publishing.Unlock()
+	live := st.Current().SSTables
+	var ed manifest.Edit
+	files := make([]*File, len(tables))
+	for i, w := range tables {
+		at := slices.IndexFunc(live, func(t SSTable) bool { return t.Descriptor() == w.Descriptor })
+		if at < 0 {
+			return fmt.Errorf("%s: %w", w.Descriptor, ErrNotLive)
+		}
+		files[i] = live[at].File
+		ed = ed.Add(st.ID, w)
+	}
+	ts.root.Commit(ed)
+	for i, f := range files {
+		f.level.Store(int64(tables[i].Level))
+		f.repairedAt.Store(tables[i].RepairedAt)
+	}
+	return nil
+}
+
+// checkLive checks that the next start would find the SSTables that a store reads. The caller holds st.publishing.
+func (ts *Set) checkLive(st *Store) {
+	if !invariant.Enabled {
+		return
+	}
+	for _, t := range st.Current().SSTables {
+		invariant.Check(ts.manifest.IsLive(st.ID, t.Descriptor()), "%s/%v is read, but the manifest lacks it", st.Dir, t.Descriptor())
+	}
+}
+
+// ExpiryCapped is the warning when an SSTable that expires late is rewritten.
+const ExpiryCapped = "An SSTable is written again in the format nb. Its data that were to expire after 2038-01-19 now expire on that day"
+
+// tellLateExpiry warns when SSTables come or go whose expiry times the engine cannot write.
+func (ts *Set) tellLateExpiry(added, removed []*File) {
+	tell := func(text string, files []*File) {
+		for _, f := range files {
+			if f.reader.ExpiresLate() {
+				ts.bg.Log.Warn(text, slog.String("sstable", path.Join(f.dir, f.Descriptor().String())))
+			}
+		}
+	}
+	tell("Some data of an SSTable "+sstable.LateExpiry, added)
+	tell(ExpiryCapped, removed)
+}
+
+// Prepare tells Events.Opened of an SSTable ahead of its Exchange, which then has less to do and reports any error.
+func (ts *Set) Prepare(st *Store, w manifest.Written) {
+	if f, err := ts.openTable(st, manifest.Written{Descriptor: w.Descriptor}); err == nil {
+		ts.opts.Opened(f, false)
+		f.unref()
+	}
+}

@@ -1,0 +1,118 @@
+package table
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"path"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// File is a live SSTable: all files with one descriptor. It stays usable until the Live that returned it is released.
+type File struct {
+	fs      vfs.FS
+	store   *Store
+	dir     string
+	reader  *sstable.Reader
+	size    int64 // without the index file
+	indexes fileIndexes
+	opened  time.Time
+	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
+	level, repairedAt atomic.Int64
+	// refs counts the read states that use the file.
+	refs atomic.Int64
+	// drop is called when the file is no longer live and no longer used.
+	drop atomic.Pointer[func(*File)]
+	// known caches what compaction needs to know about the table.
+	known atomic.Pointer[compaction.Table]
+	// filterFalse and filterTrue count the Bloom filter's false and true positives.
+	filterFalse, filterTrue atomic.Int64
+}
+
+// openTable opens an SSTable with one reference.
+func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
+	fsys, dir, d := ts.root.FS, st.Dir, w.Descriptor
+	r, err := sstable.Open(fsys, dir, d, sstable.OpenOptions{Cache: ts.opts.Cache, Waits: ts.opts.Waits, Table: st.Schema(), Damaged: ts.opts.Damaged})
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", path.Join(dir, d.String()), err)
+	}
+	if err := r.Spoilt(); err != nil {
+		ts.bg.Log.Warn("An SSTable is read without a damaged optional component", slog.String("dir", dir), slog.Any("error", err))
+	}
+	f := &File{fs: fsys, store: st, dir: dir, reader: r, opened: time.Now()}
+	if f.size, err = r.Size(); err != nil {
+		r.Close()
+		return nil, err
+	}
+	if info, err := fsys.Stat(f.indexName()); err == nil {
+		f.size -= info.Size
+		f.indexes.size.Store(info.Size)
+	}
+	f.level.Store(int64(w.Level))
+	f.repairedAt.Store(w.RepairedAt)
+	f.refs.Store(1)
+	st.ttl.noteFile(f)
+	return f, nil
+}
+
+// Reader returns the open table.
+func (f *File) Reader() *sstable.Reader { return f.reader }
+
+// Dir returns the folder that the files are in.
+func (f *File) Dir() string { return f.dir }
+
+// Descriptor returns the common part of the file names.
+func (f *File) Descriptor() sstable.Descriptor { return f.reader.Descriptor() }
+
+// Size returns the total bytes of all components.
+func (f *File) Size() int64 { return f.size + f.indexes.size.Load() }
+
+// Level returns the table's level in leveled compaction.
+func (f *File) Level() int { return int(f.level.Load()) }
+
+// RepairedAt returns the time of the last repair in Unix milliseconds, or 0.
+func (f *File) RepairedAt() int64 { return f.repairedAt.Load() }
+
+// MaxTimestamp returns the greatest timestamp in the table.
+func (f *File) MaxTimestamp() int64 { return f.reader.Statistics().Stats.MaxTimestamp }
+
+// unref drops a reference.
+func (f *File) unref() {
+	if f.refs.Add(-1) != 0 {
+		return
+	}
+	f.reader.Close()
+	f.indexes.set(nil)
+	if drop := f.drop.Load(); drop != nil {
+		(*drop)(f)
+	}
+}
+
+// UnrepairedAt reports whether the SSTable is unrepaired and was live at a time.
+func (f *File) UnrepairedAt(t time.Time) bool { return f.RepairedAt() == 0 && !f.opened.After(t) }
+
+// Store returns the store of the SSTable's table.
+func (f *File) Store() *Store { return f.store }
+
+// SizeWithoutIndexes returns the bytes of all components but the index file.
+func (f *File) SizeWithoutIndexes() int64 { return f.size }
+
+// Obsolete reports whether the SSTable is deleted when its last reader has finished.
+func (f *File) Obsolete() bool { return f.drop.Load() != nil }
+
+// CountHit counts a lookup that has found its partition.
+func (f *File) CountHit() { f.filterTrue.Add(1) }
+
+// CountFalsePositive counts a lookup that the Bloom filter has let pass in vain.
+func (f *File) CountFalsePositive() { f.filterFalse.Add(1) }

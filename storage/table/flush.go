@@ -1,0 +1,321 @@
+package table
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Freeze replaces the memtables of the stores, and of their indexes, by new ones. It queues the old memtables
+// that are not empty for flushing. Dropped stores are skipped.
+func (ts *Set) Freeze(stores ...*Store) {
+	fresh := map[*Store]*Memtable{}
+	for _, st := range stores {
+		v := st.Current()
+		if _, dirty := v.Active(); dirty {
+			for _, s := range append(v.IndexStores(), st) {
+				fresh[s] = newMemtable(s.Schema())
+			}
+		}
+	}
+	ts.gate.Lock()
+	seq := ts.opts.Sequence()
+	for _, st := range stores {
+		v := st.Current()
+		if _, dirty := v.Active(); !dirty || fresh[st] == nil {
+			continue
+		}
+		// Freeze the index memtables first: a flush may begin as soon as the read state shows the memtable as frozen.
+		var ofIndexes []indexMemtable
+		for _, s := range v.IndexStores() {
+			if s.Current().Mem.Clean() {
+				continue
+			}
+			next := fresh[s]
+			if next == nil { // the index was created just now
+				next = newMemtable(s.Schema())
+			}
+			ofIndexes = append(ofIndexes, indexMemtable{s, s.freezeLocked(next, seq)})
+		}
+		v.Mem.ofIndexes = ofIndexes
+		st.freezeLocked(fresh[st], seq)
+	}
+	ts.gate.Unlock()
+	for _, st := range stores {
+		ts.flushes.enqueue(st)
+	}
+}
+
+// freezeLocked gives the store a new memtable and returns the old one. The caller holds the gate exclusively.
+func (st *Store) freezeLocked(next *Memtable, seq uint64) *Memtable {
+	m := st.Current().Mem
+	m.upTo, m.done = seq, make(chan struct{})
+	m.attempt.Store(&attempt{failed: make(chan struct{})})
+	st.swap(func(v *State) {
+		// The table may have been altered since next was made.
+		if t := st.Schema(); next.Layout().Table != t {
+			next.redefine(t, attached.Of(t))
+		}
+		v.Frozen = append(slices.Clip(v.Frozen), m)
+		v.Mem = next
+	})
+	return m
+}
+
+// Flush flushes stores. It returns when they are on disk, or when an attempt for one of them has failed.
+func (ts *Set) Flush(ctx context.Context, stores []*Store) error {
+	ts.Freeze(stores...)
+	for _, st := range stores {
+		ts.flushes.retryNow(st)
+		// Also wait for memtables that were frozen earlier.
+		for _, m := range st.Current().Frozen {
+			if err := ts.await(m, ctx.Done()); err != nil {
+				return errors.Join(err, ctx.Err())
+			}
+		}
+	}
+	return nil
+}
+
+// flushOldest flushes a store's oldest frozen memtable and records success or failure. Only one goroutine does so at a
+// time.
+func (ts *Set) flushOldest(st *Store) error {
+	v := st.Current()
+	if len(v.Frozen) == 0 {
+		return nil
+	}
+	m := v.Frozen[0]
+	begun := time.Now()
+	err := ts.flush(st, m)
+	if err == nil {
+		st.Metrics.flushed(begun)
+		ts.flushes.clearFailure(st)
+		ts.opts.Freed()
+		return nil
+	}
+	err = fmt.Errorf("flush of %s.%s: %w", v.Layout.Table.Keyspace, v.Layout.Table.Name, err)
+	ts.flushes.recordFailure(st, err)
+	a := m.attempt.Swap(&attempt{failed: make(chan struct{})})
+	a.err = err
+	close(a.failed)
+	ts.opts.Due()
+	return err
+}
+
+// flush writes a frozen memtable and its index memtables to SSTables and makes them live, first in the manifest, then
+// in the read states. Only then may the log be released.
+func (ts *Set) flush(st *Store, m *Memtable) error {
+	st.publishing.Lock()
+	files, written := m.files, m.written
+	st.publishing.Unlock()
+	if !written {
+		// The manifest is about to say that the log is not needed for these records. Sync the log first, so that none
+		// of them can be lost.
+		err := errors.Join(ts.opts.SyncLog(), ts.saveTTL(st))
+		if err == nil {
+			files, err = ts.writeMemories(st, m)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	st.publishing.Lock()
+	defer st.publishing.Unlock()
+	if !slices.Contains(st.Current().Frozen, m) {
+		// The table was truncated or dropped during the write, which voids the new files.
+		if !written {
+			ts.obsolete.addAll(files)
+		}
+		return nil
+	}
+	m.files, m.written = files, true
+	for _, x := range m.ofIndexes {
+		x.store.publishing.Lock()
+		defer x.store.publishing.Unlock()
+	}
+	ed := manifest.Edit(nil).Flushed(st.ID, m.upTo)
+	for _, f := range files {
+		if f != nil && !f.store.gone.Load() {
+			ed = ed.Add(f.store.ID, manifest.Written{Descriptor: f.Descriptor()})
+		}
+	}
+	if err := ts.manifest.Commit(ed); err != nil {
+		return err
+	}
+	m.files = nil
+	for i, x := range m.ofIndexes {
+		if f := files[i+1]; x.store.gone.Load() {
+			ts.obsolete.addAll([]*File{f})
+		} else {
+			ts.publish(x.store, x.Memtable, f)
+		}
+	}
+	ts.publish(st, m, files[0])
+	ts.checkLive(st)
+	return nil
+}
+
+// publish replaces a frozen memtable by its SSTable, nil if it was empty.
+func (ts *Set) publish(st *Store, m *Memtable, f *File) {
+	st.swap(func(v *State) {
+		v.Frozen = v.without(m)
+		if f != nil {
+			v.SSTables = sorted(append(slices.Clone(v.SSTables), sstableOf(f, v.Layout.Table)))
+		}
+	})
+	close(m.done)
+	if f != nil {
+		st.Metrics.flushBytes.Add(f.size)
+		ts.opts.Flushed(f)
+		f.unref()
+		ts.opts.Changed(st)
+	}
+}
+
+// writeMemories writes a memtable and its index memtables to disk.
+func (ts *Set) writeMemories(st *Store, m *Memtable) ([]*File, error) {
+	files := make([]*File, 1+len(m.ofIndexes))
+	var err error
+	files[0], err = ts.writeMemory(st, m)
+	for i, x := range m.ofIndexes {
+		if err == nil && !x.store.gone.Load() {
+			files[i+1], err = ts.writeMemory(x.store, x.Memtable)
+		}
+	}
+	if err != nil {
+		ts.obsolete.addAll(files)
+		return nil, err
+	}
+	return files, nil
+}
+
+// writeMemory writes a memtable to an SSTable. It returns nil if nothing in it needs to be kept.
+func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
+	t := m.Layout().Table
+	d, err := st.NextName()
+	if err != nil {
+		return nil, err
+	}
+	stats := m.Stats()
+	w, err := sstable.NewWriter(ts.root.FS, st.Dir, d, sstable.WriterOptions{
+		// Leave out columns that were never written, as Cassandra does. Otherwise every row would have to list the
+		// columns it has.
+		Static: stats.Columns.Of(t.Static), Regular: stats.Columns.Of(t.Regular),
+		Table: t, Partitioner: ts.opts.Partitioner.Class(), HostID: ts.root.HostID,
+		ExpectedKeys: int64(m.Partitions()), Compression: sstable.FastCompression, ColumnIndexSize: int(ts.opts.ColumnIndexSize()),
+		Encoding: EncodingOf(stats), Guard: ts.opts.Guardrails.SSTable(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	abort := func(err error) (*File, error) {
+		one := w.Abort()
+		if one == nil {
+			st.Abandon(d)
+		}
+		return nil, errors.Join(err, one)
+	}
+	open := request.KeyBound{Open: true}
+	src := m.Source(request.KeyRange{Start: open, End: open})
+	defer src.Close()
+	for p := src.Next(); p != nil; p = src.Next() {
+		if err := w.Append(p); err != nil {
+			return abort(err)
+		}
+		if ts.bg.Stopped() {
+			return abort(commitlog.ErrClosed)
+		}
+	}
+	if err := src.Err(); err != nil {
+		return abort(err)
+	}
+	if w.Keys() == 0 {
+		return abort(nil)
+	}
+	if err := w.Finish(); err != nil {
+		return abort(err)
+	}
+	f, err := ts.openTable(st, manifest.Written{Descriptor: d})
+	if err == nil {
+		ts.opts.Opened(f, false)
+	}
+	return f, err
+}
+
+// EncodingOf returns the minimums that the file stores times relative to.
+func EncodingOf(s row.Stats) sstable.EncodingStats {
+	out := sstable.DefaultEncodingStats
+	if s.MinTimestamp != row.NoStats.MinTimestamp {
+		out.MinTimestamp = s.MinTimestamp
+	}
+	if s.MinLocal != row.NoLocal {
+		out.MinLocal = s.MinLocal
+	}
+	if s.MinTTL != row.NoStats.MinTTL {
+		out.MinTTL = s.MinTTL
+	}
+	return out
+}
+
+// errStopped is returned by await if the caller stops waiting.
+var errStopped = errors.New("the flush has not ended yet")
+
+// await returns when a frozen memtable is on disk or void, when an attempt to write it has failed, or when stop is
+// closed.
+func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
+	a := m.attempt.Load()
+	select {
+	case <-m.done:
+		return nil
+	case <-a.failed:
+		return a.err
+	case <-stop:
+		return errStopped
+	case <-ts.bg.Done():
+		return commitlog.ErrClosed
+	}
+}
+
+// FlushedUpTo returns the sequence number up to which the log is no longer needed by the stores that list returns
+// while nobody writes.
+func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
+	ts.gate.Lock()
+	seq := ts.opts.Sequence()
+	var views []*State
+	for _, st := range list() {
+		views = append(views, st.Current())
+	}
+	// A memtable that is clean now holds nothing up to seq: later writes have higher sequence numbers.
+	ts.gate.Unlock()
+	for _, v := range views {
+		for _, m := range append(slices.Clip(v.Frozen), v.Mem) {
+			if first := m.first.Load(); first != 0 && first <= seq {
+				seq = first - 1
+			}
+		}
+	}
+	return seq
+}
+
+// AwaitOldest waits for the flush of the memtable that was frozen first, if there is one.
+func (ts *Set) AwaitOldest() error {
+	var oldest *Memtable
+	for st := range ts.All().Values() {
+		if v := st.Current(); len(v.Frozen) > 0 && (oldest == nil || v.Frozen[0].upTo < oldest.upTo) {
+			oldest = v.Frozen[0]
+		}
+	}
+	if oldest == nil {
+		return nil
+	}
+	return ts.await(oldest, nil)
+}

@@ -1,0 +1,98 @@
+package table
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/memtable"
+)
+
+// Memtable is a memtable and the range of the log that it covers.
+type Memtable struct {
+	*memtable.Table
+	Attached attached.Memtable
+	Born     time.Time
+	// Filling is the time when the maintenance loop first saw data in the memtable, or last found it too small to flush.
+	Filling time.Time
+	first   atomic.Uint64
+	// unlogged is set once the memtable has data without a log record, as in an engine in memory.
+	unlogged atomic.Bool
+	// upTo is set when the memtable is frozen: later memtables hold only records after it. done, set at the same time,
+	// is closed when the memtable is on disk or its data is void. attempt.failed is closed when an attempt to flush it
+	// fails.
+	upTo    uint64
+	done    chan struct{}
+	attempt atomic.Pointer[attempt]
+	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
+	ofIndexes []indexMemtable
+	// files holds the resulting SSTables of the memtable and its index memtables, nil where nothing was written. It is
+	// valid while written is true, until the manifest has them. Guarded by Store.publishing.
+	files   []*File
+	written bool
+}
+
+// indexMemtable is a frozen memtable of an index.
+type indexMemtable struct {
+	store *Store
+	*Memtable
+}
+
+// attempt is the outcome of an attempt to flush a memtable.
+type attempt struct {
+	failed chan struct{}
+	err    error
+}
+
+func newMemtable(t *schema.Table) *Memtable {
+	m := &Memtable{Table: memtable.New(t), Born: time.Now()}
+	m.Attached.Define(attached.Of(t), true)
+	return m
+}
+
+// Bytes returns the memory of the memtable and its attached indexes.
+func (m *Memtable) Bytes() int64 { return m.Table.Bytes() + m.Attached.Bytes() }
+
+// Size returns the bytes of a frozen memtable and its index memtables.
+func (m *Memtable) Size() int64 {
+	n := m.Bytes()
+	for _, x := range m.ofIndexes {
+		n += x.Bytes()
+	}
+	return n
+}
+
+// redefine gives the memtable a new definition of its table. Nobody writes meanwhile.
+func (m *Memtable) redefine(t *schema.Table, indexes []*attached.Index) {
+	m.SetSchema(t)
+	m.Attached.Define(indexes, m.Empty())
+}
+
+// wrote notes that the log record seq has data in the memtable. 0 means data without a record.
+func (m *Memtable) wrote(seq uint64) {
+	if seq == 0 && !m.unlogged.Load() {
+		m.unlogged.Store(true)
+	}
+	for {
+		first := m.first.Load()
+		if first != 0 && first <= seq || m.first.CompareAndSwap(first, seq) {
+			return
+		}
+	}
+}
+
+// Clean reports whether the memtable has nothing to flush.
+func (m *Memtable) Clean() bool { return m.first.Load() == 0 }
+
+// Empty reports whether the memtable has nothing to read.
+func (m *Memtable) Empty() bool { return m.Clean() && !m.unlogged.Load() }
+
+// First returns the lowest sequence number of a log record with data in the memtable, or 0.
+func (m *Memtable) First() uint64 { return m.first.Load() }
+
+// MarkUnlogged says that the memtable is about to get a write for which the log had no room.
+func (m *Memtable) MarkUnlogged() { m.unlogged.Store(true) }
+
+// Unlogged reports whether the memtable has data without a log record.
+func (m *Memtable) Unlogged() bool { return m.unlogged.Load() }

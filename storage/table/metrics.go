@@ -1,0 +1,152 @@
+package table
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Reading the clock costs a noticeable part of a write, so only every sampleWrites-th write and sampleReads-th read is
+// timed.
+const (
+	sampleWrites = 64
+	sampleReads  = 16
+)
+
+// Metrics counts the operations on one table. Source: org.apache.cassandra.metrics.TableMetrics.
+type Metrics struct {
+	writes, reads atomic.Int64 // reads of partitions
+	scans         atomic.Int64 // reads of ranges
+	flushes       atomic.Int64
+	flushNanos    atomic.Int64
+	flushBytes    atomic.Int64
+	// readTime, scanTime and writeTime sample nanoseconds of reads and writes; tablesPerRead covers every partition
+	// lookup.
+	readTime, scanTime, writeTime, tablesPerRead latency.Histogram
+	// liveRows and tombstones sample what reads scanned.
+	liveRows, tombstones recent
+	scanned              atomic.Pointer[scanCounts]
+}
+
+// scanCounts holds the live rows and tombstones of measured reads. A table gets it with the first of them.
+type scanCounts struct{ live, tombstones latency.Histogram }
+
+// CountRead counts a read and returns the histogram for its duration, or nil if it is not sampled.
+func (m *Metrics) CountRead(r *request.Read) *latency.Histogram {
+	count, times := &m.reads, &m.readTime
+	if r.Keys == nil {
+		count, times = &m.scans, &m.scanTime
+	}
+	if count.Add(1)%sampleReads == 0 {
+		return times
+	}
+	return nil
+}
+
+// flushed records a flush that started at begun.
+func (m *Metrics) flushed(begun time.Time) {
+	m.flushes.Add(1)
+	m.flushNanos.Add(int64(time.Since(begun)))
+}
+
+// TableStats holds the size and activity of a table since the start, named like Cassandra's metrics.
+type TableStats struct {
+	// MemtableLiveDataSize is the size of the active memtable; AllMemtablesLiveDataSize includes those being flushed.
+	MemtableLiveDataSize, AllMemtablesLiveDataSize int64
+	MemtableSwitchCount, PendingFlushes            int64
+	LiveSSTableCount, LiveDiskSpaceUsed            int64
+	// TotalDiskSpaceUsed includes files that are no longer live but still in use.
+	TotalDiskSpaceUsed                         int64
+	BloomFilterFalsePositives, BloomFilterTrue int64
+	EstimatedPartitionCount                    int64
+	WriteCount, ReadCount, ScanCount           int64
+	SSTablesPerReadTotal, SSTablesPerReadCount int64
+	BytesFlushed                               int64
+	FlushTime                                  time.Duration
+	IndexMemory                                int64
+	// Resident is the memory that SSTables use.
+	Resident sstable.Resident
+	// LiveScanned and TombstoneScanned are the rows and tombstones that each read of the last minutes scanned.
+	LiveScanned, TombstoneScanned Recent
+}
+
+// Latencies are histograms of one table: how long local reads of partitions, reads of ranges, and writes took, in
+// nanoseconds, and how many SSTables a partition read touched. Source: TableMetrics.readLatency, rangeLatency,
+// writeLatency, sstablesPerReadHistogram.
+type Latencies struct{ Read, Scan, Write, SSTablesPerRead latency.Distribution }
+
+// Summaries are a table's histograms for monitoring: nanoseconds of requests, and what each read has touched.
+type Summaries struct{ Read, Scan, Write, SSTables, Rows, Tombstones latency.Summary }
+
+// Stats returns the figures of the table.
+func (st *Store) Stats() TableStats {
+	v := st.Acquire()
+	defer v.Release()
+	m := &st.Metrics
+	s := TableStats{
+		MemtableLiveDataSize: v.Mem.Bytes(), MemtableSwitchCount: m.flushes.Load(), PendingFlushes: int64(len(v.Frozen)),
+		WriteCount: m.writes.Load(), ReadCount: m.reads.Load(), ScanCount: m.scans.Load(), SSTablesPerReadTotal: m.tablesPerRead.Sum(),
+		SSTablesPerReadCount: m.tablesPerRead.Count(), BytesFlushed: m.flushBytes.Load(), FlushTime: time.Duration(m.flushNanos.Load()),
+		EstimatedPartitionCount: v.Estimate().Partitions,
+	}
+	s.AllMemtablesLiveDataSize = v.MemtableBytes()
+	for i := range v.SSTables {
+		f := v.SSTables[i].File
+		s.LiveSSTableCount++
+		s.LiveDiskSpaceUsed += f.Size()
+		s.BloomFilterFalsePositives += f.filterFalse.Load()
+		s.BloomFilterTrue += f.filterTrue.Load()
+		r := f.reader.Resident()
+		s.Resident.Filter, s.Resident.Summary, s.Resident.Chunks = s.Resident.Filter+r.Filter, s.Resident.Summary+r.Summary, s.Resident.Chunks+r.Chunks
+	}
+	now := time.Now()
+	s.LiveScanned, s.TombstoneScanned = m.liveRows.get(now), m.tombstones.get(now)
+	s.TotalDiskSpaceUsed = s.LiveDiskSpaceUsed + st.set.obsolete.bytesIn(st.Dir)
+	for _, x := range v.Indexes {
+		s.IndexMemory += x.Bytes()
+	}
+	return s
+}
+
+// Summaries returns the histograms for monitoring.
+func (m *Metrics) Summaries(now time.Time) (s Summaries) {
+	s.Read, s.Scan, s.Write = m.readTime.Summary(now, m.reads.Load()), m.scanTime.Summary(now, m.scans.Load()), m.writeTime.Summary(now, m.writes.Load())
+	s.SSTables = m.tablesPerRead.Summary(now, 0)
+	reads := s.Read.Count + s.Scan.Count
+	s.Rows.Count, s.Tombstones.Count = reads, reads
+	if c := m.scanned.Load(); c != nil {
+		s.Rows, s.Tombstones = c.live.Summary(now, reads), c.tombstones.Summary(now, reads)
+	}
+	return s
+}
+
+// Latencies returns the latencies since the start.
+func (m *Metrics) Latencies() Latencies {
+	return Latencies{m.readTime.Distribution(), m.scanTime.Distribution(), m.writeTime.Distribution(), m.tablesPerRead.Distribution()}
+}
+
+// CountWrite counts a write and returns the new count.
+func (m *Metrics) CountWrite() int64 { return m.writes.Add(1) }
+
+// SamplesWrite reports whether the duration of the next write is wanted by WriteTook.
+func (m *Metrics) SamplesWrite() bool { return m.writes.Load()%sampleWrites == 0 }
+
+// WriteTook records the duration of a sampled write.
+func (m *Metrics) WriteTook(d time.Duration) { m.writeTime.Add(int64(d)) }
+
+// CountLookup records how many SSTables had the partition of a lookup.
+func (m *Metrics) CountLookup(sstables int64) { m.tablesPerRead.Add(sstables) }
+
+// Scanned records the live rows and the tombstones of a sampled read.
+func (m *Metrics) Scanned(live, tombstones int64, at time.Time) {
+	m.liveRows.add(live, at)
+	m.tombstones.add(tombstones, at)
+	if m.scanned.Load() == nil {
+		m.scanned.CompareAndSwap(nil, new(scanCounts))
+	}
+	m.scanned.Load().live.Add(live)
+	m.scanned.Load().tombstones.Add(tombstones)
+}

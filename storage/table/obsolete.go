@@ -1,0 +1,118 @@
+package table
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/invariant"
+	"github.com/helenusdb/helenus/storage/background"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// obsoleteFiles holds the SSTables that are no longer live and no longer used, until they are deleted.
+type obsoleteFiles struct {
+	fs       vfs.FS
+	manifest *manifest.Manifest
+	bg       *background.Group
+	wake     func() // asks for a call of DeleteObsolete
+
+	deleteMu sync.Mutex // held while files are removed, so that a caller of DeleteObsolete finds them gone
+	mu       sync.Mutex // guards files
+	files    []*File
+}
+
+// add gives up a file that is no longer live. It is deleted once nobody uses it and the manifest on disk no longer
+// names it. The caller's reference passes to add.
+func (o *obsoleteFiles) add(f *File) {
+	drop := func(f *File) {
+		o.mu.Lock()
+		o.files = append(o.files, f)
+		o.mu.Unlock()
+		o.wake()
+	}
+	f.drop.Store(&drop)
+	f.unref()
+}
+
+// addAll discards files that never became live.
+func (o *obsoleteFiles) addAll(files []*File) {
+	for _, f := range files {
+		if f != nil {
+			o.add(f)
+		}
+	}
+}
+
+// DeleteObsolete deletes the SSTables that are no longer live and that nobody uses, and reports whether none is left.
+func (ts *Set) DeleteObsolete() bool {
+	o := &ts.obsolete
+	o.deleteMu.Lock()
+	defer o.deleteMu.Unlock()
+	o.mu.Lock()
+	files := o.files
+	o.files = nil
+	o.mu.Unlock()
+	if len(files) == 0 {
+		return true
+	}
+	err := o.manifest.Sync()
+	o.bg.Report(err, "manifest")
+	var left []*File
+	byFolder := map[string][]*File{}
+	for _, f := range files {
+		byFolder[f.dir] = append(byFolder[f.dir], f)
+	}
+	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(byFolder))) { // the folder of an index before that of its table
+		if err != nil || o.deleteIn(dir, byFolder[dir]) != nil {
+			left = append(left, byFolder[dir]...)
+		}
+	}
+	if err == nil {
+		o.bg.Report(o.manifest.Commit(nil), "manifest") // from now on, files of the same names belong to a user
+	}
+	o.mu.Lock()
+	o.files = append(o.files, left...)
+	o.mu.Unlock()
+	return len(left) == 0
+}
+
+// deleteIn deletes some SSTables of one folder.
+func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
+	tables := make([]sstable.Descriptor, len(files))
+	for i, f := range files {
+		tables[i] = f.Descriptor()
+		invariant.Check(!o.manifest.IsLive(f.store.ID, tables[i]) && f.refs.Load() == 0, "%s/%v is about to be deleted, but is live or read", dir, tables[i])
+	}
+	err := folder.RemoveSSTables(o.fs, dir, tables...)
+	if o.bg.Report(err, "removal"); err != nil {
+		return err
+	}
+	for _, f := range files {
+		o.manifest.Forget(f.store.ID, f.Descriptor())
+	}
+	if st := files[len(files)-1].store; st.gone.Load() {
+		if st.OfIndex {
+			folder.RemoveEmpty(o.fs, dir)
+			dir = path.Dir(dir)
+		}
+		folder.RemoveDropped(o.fs, dir)
+	}
+	return nil
+}
+
+// bytesIn returns the size of the obsolete files in a folder.
+func (o *obsoleteFiles) bytesIn(dir string) (size int64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, f := range o.files {
+		if f.dir == dir {
+			size += f.Size()
+		}
+	}
+	return size
+}

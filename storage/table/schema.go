@@ -1,0 +1,62 @@
+package table
+
+import (
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Replace changes the schema from before to after, between two writes. next has the stores of the new schema, and
+// changed the new definitions of altered tables. It returns the classic indexes that the altered tables had.
+func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Store]*schema.Table) map[*Store][]*index.Index {
+	ts.indexed.Store(indexedAfter(*ts.indexed.Load(), before, after, next))
+	changes := make(map[*Store]func(*State), len(changed))
+	indexes := make(map[*Store][]*index.Index, len(changed))
+	for st, t := range changed {
+		st.publishing.Lock() // the SSTables must not change while the states are replaced
+		defer st.publishing.Unlock()
+		v := st.Current()
+		indexes[st] = v.Indexes
+		changes[st] = redefined(v, t, ts.newIndexes(t, st.Dir, v.Indexes))
+	}
+	ts.gate.Lock()
+	defer ts.gate.Unlock()
+	for st, t := range changed {
+		st.swap(changes[st])
+		st.table.Store(t)
+	}
+	ts.stores.Store(&next)
+	return indexes
+}
+
+// indexedAfter returns the value of Set.indexed after a change of the tables.
+func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Stores {
+	next := indexed
+	for was, is := range after.Diff(before) {
+		for i := 0; was != nil && i < len(was.Indexes); i++ {
+			next = next.Without(indexID(was, was.Indexes[i]))
+		}
+		for i := 0; is != nil && i < len(is.Indexes); i++ {
+			next = next.With(indexID(is, is.Indexes[i]), stores.At(is.ID))
+		}
+	}
+	return &next
+}
+
+// redefined returns the function that changes state v to a new definition of its table. Until it is applied, only
+// memtables may change.
+func redefined(v *State, t *schema.Table, indexes []*index.Index) func(*State) {
+	tables := make([]SSTable, len(v.SSTables))
+	for i := range v.SSTables {
+		tables[i] = sstableOf(v.SSTables[i].File, t)
+	}
+	layout, others := row.NewLayout(t), attached.Of(t)
+	return func(next *State) {
+		next.Mem.redefine(t, others)
+		for _, m := range next.Frozen {
+			m.redefine(t, others)
+		}
+		next.SSTables, next.Indexes, next.Attached, next.Layout = tables, indexes, others, layout
+	}
+}

@@ -1,0 +1,179 @@
+package table
+
+import (
+	"cmp"
+	"slices"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// State is everything that a store holds at one moment. It is replaced, never changed. If it has SSTables, its
+// users are counted so that their files can be deleted; otherwise the garbage collector suffices.
+type State struct {
+	// Mem is the active memtable, which takes the writes.
+	Mem *Memtable
+	// Frozen holds memtables that are being flushed, oldest first.
+	Frozen []*Memtable
+	// SSTables holds the SSTables, ordered by descending maximum timestamp.
+	SSTables []SSTable
+	Indexes  []*index.Index // the classic ones
+	Attached []*attached.Index
+	Layout   *row.Layout
+	// Rebuilding says that the unbuilt indexes were usable before the last start and are being rebuilt.
+	Rebuilding bool
+	// These are for the row cache, and 0 without one: RowCacheID and SetID identify the table definition and the set of
+	// SSTables; CachedRows is the number of rows cached per partition.
+	RowCacheID, SetID uint64
+	CachedRows        int
+	refs              atomic.Int64
+}
+
+// SSTable is an SSTable, read with the columns of the table's current definition. Err says why that is impossible.
+type SSTable struct {
+	*File
+	Projection *sstable.Projection
+	Err        error
+}
+
+// Active returns the bytes of the active memtables, including those of indexes, and whether any has data.
+func (v *State) Active() (bytes int64, dirty bool) {
+	if dirty = !v.Mem.Clean(); dirty {
+		bytes = v.Mem.Bytes()
+	}
+	for _, s := range v.IndexStores() {
+		if m := s.Current().Mem; !m.Clean() {
+			bytes, dirty = bytes+m.Bytes(), true
+		}
+	}
+	return bytes, dirty
+}
+
+// Index returns the index with a name, or nil.
+func (v *State) Index(name string) *index.Index {
+	for _, x := range v.Indexes {
+		if x.Definition.Name == name {
+			return x
+		}
+	}
+	return nil
+}
+
+// SetBuilt marks all classic indexes as usable.
+func (v *State) SetBuilt() {
+	for _, x := range v.Indexes {
+		x.SetBuilt()
+	}
+}
+
+// Files returns the SSTables.
+func (v *State) Files() []*File {
+	out := make([]*File, len(v.SSTables))
+	for i := range v.SSTables {
+		out[i] = v.SSTables[i].File
+	}
+	return out
+}
+
+// OnlyMemory reports whether the active memtable is the only one and there are no SSTables.
+func (v *State) OnlyMemory() bool { return len(v.SSTables) == 0 && len(v.Frozen) == 0 }
+
+// Empty reports whether there is no data.
+func (v *State) Empty() bool { return v.OnlyMemory() && v.Mem.Partitions() == 0 }
+
+// copy returns a copy without users. It takes no references to the SSTables.
+func (v *State) copy() *State {
+	return &State{
+		Mem: v.Mem, Frozen: v.Frozen, SSTables: v.SSTables, Indexes: v.Indexes, Attached: v.Attached, Layout: v.Layout, Rebuilding: v.Rebuilding,
+		RowCacheID: v.RowCacheID, SetID: v.SetID, CachedRows: v.CachedRows,
+	}
+}
+
+// without returns the frozen memtables except m.
+func (v *State) without(m *Memtable) []*Memtable {
+	return slices.DeleteFunc(slices.Clone(v.Frozen), func(x *Memtable) bool { return x == m })
+}
+
+// Release ends one use of the read state.
+func (v *State) Release() {
+	if len(v.SSTables) == 0 || v.refs.Add(-1) != 0 {
+		return
+	}
+	for i := range v.SSTables {
+		v.SSTables[i].unref()
+	}
+}
+
+// sstableOf returns an SSTable as read with the definition t.
+func sstableOf(f *File, t *schema.Table) SSTable {
+	v, err := f.reader.Project(t)
+	return SSTable{f, v, err}
+}
+
+// sorted sorts tables as State.SSTables requires.
+func sorted(tables []SSTable) []SSTable {
+	slices.SortStableFunc(tables, func(a, b SSTable) int { return cmp.Compare(b.MaxTimestamp(), a.MaxTimestamp()) })
+	return tables
+}
+
+// newState returns the state of an empty table without indexes.
+func newState(t *schema.Table) *State {
+	return &State{Mem: newMemtable(t), Attached: attached.Of(t), Layout: row.NewLayout(t)}
+}
+
+// Memtable returns the i-th memtable, newest first.
+func (v *State) Memtable(i int) *Memtable {
+	if i == 0 {
+		return v.Mem
+	}
+	return v.Frozen[len(v.Frozen)-i]
+}
+
+// Held returns the bytes of all memtables, including those of indexes.
+func (v *State) Held() int64 {
+	n, _ := v.Active()
+	for _, m := range v.Frozen {
+		n += m.Size()
+	}
+	return n
+}
+
+// Estimate returns how much the state holds. A row counts again each time it was overwritten, until a compaction.
+func (v *State) Estimate() (h request.Held) {
+	for i := range 1 + len(v.Frozen) {
+		m := v.Memtable(i)
+		h.Partitions, h.Rows, h.Bytes = h.Partitions+int64(m.Partitions()), h.Rows+m.Operations(), h.Bytes+m.Bytes()
+	}
+	for i := range v.SSTables {
+		r := v.SSTables[i].reader
+		h.Partitions, h.Rows, h.Bytes = h.Partitions+r.EstimatedKeys(), h.Rows+r.Statistics().Stats.Rows, h.Bytes+r.DataLength()
+	}
+	return h
+}
+
+// Only returns the repaired or the unrepaired data of v, bypassing the row cache. It is valid as long as v.
+func (v *State) Only(which request.RepairState) *State {
+	if which == request.AllData {
+		return v
+	}
+	out := &State{Mem: v.Mem, Frozen: v.Frozen, Layout: v.Layout}
+	if which == request.Repaired {
+		out.Mem, out.Frozen = newMemtable(v.Layout.Table), nil
+	}
+	out.SSTables = slices.DeleteFunc(slices.Clone(v.SSTables), func(t SSTable) bool { return (t.RepairedAt() != 0) != (which == request.Repaired) })
+	return out
+}
+
+// MemtableBytes returns the bytes of the active and the frozen memtables, without those of classic indexes.
+func (v *State) MemtableBytes() int64 {
+	n := v.Mem.Bytes()
+	for _, m := range v.Frozen {
+		n += m.Bytes()
+	}
+	return n
+}

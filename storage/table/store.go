@@ -1,0 +1,222 @@
+package table
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/attached"
+	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Store holds the data of one table. The hidden table of an index has a Store too, which is flushed, truncated and
+// dropped with that of its base table.
+type Store struct {
+	*folder.Folder
+	Metrics Metrics
+
+	set   *Set
+	table atomic.Pointer[schema.Table]
+	state atomic.Pointer[State]
+	mu    sync.Mutex // held while state is replaced
+	// publishing is held while the set of SSTables changes, first in the manifest and then in state.
+	publishing sync.Mutex
+	gone       atomic.Bool // the table was dropped
+	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
+	// busy says that the set lists the store as busy.
+	busy atomic.Bool
+	// queued says that the store is in the flush queue. Guarded by the queue's lock.
+	queued bool
+	// flushFailure is set while flushes fail.
+	flushFailure atomic.Pointer[flushFailure]
+	flushRetry   atomic.Pointer[time.Timer] // starts the next attempt
+	ttl          ttlRecord
+	rows         *RowCache // nil for none
+	truncations  atomic.Int64
+	// adopting is held while SSTables from elsewhere become live and are indexed. It comes before all other locks.
+	adopting sync.Mutex
+}
+
+// NewStore returns an empty store for a table. Replace puts it into the set.
+func (ts *Set) NewStore(t *schema.Table) *Store {
+	dir := ""
+	if ts.root.Dir != "" {
+		dir = folder.Dir(ts.root.Dir, t)
+	}
+	st := ts.newStoreAt(t, dir, false)
+	st.rows = ts.opts.Rows
+	st.ttl.note(ts.opts.TTLs.Of(t.ID), false)
+	v := st.Current()
+	v.Indexes = ts.newIndexes(t, dir, nil)
+	v.SetBuilt()
+	return st
+}
+
+// newStoreAt returns an empty store without indexes.
+func (ts *Set) newStoreAt(t *schema.Table, dir string, ofIndex bool) *Store {
+	st := &Store{Folder: ts.root.Folder(t.ID, dir, ofIndex), set: ts}
+	st.table.Store(t)
+	st.state.Store(newState(t))
+	return st
+}
+
+// Schema returns the table's current definition.
+func (st *Store) Schema() *schema.Table { return st.table.Load() }
+
+// Current returns the current state. To read its SSTables, use Acquire.
+func (st *Store) Current() *State { return st.state.Load() }
+
+// RowCache returns the row cache, or nil if the table has none.
+func (st *Store) RowCache() *RowCache { return st.rows }
+
+// Truncations counts how often the table was emptied since the start.
+func (st *Store) Truncations() int64 { return st.truncations.Load() }
+
+// Listed reports whether the schema has the table. A table that it lacks stays until its DROP is known.
+func (st *Store) Listed() bool { return !st.unlisted.Load() }
+
+// SetListed sets the result of Listed.
+func (st *Store) SetListed(listed bool) { st.unlisted.Store(!listed) }
+
+// Adopt runs f, which makes SSTables from elsewhere live and indexes them. One such f runs at a time.
+func (st *Store) Adopt(f func() error) error {
+	st.adopting.Lock()
+	defer st.adopting.Unlock()
+	return f()
+}
+
+// WriteBuffers holds the memory that Apply uses again and again.
+type WriteBuffers struct {
+	Row      row.Row
+	attached attached.Scratch
+}
+
+// Apply writes a mutation to the memtable and the indexes. seq is the sequence number of its log record.
+// Call it between BeginWrite and EndWrite, or while no memtable can be frozen.
+func (st *Store) Apply(m *request.Mutation, seq uint64, sc *WriteBuffers) error {
+	d := st.Current()
+	d.Mem.wrote(seq)
+	st.NoteBusy()
+	st.ttl.note(m.Stats.MaxTTL, m.Stats.MinTTL != row.NoStats.MinTTL)
+	if err := d.Mem.Apply(m); err != nil {
+		return err
+	}
+	if err := d.Mem.Attached.Add(m, &sc.attached); err != nil || len(d.Indexes) == 0 {
+		return err
+	}
+	// Index entries are added after the rows. Otherwise a reader could find an entry before its row, and remove it as
+	// stale.
+	for _, x := range d.Indexes {
+		x.AddPartition(m.Token, m.Key)
+	}
+	return m.EachRow(&sc.Row, func(clustering []byte) {
+		for _, x := range d.Indexes {
+			x.AddRow(m.Token, m.Key, clustering == nil, clustering, &sc.Row)
+		}
+	})
+}
+
+// Acquire returns the store's current read state. The caller must release it.
+func (st *Store) Acquire() *State {
+	for {
+		v := st.Current()
+		if len(v.SSTables) == 0 {
+			return v
+		}
+		for n := v.refs.Load(); n > 0; n = v.refs.Load() {
+			if v.refs.CompareAndSwap(n, n+1) {
+				return v
+			}
+		}
+	}
+}
+
+// swap replaces the read state by a copy that change has modified. st.mu makes such replacements serial. The caller
+// holds the gate if necessary.
+func (st *Store) swap(change func(*State)) {
+	st.mu.Lock()
+	old := st.Current()
+	next := old.copy()
+	change(next)
+	st.assignCacheIDs(old, next)
+	next.refs.Store(1)
+	for i := range next.SSTables {
+		next.SSTables[i].refs.Add(1)
+	}
+	st.state.Store(next)
+	st.mu.Unlock()
+	old.Release()
+}
+
+// assignCacheIDs sets the row cache numbers of a read state that is to replace old: rows identifies the table definition, set
+// the set of SSTables.
+func (st *Store) assignCacheIDs(old, next *State) {
+	if st.rows == nil {
+		return
+	}
+	if next.RowCacheID == 0 || next.Layout != old.Layout {
+		next.RowCacheID, next.CachedRows = st.rows.NewFile(), cachedRows(next.Layout.Table)
+	}
+	if len(next.SSTables) != len(old.SSTables) || len(next.SSTables) > 0 && &next.SSTables[0] != &old.SSTables[0] {
+		next.SetID = st.rows.NewFile()
+	}
+}
+
+// RowCache caches the merged content that SSTables have of a partition. It is nil if row_cache_size is 0.
+type RowCache struct {
+	*cache.Cache
+	Requests, Hits atomic.Int64
+}
+
+// cachedRows returns the number of rows per partition that the row cache keeps (rows_per_partition).
+func cachedRows(t *schema.Table) int {
+	switch v := t.Options.Caching["rows_per_partition"]; v {
+	case "", "NONE":
+		return 0
+	case "ALL":
+		return math.MaxInt
+	default:
+		n, _ := strconv.Atoi(v) // checked when the table was created
+		return n
+	}
+}
+
+// EachFile calls work for each SSTable that is live now and still is at its turn. It holds one SSTable at a time, so
+// that compactions can delete the others.
+func (st *Store) EachFile(work func(*File) error) (err error) {
+	for _, f := range st.Current().Files() {
+		v := st.Acquire()
+		live := slices.ContainsFunc(v.SSTables, func(t SSTable) bool { return t.File == f })
+		if live {
+			f.refs.Add(1)
+		}
+		if v.Release(); live {
+			err = errors.Join(err, work(f))
+			f.unref()
+		}
+	}
+	return err
+}
+
+// Missing returns the names of the live SSTables whose data file is gone.
+func (st *Store) Missing() (names []string) {
+	v := st.Acquire()
+	defer v.Release()
+	for _, f := range v.Files() {
+		if _, err := f.fs.Stat(path.Join(f.dir, f.Descriptor().File(sstable.CompData))); errors.Is(err, fs.ErrNotExist) {
+			names = append(names, f.Descriptor().String())
+		}
+	}
+	return names
+}

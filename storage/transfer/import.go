@@ -1,0 +1,275 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// ImportOptions say how to import SSTables from other folders.
+type ImportOptions struct {
+	// KeepLevel and KeepRepaired keep the compaction level and repair state of the tables. Otherwise they start at
+	// level 0, unrepaired.
+	KeepLevel, KeepRepaired bool
+	// NoVerify skips reading every byte.
+	NoVerify bool
+	// Foreign are the ranges in which an SSTable must have no partition.
+	Foreign token.Ranges
+	// Copy leaves the original files in place; otherwise they are moved.
+	Copy bool
+	// Again skips tables that are already live, so that an interrupted import can be repeated.
+	Again bool
+}
+
+// ErrForeign is wrapped if an SSTable has partitions in ImportOptions.Foreign.
+var ErrForeign = errors.New("it has partitions of which this node is no replica")
+
+// importDir is a subfolder of a table's folder for files copied from another volume during an import.
+const importDir = "import"
+
+// ImportFolder imports the SSTables of a folder into a live table under new names and returns their number. It skips
+// tables that Cassandra's transaction logs in the folder mark as void. It checks all tables first: that they are
+// complete, use the cluster's partitioner, match the table's columns and, unless o.NoVerify is set, that every byte is
+// readable. After an error nothing was imported, except that a table with views may have some of the rows.
+// Source: org.apache.cassandra.db.SSTableImporter.
+func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string, o ImportOptions) (int, error) {
+	if tr.root.Dir == "" {
+		return 0, folder.ErrNoFiles
+	}
+	fsys := tr.root.FS
+	if info, err := fsys.Stat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.Dir {
+		//lint:ignore ST1005 the text is Cassandra's
+		return 0, fmt.Errorf("Directory %s does not exist", dir)
+	} else if err != nil {
+		return 0, err
+	}
+	st := tr.tables.Get(id)
+	if st == nil {
+		return 0, table.ErrUnknownTable
+	}
+	if path.Clean(dir) == path.Clean(st.Dir) {
+		return 0, fmt.Errorf("%s is the table's own folder: use nodetool refresh to import files from there", dir)
+	}
+	found, err := folder.FindSSTables(fsys, dir)
+	if err == nil && o.Again {
+		found, err = tr.withoutLive(st, dir, found)
+	}
+	if err != nil || len(found) == 0 {
+		return 0, err
+	}
+	return tr.take(ctx, st, dir, found, o)
+}
+
+// withoutLive drops those tables of a folder whose content is already live.
+func (tr *Service) withoutLive(st *table.Store, dir string, found []sstable.Descriptor) ([]sstable.Descriptor, error) {
+	v := st.Acquire()
+	defer v.Release()
+	known := map[string]bool{}
+	for _, f := range v.Files() {
+		print, err := folder.Fingerprint(tr.root.FS, f.Dir(), f.Descriptor())
+		if err != nil {
+			return nil, err
+		}
+		known[print] = true
+	}
+	var fresh []sstable.Descriptor
+	for _, d := range found {
+		print, err := folder.Fingerprint(tr.root.FS, dir, d)
+		if err != nil {
+			return nil, err
+		}
+		if print == "" || !known[print] {
+			fresh = append(fresh, d)
+		}
+	}
+	return fresh, nil
+}
+
+// take checks tables and makes them live.
+func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found []sstable.Descriptor, o ImportOptions) (int, error) {
+	list := make([]manifest.Written, 0, len(found))
+	for _, d := range found {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		w, err := tr.examine(st.Schema(), dir, d, o)
+		if err != nil {
+			return 0, fmt.Errorf("%s: %w", path.Join(dir, d.String()), err)
+		}
+		list = append(list, w)
+	}
+	if t := st.Schema(); tr.needsRewrite(t) {
+		if err := (&rewriter{service: tr, table: t}).all(ctx, dir, list); err != nil {
+			return 0, fmt.Errorf("update the views: %w", err)
+		}
+	}
+	return len(list), tr.takeExamined(ctx, st, dir, list, o.Copy)
+}
+
+// takeExamined makes checked tables live and, unless stay is set, removes the originals. If these are in the table's
+// own folder, the same manifest edit marks them as void, so that a crash cannot make them live twice.
+func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool) error {
+	var void []sstable.Descriptor
+	if path.Clean(dir) == path.Clean(st.Dir) {
+		for _, w := range list {
+			void = append(void, w.Descriptor)
+		}
+	}
+	if err := tr.host.Bringing(st.Schema()); err != nil {
+		return err
+	}
+	err := tr.importTables(ctx, st, dir, list, void)
+	if link := new(os.LinkError); errors.As(err, &link) && !errors.Is(err, fs.ErrNotExist) {
+		// Hard links do not work across volumes, and some file systems have none.
+		err = tr.importCopies(ctx, st, dir, list, void)
+	}
+	if err != nil || stay {
+		return err
+	}
+	var errs []error
+	for _, w := range list {
+		one := folder.RemoveSSTables(tr.root.FS, dir, w.Descriptor)
+		if one == nil && len(void) > 0 {
+			tr.root.Manifest.Forget(st.ID, w.Descriptor)
+		}
+		errs = append(errs, one)
+	}
+	if len(void) > 0 {
+		errs = append(errs, tr.root.Manifest.Commit(nil))
+	}
+	if err := errors.Join(errs...); err != nil {
+		tr.root.Background.Report(fmt.Errorf("delete the imported files: %w", err), "removal")
+	}
+	return nil
+}
+
+// examine checks an SSTable and returns its manifest entry, or the reason why it cannot be imported.
+func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o ImportOptions) (manifest.Written, error) {
+	w := manifest.Written{Descriptor: d}
+	components, err := sstable.Components(tr.root.FS, dir, d)
+	if err != nil {
+		return w, err
+	}
+	r, err := sstable.Open(tr.root.FS, dir, d, sstable.OpenOptions{Table: t})
+	if err != nil {
+		return w, err
+	}
+	defer r.Close()
+	stats := r.Statistics()
+	if class := tr.host.Partitioner.Class(); stats.Partitioner != class {
+		return w, fmt.Errorf("its partitioner is %s, that of this cluster is %s", stats.Partitioner, class)
+	}
+	if err := r.Fits(t); err != nil {
+		return w, err
+	}
+	// TOC.txt is written last. Without it, only reading every byte shows that the other files are complete.
+	if !o.NoVerify || !slices.Contains(components, sstable.CompTOC) {
+		if err := r.Verify(); err != nil {
+			return w, err
+		}
+	}
+	if share, err := r.Share(o.Foreign); err != nil || share > 0 {
+		return w, cmp.Or(err, ErrForeign)
+	}
+	if o.KeepLevel {
+		w.Level = int(stats.Stats.Level)
+	}
+	if o.KeepRepaired {
+		w.RepairedAt = stats.Stats.RepairedAt
+	}
+	return w, nil
+}
+
+// importCopies copies tables into a subfolder of the live ones and imports the copies.
+func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string, list []manifest.Written, void []sstable.Descriptor) error {
+	fsys, to := tr.root.FS, path.Join(st.Dir, importDir)
+	if err := vfs.RemoveAll(fsys, to); err != nil {
+		return err
+	}
+	defer func() { tr.root.Background.Report(vfs.RemoveAll(fsys, to), "removal") }()
+	if err := fsys.MkdirAll(to); err != nil {
+		return err
+	}
+	for _, w := range list {
+		components, err := sstable.Components(fsys, dir, w.Descriptor)
+		if err != nil {
+			return err
+		}
+		for _, c := range components {
+			name := w.Descriptor.File(c)
+			if err := copyFile(ctx, fsys, path.Join(dir, name), path.Join(to, name)); err != nil {
+				return err
+			}
+		}
+	}
+	if err := fsys.SyncDir(to); err != nil {
+		return err
+	}
+	return tr.importTables(ctx, st, to, list, void)
+}
+
+// copyStep is the number of bytes copied at a time.
+const copyStep = 1 << 20
+
+// copyFile copies and syncs a file.
+func copyFile(ctx context.Context, fsys vfs.FS, from, to string) error {
+	in, err := fsys.Open(from)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }() // only read, so nothing can be lost
+	size, err := in.Size()
+	if err != nil {
+		return err
+	}
+	out, err := fsys.Create(to)
+	if err != nil {
+		return err
+	}
+	buf := make([]byte, min(size, copyStep))
+	for at := int64(0); at < size && err == nil; {
+		n := min(int64(len(buf)), size-at)
+		if got, readErr := in.ReadAt(buf[:n], at); int64(got) < n {
+			err = readErr
+			break
+		}
+		_, err = out.WriteAt(buf[:n], at)
+		at += n
+		err = errors.Join(err, ctx.Err())
+	}
+	if err == nil {
+		err = out.Sync()
+	}
+	return errors.Join(err, out.Close())
+}
+
+// importTables makes checked SSTables from another folder of the volume live under new names, by hard links. For void
+// see table.Set.Exchange.
+func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, void []sstable.Descriptor) error {
+	if err := st.Make(); err != nil {
+		return err
+	}
+	var added []manifest.Written
+	for _, w := range tables {
+		to := w
+		to.Descriptor = st.Reserve(w.Descriptor)
+		added = append(added, to)
+		if err := st.Link(from, w.Descriptor, to.Descriptor); err != nil {
+			return errors.Join(err, st.RemoveUnused(added))
+		}
+	}
+	return tr.makeLive(ctx, st, added, func() error { return tr.tables.Exchange(st, nil, added, void) })
+}

@@ -1,0 +1,106 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Incoming collects SSTables from another node. The manifest lists them as unfinished, so the next start removes them
+// unless Commit has made them live.
+type Incoming struct {
+	service     *Service
+	store       *table.Store
+	truncations int64 // of the store, when this began
+
+	mu       sync.Mutex // guards received
+	received []manifest.Written
+}
+
+// Incoming begins to collect SSTables for a table. Call it before the other node selects them, and Close at the end.
+func (tr *Service) Incoming(id schema.UUID) (*Incoming, error) {
+	st, err := tr.find(id)
+	if err != nil {
+		return nil, err
+	}
+	return &Incoming{service: tr, store: st, truncations: st.Truncations()}, st.Make()
+}
+
+// Room returns how many bytes the data directories can take without leaving too little for flushes.
+func (in *Incoming) Room() (int64, error) {
+	free, _, err := in.service.root.FS.Space(in.service.root.Dir)
+	return free - in.service.host.MemoryBytes(), err
+}
+
+// Receive writes and syncs the SSTable whose pieces fill gives. After an error its files are gone. Several SSTables
+// can be received at once.
+func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) error {
+	tr, st, w := in.service, in.store, p.Written
+	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {
+		return fmt.Errorf("%q: %w", w.Descriptor, sstable.ErrVersion)
+	}
+	w.Descriptor = st.Reserve(w.Descriptor)
+	var names []string
+	var files []vfs.File
+	err := fill(func(component string, offset int64, b []byte) error {
+		i := slices.Index(names, component)
+		if i < 0 {
+			if !sstable.IsComponent(component) {
+				return fmt.Errorf("%q is not a component of an SSTable", component)
+			}
+			f, err := tr.root.FS.Create(path.Join(st.Dir, w.Descriptor.File(component)))
+			if err != nil {
+				return err
+			}
+			i, names, files = len(names), append(names, component), append(files, f)
+		}
+		_, err := files[i].WriteAt(b, offset)
+		return err
+	})
+	for _, f := range files {
+		if err == nil {
+			err = f.Sync()
+		}
+		err = errors.Join(err, f.Close())
+	}
+	if err == nil && len(names) > 0 {
+		err = errors.Join(sstable.AddChecksums(tr.root.FS, st.Dir, w.Descriptor), sstable.WriteTOC(tr.root.FS, st.Dir, w.Descriptor, names), tr.root.FS.SyncDir(st.Dir))
+	}
+	if err != nil || len(names) == 0 { // a part is empty if all its cells belong to dropped columns
+		return errors.Join(err, st.RemoveUnused([]manifest.Written{w}))
+	}
+	if len(st.Current().Attached) > 0 { // here, because Commit holds up changes of the schema
+		tr.tables.Prepare(st, w)
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.received = append(in.received, w)
+	return nil
+}
+
+// Commit makes all received SSTables live by one edit of the manifest, and adds their rows to the indexes. It does not
+// update materialized views: those are streamed like tables.
+func (in *Incoming) Commit(ctx context.Context) error {
+	tr, st, list := in.service, in.store, in.received
+	if in.received = nil; len(list) == 0 {
+		return nil
+	}
+	return tr.makeLive(ctx, st, list, func() error {
+		return tr.host.UnlessTruncated(st, in.truncations, func() error { return tr.tables.Exchange(st, nil, list, nil) })
+	})
+}
+
+// Close removes the SSTables that were not committed.
+func (in *Incoming) Close() {
+	in.service.root.Background.Report(in.store.RemoveUnused(in.received), "removal")
+	in.received = nil
+}

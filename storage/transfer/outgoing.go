@@ -1,0 +1,86 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Part describes an SSTable that goes from one node to another.
+type Part struct {
+	manifest.Written
+	// Whole says that the files go unchanged. Otherwise a new SSTable is made from some partitions, and Bytes is an
+	// estimate.
+	Whole bool
+	Bytes int64
+}
+
+// Outgoing holds a table's data in some ranges for another node. The files stay until Release.
+type Outgoing struct {
+	Parts []Part
+
+	service *Service
+	state   *table.State
+	tables  []*table.SSTable // of Parts
+	ranges  token.Ranges
+}
+
+// Outgoing flushes a table and returns its SSTables with data in the ranges. With whole set, an SSTable that lies
+// inside the ranges goes unchanged.
+func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ranges, whole bool) (*Outgoing, error) {
+	st, err := tr.find(id)
+	if err != nil {
+		return nil, err
+	}
+	if err := tr.host.Flush(ctx, id); err != nil {
+		return nil, err
+	}
+	o := &Outgoing{service: tr, state: st.Acquire(), ranges: ranges}
+	// The largest go first, so that several connections finish together.
+	tables := slices.SortedFunc(slices.Values(o.state.SSTables), func(a, b table.SSTable) int {
+		return cmp.Or(cmp.Compare(b.SizeWithoutIndexes(), a.SizeWithoutIndexes()), cmp.Compare(a.Descriptor().ID, b.Descriptor().ID))
+	})
+	for i := range tables {
+		t := &tables[i]
+		share, err := t.Reader().Share(ranges)
+		if err != nil {
+			o.Release()
+			return nil, err
+		}
+		if share == 0 {
+			continue
+		}
+		p := Part{manifest.Written{Descriptor: t.Descriptor(), Level: t.Level(), RepairedAt: t.RepairedAt()}, whole && share == 1, max(int64(share*float64(t.SizeWithoutIndexes())), 1)}
+		if p.Whole {
+			p.Bytes = t.Size()
+		} else {
+			p.Descriptor.Version, p.Descriptor.Format = "nb", "big"
+		}
+		o.Parts, o.tables = append(o.Parts, p), append(o.tables, t)
+	}
+	return o, nil
+}
+
+// Send gives the i-th part to sink. Several parts can be sent at once. indexes says that the receiver takes index files.
+func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
+	p, t := &o.Parts[i], o.tables[i]
+	switch {
+	case p.Whole:
+		return t.Reader().Send(sink, indexes)
+	case t.Err != nil:
+		return t.Err
+	}
+	return t.Projection.SendPart(o.ranges, sstable.WriterOptions{
+		ExpectedKeys:    int64(float64(t.Reader().EstimatedKeys())*float64(p.Bytes)/float64(t.SizeWithoutIndexes())) + 1,
+		ColumnIndexSize: o.service.host.ColumnIndexSize, Level: int32(p.Level), RepairedAt: p.RepairedAt, HostID: o.service.root.HostID,
+	}, sink)
+}
+
+// Release lets go of the files. Call it once, after the last Send has returned.
+func (o *Outgoing) Release() { o.state.Release() }

@@ -1,0 +1,79 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"path"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/manifest"
+)
+
+// Adoption says what a start has done with the SSTables that an operator had put into the folders of tables.
+type Adoption struct {
+	// Taken lists the tables that adopted SSTables, once for each SSTable.
+	Taken []*schema.Table
+	// ToRefresh lists the tables whose new SSTables wait for Refresh, because they change views that other nodes may hold.
+	ToRefresh []*schema.Table
+	// Left lists why SSTables could not be adopted. They stay where they are.
+	Left []error
+}
+
+// Refresh imports the SSTables that an operator put into the table's own folder and returns their number. After an
+// error none was imported. Source: nodetool refresh.
+func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) {
+	st, err := tr.find(table)
+	if err != nil {
+		return 0, err
+	}
+	fresh, err := st.UnknownSSTables()
+	if err == nil {
+		err = st.CheckNames()
+	}
+	if err != nil || len(fresh) == 0 {
+		return 0, err
+	}
+	return tr.take(ctx, st, st.Dir, fresh, ImportOptions{})
+}
+
+// Adopt imports the SSTables that were put into table folders before the start. It leaves those that cannot be imported
+// where they are.
+func (tr *Service) Adopt(stats *Adoption) {
+	for st := range tr.tables.All().Values() {
+		if st.Tidy {
+			continue
+		}
+		fresh, err := st.UnknownSSTables()
+		if err != nil {
+			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
+			continue
+		}
+		if err := st.CheckNames(); err != nil {
+			stats.Left = append(stats.Left, err)
+		}
+		if t := st.Schema(); len(fresh) > 0 && !tr.root.Restored && tr.needsRewrite(t) {
+			stats.ToRefresh = append(stats.ToRefresh, t)
+			continue
+		}
+		var list []manifest.Written
+		for _, d := range fresh {
+			// Like Cassandra at its start, keep level and repair state, and do not read every byte.
+			w, err := tr.examine(st.Schema(), st.Dir, d, ImportOptions{KeepLevel: true, KeepRepaired: true, NoVerify: true})
+			if err != nil {
+				stats.Left = append(stats.Left, fmt.Errorf("%s: %w", path.Join(st.Dir, d.String()), err))
+				continue
+			}
+			list = append(list, w)
+		}
+		if len(list) == 0 {
+			continue
+		}
+		if err := tr.takeExamined(context.Background(), st, st.Dir, list, false); err != nil {
+			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
+			continue
+		}
+		for range list {
+			stats.Taken = append(stats.Taken, st.Schema())
+		}
+	}
+}

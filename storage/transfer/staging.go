@@ -1,0 +1,123 @@
+package transfer
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Names below a table's folder: staging/<job>/<attempt> holds the files, and a marker beside it says that they were imported.
+const (
+	stagingDir   = "staging"
+	importedMark = ".imported"
+	noneMark     = ".none"
+	partialMark  = ".partial."
+)
+
+// Staging collects SSTables for a table, across restarts, and then makes all of them live at once. If they became live
+// one by one, compaction could purge a tombstone before the rows that it deletes have arrived.
+type Staging struct {
+	service *Service
+	table   schema.UUID
+	dir     string
+}
+
+// Staging returns the staging area of a job. The files of one attempt are of no use to another one.
+func (tr *Service) Staging(table schema.UUID, job, attempt string) (*Staging, error) {
+	st, err := tr.find(table)
+	if err = errors.Join(err, folder.CheckName(job), folder.CheckName(attempt)); err != nil {
+		return nil, err
+	}
+	return &Staging{tr, table, path.Join(st.Dir, stagingDir, job, attempt)}, nil
+}
+
+func (s *Staging) has(name string) bool {
+	_, err := s.service.root.FS.Stat(name)
+	return err == nil
+}
+
+// Begun reports whether any attempt of the job has begun.
+func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
+
+// Begin begins or continues the attempt. It returns the files received so far, or that they were imported.
+func (s *Staging) Begin() (files []string, imported bool, err error) {
+	fsys, job := s.service.root.FS, path.Dir(s.dir)
+	marked := s.has(s.dir + importedMark)
+	if marked && s.service.holds(s.table) || s.has(s.dir+noneMark) {
+		return nil, true, nil
+	}
+	if marked || !s.has(s.dir) {
+		if err := vfs.RemoveAll(fsys, job); err != nil {
+			return nil, false, err
+		}
+	}
+	if err := errors.Join(fsys.MkdirAll(s.dir), fsys.SyncDir(job), fsys.SyncDir(path.Dir(job)), fsys.SyncDir(path.Dir(path.Dir(job)))); err != nil {
+		return nil, false, err
+	}
+	files, err = fsys.List(s.dir)
+	return slices.DeleteFunc(files, func(name string) bool { return strings.Contains(name, partialMark) }), false, err
+}
+
+// Put stores a file of the given size durably. After an error the file is not there.
+func (s *Staging) Put(name string, size int64, r io.Reader) error {
+	if err := folder.CheckName(name); err != nil {
+		return err
+	}
+	fsys := s.service.root.FS
+	if free, _, err := fsys.Space(s.dir); err == nil && free < size {
+		return fmt.Errorf("%s needs %d bytes, but the disk has only %d free", name, size, free)
+	}
+	partial := path.Join(s.dir, name+partialMark+rand.Text())
+	f, err := fsys.Create(partial)
+	if err != nil {
+		return err
+	}
+	if _, err = io.CopyN(io.NewOffsetWriter(f, 0), r, size); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, fsys.Remove(partial))
+	}
+	return errors.Join(fsys.Rename(partial, path.Join(s.dir, name)), fsys.SyncDir(s.dir))
+}
+
+// Import verifies the SSTables, makes them live, and calls then. It can be repeated after an error or a crash. If an
+// SSTable is damaged, all files are dropped, so that the next attempt receives them again.
+func (s *Staging) Import(ctx context.Context, then func() error) error {
+	fsys := s.service.root.FS
+	if _, err := s.service.ImportFolder(ctx, s.table, s.dir, ImportOptions{Copy: true, Again: true}); errors.Is(err, sstable.ErrCorrupt) {
+		return errors.Join(err, vfs.RemoveAll(fsys, s.dir))
+	} else if err != nil {
+		return err
+	}
+	if err := then(); err != nil {
+		return err
+	}
+	mark := noneMark
+	if s.service.holds(s.table) {
+		mark = importedMark
+	}
+	if err := errors.Join(vfs.WriteFile(fsys, s.dir+mark, nil), fsys.SyncDir(path.Dir(s.dir))); err != nil {
+		return err
+	}
+	return vfs.RemoveAll(fsys, s.dir)
+}
+
+// End removes what this job and all abandoned ones have left for the table.
+func (s *Staging) End() error {
+	if err := vfs.RemoveAll(s.service.root.FS, path.Dir(path.Dir(s.dir))); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

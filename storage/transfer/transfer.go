@@ -1,0 +1,145 @@
+// Package transfer moves SSTables into and out of a running storage engine: imports from folders, refreshes, restores
+// from backups, and streams between nodes.
+package transfer
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Host is what transfers need of their engine.
+type Host struct {
+	Apply   func([]request.Mutation) (commitlog.Commit, error)
+	SyncLog func() error
+	Flush   func(ctx context.Context, tables ...schema.UUID) error
+	// Bringing is called before a table takes in SSTables from a folder. After an error it takes none.
+	Bringing func(*schema.Table) error
+	// UnlessTruncated runs f while no truncation can begin, unless the store has had more than the given truncations.
+	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
+	// MemoryBytes returns how much the memtables will need of the disk.
+	MemoryBytes func() int64
+
+	Partitioner     token.Partitioner
+	ColumnIndexSize int // in bytes
+}
+
+// Service begins the transfers of one engine. It is safe for concurrent use.
+type Service struct {
+	host   Host
+	root   *folder.Root
+	tables *table.Set
+}
+
+// New returns the service for a set of tables.
+func New(root *folder.Root, tables *table.Set, host Host) *Service {
+	return &Service{host, root, tables}
+}
+
+// find returns the store of a table that has files.
+func (tr *Service) find(id schema.UUID) (*table.Store, error) {
+	if tr.root.Dir == "" {
+		return nil, folder.ErrNoFiles
+	}
+	if st := tr.tables.Get(id); st != nil {
+		return st, nil
+	}
+	return nil, table.ErrUnknownTable
+}
+
+// holds reports whether a table has any data.
+func (tr *Service) holds(id schema.UUID) bool {
+	st := tr.tables.Get(id)
+	return st != nil && !st.Current().Empty()
+}
+
+// makeLive calls publish, which makes SSTables in the store's folder live, and adds their rows to the indexes. If they do
+// not become live, it removes them.
+func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manifest.Written, publish func() error) error {
+	// These readers stay usable if a compaction replaces the SSTables before they are indexed.
+	var readers []*sstable.Reader
+	for _, w := range added {
+		r, err := sstable.Open(tr.root.FS, st.Dir, w.Descriptor, sstable.OpenOptions{Table: st.Schema()})
+		if err != nil {
+			return errors.Join(err, st.RemoveUnused(added))
+		}
+		defer r.Close()
+		readers = append(readers, r)
+	}
+	return st.Adopt(func() error {
+		// If the engine stops before the new index entries are on disk, the next start must build them again.
+		indexes := slices.DeleteFunc(slices.Clone(st.Current().Indexes), func(x *index.Index) bool { return !x.Built() })
+		err := tr.tables.NoteBuilt(indexes, false)
+		if err == nil {
+			err = publish()
+		}
+		if err != nil {
+			return errors.Join(err, st.RemoveUnused(added))
+		}
+		if err := tr.indexTables(ctx, st, readers); err != nil {
+			return err
+		}
+		if len(indexes) == 0 && len(st.Current().Indexes) > 0 { // a running build may have missed these SSTables
+			return tr.tables.Flush(ctx, []*table.Store{st})
+		}
+		return tr.tables.KeepBuilt(ctx, st, indexes)
+	})
+}
+
+// indexTables adds the rows of live SSTables to the indexes.
+func (tr *Service) indexTables(ctx context.Context, st *table.Store, readers []*sstable.Reader) error {
+	v := st.Acquire()
+	defer v.Release()
+	if len(v.Indexes) == 0 {
+		return nil
+	}
+	for _, r := range readers {
+		projection, err := r.Project(v.Layout.Table)
+		if err != nil {
+			return err
+		}
+		src := projection.Stream(sstable.All())
+		for p := src.Next(); p != nil && ctx.Err() == nil; p = src.Next() {
+			tr.tables.AsWrite(func() {
+				for _, x := range v.Indexes {
+					x.AddPartition(p.Token, p.Key)
+					if p.Static != nil {
+						x.AddRow(p.Token, p.Key, true, nil, p.Static)
+					}
+				}
+			})
+			var encoded []byte
+			for u := p.Rows.Next(); u != nil; u = p.Rows.Next() {
+				if u.Row == nil {
+					continue
+				}
+				encoded = row.AppendValues(encoded[:0], u.Row.Clustering)
+				tr.tables.AsWrite(func() {
+					for _, x := range v.Indexes {
+						x.AddRow(p.Token, p.Key, false, encoded, u.Row)
+					}
+				})
+			}
+			if err := p.Rows.Err(); err != nil {
+				src.Close()
+				return err
+			}
+		}
+		src.Close()
+		if err := errors.Join(src.Err(), ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

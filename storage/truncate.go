@@ -1,0 +1,106 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data
+// back. After an error the data is gone from memory, but may return at the next start.
+func (e *Engine) Truncate(table schema.UUID) error {
+	return e.TruncateAfter(table, nil)
+}
+
+// ErrUnsettled is wrapped by the error of a truncation that has happened, but that a crash could still undo. It is durable
+// once Sync and SyncManifest have succeeded. The engine goes on trying by itself.
+var ErrUnsettled = errors.New("the rows are gone, but may return after a crash")
+
+// TruncateAfter is Truncate for a caller who can be refused. It calls ready when the Discard hook has succeeded and the
+// disk has taken a write; what ready writes is durable before the truncation is. After an error the data are still
+// there, unless it wraps ErrUnsettled. A nil ready makes it Truncate.
+func (e *Engine) TruncateAfter(id schema.UUID, ready func() error) error {
+	e.change.Lock()
+	defer e.change.Unlock()
+	st := e.tables.Get(id)
+	if st == nil {
+		return ErrUnknownTable
+	}
+	list := []*table.Store{st}
+	for _, v := range st.Schema().Views {
+		if s := e.tables.Get(v.ID); s != nil {
+			list = append(list, s)
+		}
+	}
+	err := e.beforeDiscard(list, false)
+	if ready != nil {
+		if err == nil && e.manifest != nil {
+			err = e.manifest.Commit(manifest.Edit(nil).Reached(0)) // changes nothing
+		}
+		if err == nil {
+			err = vfs.InOrder(ready, e.Sync)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err = e.tables.Empty(list, false); err != nil {
+		err = fmt.Errorf("%w: %w", ErrUnsettled, err)
+	}
+	if e.manifest != nil {
+		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
+		e.tables.DeleteObsolete() // an operator may restore a snapshot with the same file names
+	}
+	return err
+}
+
+// SyncManifest writes the edits of the manifest again that the disk has refused.
+func (e *Engine) SyncManifest() error {
+	if e.manifest == nil {
+		return nil
+	}
+	if err := e.manifest.Sync(); err != nil {
+		return err
+	}
+	e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
+	return nil
+}
+
+// discard frees the stores of dropped tables. If the manifest cannot be written now, the next start sees that they were
+// dropped and deletes their files.
+func (e *Engine) discard(list []*table.Store) {
+	if len(list) == 0 {
+		return
+	}
+	_ = e.beforeDiscard(list, true) // it is logged, and the cluster has decided on the drop
+	for _, st := range list {
+		for _, s := range st.Current().IndexStores() {
+			e.compactions.Remove(s.ID)
+		}
+	}
+	e.bg.Report(e.tables.Empty(list, true), "drop of a table")
+	if e.dir != "" {
+		e.tables.DeleteObsolete()
+		dirs := make([]string, len(list))
+		for i, st := range list {
+			dirs[i] = st.Dir
+		}
+		folder.RemoveDropped(e.opts.FS, dirs...)
+	}
+}
+
+// unlessTruncated runs f while no truncation can begin. It returns ErrTruncated instead if the store has had more than
+// the given truncations.
+func (e *Engine) unlessTruncated(st *table.Store, truncations int64, f func() error) error {
+	e.change.Lock()
+	defer e.change.Unlock()
+	if st.Truncations() != truncations {
+		return table.ErrTruncated
+	}
+	return f()
+}
