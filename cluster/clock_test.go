@@ -295,7 +295,6 @@ func TestConditionalWritesAloneAcrossJump(t *testing.T) {
 
 // TestRepairUnderFastClock deletes rows after a repair under fast clocks, while a replica misses that.
 func TestRepairUnderFastClock(t *testing.T) {
-	t.Parallel()
 	eachClock(t, func(t *testing.T, offsets []time.Duration) {
 		s := newSkewed(t, withoutHints, 3, offsets...)
 		grace(t, s.nodes[0], s.table, 1)
