@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
@@ -115,20 +116,22 @@ func TestLogBounded(t *testing.T) {
 
 // TestFlushPeriod checks that memtable_flush_period_in_ms flushes tables that were written to, and no others.
 func TestFlushPeriod(t *testing.T) {
-	table := kvTable("a")
-	table.Options.MemtableFlushPeriodMs = 50
-	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem()}, table)
-	mustApply(t, e, kv(table, 1, 1, 1, 1))
-	tables := func() int64 {
-		s, _ := e.TableStats(table.ID)
-		return s.LiveSSTableCount
-	}
-	waitFor(t, func() bool { return tables() == 1 })
-	time.Sleep(150 * time.Millisecond)
-	if tables() != 1 {
-		t.Errorf("%d tables", tables())
-	}
-	e.Close()
+	synctest.Test(t, func(t *testing.T) {
+		table := kvTable("a")
+		table.Options.MemtableFlushPeriodMs = 50
+		e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem()}, table)
+		mustApply(t, e, kv(table, 1, 1, 1, 1))
+		tables := func() int64 {
+			s, _ := e.TableStats(table.ID)
+			return s.LiveSSTableCount
+		}
+		waitFor(t, func() bool { return tables() == 1 })
+		time.Sleep(150 * time.Millisecond)
+		if tables() != 1 {
+			t.Errorf("%d tables", tables())
+		}
+		e.Close()
+	})
 }
 
 // TestFlushFails makes all flushes fail. Writes must be refused when memory is full, none may hang, and reads must
