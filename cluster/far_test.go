@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,18 +34,41 @@ type farCluster struct {
 	t      *testing.T
 	nodes  []*Node
 	tables []*schema.Table
+	// tune, unless nil, changes the options of each new node.
+	tune func(*Options)
 }
 
 // openFar opens nodes in some data centers. The keyspace has some copies in each of the two.
 func openFar(t *testing.T, sides []byte, copies, tables int) *farCluster {
-	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*cable.Pipes{}}, t: t}
-	t.Cleanup(func() { time.Sleep(time.Minute) }) // for what is still on the link
+	c := newFar(t)
 	for _, side := range sides {
 		c.add(side)
 	}
-	c.alter(&schema.PutKeyspace{Name: "k", DurableWrites: true, Replication: map[string]string{
-		"class": "NetworkTopologyStrategy", "dc0": fmt.Sprint(copies), "dc1": fmt.Sprint(copies),
-	}})
+	c.define(map[string]string{"class": "NetworkTopologyStrategy", "dc0": fmt.Sprint(copies), "dc1": fmt.Sprint(copies)}, tables)
+	return c
+}
+
+// newFar returns a cluster without nodes.
+func newFar(t *testing.T) *farCluster {
+	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*cable.Pipes{}}, t: t}
+	t.Cleanup(func() {
+		var closing sync.WaitGroup
+		for _, n := range c.nodes {
+			closing.Go(func() {
+				if err := n.Close(); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		closing.Wait()
+		time.Sleep(time.Minute) // for what is still on the link
+	})
+	return c
+}
+
+// define creates the keyspace and its tables.
+func (c *farCluster) define(replication map[string]string, tables int) {
+	c.alter(&schema.PutKeyspace{Name: "k", DurableWrites: true, Replication: replication})
 	for i := range tables {
 		x := &schema.Table{Keyspace: "k", Name: fmt.Sprint("t", i), ID: schema.UUID{1, byte(i)}, Options: schema.DefaultOptions(), NextColumn: 3}
 		x.PartitionKey = []*schema.Column{{Keyspace: "k", Table: x.Name, Name: "k", ID: 1, Kind: schema.PartitionKey, Type: types.TInt, DroppedAt: -1 << 63}}
@@ -54,7 +78,6 @@ func openFar(t *testing.T, sides []byte, copies, tables int) *farCluster {
 		c.tables = append(c.tables, c.nodes[0].Schema().ByID.At(x.ID))
 	}
 	time.Sleep(2 * time.Second)
-	return c
 }
 
 func (c *farCluster) must(err error) {
@@ -66,18 +89,21 @@ func (c *farCluster) must(err error) {
 
 // add starts a node, and returns when it is in the ring.
 func (c *farCluster) add(side byte) *Node {
-	addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, side, byte(1 + len(c.nodes))}), 7000)
+	addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, side, byte(1 + len(c.listeners))}), 7000)
 	seed := addr
 	if len(c.nodes) > 0 {
 		seed = c.nodes[0].self.Internode
 	}
-	n, err := Open(c.t.Context(), Options{
+	o := Options{
 		FS: vfs.NewMem(), Dir: "data", ClusterName: "c", DC: fmt.Sprint("dc", side), Rack: "r", NumTokens: 16, Partitioner: token.Murmur3{},
 		Internode: addr, Native: netip.AddrPortFrom(addr.Addr(), 9042), Log: slog.New(slog.DiscardHandler),
 		Peers: &PeerOptions{Listener: c.listen(addr), Dial: c.dialer(addr), Seeds: []netip.AddrPort{seed}, NoSchedule: true},
-	})
+	}
+	if c.tune != nil {
+		c.tune(&o)
+	}
+	n, err := Open(c.t.Context(), o)
 	c.must(err)
-	c.t.Cleanup(func() { c.must(n.Close()) })
 	c.nodes = append(c.nodes, n)
 	return n
 }

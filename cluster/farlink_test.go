@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/cable"
@@ -17,6 +18,9 @@ const linkTrip = 200 * time.Millisecond
 // farLink is the network of two data centers in a synctest bubble. The third byte of an address names the data center.
 // Work takes no time in a bubble, so the time of an operation counts its round trips.
 type farLink struct {
+	// apart puts the link between any two nodes.
+	apart atomic.Bool
+
 	mu        sync.Mutex // guards the rest
 	listeners map[netip.AddrPort]*cable.Pipes
 	// byteTime is how long the link takes for a byte. free is when it has sent all, and crossed how many bytes, by the data
@@ -39,7 +43,7 @@ func (f *farLink) listen(at netip.AddrPort) net.Listener {
 func (f *farLink) dialer(from netip.AddrPort) func(context.Context, string, string) (net.Conn, error) {
 	return func(_ context.Context, _, address string) (net.Conn, error) {
 		to := netip.MustParseAddrPort(address)
-		if sideOf(from) != sideOf(to) {
+		if sideOf(from) != sideOf(to) || from != to && f.apart.Load() {
 			time.Sleep(linkTrip)
 		}
 		f.mu.Lock()
@@ -68,15 +72,15 @@ func (f *farLink) carry(in, out net.Conn, from, to int) {
 	for buf := make([]byte, 16<<10); ; {
 		n, err := in.Read(buf)
 		b, mayLeave, mayArrive := slices.Clone(buf[:n]), sent, arrived
-		left, came := make(chan struct{}), make(chan struct{})
+		left, came, far := make(chan struct{}), make(chan struct{}), from != to || f.apart.Load()
 		sent, arrived = left, came
 		go func() {
 			defer close(came)
 			<-mayLeave // so connections take turns
-			if from != to {
+			if far {
 				time.Sleep(f.book(from, n))
 			}
-			if close(left); from != to {
+			if close(left); far {
 				time.Sleep(linkTrip / 2)
 			}
 			if <-mayArrive; err != nil {

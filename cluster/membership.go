@@ -23,8 +23,8 @@ import (
 const (
 	// moveTimeout limits a step of the metadata log.
 	moveTimeout = 10 * time.Second
-	// sessionsIn is how many nodes this one streams from at once.
-	sessionsIn = 3
+	// sessionsIn is how many streams to this node are open at once. Only a few of them bring files at a time.
+	sessionsIn = 16
 	// receiptsDir is in the node's folder. No keyspace can have this name.
 	receiptsDir = "streamed.tmp"
 )

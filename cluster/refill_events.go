@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
@@ -10,22 +11,27 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// peerEvents asks each other node once what it remembers, for one copy or refill. It implements refill.Others. For one
-// goroutine.
+// peerEvents asks each other node once what it remembers, for one copy or refill. It implements refill.Others. Several
+// goroutines may use it for different nodes.
 type peerEvents struct {
 	*core
+	mu    sync.Mutex // guards heard, and is held while events are taken over
 	heard map[schema.UUID]tableevents.Records
 }
 
 func (h *peerEvents) ask(ctx context.Context, of *ring.Node) (tableevents.Records, error) {
-	if theirs, ok := h.heard[of.ID]; ok {
+	h.mu.Lock()
+	theirs, ok := h.heard[of.ID]
+	if h.mu.Unlock(); ok {
 		return theirs, nil
 	}
 	theirs, err := h.events.Fetch(ctx, h.coord, of)
-	if err == nil {
-		err = h.events.Learn(theirs)
-	}
 	if err != nil {
+		return nil, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if err := h.events.Learn(theirs); err != nil {
 		return nil, err
 	}
 	if h.heard == nil {
@@ -36,20 +42,22 @@ func (h *peerEvents) ask(ctx context.Context, of *ring.Node) (tableevents.Record
 }
 
 // Learn implements mover.Learner.
-func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error {
+func (h *peerEvents) Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error {
 	theirs, err := h.ask(ctx, from)
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	for _, t := range tablesOf(h.Schema(), keyspace) {
-		err = errors.Join(err, h.events.Inherit(theirs, t.ID, token.Ranges{r}))
+		err = errors.Join(err, h.events.Inherit(theirs, t.ID, ranges))
 	}
 	return err
 }
 
 // Inherit implements refill.Others.
 func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error {
-	if err := h.Learn(ctx, from, keyspace, r); err != nil {
+	if err := h.Learn(ctx, from, keyspace, token.Ranges{r}); err != nil {
 		return err
 	}
-	return h.replica.InheritAsIs(ctx, h.coord, from, keyspace, r)
+	return h.replica.InheritAsIs(ctx, h.coord, from, keyspace, token.Ranges{r})
 }
 
 // Purged implements refill.Others.

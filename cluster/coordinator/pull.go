@@ -52,15 +52,22 @@ func (r *repair) copy() error {
 	return r.send([][]request.Mutation{ms})
 }
 
-// ScanNode calls take with the partitions that one node has in a range. A wide partition comes in several parts.
-// kind is AskData or AskAsIs.
-func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Table, r request.KeyRange, kind byte, take func(*answer.Partition) error) error {
-	rd := &request.Read{Table: t, Range: r}
-	for {
+// ScanNode calls take with the partitions that one node has in some ranges, which are in order and do not overlap. A wide
+// partition comes in several parts. kind is AskData or AskAsIs.
+func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Table, ranges []request.KeyRange, kind byte, take func(*answer.Partition) error) error {
+	rest := func() *request.Read {
+		rd := &request.Read{Table: t, Range: request.KeyRange{Start: ranges[0].Start, End: ranges[len(ranges)-1].End}}
+		if len(ranges) > 1 {
+			rd.Within = ranges
+		}
+		return rd
+	}
+	ranges = slices.Clone(ranges)
+	for rd := rest(); ; {
 		rd.Now = c.trusted().Unix()
 		var a *answer.Answer
 		err := waitUntil(ctx, func(done func(error)) {
-			c.ask(ctx, 0, n, rd, kind, func(b []byte, err error) {
+			c.askParts(ctx, 0, n, rd, kind, func(b []byte, err error) {
 				if err == nil {
 					a, err = answer.Decode(b, t)
 				}
@@ -76,13 +83,16 @@ func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Tabl
 			if err := take(last); err != nil {
 				return err
 			}
-			r.Start = request.KeyBound{Token: last.Token, Key: last.Key}
+			for len(ranges) > 1 && ranges[0].Behind(last.Token, last.Key) {
+				ranges = ranges[1:]
+			}
+			ranges[0].Start = request.KeyBound{Token: last.Token, Key: last.Key}
 		}
 		switch {
 		case last != nil && !last.Whole:
 			rd = &request.Read{Table: t, Keys: [][]byte{last.Key}, After: &request.Position{Key: last.Key, Clustering: last.Last()}}
 		case rd.Keys != nil || last != nil && a.More:
-			rd = &request.Read{Table: t, Range: r}
+			rd = rest()
 		default:
 			return nil
 		}

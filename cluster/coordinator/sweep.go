@@ -70,7 +70,7 @@ func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
 	ctx, s.fail = context.WithCancelCause(ctx)
 	defer s.fail(nil)
 	for _, g := range s.plan() {
-		leave, err := s.window.enterGroup(ctx)
+		leave, err := s.window.enterGroup(ctx, slices.DeleteFunc(slices.Clone(g.nodes), c.isSelf))
 		if err != nil {
 			break
 		}
@@ -302,6 +302,8 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 			own := *q
 			own.asIs = g.Pull
 			var b []byte
+			g.window.own <- struct{}{} // the surveys before it end with the context
+			defer func() { <-g.window.own }()
 			err := c.fenced(epoch, func() (err error) {
 				b, err = own.answer(ctx, c.local, c.clock.Now)
 				return err

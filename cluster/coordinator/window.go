@@ -16,12 +16,15 @@ import (
 type window struct {
 	threads int
 	most    int64 // bytes; with 0 all nodes count as near
+	// own has an element for each survey that this node works on.
+	own chan struct{}
 
 	mu      sync.Mutex    // guards the rest
 	changed chan struct{} // closed when there may be room
 	// size is the weight of the jobs that may run, and used that of those which do.
 	size, used   int64
 	jobs, groups int
+	surveyed     map[schema.UUID]int           // the groups of each other node
 	trips        map[schema.UUID]time.Duration // the shortest round trip to each node
 	longest      time.Duration                 // of trips
 	delays       int                           // counts the answers that have waited too long
@@ -33,12 +36,15 @@ const (
 	farTrip = 5 * time.Millisecond
 	// leastWindow is the size of one answer, which any link must carry in time.
 	leastWindow = 1 << 20
-	// The most jobs, and the most groups of replicas that are surveyed at once.
-	maxJobs, maxGroupsAtOnce = 256, 8
+	// The most jobs, the most groups of replicas that are surveyed at once, and the most surveys that one node works on.
+	maxJobs, maxGroupsAtOnce, maxSurveysOfNode = 256, 128, 8
 )
 
 func newWindow(threads int, most int64) *window {
-	return &window{threads: threads, most: most, size: leastWindow, changed: make(chan struct{}), trips: map[schema.UUID]time.Duration{}}
+	return &window{
+		threads: threads, most: most, own: make(chan struct{}, maxSurveysOfNode), size: leastWindow, changed: make(chan struct{}),
+		surveyed: map[schema.UUID]int{}, trips: map[schema.UUID]time.Duration{},
+	}
 }
 
 // far reports whether a node has turned out to be far.
@@ -69,13 +75,20 @@ func (w *window) nearest(nodes []*ring.Node) *ring.Node {
 	return slices.MinFunc(nodes, func(a, b *ring.Node) int { return int(w.trips[a.ID]/farTrip - w.trips[b.ID]/farTrip) })
 }
 
-// enterGroup waits until another group may be surveyed. The caller calls leave afterwards.
-func (w *window) enterGroup(ctx context.Context) (leave func(), err error) {
-	return func() { w.change(func() { w.groups-- }) }, w.await(ctx, func() bool {
-		if w.groups >= w.threads && (!w.farLocked() || w.groups >= maxGroupsAtOnce) {
+// enterGroup waits until a group with some other nodes may be surveyed. The caller calls leave afterwards.
+func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave func(), err error) {
+	count := func(by int) {
+		w.groups += by
+		for _, n := range others {
+			w.surveyed[n.ID] += by
+		}
+	}
+	busy := func(n *ring.Node) bool { return w.surveyed[n.ID] >= maxSurveysOfNode }
+	return func() { w.change(func() { count(-1) }) }, w.await(ctx, func() bool {
+		if w.groups >= w.threads && (!w.farLocked() || w.groups >= maxGroupsAtOnce || slices.ContainsFunc(others, busy)) {
 			return false
 		}
-		w.groups++
+		count(1)
 		return true
 	})
 }

@@ -25,13 +25,14 @@ import (
 
 // Acceptor is this node's part in Paxos.
 type Acceptor interface {
-	// Inherit takes over what another node has promised and accepted in a range of a keyspace.
-	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, r token.Range) error
+	// Inherit takes over what another node has promised and accepted in some ranges of a keyspace.
+	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
 
-// Learner takes over when a source has truncated and dropped tables, and repaired a range of a keyspace.
+// Learner takes over when a source has truncated and dropped tables, and repaired some ranges of a keyspace. It may be
+// called for several sources at once.
 type Learner interface {
-	Learn(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
+	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
 
 // Data copies and removes the data of one node. All exported fields but Learner and Gaps must be set.
@@ -50,9 +51,9 @@ type Data struct {
 	// Learner is called for each copy.
 	Learner func() Learner
 	Streams *stream.Service
-	// Sessions is how many nodes are streamed from at once.
+	// Sessions is how many streams are open at once.
 	Sessions int
-	// Window is that of coordinator.Sweep. With 0 the Paxos state is copied one range at a time too.
+	// Window is that of coordinator.Sweep. With 0 the sources are asked for their Paxos state one at a time too.
 	Window   int64
 	Receipts Receipts
 	Log      *slog.Logger
@@ -170,8 +171,9 @@ func (d *Data) noteGaps(pieces []*piece) error {
 // commit that the state mentions.
 func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move) (pieces []*piece, err error) {
 	shifts, tables := s.Shifts(m), sorted(d.Engine.Tables())
-	var legacies []legacy
+	var legacies []*legacy
 	for _, keyspace := range slices.Sorted(maps.Keys(shifts)) {
+		of := map[schema.UUID]*legacy{}
 		for _, x := range shifts[keyspace] {
 			if !ring.Has(x.Takers(), d.Self) {
 				continue
@@ -195,7 +197,11 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 					if n.ID == d.Self || ring.Has(asked, n.ID) {
 						continue
 					}
-					asked, legacies = append(asked, n), append(legacies, legacy{n, keyspace, x.Range})
+					if asked = append(asked, n); of[n.ID] == nil {
+						of[n.ID] = &legacy{from: n, keyspace: keyspace}
+						legacies = append(legacies, of[n.ID])
+					}
+					of[n.ID].ranges = append(of[n.ID].ranges, x.Range)
 				}
 			}
 		}
@@ -203,48 +209,69 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 	return pieces, d.inherit(ctx, legacies)
 }
 
-// legacy is what a source remembers of a range of a keyspace, beside its rows.
+// legacy is what a source remembers of some ranges of a keyspace, beside their rows.
 type legacy struct {
 	from     *ring.Node
 	keyspace string
-	ranges   token.Range
+	ranges   token.Ranges
 }
 
-// A range's Paxos state comes in answers of at most answerBytes, and maxInheriting ranges come at once.
+// Paxos state comes in answers of at most answerBytes, and maxInheriting answers come at once.
 const answerBytes, maxInheriting = 1 << 20, 32
 
-// inherit takes over the sources' events, and then their Paxos state, which has rows that were removed since. Most ranges
-// have little state, so many are asked for at once. Those that fail beside the others are tried again alone.
-func (d *Data) inherit(ctx context.Context, legacies []legacy) error {
-	if d.Learner != nil {
-		learner := d.Learner()
-		for _, l := range legacies {
-			if err := learner.Learn(ctx, l.from, l.keyspace, l.ranges); err != nil {
-				return err
-			}
+// inherit takes over the sources' events, and then their Paxos state, which has rows that were removed since. One request names
+// many ranges. Few sources get several requests each, so that a large state keeps the link full.
+func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
+	atOnce := int(min(d.Window/answerBytes, maxInheriting))
+	var sources []*ring.Node
+	var parts []legacy
+	for _, l := range legacies {
+		if !ring.Has(sources, l.from.ID) {
+			sources = append(sources, l.from)
+		}
+		l.ranges = token.Union(d.Partitioner, l.ranges...)
+		for some := range slices.Chunk(l.ranges, len(l.ranges)/max(atOnce/len(legacies), 1)+1) {
+			parts = append(parts, legacy{l.from, l.keyspace, some})
 		}
 	}
-	take := func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) }
-	taken := make([]bool, len(legacies))
-	if atOnce := min(d.Window/answerBytes, maxInheriting); atOnce > 1 {
+	if d.Learner != nil {
+		learner := d.Learner()
+		if err := forEach(ctx, sources, atOnce, func(n *ring.Node) (err error) {
+			for _, l := range legacies {
+				if l.from.ID == n.ID && err == nil {
+					err = learner.Learn(ctx, n, l.keyspace, l.ranges)
+				}
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })
+}
+
+// forEach calls f for each element, for some of them at once. Those that fail beside the others are tried again alone.
+func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) error {
+	done := make([]bool, len(all))
+	if atOnce > 1 {
 		group, crowded := errgroup.WithContext(ctx)
-		group.SetLimit(int(atOnce))
-		for i, l := range legacies {
+		group.SetLimit(atOnce)
+		for i, x := range all {
 			group.Go(func() (err error) {
 				if crowded.Err() == nil {
-					err = take(l)
-					taken[i] = err == nil
+					err = f(x)
+					done[i] = err == nil
 				}
 				return err
 			})
 		}
 		_ = group.Wait() // an error that stays is returned below
 	}
-	for i, l := range legacies {
-		if taken[i] {
+	for i, x := range all {
+		if done[i] {
 			continue
 		}
-		if err := take(l); err != nil {
+		if err := f(x); err != nil {
 			return err
 		}
 	}
@@ -260,7 +287,10 @@ func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pi
 		if !ok {
 			i, index[p.table.ID], wants = len(wants), len(wants), append(wants, stream.Want{Table: p.table.ID})
 		}
-		wants[i].Ranges = token.Union(d.Partitioner, append(wants[i].Ranges, p.ranges)...)
+		wants[i].Ranges = append(wants[i].Ranges, p.ranges)
+	}
+	for i := range wants {
+		wants[i].Ranges = token.Union(d.Partitioner, wants[i].Ranges...)
 	}
 	wants = slices.DeleteFunc(wants, func(w stream.Want) bool { return d.Receipts.has(plan.ID, from.ID, w) })
 	err := d.Streams.Pull(ctx, from.Internode, from.ID, plan, wants, func(i int) { d.Receipts.add(plan.ID, from.ID, wants[i]) })

@@ -14,20 +14,20 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Inherit takes over another node's Paxos state in a range of a keyspace. Without it, the new replicas could miss a
+// Inherit takes over another node's Paxos state in some ranges of a keyspace. Without it, the new replicas could miss a
 // change that the old ones have decided and not committed.
-func (r *Replica) Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, rg token.Range) error {
-	return r.inherit(ctx, c, from, keyspace, rg, coordinator.AskData)
+func (r *Replica) Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return r.inherit(ctx, c, from, keyspace, ranges, coordinator.AskData)
 }
 
 // InheritAsIs is Inherit from a node that may have lost some of its state too.
-func (r *Replica) InheritAsIs(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, rg token.Range) error {
-	return r.inherit(ctx, c, from, keyspace, rg, coordinator.AskAsIs)
+func (r *Replica) InheritAsIs(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return r.inherit(ctx, c, from, keyspace, ranges, coordinator.AskAsIs)
 }
 
-func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, rg token.Range, kind byte) error {
+func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges, kind byte) error {
 	truncated := c.TruncationGuard()
-	return r.paxosOf(ctx, c, from, rg, kind, func(t *schema.Table, key []byte, s *paxos.State) error {
+	return r.paxosOf(ctx, c, from, ranges, kind, func(t *schema.Table, key []byte, s *paxos.State) error {
 		if t.Keyspace != keyspace {
 			return nil
 		}
@@ -44,7 +44,7 @@ var errTruncated = errors.New("a table was truncated while its Paxos state was c
 
 // FinishRounds commits or discards the changes of a table that a node has accepted and not committed.
 func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, of *ring.Node, table *schema.Table, rg token.Range) error {
-	return r.paxosOf(ctx, c, of, rg, coordinator.AskData, func(t *schema.Table, key []byte, s *paxos.State) error {
+	return r.paxosOf(ctx, c, of, token.Ranges{rg}, coordinator.AskData, func(t *schema.Table, key []byte, s *paxos.State) error {
 		if t.ID != table.ID || len(s.Proposal) == 0 {
 			return nil
 		}
@@ -52,12 +52,16 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 	})
 }
 
-// paxosOf calls take with a node's Paxos state of each partition in a range.
-func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, rg token.Range, kind byte,
+// paxosOf calls take with a node's Paxos state of each partition in some ranges.
+func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, ranges token.Ranges, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
 	var truncatedAt func(schema.UUID) int64 // that node's
 	var counter, now int64                  // its counter, and the trusted time at which it had that
-	return c.ScanNode(ctx, n, r.acceptor.table, request.Between(rg), kind, func(p *answer.Partition) (err error) {
+	keys := make([]request.KeyRange, len(ranges))
+	for i, rg := range ranges {
+		keys[i] = request.Between(rg)
+	}
+	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {
 				continue

@@ -200,7 +200,7 @@ func (l *movingLoad) check() {
 	for _, m := range slices.DeleteFunc(l.serving(), func(m *member) bool { return m.left }) {
 		for _, t := range []*schema.Table{l.table, l.deletions, l.testRing.counters} {
 			all := request.Between(token.Range{End: token.Murmur3{}.Max()})
-			err := m.coord.ScanNode(m.life, m.self, t, all, coordinator.AskData, func(p *answer.Partition) error {
+			err := m.coord.ScanNode(m.life, m.self, t, []request.KeyRange{all}, coordinator.AskData, func(p *answer.Partition) error {
 				if !ring.Has(m.placement().Replicas(p.Token), m.self.ID) {
 					return fmt.Errorf("%v keeps partition %x of %s, which is not its own", m, p.Key, t.Name)
 				}

@@ -22,6 +22,8 @@ const (
 	// maxAhead is the most requests without an answer on a connection. They must fit into the sockets' buffers, because
 	// the sender reads none while it sends a file.
 	maxAhead = 64
+	// maxReceiving is how many sessions receive files at once. The others connect and prepare meanwhile.
+	maxReceiving = 3
 )
 
 // receiving is a session at its receiver.
@@ -29,6 +31,7 @@ type receiving struct {
 	*tracker
 	control *link
 	data    []*link
+	turns   chan struct{} // those of the Service
 }
 
 // Pull copies data from another node. It calls committed with the index of each table whose files have become live, so
@@ -59,7 +62,7 @@ func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUI
 		links = append(links, l)
 	}
 	s.mu.Lock()
-	r := &receiving{s.trackLocked(id, plan, from, false), links[0], links[1:]}
+	r := &receiving{s.trackLocked(id, plan, from, false), links[0], links[1:], s.turns}
 	s.mu.Unlock()
 	if err = r.run(ctx, wants, committed); err != nil && ctx.Err() == nil {
 		_ = r.control.send(failed(err)) // for the sender's log; closing the connection ends the session anyway
@@ -84,7 +87,22 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 	if len(a.Parts) != len(wants) {
 		return errMalformed
 	}
-	need := r.prepared(a.Parts)
+	if err := r.receive(ctx, tables, a.Parts, committed); err != nil || ctx.Err() != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	_, err = r.control.ask(&message{Kind: kindComplete}, nil)
+	return err
+}
+
+// receive waits for the session's turn, and receives the files if the disk has room for them.
+func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, parts [][]transfer.Part, committed func(i int)) error {
+	need := r.prepared(parts)
+	select {
+	case r.turns <- struct{}{}:
+		defer func() { <-r.turns }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	for _, in := range tables {
 		room, err := in.Room()
 		if err != nil {
@@ -94,11 +112,7 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 			return fmt.Errorf("the stream has %d bytes, but the disk has room for only %d", need, room)
 		}
 	}
-	if err := r.files(ctx, tables, a.Parts, committed); err != nil || ctx.Err() != nil {
-		return cmp.Or(ctx.Err(), err)
-	}
-	_, err = r.control.ask(&message{Kind: kindComplete}, nil)
-	return err
+	return r.files(ctx, tables, parts, committed)
 }
 
 // files receives all files, and commits each table after its last one. Each data connection gets about the same bytes.

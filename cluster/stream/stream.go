@@ -104,6 +104,8 @@ var ErrNoFiles = errors.New("the node has no SSTables")
 type Service struct {
 	opts   Options
 	limits [throttles]*compaction.Limiter
+	// turns has an element for each session that receives files.
+	turns chan struct{}
 
 	mu      sync.Mutex // guards the rest
 	sending map[schema.UUID]*sending
@@ -113,7 +115,7 @@ type Service struct {
 // New returns a Service without sessions.
 func New(o Options) *Service {
 	o.Connections, o.KeepAlive = max(o.Connections, 1), cmp.Or(o.KeepAlive, 15*time.Second)
-	s := &Service{opts: o, sending: map[schema.UUID]*sending{}}
+	s := &Service{opts: o, turns: make(chan struct{}, maxReceiving), sending: map[schema.UUID]*sending{}}
 	for i, rate := range o.Throughput {
 		s.limits[i] = compaction.NewLimiter(rate)
 	}

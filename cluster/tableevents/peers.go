@@ -19,7 +19,7 @@ import (
 // Fetch returns what another node remembers.
 func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) (Records, error) {
 	all, open := Records{}, request.KeyBound{Open: true}
-	return all, c.ScanNode(ctx, n, g.Table, request.KeyRange{Start: open, End: open}, coordinator.AskData, func(p *answer.Partition) error {
+	return all, c.ScanNode(ctx, n, g.Table, []request.KeyRange{{Start: open, End: open}}, coordinator.AskData, func(p *answer.Partition) error {
 		for _, u := range p.Items {
 			if u.Row != nil {
 				all.add(Kind(p.Key), u.Row, g.column(), g.Clock.Earliest().Unix())
