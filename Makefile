@@ -12,7 +12,7 @@ RELEASE   ?= bin/release
 
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
-	TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring
+	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring
 LONG_INTEGRATION := TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \

@@ -63,6 +63,7 @@ func TestSources(t *testing.T) {
 		{name: "the node that gives way is down", old: "abc", new: "abd", down: "c", want: refused},
 		{name: "one more copy, one node down", old: "abc", new: "abcd", down: "b", want: "ac"},
 		{name: "one more copy, two nodes down", old: "abc", new: "abcd", down: "ab", want: refused},
+		{name: "half of the replicas are no majority", old: "abcx", new: "abcxd", down: "ax", want: refused},
 		{name: "the own data center comes first", old: "xab", new: "xabd", want: "abx"},
 		{name: "no majority in the own data center", old: "abxyz", new: "abxyzd", down: "a", want: refused},
 		{name: "d replaces the dead c", old: "abc", new: "abd", down: "c", replaces: true, want: "ab"},
