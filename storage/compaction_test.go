@@ -264,7 +264,7 @@ func TestCompactionStress(t *testing.T) {
 	again(func(r *rand.Rand) error { return e.Flush(ctx, def.ID) })
 	again(func(r *rand.Rand) error { return m.Major(ctx, def.ID, r.IntN(2) == 0) })
 	again(func(r *rand.Rand) error {
-		switch r.IntN(6) {
+		switch r.IntN(4) {
 		case 0:
 			return m.GarbageCollect(ctx, def.ID, compaction.ProvideCell, r.IntN(3))
 		case 1:
@@ -272,11 +272,6 @@ func TestCompactionStress(t *testing.T) {
 		case 2:
 			_, err := m.Scrub(ctx, def.ID, 0)
 			return err
-		case 3:
-			_, err := m.Verify(ctx, def.ID)
-			return err
-		case 4:
-			return m.Relevel(ctx, def.ID)
 		}
 		short, cancel := context.WithTimeout(ctx, time.Duration(r.IntN(2000))*time.Microsecond)
 		defer cancel()

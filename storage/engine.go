@@ -223,7 +223,7 @@ func (e *Engine) open(dir string) error {
 	reached, released := e.manifest.Log()
 	e.log = commitlog.Open(fs, logDir, commitlog.Options{
 		SegmentSize: e.opts.SegmentSize, Mode: e.opts.Sync, Period: e.opts.SyncPeriod, Window: e.opts.GroupWindow,
-		MinSequence: reached, Released: released, SkipCorrupt: e.opts.SkipCorrupt, InStep: e.opts.InStep,
+		MinSequence: reached, Released: released, InStep: e.opts.InStep,
 		Notify: func() { e.throttle.wrote(notify) }, NotifyBytes: int(notify), Failed: e.opts.LogFailed,
 	})
 	if e.opts.LogSpace == 0 {

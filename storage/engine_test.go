@@ -296,12 +296,6 @@ func TestCorrupt(t *testing.T) {
 		t.Errorf("apply after a failed replay: %v", err)
 	}
 	e.Close()
-	opts.SkipCorrupt = true
-	e, stats := mustOpen(t, "/d", opts, table)
-	if stats.SkippedBytes == 0 || stats.Records < 50 || stats.Records >= 100 {
-		t.Errorf("damage skipped: %+v", stats)
-	}
-	e.Close()
 }
 
 // TestRefused checks what Apply and Read refuse, and that a refused write applies nothing.

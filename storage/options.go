@@ -49,8 +49,6 @@ type Options struct {
 	InStep bool
 	// MaxMutation is max_mutation_size in bytes. 0 means half a log segment, which is also the maximum.
 	MaxMutation int
-	// SkipCorrupt makes Replay skip damaged parts of the log and lose what they held.
-	SkipCorrupt bool
 	// MemtableSpace limits the bytes of all memtables: the sum of memtable_heap_space and memtable_offheap_space. The
 	// largest memtable is flushed when the active ones exceed the fraction CleanupThreshold of it
 	// (memtable_cleanup_threshold); 0 means a half.

@@ -17,9 +17,8 @@ type Stats struct {
 	Segments, Records, Mutations int
 	// Unknown counts mutations of tables that are not in the schema; Truncated those from before a truncation or flush.
 	Unknown, Truncated int
-	// TornBytes is the length of the incomplete record cut off from the last segment; SkippedBytes what SkipCorrupt
-	// skipped.
-	TornBytes, SkippedBytes int
+	// TornBytes is the length of the incomplete record cut off from the last segment.
+	TornBytes int
 	// Tables counts the live SSTables.
 	Tables int
 	folder.Findings
@@ -98,7 +97,7 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 	if err == nil {
 		err = r.strays.finish()
 	}
-	stats.Segments, stats.Records, stats.TornBytes, stats.SkippedBytes = ls.Segments, ls.Records, ls.TornBytes, ls.SkippedBytes
+	stats.Segments, stats.Records, stats.TornBytes = ls.Segments, ls.Records, ls.TornBytes
 	if ls.TornBytes > 0 {
 		e.opts.Log.Warn("The commit log ends in bytes that cannot be read, as a crash or a bad block leaves them. The writes in them are lost here",
 			slog.Int("bytes", ls.TornBytes))

@@ -26,7 +26,7 @@ func TestVerbTable(t *testing.T) {
 		}
 		v, name := Verb(value), s.Names[0].Name
 		switch {
-		case !v.Known() || v.Timeout() == "":
+		case !v.Known():
 			t.Errorf("%s has no row in the table of verbtable.go", name)
 		case names[v.String()] != "":
 			t.Errorf("%s and %s are both %v", name, names[v.String()], v)

@@ -173,8 +173,11 @@ func (p *pair) expect(t *testing.T, e *storage.Engine, disk vfs.FS, ranges token
 	if got, want := rowsOf(t, e, wholeRing), rowsOf(t, p.sender.opts.Engine, ranges); !slices.Equal(got, want) {
 		t.Errorf("%d rows, want %d", len(got), len(want))
 	}
-	if damage, err := e.Compactions().Verify(t.Context(), table.ID); err != nil || len(damage) > 0 {
-		t.Error(damage, err)
+	live, err := e.Live(table.ID)
+	must(t, err)
+	defer live.Release()
+	for _, f := range live.Files {
+		must(t, f.Reader().Verify())
 	}
 	dir, _ := e.Dir(table.ID)
 	if names, _ := disk.List(dir); len(names) != 3*9*min(len(ranges), 1) {

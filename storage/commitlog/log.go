@@ -59,8 +59,6 @@ type Options struct {
 	MinSequence uint64
 	// Released is the last sequence number passed to Release. Records up to it may be missing.
 	Released uint64
-	// SkipCorrupt makes Replay continue after damage and count the skipped bytes.
-	SkipCorrupt bool
 	// InStep makes appends prepare new segments themselves instead of a separate goroutine, so that simulations are
 	// deterministic.
 	InStep bool

@@ -334,15 +334,6 @@ func TestDamage(t *testing.T) {
 			t.Logf("%s: %v", name, err)
 		}
 	}
-	skip := opts
-	skip.SkipCorrupt = true
-	m := clone()
-	flip(m, 2, 48+3)
-	n := 0
-	stats, err := Open(m, dir, skip).Replay(func(Record) error { n++; return nil })
-	if err != nil || stats.SkippedBytes == 0 || n != 40-18 {
-		t.Errorf("damage skipped: %d records, %+v, %v", n, stats, err)
-	}
 	early := opts
 	early.MinSequence = 41
 	if _, _, _, err := tryOpen(clone(), early); !errors.Is(err, ErrCorrupt) {

@@ -26,9 +26,8 @@ func (r *Record) BodyOffset() int { return r.Offset + recordHeader }
 // Stats reports the results of a replay.
 type Stats struct {
 	Segments, Records int
-	// TornBytes is the number of bytes cut off after the last valid record, without trailing zeros; SkippedBytes what
-	// SkipCorrupt skipped.
-	TornBytes, SkippedBytes int
+	// TornBytes is the number of bytes cut off after the last valid record, without trailing zeros.
+	TornBytes int
 }
 
 // Replay calls fn with every record, oldest first, and prepares the log for appends after the last. It cuts off an
@@ -75,7 +74,7 @@ func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (S
 			return stats, err
 		}
 	}
-	if r.next <= l.opts.MinSequence && l.opts.MinSequence > 0 && !l.opts.SkipCorrupt && (stats.Segments > 0 || l.opts.MinSequence > l.opts.Released) {
+	if r.next <= l.opts.MinSequence && l.opts.MinSequence > 0 && (stats.Segments > 0 || l.opts.MinSequence > l.opts.Released) {
 		return stats, fmt.Errorf("the log ends before record %d, which was synced: %w. %s", l.opts.MinSequence, ErrCorrupt, l.advice())
 	}
 	l.seq = max(r.next, l.opts.MinSequence+1)
@@ -106,7 +105,7 @@ func (l *Log) CheckBeginning() error {
 		return err
 	}
 	first, ok, err := l.header(ids[0])
-	if ok && first > l.opts.Released+1 && !l.opts.SkipCorrupt {
+	if ok && first > l.opts.Released+1 {
 		return l.misplaced(segmentName(ids[0]), first, l.opts.Released+1)
 	}
 	return err
@@ -235,7 +234,7 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	first, ok := parseSegmentHeader(b, id)
 	if !ok {
 		if r.synced(b, id, segmentHeader) {
-			return true, r.damaged(name, 0, len(b))
+			return true, r.damaged(name, 0)
 		}
 		r.stats.TornBytes += significant(b)
 		return false, nil
@@ -246,9 +245,7 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 			r.stats.TornBytes += significant(b)
 			return false, nil
 		}
-		if first < expected || !r.log.opts.SkipCorrupt {
-			return false, r.log.misplaced(name, first, expected)
-		}
+		return false, r.log.misplaced(name, first, expected)
 	}
 	r.log.closed = append(r.log.closed, segmentInfo{id, first, int64(len(b))})
 	r.log.durable = id
@@ -269,7 +266,7 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	}
 	switch {
 	case pos < len(b) && r.synced(b, id, pos):
-		return true, r.damaged(name, pos, len(b)-pos)
+		return true, r.damaged(name, pos)
 	case pos < len(b):
 		r.stats.TornBytes += significant(b[pos:])
 		if err := f.Truncate(int64(pos)); err != nil {
@@ -304,12 +301,8 @@ func (r *replayer) find(b []byte, id uint64, pos int, next uint64) (best record,
 	return best, at
 }
 
-// damaged returns the error for damage at pos in a segment, or counts it if damage is to be skipped.
-func (r *replayer) damaged(name string, pos, size int) error {
-	if r.log.opts.SkipCorrupt {
-		r.stats.SkippedBytes += size
-		return nil
-	}
+// damaged returns the error for damage at pos in a segment.
+func (r *replayer) damaged(name string, pos int) error {
 	return fmt.Errorf("segment %s, offset %d: %w. %s", name, pos, ErrCorrupt, r.log.advice())
 }
 

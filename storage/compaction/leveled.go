@@ -333,32 +333,3 @@ func (s *leveled) Pending(v *Inventory) int {
 	}
 	return int(n)
 }
-
-// Relevels returns new levels, by table id. The highest level gets as many non-overlapping SSTables as can be found in
-// the order of their last keys, then the next lower one, and so on. The number of levels is the number of digits in the
-// number of SSTables. The rest goes to level 0.
-// Source: org.apache.cassandra.tools.SSTableOfflineRelevel.
-func Relevels(tables []*Table) map[string]int {
-	rest := slices.Clone(tables)
-	slices.SortFunc(rest, func(a, b *Table) int { return cmp.Or(a.Last.Compare(b.Last), byFirst(a, b)) })
-	var rounds [][]*Table
-	for len(rest) > 0 {
-		var round, left []*Table
-		for _, t := range rest {
-			if len(round) == 0 || round[len(round)-1].Last.Compare(t.First) < 0 {
-				round = append(round, t)
-			} else {
-				left = append(left, t)
-			}
-		}
-		rounds, rest = append(rounds, round), left
-	}
-	out := map[string]int{}
-	expected := min(len(rounds), maxLevels-1, int(math.Round(math.Log10(float64(max(1, len(tables)))))))
-	for i, round := range rounds {
-		for _, t := range round {
-			out[t.ID] = max(0, expected-i)
-		}
-	}
-	return out
-}

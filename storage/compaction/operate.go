@@ -1,17 +1,14 @@
 package compaction
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // ErrUnknownStore is returned for a table that is not registered.
@@ -299,89 +296,9 @@ func inside(t *Table, ranges []token.Range) bool {
 	})
 }
 
-// Relevel reassigns the levels of leveled compaction by the keys of the SSTables (sstableofflinerelevel). It writes no
-// data.
-func (m *Manager) Relevel(_ context.Context, table schema.UUID) error {
-	st, release, err := m.hold(table)
-	if err != nil {
-		return err
-	}
-	defer release()
-	moment := st.Acquire()
-	defer moment.Release()
-	byState := map[state][]*Table{}
-	for _, l := range moment.Tables() {
-		byState[stateOf(l.Table)] = append(byState[stateOf(l.Table)], l.Table)
-	}
-	levels := map[string]int{}
-	for _, tables := range byState {
-		maps.Copy(levels, Relevels(tables))
-	}
-	var changes []Output
-	for _, l := range moment.Tables() {
-		if level := levels[l.ID]; level != l.Level {
-			changes = append(changes, Output{l.Reader.Descriptor(), level, l.RepairedAt})
-		}
-	}
-	if len(changes) == 0 {
-		return nil
-	}
-	return st.Relabel(changes)
-}
-
-// Damage describes a problem that a verification or scrub found in an SSTable.
+// Damage describes a problem that a scrub found in an SSTable.
 type Damage struct {
-	ID  string
-	Err error
+	ID string
 	// Lost is the number of partitions that a scrub could not read.
 	Lost int
-}
-
-// Verify reads a table's SSTables and returns the damaged ones (nodetool verify). Compactions skip these from then on.
-func (m *Manager) Verify(ctx context.Context, table schema.UUID) ([]Damage, error) {
-	m.mu.Lock()
-	st := m.stores[table]
-	m.mu.Unlock()
-	if st == nil {
-		return nil, ErrUnknownStore
-	}
-	job := &Job{id: NewID(m.now()), kind: Verify, store: st.Store, started: m.now()}
-	if err := m.slot(ctx, job); err != nil {
-		return nil, err
-	}
-	defer m.free()
-	moment := st.Acquire()
-	defer moment.Release()
-	tables := slices.Clone(moment.Tables())
-	slices.SortFunc(tables, func(a, b Live) int { return cmp.Or(cmp.Compare(a.Size, b.Size), compareIDs(a.Table, b.Table)) })
-	for _, t := range tables {
-		job.total.Add(t.Size)
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	m.mu.Lock()
-	job.cancel = cancel
-	m.jobs[job] = true
-	m.mu.Unlock()
-	defer func() {
-		m.mu.Lock()
-		delete(m.jobs, job)
-		m.changed.Broadcast()
-		m.mu.Unlock()
-	}()
-	var out []Damage
-	for _, t := range tables {
-		if err := m.limit.Wait(ctx, t.Size); err != nil {
-			return out, context.Cause(ctx)
-		}
-		switch err := t.Reader.VerifyUntil(func() error { return context.Cause(ctx) }); {
-		case errors.Is(err, sstable.ErrCorrupt):
-			m.suspect(table, t.ID, err)
-			out = append(out, Damage{ID: t.ID, Err: err})
-		case err != nil:
-			return out, err
-		}
-		job.completed.Add(t.Size)
-	}
-	return out, nil
 }

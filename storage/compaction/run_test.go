@@ -66,16 +66,8 @@ func everything(ctx context.Context, m *Manager, s *memStore) map[string]func() 
 		"garbage of rows":  func() error { return m.GarbageCollect(ctx, id, ProvideRow, 0) },
 		"garbage of cells": func() error { return m.GarbageCollect(ctx, id, ProvideCell, 1) },
 		"upgrade":          func() error { return m.Upgrade(ctx, id, true, 0) },
-		"relevel":          func() error { return m.Relevel(ctx, id) },
 		"cleanup of nothing": func() error {
 			return m.Cleanup(ctx, id, []token.Range{{Start: token.FromInt64(5), End: token.FromInt64(5)}}, 0)
-		},
-		"verify": func() error {
-			bad, err := m.Verify(ctx, id)
-			if len(bad) > 0 {
-				return bad[0].Err
-			}
-			return err
 		},
 	}
 }
@@ -385,10 +377,6 @@ func TestDamage(t *testing.T) {
 	}
 	if err := m.execute(job, task); err != nil {
 		t.Fatal(err)
-	}
-	bad, err := m.Verify(context.Background(), s.table.ID)
-	if err != nil || len(bad) != 1 || bad[0].ID != "nb-2-big" {
-		t.Errorf("verify: %v, %v", bad, err)
 	}
 }
 
@@ -769,8 +757,10 @@ func TestScrub(t *testing.T) {
 				t.Fatalf("seed %d: partition %s is %s, was %s", seed, key, p, before[key])
 			}
 		}
-		if bad, err := m.Verify(context.Background(), table.ID); err != nil || len(bad) > 0 {
-			t.Errorf("seed %d: after the scrub %v, %v", seed, bad, err)
+		for _, l := range s.tables {
+			if err := l.Reader.Verify(); err != nil {
+				t.Errorf("seed %d: after the scrub %v", seed, err)
+			}
 		}
 	}
 }

@@ -318,21 +318,6 @@ func TestFullyExpired(t *testing.T) {
 	}
 }
 
-func TestRelevels(t *testing.T) {
-	var tables []*Table
-	for i := range 120 {
-		tables = append(tables, tb(i+1, 1, float64(i%100)*10, float64(i%100)*10+5))
-	}
-	count := map[int]int{}
-	levels := Relevels(tables)
-	for _, t := range tables {
-		count[levels[t.ID]]++
-	}
-	if count[2] != 100 || count[1] != 20 {
-		t.Errorf("levels %v", count)
-	}
-}
-
 // allStrategies are the options used with random SSTables.
 var allStrategies = []string{
 	"SizeTiered", "SizeTiered min_threshold=2 max_threshold=4", "Leveled sstable_size_in_mb=10", "Leveled sstable_size_in_mb=1 fanout_size=4",
