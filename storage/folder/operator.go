@@ -33,7 +33,8 @@ func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
 	t := f.root.Manifest.Entry(f.ID)
 	found = slices.DeleteFunc(found, func(d sstable.Descriptor) bool {
 		_, live := t.Live[d]
-		return live || t.Dead[d] || t.Begun[d]
+		_, dead := t.Dead[d]
+		return live || dead || t.Begun[d]
 	})
 	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool { // removed since then
 		_, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
@@ -61,14 +62,33 @@ func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
 	return false
 }
 
-// isBrought reports whether an SSTable, whose name the manifest lists as dead or begun, is a different one that an
-// operator put there. An SSTable that was live is older than the last write of the manifest, unless the clock went
-// back. One that was only begun belongs to another node if it is readable.
-func (f *Folder) isBrought(d sstable.Descriptor, begun bool) bool {
+// Retire extends an edit by the removal of an SSTable, whose files are deleted later.
+func (f *Folder) Retire(ed manifest.Edit, d sstable.Descriptor) manifest.Edit {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
-	if err != nil || !begun {
-		return err == nil && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
+	if err != nil {
+		return ed.Remove(f.ID, d)
 	}
+	return ed.Retire(f.ID, d, info.ModTime.UnixNano())
+}
+
+// RetireAll is Retire for all live SSTables.
+func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
+	for d := range f.root.Manifest.Entry(f.ID).Live {
+		ed = f.Retire(ed, d)
+	}
+	return ed
+}
+
+// isBroughtBack reports whether an operator has put an SSTable there under the name of a dead one. It is then newer than
+// the last write of the manifest. After a step of the clock the dead one may be newer too, but it still has the time
+// at which it was retired.
+func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
+	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
+	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
+}
+
+// isForeign reports whether an SSTable, whose name the manifest lists as begun, is one that another node has written.
+func (f *Folder) isForeign(d sstable.Descriptor) bool {
 	if f.root.HostID == nil {
 		return false
 	}

@@ -46,7 +46,7 @@ func (f *Folder) CheckEdits(advice string) error {
 		_, err := f.root.FS.Stat(path.Join(f.Dir, name))
 		return err == nil
 	}
-	i := slices.IndexFunc(begun, func(d sstable.Descriptor) bool { return has(d.File(sstable.CompTOC)) && !f.isBrought(d, true) })
+	i := slices.IndexFunc(begun, func(d sstable.Descriptor) bool { return has(d.File(sstable.CompTOC)) && !f.isForeign(d) })
 	if i >= 0 && !has(RestoredMark) && slices.ContainsFunc(live, func(d sstable.Descriptor) bool { return !has(d.File(sstable.CompData)) }) {
 		return fmt.Errorf("%s lacks SSTables, and %s there is complete although it is listed as unfinished: %w. %s. If SSTables were removed on "+
 			"purpose, create an empty file %s", f.Dir, begun[i], commitlog.ErrCorrupt, advice, path.Join(f.Dir, RestoredMark))
@@ -87,7 +87,7 @@ func (f *Folder) sweep(stats *Findings) (map[sstable.Descriptor]bool, error) {
 	}
 	maps.Copy(void, t.Begun)
 	for d, begun := range void {
-		if here[d] && (f.root.Restored && replaced && !begun && !f.OfIndex || f.isBrought(d, begun)) {
+		if here[d] && (begun && f.isForeign(d) || !begun && (f.root.Restored && replaced && !f.OfIndex || f.isBroughtBack(d, t.Dead[d]))) {
 			f.root.Manifest.Forget(f.ID, d)
 			continue
 		}

@@ -55,8 +55,8 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
 		f, t := r.Folder(id, dir, false), r.Manifest.Entry(id)
 		touched = touched || f.isTouched(t.Live)
-		for d := range t.Dead {
-			if f.isBrought(d, false) {
+		for d, retired := range t.Dead {
+			if f.isBroughtBack(d, retired) {
 				ed = ed.Forget(id, d)
 			}
 		}

@@ -54,6 +54,15 @@ func (e Edit) Remove(table schema.UUID, d sstable.Descriptor) Edit {
 	return AppendText(append(append(e, opRemove), table[:]...), d.String())
 }
 
+// retiring is the level of an opAdd that only carries a file's time to the opRemove after it. Earlier versions know no
+// other way to say that.
+const retiring = -1
+
+// Retire is Remove, and remembers when the SSTable's data were last written, in Unix nanoseconds.
+func (e Edit) Retire(table schema.UUID, d sstable.Descriptor, modified int64) Edit {
+	return e.Add(table, Written{d, retiring, modified}).Remove(table, d)
+}
+
 // Begun says that the files of a new SSTable are being written.
 func (e Edit) Begun(table schema.UUID, d sstable.Descriptor) Edit {
 	return AppendText(append(append(e, opBegun), table[:]...), d.String())

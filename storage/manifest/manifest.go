@@ -212,14 +212,6 @@ func (m *Manifest) Log() (reached, released uint64) {
 	return m.state.reached, m.state.released
 }
 
-// Void extends an edit by the removal of all live SSTables of a table.
-func (m *Manifest) Void(ed Edit, id schema.UUID) Edit {
-	for d := range m.Entry(id).Live {
-		ed = ed.Remove(id, d)
-	}
-	return ed
-}
-
 // Forgotten extends an edit by the end of a table or index that has no files any more.
 func (m *Manifest) Forgotten(ed Edit, id schema.UUID) Edit {
 	m.mu.Lock()

@@ -32,8 +32,10 @@ type Truncation struct {
 // Entry is the manifest's entry for one table of the schema.
 type Entry struct {
 	Live map[sstable.Descriptor]Written
-	// Dead lists SSTables that are no longer live but may still have files; begun those that never became live.
-	Dead, Begun map[sstable.Descriptor]bool
+	// Dead lists SSTables that are no longer live but may still have files, with the time that Edit.Retire gave, or 0.
+	Dead map[sstable.Descriptor]int64
+	// Begun lists those that never became live.
+	Begun map[sstable.Descriptor]bool
 	// Flushed and Truncated are sequence numbers: replay skips records up to the greater one.
 	Flushed, Truncated uint64
 	// generation is the highest generation number given to an SSTable.
@@ -47,7 +49,7 @@ func (s *state) table(id schema.UUID) *Entry {
 	t := s.tables[id]
 	if t == nil {
 		t = &Entry{
-			Live: map[sstable.Descriptor]Written{}, Dead: map[sstable.Descriptor]bool{}, Begun: map[sstable.Descriptor]bool{},
+			Live: map[sstable.Descriptor]Written{}, Dead: map[sstable.Descriptor]int64{}, Begun: map[sstable.Descriptor]bool{},
 		}
 		s.tables[id] = t
 	}
@@ -115,8 +117,10 @@ func (t *Entry) apply(kind byte, r *row.Reader) error {
 		}
 		delete(t.Begun, d)
 		if kind != opAdd {
-			delete(t.Live, d)
-			if t.Dead[d] = true; kind == opForget {
+			if t.Dead[d] = 0; t.Live[d].Level == retiring {
+				t.Dead[d] = t.Live[d].RepairedAt
+			}
+			if delete(t.Live, d); kind == opForget {
 				delete(t.Dead, d)
 			}
 			break
@@ -173,8 +177,8 @@ func (s *state) encode() Edit {
 		for _, w := range t.Live {
 			e = e.Add(id, w)
 		}
-		for d := range t.Dead {
-			e = e.Remove(id, d)
+		for d, modified := range t.Dead {
+			e = e.Retire(id, d, modified)
 		}
 		for d := range t.Begun {
 			e = e.Begun(id, d)

@@ -59,7 +59,7 @@ func (ts *Set) voidUpTo(all []*Store, seq uint64) error {
 	}
 	var ed manifest.Edit
 	for _, s := range all {
-		if ed = ts.manifest.Void(ed, s.ID); s.OfIndex {
+		if ed = s.RetireAll(ed); s.OfIndex {
 			ed = ed.Built(s.ID, true) // an empty index is complete
 		} else {
 			ed = ed.Truncated(s.ID, seq)
@@ -118,6 +118,6 @@ func (ts *Set) DropIndex(s *Store) {
 	ts.gate.Lock()
 	was := s.clear(newState(s.Schema()))
 	ts.gate.Unlock()
-	ts.bg.Report(ts.manifest.Commit(ts.manifest.Void(nil, s.ID).Built(s.ID, false)), "drop of an index")
+	ts.bg.Report(ts.manifest.Commit(s.RetireAll(nil).Built(s.ID, false)), "drop of an index")
 	was.finish(ts)
 }

@@ -78,7 +78,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 			return fmt.Errorf("%s: %w", id, ErrNotLive)
 		}
 		gone[live[i].File] = true
-		ed = ed.Remove(st.ID, live[i].Descriptor())
+		ed = st.Retire(ed, live[i].Descriptor())
 	}
 	for _, d := range void {
 		ed = ed.Remove(st.ID, d)
