@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/clock"
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/hint"
@@ -211,6 +212,60 @@ func TestCopyWithFastClockMissesTruncate(t *testing.T) {
 	s.awaitUp()
 	s.awaitWhole(n)
 	s.expectRows(n, cql.All, 0)
+}
+
+// TestCopyWithRowsOfFastClock puts back a copy whose rows are deleted and purged since, and have timestamps in the future.
+func TestCopyWithRowsOfFastClock(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, func(o *Options) { withoutHints(o); o.Timeouts.Write = time.Second }, 3, 0, 0, 0)
+	grace(t, s.nodes[0], s.table, 1)
+	for k := range fewKeys {
+		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 1, time.Now().Add(year).UnixMicro()), cql.WriteSimple, cql.All))
+	}
+	n := s.nodes[2]
+	s.must(n.engine.Sync())
+	old := s.machines[n.self.Internode].fs.CrashClone(rand.New(rand.NewPCG(1, 1)))
+	s.purgeAt(fewKeys, time.Now().Add(2*year))
+	s.stop(n)
+	s.lose(old, "older copy")
+	n = s.resume(n, old)
+	s.awaitUp()
+	s.awaitWhole(n)
+	s.expectRows(n, cql.All, 0)
+}
+
+// TestCounterOutlivesItsFile keeps writes by a counter that leads, and loses the counter's file, as a restore does. A later
+// TRUNCATE must still count as later.
+func TestCounterOutlivesItsFile(t *testing.T) {
+	t.Parallel()
+	for name, keep := range map[string]func(s *skewed, keeper *Node){
+		"hint": func(s *skewed, keeper *Node) {
+			keeper.onHints(func(h *hint.Keeper) {
+				h.Keep(s.nodes[2].self.ID, request.EncodeMutations(nil, s.cell(0, 1, 1)))
+				h.Flush()
+			})
+		},
+		"batch": func(s *skewed, keeper *Node) {
+			s.must(keeper.replica.KeepBatch(keeper.TimeUUID(), request.EncodeMutations(nil, s.cell(0, 1, 1))))
+		},
+		"paxos": func(s *skewed, _ *Node) { s.accept() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSkewed(t, nil, 3, 0, 0, 0)
+			keeper := s.nodes[0]
+			s.must(keeper.PauseHints(true))
+			lead := time.Now().Add(time.Hour).UnixMicro()
+			keeper.clock.Pass(lead)
+			keep(s, keeper)
+			s.must(keeper.engine.Sync())
+			disk := s.stop(keeper)
+			s.must(disk.Remove("data/" + clock.Name))
+			if count := s.resume(keeper, disk).clock.Count(); count < lead {
+				t.Errorf("the counter has gone back by %v", time.Duration(lead-count)*time.Microsecond)
+			}
+		})
+	}
 }
 
 // TestKeptWritesAroundTruncate keeps a hint and a batch before a TRUNCATE and after it. The clocks are corrected in between.

@@ -208,6 +208,9 @@ func (hs *hintService) openHints() (coordinator.Hints, error) {
 	if err != nil {
 		return nil, fmt.Errorf("hints: %w", err)
 	}
+	if hs.lastRan.UnixMicro() == 0 { // the clock's own file is lost
+		hs.clock.Pass(k.Newest().Add(time.Millisecond).UnixMicro())
+	}
 	go l.Run()
 	l.Post(k.Start)
 	hs.keeper.Store(&hintKeeper{k, l})

@@ -161,6 +161,8 @@ func (n *Node) watchLosses(o *storage.Options) error {
 
 // loadSystemTables reads the tables that the node keeps for itself. It does without their damaged parts.
 func (n *Node) loadSystemTables() error {
+	// The timestamps of these tables are counts. A snapshot has them and not the clock's own file, which may also be lost.
+	n.clock.Pass(max(n.engine.MaxTimestamp(paxosID), n.engine.MaxTimestamp(schema.TableID("system", "batches"))))
 	load := func() error { return errors.Join(n.loadViews(), n.events.Load(n.life), n.loadRepaired()) }
 	for err := load(); err != nil; err = load() {
 		if !slices.ContainsFunc(n.engine.Damaged(), func(t *schema.Table) bool { return t.Keyspace == "system" }) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -61,7 +62,7 @@ func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace stri
 }
 
 // Purged implements refill.Others.
-func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table) (func(token.Token) int64, error) {
+func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Purged, error) {
 	theirs, err := h.ask(ctx, of)
-	return h.events.PurgedOn(theirs, t), err
+	return refill.Purged{Before: h.events.PurgedOn(theirs, t), Ahead: theirs.Ahead(t.ID)}, err
 }

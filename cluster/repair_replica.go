@@ -86,7 +86,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			continue
 		}
 		done := upkeep.Repaired{Ranges: ranges, At: note.Begun}
-		if err := rs.events.NoteRepairs(id, done); err != nil { // first: the ledger lets tombstones go
+		if err := errors.Join(rs.events.NoteAhead(id), rs.events.NoteRepairs(id, done)); err != nil { // first: the ledger lets tombstones go
 			return err
 		}
 		rs.ledger.Record(id, done)

@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -46,6 +47,17 @@ func (e *Engine) Tables() []*schema.Table {
 func (e *Engine) Holds(table schema.UUID) bool {
 	st := e.tables.Get(table)
 	return st != nil && !st.Current().Empty()
+}
+
+// MaxTimestamp returns the greatest timestamp in a table, or row.NoTimestamp.
+func (e *Engine) MaxTimestamp(table schema.UUID) int64 {
+	st := e.tables.Get(table)
+	if st == nil {
+		return row.NoTimestamp
+	}
+	v := st.Acquire()
+	defer v.Release()
+	return v.MaxTimestamp()
 }
 
 // Dir returns the folder of a table's files, which may not exist yet; "" in memory.

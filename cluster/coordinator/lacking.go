@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -28,20 +29,54 @@ func IsLacking(err error) bool {
 type Pruning struct {
 	// Before returns the timestamp below which the witnesses have had all rows of a partition, or 0.
 	Before func(token.Token) int64
+	// Ahead, unless 0, is the greatest timestamp that a fast clock may have given to those rows.
+	Ahead int64
 	// Begin is called before each removal.
 	Begin func() error
+
+	// doubted holds the data up to Ahead that the witnesses lacked in the first pass. second is set in the next one.
+	doubted map[answer.Element]bool
+	second  bool
+}
+
+// widely is Before for data that are known not to be on their way to the witnesses.
+func (p *Pruning) widely(at token.Token) int64 {
+	if before := p.Before(at); before != 0 {
+		return max(before, p.Ahead+1)
+	}
+	return 0
 }
 
 // Prune removes old data of this node that none of the witnesses has. The witnesses have had them, so they were deleted
-// and their tombstones purged.
-func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) error {
+// and their tombstones purged. Data up to Ahead may as well be new. If there are any, the caller must call finish. That
+// removes those which the witnesses still lack when their write has timed out.
+func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
 	nodes := append([]*ring.Node{c.self}, witnesses...)
-	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, prune: &p, Among: func([]*ring.Node) ([]*ring.Node, error) { return nodes, nil }})
+	pass := func() error {
+		return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, prune: &p, Among: func([]*ring.Node) ([]*ring.Node, error) { return nodes, nil }})
+	}
+	p.doubted = map[answer.Element]bool{}
+	if err := pass(); err != nil || len(p.doubted) == 0 {
+		return nil, err
+	}
+	p.second = true
+	due := c.clock.Now().Add(2 * c.timeouts.Load().Write)
+	return func() error {
+		if err := c.sleep(ctx, max(due.Sub(c.clock.Now()), 0)); err != nil {
+			return err
+		}
+		return pass()
+	}, nil
 }
 
 // dropSurplus is the last step of a piece of Prune. This node is the first of the replicas.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
+	p, before := r.prune, r.prune.Before
+	if p.second {
+		has, before = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:]), p.widely
+		maps.DeleteFunc(has[0], func(e answer.Element, _ bool) bool { return !p.doubted[e] })
+	}
 	for i, side := range [][]map[answer.Element]bool{has[:1], has[1:]} {
 		var picked []*answer.Answer
 		for _, a := range parts {
@@ -54,11 +89,18 @@ func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answ
 			return err
 		}
 	}
-	ms := answer.Surplus(r.layout, sides[0], sides[1], r.prune.Before)
+	if !p.second && p.Ahead != 0 && len(answer.Surplus(r.layout, sides[0], sides[1], p.widely)) > 0 {
+		for e := range has[0] {
+			if !slices.ContainsFunc(has[1:], func(m map[answer.Element]bool) bool { return m[e] }) {
+				p.doubted[e] = true
+			}
+		}
+	}
+	ms := answer.Surplus(r.layout, sides[0], sides[1], before)
 	if len(ms) == 0 {
 		return nil
 	}
-	if err := r.prune.Begin(); err != nil {
+	if err := p.Begin(); err != nil {
 		return err
 	}
 	return r.c.fenced(r.p.Epoch, func() error { return r.c.local.Apply(ms) })

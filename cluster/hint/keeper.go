@@ -123,6 +123,24 @@ func New(env Env, o Options) (*Keeper, error) {
 	return k, nil
 }
 
+// Newest reads all hints, and returns when the newest one was made. Call it before Start.
+func (k *Keeper) Newest() time.Time {
+	var newest int64
+	for _, stored := range k.files {
+		for f := *stored; max(f.read, int64(len(magic))) < f.size; {
+			hints, next, err := page(k.opts.FS, k.opts.Dir, &f, pageBytes)
+			for _, h := range hints {
+				made, _, _ := h.Created()
+				newest = max(newest, made)
+			}
+			if f.read = next; err != nil { // the delivery reports it
+				break
+			}
+		}
+	}
+	return time.UnixMilli(newest)
+}
+
 // Start begins to write and to deliver.
 func (k *Keeper) Start() {
 	k.env.AfterFunc(k.opts.FlushPeriod, k.flushLater)

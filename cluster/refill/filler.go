@@ -23,9 +23,17 @@ import (
 type Others interface {
 	// Inherit takes over what another node still has of the Paxos state in a range of a keyspace.
 	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
-	// Purged returns a time, in Unix seconds, for each token: another replica may have purged the tombstones from before
-	// it, and has had all rows from before it. It returns nil if there is no such time.
-	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (func(token.Token) int64, error)
+	// Purged asks another replica what it may have purged of a table.
+	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
+}
+
+// Purged says which tombstones a replica may have purged.
+type Purged struct {
+	// Before returns a time, in Unix seconds, for each token: the replica may have purged the tombstones from before it,
+	// and has had all rows from before it. Before is nil if there is no such time.
+	Before func(token.Token) int64
+	// Ahead is the greatest timestamp that a fast clock may have given to those rows, or 0.
+	Ahead int64
 }
 
 // Options connect a Filler to its node. All must be set.
@@ -197,7 +205,7 @@ type filling struct {
 	waits  []string
 	// lacking are the sources that have gaps themselves.
 	lacking []*ring.Node
-	purged  map[schema.UUID]func(token.Token) int64 // by node
+	purged  map[schema.UUID]Purged // by node
 	pruning bool
 	done    []token.Range
 	saved   time.Time
@@ -216,21 +224,43 @@ func (w *filling) run(ctx context.Context) error {
 		return w.save()
 	}
 	w.done = w.gap.Ranges.Without(w.own(p))
+	var unfinished []func() error // they wait, and one wait serves all
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
 			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows of %[1]s.%[2]s that no other node has, and reads of them fail: "+
 				"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name))
 			return nil
 		}
-		if err := w.fetch(ctx, r, sources); err != nil {
-			return fmt.Errorf("%s.%s: %w", w.table.Keyspace, w.table.Name, err)
+		finish, err := w.fetch(ctx, r, sources)
+		switch {
+		case err != nil:
+			return err
+		case finish == nil:
+			return w.filled(r)
 		}
-		if w.done = append(w.done, r); time.Since(w.saved) > saveEvery {
-			return w.save()
-		}
+		unfinished = append(unfinished, func() error {
+			if err := finish(); err != nil {
+				return err
+			}
+			return w.filled(r)
+		})
 		return nil
 	})
+	for i := 0; i < len(unfinished) && err == nil; i++ {
+		err = unfinished[i]()
+	}
+	if err != nil {
+		err = fmt.Errorf("%s.%s: %w", w.table.Keyspace, w.table.Name, err)
+	}
 	return errors.Join(err, w.save())
+}
+
+// filled notes that a range is whole.
+func (w *filling) filled(r token.Range) error {
+	if w.done = append(w.done, r); time.Since(w.saved) > saveEvery {
+		return w.save()
+	}
+	return nil
 }
 
 func (w *filling) own(p *ring.Placement) token.Ranges {
@@ -297,8 +327,8 @@ func (w *filling) paxos(ctx context.Context) error {
 }
 
 // fetch makes a range of the table whole. Sources that have gaps themselves give what they have: otherwise two such
-// replicas would wait for each other.
-func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) error {
+// replicas would wait for each other. finish is that of Coordinator.Prune.
+func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	for len(sources) > 0 {
 		err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(r), sources, w.lacking)
 		if err == nil {
@@ -306,15 +336,15 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 		}
 		e, ok := errors.AsType[*coordinator.ReplicaError](err)
 		if !ok || !coordinator.IsLacking(err) || ring.Has(w.lacking, e.Node.ID) {
-			return err
+			return nil, err
 		}
 		w.lacking = append(w.lacking, e.Node)
 	}
-	return nil
+	return nil, nil
 }
 
 // prune removes the rows whose tombstones were lost here and are purged elsewhere, so that no replica can send them.
-func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) error {
+func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	since := w.gap.Since
 	if len(w.lacking) > 0 {
 		since = 0 // such rows may have come from them
@@ -327,27 +357,35 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		if _, known := w.purged[n.ID]; !known {
 			at, err := w.others.Purged(ctx, n, w.table)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			if w.purged == nil {
-				w.purged = map[schema.UUID]func(token.Token) int64{}
+				w.purged = map[schema.UUID]Purged{}
 			}
 			w.purged[n.ID] = at
 		}
 		witnesses = append(witnesses, n)
 	}
-	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
-		return nil
+	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID].Before != nil }) {
+		return nil, nil
+	}
+	// Timestamps from a fast clock do not tell old rows from new ones. A new row that a quorum has acknowledged is on a
+	// witness, if all other replicas are witnesses.
+	var ahead int64
+	if len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1 {
+		for _, n := range witnesses {
+			ahead = max(ahead, w.purged[n.ID].Ahead)
+		}
 	}
 	before := func(at token.Token) (micros int64) {
 		for _, n := range witnesses {
-			if purged := w.purged[n.ID]; purged != nil && purged(at) > since {
+			if purged := w.purged[n.ID].Before; purged != nil && purged(at) > since {
 				micros = max(micros, purged(at)*1e6)
 			}
 		}
 		return micros
 	}
-	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Begin: func() error {
+	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Ahead: ahead, Begin: func() error {
 		if w.pruning {
 			return nil
 		}

@@ -215,6 +215,15 @@ func (g *Log) LowerRepairs(to time.Time) (err error) {
 	return err
 }
 
+// NoteAhead is called before a repair of a table is noted. The tombstones of rows from a fast clock may be purged
+// afterwards, although the rows' timestamps are later than the repair.
+func (g *Log) NoteAhead(table schema.UUID) error {
+	if most := g.Engine.MaxTimestamp(table); most > max(g.Clock.Trusted().Add(time.Second).UnixMicro(), g.Records().Ahead(table)) {
+		return g.Note(ahead, most, table)
+	}
+	return nil
+}
+
 // NoteRepairs remembers repairs among all replicas.
 func (g *Log) NoteRepairs(table schema.UUID, list ...upkeep.Repaired) error {
 	g.mu.Lock()

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -180,6 +181,9 @@ func (w *week) downgrade() {
 // startOlder restarts some node in the older version, which may refuse the format of the folder.
 func (w *week) startOlder() *node {
 	n := w.anyNode()
+	if !n.old {
+		n.tool("truncatehints", admin.AddressArguments{}) // as docs/upgrades.md says
+	}
 	w.end(n, syscall.SIGTERM)
 	n.old = true
 	w.launch(n, seeds(w.others(n)...)...)

@@ -156,6 +156,18 @@ func (v *State) Estimate() (h request.Held) {
 	return h
 }
 
+// MaxTimestamp returns the greatest timestamp of the data, or row.NoTimestamp.
+func (v *State) MaxTimestamp() int64 {
+	most := row.NoTimestamp
+	for i := range 1 + len(v.Frozen) {
+		most = max(most, v.Memtable(i).Stats().MaxTimestamp)
+	}
+	if len(v.SSTables) > 0 {
+		most = max(most, v.SSTables[0].MaxTimestamp())
+	}
+	return most
+}
+
 // Only returns the repaired or the unrepaired data of v, bypassing the row cache. It is valid as long as v.
 func (v *State) Only(which request.RepairState) *State {
 	if which == request.AllData {
