@@ -66,12 +66,12 @@ func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 	}
 	indexes := st.Current().Indexes
 	for i, x := range indexes {
-		if id := table.StoreOf(x).ID; hasTable(bad, id) {
+		if entries := table.StoreOf(x).ID; hasTable(bad, entries) {
 			// The damaged SSTables stay until the entries are there again, so that a read fails rather than misses rows.
 			if err := errors.Join(e.tables.NoteBuilt(indexes[i:i+1], false), e.fillIndex(ctx, id, x.Definition.Name, true)); err != nil {
 				return err
 			}
-			if _, err := e.compactions.Salvage(ctx, id); err != nil {
+			if _, err := e.compactions.Salvage(ctx, entries); err != nil {
 				return err
 			}
 		}

@@ -81,6 +81,8 @@ var cassandraPackages = map[string]string{
 	"cluster/messaging": "net", "cluster/metadata": "schema", "cluster/replica": "service", "cluster/ring": "locator", "cql/auth": "auth",
 	"cql/server": "transport", "cql/session": "cql3", "planner/exec": "cql3", "storage": "db", "storage/commitlog": "db.commitlog",
 	"storage/compaction": "db.compaction", "storage/index": "index", "storage/sstable": "io.sstable",
+	"storage/archive": "db", "storage/background": "db", "storage/folder": "db", "storage/indexing": "db", "storage/manifest": "db",
+	"storage/reading": "db", "storage/savedcache": "db", "storage/snapshot": "db", "storage/table": "db", "storage/transfer": "db",
 }
 
 const (
