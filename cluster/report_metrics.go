@@ -161,7 +161,7 @@ func (rep *reporter) tableMetrics(now time.Time) []metrics.Table {
 			files[set] = rep.fileMetrics(live.Files)
 		}
 		live.Release()
-		m := metrics.Table{Schema: t, TableStats: stats, Summaries: rep.engine.Summaries(t.ID, now), Files: files[set], Snapshots: c.snapshots[t.ID]}
+		m := metrics.Table{Schema: t, Figures: stats, Summaries: rep.engine.Summaries(t.ID, now), Files: files[set], Snapshots: c.snapshots[t.ID]}
 		if manager := rep.engine.Compactions(); manager != nil {
 			m.PendingCompactions, m.Compacted = int64(manager.Pending(t.ID)), manager.Written(t.ID)
 		}

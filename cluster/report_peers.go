@@ -96,7 +96,7 @@ func (s systemSource) Latencies() (out []system.TableLatencies) {
 	}
 	for _, t := range s.rep.engine.Tables() {
 		local, err := s.rep.engine.Latencies(t.ID)
-		var counts table.TableStats
+		var counts table.Figures
 		if err == nil {
 			counts, err = s.rep.engine.TableStats(t.ID)
 		}

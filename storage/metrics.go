@@ -48,10 +48,10 @@ func (e *Engine) Stats() EngineStats {
 }
 
 // TableStats returns the figures of a table.
-func (e *Engine) TableStats(id schema.UUID) (table.TableStats, error) {
+func (e *Engine) TableStats(id schema.UUID) (table.Figures, error) {
 	st := e.tables.GetOrIndex(id)
 	if st == nil {
-		return table.TableStats{}, ErrUnknownTable
+		return table.Figures{}, ErrUnknownTable
 	}
 	return st.Stats(), nil
 }

@@ -46,8 +46,10 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	if e.ready.Load() {
 		e.noteSchema(s, dropped)
 	}
-	e.viewed.Store(s.Views().Len() > 0)
+	viewed := s.Views().Len() > 0
+	e.viewed.Store(viewed || e.viewed.Load()) // writes meet the old views until they are replaced
 	indexes := e.tables.Replace(next, e.listed, s.ByID, changed)
+	e.viewed.Store(viewed)
 	e.listed = s.ByID
 	for st := range changed {
 		e.changeIndexes(indexes[st], st)

@@ -89,7 +89,7 @@ type Disk struct {
 // Table is a table or a materialized view.
 type Table struct {
 	Schema *schema.Table
-	table.TableStats
+	table.Figures
 	table.Summaries
 	*Files
 	PendingCompactions, Compacted, Snapshots int64

@@ -97,8 +97,8 @@ func TestFailedJobIsRepeated(t *testing.T) {
 			t.Fatalf("%v after job %d failed: %d jobs, and the steps %v", pause, n, len(b.jobs), b.proposed)
 		}
 	}
-	for _, millis := range []time.Duration{250, 500, 1000, 2000, 4000, 5000} {
-		fail(errors.New("the disk is full"), millis*time.Millisecond)
+	for _, millis := range []int{250, 500, 1000, 2000, 4000, 5000} {
+		fail(errors.New("the disk is full"), time.Duration(millis)*time.Millisecond)
 	}
 	fail(&stream.Failure{Reason: "refused"}, refusedRetry)
 	b.jobs[len(b.jobs)-1](nil)

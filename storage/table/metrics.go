@@ -52,8 +52,8 @@ func (m *Metrics) flushed(begun time.Time) {
 	m.flushNanos.Add(int64(time.Since(begun)))
 }
 
-// TableStats holds the size and activity of a table since the start, named like Cassandra's metrics.
-type TableStats struct {
+// Figures holds the size and activity of a table since the start, named like Cassandra's metrics.
+type Figures struct {
 	// MemtableLiveDataSize is the size of the active memtable; AllMemtablesLiveDataSize includes those being flushed.
 	MemtableLiveDataSize, AllMemtablesLiveDataSize int64
 	MemtableSwitchCount, PendingFlushes            int64
@@ -82,11 +82,11 @@ type Latencies struct{ Read, Scan, Write, SSTablesPerRead latency.Distribution }
 type Summaries struct{ Read, Scan, Write, SSTables, Rows, Tombstones latency.Summary }
 
 // Stats returns the figures of the table.
-func (st *Store) Stats() TableStats {
+func (st *Store) Stats() Figures {
 	v := st.Acquire()
 	defer v.Release()
 	m := &st.Metrics
-	s := TableStats{
+	s := Figures{
 		MemtableLiveDataSize: v.Mem.Bytes(), MemtableSwitchCount: m.flushes.Load(), PendingFlushes: int64(len(v.Frozen)),
 		WriteCount: m.writes.Load(), ReadCount: m.reads.Load(), ScanCount: m.scans.Load(), SSTablesPerReadTotal: m.tablesPerRead.Sum(),
 		SSTablesPerReadCount: m.tablesPerRead.Count(), BytesFlushed: m.flushBytes.Load(), FlushTime: time.Duration(m.flushNanos.Load()),

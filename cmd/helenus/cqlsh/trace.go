@@ -66,7 +66,7 @@ func (sh *shell) awaitTrace(ctx context.Context, id []byte, patience time.Durati
 			}
 		}
 		if t.duration != nil || time.Since(began) >= patience || backoff.Sleep(ctx, pause.Next()) != nil {
-			return t, nil
+			return t, nil //nolint:nilerr // an interrupt shows the trace as far as it has come
 		}
 	}
 }
