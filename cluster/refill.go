@@ -64,7 +64,11 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 
 // rejoin does to an older copy of the folder what the node has done since: truncations, drops and cleanups.
 func (rf *refillService) rejoin(ctx context.Context) error {
-	if !rf.HasPeers() {
+	// A copy from the time when the node was alone must not conclude that nobody has its rows.
+	if relearning := rf.meta.Relearning(); len(rf.meta.State().Topology.Nodes()) <= 1 {
+		if relearning {
+			return errors.New("it has yet to learn which other nodes there are")
+		}
 		return nil
 	}
 	late, cancel := context.WithTimeout(ctx, catchUpTimeout)

@@ -353,6 +353,26 @@ func TestOldCopyStaysDeleted(t *testing.T) {
 	}
 }
 
+// TestCopyFromTimeAlone puts back a copy that knows no other node. On a slow network its data are open before it has the ring.
+func TestCopyFromTimeAlone(t *testing.T) {
+	t.Parallel()
+	d := &diverging{growing: &growing{t: t}, t: t}
+	n := d.add()
+	d.table = testKeyspace(t, n, 3)
+	old := d.machines[n.self.Internode].fs.CrashClone(rand.New(rand.NewPCG(1, 1)))
+	d.add()
+	d.add()
+	d.awaitUp()
+	d.put(0, fewKeys, 1, d.nodes...)
+	d.stop(n)
+	d.adjust = func(o *Options) { d.machines[o.Internode].cable.Slow(20 * time.Millisecond) }
+	n = d.resume(n, old)
+	d.machines[n.self.Internode].cable.Slow(0)
+	d.awaitUp()
+	d.awaitWhole(n)
+	d.expect(0, fewKeys, 1, n)
+}
+
 // TestReplaceBesideDead replaces a node while a second one is down, which has the only other copy of some rows.
 func TestReplaceBesideDead(t *testing.T) {
 	t.Parallel()

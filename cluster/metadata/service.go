@@ -192,6 +192,12 @@ func (s *Service) Lost() (lost bool) {
 	return lost
 }
 
+// Relearning reports whether the node has yet to get the log back that its folder lacks. Its state may be old until then.
+func (s *Service) Relearning() (is bool) {
+	s.on(func(m *Machine) { is = m.life.Relearn })
+	return is
+}
+
 // Recouped is Machine.Recouped.
 func (s *Service) Recouped() (err error) {
 	s.on(func(m *Machine) { err = m.Recouped() })
