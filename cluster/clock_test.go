@@ -197,20 +197,26 @@ func TestJoinerWithSlowClock(t *testing.T) {
 	s.expectRows(n, cql.All, fewKeys)
 }
 
-// TestCopyWithFastClockMissesTruncate puts back a copy of a node whose first start seems to be after the TRUNCATE that it lacks.
-func TestCopyWithFastClockMissesTruncate(t *testing.T) {
-	t.Parallel()
-	s := newSkewed(t, nil, 3, 0, 0, year)
-	s.put(0, fewKeys, 1, s.nodes...)
-	n := s.nodes[2]
+// putBackAfter gives a node the folder that it had before a change, and returns it when it has its rows back.
+func (s *skewed) putBackAfter(n *Node, change func()) *Node {
+	s.t.Helper()
 	s.must(n.engine.Sync())
 	old := s.machines[n.self.Internode].fs.CrashClone(rand.New(rand.NewPCG(1, 1)))
-	s.must(s.nodes[0].Truncate(t.Context(), s.table))
+	change()
 	s.stop(n)
 	s.lose(old, "older copy")
 	n = s.resume(n, old)
 	s.awaitUp()
 	s.awaitWhole(n)
+	return n
+}
+
+// TestCopyWithFastClockMissesTruncate puts back a copy of a node whose first start seems to be after the TRUNCATE that it lacks.
+func TestCopyWithFastClockMissesTruncate(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, nil, 3, 0, 0, year)
+	s.put(0, fewKeys, 1, s.nodes...)
+	n := s.putBackAfter(s.nodes[2], func() { s.must(s.nodes[0].Truncate(t.Context(), s.table)) })
 	s.expectRows(n, cql.All, 0)
 }
 
@@ -222,15 +228,7 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 	for k := range fewKeys {
 		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 1, time.Now().Add(year).UnixMicro()), cql.WriteSimple, cql.All))
 	}
-	n := s.nodes[2]
-	s.must(n.engine.Sync())
-	old := s.machines[n.self.Internode].fs.CrashClone(rand.New(rand.NewPCG(1, 1)))
-	s.purgeAt(fewKeys, time.Now().Add(2*year))
-	s.stop(n)
-	s.lose(old, "older copy")
-	n = s.resume(n, old)
-	s.awaitUp()
-	s.awaitWhole(n)
+	n := s.putBackAfter(s.nodes[2], func() { s.purgeAt(fewKeys, time.Now().Add(2*year)) })
 	s.expectRows(n, cql.All, 0)
 }
 
