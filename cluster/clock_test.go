@@ -230,6 +230,10 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 	}
 	n := s.putBackAfter(s.nodes[2], func() { s.purgeAt(fewKeys, time.Now().Add(2*year)) })
 	s.expectRows(n, cql.All, 0)
+	for k := range fewKeys { // what has removed the rows must not hide later ones
+		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 2, time.Now().UnixMicro()), cql.WriteSimple, cql.All))
+	}
+	s.expect(0, fewKeys, 2, n)
 }
 
 // TestCounterOutlivesItsFile keeps writes by a counter that leads, and loses the counter's file, as a restore does. A later

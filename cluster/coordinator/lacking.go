@@ -39,10 +39,10 @@ type Pruning struct {
 	second  bool
 }
 
-// widely is Before for data that are known not to be on their way to the witnesses.
+// widely is Before for data that are known not to be on their way to the witnesses. It is 0 where Ahead adds nothing.
 func (p *Pruning) widely(at token.Token) int64 {
-	if before := p.Before(at); before != 0 {
-		return max(before, p.Ahead+1)
+	if before := p.Before(at); before != 0 && before <= p.Ahead {
+		return p.Ahead + 1
 	}
 	return 0
 }

@@ -206,9 +206,10 @@ type filling struct {
 	// lacking are the sources that have gaps themselves.
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
-	pruning bool
-	done    []token.Range
-	saved   time.Time
+	// removals counts the batches of rows that were pruned.
+	removals int
+	done     []token.Range
+	saved    time.Time
 }
 
 func (w *filling) run(ctx context.Context) error {
@@ -224,7 +225,7 @@ func (w *filling) run(ctx context.Context) error {
 		return w.save()
 	}
 	w.done = w.gap.Ranges.Without(w.own(p))
-	var unfinished []func() error // they wait, and one wait serves all
+	var unfinished []doubtful // they wait, and one wait serves all
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
 			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows of %[1]s.%[2]s that no other node has, and reads of them fail: "+
@@ -238,21 +239,57 @@ func (w *filling) run(ctx context.Context) error {
 		case finish == nil:
 			return w.filled(r)
 		}
-		unfinished = append(unfinished, func() error {
-			if err := finish(); err != nil {
-				return err
-			}
-			return w.filled(r)
-		})
+		unfinished = append(unfinished, doubtful{r, sources, finish})
 		return nil
 	})
-	for i := 0; i < len(unfinished) && err == nil; i++ {
-		err = unfinished[i]()
+	if err == nil {
+		err = w.settle(ctx, unfinished)
 	}
 	if err != nil {
 		err = fmt.Errorf("%s.%s: %w", w.table.Keyspace, w.table.Name, err)
 	}
 	return errors.Join(err, w.save())
+}
+
+// doubtful is a range with data that are either new, or old and from a fast clock. finish is that of Coordinator.Prune.
+type doubtful struct {
+	token.Range
+	sources []*ring.Node
+	finish  func() error
+}
+
+// settle ends the pruning of some ranges. Its tombstones have timestamps in the future and would hide later writes on this
+// node. So a compaction purges them, and the sources send what they have hidden so far.
+func (w *filling) settle(ctx context.Context, list []doubtful) error {
+	var pruned []token.Range
+	for _, d := range list {
+		before := w.removals
+		if err := d.finish(); err != nil {
+			return err
+		}
+		if w.removals > before {
+			pruned = append(pruned, d.Range)
+		}
+	}
+	if m := w.Engine.Compactions(); m != nil && len(pruned) > 0 {
+		if err := w.Engine.Flush(ctx, w.table.ID); err != nil {
+			return err
+		}
+		if err := m.Range(ctx, w.table.ID, pruned); err != nil {
+			return err
+		}
+	}
+	for _, d := range list {
+		if slices.Contains(pruned, d.Range) {
+			if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), d.sources, w.lacking); err != nil {
+				return err
+			}
+		}
+		if err := w.filled(d.Range); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // filled notes that a range is whole.
@@ -386,11 +423,12 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		return micros
 	}
 	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Ahead: ahead, Begin: func() error {
-		if w.pruning {
-			return nil
+		if w.removals == 0 {
+			if err := w.Pruning(ctx, w.table); err != nil {
+				return err
+			}
 		}
-		err := w.Pruning(ctx, w.table)
-		w.pruning = err == nil
-		return err
+		w.removals++
+		return nil
 	}})
 }

@@ -218,10 +218,33 @@ func (g *Log) LowerRepairs(to time.Time) (err error) {
 // NoteAhead is called before a repair of a table is noted. The tombstones of rows from a fast clock may be purged
 // afterwards, although the rows' timestamps are later than the repair.
 func (g *Log) NoteAhead(table schema.UUID) error {
-	if most := g.Engine.MaxTimestamp(table); most > max(g.Clock.Trusted().Add(time.Second).UnixMicro(), g.Records().Ahead(table)) {
-		return g.Note(ahead, most, table)
+	if most := g.Engine.MaxTimestamp(table); most > g.Clock.Trusted().Add(time.Second).UnixMicro() {
+		return g.raiseAhead(table, most)
 	}
 	return nil
+}
+
+func (g *Log) raiseAhead(table schema.UUID, most int64) error {
+	if most <= g.Records().Ahead(table) {
+		return nil
+	}
+	return g.Note(ahead, most, table)
+}
+
+// WatchAhead calls NoteAhead each minute until ctx ends. It is for a node whose tombstones go by time, without a repair.
+func (g *Log) WatchAhead(ctx context.Context) {
+	for tick := time.Tick(time.Minute); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick:
+		}
+		for _, t := range g.Engine.Tables() {
+			if t.Keyspace != g.Table.Keyspace {
+				_ = g.NoteAhead(t.ID) // the mark holds in memory, and the engine reports a failing disk
+			}
+		}
+	}
 }
 
 // NoteRepairs remembers repairs among all replicas.

@@ -28,7 +28,7 @@ const (
 	ImportSorted        Kind = "import sorted"   // the last of those times for which it has removed the rows of other nodes
 	ImportRepaired      Kind = "import repaired" // and the last one after which it has repaired a table with views
 	firstSchema         Kind = "first schema"    // the zero id has the schema's epoch at the node's first start, in the place of a time
-	ahead               Kind = "ahead"           // the greatest timestamp that a repair has met in the future, in microseconds
+	ahead               Kind = "ahead"           // the greatest timestamp that the node has met in the future, in microseconds
 	repaired            Kind = "repaired"        // []upkeep.Repaired as JSON
 )
 
@@ -95,7 +95,8 @@ func (f Records) Moment(kind Kind, table schema.UUID) Moment {
 	return Moment{binary.BigEndian.Uint32(b), binary.BigEndian.Uint64(b[4:]), f.Millis(kind, table)}
 }
 
-// Ahead returns the greatest timestamp of a table that was in the future at a repair, or 0.
+// Ahead returns the greatest timestamp of a table that Log.NoteAhead has met in the future, or 0. It outlasts a TRUNCATE,
+// because that may have failed on the replica that asks.
 func (f Records) Ahead(table schema.UUID) int64 { return f.Millis(ahead, table) }
 
 // EmptiedAt returns when a table was last truncated or dropped; 0 for never.

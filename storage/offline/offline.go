@@ -115,7 +115,7 @@ func (o *Folder) Exchange(added []manifest.Written, removed ...sstable.Descripto
 		ed = ed.Add(o.Table.ID, w)
 	}
 	for _, d := range removed {
-		ed = ed.Remove(o.Table.ID, d)
+		ed = o.root.Folder(o.Table.ID, o.Dir, false).Retire(ed, d)
 	}
 	if err := o.commit(ed); err != nil {
 		return err
