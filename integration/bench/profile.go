@@ -75,7 +75,7 @@ func (p part) has(function string) bool {
 }
 
 // background takes a sample wherever in the stack it is found.
-var background = part{"flushes and compactions", []string{"storage/compaction.", "storage/sstable.(*Writer)", "storage.(*Engine).flush"}}
+var background = part{"flushes and compactions", []string{"storage/compaction.", "storage/sstable.(*Writer)", "storage/table.(*Set).flush"}}
 
 // parts take the other samples. The innermost function that one of them has decides.
 var parts = []part{
@@ -90,7 +90,7 @@ var parts = []part{
 	{"key and page cache", []string{"storage/cache."}},
 	{"reading files", []string{"storage/sstable.readFull"}},
 	{"checksum, decompression", []string{"storage/sstable.(*dataFile)"}},
-	{"rest of the engine", []string{"storage.", "storage/merge.", "storage/sstable.(*Finder)"}},
+	{"rest of the engine", []string{"storage.", "storage/reading.", "storage/table.", "storage/indexing.", "storage/merge.", "storage/sstable.(*Finder)"}},
 	background,
 	{"allocation, collection", []string{"runtime.mallocgc", "runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge"}},
 	{"scheduler", nil},
