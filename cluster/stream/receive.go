@@ -19,8 +19,8 @@ import (
 const (
 	// fileTries is how often a file with a wrong checksum is asked for.
 	fileTries = 3
-	// maxAhead is the most requests without an answer on a connection. They must fit into the sockets' buffers, because
-	// the sender reads none while it sends a file.
+	// maxAhead is the most files of a connection that are asked for and not yet kept. The requests must fit into the
+	// sockets' buffers, because the sender reads none while it sends a file.
 	maxAhead = 64
 	// maxReceiving is how many sessions receive files at once. The others connect and prepare meanwhile.
 	maxReceiving = 3
@@ -141,7 +141,7 @@ func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, part
 		return err
 	}
 	for i, l := range r.data {
-		group.Go(func() error { return r.drain(l, queues[i], tables, arrived) })
+		group.Go(func() error { return r.drain(running, l, queues[i], tables, arrived) })
 	}
 	return group.Wait()
 }
@@ -153,11 +153,52 @@ type asked struct {
 	tries int
 }
 
-// drain receives some files on one connection. It asks ahead, so that the sender does not wait between two files.
-func (r *receiving) drain(l *link, queue []asked, tables []*transfer.Incoming, arrived func(table int) error) error {
+// drain receives some files on one connection. Another goroutine syncs, indexes and commits them: that can take minutes,
+// and the sender gives up a connection that is not read.
+func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, arrived func(table int) error) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	written, room := make(chan writtenFile, maxAhead), make(chan struct{}, maxAhead)
+	var keeping sync.WaitGroup
+	keeping.Go(func() {
+		for f := range written {
+			err := f.keep(ctx)
+			if err == nil {
+				r.update(func(p *Progress) { p.FilesDone++ })
+				err = arrived(f.table)
+			}
+			if err != nil {
+				fail(err)
+			}
+			room <- struct{}{}
+		}
+	})
+	for range maxAhead {
+		room <- struct{}{}
+	}
+	err := r.fetch(ctx, l, queue, tables, written, room)
+	close(written)
+	keeping.Wait()
+	return cmp.Or(context.Cause(ctx), err)
+}
+
+// writtenFile is a file that has arrived. keep is that of transfer.Incoming.Receive.
+type writtenFile struct {
+	table int
+	keep  func(context.Context) error
+}
+
+// fetch asks ahead, so that the sender does not wait between two files. Each file takes a place from room.
+func (r *receiving) fetch(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, written chan<- writtenFile, room <-chan struct{}) error {
 	var sent []asked
-	for len(queue)+len(sent) > 0 {
-		for ; len(queue) > 0 && len(sent) < maxAhead; queue = queue[1:] {
+	for len(queue)+len(sent) > 0 && ctx.Err() == nil {
+		for ; len(queue) > 0; queue = queue[1:] {
+			if q := queue[0]; q.Kind == kindFile && q.tries == 0 {
+				if len(room) == 0 && len(sent) > 0 {
+					break
+				}
+				<-room
+			}
 			if err := l.send(queue[0].message); err != nil {
 				return err
 			}
@@ -170,7 +211,7 @@ func (r *receiving) drain(l *link, queue []asked, tables []*transfer.Incoming, a
 			}
 			continue
 		}
-		err := r.file(l, tables[q.Table], q)
+		keep, err := r.file(l, tables[q.Table], q)
 		if q.tries++; errors.Is(err, errChecksum) && q.tries < fileTries {
 			queue = slices.Insert(queue, 0, q)
 			continue
@@ -178,17 +219,14 @@ func (r *receiving) drain(l *link, queue []asked, tables []*transfer.Incoming, a
 		if err != nil {
 			return err
 		}
-		r.update(func(p *Progress) { p.FilesDone++ })
-		if err := arrived(q.Table); err != nil {
-			return err
-		}
+		written <- writtenFile{q.Table, keep}
 		queue = slices.Insert(queue, 0, asked{message: &message{Kind: kindReceived, Table: q.Table, File: q.File}})
 	}
 	return nil
 }
 
 // file receives the answer to a request for a file.
-func (r *receiving) file(l *link, in *transfer.Incoming, q asked) error {
+func (r *receiving) file(l *link, in *transfer.Incoming, q asked) (keep func(context.Context) error, err error) {
 	return in.Receive(q.part, func(sink sstable.Sink) error {
 		_, err := l.answer(q.message, func(component string, offset int64, b []byte) error {
 			r.moved(len(b))

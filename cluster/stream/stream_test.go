@@ -202,6 +202,38 @@ func TestPull(t *testing.T) {
 	}
 }
 
+// TestSlowReceiver holds up the first file's sync, as the build of a large index does. The receiver must read on meanwhile.
+func TestSlowReceiver(t *testing.T) {
+	var p *pair
+	var pulling atomic.Bool
+	disk := &vfs.Faulty{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
+		if op != vfs.OpSync || !strings.HasSuffix(name, "Data.db") || !pulling.Swap(false) {
+			return nil
+		}
+		for end := time.Now().Add(time.Minute); p.sender.Sessions()[0].FilesDone < 3; time.Sleep(time.Millisecond) {
+			if time.Now().After(end) {
+				return errors.New("the other files do not arrive")
+			}
+		}
+		return nil
+	}}
+	p = newPair(t, vfs.NewMem(), disk, "d", 3, 300, Settings{})
+	pulling.Store(true)
+	must(t, p.pull(t.Context(), wholeRing))
+	if p.expect(t, p.receiver.opts.Engine, disk, wholeRing); pulling.Load() {
+		t.Error("no sync was held up")
+	}
+}
+
+// TestManyFiles has more files than a receiver asks for at once.
+func TestManyFiles(t *testing.T) {
+	p := newPair(t, vfs.NewMem(), vfs.NewMem(), "d", 2*maxAhead+1, 1, Settings{})
+	must(t, p.pull(t.Context(), wholeRing))
+	if got := len(rowsOf(t, p.receiver.opts.Engine, wholeRing)); got != 2*maxAhead+1 {
+		t.Errorf("%d rows", got)
+	}
+}
+
 // TestInterrupted disturbs a session in its second file. Nothing of it may stay.
 func TestInterrupted(t *testing.T) {
 	for want, disturb := range map[string]func(*pair, context.CancelFunc){

@@ -41,17 +41,17 @@ func (in *Incoming) Room() (int64, error) {
 	return free - in.service.host.MemoryBytes(), err
 }
 
-// Receive writes and syncs the SSTable whose pieces fill gives. After an error its files are gone. Several SSTables
-// can be received at once.
-func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) error {
+// Receive writes the SSTable whose pieces fill gives. Unless that fails, the caller must call keep, which syncs and indexes
+// the SSTable and may take long. After an error the files are gone. Several SSTables can be received at once.
+func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(context.Context) error, err error) {
 	tr, st, w := in.service, in.store, p.Written
 	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {
-		return fmt.Errorf("%q: %w", w.Descriptor, sstable.ErrVersion)
+		return nil, fmt.Errorf("%q: %w", w.Descriptor, sstable.ErrVersion)
 	}
 	w.Descriptor = st.Reserve(w.Descriptor)
 	var names []string
 	var files []vfs.File
-	err := fill(func(component string, offset int64, b []byte) error {
+	err = fill(func(component string, offset int64, b []byte) error {
 		i := slices.Index(names, component)
 		if i < 0 {
 			if !sstable.IsComponent(component) {
@@ -66,6 +66,15 @@ func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) error {
 		_, err := files[i].WriteAt(b, offset)
 		return err
 	})
+	if err != nil {
+		return nil, in.finish(w, names, files, err)
+	}
+	return func(ctx context.Context) error { return in.finish(w, names, files, ctx.Err()) }, nil
+}
+
+// finish closes the files of an SSTable. It removes them if err is not nil.
+func (in *Incoming) finish(w manifest.Written, names []string, files []vfs.File, err error) error {
+	tr, st := in.service, in.store
 	for _, f := range files {
 		if err == nil {
 			err = f.Sync()
