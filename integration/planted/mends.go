@@ -16,28 +16,30 @@ type mend struct {
 	name string
 	// until names the steps at which a week is likely to notice, for the flag of badweek. It saves time, and may be empty.
 	until string
+	// known are the steps of a drawn week that has noticed. They are tried first, because a search takes minutes.
+	known string
 	edits []edit
 }
 
 const log = "cluster/metadata/"
 
 var mends = []mend{
-	{"week: a node is known by its address", "", []edit{
+	{"week: a node is known by its address", "swap", "", []edit{
 		{"cluster/messaging/outbox.go", "return o.to == c.host || o.to == [16]byte{}", "return true"},
 		{log + "machine.go", "m.view, m.viewed = m.state.at(m.roll.found), m.state", "m.view, m.viewed = m.state, m.state"},
 		{log + "machine.go", "old, next := m.View(), m.state.at(m.roll.found)", "old, next := m.View(), m.state"},
 		{log + "address.go", `if o.Refused != "" && i >= 0 && m.self() != nil {`, "if i < -1 {"},
 	}},
-	{"week: nodes find each other only through the metadata log", "", []edit{{log + "roll.go", "\tr.locate(at, d)\n\tfor i", "\tfor i"}}},
-	{"week: a seed with an empty folder begins a second cluster", "", []edit{
+	{"week: nodes find each other only through the metadata log", "renumber", "", []edit{{log + "roll.go", "\tr.locate(at, d)\n\tfor i", "\tfor i"}}},
+	{"week: a seed with an empty folder begins a second cluster", "wipe", "", []edit{
 		{log + "search.go", "own, wait := m.claim(), m.opts.Listen", "own, wait := m.claim(), time.Duration(0)"},
 		{log + "search.go", "} else if sameName && m.founded", "} else if false && m.founded"},
 	}},
-	{"week: an older copy of a folder is not noticed", "", []edit{
+	{"week: an older copy of a folder is not noticed", "putback", "", []edit{
 		{log + "roll.go", "if m.life.lacks(d.Seen) {", "if false {"},
 		{log + "peers.go", "if msg.GetCommit() > m.disk.last() &&", "if false &&"},
 	}},
-	{"week: a start with an older schema deletes tables", "", []edit{
+	{"week: a start with an older schema deletes tables", "blackout", "", []edit{
 		{log + "disk.go", "hard = cmp.Or(hard, d.hard)\n\tm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit",
 			"if hard != nil || snapshot != nil {\nhard = cmp.Or(hard, d.hard)\nm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit\n}"},
 		{log + "machine.go", "alone > d.hard.GetCommit() {", "m.alone {"},
@@ -45,38 +47,38 @@ var mends = []mend{
 		{"storage/manifest/run.go", "return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch", "return true"},
 		{"cluster/node_oldschema.go", "if err != nil || run == nil {", "if err != nil || run == nil || s != nil {"},
 	}},
-	{"week: Paxos state outlives TRUNCATE, DROP and purge", "", []edit{
+	{"week: Paxos state outlives TRUNCATE, DROP and purge", "truncate", "", []edit{
 		{"cluster/replica/expiry.go", "if t == nil {\n\t\treturn l\n\t}", "if a != nil {\n\t\treturn l\n\t}"},
 	}},
-	{"week: a damaged SSTable stays", "", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() || !hopeless {", "if !s.HasPeers() && !hopeless {"}}},
-	{"week: the rows of a damaged SSTable are not fetched", "", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
-	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", []edit{
+	{"week: a damaged SSTable stays", "damage", "", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() || !hopeless {", "if !s.HasPeers() && !hopeless {"}}},
+	{"week: the rows of a damaged SSTable are not fetched", "damage", "", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
+	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", "", []edit{
 		{"cluster/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
 	}},
-	{"week: view updates after a step back count as truncated", "glitch", []edit{
+	{"week: view updates after a step back count as truncated", "glitch", "skewring:682 powercut:214 purge:485 glitch:729", []edit{
 		{"cluster/clock/clock.go", "count := advance(&c.count, r.count)", "count := r.wall"},
 	}},
-	{"week: a repair under a fast clock lets tombstones go", "leap,away", []edit{
+	{"week: a repair under a fast clock lets tombstones go", "leap,away", "", []edit{
 		{"cluster/repair_command.go", "c.begun = c.rs.clock.Trusted()", "c.begun = c.rs.clock.Wall()"},
 		{"cluster/repair_replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
 		{"cluster/repair_replica.go", "if !known || !rs.loaded.Load() {", "if !known || true {"},
 	}},
-	{"week: a failed write ends a node's part in the metadata log", "baddisk", []edit{
+	{"week: a failed write ends a node's part in the metadata log", "baddisk", "", []edit{
 		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},
 	}},
-	{"week: one full disk fails logged batches", "fulldisk", []edit{{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"}}},
-	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", []edit{{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"}}},
-	{"week: searches believe a damaged index file", "badindex", []edit{
+	{"week: one full disk fails logged batches", "fulldisk", "", []edit{{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"}}},
+	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", "", []edit{{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"}}},
+	{"week: searches believe a damaged index file", "badindex", "", []edit{
 		{"storage/attached/checked.go", "if crc32.Checksum(b[:min(len(b), checkedBlock)], castagnoli) != c.sums[i] {", "if len(b) == 0 {"},
 		{"storage/attached/checked.go", "if c.changed() {", "if false {"},
 	}},
 }
 
-// failedWeek matches the report of a week that has failed: its seed, and its steps.
-var failedWeek = regexp.MustCompile(`(?s)FAIL (seed \d+).*?-replay '([^']*)'`)
+// failedWeek matches the report of a week that has failed: its steps.
+var failedWeek = regexp.MustCompile(`(?s)FAIL .*?-replay '([^']*)'`)
 
 // takeOut runs bad weeks on a program without the mend, until one fails. That counts only if the whole program passes
-// the same steps. by names the seed.
+// the same steps. by has them.
 func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) {
 	list, err := overlay(root, dir, m.edits)
 	if err != nil {
@@ -89,16 +91,21 @@ func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) 
 		return string(o), "", fmt.Errorf("it does not compile: %w", err)
 	}
 	weeks := func(program string, flags ...string) (string, error) {
-		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "8", "-shrink", "0"}, flags...)...)
+		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "8", "-shrink", "0", "-patience", "60s"}, flags...)...)
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}
-	out, err = weeks(program, "-failfast", "-until", m.until, "-patience", "60s", "-seeds", fmt.Sprint(seeds))
+	if m.known != "" {
+		out, err = weeks(program, "-replay", m.known)
+	}
+	if !failedWeek.MatchString(out) {
+		out, err = weeks(program, "-failfast", "-until", m.until, "-seeds", fmt.Sprint(seeds))
+	}
 	failure := failedWeek.FindStringSubmatch(out)
 	if failure == nil {
 		return out, "", err
 	}
-	if o, err := weeks("", "-replay", failure[2]); err != nil {
+	if o, err := weeks("", "-replay", failure[1]); err != nil {
 		return out + o, "", errors.New("the same steps fail with the mend too")
 	}
 	return out, failure[1], nil
