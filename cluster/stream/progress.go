@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"errors"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -121,7 +122,9 @@ func (t *tracker) ended(err error) {
 	t.update(func(p *Progress) {
 		if p.Ended = true; err != nil {
 			p.Failure = err.Error()
-			t.log.Warn("A stream failed", slog.Any("reason", err))
+			if !errors.Is(err, errBusy) { // the receiver logs that, and comes again
+				t.log.Warn("A stream failed", slog.Any("reason", err))
+			}
 		} else if p.Bytes = p.BytesDone; p.Files > 0 {
 			t.log.Info("A stream is complete", slog.Int64("files", p.Files), slog.Int64("bytes", p.Bytes), slog.Int64("bytes_per_second", p.Speed()))
 		}

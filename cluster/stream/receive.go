@@ -22,7 +22,7 @@ const (
 	// maxAhead is the most files of a connection that are asked for and not yet kept. The requests must fit into the
 	// sockets' buffers, because the sender reads none while it sends a file.
 	maxAhead = 64
-	// maxReceiving is how many sessions receive files at once. The others connect and prepare meanwhile.
+	// maxReceiving is how many sessions receive files at once. The others connect meanwhile.
 	maxReceiving = 3
 )
 
@@ -32,6 +32,7 @@ type receiving struct {
 	control *link
 	data    []*link
 	turns   chan struct{} // those of the Service
+	endTurn func()
 }
 
 // Pull copies data from another node. It calls committed with the index of each table whose files have become live, so
@@ -62,7 +63,7 @@ func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUI
 		links = append(links, l)
 	}
 	s.mu.Lock()
-	r := &receiving{s.trackLocked(id, plan, from, false), links[0], links[1:], s.turns}
+	r := &receiving{s.trackLocked(id, plan, from, false), links[0], links[1:], s.turns, sync.OnceFunc(func() { <-s.turns })}
 	s.mu.Unlock()
 	if err = r.run(ctx, wants, committed); err != nil && ctx.Err() == nil {
 		_ = r.control.send(failed(err)) // for the sender's log; closing the connection ends the session anyway
@@ -80,6 +81,21 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 		}
 		defer tables[i].Close()
 	}
+	if err := r.receive(ctx, tables, wants, committed); err != nil || ctx.Err() != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	_, err := r.control.ask(&message{Kind: kindComplete}, nil)
+	return err
+}
+
+// receive waits for the session's turn, and receives the files if the disk has room for them.
+func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, wants []Want, committed func(i int)) error {
+	select {
+	case r.turns <- struct{}{}:
+		defer r.endTurn()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	a, err := r.control.ask(&message{Kind: kindPrepare, Wants: wants}, nil)
 	if err != nil {
 		return err
@@ -87,22 +103,7 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 	if len(a.Parts) != len(wants) {
 		return errMalformed
 	}
-	if err := r.receive(ctx, tables, a.Parts, committed); err != nil || ctx.Err() != nil {
-		return cmp.Or(ctx.Err(), err)
-	}
-	_, err = r.control.ask(&message{Kind: kindComplete}, nil)
-	return err
-}
-
-// receive waits for the session's turn, and receives the files if the disk has room for them.
-func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, parts [][]transfer.Part, committed func(i int)) error {
-	need := r.prepared(parts)
-	select {
-	case r.turns <- struct{}{}:
-		defer func() { <-r.turns }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	need := r.prepared(a.Parts)
 	for _, in := range tables {
 		room, err := in.Room()
 		if err != nil {
@@ -112,7 +113,7 @@ func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, pa
 			return fmt.Errorf("the stream has %d bytes, but the disk has room for only %d", need, room)
 		}
 	}
-	return r.files(ctx, tables, parts, committed)
+	return r.files(ctx, tables, a.Parts, committed)
 }
 
 // files receives all files, and commits each table after its last one. Each data connection gets about the same bytes.
@@ -137,6 +138,9 @@ func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, part
 		err := tables[table].Commit(ctx)
 		if err == nil {
 			committed(table)
+		}
+		if slices.Max(missing) == 0 {
+			r.endTurn() // the next session need not wait for the last answers
 		}
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/transfer"
 )
 
-// maxSending is how many sessions a node serves at once. Further receivers try again later.
+// maxSending is how many sessions hold files of a node at once.
 const maxSending = 4
 
 // lingerTime is how long a sender waits for the receiver to close a connection that has failed.
@@ -32,7 +32,7 @@ type sending struct {
 	stop context.CancelFunc
 	// files is held shared while a file is sent, and alone to change tables.
 	files  sync.RWMutex
-	tables []*transfer.Outgoing // nil for a table that was dropped
+	tables []*transfer.Outgoing // nil for a table that was dropped; a session with this list has a slot
 }
 
 // Conn is the sender's end of a connection.
@@ -127,13 +127,28 @@ func (c *Conn) init(ctx context.Context, q *message) error {
 		return nil
 	case !q.Control || known != nil:
 		return errClosed
-	case len(s.sending) >= maxSending:
-		return errBusy
 	}
 	x := &sending{tracker: s.trackLocked(q.Session, q.Plan, c.from, true), plan: q.Plan}
 	x.ctx, x.stop = context.WithCancel(ctx)
 	s.sending[q.Session], c.session, c.control = x, x, true
 	return nil
+}
+
+// takeSlot waits in line for one keep-alive period. After that the receiver's turn is better spent on another sender.
+func (c *Conn) takeSlot() error {
+	select {
+	case c.service.slots <- struct{}{}:
+		return nil
+	default: // the simulator's links have no period, and must not depend on the choice below
+	}
+	select {
+	case c.service.slots <- struct{}{}:
+		return nil
+	case <-time.After(c.link.period):
+		return errBusy
+	case <-c.session.ctx.Done():
+		return errClosed
+	}
 }
 
 func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
@@ -142,6 +157,9 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 	defer x.files.Unlock()
 	if x.tables != nil || x.ctx.Err() != nil {
 		return nil, errClosed
+	}
+	if err := c.takeSlot(); err != nil {
+		return nil, err
 	}
 	x.tables = make([]*transfer.Outgoing, len(wants))
 	parts := make([][]transfer.Part, len(wants))
@@ -198,7 +216,7 @@ func (c *Conn) file(table, file int, indexes bool) error {
 	})
 }
 
-// end ends a session and releases its files. Only the first call counts.
+// end ends a session and releases its files and its slot. Only the first call counts.
 func (s *Service) end(x *sending, err error) {
 	s.mu.Lock()
 	first := s.sending[x.id] == x
@@ -217,6 +235,9 @@ func (s *Service) end(x *sending, err error) {
 		if t != nil {
 			t.Release()
 		}
+	}
+	if x.tables != nil {
+		<-s.slots
 	}
 	x.tables = nil
 }

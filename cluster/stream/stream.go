@@ -1,8 +1,9 @@
 // Package stream copies SSTables from one node to another. The receiver leads a session through four phases:
 //
 //  1. Connect: it opens a control connection and some for data, and sends INIT on each.
-//  2. Prepare: it names tables and ranges. The sender flushes, holds its SSTables and lists them. The receiver checks
-//     that they fit on its disk.
+//  2. Prepare: it waits for its turn, and names tables and ranges. The sender waits for a slot, flushes, holds its
+//     SSTables and lists them. The receiver checks that they fit on its disk. A session with a slot never waits for a
+//     turn, so nodes cannot wait for each other in a circle.
 //  3. Files: it asks for many files ahead, syncs each and sends RECEIVED. After a wrong checksum it asks again. The
 //     files of a table become live together.
 //  4. Complete, or FAILED with a reason that says whether another try makes sense.
@@ -104,8 +105,8 @@ var ErrNoFiles = errors.New("the node has no SSTables")
 type Service struct {
 	opts   Options
 	limits [throttles]*compaction.Limiter
-	// turns has an element for each session that receives files.
-	turns chan struct{}
+	// turns has an element for each session that receives files, and slots for each that holds files to send.
+	turns, slots chan struct{}
 
 	mu      sync.Mutex // guards the rest
 	sending map[schema.UUID]*sending
@@ -115,7 +116,7 @@ type Service struct {
 // New returns a Service without sessions.
 func New(o Options) *Service {
 	o.Connections, o.KeepAlive = max(o.Connections, 1), cmp.Or(o.KeepAlive, 15*time.Second)
-	s := &Service{opts: o, turns: make(chan struct{}, maxReceiving), sending: map[schema.UUID]*sending{}}
+	s := &Service{opts: o, turns: make(chan struct{}, maxReceiving), slots: make(chan struct{}, maxSending), sending: map[schema.UUID]*sending{}}
 	for i, rate := range o.Throughput {
 		s.limits[i] = compaction.NewLimiter(rate)
 	}

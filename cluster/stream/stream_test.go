@@ -301,6 +301,62 @@ func TestKeepAlive(t *testing.T) {
 	})
 }
 
+// TestWaiting checks that a session holds nothing of its sender until it has its turn, and then waits a while for a slot.
+func TestWaiting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var ids atomic.Int32
+		o := Options{
+			Engine: openEngine(t, vfs.NewMem(), "from"), Now: time.Now, Log: slog.New(slog.DiscardHandler),
+			NewID: func() schema.UUID { return schema.UUID{byte(ids.Add(1))} }, Admit: func(context.Context, Plan) error { return nil },
+		}
+		p := &pair{sender: New(o)}
+		o.Engine = openEngine(t, vfs.NewMem(), "to")
+		o.Dial = func(_ context.Context, to netip.AddrPort, _ schema.UUID) (io.ReadWriteCloser, error) {
+			here, there := net.Pipe()
+			go p.sender.Serve(t.Context(), to, there)
+			return here, nil
+		}
+		p.receiver = New(o)
+		occupy := func(places chan struct{}) (free func()) {
+			for range cap(places) {
+				places <- struct{}{}
+			}
+			return func() {
+				for range cap(places) {
+					<-places
+				}
+			}
+		}
+		ended := make(chan error, 2*maxSending)
+		expect := func(turns, slots, results int) {
+			t.Helper()
+			if synctest.Wait(); len(p.receiver.turns) != turns || len(p.sender.slots) != slots || len(ended) != results {
+				t.Fatalf("%d turns and %d slots are taken, and %d sessions have ended", len(p.receiver.turns), len(p.sender.slots), len(ended))
+			}
+		}
+		freeTurns := occupy(p.receiver.turns)
+		for range cap(ended) {
+			go func() { ended <- p.pull(t.Context(), wholeRing) }()
+		}
+		expect(maxReceiving, 0, 0)
+		freeSlots := occupy(p.sender.slots)
+		freeTurns()
+		expect(maxReceiving, maxSending, 0)
+		time.Sleep(p.sender.opts.KeepAlive * 3 / 2)
+		expect(maxReceiving, maxSending, maxReceiving)
+		for range maxReceiving {
+			if err := <-ended; err == nil || err.Error() != errBusy.Error() || !Retryable(err) {
+				t.Errorf("after a long wait: %v", err)
+			}
+		}
+		freeSlots()
+		expect(0, 0, cap(ended)-maxReceiving)
+		for len(ended) > 0 {
+			must(t, <-ended)
+		}
+	})
+}
+
 // FuzzRequests gives a sender lines of JSON as messages, and then as raw bytes.
 func FuzzRequests(f *testing.F) {
 	p, _ := smallPair(f, Settings{})
