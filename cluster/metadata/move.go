@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -179,10 +180,11 @@ func (s *State) arrange(nodes []*ring.Node) {
 			invariant.Check(n.ID != other.ID && (Displaced(n) || n.Internode != other.Internode), "nodes %v and %v are one, at %v", n.ID, other.ID, n.Internode)
 		}
 	}
-	s.Topology, s.other = s.ringOf(nodes, switched), nil
+	var other *ring.Topology
 	if s.nodesMove() {
-		s.other = s.ringOf(nodes, func(m *Move) bool { return !switched(m) })
+		other = s.ringOf(nodes, func(m *Move) bool { return !switched(m) })
 	}
+	s.Topology, s.other = s.ringOf(nodes, switched), other
 }
 
 // ringOf returns the ring in which the moves are done for which done returns true, and the others have not begun.
@@ -196,8 +198,15 @@ func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology
 			})
 		}
 	}
+	for _, known := range []*ring.Topology{s.Topology, s.other} { // these are sorted, and remember their placements
+		if known != nil && slices.EqualFunc(known.Nodes(), nodes, sameNode) {
+			return known
+		}
+	}
 	return ring.New(nodes)
 }
+
+func sameNode(a, b *ring.Node) bool { return a == b || reflect.DeepEqual(a, b) }
 
 // edited returns a copy of nodes in which one is changed.
 func edited(nodes []*ring.Node, id schema.UUID, edit func(*ring.Node)) []*ring.Node {

@@ -240,13 +240,13 @@ func (s *State) begin(m *Move) error {
 	if !next.independent() {
 		return ErrMoving
 	}
+	next.arrange(s.Topology.Nodes())
 	for _, n := range next.Shifts(m).Nodes((*ring.Shift).Gainers) {
 		if s.UncleanSince(n.ID) != 0 && !s.IsLost(n.ID) {
 			return &refusal{fmt.Sprintf("node %v must first remove the rows that it lost in an earlier move", n.Internode), true}
 		}
 	}
 	*s = next
-	s.arrange(s.Topology.Nodes())
 	return nil
 }
 

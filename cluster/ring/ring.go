@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -33,6 +34,10 @@ type Topology struct {
 	racks, sizes map[string]int
 	dcs          []string // sorted
 	size         int      // how many nodes own tokens
+
+	mu sync.Mutex // guards placed
+	// placed holds the latest results of NewPlacement, by strategy. Each step of a move asks for them again.
+	placed map[string]*Placement
 }
 
 type owner struct {
@@ -43,7 +48,7 @@ type owner struct {
 // New returns the topology of nodes. The nodes are kept and must not change. Where two nodes claim one token, the one
 // with the smaller id has it, so that all observers agree.
 func New(nodes []*Node) *Topology {
-	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}}
+	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}, placed: map[string]*Placement{}}
 	seen, tokens := map[[2]string]bool{}, 0
 	for _, n := range nodes {
 		tokens += len(n.Tokens)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
@@ -141,5 +142,29 @@ func TestShares(t *testing.T) {
 	one := NewPlacement(New(nodes), &Strategy{Kind: Simple, Factor: 1}, nodes[0]).Shares(token.Murmur3{})
 	if want := (1e18 + 3e18) / math.Pow(2, 64); math.Abs(one[nodes[1]]-want) > 1e-9 {
 		t.Errorf("the second node has %v, want %v", one[nodes[1]], want)
+	}
+}
+
+// TestRememberedPlacements checks that remembered placements and shifts equal new ones, whatever an earlier caller did with its own.
+func TestRememberedPlacements(t *testing.T) {
+	var nodes []*Node
+	for i := range 6 {
+		nodes = append(nodes, &Node{ID: [16]byte{byte(i)}, DC: fmt.Sprint(i % 2), Tokens: []Token{token.FromInt64(int64(i)), token.FromInt64(int64(100 - i))}})
+	}
+	topology := New(nodes)
+	first := place(topology, &Strategy{Kind: Simple, Factor: 2}, nil)
+	for i := range 6 * keptPlacements {
+		n := i / 6
+		s := []*Strategy{{Kind: Simple, Factor: n}, {Kind: NetworkTopology, PerDC: map[string]int{"0": n, "1": 1}}, {Kind: Local}}[i%3]
+		got := NewPlacement(topology, s, nodes[i%6])
+		if want := place(topology, s, nodes[i%6]); !reflect.DeepEqual(got, want) || len(topology.placed) > keptPlacements {
+			t.Fatalf("%+v: %+v, want %+v; %d are remembered", s, got, want, len(topology.placed))
+		}
+		got.Epoch++
+		for _, by := range []token.Partitioner{token.Murmur3{}, token.Murmur3{}, token.ByteOrdered{}, token.Murmur3{}} {
+			if list, want := Shifts(by, first, got), shifts(by, first, got); !reflect.DeepEqual(list, want) {
+				t.Fatalf("%+v: the shifts are %v, want %v", s, list, want)
+			}
+		}
 	}
 }

@@ -135,8 +135,24 @@ type Shift struct {
 	Old, New []*Node
 }
 
-// Shifts returns the ranges that have other replicas after a change than before, in the order of tokens.
-func Shifts(by token.Partitioner, before, after *Placement) (out []Shift) {
+// shifted is a result of Shifts, with what it depends on: the ends of the ring, and the spans after the change.
+type shifted struct {
+	ends  token.Range
+	after *Span
+	list  []Shift
+}
+
+// Shifts returns the ranges that have other replicas after a change than before, in the order of tokens. The slice is shared.
+func Shifts(by token.Partitioner, before, after *Placement) []Shift {
+	x, ends := before.shifted.Load(), token.Range{Start: by.Min(), End: by.Max()}
+	if x == nil || x.ends != ends || x.after != &after.spans[0] {
+		x = &shifted{ends, &after.spans[0], slices.Clip(shifts(by, before, after))}
+		before.shifted.Store(x)
+	}
+	return x.list
+}
+
+func shifts(by token.Partitioner, before, after *Placement) (out []Shift) {
 	start := by.Min()
 	for xs, ys := before.spans, after.spans; len(xs) > 0 && len(ys) > 0; {
 		x, y := xs[0].Range(by).End, ys[0].Range(by).End

@@ -2,9 +2,11 @@ package ring
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
@@ -105,13 +107,34 @@ type Placement struct {
 	sets     [][]*Node // the different lists among replicas
 	other    *Placement
 	lost     []*Node // see Beside
+	// shifted is the latest result of Shifts from this placement. Its copies share it.
+	shifted *atomic.Pointer[shifted]
 	// Switched lists the ranges that are moving and whose reads use the new replicas already.
 	Switched []token.Range
 }
 
-// NewPlacement computes the replicas of every range. self is the node of a LocalStrategy.
+// keptPlacements is how many placements a Topology remembers.
+const keptPlacements = 16
+
+// NewPlacement returns the replicas of every range. self is the node of a LocalStrategy. The lists of nodes are shared.
 func NewPlacement(t *Topology, s *Strategy, self *Node) *Placement {
-	p := &Placement{Strategy: s, Topology: t}
+	if s.Kind == Local || len(t.ring) == 0 {
+		return place(t, s, self)
+	}
+	key := fmt.Sprintf("%#v", *s)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.placed[key] == nil {
+		if len(t.placed) >= keptPlacements {
+			clear(t.placed)
+		}
+		t.placed[key] = place(t, s, nil)
+	}
+	return new(*t.placed[key])
+}
+
+func place(t *Topology, s *Strategy, self *Node) *Placement {
+	p := &Placement{Strategy: s, Topology: t, shifted: new(atomic.Pointer[shifted])}
 	switch {
 	case s.Kind == Local || len(t.ring) == 0:
 		p.replicas = [][]*Node{{self}}
@@ -189,9 +212,9 @@ func distinct(all [][]*Node) [][]*Node {
 
 // simple walks the ring from entry i and takes the first n distinct nodes. Source: SimpleStrategy.
 func simple(t *Topology, i, n int) []*Node {
-	var out []*Node
+	out := slices.Grow([]*Node(nil), max(min(n, t.size), 0))
 	for k := range t.ring {
-		if len(out) >= n {
+		if len(out) >= min(n, t.size) {
 			break
 		}
 		if node := t.ring[(i+k)%len(t.ring)].node; !slices.Contains(out, node) {
