@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -36,6 +37,8 @@ type Service struct {
 	transport *transport
 	detector  *Detector
 	states    *States
+	// latest is the last value of members. Events read it, so that they do not wait while gossip stops.
+	latest atomic.Pointer[members]
 
 	mu      sync.Mutex // guards the rest
 	host    [16]byte
@@ -80,11 +83,9 @@ func (s *Service) changed(e Event) {
 	word := "DOWN"
 	if e.Up {
 		word = "UP"
-		s.mu.Lock()
-		if s.members != nil {
-			s.members.found(e.Peer)
+		if m := s.latest.Load(); m != nil {
+			m.found(e.Peer)
 		}
-		s.mu.Unlock()
 	}
 	s.o.Log.Info(fmt.Sprintf("InetAddress /%v is now %s", e.Peer, word))
 	if s.o.Changed != nil {
@@ -104,6 +105,7 @@ func (s *Service) startLocked() (err error) {
 	if s.members, err = startMembers(s.transport, s.detector, s.host, s.cluster); err != nil {
 		return err
 	}
+	s.latest.Store(s.members)
 	s.detector.Start()
 	s.states.Start()
 	return nil

@@ -210,3 +210,15 @@ func TestProcesses(t *testing.T) {
 	_ = c.Process.Kill()
 	_ = c.Wait()
 }
+
+// TestEventWhileStopping checks that an event does not wait for the lock, which Close holds while it waits for the peers.
+func TestEventWhileStopping(t *testing.T) {
+	told := make(chan Event, 1)
+	s := &Service{o: Options{Log: slog.New(slog.DiscardHandler), Changed: func(e Event) { told <- e }}}
+	m := &members{join: make(chan netip.AddrPort, 1)}
+	s.latest.Store(m)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	go s.changed(Event{Up: true})
+	within(t, time.Minute, "the event is told, and its peer is queued", func() bool { return len(told) == 1 && len(m.join) == 1 })
+}
