@@ -12,7 +12,8 @@ RELEASE   ?= bin/release
 
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
-	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring
+	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
+	TestRoundTripsOfMoves/48x1$$ TestRoundTripsOfMoves/48x256
 LONG_INTEGRATION := TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
@@ -64,8 +65,8 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
 	./integration/sstables/sample.sh
 
-race: ## the tests under the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO) test -tags invariants -race ./...
+race: ## the tests under the race detector, without the moves on 48 nodes (needs a C compiler)
+	CGO_ENABLED=1 $(GO) test -tags invariants -race -skip TestRoundTripsOfMoves/48 ./...
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -14,8 +13,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 )
-
-var largeRings = flag.Bool("large-rings", false, "add rings to TestRoundTripsOfMoves that take minutes")
 
 // routine are the verbs that nodes send by the clock, whatever else happens.
 var routine = []messaging.Verb{
@@ -71,11 +68,7 @@ func (c *farCluster) stop() *Node {
 // TestRoundTripsOfMoves counts the round trips and requests of each move, on real nodes of which any two are far apart. Only a
 // node with one token can move it. The goals do not depend on the tokens. They include the two pauses of a second in each move.
 func TestRoundTripsOfMoves(t *testing.T) {
-	rings := [][2]int{{3, 1}, {3, 16}, {3, 256}, {9, 1}, {9, 16}}
-	if *largeRings {
-		rings = append(rings, [][2]int{{9, 256}, {48, 1}, {48, 16}, {48, 256}}...)
-	}
-	for _, size := range rings {
+	for _, size := range [][2]int{{3, 1}, {3, 16}, {3, 256}, {9, 1}, {9, 16}, {9, 256}, {48, 1}, {48, 16}, {48, 256}} {
 		t.Run(fmt.Sprint(size[0], "x", size[1]), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { movesOn(t, size[0], size[1]) })
 		})
@@ -90,9 +83,10 @@ func movesOn(t *testing.T, nodes, tokens int) {
 			o.InitialTokens = append(o.InitialTokens, fmt.Sprint(int64(random.Uint64())))
 		}
 	}
-	for c.tune = place; len(c.nodes) < nodes; {
+	for c.tune = func(o *Options) { place(o); o.Peers.JoinWithoutData = true }; len(c.nodes) < nodes; {
 		c.add(0)
 	}
+	c.tune = place
 	c.define(map[string]string{"class": "NetworkTopologyStrategy", "dc0": "3"}, 2)
 	c.fill(c.nodes[1:], rows)
 	// A survey goes to each pair of other replicas. A rebuild also fetches each range that has rows.
