@@ -10,9 +10,6 @@ import (
 // Waits says, in a sentence for each, which nodes that are down hold up a change of the ring, and which command ends
 // the wait.
 func (s *State) Waits(up func(*ring.Node) bool) (waits []string) {
-	if !slices.ContainsFunc(s.Topology.Nodes(), func(n *ring.Node) bool { return !up(n) && !s.IsLost(n.ID) }) {
-		return nil
-	}
 	var needed []*ring.Node
 	for _, m := range s.Moves {
 		if m.Phase == Moving || m.Phase == Finishing {
