@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -103,12 +104,7 @@ func (a *announcedNodes) gone(x *announcedNode) {
 }
 
 func (a *announcedNodes) find(id schema.UUID) *announcedNode {
-	for _, x := range a.all {
-		if x.node.ID == id {
-			return x
-		}
-	}
-	return nil
+	return lists.Find(a.all, func(x *announcedNode) bool { return x.node.ID == id })
 }
 
 // eventNotifier sends node events to clients. All its work runs on its loop.

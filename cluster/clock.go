@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // timers is the monotonic clock in the form that the coordinator takes.
@@ -103,10 +104,7 @@ func (cs *clockService) looked() {
 
 // clockWarnings returns the sentences for nodetool status.
 func (cs *clockService) clockWarnings() (texts []string) {
-	for _, w := range cs.clock.Warnings(cs.clockPeers()) {
-		texts = append(texts, w.Text)
-	}
-	return texts
+	return lists.Append(nil, cs.clock.Warnings(cs.clockPeers()), func(w clock.Warning) string { return w.Text })
 }
 
 // AcceptClock implements admin.Timekeeper.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -19,12 +21,7 @@ func (n *core) HasPeers() bool { return len(n.state.Load().topology.Nodes()) > 1
 
 // inRing returns this node's current record. It has tokens once the node has entered the ring.
 func (n *core) inRing() *ring.Node {
-	for _, x := range n.nodes() {
-		if x.ID == n.self.ID {
-			return x
-		}
-	}
-	return n.self
+	return cmp.Or(n.byID(n.self.ID), n.self)
 }
 
 // nodes returns all nodes of the cluster, as far as this one knows.
@@ -80,12 +77,7 @@ func (n *core) distance(peer netip.AddrPort) messaging.Distance {
 
 // directory returns the internode addresses of all nodes.
 func (n *core) directory() []netip.AddrPort {
-	nodes := n.nodes()
-	out := make([]netip.AddrPort, len(nodes))
-	for i, x := range nodes {
-		out[i] = x.Internode
-	}
-	return out
+	return lists.Map(n.nodes(), func(x *ring.Node) netip.AddrPort { return x.Internode })
 }
 
 // others returns the internode addresses of all other nodes.
@@ -95,12 +87,7 @@ func (n *core) others() []netip.AddrPort {
 
 // byID returns the node of an id, or nil.
 func (n *core) byID(id schema.UUID) *ring.Node {
-	for _, x := range n.nodes() {
-		if x.ID == id {
-			return x
-		}
-	}
-	return nil
+	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.ID == id })
 }
 
 // byAddress returns the node at an address, with a port or without, or nil.
@@ -113,12 +100,7 @@ func (n *core) byAddress(text string) *ring.Node {
 		}
 		at = netip.AddrPortFrom(host, 0)
 	}
-	for _, x := range n.nodes() {
-		if x.Internode == at || at.Port() == 0 && x.Internode.Addr() == at.Addr() {
-			return x
-		}
-	}
-	return nil
+	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.Internode == at || at.Port() == 0 && x.Internode.Addr() == at.Addr() })
 }
 
 // stateOf is a node's state in nodetool status.
@@ -179,9 +161,7 @@ func (n *core) rangeText(r token.Range) string {
 
 // Datacenters returns the names of all data centers.
 func (n *core) Datacenters() (names []string) {
-	for _, x := range n.nodes() {
-		names = append(names, x.DC)
-	}
+	names = lists.Append(nil, n.nodes(), func(x *ring.Node) string { return x.DC })
 	slices.Sort(names)
 	return slices.Compact(names)
 }

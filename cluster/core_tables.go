@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -31,20 +32,14 @@ func tablesOf(s *schema.Snapshot, keyspace string) (out []*schema.Table) {
 
 // ids returns the ids of tables.
 func ids(tables []*schema.Table) []schema.UUID {
-	out := make([]schema.UUID, len(tables))
-	for i, t := range tables {
-		out[i] = t.ID
-	}
-	return out
+	return lists.Map(tables, func(t *schema.Table) schema.UUID { return t.ID })
 }
 
 // withViews returns the ids of a table and its materialized views.
 func (n *core) withViews(table schema.UUID) []schema.UUID {
 	ids := []schema.UUID{table}
 	if t := n.Schema().ByID.At(table); t != nil {
-		for _, v := range t.Views {
-			ids = append(ids, v.ID)
-		}
+		ids = lists.Append(ids, t.Views, func(v *schema.Table) schema.UUID { return v.ID })
 	}
 	return ids
 }

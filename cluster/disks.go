@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
@@ -171,10 +172,7 @@ func (d *dataDisks) giveUp(i int, reason error) {
 		d.opts.Log.Error("A data directory is given up, because disk_failure_policy is best_effort. Its rows come from the other replicas",
 			slog.String("directory", d.opts.Disks.More[i-1]), slog.Any("reason", reason))
 	}
-	select {
-	case d.lost <- struct{}{}:
-	default:
-	}
+	wake.Up(d.lost)
 }
 
 // dropLostSSTables runs until ctx ends.

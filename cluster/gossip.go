@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // gossipService tells the other nodes how this one is, and reads what they tell.
@@ -213,9 +214,7 @@ func (gs *gossipService) Phi() []admin.Phi {
 		return nil
 	}
 	phi := p.gossip.Phi()
-	var out []admin.Phi
-	for _, a := range slices.SortedFunc(maps.Keys(phi), netip.AddrPort.Compare) {
-		out = append(out, admin.Phi{Address: a.Addr().String(), Port: int(a.Port()), Phi: phi[a]})
-	}
-	return out
+	return lists.Append(nil, slices.SortedFunc(maps.Keys(phi), netip.AddrPort.Compare), func(a netip.AddrPort) admin.Phi {
+		return admin.Phi{Address: a.Addr().String(), Port: int(a.Port()), Phi: phi[a]}
+	})
 }

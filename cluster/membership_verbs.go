@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -123,12 +124,7 @@ func (mb *membership) Decommission(ctx context.Context, force bool) error {
 // checkReplicasRemain returns an error unless each keyspace has enough nodes without this one.
 func (mb *membership) checkReplicasRemain(force bool) error {
 	s := mb.state.Load()
-	near := 0
-	for _, x := range s.topology.Nodes() {
-		if x.DC == mb.self.DC && len(x.Tokens) > 0 {
-			near++
-		}
-	}
+	near := lists.Count(s.topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.self.DC && len(x.Tokens) > 0 })
 	for name, p := range s.placements.All() {
 		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere || schema.IsSystem(name) {
 			continue
@@ -217,10 +213,7 @@ func (mb *membership) Removal() string {
 		if m.Kind != metadata.Removing {
 			continue
 		}
-		var missing []string
-		for _, x := range s.Awaited(m) {
-			missing = append(missing, "/"+x.Internode.String())
-		}
+		missing := lists.Map(s.Awaited(m), func(x *ring.Node) string { return "/" + x.Internode.String() })
 		return fmt.Sprintf("Removing token (%s). Waiting for replication confirmation from [%s].", mb.opts.Partitioner.Format(m.Tokens[0].Before[0]),
 			strings.Join(missing, ","))
 	}

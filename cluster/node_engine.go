@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -194,12 +195,7 @@ func (n *Node) logReplay(stats *storage.Stats) {
 		log.Warn("An SSTable was removed or replaced while the node was stopped", slog.String("files", gone))
 	}
 	for _, t := range slices.CompactFunc(slices.Clone(stats.Taken), func(a, b *schema.Table) bool { return a.ID == b.ID }) {
-		count := 0
-		for _, x := range stats.Taken {
-			if x.ID == t.ID {
-				count++
-			}
-		}
+		count := lists.Count(stats.Taken, func(x *schema.Table) bool { return x.ID == t.ID })
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.String("table", t.Keyspace+"."+t.Name), slog.Int("sstables", count))
 	}
 	for _, err := range stats.Left {

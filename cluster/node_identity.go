@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/format"
@@ -115,11 +116,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 
 // tokenTexts returns the tokens of a node as system.local shows them.
 func tokenTexts(p token.Partitioner, x *ring.Node) []string {
-	out := make([]string, len(x.Tokens))
-	for i, t := range x.Tokens {
-		out[i] = p.Format(t)
-	}
-	return out
+	return lists.Map(x.Tokens, func(t token.Token) string { return p.Format(t) })
 }
 
 // newRandom returns a generator seeded by the operating system.

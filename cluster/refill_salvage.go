@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -29,10 +30,7 @@ func (s *salvager) damaged(err error) {
 		s.opts.Log.Error("An SSTable is damaged, and reads of that part fail. Restore it from a backup, or give that part up with nodetool scrub",
 			slog.Any("reason", err))
 	}
-	select {
-	case s.found <- struct{}{}:
-	default:
-	}
+	wake.Up(s.found)
 }
 
 // run salvages until ctx ends.

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
@@ -82,11 +83,7 @@ func contains(x, y token.Range) bool {
 }
 
 func (c *repairCommand) texts(ranges []token.Range) []string {
-	out := make([]string, len(ranges))
-	for i, r := range ranges {
-		out[i] = c.rs.rangeText(r)
-	}
-	return out
+	return lists.Map(ranges, c.rs.rangeText)
 }
 
 // options formats the options as Cassandra does. Source: RepairOption.toString.
@@ -119,13 +116,10 @@ func (c *repairCommand) among(replicas []*ring.Node) ([]*ring.Node, error) {
 
 // chosen returns the replicas that the options name.
 func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
-	for _, x := range replicas {
-		if (len(c.o.DataCenters) == 0 || slices.Contains(c.o.DataCenters, x.DC)) &&
-			(len(c.o.Hosts) == 0 || slices.ContainsFunc(c.o.Hosts, func(h string) bool { return isNamed(x, h) })) {
-			out = append(out, x)
-		}
-	}
-	return out
+	return lists.Filter(replicas, func(x *ring.Node) bool {
+		return (len(c.o.DataCenters) == 0 || slices.Contains(c.o.DataCenters, x.DC)) &&
+			(len(c.o.Hosts) == 0 || slices.ContainsFunc(c.o.Hosts, func(h string) bool { return isNamed(x, h) }))
+	})
 }
 
 // living returns the nodes that are up. A node that is down is an error, except with --force.

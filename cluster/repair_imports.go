@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // importRepairs repairs tables with views after an import. A view has the rows of all replicas, and those of a stale one
@@ -27,10 +28,7 @@ func (ir *importRepairs) now(t *schema.Table) (warning string) {
 	if err == nil {
 		return ""
 	}
-	select {
-	case ir.failed <- struct{}{}:
-	default:
-	}
+	wake.Up(ir.failed)
 	return fmt.Sprintf("The views of %s.%s may show outdated rows until the table is repaired. That failed: %v. The node tries again until it succeeds",
 		t.Keyspace, t.Name, err)
 }

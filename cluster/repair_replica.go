@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/upkeep"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/answer"
@@ -149,12 +150,8 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 	var tables, ranges [][]byte
 	var nodes []netip.Addr
 	var names []string
-	for _, id := range note.Tables {
-		tables = append(tables, id[:])
-	}
-	for _, r := range note.Ranges {
-		ranges = append(ranges, rs.appendRange(nil, r))
-	}
+	tables = lists.Append(tables, note.Tables, func(id schema.UUID) []byte { return id[:] })
+	ranges = lists.Append(ranges, note.Ranges, func(r token.Range) []byte { return rs.appendRange(nil, r) })
 	for _, a := range note.Participants {
 		nodes, names = append(nodes, a.Addr()), append(names, a.String())
 	}
@@ -218,9 +215,7 @@ func (rs *repairService) eachRepaired(f func(key []byte, r upkeep.Repaired, tabl
 // notify tells the replicas about the sessions that have all replicas of their ranges.
 func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) (err error) {
 	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started)}
-	for _, t := range c.tables {
-		note.Tables = append(note.Tables, t.ID)
-	}
+	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
 	ranges, hosts := map[netip.AddrPort][]token.Range{}, map[netip.AddrPort]schema.UUID{}
 	for _, s := range sessions {
 		if s.partial {

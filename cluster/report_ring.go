@@ -10,16 +10,15 @@ import (
 	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
 // Tokens implements admin.Ringer.
 func (rep *reporter) Tokens() []admin.RingToken {
-	var out []admin.RingToken
-	for _, r := range rep.state.Load().topology.Ranges() {
-		out = append(out, admin.RingToken{Token: rep.opts.Partitioner.Format(r.End), HostID: uuidText(r.Node.ID)})
-	}
-	return out
+	return lists.Append(nil, rep.state.Load().topology.Ranges(), func(r ring.Owned) admin.RingToken {
+		return admin.RingToken{Token: rep.opts.Partitioner.Format(r.End), HostID: uuidText(r.Node.ID)}
+	})
 }
 
 // Ranges implements admin.Ringer. Source: StorageService.describeRing.
@@ -32,9 +31,7 @@ func (rep *reporter) Ranges(keyspace string) ([]admin.RingRange, error) {
 	var out []admin.RingRange
 	for _, r := range s.topology.Ranges() {
 		x := admin.RingRange{Start: rep.opts.Partitioner.Format(r.Start), End: rep.opts.Partitioner.Format(r.End)}
-		for _, node := range p.Replicas(r.End) {
-			x.Endpoints = append(x.Endpoints, endpoint(s.meta.Shown(node)))
-		}
+		x.Endpoints = lists.Append(x.Endpoints, p.Replicas(r.End), func(node *ring.Node) admin.Endpoint { return endpoint(s.meta.Shown(node)) })
 		out = append(out, x)
 	}
 	return out, nil
@@ -95,9 +92,6 @@ func (rep *reporter) Replicas(t *schema.Table, key string) ([]admin.Endpoint, er
 	if err != nil {
 		return nil, err
 	}
-	var out []admin.Endpoint
-	for _, x := range p.Replicas(rep.opts.Partitioner.Token(k)) {
-		out = append(out, endpoint(rep.metadata().Shown(x)))
-	}
+	out := lists.Append(nil, p.Replicas(rep.opts.Partitioner.Token(k)), func(x *ring.Node) admin.Endpoint { return endpoint(rep.metadata().Shown(x)) })
 	return out, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/row"
@@ -26,9 +27,7 @@ func (ops *tableOps) Layout() admin.Layout {
 			l.Nodes = append(l.Nodes, admin.LayoutNode{Host: x.ID, Address: x.Internode.Addr(), DC: x.DC, Up: ops.alive(x)})
 		}
 	}
-	for _, c := range s.snapshot.Changes() {
-		l.Schema = append(l.Schema, schema.AppendChange(nil, c))
-	}
+	l.Schema = lists.Append(l.Schema, s.snapshot.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	for name, p := range s.placements.All() {
 		if !schema.IsOwnSystem(name) {
 			l.Spans[name] = ops.ownSpans(p)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -175,12 +176,7 @@ func (ops *tableOps) CompactionStats() (admin.CompactionStats, error) {
 	}
 	up := time.Since(ops.started)
 	out.Mean = float64(st.Completed) / max(up.Hours(), 1.0/3600)
-	recent := 0
-	for _, e := range m.History() {
-		if time.Since(e.At) < rateWindow {
-			recent++
-		}
-	}
+	recent := lists.Count(m.History(), func(e compaction.Entry) bool { return time.Since(e.At) < rateWindow })
 	out.FifteenMinute = float64(recent) / min(rateWindow, max(up, time.Minute)).Minutes()
 	var left int64
 	for _, i := range append(m.Running(), ops.engine.Indexer().Running()...) {

@@ -215,8 +215,6 @@ func (ops *tableOps) KeyFiles(t *schema.Table, key string, inHex bool) ([]admin.
 			out = append(out, admin.KeyFile{Name: ops.disks.Real(path.Join(f.Dir(), f.Descriptor().File("Data.db"))), Level: f.Level()})
 		}
 	})
-	if err == nil {
-		err = failed
-	}
+	err = cmp.Or(err, failed)
 	return out, err
 }

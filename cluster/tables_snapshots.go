@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
@@ -135,9 +136,7 @@ func (ops *tableOps) snapshotParcel(t *schema.Table) ([]byte, error) {
 		return metadata.Save(ops.opts.FS, path.Join(ops.opts.Dir, metadataName), ops.folder, ops.self.ID, s)
 	case schemaCarrier(s.Schema).ID:
 		x := savedSchema{Epoch: s.Schema.Epoch}
-		for _, c := range s.Schema.Changes() {
-			x.Changes = append(x.Changes, schema.AppendChange(nil, c))
-		}
+		x.Changes = lists.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 		return json.Marshal(&x)
 	}
 	return nil, nil

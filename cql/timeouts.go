@@ -1,6 +1,7 @@
 package cql
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -12,9 +13,7 @@ type Timeouts struct{ Read, Range, Write, Counter, CAS, Truncate, Misc time.Dura
 // WithDefaults returns t with zeros replaced by Cassandra's defaults.
 func (t Timeouts) WithDefaults() Timeouts {
 	def := func(d *time.Duration, v time.Duration) {
-		if *d == 0 {
-			*d = v
-		}
+		*d = cmp.Or(*d, v)
 	}
 	def(&t.Read, 5*time.Second)
 	def(&t.Range, 10*time.Second)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -68,9 +69,7 @@ func (b *builder) selectStatement(s *selectStatement) *ast.Select {
 		b.refuse(errIndexHints)
 	}
 	out.Where = s.Where.list
-	for _, g := range s.GroupBy {
-		out.GroupBy = append(out.GroupBy, g.Expr)
-	}
+	out.GroupBy = lists.Append(out.GroupBy, s.GroupBy, func(g selector) ast.Expr { return g.Expr })
 	for _, o := range s.OrderBy {
 		order := ast.Order{Column: o.Column.Name, Desc: o.Desc}
 		if o.ANN != nil {
@@ -93,20 +92,12 @@ func intOrNil(v *intValue) ast.Expr {
 
 // terms unwraps the grammar's terms.
 func terms(in []term) []ast.Expr {
-	var out []ast.Expr
-	for _, t := range in {
-		out = append(out, t.Expr)
-	}
-	return out
+	return lists.Append(nil, in, func(t term) ast.Expr { return t.Expr })
 }
 
 // names unwraps the grammar's names.
 func names(in []ident) []string {
-	var out []string
-	for _, n := range in {
-		out = append(out, n.Name)
-	}
-	return out
+	return lists.Append(nil, in, func(n ident) string { return n.Name })
 }
 
 // insert returns the tree of INSERT.
@@ -150,9 +141,7 @@ func conditions(c *ifClause) (exists bool, out []ast.Condition) {
 	if c == nil {
 		return false, nil
 	}
-	for _, d := range c.Conditions {
-		out = append(out, d.Condition)
-	}
+	out = lists.Append(out, c.Conditions, func(d condition) ast.Condition { return d.Condition })
 	return c.Exists, out
 }
 
@@ -162,9 +151,7 @@ func (b *builder) delete(s *deleteStatement) *ast.Delete {
 	if out.Using.Timestamp = intOrNil(s.Timestamp); s.Using != nil {
 		out.Using = s.Using.tree()
 	}
-	for _, d := range s.Columns {
-		out.Columns = append(out.Columns, d.Assignment)
-	}
+	out.Columns = lists.Append(out.Columns, s.Columns, func(d deletion) ast.Assignment { return d.Assignment })
 	out.IfExists, out.If = conditions(s.If)
 	return out
 }

@@ -1,9 +1,11 @@
 package parser
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -75,10 +77,7 @@ func (s *listStatement) tree() ast.Statement {
 
 // names returns the listed permissions, none for ALL.
 func (p *permissions) names() (out []string) {
-	for _, one := range p.List {
-		out = append(out, strings.ToUpper(one.Name+one.Others))
-	}
-	return out
+	return lists.Append(nil, p.List, func(one permission) string { return strings.ToUpper(one.Name + one.Others) })
 }
 
 func (r *resource) tree() ast.Resource {
@@ -103,9 +102,7 @@ func (r *resource) tree() ast.Resource {
 		return of(ast.AllFunctions, "")
 	case r.Function != nil:
 		out := ast.Resource{Kind: ast.OneFunction, Name: r.Function.Name.Name}
-		for _, t := range r.Function.Args {
-			out.Args = append(out.Args, t.TypeName)
-		}
+		out.Args = lists.Append(out.Args, r.Function.Args, func(t typeName) *ast.TypeName { return t.TypeName })
 		return out
 	case r.AllMBeans:
 		return of(ast.AllMBeans, "")
@@ -169,11 +166,7 @@ func (b *builder) roleOptions(in []roleOption) (out ast.RoleOptions) {
 
 // texts unwraps the grammar's strings. The result is never nil.
 func texts(in []text) []string {
-	out := []string{}
-	for _, t := range in {
-		out = append(out, t.Text)
-	}
-	return out
+	return lists.Map(in, func(t text) string { return t.Text })
 }
 
 // permissions records an error if none of the listed permissions applies to the resource. Source: Parser.g,
@@ -183,10 +176,8 @@ func (b *builder) permissions(p *permissions, r *resource) {
 		return // errors about the functions come first, so the planner checks those of one function
 	}
 	class, fitting := r.applicable()
-	for _, one := range p.List {
-		if strings.Contains(fitting, " "+one.Name+one.Others+" ") {
-			return
-		}
+	if slices.ContainsFunc(p.List, func(one permission) bool { return strings.Contains(fitting, " "+one.Name+one.Others+" ") }) {
+		return
 	}
 	b.refuse(cql.Syntaxf("Resource type %s does not support any of the requested permissions", class))
 }

@@ -1,6 +1,9 @@
 package parser
 
-import "github.com/helenusdb/helenus/parser/ast"
+import (
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/parser/ast"
+)
 
 func (s *createFunction) tree() *ast.CreateFunction {
 	out := &ast.CreateFunction{
@@ -30,8 +33,5 @@ func (s *droppedRoutine) tree(aggregate bool) *ast.DropFunction {
 
 // typeNames unwraps the grammar's types.
 func typeNames(list []typeName) (out []*ast.TypeName) {
-	for _, t := range list {
-		out = append(out, t.TypeName)
-	}
-	return out
+	return lists.Append(nil, list, func(t typeName) *ast.TypeName { return t.TypeName })
 }

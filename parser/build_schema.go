@@ -2,6 +2,7 @@ package parser
 
 import (
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -71,11 +72,9 @@ func (b *builder) createTable(s *createTable) *ast.CreateTable {
 
 // orderOf unwraps the grammar's clustering orders.
 func orderOf(list []clusteringOrder) []ast.ClusteringOrder {
-	var out []ast.ClusteringOrder
-	for _, o := range list {
-		out = append(out, ast.ClusteringOrder{Column: o.Column.Name, Desc: o.Desc})
-	}
-	return out
+	return lists.Append(nil, list, func(o clusteringOrder) ast.ClusteringOrder {
+		return ast.ClusteringOrder{Column: o.Column.Name, Desc: o.Desc}
+	})
 }
 
 // createView returns the tree of CREATE MATERIALIZED VIEW.
@@ -191,11 +190,7 @@ func (b *builder) alterTable(s *alterTable, text string) *ast.AlterTable {
 
 // renames unwraps the grammar's renames.
 func renames(r *alterRename) []ast.Rename {
-	var out []ast.Rename
-	for _, p := range r.Renames {
-		out = append(out, ast.Rename{From: p.From.Name, To: p.To.Name})
-	}
-	return out
+	return lists.Append(nil, r.Renames, func(p renamePair) ast.Rename { return ast.Rename{From: p.From.Name, To: p.To.Name} })
 }
 
 // alterUserType returns the tree of ALTER TYPE.

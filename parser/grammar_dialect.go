@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -33,9 +34,7 @@ type deleteUsingPart struct {
 
 func (u *deleteUsing) tree() ast.Using {
 	var all usingClause
-	for _, p := range u.Parts {
-		all.Parts = append(all.Parts, usingPart{Timestamp: p.Timestamp, Timeout: p.Timeout})
-	}
+	all.Parts = lists.Append(all.Parts, u.Parts, func(p deleteUsingPart) usingPart { return usingPart{Timestamp: p.Timestamp, Timeout: p.Timeout} })
 	return using(&all)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -99,12 +100,7 @@ func runGrammar(s *stream) (*root, error) {
 
 // literals returns the values of the literal tokens.
 func literals(text string, toks []Token) []Literal {
-	n := 0
-	for _, t := range toks {
-		if t.Kind.isLiteral() {
-			n++
-		}
-	}
+	n := lists.Count(toks, func(t Token) bool { return t.Kind.isLiteral() })
 	if n == 0 {
 		return nil
 	}
@@ -154,10 +150,7 @@ func shaped(s ast.Statement) bool {
 
 // fixedType reports whether a literal is part of the type.
 func fixedType(t *ast.TypeName) bool {
-	if t.Class != "" || t.Name == "vector" && !t.IsUser {
-		return true
-	}
-	return slices.ContainsFunc(t.Params, fixedType)
+	return t.Class != "" || t.Name == "vector" && !t.IsUser || slices.ContainsFunc(t.Params, fixedType)
 }
 
 // answerTo converts an error of the grammar to the client's error. If the grammar failed where the lexer had stopped,

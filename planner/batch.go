@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -134,10 +136,8 @@ func CheckBatch(kind cql.BatchKind, list []*ModificationPlan, timestamp bool) er
 		return cql.Invalidf("Conditional BATCH statements cannot include mutations for virtual tables")
 	}
 	if conditional {
-		for _, m := range list[1:] {
-			if m.Table.ID != list[0].Table.ID {
-				return cql.Invalidf("Batch with conditions cannot span multiple tables")
-			}
+		if slices.ContainsFunc(list[1:], func(m *ModificationPlan) bool { return m.Table.ID != list[0].Table.ID }) {
+			return cql.Invalidf("Batch with conditions cannot span multiple tables")
 		}
 	}
 	return nil

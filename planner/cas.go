@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -109,7 +111,7 @@ func (s *scope) condition(a *ast.Condition, c *schema.Column) (Condition, error)
 			// Deviation: Cassandra fails with a ClassCastException.
 			return cond, cql.Invalidf("Invalid field access syntax for non-UDT column %s", c.Name)
 		}
-		if cond.Field = fieldIndex(c.Type, a.Field); cond.Field < 0 {
+		if cond.Field = slices.Index(c.Type.Fields, a.Field); cond.Field < 0 {
 			return cond, cql.Invalidf("Unknown field %s for column %s", a.Field, c.Name)
 		}
 		recv = fieldOf(recv, cond.Field)

@@ -1,7 +1,10 @@
 package planner
 
 import (
+	"cmp"
+
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -43,9 +46,7 @@ var errNoKeyspace = cql.Invalidf("No keyspace has been specified. USE a keyspace
 // qualify adds the keyspace in use to an unqualified name.
 func (s *scope) qualify(n ast.Name) (ks, name string, err error) {
 	ks = n.Keyspace
-	if ks == "" {
-		ks = s.keyspace
-	}
+	ks = cmp.Or(ks, s.keyspace)
 	if ks == "" {
 		return "", "", errNoKeyspace
 	}
@@ -131,12 +132,8 @@ func (s *scope) createTable(st *ast.CreateTable) (definition, error) {
 	if err == nil {
 		def.With, err = s.tableProperties(st.With)
 	}
-	for _, k := range st.Keys {
-		def.Keys = append(def.Keys, schema.KeyDef(k))
-	}
-	for _, o := range st.Order {
-		def.Order = append(def.Order, schema.OrderDef(o))
-	}
+	def.Keys = lists.Append(def.Keys, st.Keys, func(k ast.PrimaryKey) schema.KeyDef { return schema.KeyDef(k) })
+	def.Order = lists.Append(def.Order, st.Order, func(o ast.ClusteringOrder) schema.OrderDef { return schema.OrderDef(o) })
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.CreateTable(n, e, def) }, err
 }
 
@@ -161,9 +158,7 @@ func (s *scope) alterTable(st *ast.AlterTable) (definition, error) {
 func (s *scope) createType(st *ast.CreateType) (definition, error) {
 	ks, name, err := s.qualify(st.Type)
 	def := schema.TypeDef{Keyspace: ks, Name: name, IfNotExists: st.IfNotExists, Fields: st.Fields}
-	for _, t := range st.Types {
-		def.Types = append(def.Types, typeRef(t))
-	}
+	def.Types = lists.Append(def.Types, st.Types, typeRef)
 	return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.CreateType(n, def) }, err
 }
 
@@ -182,9 +177,7 @@ func (s *scope) createIndex(st *ast.CreateIndex) (definition, error) {
 		Keyspace: ks, Table: name, Name: st.Name, IfNotExists: st.IfNotExists, Custom: st.Custom,
 		Using: st.Using, HasUsing: st.HasUsing, Options: st.Options,
 	}
-	for _, t := range st.Targets {
-		def.Targets = append(def.Targets, schema.TargetDef(t))
-	}
+	def.Targets = lists.Append(def.Targets, st.Targets, func(t ast.IndexTarget) schema.TargetDef { return schema.TargetDef(t) })
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.CreateIndex(n, e, def) }, err
 }
 
@@ -201,11 +194,7 @@ func (s *scope) columnDefs(cols []ast.ColumnDef) ([]schema.ColumnDef, error) {
 }
 
 func renames(list []ast.Rename) []schema.Rename {
-	out := make([]schema.Rename, len(list))
-	for i, r := range list {
-		out[i] = schema.Rename(r)
-	}
-	return out
+	return lists.Map(list, func(r ast.Rename) schema.Rename { return schema.Rename(r) })
 }
 
 func properties(list []ast.Property) []schema.Property {
@@ -228,9 +217,7 @@ func typeRef(t *ast.TypeName) *schema.TypeRef {
 		return nil
 	}
 	r := &schema.TypeRef{Keyspace: t.Keyspace, Name: t.Name, IsUser: t.IsUser, Frozen: t.Frozen, Dim: t.Dim, Class: t.Class}
-	for _, p := range t.Params {
-		r.Params = append(r.Params, typeRef(p))
-	}
+	r.Params = lists.Append(r.Params, t.Params, typeRef)
 	return r
 }
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -106,18 +107,12 @@ func (s *scope) groupCall(p *SelectPlan, g *Grouping, x *callSelectable) (*schem
 	if err != nil {
 		return nil, err
 	}
-	var columns []*schema.Column
-	for _, i := range b.used {
-		columns = append(columns, b.fetch[i].Column)
-	}
+	columns := lists.Append(nil, b.used, func(i int) *schema.Column { return b.fetch[i].Column })
 	switch {
 	case len(columns) == 0:
 		return nil, cql.Invalidf("GROUP BY functions must have one clustering column name as parameter")
 	case len(columns) > 1:
-		names := make([]string, len(columns))
-		for i, c := range columns {
-			names[i] = types.QuoteIdent(c.Name)
-		}
+		names := lists.Map(columns, func(c *schema.Column) string { return types.QuoteIdent(c.Name) })
 		return nil, cql.Invalidf("GROUP BY functions accept only one clustering column as parameter, got: %s",
 			strings.Join(names, ","))
 	case columns[0].Kind != schema.Clustering:

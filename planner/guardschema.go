@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -178,9 +179,7 @@ func (c *schemaGuard) counts() (keyspaces, tables int) {
 // properties returns the properties that are not ignored. It must be the first check.
 func (c *schemaGuard) properties(with []ast.Property) []ast.Property {
 	var names, ignored []string
-	for _, p := range with {
-		names = append(names, p.Name)
-	}
+	names = lists.Append(names, with, func(p ast.Property) string { return p.Name })
 	ignored, c.err = c.g.Properties(names)
 	return slices.DeleteFunc(slices.Clone(with), func(p ast.Property) bool { return slices.Contains(ignored, p.Name) })
 }

@@ -302,10 +302,8 @@ func (m *ModificationPlan) onlyStatics() bool {
 // update prepares UPDATE. Source: UpdateStatement.ParsedUpdate.
 func (s *scope) update(m *ModificationPlan, st *ast.Update) error {
 	for i, a := range st.Set {
-		for _, b := range st.Set[:i] {
-			if a.Field != "" && a.Field == b.Field && a.Column == b.Column {
-				return cql.Syntaxf("Multiple incompatible setting of column %s", a.Column)
-			}
+		if slices.ContainsFunc(st.Set[:i], func(b ast.Assignment) bool { return a.Field != "" && a.Field == b.Field && a.Column == b.Column }) {
+			return cql.Syntaxf("Multiple incompatible setting of column %s", a.Column)
 		}
 	}
 	for i := range st.Set {

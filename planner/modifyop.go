@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -134,7 +135,7 @@ func (s *scope) setField(a *ast.Assignment, c *schema.Column) (Operation, error)
 	case c.Type.Frozen:
 		return refuseOp(text(), "frozen UDT", c)
 	}
-	o := Operation{Kind: OpSetField, Column: c, Field: fieldIndex(c.Type, a.Field)}
+	o := Operation{Kind: OpSetField, Column: c, Field: slices.Index(c.Type.Fields, a.Field)}
 	if o.Field < 0 {
 		return o, noField(c, a.Field)
 	}
@@ -245,7 +246,7 @@ func (s *scope) deletion(a *ast.Assignment, c *schema.Column) (Operation, error)
 		case c.Type.Frozen:
 			return Operation{}, cql.Invalidf("Frozen UDT column %s does not support field deletions", c.Name)
 		}
-		i := fieldIndex(c.Type, a.Field)
+		i := slices.Index(c.Type.Fields, a.Field)
 		if i < 0 {
 			return Operation{}, noField(c, a.Field)
 		}

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -84,10 +86,8 @@ func (p *SelectPlan) order(orders []ordering) error {
 		next++
 	}
 	p.Reversed = orders[0].desc != orders[0].column.Desc
-	for _, o := range orders[1:] {
-		if p.Reversed != (o.desc != o.column.Desc) {
-			return cql.Invalidf("Unsupported order by relation")
-		}
+	if slices.ContainsFunc(orders[1:], func(o ordering) bool { return p.Reversed != (o.desc != o.column.Desc) }) {
+		return cql.Invalidf("Unsupported order by relation")
 	}
 	for i := range p.Sort {
 		p.Sort[i].Reversed = p.Reversed

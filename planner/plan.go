@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"cmp"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -175,10 +177,7 @@ func (s *scope) pkIndexes(t *schema.Table) []uint16 {
 
 // tableOf returns the table with a name in the statement. Source: Schema.validateTable.
 func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
-	ks := n.Keyspace
-	if ks == "" {
-		ks = s.keyspace
-	}
+	ks := cmp.Or(n.Keyspace, s.keyspace)
 	if ks == "" {
 		return nil, cql.Invalidf("No keyspace has been specified. USE a keyspace, or explicitly specify keyspace.tablename")
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -285,11 +286,7 @@ func (s *scope) selectableList(items []ast.Expr) ([]selectable, error) {
 
 // namesOf joins the names of the items.
 func namesOf(list []selectable) string {
-	names := make([]string, len(list))
-	for i, x := range list {
-		names[i] = x.name()
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(list, selectable.name), ", ")
 }
 
 func columnsOf(f func(*schema.Column), lists ...[]selectable) {

@@ -2,9 +2,11 @@ package planner
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -108,10 +110,7 @@ func (s *scope) callSelectable(e *ast.Call) (selectable, error) {
 // resolveSelection returns the function for a call in a selection.
 func (s *scope) resolveSelection(ks, name string, args []selectable) (*function.Function, error) {
 	var refused error
-	list := make([]function.Arg, len(args))
-	for i, x := range args {
-		list[i] = s.functionArg(x, &refused)
-	}
+	list := lists.Map(args, func(x selectable) function.Arg { return s.functionArg(x, &refused) })
 	for _, a := range list {
 		if a.Type != nil && a.Type.Kind == types.Vector {
 			listsBecomeVectors(args, list, a.Type.Elems[0])
@@ -312,10 +311,8 @@ func (s *scope) tokenSelectable(args []selectable) (selectable, error) {
 	}
 	p := s.env.Partitioner
 	fn.Call = func(_ *function.Env, values [][]byte) ([]byte, error) {
-		for _, v := range values {
-			if v == nil {
-				return nil, nil
-			}
+		if slices.ContainsFunc(values, func(v []byte) bool { return v == nil }) {
+			return nil, nil
 		}
 		key := values[0]
 		if len(values) > 1 {

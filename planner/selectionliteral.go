@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
@@ -95,10 +97,7 @@ func (x *setSelectable) columns(f func(*schema.Column)) { columnsOf(f, x.items) 
 func (x *setSelectable) name() string                   { return "{" + namesOf(x.items) + "}" }
 
 func (x *setSelectable) build(b *selectionBuilder, expected *types.Type) (Selector, error) {
-	t := x.exactType()
-	if t == nil {
-		t = expected
-	}
+	t := cmp.Or(x.exactType(), expected)
 	if t == nil {
 		return nil, cannotInfer(x)
 	}
@@ -150,7 +149,7 @@ func (x *mapSelectable) assignable(recv Spec) (types.Assignability, error) {
 			return types.NotAssignable, nil
 		}
 		for i, f := range x.fields {
-			n := fieldIndex(recv.Type, f)
+			n := slices.Index(recv.Type.Fields, f)
 			if n < 0 {
 				continue
 			}
@@ -205,7 +204,7 @@ func (x *mapSelectable) build(b *selectionBuilder, expected *types.Type) (Select
 func (x *mapSelectable) buildUDT(b *selectionBuilder, t *types.Type) (Selector, error) {
 	items := make([]Selector, len(t.Fields))
 	for i, f := range x.fields {
-		n := fieldIndex(t, f)
+		n := slices.Index(t.Fields, f)
 		if n < 0 {
 			return nil, cql.Invalidf("Unknown field '%s' in value of user defined type %s", f, t.Name)
 		}
@@ -258,10 +257,7 @@ func (x *tupleSelectable) columns(f func(*schema.Column)) { columnsOf(f, x.items
 func (x *tupleSelectable) name() string                   { return "(" + namesOf(x.items) + ")" }
 
 func (x *tupleSelectable) build(b *selectionBuilder, expected *types.Type) (Selector, error) {
-	t := x.exactType()
-	if t == nil {
-		t = expected
-	}
+	t := cmp.Or(x.exactType(), expected)
 	if t == nil {
 		return nil, cannotInfer(x)
 	}

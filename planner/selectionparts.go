@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -26,7 +28,7 @@ func (x *fieldSelectable) exactType() *types.Type {
 	if t == nil || t.Kind != types.UDT {
 		return nil
 	}
-	if i := fieldIndex(t, x.field); i >= 0 {
+	if i := slices.Index(t.Fields, x.field); i >= 0 {
 		return t.Elems[i]
 	}
 	return nil
@@ -43,7 +45,7 @@ func (x *fieldSelectable) resolve(t *types.Type) (int, *types.Type, error) {
 	if t.Kind != types.UDT {
 		return 0, nil, cql.Invalidf("Invalid field selection: %s of type %s is not a user type", x.of.name(), t)
 	}
-	i := fieldIndex(t, x.field)
+	i := slices.Index(t.Fields, x.field)
 	if i < 0 {
 		return 0, nil, cql.Invalidf("%s of type %s has no field %s", x.of.name(), t, x.field)
 	}

@@ -123,7 +123,7 @@ func (s *scope) udtLiteral(e *ast.UDT, recv Spec) (Term, error) {
 		}
 	}
 	for _, f := range e.Fields {
-		if fieldIndex(recv.Type, f) < 0 {
+		if slices.Index(recv.Type.Fields, f) < 0 {
 			return nil, cql.Invalidf("Unknown field '%s' in value of user defined type %s", f, recv.Type.Name)
 		}
 	}
@@ -161,14 +161,4 @@ func fieldValue(e *ast.UDT, f string) ast.Expr {
 		}
 	}
 	return nil
-}
-
-// fieldIndex returns the index of field f in the user type t, or -1.
-func fieldIndex(t *types.Type, f string) int {
-	for i, name := range t.Fields {
-		if name == f {
-			return i
-		}
-	}
-	return -1
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -45,11 +46,7 @@ func functionNeed(p auth.Permission, f *schema.Function) auth.Need {
 }
 
 func typeRefs(list []*ast.TypeName) []*schema.TypeRef {
-	refs := make([]*schema.TypeRef, len(list))
-	for i, t := range list {
-		refs[i] = typeRef(t)
-	}
-	return refs
+	return lists.Map(list, typeRef)
 }
 
 func (s *scope) routine(n ast.Name, orReplace, ifNotExists bool, args []*ast.TypeName) (schema.RoutineDef, error) {

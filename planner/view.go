@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
@@ -31,9 +32,7 @@ func (s *scope) createView(st *ast.CreateView) (definition, error) {
 		}
 		def.Columns = append(def.Columns, c)
 	}
-	for _, o := range st.Order {
-		def.Order = append(def.Order, schema.OrderDef(o))
-	}
+	def.Order = lists.Append(def.Order, st.Order, func(o ast.ClusteringOrder) schema.OrderDef { return schema.OrderDef(o) })
 	env := s.env
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) {
 		def := def
@@ -102,10 +101,8 @@ func (s *scope) viewFilters(r *ast.Relation) ([]schema.ViewFilter, error) {
 	}
 	var out []schema.ViewFilter
 	for _, term := range x.asFilters() {
-		for _, t := range append(slices.Clone(term.values), term.value) {
-			if t != nil && !isFixed(t) {
-				return nil, cql.Invalidf("Helenus allows only constants in the WHERE clause of a materialized view")
-			}
+		if slices.ContainsFunc(append(slices.Clone(term.values), term.value), func(t Term) bool { return t != nil && !isFixed(t) }) {
+			return nil, cql.Invalidf("Helenus allows only constants in the WHERE clause of a materialized view")
 		}
 		f, err := term.eval(&Env{Partitioner: s.env.Partitioner, Functions: &function.Env{}, Memory: s.env.Memory})
 		if err != nil {

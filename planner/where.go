@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -193,10 +194,8 @@ func lastRestriction(list []*restriction) *restriction {
 // supporting returns an index that supports x, a regular one if possible, or nil. Regular indexes only support
 // equality, CONTAINS, CONTAINS KEY and map entries. Source: SecondaryIndexManager, CassandraIndex.supportsExpression.
 func (r *Restrictions) supporting(x *restriction) *schema.Index {
-	for _, index := range r.Table.Indexes {
-		if x.servedBy(index) {
-			return index
-		}
+	if index := lists.Find(r.Table.Indexes, x.servedBy); index != nil {
+		return index
 	}
 	return r.attachedTo(x)
 }
@@ -244,12 +243,7 @@ var targetOf = map[request.Op]schema.IndexTarget{
 
 // anySupporting reports whether an index supports one of the restrictions.
 func (r *Restrictions) anySupporting(list []*restriction) bool {
-	for _, x := range list {
-		if x != nil && r.supporting(x) != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(list, func(x *restriction) bool { return x != nil && r.supporting(x) != nil })
 }
 
 // tokenType returns the type of token() for a partitioner. Source: IPartitioner.getTokenValidator.
@@ -275,12 +269,7 @@ func (r *Restrictions) HasClustering() bool {
 
 // HasRegular reports whether a regular column is restricted.
 func (r *Restrictions) HasRegular() bool {
-	for _, x := range r.other {
-		if x.columns[0].Kind == schema.Regular {
-			return true
-		}
-	}
-	return r.likesOn(schema.Regular)
+	return slices.ContainsFunc(r.other, func(x *restriction) bool { return x.columns[0].Kind == schema.Regular }) || r.likesOn(schema.Regular)
 }
 
 // restricts reports whether a relation names c.
@@ -292,32 +281,17 @@ func (r *Restrictions) restricts(c *schema.Column) bool {
 
 // KeyIN reports whether a partition key column has an IN restriction that can have several values.
 func (r *Restrictions) KeyIN() bool {
-	for _, x := range r.partition {
-		if x != nil && x.kind == isIN {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.partition, func(x *restriction) bool { return x != nil && x.kind == isIN })
 }
 
 // ClusteringIN reports whether a clustering column has an IN restriction that can have several values.
 func (r *Restrictions) ClusteringIN() bool {
-	for _, x := range r.clustering {
-		if x != nil && x.kind == isIN {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.clustering, func(x *restriction) bool { return x != nil && x.kind == isIN })
 }
 
 // FullClustering reports whether every clustering column is restricted, and none by a range.
 func (r *Restrictions) FullClustering() bool {
-	for _, x := range r.clustering {
-		if x == nil || x.kind != isEQ && x.kind != isIN {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(r.clustering, func(x *restriction) bool { return x == nil || x.kind != isEQ && x.kind != isIN })
 }
 
 // fixed reports whether a column is restricted to a single value. Source: StatementRestrictions.isColumnRestrictedByEq.

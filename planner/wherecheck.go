@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
@@ -80,11 +81,7 @@ func (r *Restrictions) searchesVector() bool {
 
 // otherNames returns the names of the restricted columns outside of the primary key.
 func (r *Restrictions) otherNames() string {
-	names := make([]string, 0, len(r.other))
-	for _, x := range r.sortedOther() {
-		names = append(names, x.columns[0].Name)
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(r.sortedOther(), func(x *restriction) string { return x.columns[0].Name }), ", ")
 }
 
 // sortedOther returns the restrictions outside of the primary key, sorted by column name. Source: RestrictionSet.
@@ -99,12 +96,7 @@ func (r *Restrictions) partitionFilters() bool {
 	if lastRestriction(r.partition) == nil {
 		return false
 	}
-	for _, x := range r.partition {
-		if x == nil || x.kind == isSlice || x.kind == isContains {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.partition, func(x *restriction) bool { return x == nil || x.kind == isSlice || x.kind == isContains })
 }
 
 func (r *Restrictions) checkPartition(kind whereKind, queriable, allowFiltering bool) error {
@@ -169,10 +161,8 @@ func (r *Restrictions) clusteringFilters() bool {
 
 func (r *Restrictions) checkClustering(kind whereKind, queriable bool, o whereOptions) error {
 	if kind == whereUpdate || kind == whereInsert {
-		for _, x := range r.clustering {
-			if x != nil && x.kind == isSlice {
-				return cql.Invalidf("Slice restrictions are not supported on the clustering columns in %s statements", kind)
-			}
+		if slices.ContainsFunc(r.clustering, func(x *restriction) bool { return x != nil && x.kind == isSlice }) {
+			return cql.Invalidf("Slice restrictions are not supported on the clustering columns in %s statements", kind)
 		}
 		var missing []*schema.Column
 		for i, x := range r.clustering {
@@ -188,10 +178,8 @@ func (r *Restrictions) checkClustering(kind whereKind, queriable bool, o whereOp
 			return nil
 		}
 	}
-	for _, x := range r.clustering {
-		if x != nil && x.kind == isContains && !queriable && !o.allowFiltering {
-			return cql.Invalidf("Clustering columns can only be restricted with CONTAINS with a secondary index or filtering")
-		}
+	if slices.ContainsFunc(r.clustering, func(x *restriction) bool { return x != nil && x.kind == isContains && !queriable && !o.allowFiltering }) {
+		return cql.Invalidf("Clustering columns can only be restricted with CONTAINS with a secondary index or filtering")
 	}
 	if !r.clusteringFilters() {
 		return nil
@@ -228,10 +216,8 @@ func (r *Restrictions) needsFiltering() bool {
 	if !slices.ContainsFunc(filtered, func(x *restriction) bool { return r.attachedTo(x) == nil }) {
 		return false
 	}
-	for _, x := range r.other {
-		if x.kind == isContains && len(x.terms) > 1 {
-			return true
-		}
+	if slices.ContainsFunc(r.other, func(x *restriction) bool { return x.kind == isContains && len(x.terms) > 1 }) {
+		return true
 	}
 	for _, index := range r.Table.Indexes {
 		unsupported := func(x *restriction) bool { return len(x.columns) > 1 || !x.servedBy(index) }

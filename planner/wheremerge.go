@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -105,11 +106,5 @@ func mergeBounds(m, old, x *restriction, name func() string) error {
 
 // inCommon returns the columns that both restrictions have.
 func inCommon(a, b *restriction) []*schema.Column {
-	var common []*schema.Column
-	for _, c := range a.columns {
-		if slices.Contains(b.columns, c) {
-			common = append(common, c)
-		}
-	}
-	return common
+	return lists.Filter(a.columns, func(c *schema.Column) bool { return slices.Contains(b.columns, c) })
 }

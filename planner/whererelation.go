@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -287,10 +288,8 @@ func (s *scope) tokenRelation(rel *ast.Relation) (*restriction, error) {
 	}
 	pk := s.table.PartitionKey
 	if !slices.Equal(x.columns, pk) {
-		for _, c := range pk {
-			if !slices.Contains(x.columns, c) {
-				return nil, cql.Invalidf("The token() function must be applied to all partition key components or none of them")
-			}
+		if slices.ContainsFunc(pk, func(c *schema.Column) bool { return !slices.Contains(x.columns, c) }) {
+			return nil, cql.Invalidf("The token() function must be applied to all partition key components or none of them")
 		}
 		for i, c := range x.columns {
 			if slices.Contains(x.columns[:i], c) {
@@ -313,21 +312,13 @@ func (s *scope) tokenRelation(rel *ast.Relation) (*restriction, error) {
 
 // columnList joins the names of columns.
 func columnList(columns []*schema.Column, separator string) string {
-	names := make([]string, len(columns))
-	for i, c := range columns {
-		names[i] = c.Name
-	}
-	return strings.Join(names, separator)
+	return strings.Join(lists.Map(columns, func(c *schema.Column) string { return c.Name }), separator)
 }
 
 // relationText returns a relation as printed in error messages. Source: toString of SingleColumnRelation and similar
 // classes.
 func relationText(rel *ast.Relation) string {
-	names := make([]string, len(rel.Columns))
-	for i, n := range rel.Columns {
-		names[i] = types.QuoteIdent(n)
-	}
-	left := strings.Join(names, ", ")
+	left := strings.Join(lists.Map(rel.Columns, types.QuoteIdent), ", ")
 	switch {
 	case rel.Token:
 		left = "token(" + left + ")"
@@ -342,11 +333,7 @@ func relationText(rel *ast.Relation) string {
 	case rel.Op == ast.Between:
 		right = termText(rel.Values[0]) + " AND " + termText(rel.Values[1])
 	case rel.Values != nil:
-		items := make([]string, len(rel.Values))
-		for i, e := range rel.Values {
-			items[i] = termText(e)
-		}
-		right = "(" + strings.Join(items, ", ") + ")"
+		right = "(" + strings.Join(lists.Map(rel.Values, termText), ", ") + ")"
 	case rel.Value != nil:
 		right = termText(rel.Value)
 	case rel.Op == ast.IsNotNull:

@@ -295,12 +295,7 @@ func (r *Restrictions) appendUnlessEmpty(dst []row.Slice, s row.Slice) []row.Sli
 
 // mixed reports whether some columns are stored in ascending and others in descending order.
 func mixed(columns []*schema.Column) bool {
-	for _, c := range columns[1:] {
-		if c.Desc != columns[0].Desc {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(columns[1:], func(c *schema.Column) bool { return c.Desc != columns[0].Desc })
 }
 
 // edge returns the bound of a slice: prefix followed by the limit's values, if it is not nil.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/storage/request"
@@ -36,12 +37,9 @@ func errLike(rel *ast.Relation) error {
 
 // likeIndexes returns the SASI indexes that serve some patterns on a column.
 func likeIndexes(t *schema.Table, c *schema.Column) (list []*schema.Index) {
-	for _, x := range t.Indexes {
-		if x.Column == c && x.SASI != nil && x.SASI.Literal && c.Type.IsString() {
-			list = append(list, x)
-		}
-	}
-	return list
+	return lists.Filter(t.Indexes, func(x *schema.Index) bool {
+		return x.Column == c && x.SASI != nil && x.SASI.Literal && c.Type.IsString()
+	})
 }
 
 // likeFilter returns the filter for a pattern, by the first index that serves its shape. Source:

@@ -182,7 +182,7 @@ func TestReadsDuringCompaction(t *testing.T) {
 		case 1:
 			err = m.GarbageCollect(ctx, table.ID, compaction.ProvideCell, 0)
 		case 2:
-			err = m.Upgrade(ctx, table.ID, true, 0)
+			err = m.Rewrite(ctx, table.ID, 0, func(*compaction.Table) bool { return true })
 		case 3:
 			mustFlush(t, e)
 			mustApply(t, e, gone(table, 50+i, 2), kv(table, 50+i, 1, 1, 1))
@@ -268,7 +268,7 @@ func TestCompactionStress(t *testing.T) {
 		case 0:
 			return m.GarbageCollect(ctx, def.ID, compaction.ProvideCell, r.IntN(3))
 		case 1:
-			return m.Upgrade(ctx, def.ID, true, r.IntN(3))
+			return m.Rewrite(ctx, def.ID, r.IntN(3), func(*compaction.Table) bool { return true })
 		case 2:
 			_, err := m.Scrub(ctx, def.ID, 0)
 			return err

@@ -5,6 +5,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -177,10 +178,7 @@ const (
 )
 
 func (e *Engine) open(dir string) error {
-	fs, logDir := e.opts.FS, e.opts.CommitLogDir
-	if logDir == "" {
-		logDir = path.Join(dir, "commitlog")
-	}
+	fs, logDir := e.opts.FS, cmp.Or(e.opts.CommitLogDir, path.Join(dir, "commitlog"))
 	e.logDir = logDir
 	e.throttle.left.Store(math.MaxInt64)
 	for _, d := range []string{dir, logDir} {
@@ -304,9 +302,6 @@ func (e *Engine) Close() error {
 
 // Indexer returns the builder of the indexes that are not classic.
 func (e *Engine) Indexer() *indexing.Indexer { return e.indexer }
-
-// Tuning returns the settings that can change while the engine runs.
-func (e *Engine) Tuning() *tuning.Store { return e.opts.Tuning }
 
 // HasFiles reports whether the engine keeps SSTables. An engine in memory can neither send nor receive them.
 func (e *Engine) HasFiles() bool { return e.dir != "" }

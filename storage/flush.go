@@ -36,9 +36,7 @@ func (e *Engine) Flush(ctx context.Context, tables ...schema.UUID) error {
 	}
 	var stores []*table.Store
 	if len(tables) == 0 {
-		for st := range e.tables.All().Values() {
-			stores = append(stores, st)
-		}
+		stores = slices.Collect(e.tables.All().Values())
 	}
 	for _, id := range tables {
 		if st := e.tables.Get(id); st != nil {

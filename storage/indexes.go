@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/request"
@@ -15,16 +16,12 @@ import (
 
 // IndexTables returns the hidden tables of a table's indexes, named <table>.<index>. Live, TableStats and Latencies
 // accept them.
-func (e *Engine) IndexTables(table schema.UUID) []*schema.Table {
-	st := e.tables.Get(table)
+func (e *Engine) IndexTables(id schema.UUID) []*schema.Table {
+	st := e.tables.Get(id)
 	if st == nil {
 		return nil
 	}
-	var out []*schema.Table
-	for _, s := range st.Current().IndexStores() {
-		out = append(out, s.Schema())
-	}
-	return out
+	return lists.Append(nil, st.Current().IndexStores(), (*table.Store).Schema)
 }
 
 // BuildIndex fills a new classic index from the table's data and returns when reads can use it. The Indexer builds the others.

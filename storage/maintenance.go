@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/invariant"
-	"github.com/helenusdb/helenus/storage/background"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -23,14 +24,14 @@ func (e *Engine) Pressed() bool { return e.throttle.pressure.Load() != nil }
 
 // kick wakes the maintenance loop and the cleaner.
 func (e *Engine) kick() {
-	background.Wake(e.throttle.wake)
-	background.Wake(e.wakeCleaner)
+	wake.Up(e.throttle.wake)
+	wake.Up(e.wakeCleaner)
 }
 
 // relieved is kick for a memtable that has gone. That is news for the maintenance loop only if it holds writes back.
 func (e *Engine) relieved() {
-	if background.Wake(e.wakeCleaner); e.Pressed() {
-		background.Wake(e.throttle.wake)
+	if wake.Up(e.wakeCleaner); e.Pressed() {
+		wake.Up(e.throttle.wake)
 	}
 }
 
@@ -119,9 +120,7 @@ func (e *Engine) checkMemory() int64 {
 	var active, frozen int64
 	for _, st := range e.tables.Busy() {
 		v := st.Current()
-		for _, m := range v.Frozen {
-			frozen += m.Size()
-		}
+		frozen += lists.Sum(v.Frozen, (*table.Memtable).Size)
 		if n, dirty := v.Active(); dirty {
 			active += n
 			list = append(list, sized{st, n})

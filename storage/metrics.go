@@ -13,9 +13,8 @@ import (
 // EngineStats holds the figures of the whole engine.
 type EngineStats struct {
 	MemtableBytes, MemtableSpace int64
-	CommitLogBytes, LogSpace     int64
+	CommitLogBytes               int64
 	LogRecords                   int64
-	PendingFlushes               int
 	Cache                        cache.Stats
 	RowCache                     RowCacheStats
 	// WritesRefused is the reason why writes are refused now, or nil.
@@ -27,11 +26,9 @@ type RowCacheStats struct{ Budget, Bytes, Entries, Requests, Hits int64 }
 
 // Stats returns the figures of the engine.
 func (e *Engine) Stats() EngineStats {
-	s := EngineStats{MemtableSpace: e.opts.MemtableSpace, LogSpace: e.opts.LogSpace}
+	s := EngineStats{MemtableSpace: e.opts.MemtableSpace}
 	for st := range e.tables.All().Values() {
-		v := st.Current()
-		s.MemtableBytes += v.MemtableBytes()
-		s.PendingFlushes += len(v.Frozen)
+		s.MemtableBytes += st.Current().MemtableBytes()
 	}
 	if e.log != nil {
 		s.CommitLogBytes, s.LogRecords = e.log.Size(), int64(e.log.LastSequence())

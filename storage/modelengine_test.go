@@ -45,7 +45,7 @@ func (w *world) compactSome(ctx context.Context, x *modelled) error {
 	case 1:
 		return m.GarbageCollect(ctx, id, compaction.ProvideCell, 0)
 	case 2:
-		return m.Upgrade(ctx, id, true, 0)
+		return m.Rewrite(ctx, id, 0, func(*compaction.Table) bool { return true })
 	case 3, 4:
 		l, err := w.e.Live(id)
 		if err != nil {

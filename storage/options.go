@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,30 +124,18 @@ func (o Options) withDefaults() Options {
 	if o.FS == nil {
 		o.FS = vfs.OS{}
 	}
-	if o.SegmentSize == 0 {
-		o.SegmentSize = commitlog.DefaultSegmentSize
-	}
+	o.SegmentSize = cmp.Or(o.SegmentSize, commitlog.DefaultSegmentSize)
 	if o.MaxMutation == 0 {
 		o.MaxMutation = o.SegmentSize / 2
 	}
-	if o.MemtableSpace == 0 {
-		o.MemtableSpace = defaultMemtableSpace
-	}
-	if o.FlushWriters == 0 {
-		o.FlushWriters = defaultFlushWriters
-	}
-	if o.CleanupThreshold == 0 {
-		o.CleanupThreshold = defaultCleanupThreshold
-	}
-	if o.CacheSize == 0 {
-		o.CacheSize = defaultCacheSize
-	}
+	o.MemtableSpace = cmp.Or(o.MemtableSpace, defaultMemtableSpace)
+	o.FlushWriters = cmp.Or(o.FlushWriters, defaultFlushWriters)
+	o.CleanupThreshold = cmp.Or(o.CleanupThreshold, defaultCleanupThreshold)
+	o.CacheSize = cmp.Or(o.CacheSize, defaultCacheSize)
 	if o.Tuning == nil {
 		o.Tuning = tuning.NewStore(nil)
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return o
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -116,7 +117,7 @@ func (t *writeThrottle) wrote(bytes int64) {
 	if t.unseen.Add(bytes) > min(t.space/maxUnseen, t.left.Load()/2) {
 		t.pressure.CompareAndSwap(nil, &pressure{relieved: make(chan struct{})})
 	}
-	background.Wake(t.wake)
+	wake.Up(t.wake)
 }
 
 // logRefusal logs when writes start or stop being refused.

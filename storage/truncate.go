@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -86,10 +87,7 @@ func (e *Engine) discard(list []*table.Store) {
 	e.bg.Report(e.tables.Empty(list, true), "drop of a table")
 	if e.dir != "" {
 		e.tables.DeleteObsolete()
-		dirs := make([]string, len(list))
-		for i, st := range list {
-			dirs[i] = st.Dir
-		}
+		dirs := lists.Map(list, func(st *table.Store) string { return st.Dir })
 		folder.RemoveDropped(e.opts.FS, dirs...)
 	}
 }

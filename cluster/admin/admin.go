@@ -269,8 +269,8 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 
 // fail answers with an error of a verb.
 func (s *Server) fail(w http.ResponseWriter, err error) {
-	var e *Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
 		e = &Error{KindFailed, err.Error()}
 	}
 	status := http.StatusInternalServerError

@@ -9,6 +9,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -76,10 +77,7 @@ func (c *Clock) use(count int64) {
 
 // expire asks for the clock to be saved.
 func (c *Clock) expire() {
-	select {
-	case c.unsaved <- struct{}{}:
-	default:
-	}
+	wake.Up(c.unsaved)
 }
 
 // past returns what a later run has to know.

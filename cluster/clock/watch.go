@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -70,10 +71,7 @@ func (w *Watch) ask(peers []Peer, done func()) {
 		if left--; left > 0 {
 			return
 		}
-		var members []schema.UUID
-		for _, p := range w.Peers() {
-			members = append(members, p.ID)
-		}
+		members := lists.Append(nil, w.Peers(), func(p Peer) schema.UUID { return p.ID })
 		w.Clock.look(members, heard || len(members) == 0)
 		w.Looked()
 		done()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/answer"
@@ -330,10 +331,7 @@ func (r *repair) mend(rd *request.Read, count int) error {
 		if r.Pull && !r.c.isSelf(n) {
 			continue
 		}
-		var own []*answer.Answer
-		for _, a := range parts {
-			own = append(own, a.Pick(func(e answer.Element) bool { return has[i][e] }))
-		}
+		own := lists.Append(nil, parts, func(a *answer.Answer) *answer.Answer { return a.Pick(func(e answer.Element) bool { return has[i][e] }) })
 		theirs, err := answer.Merge(r.layout, own, false)
 		if err != nil {
 			return err

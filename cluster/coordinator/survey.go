@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -231,12 +232,7 @@ func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
 		return ctx.Err()
 	}
 	begun := x.now()
-	t := time.NewTimer(min(x.owed, x.time+x.time/2-begun.Sub(x.begun)))
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
+	_ = backoff.Sleep(ctx, min(x.owed, x.time+x.time/2-begun.Sub(x.begun)))
 	x.owed -= x.now().Sub(begun)
 	return ctx.Err()
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -178,11 +179,7 @@ func (k *Keeper) Pending() []Pending {
 		p.Bytes += f.size - f.read
 		p.Newest = at
 	}
-	out := make([]Pending, 0, len(kept))
-	for _, id := range sortedIDs(kept) {
-		out = append(out, *kept[id])
-	}
-	return out
+	return lists.Map(sortedIDs(kept), func(id schema.UUID) Pending { return *kept[id] })
 }
 
 // Counts returns how many hints were stored and how many were delivered.

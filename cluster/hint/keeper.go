@@ -1,8 +1,10 @@
 package hint
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"path"
 	"slices"
@@ -49,21 +51,11 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	if o.Window == 0 {
-		o.Window = 3 * time.Hour
-	}
-	if o.FlushPeriod == 0 {
-		o.FlushPeriod = 10 * time.Second
-	}
-	if o.FileBytes == 0 {
-		o.FileBytes = 128 << 20
-	}
-	if o.BufferBytes == 0 {
-		o.BufferBytes = 64 << 20
-	}
-	if o.Throttle == 0 {
-		o.Throttle = 1 << 20
-	}
+	o.Window = cmp.Or(o.Window, 3*time.Hour)
+	o.FlushPeriod = cmp.Or(o.FlushPeriod, 10*time.Second)
+	o.FileBytes = cmp.Or(o.FileBytes, 128<<20)
+	o.BufferBytes = cmp.Or(o.BufferBytes, 64<<20)
+	o.Throttle = cmp.Or(o.Throttle, 1<<20)
 	return o
 }
 
@@ -238,12 +230,7 @@ func (k *Keeper) Flush() (ok bool) {
 }
 
 func sortedIDs[V any](m map[schema.UUID]V) []schema.UUID {
-	ids := make([]schema.UUID, 0, len(m))
-	for id := range m {
-		ids = append(ids, id)
-	}
-	slices.SortFunc(ids, func(a, b schema.UUID) int { return slices.Compare(a[:], b[:]) })
-	return ids
+	return slices.SortedFunc(maps.Keys(m), func(a, b schema.UUID) int { return slices.Compare(a[:], b[:]) })
 }
 
 // write appends records to the newest file of a node, or to a new one.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // Network is what a Loop needs of the connections between nodes.
@@ -71,15 +72,8 @@ func (l *Loop) Post(f func()) bool {
 		return false
 	}
 	l.queue = append(l.queue, f)
-	l.signal()
+	wake.Up(l.wake)
 	return true
-}
-
-func (l *Loop) signal() {
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
 }
 
 // Close returns when all that was posted has been called.
@@ -90,7 +84,7 @@ func (l *Loop) Close() {
 		t.Stop()
 	}
 	l.timers = nil
-	l.signal()
+	wake.Up(l.wake)
 	l.mu.Unlock()
 	<-l.ended
 }

@@ -78,18 +78,10 @@ func (l Limits) withDefaults() Limits {
 		{&l.Send, 4 << 20}, {&l.SendPeer, 128 << 20}, {&l.SendAll, 512 << 20},
 		{&l.Receive, 4 << 20}, {&l.ReceivePeer, 128 << 20}, {&l.ReceiveAll, 512 << 20},
 	} {
-		if *d.to == 0 {
-			*d.to = d.value
-		}
+		*d.to = cmp.Or(*d.to, d.value)
 	}
-	if l.MaxMessage == 0 {
-		l.MaxMessage = 128 << 20
-	}
-	if l.ConnectTimeout == 0 {
-		l.ConnectTimeout = 2 * time.Second
-	}
-	if l.UserTimeout == 0 {
-		l.UserTimeout = 30 * time.Second
-	}
+	l.MaxMessage = cmp.Or(l.MaxMessage, 128<<20)
+	l.ConnectTimeout = cmp.Or(l.ConnectTimeout, 2*time.Second)
+	l.UserTimeout = cmp.Or(l.UserTimeout, 30*time.Second)
 	return l
 }

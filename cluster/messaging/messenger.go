@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -93,9 +94,7 @@ func New(o Options) *Messenger {
 		opts: o, limits: o.Limits.withDefaults(), log: o.Log, epoch: func() uint64 { return 0 }, watch: func(netip.AddrPort) {},
 		began: time.Now(), stall: stallTime, inbound: map[*inbound]struct{}{},
 	}
-	if m.log == nil {
-		m.log = slog.New(slog.DiscardHandler)
-	}
+	m.log = cmp.Or(m.log, slog.New(slog.DiscardHandler))
 	if m.opts.Settle == nil {
 		m.opts.Settle = func() error { return nil }
 	}
@@ -271,11 +270,7 @@ func (m *Messenger) forget(now int64) {
 func (m *Messenger) connections() []*inbound {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	all := make([]*inbound, 0, len(m.inbound))
-	for c := range m.inbound {
-		all = append(all, c)
-	}
-	return all
+	return slices.Collect(maps.Keys(m.inbound))
 }
 
 // identify updates the node's identity.

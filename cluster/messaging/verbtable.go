@@ -1,5 +1,7 @@
 package messaging
 
+import "cmp"
+
 // Lane is one of the connections to a peer: what is urgent or small never waits behind what is large.
 // Source: org.apache.cassandra.net.ConnectionType.
 type Lane uint8
@@ -81,10 +83,7 @@ func (v Verb) Known() bool { return v.trait().name != "" }
 
 // String returns Cassandra's name for the verb, or "UNKNOWN".
 func (v Verb) String() string {
-	if n := v.trait().name; n != "" {
-		return n
-	}
-	return "UNKNOWN"
+	return cmp.Or(v.trait().name, "UNKNOWN")
 }
 
 // lane returns the lane for a message with a body of size bytes.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // Write writes all series, with the names of the JMX exporter if jmx is set.
@@ -36,9 +37,7 @@ func One(b bool) int64 {
 
 func (w *writer) node(n *Node) {
 	var up, load, pending int64
-	for _, e := range n.Endpoints {
-		up += One(e.Up)
-	}
+	up += lists.Sum(n.Endpoints, func(e Endpoint) int64 { return One(e.Up) })
 	for i := range n.Tables {
 		load, pending = load+n.Tables[i].LiveDiskSpaceUsed, pending+n.Tables[i].PendingCompactions
 	}

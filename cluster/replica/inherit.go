@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/answer"
@@ -57,10 +58,7 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 	take func(*schema.Table, []byte, *paxos.State) error) error {
 	var truncatedAt func(schema.UUID) int64 // that node's
 	var counter, now int64                  // its counter, and the trusted time at which it had that
-	keys := make([]request.KeyRange, len(ranges))
-	for i, rg := range ranges {
-		keys[i] = request.Between(rg)
-	}
+	keys := lists.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {

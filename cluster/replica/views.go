@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
@@ -76,12 +77,7 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 // NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
 func (r *Replica) partner(p *ring.Placement, base, of token.Token) *ring.Node {
 	near := func(list []*ring.Node) (out []*ring.Node) {
-		for _, n := range list {
-			if p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC {
-				out = append(out, n)
-			}
-		}
-		return out
+		return lists.Filter(list, func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 	}
 	bases, views := near(p.Replicas(base)), near(p.Replicas(of))
 	at, i := -1, 0

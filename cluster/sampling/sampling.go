@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -101,8 +102,5 @@ func (s *Service) StopSampling(a admin.Sampling) error {
 func (s *Service) ScheduledSamplings() (out []admin.Sampling) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, x := range s.list {
-		out = append(out, x.Sampling)
-	}
-	return out
+	return lists.Append(out, s.list, func(x scheduledSampling) admin.Sampling { return x.Sampling })
 }

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
@@ -33,9 +34,7 @@ type catalogIterator struct {
 func (t *Tables) readCatalog(c *schema.Catalog, r *request.Read) row.Iterator {
 	it := &catalogIterator{read: r, catalog: c, schema: t.source.Schema()}
 	if r.Keys != nil {
-		for _, key := range keysLeft(r) {
-			it.ahead = append(it.ahead, partition{key: key, token: t.ring.Token(key)})
-		}
+		it.ahead = lists.Append(it.ahead, keysLeft(r), func(key []byte) partition { return partition{key: key, token: t.ring.Token(key)} })
 		return it
 	}
 	it.ahead = t.keyspaces.sorted(it.schema, t.ring, r.Table)

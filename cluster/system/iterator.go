@@ -2,9 +2,11 @@ package system
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -50,12 +52,7 @@ func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator 
 				return
 			}
 		}
-		kept := part.rows[:0:0]
-		for _, one := range part.rows {
-			if wanted(r, part.key, one, position) {
-				kept = append(kept, one)
-			}
-		}
+		kept := lists.Filter(part.rows, func(one *row.Row) bool { return wanted(r, part.key, one, position) })
 		if len(kept) > 0 {
 			if r.Reversed {
 				slices.Reverse(kept)
@@ -174,10 +171,7 @@ func comparePartitions(t *schema.Table, a, b *partition) int {
 		}
 		return 0
 	}
-	if d := a.token.Compare(b.token); d != 0 {
-		return d
-	}
-	return bytes.Compare(a.key, b.key)
+	return cmp.Or(a.token.Compare(b.token), bytes.Compare(a.key, b.key))
 }
 
 func inRange(r *request.Read, p *partition) bool {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
@@ -73,11 +74,7 @@ func (t *Tables) Rows(ctx context.Context, table *schema.Table) ([]Row, error) {
 }
 
 func asRows(rows [][][]byte) []Row {
-	all := make([]Row, len(rows))
-	for i, r := range rows {
-		all[i] = r
-	}
-	return all
+	return lists.Map(rows, func(r [][]byte) Row { return r })
 }
 
 // record is a row by the names of its columns.

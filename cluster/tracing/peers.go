@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // A traced request carries the trace's id to other nodes. Each of them notes what it does, and sends that to the coordinator, which writes the
@@ -87,10 +88,7 @@ func (t *Trace) expect(n int) {
 	t.asked += n
 	t.mu.Unlock()
 	if n < 0 {
-		select {
-		case t.heard <- struct{}{}:
-		default:
-		}
+		wake.Up(t.heard)
 	}
 }
 

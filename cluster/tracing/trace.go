@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -152,12 +153,7 @@ func (t *Trace) session(table *schema.Table, duration time.Duration) request.Mut
 	w.cell("duration", int4(int32(duration.Microseconds())))
 	w.cell("request", []byte(t.request))
 	w.cell("started_at", binary.BigEndian.AppendUint64(nil, uint64(t.started.UnixMilli())))
-	names := make([]string, 0, len(t.parameters))
-	for k := range t.parameters {
-		names = append(names, k)
-	}
-	slices.Sort(names)
-	for _, k := range names {
+	for _, k := range slices.Sorted(maps.Keys(t.parameters)) {
 		w.element("parameters", []byte(k), []byte(clip(t.parameters[k])))
 	}
 	return w.b.Mutation()

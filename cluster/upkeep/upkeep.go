@@ -11,10 +11,12 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
@@ -116,11 +118,7 @@ func (s *Scheduler) Paused() bool { return s.paused }
 
 // States returns the status of each part, the most urgent first.
 func (s *Scheduler) States() []State {
-	out := make([]State, 0, len(s.parts))
-	for _, p := range s.sorted() {
-		out = append(out, p.State)
-	}
-	return out
+	return lists.Map(s.sorted(), func(p *part) State { return p.State })
 }
 
 // Look starts the next repair that is due, and cancels one whose part has a new owner. Call it after a metadata change.
@@ -180,14 +178,9 @@ func (s *Scheduler) gap(every time.Duration) time.Duration {
 
 // sorted returns the parts in the order in which they are due.
 func (s *Scheduler) sorted() []*part {
-	out := make([]*part, 0, len(s.parts))
-	for _, p := range s.parts {
-		out = append(out, p)
-	}
-	slices.SortFunc(out, func(a, b *part) int {
+	return slices.SortedFunc(maps.Values(s.parts), func(a, b *part) int {
 		return cmp.Or(a.Due.Compare(b.Due), cmp.Compare(a.Keyspace, b.Keyspace), cmp.Compare(a.Grace, b.Grace), a.Range.Start.Compare(b.Range.Start))
 	})
-	return out
 }
 
 // pick begins the most urgent repair of those that can be made now.

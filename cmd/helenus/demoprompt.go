@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh"
 	"github.com/helenusdb/helenus/cmd/helenus/localring"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // demoHelp is the answer to help.
@@ -191,10 +192,7 @@ func (d *demo) state(x *localring.Node) string {
 	if x.IsCutOff() {
 		state = "up, cut off"
 	}
-	var reached []string
-	for _, other := range d.ring.Reached(x) {
-		reached = append(reached, strconv.Itoa(other.Number))
-	}
+	reached := lists.Append(nil, d.ring.Reached(x), func(other *localring.Node) string { return strconv.Itoa(other.Number) })
 	if len(reached) == 0 {
 		return state + ", reaches no other"
 	}

@@ -15,11 +15,13 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // floors lists, for each package, what it may import of ours (ARCHITECTURE.md shows the picture). Everyone may import
-// cql/backoff, cql/invariant, cql/persistent, cql/ram and cql/tuning. A package without a row here fails the test: give it its floor
-// before its code.
+// cql/backoff, cql/invariant, cql/lists, cql/persistent, cql/ram, cql/tuning and cql/wake. A package without a row here fails the
+// test: give it its floor before its code.
 var floors = map[string]string{
 	"cql":                     "",
 	"cql/backoff":             "",
+	"cql/lists":               "",
+	"cql/wake":                "",
 	"cql/invariant":           "",
 	"cql/tuning":              "",
 	"cql/token":               "",
@@ -176,7 +178,7 @@ func TestFloors(t *testing.T) {
 				return err
 			}
 			ours, ok := strings.CutPrefix(name, module+"/")
-			if ok && !slices.Contains(strings.Fields(allowed+" cql/backoff cql/invariant cql/persistent cql/ram cql/tuning"), ours) {
+			if ok && !slices.Contains(strings.Fields(allowed+" cql/backoff cql/invariant cql/lists cql/wake cql/persistent cql/ram cql/tuning"), ours) {
 				t.Errorf("%s imports %s, which is not on a floor below %s", rel, ours, pkg)
 			}
 		}

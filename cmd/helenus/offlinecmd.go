@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -241,10 +242,7 @@ func utilCommand() *cobra.Command {
 			o.printf("Cleaning up...")
 			return o.Exchange(nil)
 		}
-		var final []sstable.Descriptor
-		for _, w := range o.chosen {
-			final = append(final, w.Descriptor)
-		}
+		final := lists.Append(nil, o.chosen, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
 		list, ok := map[string][]sstable.Descriptor{"final": final, "tmp": o.Obsolete(), "all": slices.Concat(final, o.Obsolete())}[strings.ToLower(kind)]
 		if !ok {
 			return fmt.Errorf("--type is all, final or tmp, not %q", kind)

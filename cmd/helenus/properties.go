@@ -116,10 +116,6 @@ func ownWorkings(name string) bool {
 		"cassandra.wait_for_tracing_events_timeout_secs", "cassandra.config.allow_system_properties":
 		return true
 	}
-	for _, prefix := range []string{"java.", "sun.", "com.sun.", "io.netty.", "logback.", "jdk."} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	return false
+	prefixes := []string{"java.", "sun.", "com.sun.", "io.netty.", "logback.", "jdk."}
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

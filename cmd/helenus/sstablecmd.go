@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -171,9 +172,7 @@ func findTables(args []string) ([]tableFile, error) {
 		if len(descs) == 0 {
 			return out, fmt.Errorf("%s: there are no tables in this folder", arg)
 		}
-		for _, d := range descs {
-			out = append(out, tableFile{filepath.ToSlash(arg), d})
-		}
+		out = lists.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{filepath.ToSlash(arg), d} })
 	}
 	return out, nil
 }

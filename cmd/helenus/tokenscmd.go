@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
@@ -34,10 +35,7 @@ func tokensCommand() *cobra.Command {
 		if len(racks) == 0 {
 			racks = []int{nodes}
 		}
-		sum := 0
-		for _, n := range racks {
-			sum += n
-		}
+		sum := lists.Sum(racks, func(n int) int { return n })
 		p, err := token.ByClass(class)
 		switch {
 		case min(nodes, tokens, rf, slices.Min(racks)) < 1:
@@ -60,10 +58,7 @@ func tokensCommand() *cobra.Command {
 // printTokens deals out evenly spaced tokens. With rf racks each rack is spaced by itself, because it holds
 // exactly one replica. The random start keeps two data centers from getting the same tokens.
 func printTokens(out io.Writer, p token.Partitioner, racks []int, tokens, rf int) {
-	nodes := 0
-	for _, n := range racks {
-		nodes += n
-	}
+	nodes := lists.Sum(racks, func(n int) int { return n })
 	start, node := p.Random(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))), 0
 	for round := range slices.Max(racks) {
 		for rack, size := range racks {

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // Env is what a log needs from its node.
@@ -117,10 +119,7 @@ func (f *files) finish() error {
 	f.mu.Lock()
 	f.file = nil
 	f.mu.Unlock()
-	select {
-	case f.rolled <- struct{}{}:
-	default:
-	}
+	wake.Up(f.rolled)
 	return err
 }
 

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 const (
@@ -62,7 +64,7 @@ func (q *queue) end() {
 	due := len(q.buf) >= min(flushBytes, q.limit)
 	q.mu.Unlock()
 	if due {
-		q.signal()
+		wake.Up(q.wake)
 	}
 }
 
@@ -71,13 +73,6 @@ func (q *queue) lose() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.lost++
-}
-
-func (q *queue) signal() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
 }
 
 func (q *queue) run() {
@@ -116,7 +111,7 @@ func (q *queue) Close() error {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
-	q.signal()
+	wake.Up(q.wake)
 	<-q.done
 	return q.out.Close()
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // beans lists the names of Cassandra's JMX beans, one per line, without those of metrics and tables. This server has no
@@ -88,12 +89,9 @@ func (p bean) covers(b bean) bool {
 	if !matches(p.domain, b.domain) || !p.more && len(p.properties) != len(b.properties) {
 		return false
 	}
-	for _, want := range p.properties {
-		if !slices.ContainsFunc(b.properties, func(has string) bool { return matches(want, has) }) {
-			return false
-		}
-	}
-	return true
+	return lists.All(p.properties, func(want string) bool {
+		return slices.ContainsFunc(b.properties, func(has string) bool { return matches(want, has) })
+	})
 }
 
 // matches compares a text with a pattern that can contain * and ?.

@@ -1,6 +1,10 @@
 package auth
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/lists"
+)
 
 // Permission is an action that a role can be allowed to perform on a resource.
 type Permission uint8
@@ -67,9 +71,5 @@ func (s Permissions) List() (out []Permission) {
 
 // String returns the names, separated by commas.
 func (s Permissions) String() string {
-	var names []string
-	for _, p := range s.List() {
-		names = append(names, p.String())
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(s.List(), Permission.String), ", ")
 }

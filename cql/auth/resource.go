@@ -3,6 +3,7 @@ package auth
 import (
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -36,11 +37,7 @@ func FunctionsIn(ks string) Resource { return AllFunctions + Resource("/"+ks) }
 
 // Function returns the resource of a function or aggregate.
 func Function(ks, name string, args []*types.Type) Resource {
-	names := make([]string, len(args))
-	for i, t := range args {
-		names[i] = t.JavaName()
-	}
-	return FunctionsIn(ks) + Resource("/"+name+"["+strings.Join(names, "^")+"]")
+	return FunctionsIn(ks) + Resource("/"+name+"["+strings.Join(lists.Map(args, (*types.Type).JavaName), "^")+"]")
 }
 
 // Function returns the name and the types of the arguments; ok is false if r is not a function.
@@ -146,11 +143,7 @@ func (r Resource) String() string {
 		return "<all mbeans>"
 	case kind == AllFunctions && name != "":
 		name, args, _ := r.Function()
-		names := make([]string, len(args))
-		for i, t := range args {
-			names[i] = t.String()
-		}
-		return "<function " + ks + "." + name + "(" + strings.Join(names, ", ") + ")>"
+		return "<function " + ks + "." + name + "(" + strings.Join(lists.Map(args, (*types.Type).String), ", ") + ")>"
 	case kind == AllFunctions && ks != "":
 		return "<all functions in " + ks + ">"
 	case kind == AllFunctions:

@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -57,9 +58,7 @@ func (res *Result) read(e wire.Envelope) error {
 	res.Prepared, res.Statement = r.Prepared.ID, r.Prepared
 	res.Metadata, res.PagingState = r.Metadata, r.PagingState
 	if r.Metadata != nil {
-		for _, c := range r.Metadata.Columns {
-			res.Columns = append(res.Columns, c.Name)
-		}
+		res.Columns = lists.Append(res.Columns, r.Metadata.Columns, func(c wire.ColumnSpec) string { return c.Name })
 	}
 	if r.Columns <= 0 || r.RowCount == 0 {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // Client is the sender of a request.
@@ -167,12 +168,7 @@ var valuesTexts = [...]string{
 func (g *Guard) values(r Rule, given []string) (ignored []string, err error) {
 	for _, l := range [...]level{fail, ignore, warn} {
 		listed := g.config.values[r][l].words
-		var found []string
-		for _, v := range given {
-			if slices.Contains(listed, v) && !slices.Contains(ignored, v) {
-				found = append(found, v)
-			}
-		}
+		found := lists.Filter(given, func(v string) bool { return slices.Contains(listed, v) && !slices.Contains(ignored, v) })
 		if len(found) == 0 || g.client.Exempt() {
 			continue
 		}

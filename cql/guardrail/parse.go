@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -97,8 +98,5 @@ func (s Setting) parseList(text string) (value, error) {
 // levelNames sorts consistency levels and returns their names, each once.
 func levelNames(levels []cql.Consistency) (names []string) {
 	slices.Sort(levels)
-	for _, l := range slices.Compact(levels) {
-		names = append(names, l.String())
-	}
-	return names
+	return lists.Append(names, slices.Compact(levels), cql.Consistency.String)
 }

@@ -56,9 +56,6 @@ func (h *Histogram) Count() (n int64) {
 	return n
 }
 
-// Sum returns the sum of all values.
-func (h *Histogram) Sum() int64 { return h.sum.Load() }
-
 // Distribution summarises a Histogram: the mean, the 50th, 75th, 95th, 98th, 99th and 99.9th percentile, the minimum
 // and the maximum.
 type Distribution struct {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/ram"
@@ -66,36 +67,20 @@ const (
 )
 
 func (l Limits) withDefaults() Limits {
-	setInt(&l.MaxFrame, wire.DefaultMaxFrame)
-	setInt(&l.MaxConnRequests, 2048)
-	setInt(&l.MaxConnBytes, 1<<20)
-	if l.MaxBytes == 0 {
-		l.MaxBytes = 256 << 20
-	}
-	if l.MaxLargeBytes == 0 {
-		l.MaxLargeBytes = 128 << 20
-	}
-	setInt(&l.MaxConnections, 16384)
-	setInt(&l.MaxConnectionsPerAddress, l.MaxConnections)
-	setInt(&l.MaxHandshakes, 1024)
-	setInt(&l.MaxHandshakesPerAddress, 64)
-	setInt(&l.MaxEventBytes, 1<<20)
-	setDuration(&l.HandshakeTimeout, 10*time.Second)
-	setDuration(&l.FrameTimeout, 30*time.Second)
-	setDuration(&l.WriteTimeout, 30*time.Second)
+	l.MaxFrame = cmp.Or(l.MaxFrame, wire.DefaultMaxFrame)
+	l.MaxConnRequests = cmp.Or(l.MaxConnRequests, 2048)
+	l.MaxConnBytes = cmp.Or(l.MaxConnBytes, 1<<20)
+	l.MaxBytes = cmp.Or(l.MaxBytes, 256<<20)
+	l.MaxLargeBytes = cmp.Or(l.MaxLargeBytes, 128<<20)
+	l.MaxConnections = cmp.Or(l.MaxConnections, 16384)
+	l.MaxConnectionsPerAddress = cmp.Or(l.MaxConnectionsPerAddress, l.MaxConnections)
+	l.MaxHandshakes = cmp.Or(l.MaxHandshakes, 1024)
+	l.MaxHandshakesPerAddress = cmp.Or(l.MaxHandshakesPerAddress, 64)
+	l.MaxEventBytes = cmp.Or(l.MaxEventBytes, 1<<20)
+	l.HandshakeTimeout = cmp.Or(l.HandshakeTimeout, 10*time.Second)
+	l.FrameTimeout = cmp.Or(l.FrameTimeout, 30*time.Second)
+	l.WriteTimeout = cmp.Or(l.WriteTimeout, 30*time.Second)
 	return l
-}
-
-func setInt(p *int, value int) {
-	if *p == 0 {
-		*p = value
-	}
-}
-
-func setDuration(p *time.Duration, value time.Duration) {
-	if *p == 0 {
-		*p = value
-	}
 }
 
 // tick returns the interval for checking timeouts, which is short enough for the shortest one.

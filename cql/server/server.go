@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -96,9 +97,7 @@ func New(o Options) *Server {
 		addresses: make(map[netip.Addr]*address), done: make(chan struct{}), ended: make(chan struct{}),
 	}
 	s.onlyV5, s.history = cmp.Or(o.OnlyV5, new(atomic.Bool)), cmp.Or(o.History, new(History))
-	if s.log == nil {
-		s.log = slog.New(slog.DiscardHandler)
-	}
+	s.log = cmp.Or(s.log, slog.New(slog.DiscardHandler))
 	if s.settle == nil {
 		s.settle = func() error { return nil }
 	}
@@ -249,11 +248,7 @@ func (s *Server) Broadcast(e *wire.Event) {
 func (s *Server) all() []*Conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	list := make([]*Conn, 0, len(s.conns))
-	for c := range s.conns {
-		list = append(list, c)
-	}
-	return list
+	return slices.Collect(maps.Keys(s.conns))
 }
 
 // Shutdown stops the server gracefully: it accepts no more connections, answers the received requests, and waits until

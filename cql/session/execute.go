@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -195,10 +196,7 @@ func (k *call) use(keyspace string) error {
 // keyspace. Source: ClientState.warnAboutUseWithPreparedStatements.
 func useWarning(used string, st *statement) string {
 	null := func(s string) string {
-		if s == "" {
-			return "null"
-		}
-		return s
+		return cmp.Or(s, "null")
 	}
 	return "`USE <keyspace>` with prepared statements is considered to be an anti-pattern due to ambiguity in non-qualified table names. " +
 		"Please consider removing instances of `Session#setKeyspace(<keyspace>)`, `Session#execute(\"USE <keyspace>\")` and " +

@@ -4,6 +4,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
@@ -105,9 +107,7 @@ const defaultCacheBytes = 10 << 20
 // New returns a Handler.
 func New(o Options) *Handler {
 	for _, n := range []*int64{&o.PreparedBytes, &o.PlanBytes} {
-		if *n == 0 {
-			*n = defaultCacheBytes
-		}
+		*n = cmp.Or(*n, defaultCacheBytes)
 	}
 	if o.Access == nil {
 		o.Access = access.New(access.Options{Backend: o.Backend, Partitioner: o.Partitioner})
@@ -313,9 +313,7 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string, tab *ram
 		st.keyspace = keyspace
 	}
 	st.id = preparedID(keyspace, text, st.qualified)
-	for _, l := range p.Literals {
-		st.literals = append(st.literals, l.Text)
-	}
+	st.literals = lists.Append(st.literals, p.Literals, func(l parser.Literal) string { return l.Text })
 	return st, nil
 }
 

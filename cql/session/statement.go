@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/audit"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner"
@@ -74,11 +75,9 @@ func (s *statement) weigh(text, literals int) int {
 
 // columnSpecs converts the planner's columns to those of the protocol.
 func columnSpecs(specs []planner.Spec) []wire.ColumnSpec {
-	out := make([]wire.ColumnSpec, len(specs))
-	for i, s := range specs {
-		out[i] = wire.ColumnSpec{Keyspace: s.Keyspace, Table: s.Table, Name: s.Name, Type: s.Type, Reversed: s.Desc}
-	}
-	return out
+	return lists.Map(specs, func(s planner.Spec) wire.ColumnSpec {
+		return wire.ColumnSpec{Keyspace: s.Keyspace, Table: s.Table, Name: s.Name, Type: s.Type, Reversed: s.Desc}
+	})
 }
 
 // preparedID returns the id of a prepared statement. It depends on the text and, unless the table is qualified, on the
@@ -110,12 +109,7 @@ func isQualified(st ast.Statement) bool {
 	case *ast.Truncate:
 		return st.Table.Keyspace != ""
 	case *ast.Batch:
-		for _, s := range st.Statements {
-			if !isQualified(s) {
-				return false
-			}
-		}
-		return len(st.Statements) > 0
+		return len(st.Statements) > 0 && lists.All(st.Statements, isQualified)
 	}
 	return false
 }

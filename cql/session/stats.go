@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // counters counts executions. Source: org.apache.cassandra.metrics.CQLMetrics.
@@ -19,11 +20,9 @@ type PreparedStatement struct {
 // PreparedStatements returns all cached prepared statements.
 func (h *Handler) PreparedStatements() []PreparedStatement {
 	sts, _ := h.prepared.all()
-	out := make([]PreparedStatement, len(sts))
-	for i, st := range sts {
-		out[i] = PreparedStatement{st.id, st.keyspace, withoutSecret(st.text)}
-	}
-	return out
+	return lists.Map(sts, func(st *statement) PreparedStatement {
+		return PreparedStatement{st.id, st.keyspace, withoutSecret(st.text)}
+	})
 }
 
 // Metrics holds the values of CQLMetrics and BatchMetrics.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // errCollection is returned for a collection whose bytes end too early. Validate has its own error, which names the
@@ -118,10 +119,7 @@ func Texts(v []byte) (texts []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range elems {
-		texts = append(texts, string(e))
-	}
-	return texts, nil
+	return lists.Append(nil, elems, func(e []byte) string { return string(e) }), nil
 }
 
 // TextMap returns the entries of a map<text, text>. With an error, the entries before the damage are returned.

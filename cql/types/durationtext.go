@@ -101,10 +101,7 @@ func (b *durationBuilder) standard(s string) (ok bool, err error) {
 		return false, nil
 	}
 	for s != "" && err == nil {
-		i := 0
-		for i < len(s) && s[i] >= '0' && s[i] <= '9' {
-			i++
-		}
+		i := leadingDigits(s)
 		unit, size := unitAt(s[i:])
 		if i == 0 || unit < 0 {
 			return false, nil
@@ -119,10 +116,7 @@ func (b *durationBuilder) standard(s string) (ok bool, err error) {
 // isStandard reports whether s consists of numbers with units.
 func isStandard(s string) bool {
 	for s != "" {
-		i := 0
-		for i < len(s) && s[i] >= '0' && s[i] <= '9' {
-			i++
-		}
+		i := leadingDigits(s)
 		unit, size := unitAt(s[i:])
 		if i == 0 || unit < 0 {
 			return false
@@ -131,6 +125,9 @@ func isStandard(s string) bool {
 	}
 	return true
 }
+
+// leadingDigits returns the number of ASCII digits at the start of s.
+func leadingDigits(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }
 
 // unitAt returns the unit at the start of s and the length of its symbol, or -1.
 func unitAt(s string) (unit, size int) {
@@ -150,10 +147,7 @@ func unitAt(s string) (unit, size int) {
 func (b *durationBuilder) iso(s, letters string, units []int) (ok bool, err error) {
 	next := 0
 	for s != "" && err == nil {
-		i := 0
-		for i < len(s) && s[i] >= '0' && s[i] <= '9' {
-			i++
-		}
+		i := leadingDigits(s)
 		if i == 0 || i == len(s) {
 			return false, nil
 		}

@@ -135,12 +135,7 @@ func parseInt(s string, bits int, name string) (int64, error) {
 
 // isDigits reports whether s is one or more ASCII digits.
 func isDigits(s string) bool {
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
-			return false
-		}
-	}
-	return s != ""
+	return s != "" && leadingDigits(s) == len(s)
 }
 
 // parseBigInt parses digits with an optional sign.

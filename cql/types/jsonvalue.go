@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // FromJSON converts a decoded JSON value (see DecodeJSON) to a value of t, nil for null. Every native type also accepts
@@ -336,14 +337,7 @@ func javaString(decoded any) string {
 	case float64:
 		return string(appendFloat(nil, x, 64))
 	case []any:
-		var b strings.Builder
-		for i, e := range x {
-			if i > 0 {
-				b.WriteString(", ")
-			}
-			b.WriteString(javaString(e))
-		}
-		return "[" + b.String() + "]"
+		return "[" + strings.Join(lists.Map(x, javaString), ", ") + "]"
 	case *JSONObject:
 		var b strings.Builder
 		for i, key := range x.Keys {

@@ -77,13 +77,6 @@ func (t *Type) ReferencesDuration() bool {
 
 // ReferencesUserType reports whether t is or contains the user type ks.name.
 func (t *Type) ReferencesUserType(ks, name string) bool {
-	if t.Kind == UDT && t.Keyspace == ks && t.Name == name {
-		return true
-	}
-	for _, e := range t.Elems {
-		if e.ReferencesUserType(ks, name) {
-			return true
-		}
-	}
-	return false
+	return t.Kind == UDT && t.Keyspace == ks && t.Name == name ||
+		slices.ContainsFunc(t.Elems, func(e *Type) bool { return e.ReferencesUserType(ks, name) })
 }

@@ -5,6 +5,7 @@
 package types
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -153,21 +154,11 @@ func (t *Type) Equal(b *Type) bool {
 	if t == b {
 		return true
 	}
-	if t == nil || b == nil || t.Kind != b.Kind || t.Frozen != b.Frozen || len(t.Elems) != len(b.Elems) || t.Dim != b.Dim ||
-		t.Keyspace != b.Keyspace || t.Name != b.Name || t.Class != b.Class || len(t.Fields) != len(b.Fields) {
+	if t == nil || b == nil || t.Kind != b.Kind || t.Frozen != b.Frozen || t.Dim != b.Dim ||
+		t.Keyspace != b.Keyspace || t.Name != b.Name || t.Class != b.Class {
 		return false
 	}
-	for i := range t.Fields {
-		if t.Fields[i] != b.Fields[i] {
-			return false
-		}
-	}
-	for i := range t.Elems {
-		if !t.Elems[i].Equal(b.Elems[i]) {
-			return false
-		}
-	}
-	return true
+	return slices.Equal(t.Fields, b.Fields) && slices.EqualFunc(t.Elems, b.Elems, (*Type).Equal)
 }
 
 // String returns t as CQL, like in system_schema: "frozen<map<text, int>>", the name of a UDT (quoted if necessary), a

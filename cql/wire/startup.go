@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -76,11 +77,7 @@ func DecodeStartup(body []byte, v cql.Version) (Startup, error) {
 
 // AppendStartup appends the body of a STARTUP with options, sorted by key.
 func AppendStartup(dst []byte, options map[string]string) []byte {
-	keys := make([]string, 0, len(options))
-	for k := range options {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
+	keys := slices.Sorted(maps.Keys(options))
 	dst = AppendShort(dst, uint16(len(keys)))
 	for _, k := range keys {
 		dst = AppendString(AppendString(dst, k), options[k])

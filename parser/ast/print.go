@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // printer writes CQL that parses to the same tree, except for the slots of literals.
@@ -135,10 +136,7 @@ func (t *TypeName) String() string {
 		s = t.Name
 	}
 	if len(t.Params) > 0 {
-		params := make([]string, len(t.Params))
-		for i, p := range t.Params {
-			params[i] = p.String()
-		}
+		params := lists.Map(t.Params, (*TypeName).String)
 		if t.Name == "vector" {
 			params = append(params, strconv.Itoa(t.Dim))
 		}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // cache keeps what was read from system_auth, by name. A hit takes no lock. It is safe for concurrent use. Source:
@@ -52,19 +53,12 @@ func (c *cache[V]) get(ctx context.Context, name string) (*V, error) {
 		e := found.(*entry[V])
 		if age := time.Since(e.read); age < p.Validity {
 			if p.UpdateInterval > 0 && age >= p.UpdateInterval && !e.wanted.Swap(true) {
-				c.signal()
+				wake.Up(c.wake)
 			}
 			return e.value, nil
 		}
 	}
 	return c.reload(context.WithoutCancel(ctx), name)
-}
-
-func (c *cache[V]) signal() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
 }
 
 // reload reads an entry. Concurrent callers share the read.
@@ -164,5 +158,5 @@ func (c *cache[V]) currentPolicy() auth.CachePolicy { return *c.policy.Load() }
 func (c *cache[V]) setPolicy(p auth.CachePolicy) {
 	c.policy.Store(&p)
 	c.invalidate()
-	c.signal()
+	wake.Up(c.wake)
 }

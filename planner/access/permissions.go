@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser/ast"
@@ -51,10 +52,7 @@ func (m *Manager) grantedOn(ctx context.Context, role string, on auth.Resource) 
 
 // names encodes permissions as a set<text>.
 func names(p auth.Permissions) []byte {
-	var list []string
-	for _, one := range p.List() {
-		list = append(list, one.String())
-	}
+	list := lists.Append(nil, p.List(), auth.Permission.String)
 	slices.Sort(list)
 	return types.AppendTexts(nil, list)
 }
@@ -213,9 +211,7 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 			return cmp.Or(err, error(cql.Invalidf("%s doesn't exist", auth.RoleNamed(*st.Of))))
 		}
 		roles = nil
-		for _, r := range list {
-			roles = append(roles, r.name)
-		}
+		roles = lists.Append(roles, list, func(r role) string { return r.name })
 	}
 	switch {
 	case !c.o.Authorize:
@@ -271,9 +267,7 @@ func covers(on, r auth.Resource, above bool) bool {
 
 // specs describes text columns.
 func specs(table string, names ...string) []planner.Spec {
-	out := make([]planner.Spec, len(names))
-	for i, name := range names {
-		out[i] = planner.Spec{Keyspace: "system_auth", Table: table, Name: name, Type: types.TText}
-	}
-	return out
+	return lists.Map(names, func(name string) planner.Spec {
+		return planner.Spec{Keyspace: "system_auth", Table: table, Name: name, Type: types.TText}
+	})
 }

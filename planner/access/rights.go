@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -96,9 +97,7 @@ func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool,
 		if err != nil {
 			return false, err
 		}
-		for _, x := range rows {
-			below = append(below, string(x[0]))
-		}
+		below = lists.Append(below, rows, func(x [][]byte) string { return string(x[0]) })
 	}
 	return false, nil
 }

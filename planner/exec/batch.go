@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner"
 )
@@ -189,9 +190,6 @@ func plural(n int) string {
 
 // tableNames prints tables in the iteration order of a Java HashSet, like Cassandra.
 func tableNames(tables []*schema.Table) string {
-	names := make([]string, len(tables))
-	for i, t := range tables {
-		names[i] = t.Keyspace + "." + t.Name
-	}
+	names := lists.Map(tables, func(t *schema.Table) string { return t.Keyspace + "." + t.Name })
 	return "[" + strings.Join(cql.HashSetOrder(names), ", ") + "]"
 }

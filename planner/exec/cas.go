@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/planner"
@@ -156,9 +157,7 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 		return t.refusal
 	}
 	if p.NeedsRead() {
-		for _, values := range t.clusterings {
-			c.reads = append(c.reads, row.CloneValues(values))
-		}
+		c.reads = lists.Append(c.reads, t.clusterings, row.CloneValues)
 	}
 	if !p.If.Any() {
 		return nil
@@ -246,9 +245,7 @@ func (c *casRequest) Read() *request.Read {
 		return rd
 	}
 	clusterings := slices.Clone(c.reads)
-	for _, r := range c.rows {
-		clusterings = append(clusterings, r.clustering)
-	}
+	clusterings = lists.Append(clusterings, c.rows, func(r *rowCondition) [][]byte { return r.clustering })
 	compare := func(a, b [][]byte) int { return row.CompareClustering(c.table, a, b) }
 	slices.SortFunc(clusterings, compare)
 	clusterings = slices.CompactFunc(clusterings, func(a, b [][]byte) bool { return compare(a, b) == 0 })

@@ -3,6 +3,7 @@ package exec
 import (
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
@@ -35,10 +36,7 @@ func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 			found = nil // none of its columns was read, so the row only counts as existing if INSERT wrote it
 		}
 	}
-	var rows [][][]byte
-	for _, r := range found {
-		rows = append(rows, c.values(columns, r))
-	}
+	rows := lists.Append(nil, found, func(r *row.Row) [][]byte { return c.values(columns, r) })
 	if len(rows) == 0 && c.showsStatic() {
 		rows = append(rows, c.values(columns, nil))
 	}

@@ -3,6 +3,7 @@ package exec
 import (
 	"context"
 	"encoding/binary"
+	"maps"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
@@ -98,11 +99,7 @@ func describeCluster(info ClusterInfo, ranges bool, sink Sink) error {
 	if ranges {
 		t := types.MapOf(types.TText, types.ListOf(types.TText, false), false)
 		specs = append(specs, spec("range_ownership", t))
-		tokens := make([]string, 0, len(info.Ranges))
-		for tok := range info.Ranges {
-			tokens = append(tokens, tok)
-		}
-		slices.Sort(tokens)
+		tokens := slices.Sorted(maps.Keys(info.Ranges))
 		v := types.AppendCount(nil, len(tokens))
 		for _, tok := range tokens {
 			v = types.AppendElement(types.AppendElement(v, []byte(tok)), types.AppendTexts(nil, info.Ranges[tok]))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -66,10 +67,7 @@ func (s *selecting) tokensText() string {
 		}
 		return "token range: (" + bound(s.read.Range.Start) + ", " + bound(s.read.Range.End) + ")"
 	}
-	var tokens []string
-	for _, key := range s.keys {
-		tokens = append(tokens, p.Format(p.Token(key)))
-	}
+	tokens := lists.Append(nil, s.keys, func(key []byte) string { return p.Format(p.Token(key)) })
 	if len(tokens) == 1 {
 		return "token: " + tokens[0]
 	}

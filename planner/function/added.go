@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -21,10 +22,7 @@ func Added(ks, name string, args []Arg, receiver *types.Type) ([]*Function, erro
 	case "length":
 		return []*Function{measure(name, types.TText, Length)}, nil
 	case "octet_length":
-		var all []*Function
-		for _, t := range measured {
-			all = append(all, measure(name, t, func(v []byte) int { return len(v) }))
-		}
+		all := lists.Append(nil, measured, func(t *types.Type) *Function { return measure(name, t, func(v []byte) int { return len(v) }) })
 		if len(args) == 1 && args[0].Type == types.TTinyint {
 			return all[:1], nil // a constant such as 0x0102 has that type, and a blob takes both
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -47,11 +48,7 @@ func fixedParam(name string, t *types.Type) param {
 
 // signature returns the factory as printed in messages, such as system.mask_hash(any, [text]).
 func (f *factory) signature(name string) string {
-	names := make([]string, len(f.params))
-	for i, p := range f.params {
-		names[i] = p.name
-	}
-	return "system." + types.QuoteIdent(name) + "(" + strings.Join(names, ", ") + ")"
+	return "system." + types.QuoteIdent(name) + "(" + strings.Join(lists.Map(f.params, func(p param) string { return p.name }), ", ") + ")"
 }
 
 // create determines the argument types and creates the function.

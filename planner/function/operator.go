@@ -5,6 +5,7 @@ import (
 	"math/big"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -67,9 +68,7 @@ func operatorFunctions() []*Function {
 	for i := range arithmetics {
 		op := &arithmetics[i]
 		for _, a := range numbers {
-			for _, b := range numbers {
-				all = append(all, op.function(a, b, resultType(a, b)))
-			}
+			all = lists.Append(all, numbers, func(b *types.Type) *Function { return op.function(a, b, resultType(a, b)) })
 		}
 	}
 	for _, t := range numbers {
@@ -84,9 +83,7 @@ func operatorFunctions() []*Function {
 		}))
 	}
 	for name, sign := range map[string]int64{"_add": 1, "_substract": -1} {
-		for _, t := range list(types.TTimestamp, types.TDate) {
-			all = append(all, temporal(name, sign, t))
-		}
+		all = lists.Append(all, list(types.TTimestamp, types.TDate), func(t *types.Type) *Function { return temporal(name, sign, t) })
 	}
 	return all
 }

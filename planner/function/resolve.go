@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -154,19 +155,10 @@ func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function
 	if receiver == nil || args[0].Marker || args[1].Marker {
 		return nil
 	}
-	for _, f := range fitting {
-		if f.Args[0].Equal(receiver) && f.Args[1].Equal(receiver) {
-			return f
-		}
-	}
-	return nil
+	return lists.Find(fitting, func(f *Function) bool { return f.Args[0].Equal(receiver) && f.Args[1].Equal(receiver) })
 }
 
 // signatures joins signatures for an error message. Cassandra's order changes with each start.
 func signatures(functions []*Function) string {
-	names := make([]string, len(functions))
-	for i, f := range functions {
-		names[i] = f.String()
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(functions, (*Function).String), ", ")
 }

@@ -2,6 +2,7 @@ package function
 
 import (
 	"math"
+	"slices"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
@@ -53,12 +54,7 @@ func floats(v []byte) []float32 {
 
 // allZero reports whether all elements are zero, so that v has no direction.
 func allZero(v []float32) bool {
-	for _, f := range v {
-		if f != 0 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(v, func(f float32) bool { return f != 0 })
 }
 
 // cosine returns (1 + cos) / 2.

@@ -8,6 +8,7 @@ import (
 	"weak"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/planner/java"
@@ -148,10 +149,9 @@ func CheckBody(k *schema.Keyspace, f *schema.Function) error {
 
 // Users returns the user functions and aggregates of a keyspace that have a name. k may be nil.
 func Users(k *schema.Keyspace, name string) (all []*Function) {
-	for _, f := range k.Overloads(name) {
-		all = append(all, &Function{Name: f.Name, Args: f.Args, Return: f.Returns, User: load(k, f)})
-	}
-	return all
+	return lists.Append(nil, k.Overloads(name), func(f *schema.Function) *Function {
+		return &Function{Name: f.Name, Args: f.Args, Return: f.Returns, User: load(k, f)}
+	})
 }
 
 func load(k *schema.Keyspace, f *schema.Function) *User {

@@ -1,6 +1,7 @@
 package java
 
 import (
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/planner/java/syntax"
 )
@@ -117,10 +118,7 @@ func (c *compiler) arrayItems(n *syntax.Items, t *typ) *expr {
 	if !t.reifiable() {
 		failAt(n, "Cannot create a generic array of %s", t.elem)
 	}
-	items := make([]code, len(n.List))
-	for i, item := range n.List {
-		items[i] = c.initializer(item, t.elem).eval
-	}
+	items := lists.Map(n.List, func(item syntax.Node) code { return c.initializer(item, t.elem).eval })
 	return &expr{t: t, eval: arrayCode(t.elem, items)}
 }
 
@@ -137,10 +135,7 @@ func (c *compiler) newArray(n *syntax.NewArray) *expr {
 		sizes[i] = c.initializer(size, tInt).eval
 	}
 	return &expr{t: t, eval: func(m *machine) value {
-		lengths := make([]int, len(sizes))
-		for i, size := range sizes {
-			lengths[i] = int(size(m).n)
-		}
+		lengths := lists.Map(sizes, func(size code) int { return int(size(m).n) })
 		for _, n := range lengths {
 			if n < 0 {
 				throwf(cNegativeSize, "%d", n)

@@ -3,6 +3,7 @@ package java
 import (
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/planner/java/syntax"
 )
 
@@ -51,10 +52,7 @@ func (c *compiler) call(n *syntax.Call) *expr {
 	if len(all) == 0 {
 		missingAt(n, "The method %s(%s) is undefined for the type %s", n.Name, typeList(types, ", "), receiver)
 	}
-	var given []*typ
-	for _, w := range n.TypeArgs {
-		given = append(given, typeArgument(w, namedType))
-	}
+	given := lists.Append(nil, n.TypeArgs, func(w *syntax.Type) *typ { return typeArgument(w, namedType) })
 	f := choose(n, all, receiver, given, args)
 	switch {
 	case f == nil:

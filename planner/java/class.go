@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/planner/java/syntax"
 )
 
@@ -172,10 +173,7 @@ func (all methods) vetted(vet func(m *machine, pattern *str)) {
 
 // generic returns the class with its own variables as type arguments.
 func (c *class) generic() *typ {
-	var args []*typ
-	for _, p := range c.params {
-		args = append(args, &typ{kind: kVariable, name: p})
-	}
+	args := lists.Append(nil, c.params, func(p string) *typ { return &typ{kind: kVariable, name: p} })
 	return c.of(args...)
 }
 
@@ -195,9 +193,7 @@ func (c *class) lookup(name string) (found []*method) {
 				found = append(found, f)
 			}
 		}
-		for _, s := range queue[0].supers {
-			queue = append(queue, s.class)
-		}
+		queue = lists.Append(queue, queue[0].supers, func(s *typ) *class { return s.class })
 	}
 	return append(found, cObject.methods[name]...)
 }

@@ -2,6 +2,7 @@ package java
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -265,10 +266,8 @@ func (c *compiler) instanceOf(n *syntax.InstanceOf) *expr {
 
 // reifiable reports whether erasure takes nothing from t.
 func (t *typ) reifiable() bool {
-	for _, a := range t.args {
-		if a.kind != kWildcard || a.elem != tObject {
-			return false
-		}
+	if slices.ContainsFunc(t.args, func(a *typ) bool { return a.kind != kWildcard || a.elem != tObject }) {
+		return false
 	}
 	return t.kind != kArray || t.elem.reifiable()
 }

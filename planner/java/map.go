@@ -3,6 +3,8 @@ package java
 import (
 	"slices"
 	"strings"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 var (
@@ -338,11 +340,7 @@ func (m *machine) fixedSet(a access, all []object) value {
 }
 
 func (a args) objects() []object {
-	all := make([]object, len(a))
-	for i, v := range a {
-		all[i] = v.o
-	}
-	return all
+	return lists.Map(a, func(v value) object { return v.o })
 }
 
 func defineLiterals() {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf16"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // Go's regexp would not do: it has no look-around and no back references, knows no UTF-16, and cannot count its steps.
@@ -128,10 +130,7 @@ func (p *patternParser) alternatives() fragment {
 		longest = max(longest, all[len(all)-1].longest)
 	}
 	return fragment{longest: longest, then: func(next node) node {
-		nodes := make([]node, len(all))
-		for i, f := range all {
-			nodes[i] = f.then(next)
-		}
+		nodes := lists.Map(all, func(f fragment) node { return f.then(next) })
 		return func(x *matcher, i int) bool {
 			return slices.ContainsFunc(nodes, func(n node) bool { return x.try(n, i) })
 		}

@@ -3,6 +3,7 @@ package java
 import (
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/planner/java/syntax"
 )
 
@@ -95,10 +96,7 @@ func (c *compiler) statement(s syntax.Node, labels ...string) action {
 }
 
 func (c *compiler) sequence(list []syntax.Node) action {
-	actions := make([]action, len(list))
-	for i, s := range list {
-		actions[i] = c.statement(s)
-	}
+	actions := lists.Map(list, func(s syntax.Node) action { return c.statement(s) })
 	if len(actions) == 1 {
 		return actions[0]
 	}

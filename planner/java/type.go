@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/planner/java/syntax"
 )
 
@@ -68,9 +69,7 @@ func (c *class) of(args ...*typ) *typ {
 		return c.raw
 	}
 	t := &typ{kind: kClass, class: c, args: args}
-	for _, a := range args {
-		t.size += a.size + 1
-	}
+	t.size += lists.Sum(args, func(a *typ) int { return a.size + 1 })
 	return t
 }
 
@@ -108,10 +107,7 @@ func resolveType(w *syntax.Type, lookup func(name string) *typ) *typ {
 		case len(w.Args) != len(t.class.params):
 			failAt(w, "Incorrect number of arguments for type %s", t.class.generic())
 		}
-		args := make([]*typ, len(w.Args))
-		for i, a := range w.Args {
-			args[i] = typeArgument(a, lookup)
-		}
+		args := lists.Map(w.Args, func(a *syntax.Type) *typ { return typeArgument(a, lookup) })
 		t = t.class.of(args...)
 	}
 	for range w.Dims {
@@ -155,11 +151,7 @@ func (t *typ) String() string {
 }
 
 func typeList(list []*typ, separator string) string {
-	names := make([]string, len(list))
-	for i, t := range list {
-		names[i] = t.String()
-	}
-	return strings.Join(names, separator)
+	return strings.Join(lists.Map(list, (*typ).String), separator)
 }
 
 func (t *typ) isReference() bool { return t.kind >= kNull }
@@ -232,10 +224,7 @@ func (t *typ) substitute(b bindings) *typ {
 		}
 		return &typ{kind: kWildcard, elem: elem, super: t.super, size: elem.size}
 	case kClass:
-		args := make([]*typ, len(t.args))
-		for i, a := range t.args {
-			args[i] = a.substitute(b)
-		}
+		args := lists.Map(t.args, func(a *typ) *typ { return a.substitute(b) })
 		return t.class.of(args...)
 	}
 	return t
@@ -333,9 +322,7 @@ func commonType(a, b *typ) *typ {
 			return queue[0]
 		}
 		if t := queue[0]; t.kind == kClass {
-			for _, s := range t.class.supers {
-				queue = append(queue, t.as(s.class))
-			}
+			queue = lists.Append(queue, t.class.supers, func(s *typ) *typ { return t.as(s.class) })
 		}
 	}
 	return tObject

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
@@ -69,10 +70,7 @@ func readRestored(fsys vfs.FS, name string) (marks []string, err error) {
 }
 
 func writeRestored(fsys vfs.FS, name string, marks []string) error {
-	var records [][]byte
-	for _, r := range slices.Concat([]string{restoredFence}, marks, []string{restoredFence}) {
-		records = append(records, []byte(r))
-	}
+	records := lists.Append(nil, slices.Concat([]string{restoredFence}, marks, []string{restoredFence}), func(r string) []byte { return []byte(r) })
 	journal, err := commitlog.ReplaceJournal(fsys, name, format.V1, records)
 	if err != nil {
 		return err

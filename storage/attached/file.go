@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -209,12 +210,8 @@ type Segment struct {
 
 // Segments describes an index, and returns the bytes that all indexes share.
 func (f *File) Segments(x *Index) (list []Segment, shared int64) {
-	for _, p := range f.Indexes[x.signature] {
-		list = append(list, Segment{int64(p.First), int64(p.End) - 1, int64(p.Count), p.size()})
-	}
-	for _, p := range f.Rows {
-		shared += p.size()
-	}
+	list = lists.Append(nil, f.Indexes[x.signature], func(p part) Segment { return Segment{int64(p.First), int64(p.End) - 1, int64(p.Count), p.size()} })
+	shared += lists.Sum(f.Rows, func(p part) int64 { return p.size() })
 	return list, shared
 }
 
@@ -230,10 +227,7 @@ func (p *part) blobs() (list []*blob) {
 }
 
 func (p *part) size() (n int64) {
-	for _, b := range p.blobs() {
-		n += b[1]
-	}
-	return n
+	return lists.Sum(p.blobs(), func(b *blob) int64 { return b[1] })
 }
 
 func (f *File) bytes(b blob) []byte { return f.data[b[0]:][:b[1]:b[1]] }

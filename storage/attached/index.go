@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
@@ -72,9 +73,7 @@ func signatureOf(def *schema.Index) string {
 // partsOf counts the types within a type, which grow in number when a user type gets a field.
 func partsOf(t *types.Type) int {
 	n := len(t.Elems)
-	for _, e := range t.Elems {
-		n += partsOf(e)
-	}
+	n += lists.Sum(t.Elems, partsOf)
 	return n
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -81,17 +82,12 @@ func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
 		values = f.Values
 	}
 	if f.Op == request.OpIN || len(values) == 0 {
-		either := []span{}
-		for _, v := range values {
-			either = append(either, k.spansOfValue(v, how)[0])
-		}
+		either := lists.Map(values, func(v []byte) span { return k.spansOfValue(v, how)[0] })
 		return [][]span{either}
 	}
 	var each [][]span
 	for _, v := range values {
-		for _, s := range k.spansOfValue(v, how) {
-			each = append(each, []span{s})
-		}
+		each = lists.Append(each, k.spansOfValue(v, how), func(s span) []span { return []span{s} })
 	}
 	return each[:min(len(each), maxProbes)]
 }

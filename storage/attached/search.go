@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/index"
@@ -154,17 +155,12 @@ func (s *Search) findWindows() {
 }
 
 func (s *Search) windowRows() (n int) {
-	for _, w := range s.windows {
-		n += int(w[1] - w[0])
-	}
-	return n
+	return lists.Sum(s.windows, func(w [2]uint32) int { return int(w[1] - w[0]) })
 }
 
 // count estimates the entries of a probe in the memtables, and in the parts that the windows touch.
 func (s *Search) count(p *probe) {
-	for _, m := range s.sources.Memtables {
-		p.count += s.termMemory(m, p).count(p.spans)
-	}
+	p.count += lists.Sum(s.sources.Memtables, func(m *Memtable) int { return s.termMemory(m, p).count(p.spans) })
 	for i, f := range s.sources.Files {
 		parts, w := f.Indexes[p.index.signature], s.windows[i]
 		s.guard(f, func() {

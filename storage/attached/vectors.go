@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/slab"
 	"github.com/helenusdb/helenus/storage/vector"
@@ -147,9 +148,7 @@ func (f *File) openVectors() {
 
 func (f *File) openVectorPart(p *part) *vectorPart {
 	v := &vectorPart{ids: numbers[uint32](f, p.Blobs[0]), set: vector.Set{Metric: p.Vectors.Metric, Dim: p.Vectors.Dim, Check: f.needBytes}}
-	for _, b := range p.Blobs[1:] {
-		v.set.Chunks = append(v.set.Chunks, numbers[float32](f, b))
-	}
+	v.set.Chunks = lists.Append(v.set.Chunks, p.Blobs[1:], func(b blob) []float32 { return numbers[float32](f, b) })
 	if g := p.Graph; g != nil {
 		v.graph = &vector.Graph{
 			Set: &v.set, Width: g.Width, Codes: numbers[int8](f, g.Codes), Links: numbers[uint32](f, g.Links), Twins: numbers[uint32](f, g.Twins),

@@ -11,6 +11,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -126,10 +127,7 @@ func (b *Build) Write(to io.Writer) error {
 // What an index knows of a partition goes to the partition's first id.
 func (w *writer) scan(d *directory, indexes []*Index) error {
 	rows := rowWriter{writer: w}
-	writers := make([]partWriter, len(indexes))
-	for i, x := range indexes {
-		writers[i] = x.kind.newWriter(w)
-	}
+	writers := lists.Map(indexes, func(x *Index) partWriter { return x.kind.newWriter(w) })
 	src := w.Rows()
 	defer src.Close()
 	var head written // of a partition that has no id yet
@@ -174,10 +172,7 @@ func (w *writer) scan(d *directory, indexes []*Index) error {
 
 // relieve ends the largest part if all together hold too much.
 func (w *writer) relieve(writers []partWriter) {
-	sum := 0
-	for _, x := range writers {
-		sum += x.held()
-	}
+	sum := lists.Sum(writers, partWriter.held)
 	if sum > w.Memory {
 		slices.MaxFunc(writers, func(a, b partWriter) int { return a.held() - b.held() }).flush()
 	}

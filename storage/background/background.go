@@ -61,11 +61,3 @@ func (g *Group) Report(err error, task string) {
 		g.Log.Error("Storage: "+task+" failed", slog.Any("error", err))
 	}
 }
-
-// Wake sends to a channel unless that would block.
-func Wake(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

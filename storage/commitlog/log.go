@@ -1,6 +1,7 @@
 package commitlog
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -70,19 +72,13 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	if o.SegmentSize == 0 {
-		o.SegmentSize = DefaultSegmentSize
-	}
-	if o.Period == 0 {
-		o.Period = DefaultPeriod
-	}
-	if o.Window == 0 {
-		o.Window = DefaultWindow
-	}
+	o.SegmentSize = cmp.Or(o.SegmentSize, DefaultSegmentSize)
+	o.Period = cmp.Or(o.Period, DefaultPeriod)
+	o.Window = cmp.Or(o.Window, DefaultWindow)
 	return o
 }
 
-// Log is the commit log. Call Open, Replay and Start, in this order; then any number of goroutines can call Append. One
+// Log is the commit log. Call Open, ReplayInto and Start, in this order; then any number of goroutines can call Append. One
 // goroutine, the syncer, writes and syncs records; callers of Flush also write. Another goroutine prepares segments.
 type Log struct {
 	fs   vfs.FS
@@ -195,7 +191,7 @@ func (c Commit) Done() bool {
 	}
 }
 
-// Open returns the log in dir, which must exist. It reads and writes nothing before Replay.
+// Open returns the log in dir, which must exist. It reads and writes nothing before ReplayInto.
 func Open(fs vfs.FS, dir string, opts Options) *Log {
 	l := &Log{fs: fs, dir: dir, opts: opts.withDefaults(), kick: make(chan struct{}, 1), rolled: make(chan struct{}, 1), point: newSyncPoint()}
 	l.room.L = &l.mu
@@ -205,7 +201,7 @@ func Open(fs vfs.FS, dir string, opts Options) *Log {
 // MaxRecord is the size in bytes of the largest record, which fills a segment.
 func (l *Log) MaxRecord() int { return l.opts.SegmentSize - segmentHeader - recordHeader - alignment }
 
-// Start begins to accept records. Call Replay before.
+// Start begins to accept records. Call ReplayInto before.
 func (l *Log) Start() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -309,7 +305,7 @@ func (l *Log) awaitRoomLocked(size int) error {
 				l.prepareLocked()
 				return nil
 			}
-			wake(l.rolled)
+			wake.Up(l.rolled)
 			return nil
 		default:
 			return nil
@@ -344,14 +340,7 @@ func (l *Log) partLocked() *part {
 }
 
 // wake wakes the syncer, or makes it skip its next sleep.
-func (l *Log) wake() { wake(l.kick) }
-
-func wake(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (l *Log) wake() { wake.Up(l.kick) }
 
 // Flush returns when everything appended before has been passed to the operating system, so that a killed process does
 // not lose it. Call it before telling anyone about a record. If there is nothing new it only costs an atomic read. In
@@ -409,7 +398,7 @@ func (l *Log) Close() error {
 	l.room.Broadcast()
 	l.mu.Unlock()
 	l.wake()
-	wake(l.rolled)
+	wake.Up(l.rolled)
 	l.done.Wait()
 	if l.opts.InStep {
 		l.dropReady()
@@ -434,6 +423,6 @@ func (l *Log) fail(err error) error {
 	}
 	l.late = false
 	l.room.Broadcast()
-	wake(l.rolled)
+	wake.Up(l.rolled)
 	return l.err
 }

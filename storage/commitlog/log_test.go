@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -655,4 +656,13 @@ func TestFlushFailed(t *testing.T) {
 	if err := l.Close(); !errors.Is(err, boom) {
 		t.Errorf("Close says %v", err)
 	}
+}
+
+// Replay is ReplayInto with one buffer for all segments.
+func (l *Log) Replay(fn func(Record) error) (Stats, error) {
+	var own []byte
+	return l.ReplayInto(func(size int) []byte {
+		own = slices.Grow(own[:0], size)
+		return own[:size]
+	}, fn)
 }

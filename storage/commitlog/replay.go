@@ -30,19 +30,9 @@ type Stats struct {
 	TornBytes int
 }
 
-// Replay calls fn with every record, oldest first, and prepares the log for appends after the last. It cuts off an
+// ReplayInto calls fn with every record, oldest first, and prepares the log for appends after the last. It cuts off an
 // incomplete record at the end. The error wraps ErrCorrupt for damage that a crash cannot explain. An error of fn ends
-// the replay.
-func (l *Log) Replay(fn func(Record) error) (Stats, error) {
-	var own []byte
-	return l.ReplayInto(func(size int) []byte {
-		own = slices.Grow(own[:0], size)
-		return own[:size]
-	}, fn)
-}
-
-// ReplayInto is Replay with buffers from the caller: buffer returns one for each segment. Record bodies stay valid
-// until the caller returns the same buffer again.
+// the replay. buffer returns the memory for each segment: record bodies stay valid until it returns the same again.
 func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (Stats, error) {
 	var stats Stats
 	ids, err := l.segments()
@@ -87,7 +77,7 @@ func (l *Log) advice() string {
 }
 
 // First returns the sequence number of the oldest record, or 0 if it is not known. found is false if the log has no
-// file at all. Call it before Replay.
+// file at all. Call it before ReplayInto.
 func (l *Log) First() (seq uint64, found bool, err error) {
 	ids, err := l.segments()
 	if err != nil || len(ids) == 0 {
@@ -97,7 +87,7 @@ func (l *Log) First() (seq uint64, found bool, err error) {
 	return seq, true, err
 }
 
-// CheckBeginning returns the error that Replay would for records that are missing before the oldest segment. It changes
+// CheckBeginning returns the error that ReplayInto would for records that are missing before the oldest segment. It changes
 // nothing.
 func (l *Log) CheckBeginning() error {
 	ids, err := l.segments()
@@ -115,12 +105,12 @@ func (l *Log) misplaced(segment string, first, expected uint64) error {
 	return fmt.Errorf("segment %s begins with record %d, expected %d: %w. %s", segment, first, expected, ErrCorrupt, l.advice())
 }
 
-// Forgo does without the records up to seq, as if the options had it as Released. Call it before Replay.
+// Forgo does without the records up to seq, as if the options had it as Released. Call it before ReplayInto.
 func (l *Log) Forgo(seq uint64) {
 	l.opts.Released, l.opts.MinSequence = seq, max(l.opts.MinSequence, seq)
 }
 
-// NumberFrom makes a log without files give its segments ids above id. Call it before Replay.
+// NumberFrom makes a log without files give its segments ids above id. Call it before ReplayInto.
 func (l *Log) NumberFrom(id uint64) { l.segment = id }
 
 // dropReleased deletes segments whose records are all released, which may have reappeared after a crash, and returns

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -405,11 +406,7 @@ func (l *Log) end(f *file) error {
 
 // closeAll closes the segments of a failed log.
 func closeAll(files []file) error {
-	var errs []error
-	for _, f := range files {
-		errs = append(errs, f.Close())
-	}
-	return errors.Join(errs...)
+	return errors.Join(lists.Map(files, file.Close)...)
 }
 
 // fill extends the zeros in a segment at least to end, in growing steps.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // SetThroughput limits the bytes that tasks read per second; 0 means no limit. It applies to running tasks at once.
@@ -19,7 +20,7 @@ func (m *Manager) SetConcurrent(n int) {
 	m.concurrent = max(n, 1)
 	m.changed.Broadcast()
 	m.mu.Unlock()
-	m.poke()
+	wake.Up(m.wake)
 }
 
 // Concurrent returns the maximum number of concurrent tasks.
@@ -36,7 +37,7 @@ func (m *Manager) SetAuto(table schema.UUID, on bool) {
 		st.auto, m.due[table] = on, true
 	}
 	m.mu.Unlock()
-	m.poke()
+	wake.Up(m.wake)
 }
 
 // Auto reports whether background compaction is enabled for a table, here and in the table's options.

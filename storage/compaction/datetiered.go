@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // dateTiered merges SSTables whose oldest write falls into the same time window; windows grow with age. Cassandra 5.0
@@ -62,12 +64,9 @@ func (s *dateTiered) windows(v *Inventory, candidates []*Table) (out [][]*Table,
 	}
 	unit := max(1, s.o.baseSeconds*s.o.ticksPerSecond)
 	first = target{unit, now / unit, s.o.maxWindow * s.o.ticksPerSecond}
-	var young []*Table
-	for _, t := range candidates {
-		if s.o.maxAgeTicks == 0 || t.MaxTimestamp >= now-s.o.maxAgeTicks || now < math.MinInt64+s.o.maxAgeTicks {
-			young = append(young, t)
-		}
-	}
+	young := lists.Filter(candidates, func(t *Table) bool {
+		return s.o.maxAgeTicks == 0 || t.MaxTimestamp >= now-s.o.maxAgeTicks || now < math.MinInt64+s.o.maxAgeTicks
+	})
 	slices.SortFunc(young, func(a, b *Table) int {
 		return cmp.Or(cmp.Compare(b.MinTimestamp, a.MinTimestamp), compareIDs(a, b))
 	})

@@ -72,7 +72,7 @@ func upgradeGolden(t *testing.T, dir string, desc sstable.Descriptor) {
 	m := NewManager(Options{FS: s.fs, Now: testClock, Log: quiet})
 	defer m.Close()
 	m.Add(s)
-	if err := m.Upgrade(context.Background(), table.ID, true, 0); err != nil {
+	if err := m.Rewrite(context.Background(), table.ID, 0, func(*Table) bool { return true }); err != nil {
 		t.Errorf("%s %s: upgrade: %v", dir, desc, err)
 		return
 	}

@@ -1,6 +1,7 @@
 package compaction
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -31,9 +32,7 @@ type Job struct {
 
 // stop makes the job end soon. The caller holds the manager's mutex.
 func (j *Job) stop(why error) {
-	if j.stopped == nil {
-		j.stopped = why
-	}
+	j.stopped = cmp.Or(j.stopped, why)
 	if j.cancel != nil {
 		j.cancel(why)
 	}
@@ -83,13 +82,10 @@ type Entry struct {
 	Kind              Kind
 	Keyspace, Table   string
 	At                time.Time
-	Took              time.Duration
 	BytesIn, BytesOut int64
 	// Merged counts the partitions of the outputs by the number of inputs that contained them.
 	Merged          map[int]int64
 	Inputs, Outputs int
-	// Expired is the number of inputs that were dropped without being read.
-	Expired int
 }
 
 // Stats holds counters since the start.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
@@ -149,13 +150,7 @@ func lastWritten(tables []*Table) *Key {
 
 // meeting returns the SSTables that have tokens in [first, last].
 func meeting(first, last token.Token, tables []*Table) []*Table {
-	var out []*Table
-	for _, t := range tables {
-		if t.First.Token.Compare(last) <= 0 && first.Compare(t.Last.Token) <= 0 {
-			out = append(out, t)
-		}
-	}
-	return out
+	return lists.Filter(tables, func(t *Table) bool { return t.First.Token.Compare(last) <= 0 && first.Compare(t.Last.Token) <= 0 })
 }
 
 // span returns the first and last token of one or more SSTables. The output of a task may have tokens anywhere between

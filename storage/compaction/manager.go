@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -114,9 +116,7 @@ func NewManager(o Options) *Manager {
 	if o.Concurrent <= 0 {
 		o.Concurrent = 2
 	}
-	if o.Log == nil {
-		o.Log = slog.Default()
-	}
+	o.Log = cmp.Or(o.Log, slog.Default())
 	m := &Manager{
 		opts: o, limit: NewLimiter(o.Throughput), wake: make(chan struct{}, 1), stores: map[schema.UUID]*member{},
 		due: map[schema.UUID]bool{}, jobs: map[*Job]bool{}, concurrent: o.Concurrent, running: map[schema.UUID]map[string]bool{},
@@ -137,7 +137,7 @@ func (m *Manager) Start() {
 	}
 	m.started = true
 	m.wait.Go(m.loop)
-	m.poke()
+	wake.Up(m.wake)
 }
 
 // Close stops all jobs and waits until they have ended.
@@ -147,7 +147,7 @@ func (m *Manager) Close() {
 	m.stop(fmt.Errorf("%w: the engine closes", ErrStopped))
 	m.changed.Broadcast()
 	m.mu.Unlock()
-	m.poke()
+	wake.Up(m.wake)
 	m.wait.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -162,7 +162,7 @@ func (m *Manager) Add(s Store) {
 	m.mu.Lock()
 	m.stores[t.ID], m.due[t.ID] = &member{Store: s, auto: !m.opts.Paused}, true
 	m.mu.Unlock()
-	m.poke()
+	wake.Up(m.wake)
 }
 
 // Remove unregisters a dropped store. It stops its jobs and waits until they have ended.
@@ -181,15 +181,7 @@ func (m *Manager) Notify(table schema.UUID) {
 		m.due[table], st.retry = true, nil
 	}
 	m.mu.Unlock()
-	m.poke()
-}
-
-// poke wakes the loop.
-func (m *Manager) poke() {
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	wake.Up(m.wake)
 }
 
 func (m *Manager) now() time.Time { return m.opts.Now() }
@@ -282,7 +274,7 @@ func (m *Manager) background() bool {
 			}
 			m.changed.Broadcast()
 			m.mu.Unlock()
-			m.poke()
+			wake.Up(m.wake)
 		})
 		return true
 	}
@@ -298,7 +290,7 @@ func (m *Manager) resume(st *member) {
 	m.mu.Lock()
 	m.due[st.Schema().ID], st.retry = true, nil
 	m.mu.Unlock()
-	m.poke()
+	wake.Up(m.wake)
 }
 
 // next asks a store's strategies for a task and claims its inputs. It returns nil if there is none.
@@ -324,24 +316,11 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 // strategiesLocked returns a store's strategies. It creates new ones if the options have changed.
 func (m *Manager) strategiesLocked(st *member) *Strategies {
 	t := st.Schema()
-	if st.strategies == nil || st.schema != t && !sameOptions(st.schema, t) {
+	if st.strategies == nil || st.schema != t && !maps.Equal(st.schema.Options.Compaction, t.Options.Compaction) {
 		st.strategies = NewStrategies(t)
 	}
 	st.schema = t
 	return st.strategies
-}
-
-func sameOptions(a, b *schema.Table) bool {
-	x, y := a.Options.Compaction, b.Options.Compaction
-	if len(x) != len(y) {
-		return false
-	}
-	for k, v := range x {
-		if w, ok := y[k]; !ok || v != w {
-			return false
-		}
-	}
-	return true
 }
 
 // inventoryLocked returns the input for a store's strategies.
@@ -437,8 +416,7 @@ func (m *Manager) suspect(table schema.UUID, id string, why error) {
 func (m *Manager) finished(s Store, e Entry) {
 	t := s.Schema()
 	e.Keyspace, e.Table = t.Keyspace, t.Name
-	now := m.now()
-	e.Took, e.At = max(now.Sub(e.At), 0), now
+	e.At = m.now()
 	m.mu.Lock()
 	m.stats.Completed++
 	m.stats.Bytes += e.BytesIn

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/wake"
 )
 
 // ErrUnknownStore is returned for a table that is not registered.
@@ -50,7 +52,7 @@ func (m *Manager) free() {
 	m.active--
 	m.changed.Broadcast()
 	m.mu.Unlock()
-	m.poke()
+	wake.Up(m.wake)
 }
 
 // hold suspends background tasks of a table until release is called. It stops running ones and waits until they have
@@ -71,7 +73,7 @@ func (m *Manager) hold(table schema.UUID) (st *member, release func(), err error
 		st.held--
 		m.due[table] = true
 		m.mu.Unlock()
-		m.poke()
+		wake.Up(m.wake)
 	}, nil
 }
 
@@ -101,10 +103,7 @@ func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool
 		return context.Cause(m.ctx)
 	}
 	tasks := p(m.inventoryLocked(st), m.strategiesLocked(st))
-	jobs := make([]*Job, len(tasks))
-	for i, t := range tasks {
-		jobs[i] = m.claimLocked(st, t)
-	}
+	jobs := lists.Map(tasks, func(t *Task) *Job { return m.claimLocked(st, t) })
 	if parallel <= 0 {
 		parallel = m.concurrent
 	}
@@ -227,12 +226,6 @@ func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int
 	return out
 }
 
-// Upgrade rewrites the SSTables that do not have the current version, or with all set every one (nodetool
-// upgradesstables). It purges nothing.
-func (m *Manager) Upgrade(ctx context.Context, table schema.UUID, all bool, jobs int) error {
-	return m.Rewrite(ctx, table, jobs, func(t *Table) bool { return all || t.Outdated() })
-}
-
 // Outdated reports whether the SSTable's version is not the one that is written now.
 func (t *Table) Outdated() bool { return len(t.ID) < 2 || t.ID[:2] != currentVersion }
 
@@ -246,16 +239,8 @@ func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want
 // currentVersion is the version of newly written SSTables.
 const currentVersion = "nb"
 
-// Cleanup drops the data outside of the node's token ranges, of which there must be at least one (nodetool cleanup).
-func (m *Manager) Cleanup(ctx context.Context, table schema.UUID, ranges []token.Range, jobs int) error {
-	if len(ranges) == 0 {
-		return errors.New("cleanup needs the ranges of the node")
-	}
-	return m.CleanupBy(ctx, table, func() []token.Range { return ranges }, jobs)
-}
-
-// CleanupBy is Cleanup for ranges that can grow meanwhile. It calls keep when the SSTables are chosen, so these have no
-// data of a range that the node gains later.
+// CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep when the SSTables are
+// chosen, so these have no data of a range that the node gains later.
 func (m *Manager) CleanupBy(ctx context.Context, table schema.UUID, keep func() []token.Range, jobs int) error {
 	var skipped error
 	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {

@@ -1,6 +1,7 @@
 package compaction
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -108,9 +109,7 @@ func parseOptions(m map[string]string) *options {
 	if o.maxInputs <= 0 {
 		o.maxInputs = 1<<31 - 1
 	}
-	if o.ticksPerSecond == 0 {
-		o.ticksPerSecond = 1
-	}
+	o.ticksPerSecond = cmp.Or(o.ticksPerSecond, 1)
 	o.scaling = scaling(m["scaling_parameters"])
 	return o
 }

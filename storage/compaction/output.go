@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -191,19 +192,12 @@ func (o *output) finishAll() error {
 
 // outputs returns the SSTables written.
 func (o *output) outputs() []Output {
-	out := make([]Output, len(o.done))
-	for i, d := range o.done {
-		out[i] = d.Output
-	}
-	return out
+	return lists.Map(o.done, func(d written) Output { return d.Output })
 }
 
 // size returns the bytes of data written, in the same measure as the sizes of inputs.
 func (o *output) size() (n int64) {
-	for _, d := range o.done {
-		n += d.size
-	}
-	return n
+	return lists.Sum(o.done, func(d written) int64 { return d.size })
 }
 
 // abort deletes everything written.
@@ -245,10 +239,7 @@ func removeFiles(fs vfs.FS, dir string, d sstable.Descriptor) error {
 		}
 		return 0
 	})
-	var errs []error
-	for _, n := range names {
-		errs = append(errs, fs.Remove(path.Join(dir, n)))
-	}
+	errs := lists.Append(nil, names, func(n string) error { return fs.Remove(path.Join(dir, n)) })
 	return errors.Join(append(errs, fs.SyncDir(dir))...)
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -47,10 +48,8 @@ func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) error {
 		m.mu.Unlock()
 		read = kept
 	}
-	removed := idsOf(read)
-	for _, x := range expired {
-		removed = append(removed, x.ID)
-	}
+	removed := lists.Map(read, func(l Live) string { return l.ID })
+	removed = lists.Append(removed, expired, func(x *Table) string { return x.ID })
 	if len(removed) == 0 {
 		return nil
 	}
@@ -74,10 +73,8 @@ func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) error {
 	} else if err := s.Exchange(removed, nil); err != nil {
 		return err
 	}
-	for _, l := range read {
-		entry.BytesIn += l.Size
-	}
-	entry.Inputs, entry.Outputs, entry.Expired = len(removed), len(outputs), len(expired)
+	entry.BytesIn += lists.Sum(read, func(l Live) int64 { return l.Size })
+	entry.Inputs, entry.Outputs = len(removed), len(outputs)
 	m.finished(s, entry)
 	return nil
 }
@@ -108,10 +105,7 @@ func stillExpired(moment Moment, t *Task, gcBefore int64) []*Table {
 	if len(t.Expired) == 0 || t.NoPurge {
 		return nil
 	}
-	var all []*Table
-	for _, l := range moment.Tables() {
-		all = append(all, l.Table)
-	}
+	all := lists.Append(nil, moment.Tables(), func(l Live) *Table { return l.Table })
 	return fullyExpired(t.Expired, without(overlapping(t.Expired, all), t.Expired), gcBefore, moment.MemtableMin())
 }
 
@@ -141,10 +135,7 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 		room -= max(0, j.total.Load()-j.completed.Load())
 	}
 	for {
-		need := int64(0)
-		for _, l := range inputs {
-			need += l.Size
-		}
+		need := lists.Sum(inputs, func(l Live) int64 { return l.Size })
 		if need <= room {
 			job.total.Store(need)
 			return inputs, nil
@@ -191,10 +182,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	}
 	mt.src = merge.Sources(layout, sources)
 	defer mt.src.Close()
-	tables := make([]*Table, len(inputs))
-	for i, l := range inputs {
-		tables[i] = l.Table
-	}
+	tables := lists.Map(inputs, func(l Live) *Table { return l.Table })
 	bounds := newPurgeBounds(s, tables)
 	defer bounds.close()
 	var src row.Source = metered{mt}
@@ -247,12 +235,4 @@ func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purge
 
 func inRanges(ranges []token.Range, tok token.Token) bool {
 	return slices.ContainsFunc(ranges, func(r token.Range) bool { return r.Contains(tok) })
-}
-
-func idsOf(tables []Live) []string {
-	var out []string
-	for _, t := range tables {
-		out = append(out, t.ID)
-	}
-	return out
 }

@@ -65,9 +65,9 @@ func everything(ctx context.Context, m *Manager, s *memStore) map[string]func() 
 		},
 		"garbage of rows":  func() error { return m.GarbageCollect(ctx, id, ProvideRow, 0) },
 		"garbage of cells": func() error { return m.GarbageCollect(ctx, id, ProvideCell, 1) },
-		"upgrade":          func() error { return m.Upgrade(ctx, id, true, 0) },
+		"upgrade":          func() error { return m.Rewrite(ctx, id, 0, func(*Table) bool { return true }) },
 		"cleanup of nothing": func() error {
-			return m.Cleanup(ctx, id, []token.Range{{Start: token.FromInt64(5), End: token.FromInt64(5)}}, 0)
+			return m.CleanupBy(ctx, id, func() []token.Range { return []token.Range{{Start: token.FromInt64(5), End: token.FromInt64(5)}} }, 0)
 		},
 	}
 }
@@ -467,7 +467,7 @@ func TestCleanup(t *testing.T) {
 	}
 	s.flush()
 	half := []token.Range{{Start: token.FromInt64(0), End: token.FromInt64(math.MaxInt64)}}
-	if err := m.Cleanup(context.Background(), s.table.ID, half, 0); err != nil {
+	if err := m.CleanupBy(context.Background(), s.table.ID, func() []token.Range { return half }, 0); err != nil {
 		t.Fatal(err)
 	}
 	kept := strings.Count(s.live(), " row")

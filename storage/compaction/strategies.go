@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/row"
@@ -147,8 +148,5 @@ func (s *Strategies) Single(v *Inventory, id string, kind Kind) *Task {
 
 // Pending estimates the number of background tasks.
 func (s *Strategies) Pending(v *Inventory) (n int) {
-	for _, g := range s.groups(v) {
-		n += g.strategy.Pending(g.inventory)
-	}
-	return n
+	return lists.Sum(s.groups(v), func(g group) int { return g.strategy.Pending(g.inventory) })
 }

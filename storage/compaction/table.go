@@ -14,6 +14,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -153,10 +154,7 @@ func (t *Table) keysOutside(others []*Table) int64 {
 
 // totalSize returns the bytes of tables.
 func totalSize(tables []*Table) (n int64) {
-	for _, t := range tables {
-		n += t.Size
-	}
-	return n
+	return lists.Sum(tables, func(t *Table) int64 { return t.Size })
 }
 
 // bySize, byMaxTimestamp and byFirst define the order in which SSTables are picked. Ties are broken by id, so that
@@ -181,13 +179,7 @@ func compareIDs(a, b *Table) int {
 // overlapping returns those of others that overlap any of tables and are not in tables.
 func overlapping(tables, others []*Table) []*Table {
 	set := setOf(tables)
-	var out []*Table
-	for _, o := range others {
-		if !set[o.ID] && slices.ContainsFunc(tables, o.overlaps) {
-			out = append(out, o)
-		}
-	}
-	return out
+	return lists.Filter(others, func(o *Table) bool { return !set[o.ID] && slices.ContainsFunc(tables, o.overlaps) })
 }
 
 // fullyExpired returns the candidates that can be dropped without being read. All their data was deleted or has expired
@@ -203,11 +195,5 @@ func fullyExpired(candidates, overlapping []*Table, gcBefore, memtableMin int64)
 			}
 		}
 	}
-	var out []*Table
-	for _, t := range candidates {
-		if t.MaxLocal < gcBefore && t.MaxTimestamp < lowest {
-			out = append(out, t)
-		}
-	}
-	return out
+	return lists.Filter(candidates, func(t *Table) bool { return t.MaxLocal < gcBefore && t.MaxTimestamp < lowest })
 }

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -141,24 +143,12 @@ type Inventory struct {
 
 // free returns the SSTables that a task may take: neither suspect nor running.
 func (v *Inventory) free() []*Table {
-	var out []*Table
-	for _, t := range v.Tables {
-		if !t.Suspect && !v.Running[t.ID] {
-			out = append(out, t)
-		}
-	}
-	return out
+	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect && !v.Running[t.ID] })
 }
 
 // sound returns the SSTables that are not suspect.
 func (v *Inventory) sound() []*Table {
-	var out []*Table
-	for _, t := range v.Tables {
-		if !t.Suspect {
-			out = append(out, t)
-		}
-	}
-	return out
+	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect })
 }
 
 // expired returns those of the candidates that are fully expired.
@@ -217,22 +207,11 @@ func (s idSet) add(tables []*Table) {
 
 // meets reports whether any of tables is in the set.
 func (s idSet) meets(tables []*Table) bool {
-	for _, t := range tables {
-		if s[t.ID] {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(tables, func(t *Table) bool { return s[t.ID] })
 }
 
 // without returns a new slice with the tables that are not in drop.
 func without(tables, drop []*Table) []*Table {
 	gone := setOf(drop)
-	var out []*Table
-	for _, t := range tables {
-		if !gone[t.ID] {
-			out = append(out, t)
-		}
-	}
-	return out
+	return lists.Filter(tables, func(t *Table) bool { return !gone[t.ID] })
 }

@@ -1,5 +1,7 @@
 package compaction
 
+import "github.com/helenusdb/helenus/cql/lists"
+
 // worthDropping reports whether compacting one SSTable alone would purge enough tombstones: it is older than the
 // interval, the share of purgeable cells is above the threshold, and other SSTables do not prevent purging too many of
 // them. Source: AbstractCompactionStrategy.worthDroppingTombstones.
@@ -55,10 +57,5 @@ func (o *options) task(v *Inventory, kind Kind, inputs []*Table) *Task {
 }
 
 func allRepaired(tables []*Table) bool {
-	for _, t := range tables {
-		if !t.Repaired() {
-			return false
-		}
-	}
-	return true
+	return lists.All(tables, (*Table).Repaired)
 }

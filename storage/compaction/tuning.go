@@ -5,12 +5,13 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // SetThresholds overrides a table's min_threshold and max_threshold until its compaction options change.
 func (m *Manager) SetThresholds(table schema.UUID, low, high int) {
-	defer m.poke()
+	defer wake.Up(m.wake)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	st := m.stores[table]

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
@@ -323,9 +324,7 @@ func (s *unified) Rewrite(v *Inventory, tables []*Table) *Task { return s.sharde
 func (s *unified) Pending(v *Inventory) int {
 	n := 0
 	for level, tables := range s.tiers(v, v.free()) {
-		for _, b := range s.groups(overlapSets(tables), s.threshold(level)) {
-			n += deepest(b) / s.threshold(level)
-		}
+		n += lists.Sum(s.groups(overlapSets(tables), s.threshold(level)), func(b [][]*Table) int { return deepest(b) / s.threshold(level) })
 	}
 	return n
 }

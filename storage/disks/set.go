@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -37,9 +38,7 @@ const maxRemembered = 1024
 // New returns the set of at least one directory.
 func New(fsys vfs.FS, dirs ...string) *Set {
 	s := &Set{FS: fsys, lost: make([]atomic.Bool, len(dirs)), chosen: map[string]int{}, made: map[string]bool{}, turns: map[string]int{}}
-	for _, dir := range dirs {
-		s.dirs = append(s.dirs, path.Clean(dir))
-	}
+	s.dirs = lists.Append(s.dirs, dirs, path.Clean)
 	return s
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"path"
 	"slices"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // Volume is the space of a directory, in bytes.
@@ -26,9 +28,7 @@ func (s *Set) Volumes() (out []Volume) {
 func (s *Set) roomiest() []Volume {
 	all, most := s.Volumes(), int64(0)
 	if len(all) == 0 { // the system does not tell
-		for _, dir := range s.Dirs() {
-			all = append(all, Volume{Dir: dir})
-		}
+		all = lists.Append(all, s.Dirs(), func(dir string) Volume { return Volume{Dir: dir} })
 	}
 	for _, v := range all {
 		most = max(most, v.Free)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -63,7 +64,7 @@ func (ix *Indexer) Check(st *table.Store) {
 		ix.due, ix.wake = map[*table.Store]bool{}, make(chan struct{}, 1)
 		ix.bg.Go(ix.run)
 	}
-	background.Wake(ix.wake)
+	wake.Up(ix.wake)
 	if ix.due != nil {
 		ix.due[st] = true
 	}

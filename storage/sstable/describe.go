@@ -2,6 +2,7 @@ package sstable
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -31,12 +33,8 @@ type DescribeOptions struct {
 // Deviation: with more than about six thousand keys, their estimated number is not corrected with the table of measured
 // biases.
 func (r *Reader) Describe(w io.Writer, o DescribeOptions) error {
-	if o.Unit == 0 {
-		o.Unit = time.Microsecond
-	}
-	if o.Location == nil {
-		o.Location = time.UTC
-	}
+	o.Unit = cmp.Or(o.Unit, time.Microsecond)
+	o.Location = cmp.Or(o.Location, time.UTC)
 	out := bufio.NewWriter(w)
 	d := describer{r: r, s: &r.stats.Stats, o: o, w: out}
 	d.head()
@@ -97,10 +95,7 @@ func (d *describer) head() {
 		pending = string(types.AppendUUIDText(nil, s.PendingRepair[:]))
 	}
 	line("Pending repair", "%s", pending)
-	intervals := make([]string, len(s.LogIntervals))
-	for i, v := range s.LogIntervals {
-		intervals[i] = positionText(v[0]) + "=" + positionText(v[1])
-	}
+	intervals := lists.Map(s.LogIntervals, func(v [2]LogPosition) string { return positionText(v[0]) + "=" + positionText(v[1]) })
 	line("Replay positions covered", "{%s}", strings.Join(intervals, ", "))
 	line("totalColumnsSet", "%d", s.Columns)
 	line("totalRows", "%d", s.Rows)

@@ -1,6 +1,10 @@
 package sstable
 
-import "github.com/helenusdb/helenus/storage/row"
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/row"
+)
 
 // LateExpiry says what follows for the SSTables of which ExpiresLate is true.
 const LateExpiry = "expire after 2038-01-19. Helenus writes the format nb, which cannot hold that: " +
@@ -15,10 +19,5 @@ func (r *Reader) ExpiresLate() bool {
 	if s.MaxLocal != row.NoLocal { // else some data never expire
 		return s.MaxLocal > row.LastExpiry
 	}
-	for _, d := range s.DropTimes {
-		if d.Second > row.LastExpiry {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.DropTimes, func(d DropTime) bool { return d.Second > row.LastExpiry })
 }

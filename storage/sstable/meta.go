@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -21,11 +23,7 @@ func (r *Reader) Last() (token.Token, []byte) {
 
 // EstimatedKeys returns the number of partitions according to the statistics.
 func (r *Reader) EstimatedKeys() int64 {
-	n := int64(0)
-	for _, b := range r.stats.Stats.PartitionSizes {
-		n += b.Count
-	}
-	return n
+	return lists.Sum(r.stats.Stats.PartitionSizes, func(b Bucket) int64 { return b.Count })
 }
 
 // DataSize returns the size of Data.db on disk.
@@ -120,10 +118,5 @@ func (v *Projection) known(values [][]byte) [][]byte {
 }
 
 func indexEmpty(values [][]byte) int {
-	for i, v := range values {
-		if len(v) == 0 {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(values, func(v []byte) bool { return len(v) == 0 })
 }

@@ -51,9 +51,7 @@ func (s *Salvage) Next() *row.Partition {
 		}
 		_ = s.s.v.r.note(s.s.err)
 		// If the position has advanced, the skipped partition was intact and the one after it is unreadable.
-		if s.s.pos > at {
-			at = s.s.pos
-		}
+		at = max(at, s.s.pos)
 		s.damaged[at] = true
 		next, ok := s.after(at)
 		if !ok {

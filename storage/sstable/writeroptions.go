@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/row"
@@ -103,11 +104,7 @@ func keyType(t *schema.Table) string {
 	if len(t.PartitionKey) == 1 {
 		return t.PartitionKey[0].Type.JavaName()
 	}
-	names := make([]string, len(t.PartitionKey))
-	for i, c := range t.PartitionKey {
-		names[i] = c.Type.JavaName()
-	}
-	return marshal + "CompositeType(" + strings.Join(names, ",") + ")"
+	return marshal + "CompositeType(" + strings.Join(lists.Map(t.PartitionKey, func(c *schema.Column) string { return c.Type.JavaName() }), ",") + ")"
 }
 
 // headerColumns returns columns in the order of the file.
@@ -123,9 +120,8 @@ func headerColumns(given []*schema.Column) ([]HeaderColumn, []*schema.Column) {
 		}
 		return 0
 	})
-	list := make([]HeaderColumn, len(columns))
-	for i, c := range columns {
-		list[i] = HeaderColumn{Name: c.Name, Type: c.Type.JavaName(), typ: c.Type}
-	}
+	list := lists.Map(columns, func(c *schema.Column) HeaderColumn {
+		return HeaderColumn{Name: c.Name, Type: c.Type.JavaName(), typ: c.Type}
+	})
 	return list, columns
 }

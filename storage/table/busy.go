@@ -8,7 +8,7 @@ import (
 // busyStores lists the stores that the maintenance loop has to look at: those with data in memtables, and those that
 // are flushed by time. So tables without writes cost it nothing.
 type busyStores struct {
-	mu   sync.Mutex // guards list, and the changes of store.busy
+	mu   sync.Mutex // guards list, and the changes of Store.busy
 	list []*Store
 }
 

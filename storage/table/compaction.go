@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -56,11 +57,7 @@ func (s Compactable) Relabel(tables []compaction.Output) error {
 }
 
 func writtenBy(tables []compaction.Output) []manifest.Written {
-	out := make([]manifest.Written, len(tables))
-	for i, t := range tables {
-		out[i] = manifest.Written(t)
-	}
-	return out
+	return lists.Map(tables, func(t compaction.Output) manifest.Written { return manifest.Written(t) })
 }
 
 // Acquire implements compaction.Store.

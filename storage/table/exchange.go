@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/invariant"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -98,9 +99,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 				next = append(next, t)
 			}
 		}
-		for _, f := range files {
-			next = append(next, sstableOf(f, v.Layout.Table))
-		}
+		next = lists.Append(next, files, func(f *File) SSTable { return sstableOf(f, v.Layout.Table) })
 		v.SSTables = sorted(next)
 	})
 	ts.checkLive(st)

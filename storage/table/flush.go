@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -94,10 +94,9 @@ func (ts *Set) flushOldest(st *Store) error {
 		return nil
 	}
 	m := v.Frozen[0]
-	begun := time.Now()
 	err := ts.flush(st, m)
 	if err == nil {
-		st.Metrics.flushed(begun)
+		st.Metrics.flushes.Add(1)
 		ts.flushes.clearFailure(st)
 		ts.opts.Freed()
 		return nil
@@ -290,10 +289,7 @@ func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()
-	var views []*State
-	for _, st := range list() {
-		views = append(views, st.Current())
-	}
+	views := lists.Append(nil, list(), (*Store).Current)
 	// A memtable that is clean now holds nothing up to seq: later writes have higher sequence numbers.
 	ts.gate.Unlock()
 	for _, v := range views {

@@ -21,7 +21,6 @@ type Metrics struct {
 	writes, reads atomic.Int64 // reads of partitions
 	scans         atomic.Int64 // reads of ranges
 	flushes       atomic.Int64
-	flushNanos    atomic.Int64
 	flushBytes    atomic.Int64
 	// readTime, scanTime and writeTime sample nanoseconds of reads and writes; tablesPerRead covers every partition
 	// lookup.
@@ -46,12 +45,6 @@ func (m *Metrics) CountRead(r *request.Read) *latency.Histogram {
 	return nil
 }
 
-// flushed records a flush that started at begun.
-func (m *Metrics) flushed(begun time.Time) {
-	m.flushes.Add(1)
-	m.flushNanos.Add(int64(time.Since(begun)))
-}
-
 // Figures holds the size and activity of a table since the start, named like Cassandra's metrics.
 type Figures struct {
 	// MemtableLiveDataSize is the size of the active memtable; AllMemtablesLiveDataSize includes those being flushed.
@@ -63,9 +56,7 @@ type Figures struct {
 	BloomFilterFalsePositives, BloomFilterTrue int64
 	EstimatedPartitionCount                    int64
 	WriteCount, ReadCount, ScanCount           int64
-	SSTablesPerReadTotal, SSTablesPerReadCount int64
 	BytesFlushed                               int64
-	FlushTime                                  time.Duration
 	IndexMemory                                int64
 	// Resident is the memory that SSTables use.
 	Resident sstable.Resident
@@ -88,8 +79,7 @@ func (st *Store) Stats() Figures {
 	m := &st.Metrics
 	s := Figures{
 		MemtableLiveDataSize: v.Mem.Bytes(), MemtableSwitchCount: m.flushes.Load(), PendingFlushes: int64(len(v.Frozen)),
-		WriteCount: m.writes.Load(), ReadCount: m.reads.Load(), ScanCount: m.scans.Load(), SSTablesPerReadTotal: m.tablesPerRead.Sum(),
-		SSTablesPerReadCount: m.tablesPerRead.Count(), BytesFlushed: m.flushBytes.Load(), FlushTime: time.Duration(m.flushNanos.Load()),
+		WriteCount: m.writes.Load(), ReadCount: m.reads.Load(), ScanCount: m.scans.Load(), BytesFlushed: m.flushBytes.Load(),
 		EstimatedPartitionCount: v.Estimate().Partitions,
 	}
 	s.AllMemtablesLiveDataSize = v.MemtableBytes()

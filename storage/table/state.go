@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/index"
@@ -56,12 +57,7 @@ func (v *State) Active() (bytes int64, dirty bool) {
 
 // Index returns the index with a name, or nil.
 func (v *State) Index(name string) *index.Index {
-	for _, x := range v.Indexes {
-		if x.Definition.Name == name {
-			return x
-		}
-	}
-	return nil
+	return lists.Find(v.Indexes, func(x *index.Index) bool { return x.Definition.Name == name })
 }
 
 // SetBuilt marks all classic indexes as usable.
@@ -184,8 +180,6 @@ func (v *State) Only(which request.RepairState) *State {
 // MemtableBytes returns the bytes of the active and the frozen memtables, without those of classic indexes.
 func (v *State) MemtableBytes() int64 {
 	n := v.Mem.Bytes()
-	for _, m := range v.Frozen {
-		n += m.Bytes()
-	}
+	n += lists.Sum(v.Frozen, (*Memtable).Bytes)
 	return n
 }

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/folder"
@@ -124,9 +125,7 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
-		for _, w := range list {
-			void = append(void, w.Descriptor)
-		}
+		void = lists.Append(void, list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
 	}
 	if err := tr.host.Bringing(st.Schema()); err != nil {
 		return err

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // sector is the unit in which a power cut keeps or loses unsynced data, in bytes.
@@ -107,12 +109,7 @@ func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 		}
 	}
 	clones := map[*memNode]*memNode{}
-	sorted := make([]string, 0, len(names))
-	for n := range names {
-		sorted = append(sorted, n)
-	}
-	sort.Strings(sorted)
-	for _, n := range sorted {
+	for _, n := range slices.Sorted(maps.Keys(names)) {
 		f := names[n]
 		if clones[f] == nil {
 			clones[f] = f.crash(r)
@@ -145,9 +142,7 @@ func (m *Mem) KillClone() *Mem {
 	for n, f := range m.durable {
 		out.durable[n] = clone(f)
 	}
-	for _, c := range m.pending {
-		out.pending = append(out.pending, nameChange{c.name, clone(c.node)})
-	}
+	out.pending = lists.Append(out.pending, m.pending, func(c nameChange) nameChange { return nameChange{c.name, clone(c.node)} })
 	return out
 }
 

@@ -6,6 +6,8 @@ import (
 	"os"
 	"sync"
 	"syscall"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // OS is the file system of the operating system.
@@ -66,10 +68,7 @@ func (OS) MkdirAll(dir string) error { return os.MkdirAll(dir, 0o700) }
 // List implements FS.
 func (OS) List(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
-	names := make([]string, len(entries))
-	for i, e := range entries {
-		names[i] = e.Name()
-	}
+	names := lists.Map(entries, os.DirEntry.Name)
 	return names, err
 }
 

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"path"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // ErrLocked is returned by Lock if another process, or another user of an in-memory file system, holds the lock.
@@ -112,9 +114,6 @@ func InOrder(calls ...func() error) error {
 
 // SyncDirs syncs several folders together.
 func SyncDirs(fsys FS, dirs ...string) error {
-	calls := make([]func() error, len(dirs))
-	for i, dir := range dirs {
-		calls[i] = func() error { return fsys.SyncDir(dir) }
-	}
+	calls := lists.Map(dirs, func(dir string) func() error { return func() error { return fsys.SyncDir(dir) } })
 	return fsys.Together(calls...)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 )
@@ -53,10 +54,7 @@ func coverage(from *cluster.ForeignCluster, keyspaces []string) (warnings []stri
 	if len(missing) == 0 {
 		return warnings
 	}
-	var names []string
-	for _, n := range missing {
-		names = append(names, n.Internode.Addr().String())
-	}
+	names := lists.Append(nil, missing, func(n *ring.Node) string { return n.Internode.Addr().String() })
 	slices.Sort(names)
 	warnings = append(warnings, "the folders do not cover the ring: those of "+strings.Join(names, ", ")+" are missing")
 	topology := ring.New(nodes)

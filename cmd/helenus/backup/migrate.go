@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -56,9 +57,7 @@ func Migrate(ctx context.Context, c *Cluster, from *cluster.ForeignCluster, s *s
 func (r *restorer) describe(from *cluster.ForeignCluster, s *schema.Snapshot) (warnings []string, err error) {
 	m := &Manifest{Partitioner: r.cluster.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{}}
 	r.manifest = m
-	for _, c := range s.Changes() {
-		m.Schema = append(m.Schema, schema.AppendChange(nil, c))
-	}
+	m.Schema = lists.Append(m.Schema, s.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	m.Keyspaces = slices.DeleteFunc(s.KeyspaceNames(), func(name string) bool { return schema.IsSystem(name) && (name != authKeyspace || r.NoRoles) })
 	keyspaces, err := choose(m.Keyspaces, r.Keyspaces)
 	if err != nil {

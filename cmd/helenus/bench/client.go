@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -91,10 +92,7 @@ func (c *conn) fail(err error) {
 	c.mu.Unlock()
 	if first {
 		_ = c.net.Close()
-		select {
-		case c.wake <- struct{}{}:
-		default:
-		}
+		wake.Up(c.wake)
 		for _, s := range c.streams {
 			select {
 			case s.done <- reply{err: err}:

@@ -42,24 +42,16 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	set := func(v *int, d int) {
-		if *v == 0 {
-			*v = d
-		}
+		*v = cmp.Or(*v, d)
 	}
 	set(&o.Workers, 64)
 	set(&o.Connections, 4)
 	set(&o.Rows, 100_000)
 	set(&o.ValueBytes, 100)
 	set(&o.Width, 1)
-	if o.Addr == "" {
-		o.Addr = "127.0.0.1:9042"
-	}
-	if o.Duration == 0 {
-		o.Duration = 10 * time.Second
-	}
-	if o.Keyspace == "" {
-		o.Keyspace = "bench"
-	}
+	o.Addr = cmp.Or(o.Addr, "127.0.0.1:9042")
+	o.Duration = cmp.Or(o.Duration, 10*time.Second)
+	o.Keyspace = cmp.Or(o.Keyspace, "bench")
 	o.Connections = min(o.Connections, o.Workers)
 	return o
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -92,8 +93,6 @@ var internodeSettings = []setting{
 
 // inBytes returns a size setting whose old name counts in bytes. If old is "", that is the name with _in_bytes.
 func inBytes(name, old string, at func(*Config) *int64) setting {
-	if old == "" {
-		old = name + "_in_bytes"
-	}
+	old = cmp.Or(old, name+"_in_bytes")
 	return size(name, old, "B", at)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // propertyBlanks are white space in a .properties file.
@@ -21,10 +23,7 @@ func properties(path string, with func(line int, key, value string) error) error
 		return err
 	}
 	if !utf8.Valid(text) {
-		runes := make([]rune, len(text))
-		for i, b := range text {
-			runes[i] = rune(b)
-		}
+		runes := lists.Map(text, func(b byte) rune { return rune(b) })
 		text = []byte(string(runes))
 	}
 	lines := strings.Split(string(text), "\n")

@@ -392,10 +392,7 @@ func withUnit(n int64, units []unit) string {
 }
 
 func parseUnit(s string, units []unit, want string) (int64, error) {
-	i := 0
-	for i < len(s) && s[i] >= '0' && s[i] <= '9' {
-		i++
-	}
+	i := len(s) - len(strings.TrimLeft(s, "0123456789"))
 	for _, u := range units {
 		if i > 0 && s[i:] == u.name {
 			n, err := strconv.ParseInt(s[:i], 10, 64)

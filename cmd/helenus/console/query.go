@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -85,9 +86,7 @@ func (p *page) fill(res *client.Result, account ram.Account) error {
 	if res.Metadata == nil {
 		return nil
 	}
-	for _, c := range res.Metadata.Columns {
-		p.Columns = append(p.Columns, column{c.Name, c.Type.String()})
-	}
+	p.Columns = lists.Append(p.Columns, res.Metadata.Columns, func(c wire.ColumnSpec) column { return column{c.Name, c.Type.String()} })
 	for i, row := range res.Rows {
 		p.Rows[i] = make([]any, len(row))
 		for j, v := range row {

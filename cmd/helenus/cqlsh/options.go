@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/display"
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 const usage = "cqlsh [options] [host [port]]"
@@ -86,12 +87,7 @@ func parseFlags(args []string) (*pflag.FlagSet, error) {
 	var names []string
 	fs.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 	fs.SetNormalizeFunc(func(_ *pflag.FlagSet, given string) pflag.NormalizedName {
-		var found []string
-		for _, name := range names {
-			if strings.HasPrefix(name, given) {
-				found = append(found, name)
-			}
-		}
+		found := lists.Filter(names, func(name string) bool { return strings.HasPrefix(name, given) })
 		if len(found) == 1 {
 			given = found[0]
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/script"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -117,11 +118,7 @@ func (sh *shell) columnNames(ctx context.Context, res client.Result) []display.C
 			colors[c.Name] = map[string]display.Color{remote.PartitionKey: display.Red, remote.Clustering: display.Cyan, remote.Static: display.White}[c.Kind]
 		}
 	}
-	cells := make([]display.Cell, len(names))
-	for i, name := range names {
-		cells[i] = format.TextCell(cmp.Or(colors[name], display.Magenta), name)
-	}
-	return cells
+	return lists.Map(names, func(name string) display.Cell { return format.TextCell(cmp.Or(colors[name], display.Magenta), name) })
 }
 
 func (sh *shell) printWarnings(warnings []string) {

@@ -2,6 +2,7 @@ package cqlsh
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,10 +52,7 @@ func (e *editor) read(prompt string) (string, error) {
 }
 
 func historyFile() string {
-	if path := os.Getenv("CQL_HISTORY"); path != "" {
-		return path
-	}
-	return expandHome("~/.cassandra/cqlsh_history")
+	return cmp.Or(os.Getenv("CQL_HISTORY"), expandHome("~/.cassandra/cqlsh_history"))
 }
 
 // load reads the history that cqlsh has saved, if there is one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/planner/access"
 )
 
@@ -33,9 +34,7 @@ func (g cidrGroups) list(ctx context.Context, a admin.CIDRGroup) (r admin.CIDRLi
 	if a.Name == "" {
 		r.Items = slices.Sorted(maps.Keys(groups))
 	}
-	for _, p := range groups[a.Name] {
-		r.Items = append(r.Items, access.PrefixText(p))
-	}
+	r.Items = lists.Append(r.Items, groups[a.Name], access.PrefixText)
 	return r, err
 }
 

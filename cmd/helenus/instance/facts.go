@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/session"
 	"github.com/helenusdb/helenus/planner/access"
@@ -35,11 +36,9 @@ func clientFacts(clients []server.Client) []system.Client {
 
 // preparedFacts are the rows of system.prepared_statements.
 func preparedFacts(h *session.Handler) []system.Prepared {
-	var out []system.Prepared
-	for _, p := range h.PreparedStatements() {
-		out = append(out, system.Prepared{ID: p.ID[:], Keyspace: p.Keyspace, Query: p.Text})
-	}
-	return out
+	return lists.Append(nil, h.PreparedStatements(), func(p session.PreparedStatement) system.Prepared {
+		return system.Prepared{ID: p.ID[:], Keyspace: p.Keyspace, Query: p.Text}
+	})
 }
 
 // metricFacts are the rows of system_views.cql_metrics and batch_metrics.

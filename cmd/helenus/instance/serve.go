@@ -184,9 +184,7 @@ func hintOptions(h *config.Hints) hint.Options {
 		Dir: h.Dir, Window: h.Window, FlushPeriod: h.FlushPeriod, FileBytes: h.FileBytes, MaxBytes: h.PerHostBytes,
 		Throttle: h.Throttle, Disabled: !h.Enabled,
 	}
-	if o.Throttle == 0 {
-		o.Throttle = -1
-	}
+	o.Throttle = cmp.Or(o.Throttle, -1)
 	return o
 }
 
@@ -207,9 +205,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 // compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
 	o := storage.CompactionOptions{Throughput: cfg.CompactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
-	if o.Throughput == 0 {
-		o.Throughput = -1
-	}
+	o.Throughput = cmp.Or(o.Throughput, -1)
 	return o
 }
 

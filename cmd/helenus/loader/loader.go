@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -73,9 +74,7 @@ func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, er
 		if err != nil {
 			return Counts{}, fmt.Errorf("%s: %w", r.Descriptor(), err)
 		}
-		for _, b := range r.Statistics().Stats.PartitionSizes {
-			total += b.Count
-		}
+		total += lists.Sum(r.Statistics().Stats.PartitionSizes, func(b sstable.Bucket) int64 { return b.Count })
 		sources = append(sources, counted{p.StreamAhead(sstable.All(), readAhead), func() {
 			done++
 			o.Read(done, total)

@@ -2,9 +2,11 @@ package nodetool
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // stoppable are the names of Cassandra's OperationType.
@@ -16,11 +18,7 @@ func stop(ctx context.Context, c *call) error {
 	a := admin.StopArguments{ID: c.value("-id")}
 	if len(c.params) > 0 {
 		a.Kind = c.params[0]
-		known := false
-		for _, k := range stoppable {
-			known = known || k == a.Kind
-		}
-		if !known {
+		if !slices.Contains(stoppable, a.Kind) {
 			return wrongUse("compaction_type: can not convert %q to a OperationType", a.Kind)
 		}
 	}
@@ -67,12 +65,7 @@ func autoCompactions(ctx context.Context, c *call) error {
 		t.print(c)
 		return nil
 	}
-	on := 0
-	for _, x := range r.Tables {
-		if x.Running {
-			on++
-		}
-	}
+	on := lists.Count(r.Tables, func(x admin.AutoCompaction) bool { return x.Running })
 	if on > 0 && on < len(r.Tables) {
 		c.printf("partially running\n")
 		return nil

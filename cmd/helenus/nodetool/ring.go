@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // address prints where a node is, with its port when that was asked for.
@@ -224,10 +225,7 @@ func describeCluster(ctx context.Context, c *call) error {
 	}
 	c.printf("\nKeyspaces:\n")
 	for _, ks := range r.Keyspaces {
-		var options []string
-		for _, name := range slices.Sorted(maps.Keys(ks.Options)) {
-			options = append(options, name+"="+ks.Options[name])
-		}
+		options := lists.Map(slices.Sorted(maps.Keys(ks.Options)), func(name string) string { return name + "=" + ks.Options[name] })
 		c.printf("\t%s -> Replication class: %s {%s}\n", ks.Keyspace, ks.Class, strings.Join(options, ", "))
 	}
 	if r.Note != "" {

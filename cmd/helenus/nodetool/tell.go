@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 func version(ctx context.Context, c *call) error {
@@ -182,19 +183,11 @@ func compactionHistory(ctx context.Context, c *call) error {
 }
 
 func merged(m map[int]int64) string {
-	var out []string
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		out = append(out, fmt.Sprintf("%d:%d", k, m[k]))
-	}
-	return "{" + strings.Join(out, ", ") + "}"
+	return "{" + strings.Join(lists.Map(slices.Sorted(maps.Keys(m)), func(k int) string { return fmt.Sprintf("%d:%d", k, m[k]) }), ", ") + "}"
 }
 
 func properties(m map[string]string) string {
-	var out []string
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		out = append(out, k+":"+m[k])
-	}
-	return "{" + strings.Join(out, ", ") + "}"
+	return "{" + strings.Join(lists.Map(slices.Sorted(maps.Keys(m)), func(k string) string { return k + ":" + m[k] }), ", ") + "}"
 }
 
 func tableHistograms(ctx context.Context, c *call) error {

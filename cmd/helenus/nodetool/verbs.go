@@ -1,6 +1,7 @@
 package nodetool
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -342,9 +343,7 @@ func snapshot(ctx context.Context, c *call) error {
 	if list := c.value("-kt"); list != "" {
 		a.List = strings.Split(list, ",")
 	}
-	if a.Tag == "" {
-		a.Tag = strconv.FormatInt(time.Now().UnixMilli(), 10)
-	}
+	a.Tag = cmp.Or(a.Tag, strconv.FormatInt(time.Now().UnixMilli(), 10))
 	options := fmt.Sprintf("{skipFlush=%t", a.SkipFlush)
 	if ttl := c.value("--ttl"); ttl != "" {
 		d, err := period(ttl)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/parser"
 )
@@ -63,12 +64,7 @@ func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })
 	}
-	var sequels []string
-	for _, s := range []string{anyName, "INDEX", "BY"} {
-		if !viable(p.text + " " + anyName + " " + s) {
-			sequels = append(sequels, s)
-		}
-	}
+	sequels := lists.Filter([]string{anyName, "INDEX", "BY"}, func(s string) bool { return !viable(p.text + " " + anyName + " " + s) })
 	return slices.DeleteFunc(words, func(w string) bool {
 		if cql.IsReserved(w) || p.wantsType() && isType(w) {
 			return !viable(p.text + " " + w)

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // Job is one COPY. Its writers and functions are used only by the goroutine that runs it.
@@ -67,9 +68,7 @@ func (j *Job) plan(ctx context.Context, direction string) (p *plan, err error) {
 		return nil, fmt.Errorf("Unrecognized COPY %s options: %s", direction, strings.Join(unknown, ", "))
 	}
 	if j.Columns == nil {
-		for _, c := range p.schema {
-			p.columns = append(p.columns, c.Name)
-		}
+		p.columns = lists.Append(p.columns, p.schema, func(c remote.Column) string { return c.Name })
 	}
 	for _, name := range p.columns {
 		if p.column(name).Name == "" && !slices.Contains(p.skipColumns, name) {
@@ -96,11 +95,7 @@ func (p *plan) quotedTable() string {
 }
 
 func quoted(names []string) string {
-	list := make([]string, len(names))
-	for i, name := range names {
-		list[i] = cql.QuoteIdent(name)
-	}
-	return strings.Join(list, ", ")
+	return strings.Join(lists.Map(names, cql.QuoteIdent), ", ")
 }
 
 // transient reports whether a request may succeed if it is sent again.

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 )
@@ -102,9 +103,7 @@ func (w *writer) write(ctx context.Context, c *chunk) {
 }
 
 func (c *chunk) reject(rows []row, err error, attempts int) {
-	for _, r := range rows {
-		c.bad = append(c.bad, badRow{&c.records[r.index], err, attempts})
-	}
+	c.bad = lists.Append(c.bad, rows, func(r row) badRow { return badRow{&c.records[r.index], err, attempts} })
 }
 
 // send makes one attempt, and returns the batches that deserve another.
@@ -158,9 +157,7 @@ func (w *writer) request(rows []row, timestamp int64) client.Request {
 	if w.counts {
 		b.Type = wire.BatchCounter
 	}
-	for _, r := range rows {
-		b.Items = append(b.Items, wire.BatchItem{Prepared: true, ID: w.prepared.ID, Values: r.values})
-	}
+	b.Items = lists.Append(b.Items, rows, func(r row) wire.BatchItem { return wire.BatchItem{Prepared: true, ID: w.prepared.ID, Values: r.values} })
 	w.bodies = b.Append(w.bodies, w.conn.Version())
 	return client.Request{Op: wire.OpBatch, Body: w.bodies[from:]}
 }
@@ -184,10 +181,7 @@ func (w *writer) group(rows []row) (batches [][]row) {
 
 // convert returns the rows of a chunk that can be read, and rejects the others.
 func (w *writer) convert(c *chunk) []row {
-	fieldOf := make([]int, len(w.markers))
-	for i, m := range w.markers {
-		fieldOf[i] = slices.Index(c.source.order, m.Name)
-	}
+	fieldOf := lists.Map(w.markers, func(m remote.Column) int { return slices.Index(c.source.order, m.Name) })
 	w.rows, w.values, w.bytes = w.rows[:0], w.values[:0], slices.Grow(w.bytes[:0], 1)
 	for i := range c.records {
 		rec, values, bytes := &c.records[i], len(w.values), len(w.bytes)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -39,9 +40,9 @@ func emptyCollections(t *types.Type, v []byte) (n int) {
 	if len(list) == 0 {
 		return 1
 	}
-	for _, p := range list {
-		n += emptyCollections(p.of, p.value) + emptyCollections(t.Elems[len(t.Elems)-1], p.mapped)
-	}
+	n += lists.Sum(list, func(p part) int {
+		return emptyCollections(p.of, p.value) + emptyCollections(t.Elems[len(t.Elems)-1], p.mapped)
+	})
 	return n
 }
 
@@ -94,11 +95,7 @@ func (t Table) WriteExpanded(w io.Writer, before int) {
 }
 
 func rule(widths ...int) string {
-	lines := make([]string, len(widths))
-	for i, n := range widths {
-		lines[i] = strings.Repeat("-", n+2)
-	}
-	return strings.Join(lines, "+")
+	return strings.Join(lists.Map(widths, func(n int) string { return strings.Repeat("-", n+2) }), "+")
 }
 
 // Columns prints names from top to bottom, in the fewest lines of 80 characters.
@@ -113,9 +110,7 @@ func Columns(w io.Writer, names []string) {
 		for i, name := range names {
 			try[i/n] = max(try[i/n], utf8.RuneCountInString(name))
 		}
-		for _, width := range try {
-			total += width + 2
-		}
+		total += lists.Sum(try, func(width int) int { return width + 2 })
 		if total <= 80 {
 			lines, widths = n, try
 			break

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/display"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -39,9 +40,7 @@ func (s *Session) Names(ctx context.Context, column, table, keyspace string) (na
 			text, values = text+" WHERE keyspace_name = ?", []string{keyspace}
 		}
 		rows, _ := s.Lookup(ctx, text, values...) // not every table is in both
-		for _, row := range rows {
-			names = append(names, string(row[0]))
-		}
+		names = lists.Append(names, rows, func(row [][]byte) string { return string(row[0]) })
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
@@ -129,9 +130,7 @@ func (s *Session) Execute(ctx context.Context, text string, p wire.QueryParams, 
 // Lookup returns all rows of a statement with text values. Each row has a cell for every column that it selects.
 func (s *Session) Lookup(ctx context.Context, text string, values ...string) ([][][]byte, error) {
 	p := wire.QueryParams{Consistency: cql.One}
-	for _, v := range values {
-		p.Values = append(p.Values, wire.Value{Bytes: []byte(v)})
-	}
+	p.Values = lists.Append(p.Values, values, func(v string) wire.Value { return wire.Value{Bytes: []byte(v)} })
 	res, err := s.Execute(ctx, text, p, 0)
 	if selected, _, ok := strings.Cut(text, " FROM "); ok && len(res.Rows) > 0 && len(res.Rows[0]) <= strings.Count(selected, ",") {
 		return nil, errors.New("the server's answer lacks columns")
