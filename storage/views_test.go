@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -261,7 +262,9 @@ func TestViewsOfManyWriters(t *testing.T) {
 
 // TestViewsArePurged checks that nothing remains of a row that left a view, once its expired marker is older than
 // gc_grace_seconds.
-func TestViewsArePurged(t *testing.T) {
+func TestViewsArePurged(t *testing.T) { synctest.Test(t, viewsArePurged) }
+
+func viewsArePurged(t *testing.T) {
 	base, all := viewedTables(0)
 	e, _ := mustOpen(t, "data", Options{FS: vfs.NewMem()}, all...)
 	write := func(cells ...row.Cell) {
