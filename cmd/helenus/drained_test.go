@@ -104,3 +104,25 @@ func TestImportDrained(t *testing.T) {
 		}
 	}
 }
+
+// TestImportTwice imports a leveled table with enough SSTables for a compaction. Later calls must take none of them again.
+func TestImportTwice(t *testing.T) {
+	node, data := t.TempDir(), t.TempDir()
+	unpack(t, drained+".tar.gz", node)
+	files, err := filepath.Glob(filepath.Join(node, "data", "shop", "lcs-*", "nb-1-big-*"))
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, name := range files {
+		for _, generation := range "23456" {
+			if err := os.Link(name, strings.Replace(name, "nb-1-big-", "nb-"+string(generation)+"-big-", 1)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for _, want := range []string{"shop.lcs: 6 sstables", "tables with 0 sstables", "tables with 0 sstables"} {
+		if code, out, errs := call(t, "import", "--data-dir", data, filepath.Join(node, "data")); code != 0 || !strings.Contains(out, want) {
+			t.Fatalf("exit %d, want %q in %s%s", code, want, out, errs)
+		}
+	}
+}
