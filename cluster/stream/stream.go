@@ -4,8 +4,8 @@
 //  2. Prepare: it waits for its turn, and names tables and ranges. The sender waits for a slot, flushes, holds its
 //     SSTables and lists them. The receiver checks that they fit on its disk. A session with a slot never waits for a
 //     turn, so nodes cannot wait for each other in a circle.
-//  3. Files: it asks for many files ahead, syncs each and sends RECEIVED. After a wrong checksum it asks again. The
-//     files of a table become live together.
+//  3. Files: it asks for many files ahead, writes each and sends RECEIVED. After a wrong checksum it asks again. The
+//     files of a table are synced, and become live together.
 //  4. Complete, or FAILED with a reason that says whether another try makes sense.
 //
 // The sender only answers, and connections are injected, so the simulator can run a session. Source:
