@@ -24,22 +24,24 @@ type mend struct {
 const log = "cluster/metadata/"
 
 var mends = []mend{
-	{"week: a node is known by its address", "swap", "", []edit{
+	{"week: a node is known by its address", "swap", "ring:566 swap:251", []edit{
 		{"cluster/messaging/outbox.go", "return o.to == c.host || o.to == [16]byte{}", "return true"},
 		{log + "machine.go", "m.view, m.viewed = m.state.at(m.roll.found), m.state", "m.view, m.viewed = m.state, m.state"},
 		{log + "machine.go", "old, next := m.View(), m.state.at(m.roll.found)", "old, next := m.View(), m.state"},
 		{log + "address.go", `if o.Refused != "" && i >= 0 && m.self() != nil {`, "if i < -1 {"},
 	}},
-	{"week: nodes find each other only through the metadata log", "renumber", "", []edit{{log + "roll.go", "\tr.locate(at, d)\n\tfor i", "\tfor i"}}},
-	{"week: a seed with an empty folder begins a second cluster", "wipe", "", []edit{
+	{"week: nodes find each other only through the metadata log", "renumber", "skewring:492 renumber:600", []edit{
+		{log + "roll.go", "\tr.locate(at, d)\n\tfor i", "\tfor i"},
+	}},
+	{"week: a seed with an empty folder begins a second cluster", "wipe", "ring:629 wipe:349", []edit{
 		{log + "search.go", "own, wait := m.claim(), m.opts.Listen", "own, wait := m.claim(), time.Duration(0)"},
 		{log + "search.go", "} else if sameName && m.founded", "} else if false && m.founded"},
 	}},
-	{"week: an older copy of a folder is not noticed", "putback", "", []edit{
+	{"week: an older copy of a folder is not noticed", "putback", "skewring:139 blackout:76 putback:394", []edit{
 		{log + "roll.go", "if m.life.lacks(d.Seen) {", "if false {"},
 		{log + "peers.go", "if msg.GetCommit() > m.disk.last() &&", "if false &&"},
 	}},
-	{"week: a start with an older schema deletes tables", "blackout", "", []edit{
+	{"week: a start with an older schema deletes tables", "blackout", "ring:682 blackout:424", []edit{
 		{log + "disk.go", "hard = cmp.Or(hard, d.hard)\n\tm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit",
 			"if hard != nil || snapshot != nil {\nhard = cmp.Or(hard, d.hard)\nm.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit\n}"},
 		{log + "machine.go", "alone > d.hard.GetCommit() {", "m.alone {"},
@@ -47,28 +49,37 @@ var mends = []mend{
 		{"storage/manifest/run.go", "return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch", "return true"},
 		{"cluster/node_oldschema.go", "if err != nil || run == nil {", "if err != nil || run == nil || s != nil {"},
 	}},
-	{"week: Paxos state outlives TRUNCATE, DROP and purge", "truncate", "", []edit{
+	{"week: Paxos state outlives TRUNCATE, DROP and purge", "truncate", "ring:548 flush:481 damage:845 glitch:180 latecomer:869", []edit{
 		{"cluster/replica/expiry.go", "if t == nil {\n\t\treturn l\n\t}", "if a != nil {\n\t\treturn l\n\t}"},
 	}},
-	{"week: a damaged SSTable stays", "damage", "", []edit{{"cluster/refill_salvage.go", "if s.HasPeers() || !hopeless {", "if !s.HasPeers() && !hopeless {"}}},
-	{"week: the rows of a damaged SSTable are not fetched", "damage", "", []edit{{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"}}},
-	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", "", []edit{
+	{"week: a damaged SSTable stays", "damage", "ring:952 swap:660 damage:449", []edit{
+		{"cluster/refill_salvage.go", "if s.HasPeers() || !hopeless {", "if !s.HasPeers() && !hopeless {"},
+	}},
+	{"week: the rows of a damaged SSTable are not fetched", "damage", "ring:670 stop:573 damage:665", []edit{
+		{"cluster/refill_salvage.go", "if !s.HasPeers() {\n\t\treturn nil", "if true {\n\t\treturn nil"},
+	}},
+	{"week: a node that joined with a slow clock repeats an old TRUNCATE", "latecomer", "ring:625 kill:509 replace:315 latecomer:406", []edit{
 		{"cluster/tableevents/records.go", "if m.Epoch == 0 || firstStart.Epoch == 0 {", "if true {"},
 	}},
 	{"week: view updates after a step back count as truncated", "glitch", "skewring:682 powercut:214 purge:485 glitch:729", []edit{
 		{"cluster/clock/clock.go", "count := advance(&c.count, r.count)", "count := r.wall"},
 	}},
-	{"week: a repair under a fast clock lets tombstones go", "leap,away", "", []edit{
+	{"week: a repair under a fast clock lets tombstones go", "leap,away", "ring:684 stall:0 repair:182 renumber:289 damage:69 baddisk:533 blackout:499 glitch:631 " +
+		"recreate:316 leap:288 fulldisk:310 leave:12 powercut:93 glitch:224 stop:140 away:650", []edit{
 		{"cluster/repair_command.go", "c.begun = c.rs.clock.Trusted()", "c.begun = c.rs.clock.Wall()"},
 		{"cluster/repair_replica.go", "begun.Before(note.Begun) {", "begun.Before(note.Begun) && false {"},
 		{"cluster/repair_replica.go", "if !known || !rs.loaded.Load() {", "if !known || true {"},
 	}},
-	{"week: a failed write ends a node's part in the metadata log", "baddisk", "", []edit{
+	{"week: a failed write ends a node's part in the metadata log", "baddisk", "skewring:81 restart:136 baddisk:582", []edit{
 		{log + "stall.go", "\t\tm.wait(err)\n\t}\n\tm.stall.steps = append", "\t\tm.fail(err)\n\t\treturn\n\t}\n\tm.stall.steps = append"},
 	}},
-	{"week: one full disk fails logged batches", "fulldisk", "", []edit{{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"}}},
-	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", "", []edit{{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"}}},
-	{"week: searches believe a damaged index file", "badindex", "", []edit{
+	{"week: one full disk fails logged batches", "fulldisk", "skewring:34 fulldisk:111", []edit{
+		{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"},
+	}},
+	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", "alone:262 leap:903 readdress:848 fulldisk:505", []edit{
+		{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"},
+	}},
+	{"week: searches believe a damaged index file", "badindex", "alone:45 badindex:989", []edit{
 		{"storage/attached/checked.go", "if crc32.Checksum(b[:min(len(b), checkedBlock)], castagnoli) != c.sums[i] {", "if len(b) == 0 {"},
 		{"storage/attached/checked.go", "if c.changed() {", "if false {"},
 	}},
