@@ -90,11 +90,6 @@ func intOrNil(v *intValue) ast.Expr {
 	return v.Expr
 }
 
-// terms unwraps the grammar's terms.
-func terms(in []term) []ast.Expr {
-	return lists.Append(nil, in, func(t term) ast.Expr { return t.Expr })
-}
-
 // names unwraps the grammar's names.
 func names(in []ident) []string {
 	return lists.Append(nil, in, func(n ident) string { return n.Name })

@@ -106,7 +106,7 @@ func maskOf(m *mask) *ast.Mask {
 	if m.Default {
 		return &ast.Mask{Default: true}
 	}
-	return &ast.Mask{Func: m.Func.Name, Args: terms(m.Args)}
+	return &ast.Mask{Func: m.Func.Name, Args: lists.Append(nil, m.Args, func(t term) ast.Expr { return t.Expr })}
 }
 
 // createIndex returns the tree of CREATE INDEX. It removes OPTIONS from the properties.

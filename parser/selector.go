@@ -231,9 +231,7 @@ func (c *cursor) selected() (ast.Expr, error) {
 		}
 		items, err := c.tuple((*cursor).selector)
 		return &ast.Tuple{Items: items}, err
-	case c.ahead(1) == kindLParen:
-		return c.selectedCall()
-	case isName(k) && c.ahead(1) == kindDot && isFunctionName(c.ahead(2)) && c.ahead(3) == kindLParen:
+	case c.ahead(1) == kindLParen, isName(k) && c.ahead(1) == kindDot && isFunctionName(c.ahead(2)) && c.ahead(3) == kindLParen:
 		return c.selectedCall()
 	case isName(k):
 		return c.selectedColumn()

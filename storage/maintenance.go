@@ -159,12 +159,10 @@ func (e *Engine) checkLog() {
 	if seq == 0 {
 		return
 	}
-	var stores []*table.Store
-	for _, st := range e.tables.Busy() {
-		if first := st.Current().Mem.First(); first != 0 && first <= seq {
-			stores = append(stores, st)
-		}
-	}
+	stores := lists.Filter(e.tables.Busy(), func(st *table.Store) bool {
+		first := st.Current().Mem.First()
+		return first != 0 && first <= seq
+	})
 	if len(stores) > 0 {
 		e.tables.Freeze(stores...)
 	}

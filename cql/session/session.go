@@ -172,12 +172,7 @@ func sameShape(a, b *schema.Table) bool {
 			return false
 		}
 	}
-	for i := range a.Indexes {
-		if a.Indexes[i].Name != b.Indexes[i].Name {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(a.Indexes, b.Indexes, func(x, y *schema.Index) bool { return x.Name == y.Name })
 }
 
 // conn is the session of one client.

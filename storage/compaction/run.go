@@ -202,7 +202,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	}
 	for p := src.Next(); p != nil; p = src.Next() {
 		to := out
-		if len(t.Ranges) > 0 && !inRanges(t.Ranges, p.Token) {
+		if len(t.Ranges) > 0 && !slices.ContainsFunc(t.Ranges, func(r token.Range) bool { return r.Contains(p.Token) }) {
 			if to = out.unrepaired; to == nil {
 				continue
 			}
@@ -231,8 +231,4 @@ func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purge
 		}
 	}
 	return p
-}
-
-func inRanges(ranges []token.Range, tok token.Token) bool {
-	return slices.ContainsFunc(ranges, func(r token.Range) bool { return r.Contains(tok) })
 }

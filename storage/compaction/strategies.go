@@ -2,6 +2,7 @@ package compaction
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/lists"
@@ -48,11 +49,7 @@ func (s *Strategies) groups(v *Inventory) []group {
 		}
 		tables[k] = append(tables[k], t)
 	}
-	for k := range s.byState {
-		if tables[k] == nil {
-			delete(s.byState, k)
-		}
-	}
+	maps.DeleteFunc(s.byState, func(k state, _ Strategy) bool { return tables[k] == nil })
 	slices.SortFunc(states, func(a, b state) int {
 		return cmp.Or(row.CompareBools(a.repaired, b.repaired), slices.Compare(a.pending[:], b.pending[:]))
 	})

@@ -94,12 +94,7 @@ func (d Descriptor) check() error {
 }
 
 func isID(s string) bool {
-	for i := range len(s) {
-		if c := s[i]; (c < '0' || c > '9') && (c < 'a' || c > 'z') && c != '_' {
-			return false
-		}
-	}
-	return true
+	return strings.Trim(s, "0123456789abcdefghijklmnopqrstuvwxyz_") == ""
 }
 
 // List returns the tables in a folder that have a Data.db, sorted by name. It skips other files. An unsupported version

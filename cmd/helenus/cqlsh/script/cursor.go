@@ -1,6 +1,7 @@
 package script
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
@@ -26,10 +27,8 @@ func (c *Cursor) Accept(words ...string) bool {
 	if len(c.rest) < len(words) {
 		return false
 	}
-	for i, w := range words {
-		if !c.rest[i].Is(w) {
-			return false
-		}
+	if !slices.EqualFunc(c.rest[:len(words)], words, Token.Is) {
+		return false
 	}
 	c.rest = c.rest[len(words):]
 	return true
