@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"net/netip"
 	"sync"
@@ -45,9 +46,7 @@ type Detector struct {
 
 // NewDetector returns a detector that does nothing yet, but answers others' echoes.
 func NewDetector(host Host, o DetectorOptions) *Detector {
-	if o.PhiConvictThreshold == 0 {
-		o.PhiConvictThreshold = 8
-	}
+	o.PhiConvictThreshold = cmp.Or(o.PhiConvictThreshold, 8)
 	if o.Traffic == nil {
 		o.Traffic = func(netip.AddrPort) (time.Time, bool) { return time.Time{}, false }
 	}

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -60,9 +61,7 @@ func (machine) AfterFunc(d time.Duration, f func()) (stop func()) {
 
 // New returns a service that only answers others. It is called before the messenger starts.
 func New(m *messaging.Messenger, o Options) *Service {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	s := &Service{o: o}
 	host := machine{m}
 	s.transport = newTransport(host, o.Self)

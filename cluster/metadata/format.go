@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/format"
 )
@@ -27,10 +28,7 @@ func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 	if v <= max(state.Format, format.V1) {
 		return nil, nil
 	}
-	var peers []netip.AddrPort
-	for _, n := range step.missing(state) {
-		peers = append(peers, n.Internode)
-	}
+	peers := lists.Append(nil, step.missing(state), func(n *ring.Node) netip.AddrPort { return n.Internode })
 	for _, d := range s.discover(ctx, peers) {
 		if n := state.Node(d.Host); n != nil && d.Format < v {
 			return nil, fmt.Errorf("node %v runs an earlier version of Helenus: upgrade it first", n.Internode.Addr())
@@ -45,12 +43,7 @@ func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 
 // missing returns the nodes that have not given their word. A lost node never comes back.
 func (step *Step) missing(s *State) (nodes []*ring.Node) {
-	for _, n := range s.Topology.Nodes() {
-		if !slices.Contains(step.Ready, n.ID) && !s.IsLost(n.ID) {
-			nodes = append(nodes, n)
-		}
-	}
-	return nodes
+	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !slices.Contains(step.Ready, n.ID) && !s.IsLost(n.ID) })
 }
 
 func (step *Step) apply(s *State) error {

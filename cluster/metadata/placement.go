@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -153,10 +154,7 @@ func (s *State) independent() bool {
 		}
 		first, last := s.shifts(m, func(*Move) bool { return false }), s.shifts(m, func(*Move) bool { return true })
 		for name := range first {
-			var ranges []token.Range
-			for _, x := range slices.Concat(first[name], last[name]) {
-				ranges = append(ranges, x.Range)
-			}
+			ranges := lists.Append(nil, slices.Concat(first[name], last[name]), func(x ring.Shift) token.Range { return x.Range })
 			if len(token.Union(s.partitioner, ranges...).Within(taken[name])) > 0 {
 				return false
 			}

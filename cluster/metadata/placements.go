@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -27,9 +28,7 @@ func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) 
 	var known persistent.Map[string, *schema.Keyspace]
 	if o := old.state; o != nil && o.Topology == s.Topology && o.AtRest() && s.AtRest() {
 		known, p.byKeyspace, p.byReplication = o.Schema.Keyspaces, old.byKeyspace, maps.Clone(old.byReplication)
-		for _, x := range old.distinct {
-			p.distinct = append(p.distinct, s.renewed(x))
-		}
+		p.distinct = lists.Append(p.distinct, old.distinct, s.renewed)
 	}
 	for was, is := range s.Schema.Keyspaces.Diff(known) {
 		if is == nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -356,9 +357,7 @@ func (r *roll) follow(old, next *State) {
 
 // addresses returns where other nodes of the cluster may be, in order.
 func (r *roll) addresses() (at []netip.AddrPort) {
-	for _, n := range r.others() {
-		at = append(at, n.Internode)
-	}
+	at = lists.Append(nil, r.others(), func(n *ring.Node) netip.AddrPort { return n.Internode })
 	for _, p := range r.found {
 		at = append(at, p.Internode)
 	}

@@ -12,6 +12,7 @@ import (
 	"net/netip"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/format"
@@ -59,12 +60,7 @@ type Outcome struct {
 
 // Node returns the node of an id, or nil.
 func (s *State) Node(id schema.UUID) *ring.Node {
-	for _, n := range s.Topology.Nodes() {
-		if n.ID == id {
-			return n
-		}
-	}
-	return nil
+	return lists.Find(s.Topology.Nodes(), func(n *ring.Node) bool { return n.ID == id })
 }
 
 // Precedes reports whether s is an earlier state than other.
@@ -118,9 +114,7 @@ func (r *NodeRecord) node(p token.Partitioner) (*ring.Node, error) {
 
 func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 	r := NodeRecord{ID: n.ID, Internode: n.Internode, Native: n.Native, DC: n.DC, Rack: n.Rack}
-	for _, t := range n.Tokens {
-		r.Tokens = append(r.Tokens, p.Format(t))
-	}
+	r.Tokens = lists.Append(r.Tokens, n.Tokens, func(t token.Token) string { return p.Format(t) })
 	return r
 }
 
@@ -128,12 +122,8 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
 	r.Format = s.Format
-	for _, n := range s.Topology.Nodes() {
-		r.Nodes = append(r.Nodes, recordOf(n, s.partitioner))
-	}
-	for _, c := range s.Schema.Changes() {
-		r.Schema = append(r.Schema, schema.AppendChange(nil, c))
-	}
+	r.Nodes = lists.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
+	r.Schema = lists.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
 }
 

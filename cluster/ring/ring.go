@@ -10,6 +10,7 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -50,9 +51,7 @@ type owner struct {
 func New(nodes []*Node) *Topology {
 	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}, placed: map[string]*Placement{}}
 	seen, tokens := map[[2]string]bool{}, 0
-	for _, n := range nodes {
-		tokens += len(n.Tokens)
-	}
+	tokens += lists.Sum(nodes, func(n *Node) int { return len(n.Tokens) })
 	t.ring = make([]owner, 0, tokens)
 	for _, n := range nodes {
 		if len(n.Tokens) == 0 {
@@ -64,9 +63,7 @@ func New(nodes []*Node) *Topology {
 			seen[k] = true
 			t.racks[n.DC]++
 		}
-		for _, tok := range n.Tokens {
-			t.ring = append(t.ring, owner{tok, n})
-		}
+		t.ring = lists.Append(t.ring, n.Tokens, func(tok token.Token) owner { return owner{tok, n} })
 	}
 	slices.SortFunc(t.ring, func(a, b owner) int {
 		if c := a.token.Compare(b.token); c != 0 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -15,12 +16,7 @@ func Has(nodes []*Node, id schema.UUID) bool {
 
 // without returns the nodes of list that are not in others.
 func without(list, others []*Node) (out []*Node) {
-	for _, n := range list {
-		if !Has(others, n.ID) {
-			out = append(out, n)
-		}
-	}
-	return out
+	return lists.Filter(list, func(n *Node) bool { return !Has(others, n.ID) })
 }
 
 func sameNodes(a, b []*Node) bool {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -77,10 +78,7 @@ func (s *Service) trackLocked(id schema.UUID, plan Plan, peer netip.AddrPort, se
 func (s *Service) Sessions() (out []Progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, t := range s.history {
-		out = append(out, t.get())
-	}
-	return out
+	return lists.Append(out, s.history, (*tracker).get)
 }
 
 func (t *tracker) get() Progress {
@@ -99,9 +97,7 @@ func (t *tracker) update(change func(*Progress)) {
 // prepared notes the files of the session and returns their size.
 func (t *tracker) prepared(tables [][]transfer.Part) (bytes int64) {
 	parts := slices.Concat(tables...)
-	for _, p := range parts {
-		bytes += p.Bytes
-	}
+	bytes += lists.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })
 	t.update(func(p *Progress) { p.Files, p.Bytes = int64(len(parts)), bytes })
 	return bytes
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -61,9 +62,7 @@ func AlterTable(s *Snapshot, env *Env, d TableAlter) (Result, error) {
 	}
 	if views := a.alterViews(); len(views) > 0 {
 		r.Change = &PutTables{append([]*Table{a.t}, views...)}
-		for _, v := range views {
-			r.Events = append(r.Events, event("UPDATED", "TABLE", v.Keyspace, v.Name))
-		}
+		r.Events = lists.Append(r.Events, views, func(v *Table) Event { return event("UPDATED", "TABLE", v.Keyspace, v.Name) })
 	}
 	return r, err
 }

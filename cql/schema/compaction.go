@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 const compactionPackage = "org.apache.cassandra.db.compaction."
@@ -95,12 +96,7 @@ func checkCompaction(m map[string]string) error {
 	if c.err != nil {
 		return c.err
 	}
-	var unknown []string
-	for _, k := range sortedKeys(m) {
-		if !listed(compactions[m["class"]], k) {
-			unknown = append(unknown, k)
-		}
-	}
+	unknown := lists.Filter(sortedKeys(m), func(k string) bool { return !listed(compactions[m["class"]], k) })
 	if len(unknown) > 0 {
 		return cql.Configf("Properties specified %s are not understood by %s", list(unknown), name)
 	}

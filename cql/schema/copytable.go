@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -86,9 +87,7 @@ func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 		usedTypes(c.Type, used)
 		if m := c.Mask; m != nil {
 			n.Mask = NewMask(m.Keyspace, m.Name, nil, m.Values)
-			for _, arg := range m.Types {
-				n.Mask.Types = append(n.Mask.Types, movedType(arg, k.Name))
-			}
+			n.Mask.Types = lists.Append(n.Mask.Types, m.Types, func(arg *types.Type) *types.Type { return movedType(arg, k.Name) })
 			if m.Keyspace != "system" && m.Keyspace != k.Name {
 				err = cql.Invalidf("Masking function %s doesn't belong to the same keyspace as the table %s.%s", m, k.Name, name)
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -15,19 +16,13 @@ func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'
 
 // mapLiteral returns m as CQL: {'a': 'b', 'c': 'd'}.
 func mapLiteral(m map[string]string) string {
-	entries := make([]string, 0, len(m))
-	for _, k := range sortedKeys(m) {
-		entries = append(entries, quote(k)+": "+quote(m[k]))
-	}
+	entries := lists.Map(sortedKeys(m), func(k string) string { return quote(k) + ": " + quote(m[k]) })
 	return "{" + join(entries) + "}"
 }
 
 // names prints column names, quoted if necessary.
 func names(columns []*Column) string {
-	s := make([]string, len(columns))
-	for i, c := range columns {
-		s[i] = types.QuoteIdent(c.Name)
-	}
+	s := lists.Map(columns, func(c *Column) string { return types.QuoteIdent(c.Name) })
 	return join(s)
 }
 
@@ -180,9 +175,7 @@ func (t *Table) columnsToPrint(internals bool) []*Column {
 		}
 	}
 	if internals {
-		for _, d := range t.allDropped() {
-			all = append(all, d.Column)
-		}
+		all = lists.Append(all, t.allDropped(), func(d DroppedColumn) *Column { return d.Column })
 	}
 	return all
 }
@@ -192,9 +185,7 @@ func (t *Table) columnsToPrint(internals bool) []*Column {
 func (t *Table) allDropped() []DroppedColumn {
 	all := make([]DroppedColumn, 0, len(t.Dropped)+len(t.Readded))
 	for _, m := range []map[string]DroppedColumn{t.Dropped, t.Readded} {
-		for _, n := range sortedKeys(m) {
-			all = append(all, m[n])
-		}
+		all = lists.Append(all, sortedKeys(m), func(n string) DroppedColumn { return m[n] })
 	}
 	buckets := 1
 	for buckets*3 < len(all)*4+3 {
@@ -237,14 +228,8 @@ func (t *Table) propertiesToPrint(internals bool) []string {
 	if t.Virtual {
 		return append(p, comment)
 	}
-	memtable := o.Memtable
-	if memtable == "" {
-		memtable = "default"
-	}
-	extensions := make([]string, 0, len(o.Extensions))
-	for _, k := range sortedKeys(o.Extensions) {
-		extensions = append(extensions, quote(k)+": 0x"+hex.EncodeToString(o.Extensions[k]))
-	}
+	memtable := cmp.Or(o.Memtable, "default")
+	extensions := lists.Map(sortedKeys(o.Extensions), func(k string) string { return quote(k) + ": 0x" + hex.EncodeToString(o.Extensions[k]) })
 	p = append(p,
 		"additional_write_policy = "+quote(o.AdditionalWritePolicy),
 		fmt.Sprintf("allow_auto_snapshot = %t", !isFalse(o.AllowAutoSnapshot)),

@@ -1,10 +1,12 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -95,9 +97,7 @@ func (w *describer) row(k *Keyspace, kind, name string, create func() string) {
 
 // named describes a keyspace, or the current one if name is empty.
 func (w *describer) named(name string) ([]Description, error) {
-	if name == "" {
-		name = w.d.Current
-	}
+	name = cmp.Or(name, w.d.Current)
 	if name == "" {
 		return nil, cql.Invalidf("No keyspace specified and no current keyspace")
 	}
@@ -144,10 +144,7 @@ func (w *describer) listing() ([]Description, error) {
 // element describes an element of a keyspace.
 func (w *describer) element() ([]Description, error) {
 	d := w.d
-	ks := d.Keyspace
-	if ks == "" {
-		ks = d.Current
-	}
+	ks := cmp.Or(d.Keyspace, d.Current)
 	if ks == "" {
 		if d.Kind == cql.DescribeGeneric {
 			return nil, cql.Invalidf("'%s' not found in keyspaces", d.Name)
@@ -223,10 +220,7 @@ func (w *describer) keyspace(k *Keyspace) {
 
 func (w *describer) table(k *Keyspace, t *Table) {
 	w.row(k, "table", t.Name, func() string { return w.printTable(t) })
-	names := make([]string, len(t.Indexes))
-	for i, x := range t.Indexes {
-		names[i] = x.Name
-	}
+	names := lists.Map(t.Indexes, func(x *Index) string { return x.Name })
 	for _, n := range ignoringCase(names) {
 		w.index(k, t, t.Index(n))
 	}
@@ -257,11 +251,7 @@ func (w *describer) index(k *Keyspace, t *Table, x *Index) {
 
 // sortedKeyspaces returns all keyspaces in the order of DESCRIBE.
 func (s *Snapshot) sortedKeyspaces() []*Keyspace {
-	var all []*Keyspace
-	for _, n := range ignoringCase(s.KeyspaceNames()) {
-		all = append(all, s.Keyspaces.At(n))
-	}
-	return all
+	return lists.Append(nil, ignoringCase(s.KeyspaceNames()), s.Keyspaces.At)
 }
 
 // ignoringCase sorts names in place, ignoring case, and returns them.

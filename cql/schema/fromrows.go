@@ -1,12 +1,14 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -136,9 +138,7 @@ func (f *fromRecords) leave(format string, args ...any) {
 // parse parses a type in a keyspace.
 func (f *fromRecords) parse(ks, text string) (*types.Type, error) {
 	return types.Parse(text, func(k, name string) *types.Type {
-		if k == "" {
-			k = ks
-		}
+		k = cmp.Or(k, ks)
 		if u := f.udts[[2]string{k, name}]; u != nil {
 			return u
 		}
@@ -149,12 +149,7 @@ func (f *fromRecords) parse(ks, text string) (*types.Type, error) {
 // types creates the user types, each after those that it uses.
 func (f *fromRecords) types() error {
 	f.udts = map[[2]string]*UserType{}
-	var waiting []Record
-	for _, u := range f.r["types"] {
-		if !IsSystem(u.text("keyspace_name")) {
-			waiting = append(waiting, u)
-		}
-	}
+	waiting := lists.Filter(f.r["types"], func(u Record) bool { return !IsSystem(u.text("keyspace_name")) })
 	for len(waiting) > 0 {
 		var later []Record
 		var last error
@@ -261,13 +256,7 @@ func (f *fromRecords) view(r Record) (string, error) {
 
 // of returns the rows of a system_schema table that belong to t.
 func (f *fromRecords) of(table string, t *Table) []Record {
-	var out []Record
-	for _, r := range f.r[table] {
-		if r.text("keyspace_name") == t.Keyspace && r.text("table_name") == t.Name {
-			out = append(out, r)
-		}
-	}
-	return out
+	return lists.Filter(f.r[table], func(r Record) bool { return r.text("keyspace_name") == t.Keyspace && r.text("table_name") == t.Name })
 }
 
 func (f *fromRecords) options(r Record) (Options, error) {
@@ -278,9 +267,7 @@ func (f *fromRecords) options(r Record) (Options, error) {
 		if m != nil {
 			*dst = m
 		}
-		if err == nil {
-			err = e
-		}
+		err = cmp.Or(err, e)
 	}
 	text := func(name string, dst *string) {
 		if r[name] != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -90,11 +91,7 @@ func (f *Function) kind() string {
 }
 
 func printEach[T any](list []T, print func(T) string) []string {
-	names := make([]string, len(list))
-	for i, t := range list {
-		names[i] = print(t)
-	}
-	return names
+	return lists.Map(list, print)
 }
 
 // bareType prints a tuple without frozen<>.
@@ -131,12 +128,7 @@ func (k *Keyspace) Overloads(name string) (all []*Function) {
 
 // Function returns a function or aggregate, or nil. k may be nil.
 func (k *Keyspace) Function(name string, args []*types.Type) *Function {
-	for _, f := range k.Overloads(name) {
-		if f.takes(args) {
-			return f
-		}
-	}
-	return nil
+	return lists.Find(k.Overloads(name), func(f *Function) bool { return f.takes(args) })
 }
 
 // Parts returns the state function of an aggregate, and its final function or nil.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -120,11 +121,7 @@ func (x *Index) target() string {
 }
 
 func (d *IndexDef) targetNames() string {
-	var names []string
-	for _, target := range d.Targets {
-		names = append(names, types.QuoteIdent(target.Column))
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(d.Targets, func(target TargetDef) string { return types.QuoteIdent(target.Column) }), ", ")
 }
 
 // checkCustom validates an index that has a class.

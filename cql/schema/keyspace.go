@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // The maximum lengths of names. Source: org.apache.cassandra.schema.SchemaConstants.
@@ -160,12 +161,8 @@ func DropKeyspace(s *Snapshot, d DropDef) (Result, error) {
 	for _, f := range slices.Backward(k.FunctionsInOrder()) {
 		r.Events = append(r.Events, f.Event("DROPPED"))
 	}
-	for _, n := range k.TableNames() {
-		r.Events = append(r.Events, event("DROPPED", "TABLE", k.Name, n))
-	}
-	for _, n := range k.TypeNames() {
-		r.Events = append(r.Events, event("DROPPED", "TYPE", k.Name, n))
-	}
+	r.Events = lists.Append(r.Events, k.TableNames(), func(n string) Event { return event("DROPPED", "TABLE", k.Name, n) })
+	r.Events = lists.Append(r.Events, k.TypeNames(), func(n string) Event { return event("DROPPED", "TYPE", k.Name, n) })
 	r.Events = append(r.Events, r.Answer)
 	return r, nil
 }

@@ -2,12 +2,14 @@ package schema
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // tableOptions are the properties of CREATE and ALTER TABLE.
@@ -50,9 +52,7 @@ func DefaultOptions() Options {
 func setOptions(env *Env, p properties, o *Options, created bool) error {
 	var err error
 	check := func(e error) {
-		if err == nil {
-			err = e
-		}
+		err = cmp.Or(err, e)
 	}
 	text := func(name string, dst *string, parse func(string) (string, error)) {
 		v, ok, e := p.text(name)
@@ -182,12 +182,7 @@ func parseReadRepair(v string) (string, error) {
 
 // parseCaching normalises the caching option. Source: org.apache.cassandra.schema.CachingParams.fromMap.
 func parseCaching(m map[string]string) (map[string]string, error) {
-	var unknown []string
-	for _, k := range sortedKeys(m) {
-		if k != "keys" && k != "rows_per_partition" {
-			unknown = append(unknown, k)
-		}
-	}
+	unknown := lists.Filter(sortedKeys(m), func(k string) bool { return k != "keys" && k != "rows_per_partition" })
 	if len(unknown) > 0 {
 		return nil, cql.Configf("Invalid caching sub-options %s: only 'keys' and 'rows_per_partition' are allowed", list(unknown))
 	}

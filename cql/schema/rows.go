@@ -3,6 +3,7 @@ package schema
 import (
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -111,17 +112,13 @@ func droppedRows(k *Keyspace, t *Table) (rows [][][]byte) {
 }
 
 func indexRows(k *Keyspace, t *Table) (rows [][][]byte) {
-	for _, x := range t.Indexes {
-		rows = append(rows, [][]byte{[]byte(k.Name), []byte(t.Name), []byte(x.Name), []byte(x.Kind), types.AppendTextMap(nil, x.Options)})
-	}
-	return rows
+	return lists.Append(nil, t.Indexes, func(x *Index) [][]byte {
+		return [][]byte{[]byte(k.Name), []byte(t.Name), []byte(x.Name), []byte(x.Kind), types.AppendTextMap(nil, x.Options)}
+	})
 }
 
 func typeRows(k *Keyspace, t *UserType) (rows [][][]byte) {
-	var fields []string
-	for _, e := range t.Elems {
-		fields = append(fields, e.String())
-	}
+	fields := lists.Append(nil, t.Elems, (*types.Type).String)
 	return append(rows, [][]byte{[]byte(k.Name), []byte(t.Name), types.AppendTexts(nil, t.Fields), types.AppendTexts(nil, fields)})
 }
 

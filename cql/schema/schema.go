@@ -4,11 +4,12 @@
 package schema
 
 import (
+	"maps"
 	"slices"
-	"sort"
 	"sync"
 	"sync/atomic"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/types"
 )
@@ -172,12 +173,7 @@ func (t *Table) HasStatics() bool { return len(t.Static) > 0 }
 
 // Index returns the index with a name, or nil.
 func (t *Table) Index(name string) *Index {
-	for _, x := range t.Indexes {
-		if x.Name == name {
-			return x
-		}
-	}
-	return nil
+	return lists.Find(t.Indexes, func(x *Index) bool { return x.Name == name })
 }
 
 // UserType is a user-defined type. Its Kind is UDT, and it is not frozen.
@@ -244,10 +240,7 @@ func (k *Keyspace) TableNames() []string { return slices.Sorted(k.Tables.Keys())
 func (k *Keyspace) TypeNames() []string { return sortedKeys(k.Types) }
 
 func sortedKeys[V any](m map[string]V) []string {
-	names := make([]string, 0, len(m))
-	for n := range m {
-		names = append(names, n)
-	}
-	sort.Strings(names)
+	names := slices.AppendSeq(make([]string, 0, len(m)), maps.Keys(m))
+	slices.Sort(names)
 	return names
 }

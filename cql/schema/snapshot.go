@@ -9,6 +9,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -59,18 +60,10 @@ func (s *Snapshot) Changes() []Change {
 		if isReplicatedSystem(name) {
 			continue
 		}
-		for _, n := range k.TypeNames() {
-			all = append(all, &PutType{k.Types[n]})
-		}
-		for _, t := range k.SortedTables() {
-			all = append(all, &PutTable{t})
-		}
-		for _, f := range k.FunctionsInOrder() {
-			all = append(all, &PutFunction{f})
-		}
-		for _, n := range k.NoteChanges() {
-			all = append(all, n)
-		}
+		all = lists.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
+		all = lists.Append(all, k.SortedTables(), func(t *Table) Change { return &PutTable{t} })
+		all = lists.Append(all, k.FunctionsInOrder(), func(f *Function) Change { return &PutFunction{f} })
+		all = lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 	}
 	return all
 }

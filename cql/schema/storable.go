@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -27,9 +28,7 @@ func CheckStorable(s *Snapshot, c Change) error {
 		return err
 	}
 	changes := next.Keyspaces.At(put.Type.Keyspace).restChanges()
-	for _, t := range next.usersOf(put.Type) {
-		changes = append(changes, &PutTable{t})
-	}
+	changes = lists.Append(changes, next.usersOf(put.Type), func(t *Table) Change { return &PutTable{t} })
 	for _, x := range changes {
 		for _, t := range typesOf(x) {
 			if t.ReferencesUserType(put.Type.Keyspace, put.Type.Name) && depthOf(t) > maxTypeDepth {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -33,10 +34,7 @@ func (r *TypeRef) String() string {
 		name = r.Keyspace + "." + name
 	}
 	if len(r.Params) > 0 {
-		params := make([]string, len(r.Params))
-		for i, p := range r.Params {
-			params[i] = p.String()
-		}
+		params := lists.Map(r.Params, (*TypeRef).String)
 		if r.isVector() {
 			params = append(params, strconv.Itoa(r.Dim))
 		}

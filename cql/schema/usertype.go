@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -169,10 +170,7 @@ func qualified(t *types.Type) string {
 	if len(t.Elems) == 0 {
 		return t.String()
 	}
-	parts := make([]string, len(t.Elems))
-	for i, e := range t.Elems {
-		parts[i] = qualified(e)
-	}
+	parts := lists.Map(t.Elems, qualified)
 	s := t.Kind.String() + "<" + join(parts) + ">"
 	if t.Kind == types.Vector {
 		return t.String()

@@ -3,6 +3,8 @@ package schema
 import (
 	"crypto/md5"
 	"encoding/binary"
+
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // digest sums up everything on which nodes must agree: all but the virtual keyspaces and the two local ones. It adds
@@ -61,16 +63,9 @@ func (k *Keyspace) restChanges() []Change {
 		return nil
 	}
 	all := []Change{&PutKeyspace{k.Name, k.DurableWrites, k.Replication}}
-	for _, n := range k.TypeNames() {
-		all = append(all, &PutType{k.Types[n]})
-	}
-	for _, f := range k.Functions {
-		all = append(all, &PutFunction{f})
-	}
-	for _, n := range k.NoteChanges() {
-		all = append(all, n)
-	}
-	return all
+	all = lists.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
+	all = lists.Append(all, k.Functions, func(f *Function) Change { return &PutFunction{f} })
+	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
 // WholeVersion returns the version that earlier releases give this schema: one hash of all of it. The first call takes

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 )
 
@@ -398,12 +399,7 @@ func (a *alteration) alterViews() (changed []*Table) {
 
 // column returns a column before ByID is filled.
 func (t *Table) column(id ColumnID) *Column {
-	for _, c := range t.AllColumns() {
-		if c.ID == id {
-			return c
-		}
-	}
-	return nil
+	return lists.Find(t.AllColumns(), func(c *Column) bool { return c.ID == id })
 }
 
 // whereText prints a view's WHERE clause with the current column names of its base table.

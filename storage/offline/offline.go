@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
@@ -65,10 +66,7 @@ func byGeneration(a, b sstable.Descriptor) int {
 // Live returns the live SSTables, oldest first.
 func (o *Folder) Live() (out []manifest.Written) {
 	live := o.manifest.Entry(o.Table.ID).Live
-	for _, d := range slices.SortedFunc(maps.Keys(live), byGeneration) {
-		out = append(out, live[d])
-	}
-	return out
+	return lists.Append(out, slices.SortedFunc(maps.Keys(live), byGeneration), func(d sstable.Descriptor) manifest.Written { return live[d] })
 }
 
 // Obsolete returns the SSTables that were replaced or never finished, but may still have files.
