@@ -70,7 +70,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Engine: engine, Host: n.self.ID, Micros: n.clock.Timestamp, Count: n.clock.Count, Now: n.clock.Trusted, Token: token,
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
-		TruncatedOn: n.emptiedOn, CountOn: n.countOn, HasElders: n.clock.HasElders, Remade: n.remade,
+		TruncatedOn: n.emptiedOn, CountOn: n.countOn, HasElders: n.clock.HasElders, Remade: n.remade, Alive: n.alive,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // keep all view rows here, even for an imported keyspace that has no replica yet

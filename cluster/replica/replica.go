@@ -57,8 +57,9 @@ type Options struct {
 	// Gaps says which rows this node has lost. It may be nil.
 	Gaps *refill.Gaps
 	// NewID returns a unique version 1 UUID. Send delivers view updates, encoded by request.EncodeMutations, to another
-	// replica; view is one of their views. A single node needs neither.
+	// replica; view is one of their views. Alive reports whether a node is up. A single node needs none of them.
 	NewID func() schema.UUID
+	Alive func(*ring.Node) bool
 	Send  func(to *ring.Node, view schema.UUID, record []byte, done func(error))
 }
 

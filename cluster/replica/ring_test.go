@@ -177,7 +177,7 @@ func (n *node) start() {
 	}
 	r := New(Options{
 		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.ring.tableOf, Placement: placement, DC: n.self.DC,
-		NewID: newID, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
+		NewID: newID, Alive: n.Alive, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
 			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
 			n.host.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
 		},

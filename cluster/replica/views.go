@@ -63,47 +63,39 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 	switch p := r.opts.Placement(view); {
 	case p == nil:
 	case p.Other() == nil:
-		if n := r.partner(p, base, of); n != nil {
-			return []*ring.Node{n}
-		}
+		return r.partners(p, base, of)
 	case ring.Has(p.Complete(base), r.opts.Host):
 		return p.Writers(of)
 	}
 	return nil
 }
 
-// partner returns the view replica that this base replica updates, or nil if this node is no base replica. A node that
+// partners returns the view replica that this base replica updates, or nil if this node is no base replica. A node that
 // is in both lists is its own partner. The remaining base and view replicas are paired by position.
 // NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
-func (r *Replica) partner(p *ring.Placement, base, of token.Token) *ring.Node {
-	near := func(list []*ring.Node) (out []*ring.Node) {
+//
+// The partners of base replicas that are down are added. This node may be the only other one that has the old row, and
+// one view replica alone cannot take that row out of a read at QUORUM.
+func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring.Node) {
+	near := func(list []*ring.Node) []*ring.Node {
 		return lists.Filter(list, func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 	}
 	bases, views := near(p.Replicas(base)), near(p.Replicas(of))
-	at, i := -1, 0
+	if !ring.Has(bases, r.opts.Host) {
+		return nil
+	}
+	free := lists.Filter(views, func(n *ring.Node) bool { return !ring.Has(bases, n.ID) })
 	for _, n := range bases {
-		both := ring.Has(views, n.ID)
-		switch {
-		case n.ID != r.opts.Host:
-		case both:
-			return n
-		default:
-			at = i
-		}
-		if !both {
-			i++
-		}
-	}
-	for _, n := range views {
-		if at < 0 {
-			return nil
-		}
-		if !ring.Has(bases, n.ID) {
-			if at == 0 {
-				return n
+		partner := n
+		if !ring.Has(views, n.ID) {
+			if len(free) == 0 {
+				continue
 			}
-			at--
+			partner, free = free[0], free[1:]
+		}
+		if n.ID == r.opts.Host || !r.opts.Alive(n) && r.opts.Alive(partner) {
+			out = append(out, partner)
 		}
 	}
-	return nil
+	return out
 }

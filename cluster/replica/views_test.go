@@ -110,6 +110,56 @@ func TestViews(t *testing.T) {
 	})
 }
 
+// TestViewWithoutReplica changes a row at QUORUM while a replica is down. Of the other two, only one has the old row.
+func TestViewWithoutReplica(t *testing.T) {
+	for seed := range uint64(12) {
+		r := newRing(t, seed, 6, 3)
+		key := intBytes(int(seed))
+		replicas := r.placement.Replicas(token.Murmur3{}.Token(key))
+		on := func(i int) *node { return r.nodes[replicas[i].ID[0]-1] }
+		write := func(v int, nodes ...*node) {
+			var b request.Builder
+			b.Reset(r.viewed, key, token.Murmur3{}.Token(key))
+			b.Row([][]byte{intBytes(0)})
+			b.Cell(row.Cell{Column: 3, Value: intBytes(v), Timestamp: int64(v), Local: row.NoLocal})
+			for _, n := range nodes {
+				if err := n.replica.Apply([]request.Mutation{b.Mutation()}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			r.world.Run(time.Second)
+		}
+		view := &request.Read{Table: r.viewed.Views[0], Keys: [][]byte{intBytes(1)}, Now: r.world.Now().Unix()}
+		showing := func() (nodes int) {
+			for _, n := range r.nodes {
+				if !n.host.Up() {
+					continue
+				}
+				it, err := n.engine.Read(t.Context(), view)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if it = row.LiveFilter(it, view.Table, view.Now); it.NextPartition() && it.NextRow() != nil {
+					nodes++
+				}
+				it.Close()
+			}
+			return nodes
+		}
+		write(1, on(0), on(1))
+		on(0).coord.StartRead(t.Context(), r.placement, view, cql.All, func(*answer.Answer, error) {})
+		if r.world.Run(time.Second); showing() != 3 {
+			t.Fatalf("seed %d: the read repair has brought the row to %d view replicas", seed, showing())
+		}
+		on(1).crash()
+		r.world.Run(3 * time.Second)
+		if write(2, on(0), on(2)); showing() > 1 {
+			t.Errorf("seed %d: a quorum of the view still has the old row", seed)
+		}
+		r.close()
+	}
+}
+
 // shown lists the rows of a partition that have a value, as "k c v".
 func shown(t *schema.Table, p *answer.Partition, now int64) (out []string) {
 	for _, u := range p.Items {
