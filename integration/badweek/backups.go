@@ -103,6 +103,7 @@ func (w *week) rewind() {
 		}
 		w.ready(w.members...)
 	})
+	w.checkSchema() // the restore is complete when the nodes have begun their metadata log anew, and that needs all of them
 }
 
 // putSnapshot restores a stopped node as backup tools do. They empty the commit log or the whole disk, and replace
