@@ -47,7 +47,7 @@ func aDay(t *testing.T, seed uint64) (got tally) {
 	r := &day{testRing: newRingOf(t, seed, 3, 3, table), last: map[token.Range]time.Time{}, busy: map[token.Range]*node{}, kept: map[*node]map[upkeep.Part]time.Time{}}
 	r.hintless = true
 	w, random := r.world, r.world.Rand()
-	w.Faults.Drop = random.Float64() * 0.1
+	w.Faults.Drop = random.Float64() * 0.05 // at 0.1 a range with differences can fail ten repairs in a row, by chance
 	for _, x := range r.placement.Topology.Ranges() {
 		r.last[x.Range] = w.Now()
 	}
