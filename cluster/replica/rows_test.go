@@ -268,7 +268,7 @@ func (f *fuse) Err() error {
 	return f.Context.Err()
 }
 
-// stuckAfter is the time after which a read counts as stuck. It is well beyond the last fault.
+// stuckAfter is the time after which a page counts as stuck. A whole read may take longer: each page can wait for a silent replica.
 const stuckAfter = time.Minute
 
 // pages reads all that rd asks for, limit rows at a time.
@@ -276,14 +276,14 @@ func (n *node) pages(rd request.Read, limit int) (map[[2]int]content, error) {
 	found := map[[2]int]content{}
 	inPartition := map[int]int{} // how many rows were found
 	ctx := &fuse{Context: n.life, t: n.ring.t}
-	var ended atomic.Bool
-	defer ended.Store(true)
-	n.host.AfterFunc(stuckAfter, func() {
-		if !ended.Load() {
-			n.ring.t.Errorf("a read has not ended after %v", stuckAfter)
-		}
-	})
-	for {
+	var ended atomic.Int64 // the number of pages
+	defer ended.Add(1)
+	for page := int64(0); ; page = ended.Add(1) {
+		n.host.AfterFunc(stuckAfter, func() {
+			if ended.Load() == page {
+				n.ring.t.Errorf("a page has not ended after %v", stuckAfter)
+			}
+		})
 		one := rd
 		one.RowLimit, one.Now = limit, n.host.Now().Unix()
 		it, err := n.coord.Read(ctx, n.ring.placement, &one, cql.Quorum)
