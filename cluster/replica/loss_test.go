@@ -107,7 +107,7 @@ func losses(t *testing.T, seed uint64) (got tally) {
 	r.equal(parts)
 	rows, names := first.Fetched.Load()+first.Sent.Load(), first.Compared.Load()
 	t.Logf("seed %d: %d writes were lost, and replicas differ in %d bytes: %d bytes of rows travelled and %d of names", seed, len(missing), difference, rows, names)
-	if rows+names > 2*int64(difference)+32*lossPartitions { // the digests travel even if nothing differs
+	if rows+names > 2*int64(max(difference, 4<<10)) { // the digests travel even if little differs
 		t.Errorf("seed %d: too much has travelled", seed)
 	}
 	again := func(when string) {
