@@ -59,7 +59,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 	saved := []*schema.Table{table, nodeCarrier(n.Schema()), schemaCarrier(n.Schema())}
 	must(n.Snapshot(t.Context(), "s", false, 0, saved))
 	reader, err := n.engine.Live(table.ID)
-	must(errors.Join(err, n.engine.Truncate(table.ID)))
+	must(errors.Join(err, n.engine.Truncate(table.ID, nil)))
 	write(2)
 	write(3)
 	killed := mem.CrashClone(random)

@@ -38,7 +38,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		if next.Schema.ByID.At(d.Table) == nil {
 			continue
 		}
-		if err := n.engine.Truncate(d.Table); err != nil {
+		if err := n.engine.Truncate(d.Table, nil); err != nil {
 			n.opts.Log.Error("The rows of a dropped table may come back in its successor: truncate that", slog.Any("reason", err))
 		}
 	}

@@ -86,7 +86,7 @@ func (rf *refillService) rejoin(ctx context.Context) error {
 			continue
 		}
 		rf.opts.Log.Warn("A table was truncated or dropped after this folder was copied, and is truncated now", slog.String("table", t.Keyspace+"."+t.Name))
-		if err := unlessDropped(rf.engine.Truncate(t.ID)); err != nil {
+		if err := unlessDropped(rf.engine.Truncate(t.ID, nil)); err != nil {
 			return err
 		}
 		if err := rf.events.NoteCaughtUp(rf.withViews(t.ID), truncated, dropped); err != nil {

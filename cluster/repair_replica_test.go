@@ -115,7 +115,7 @@ func TestIncrementalRepair(t *testing.T) {
 	d.expect(5, 9, 2, a, b)
 	d.repair(admin.RepairOptions{}, "successfully")
 
-	d.must(c.engine.Truncate(d.table.ID)) // a lost disk
+	d.must(c.engine.Truncate(d.table.ID, nil)) // a lost disk
 	d.repair(admin.RepairOptions{Preview: true}, "was in sync")
 	r := a.state.Load().topology.Ranges()[1]
 	d.repair(admin.RepairOptions{Validate: true, Start: token.Murmur3{}.Format(r.Start), End: token.Murmur3{}.Format(r.End)}, "inconsistent")

@@ -127,7 +127,7 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	ids := tr.withViews(table)
 	defer tr.disks.lendReserve(ids...)()
 	note := func() error { return tr.events.Note(tableevents.Truncated, tr.events.Mark(), ids...) }
-	err := tr.engine.TruncateAfter(table, func() error {
+	err := tr.engine.Truncate(table, func() error {
 		defer tr.replica.AwaitReplays()
 		return note()
 	})

@@ -72,7 +72,7 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 	for _, d := range drops {
 		if d.Generation > last.Generation || d.Generation == last.Generation && d.Epoch > last.Epoch {
 			tr.noteDrops([]tableevents.Drop{d})
-			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table)))
+			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table, nil)))
 		}
 	}
 	var unrecorded []tableevents.Drop // the metadata log has them, and the commit log has failed or lost its end

@@ -230,7 +230,7 @@ func (vb *viewBuilder) renewViews(t *schema.Table) error {
 	}
 	for _, v := range views {
 		vb.noteView(vb.engine, v.ID, false) // the truncation syncs this record, so a start finishes the build
-		err := vb.engine.Truncate(v.ID)
+		err := vb.engine.Truncate(v.ID, nil)
 		if err == nil {
 			err = vb.engine.BuildView(vb.life, v.ID)
 		}

@@ -206,7 +206,7 @@ func TestDropDuringCompaction(t *testing.T) {
 		waitFor(t, func() bool { return len(e.Compactions().Running()) > 0 })
 		if drop {
 			e.SetSchema(snapshotOf(other))
-		} else if err := e.Truncate(table.ID); err != nil {
+		} else if err := e.Truncate(table.ID, nil); err != nil {
 			t.Fatal(err)
 		}
 		e.Compactions().SetThroughput(0)
@@ -297,7 +297,7 @@ func TestCompactionStress(t *testing.T) {
 		mustFlush(t, e)
 		if len(tables) == 2 && r.IntN(2) == 0 {
 			mustApply(t, e, kv(other, 1, 1, 1, 1))
-			return e.Truncate(other.ID)
+			return e.Truncate(other.ID, nil)
 		}
 		return nil
 	})

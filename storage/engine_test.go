@@ -112,7 +112,7 @@ func TestRestart(t *testing.T) {
 	for i := range 50 {
 		mustApply(t, e, kv(a, 1, i%3, i, int64(i)), kv(b, 2, 1, i, int64(i)), kv(gone, 3, 1, i, 1))
 	}
-	if err := e.Truncate(b.ID); err != nil {
+	if err := e.Truncate(b.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	if got := values(t, e, b); got != "" {
@@ -231,7 +231,7 @@ func TestTruncateCrash(t *testing.T) {
 				mustApply(t, e, kv(table, generation, i, generation, 1))
 			}
 			if r.IntN(3) > 0 {
-				if err := e.Truncate(table.ID); err != nil {
+				if err := e.Truncate(table.ID, nil); err != nil {
 					t.Fatal(err)
 				}
 				generation++
@@ -316,7 +316,7 @@ func TestRefused(t *testing.T) {
 	if _, err := e.Read(context.Background(), &request.Read{Table: other}); !errors.Is(err, ErrUnknownTable) {
 		t.Errorf("read of an unknown table: %v", err)
 	}
-	if err := e.Truncate(other.ID); !errors.Is(err, ErrUnknownTable) {
+	if err := e.Truncate(other.ID, nil); !errors.Is(err, ErrUnknownTable) {
 		t.Errorf("truncation of an unknown table: %v", err)
 	}
 	if got := values(t, e, table); got != "" {
@@ -362,7 +362,7 @@ func TestFailingDisk(t *testing.T) {
 	if _, err := e.Apply([]request.Mutation{kv(table, 1, 3, 3, 1)}); !errors.Is(err, boom) {
 		t.Errorf("a write afterwards: %v", err)
 	}
-	if err := e.Truncate(table.ID); !errors.Is(err, boom) {
+	if err := e.Truncate(table.ID, nil); !errors.Is(err, boom) {
 		t.Errorf("a truncation afterwards: %v", err)
 	}
 	if _, err := e.Read(context.Background(), &request.Read{Table: table, Keys: [][]byte{int32Value(1)}}); err != nil {
@@ -623,7 +623,7 @@ func TestConcurrent(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			if err := e.Truncate(other.ID); err != nil {
+			if err := e.Truncate(other.ID, nil); err != nil {
 				t.Error(err)
 			}
 			e.MemoryBytes()
@@ -664,7 +664,7 @@ func TestIndexNotBuilt(t *testing.T) {
 		t.Errorf("the built index finds %d rows", n)
 	}
 	// An index on an empty table counts as built at once, also after a truncation.
-	if err := e.Truncate(indexed.ID); err != nil {
+	if err := e.Truncate(indexed.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	if !e.IndexBuilt(indexed.ID, x.Name) {

@@ -100,7 +100,7 @@ func (w *faulted) script(steps int) {
 		case n < 5 && w.emptied == nil:
 			x := w.plain()
 			w.event++
-			if w.e.Truncate(x.table.ID) != nil {
+			if w.e.Truncate(x.table.ID, nil) != nil {
 				w.emptied, w.emptiedAt = x, w.event
 				cancel()
 				return

@@ -94,7 +94,7 @@ func TestTruncateFlushed(t *testing.T) {
 		t.Fatal("no files")
 	}
 	mustApply(t, e, kv(a, 7, 7, 7, 7))
-	if err := e.Truncate(a.ID); err != nil {
+	if err := e.Truncate(a.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	mustApply(t, e, kv(a, 8, 8, 8, 8))

@@ -17,7 +17,7 @@ type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
 	Flushed func(table *schema.Table, f *table.File)
 	// Discard is called before a truncation or drop discards a table's data. The files stay during the call. Memtables
-	// were flushed before if FlushBeforeDiscard returned true. TruncateAfter fails if Discard does.
+	// were flushed before if FlushBeforeDiscard returned true. Truncate fails if Discard does.
 	Discard func(table *schema.Table, files []*table.File, dropped bool) error
 	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
 	// durable first.

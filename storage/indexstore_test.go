@@ -94,7 +94,7 @@ func TestIndexOnDisk(t *testing.T) {
 	check(10, 10, 10, 10, 60)
 	restart()
 	check(10, 10, 10, 10, 60)
-	if err := e.Truncate(table.ID); err != nil {
+	if err := e.Truncate(table.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	mustApply(t, e, kv(table, 1, 1, 3, 9))

@@ -53,7 +53,7 @@ func TestTruncationInLongRun(t *testing.T) {
 	e, _ := openAt(t, o, schemaAt(10, tables...))
 	defer func() { errorsOf(t, e.Close()) }()
 	for _, table := range tables[:3] {
-		errorsOf(t, e.Truncate(table.ID))
+		errorsOf(t, e.Truncate(table.ID, nil))
 		run, err := manifest.LastRun(o.FS, "/d")
 		errorsOf(t, err)
 		want := manifest.Truncation{Table: table.ID, Seq: e.manifest.Entry(table.ID).Truncated}

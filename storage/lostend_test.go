@@ -31,7 +31,7 @@ func TestManifestLosesTruncation(t *testing.T) {
 		reader, err := e.Live(table.ID)
 		errorsOf(t, err)
 		before, err := vfs.ReadFile(mem, name, 1<<20)
-		errorsOf(t, errors.Join(err, e.Truncate(table.ID)))
+		errorsOf(t, errors.Join(err, e.Truncate(table.ID, nil)))
 		if kill(reader.Release); v.restarted {
 			e, _ = mustOpen(t, "/d", o, table)
 			kill(func() {})

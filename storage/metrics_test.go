@@ -66,7 +66,7 @@ func TestTombstonesPerRead(t *testing.T) {
 	if r := s.Resident; r.Filter == 0 || r.Summary == 0 || r.Chunks == 0 || e.Stats().Cache.HeldBytes < r.Bytes() {
 		t.Errorf("%+v, the cache knows %d", r, e.Stats().Cache.HeldBytes)
 	}
-	if err := e.Truncate(def.ID); err != nil {
+	if err := e.Truncate(def.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	waitFor(t, func() bool { return e.Stats().Cache.HeldBytes == 0 })

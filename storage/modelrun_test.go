@@ -322,7 +322,7 @@ func (w *world) truncate(x *modelled) {
 	w.t.Helper()
 	w.event++
 	w.beginTruncate(x)
-	if err := w.e.Truncate(x.table.ID); err != nil {
+	if err := w.e.Truncate(x.table.ID, nil); err != nil {
 		w.t.Fatal(err)
 	}
 	x.m.truncate(w.event)

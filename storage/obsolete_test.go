@@ -29,7 +29,7 @@ func TestDeletionListsFolderOnce(t *testing.T) {
 		}
 	}
 	lists.Store(0)
-	if err := e.Truncate(table.ID); err != nil || lists.Load() > sstables/3 {
+	if err := e.Truncate(table.ID, nil); err != nil || lists.Load() > sstables/3 {
 		t.Errorf("%d listings, %v", lists.Load(), err)
 	}
 }

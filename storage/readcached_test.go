@@ -66,7 +66,7 @@ func TestRowCache(t *testing.T) {
 		mustApply(t, e, kv(table, 2, 1, 7, 50))
 		want(2, "2/1=7", 0) // the tombstone is purged everywhere
 
-		if err := e.Truncate(table.ID); err != nil {
+		if err := e.Truncate(table.ID, nil); err != nil {
 			t.Fatal(err)
 		}
 		want(1, "", 0)

@@ -129,19 +129,19 @@ func TestRestore(t *testing.T) {
 	for name, restore := range map[string]func(r *restoring) string{
 		"after a truncation, stopped": func(r *restoring) string {
 			r.later()
-			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID), r.e.Close()))
+			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID, nil), r.e.Close()))
 			copyTables(t, r.fs, r.from, r.dir, "")
 			r.reopen()
 			return wasThen
 		},
 		"after a truncation, stopped, without lists of contents": func(r *restoring) string {
-			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID), r.e.Close()))
+			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID, nil), r.e.Close()))
 			copyTables(t, r.fs, r.from, r.dir, sstable.CompTOC)
 			r.reopen()
 			return wasThen
 		},
 		"under names that are dead": func(r *restoring) string {
-			errorsOf(t, r.e.Truncate(r.table.ID))
+			errorsOf(t, r.e.Truncate(r.table.ID, nil))
 			// The node was killed before it recorded that the files were deleted.
 			errorsOf(t, r.e.manifest.Commit(manifest.Edit(nil).Remove(r.table.ID, sstable.Descriptor{Version: "nb", ID: "1", Format: "big"})))
 			errorsOf(t, r.e.Close())
@@ -198,7 +198,7 @@ func TestRestore(t *testing.T) {
 		},
 		"refresh after a truncation": func(r *restoring) string {
 			r.later()
-			errorsOf(t, r.e.Truncate(r.table.ID))
+			errorsOf(t, r.e.Truncate(r.table.ID, nil))
 			copyTables(t, r.fs, r.from, r.dir, "")
 			if n, err := r.e.Transfers().Refresh(ctx, r.table.ID); n != 2 || err != nil {
 				t.Errorf("%d, %v", n, err)
@@ -207,7 +207,7 @@ func TestRestore(t *testing.T) {
 		},
 		"import after a truncation": func(r *restoring) string {
 			r.later()
-			errorsOf(t, r.e.Truncate(r.table.ID))
+			errorsOf(t, r.e.Truncate(r.table.ID, nil))
 			if n, err := r.e.Transfers().ImportFolder(ctx, r.table.ID, r.from, transfer.ImportOptions{Copy: true}); n != 2 || err != nil {
 				t.Errorf("%d, %v", n, err)
 			}
@@ -216,7 +216,7 @@ func TestRestore(t *testing.T) {
 		"snapshot and backups": func(r *restoring) string {
 			r.e.SetHooks(Hooks{Flushed: func(_ *schema.Table, f *table.File) { errorsOf(t, r.e.Snapshots().Backup(f)) }})
 			r.later()
-			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID), r.e.Close()))
+			errorsOf(t, errors.Join(r.e.Truncate(r.table.ID, nil), r.e.Close()))
 			copyTables(t, r.fs, r.from, r.dir, "")
 			copyTables(t, r.fs, path.Join(r.dir, folder.BackupsDir), r.dir, "")
 			r.reopen()
@@ -239,7 +239,7 @@ func TestRestore(t *testing.T) {
 func TestRestoreCrash(t *testing.T) {
 	for seed := range uint64(80) {
 		r := newRestoring(t)
-		errorsOf(t, errors.Join(r.e.Truncate(r.table.ID), r.e.Close()))
+		errorsOf(t, errors.Join(r.e.Truncate(r.table.ID, nil), r.e.Close()))
 		copyTables(t, r.fs, r.from, r.dir, "")
 		errorsOf(t, r.fs.SyncDir(r.dir))
 		random := rand.New(rand.NewPCG(seed, 3))
@@ -290,7 +290,7 @@ func TestFolderFromTheStart(t *testing.T) {
 // TestBroughtBroken checks that each start leaves an SSTable that it cannot adopt where it is, and reports it.
 func TestBroughtBroken(t *testing.T) {
 	r := newRestoring(t)
-	errorsOf(t, errors.Join(r.e.Truncate(r.table.ID), r.e.Close()))
+	errorsOf(t, errors.Join(r.e.Truncate(r.table.ID, nil), r.e.Close()))
 	copyTables(t, r.fs, r.from, r.dir, "Statistics.db")
 	before, _ := r.fs.List(r.dir)
 	for range 2 {

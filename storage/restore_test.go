@@ -49,7 +49,7 @@ func TestArchiveAndRestore(t *testing.T) {
 		mustApply(t, e, kv(other, 2, i, i, 1))
 	}
 	mustFlush(t, e)
-	if err := e.Truncate(table.ID); err != nil {
+	if err := e.Truncate(table.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := e.Close(); err != nil {

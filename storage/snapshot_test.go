@@ -94,7 +94,7 @@ func TestSnapshot(t *testing.T) {
 	}
 
 	// Snapshots must keep the data of truncated and dropped tables, also after a restart.
-	if err := e.Truncate(a.ID); err != nil {
+	if err := e.Truncate(a.ID, nil); err != nil {
 		t.Fatal(err)
 	}
 	e.SetSchema(snapshotOf(a))
@@ -147,7 +147,7 @@ func TestSnapshotHooks(t *testing.T) {
 		},
 	})
 	mustApply(t, e, kv(a, 1, 1, 1, 1))
-	errorsOf(t, e.Truncate(a.ID))
+	errorsOf(t, e.Truncate(a.ID, nil))
 	mustApply(t, e, kv(a, 2, 1, 1, 1))
 	mustFlush(t, e)
 	mustApply(t, e, kv(a, 3, 1, 1, 1))

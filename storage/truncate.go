@@ -12,20 +12,16 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data
-// back. After an error the data is gone from memory, but may return at the next start.
-func (e *Engine) Truncate(table schema.UUID) error {
-	return e.TruncateAfter(table, nil)
-}
-
 // ErrUnsettled is wrapped by the error of a truncation that has happened, but that a crash could still undo. It is durable
 // once Sync and SyncManifest have succeeded. The engine goes on trying by itself.
 var ErrUnsettled = errors.New("the rows are gone, but may return after a crash")
 
-// TruncateAfter is Truncate for a caller who can be refused. It calls ready when the Discard hook has succeeded and the
-// disk has taken a write; what ready writes is durable before the truncation is. After an error the data are still
-// there, unless it wraps ErrUnsettled. A nil ready makes it Truncate.
-func (e *Engine) TruncateAfter(id schema.UUID, ready func() error) error {
+// Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data back.
+//
+// With a nil ready, an error leaves the data gone from memory, but they may return at the next start. A caller who can be
+// refused gives ready. That is called when the Discard hook has succeeded and the disk has taken a write, and what it
+// writes is durable before the truncation is. After an error the data are then still there, unless it wraps ErrUnsettled.
+func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
 	st := e.tables.Get(id)

@@ -244,7 +244,7 @@ func TestViewsOfManyWriters(t *testing.T) {
 		}
 		wg.Go(func() {
 			for range 10 {
-				if err := e.Truncate(base.ID); err != nil {
+				if err := e.Truncate(base.ID, nil); err != nil {
 					t.Error(err)
 				}
 				runtime.Gosched()

@@ -30,7 +30,7 @@ func BenchmarkPull(b *testing.B) {
 				took, used = took+time.Since(begun).Seconds(), used+(cpu()-before).Seconds()
 				sessions := p.receiver.Sessions()
 				gib += float64(sessions[len(sessions)-1].Bytes) / (1 << 30)
-				must(b, p.receiver.opts.Engine.Truncate(table.ID))
+				must(b, p.receiver.opts.Engine.Truncate(table.ID, nil))
 			}
 			b.ReportMetric(gib/took, "GiB/s")
 			b.ReportMetric(used/gib, "CPU-s/GiB")

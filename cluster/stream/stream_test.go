@@ -238,7 +238,7 @@ func TestManyFiles(t *testing.T) {
 func TestInterrupted(t *testing.T) {
 	for want, disturb := range map[string]func(*pair, context.CancelFunc){
 		"closed":           func(*pair, context.CancelFunc) {},
-		"truncated":        func(p *pair, _ context.CancelFunc) { p.receiver.opts.Engine.Truncate(table.ID) },
+		"truncated":        func(p *pair, _ context.CancelFunc) { p.receiver.opts.Engine.Truncate(table.ID, nil) },
 		"context canceled": func(_ *pair, cancel context.CancelFunc) { cancel() },
 	} {
 		p, disk := smallPair(t, Settings{})

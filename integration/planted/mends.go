@@ -77,7 +77,7 @@ var mends = []mend{
 		{coordinator + "batch.go", "append(found[2:], c.self), cql.Two", "nil, cql.Two"},
 	}},
 	{"week: TRUNCATE fails on a full disk, and has truncated", "fulldisk", "alone:262 leap:903 readdress:848 fulldisk:505", []edit{
-		{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table)"},
+		{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table, nil)"},
 	}},
 	{"week: searches believe a damaged index file", "badindex", "alone:45 badindex:989", []edit{
 		{"storage/attached/checked.go", "if crc32.Checksum(b[:min(len(b), checkedBlock)], castagnoli) != c.sums[i] {", "if len(b) == 0 {"},

@@ -78,7 +78,7 @@ func (w *wide) run() error {
 		return err
 	}
 	w.base, w.failed = w.most.Load(), false
-	if err := w.engine.Truncate(w.table.ID); err != nil {
+	if err := w.engine.Truncate(w.table.ID, nil); err != nil {
 		return err
 	}
 	for _, p := range []struct {
