@@ -36,8 +36,8 @@ func One(b bool) int64 {
 }
 
 func (w *writer) node(n *Node) {
-	var up, load, pending int64
-	up += lists.Sum(n.Endpoints, func(e Endpoint) int64 { return One(e.Up) })
+	var load, pending int64
+	up := lists.Sum(n.Endpoints, func(e Endpoint) int64 { return One(e.Up) })
 	for i := range n.Tables {
 		load, pending = load+n.Tables[i].LiveDiskSpaceUsed, pending+n.Tables[i].PendingCompactions
 	}

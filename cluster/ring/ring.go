@@ -50,8 +50,7 @@ type owner struct {
 // with the smaller id has it, so that all observers agree.
 func New(nodes []*Node) *Topology {
 	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}, placed: map[string]*Placement{}}
-	seen, tokens := map[[2]string]bool{}, 0
-	tokens += lists.Sum(nodes, func(n *Node) int { return len(n.Tokens) })
+	seen, tokens := map[[2]string]bool{}, lists.Sum(nodes, func(n *Node) int { return len(n.Tokens) })
 	t.ring = make([]owner, 0, tokens)
 	for _, n := range nodes {
 		if len(n.Tokens) == 0 {

@@ -97,7 +97,7 @@ func (t *tracker) update(change func(*Progress)) {
 // prepared notes the files of the session and returns their size.
 func (t *tracker) prepared(tables [][]transfer.Part) (bytes int64) {
 	parts := slices.Concat(tables...)
-	bytes += lists.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })
+	bytes = lists.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })
 	t.update(func(p *Progress) { p.Files, p.Bytes = int64(len(parts)), bytes })
 	return bytes
 }

@@ -49,7 +49,7 @@ func tokensCommand() *cobra.Command {
 			return usageError{err, cmd}
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "Generating tokens for %d nodes with %d vnodes each for replication factor %d and partitioner %s\n", nodes, tokens, rf, class)
-		printTokens(cmd.OutOrStdout(), p, racks, tokens, rf)
+		printTokens(cmd.OutOrStdout(), p, racks, nodes, tokens, rf)
 		return nil
 	}
 	return cmd
@@ -57,8 +57,7 @@ func tokensCommand() *cobra.Command {
 
 // printTokens deals out evenly spaced tokens. With rf racks each rack is spaced by itself, because it holds
 // exactly one replica. The random start keeps two data centers from getting the same tokens.
-func printTokens(out io.Writer, p token.Partitioner, racks []int, tokens, rf int) {
-	nodes := lists.Sum(racks, func(n int) int { return n })
+func printTokens(out io.Writer, p token.Partitioner, racks []int, nodes, tokens, rf int) {
 	start, node := p.Random(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))), 0
 	for round := range slices.Max(racks) {
 		for rack, size := range racks {

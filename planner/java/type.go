@@ -68,9 +68,7 @@ func (c *class) of(args ...*typ) *typ {
 	if len(args) == 0 {
 		return c.raw
 	}
-	t := &typ{kind: kClass, class: c, args: args}
-	t.size += lists.Sum(args, func(a *typ) int { return a.size + 1 })
-	return t
+	return &typ{kind: kClass, class: c, args: args, size: lists.Sum(args, func(a *typ) int { return a.size + 1 })}
 }
 
 func arrayOf(elem *typ) *typ { return &typ{kind: kArray, elem: elem, size: elem.size + 1} }

@@ -211,8 +211,7 @@ type Segment struct {
 // Segments describes an index, and returns the bytes that all indexes share.
 func (f *File) Segments(x *Index) (list []Segment, shared int64) {
 	list = lists.Append(nil, f.Indexes[x.signature], func(p part) Segment { return Segment{int64(p.First), int64(p.End) - 1, int64(p.Count), p.size()} })
-	shared += lists.Sum(f.Rows, func(p part) int64 { return p.size() })
-	return list, shared
+	return list, lists.Sum(f.Rows, func(p part) int64 { return p.size() })
 }
 
 // blobs returns the addresses of all blobs of a part.

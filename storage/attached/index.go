@@ -72,9 +72,7 @@ func signatureOf(def *schema.Index) string {
 
 // partsOf counts the types within a type, which grow in number when a user type gets a field.
 func partsOf(t *types.Type) int {
-	n := len(t.Elems)
-	n += lists.Sum(t.Elems, partsOf)
-	return n
+	return len(t.Elems) + lists.Sum(t.Elems, partsOf)
 }
 
 // Find returns the index of a list that has a name, or nil.

@@ -179,7 +179,5 @@ func (v *State) Only(which request.RepairState) *State {
 
 // MemtableBytes returns the bytes of the active and the frozen memtables, without those of classic indexes.
 func (v *State) MemtableBytes() int64 {
-	n := v.Mem.Bytes()
-	n += lists.Sum(v.Frozen, (*Memtable).Bytes)
-	return n
+	return v.Mem.Bytes() + lists.Sum(v.Frozen, (*Memtable).Bytes)
 }

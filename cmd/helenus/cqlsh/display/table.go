@@ -32,7 +32,7 @@ func (f *Format) TextCell(c Color, s string) Cell {
 }
 
 // emptyCollections counts them in a valid value, because cqlsh gives their brackets no width.
-func emptyCollections(t *types.Type, v []byte) (n int) {
+func emptyCollections(t *types.Type, v []byte) int {
 	if len(t.Elems) == 0 || len(v) == 0 {
 		return 0
 	}
@@ -40,10 +40,9 @@ func emptyCollections(t *types.Type, v []byte) (n int) {
 	if len(list) == 0 {
 		return 1
 	}
-	n += lists.Sum(list, func(p part) int {
+	return lists.Sum(list, func(p part) int {
 		return emptyCollections(p.of, p.value) + emptyCollections(t.Elems[len(t.Elems)-1], p.mapped)
 	})
-	return n
 }
 
 func (c Cell) padding(to int) string { return strings.Repeat(" ", max(to-c.width, 0)) }
