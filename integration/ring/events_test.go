@@ -24,19 +24,22 @@ import (
 type record struct {
 	mu   sync.Mutex
 	told []string
+	from string // the record begins with the first event that has this prefix
 }
 
 func (r *record) add(what ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.told = append(r.told, strings.TrimSuffix(fmt.Sprintln(what...), "\n"))
+	if event := strings.TrimSuffix(fmt.Sprintln(what...), "\n"); strings.HasPrefix(event, r.from) {
+		r.told, r.from = append(r.told, event), ""
+	}
 }
 
-// forget clears the record.
-func (r *record) forget() {
+// forgetUntil clears the record, and leaves out the events before the first one with a prefix.
+func (r *record) forgetUntil(prefix string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.told = nil
+	r.told, r.from = nil, prefix
 }
 
 // expect waits for exactly the events in want, then clears the record.
@@ -206,8 +209,7 @@ func TestEvents(t *testing.T) {
 	askAll(t, s, 3)
 	endPython := runPython(t, &python, "events.py", r.Host(0), "9042")
 	third, fourth := r.Host(2), r.Host(3)
-	time.Sleep(500 * time.Millisecond) // other nodes may have come up after this client connected
-	raw.forget()
+	raw.forgetUntil("DOWN") // other nodes may have come up after this client connected
 
 	for _, end := range []func() error{func() error { return r.Kill(2) }, func() error { return r.Nodes[2].Stop() }} {
 		if err := end(); err != nil {

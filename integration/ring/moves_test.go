@@ -183,7 +183,7 @@ func growAndShrink(t *testing.T, dcs, tokens int, strict bool) {
 	if tokens == 1 {
 		nodetool(t, e.Ring, 1, "move", "--", "-42")
 	}
-	time.Sleep(2 * time.Second) // for the cleanup
+	time.Sleep(2 * time.Second) // the latencies of the cleanup count as those of a move
 	moving := e.latencies()
 	time.Sleep(time.Duration(rate) * 20 * time.Millisecond)
 	quiet := e.latencies()
