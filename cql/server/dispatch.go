@@ -1,7 +1,9 @@
 package server
 
 import (
+	"context"
 	"log/slog"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -118,6 +120,21 @@ func (c *Conn) admit(r *Request) bool {
 // they may. Handlers call it before requests that they can refuse; other requests are limited when they arrive.
 func (c *Conn) Overload() error {
 	if c.srv.budget.over() {
+		return c.overloadError()
+	}
+	return nil
+}
+
+// AwaitRoom waits until Overload has no error, and returns that error at the deadline. It does not wait for a client that
+// prefers a refusal.
+func (c *Conn) AwaitRoom(deadline time.Time) error {
+	b := &c.srv.budget
+	if !b.over() || c.PrefersRefusal() {
+		return c.Overload()
+	}
+	ctx, cancel := context.WithDeadline(c.ctx, deadline)
+	defer cancel()
+	if !b.wait(func() bool { return !b.over() }, nil, ctx.Done()) {
 		return c.overloadError()
 	}
 	return nil

@@ -173,8 +173,8 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 	return err
 }
 
-// answerInTurn executes st independently of the connection's other requests. A read waits for its turn. It fails if
-// there is no memory for an answer that may be large; its client can retry later. If other nodes are involved there are
+// answerInTurn executes st independently of the connection's other requests. A read waits for its turn. It also waits for
+// memory for an answer that may be large, and fails if none comes; its client can retry later. If other nodes are involved there are
 // no turns, because a turn would be occupied while waiting for them.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
@@ -183,14 +183,15 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 		k.h.scans.noteShort(k.r.Arrived)
 		return k.answer(k.r.Context(), st, prepared, p)
 	}
+	giveUp := k.r.Arrived.Add(k.patience())
 	if !k.c.c.PrefersRefusal() {
-		k.r.Account().Queue(k.r.Context(), int(st.memory.Load()), k.r.Arrived.Add(k.patience()))
+		k.r.Account().Queue(k.r.Context(), int(st.memory.Load()), giveUp)
 	}
 	if k.trace == nil && k.h.scans.last != nil && k.deadline.IsZero() {
 		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
 	}
 	if k.h.waits(st) {
-		if err := k.c.c.Overload(); err != nil {
+		if err := k.c.c.AwaitRoom(giveUp); err != nil {
 			return err
 		}
 		return k.answer(k.r.Context(), st, prepared, p)
@@ -200,13 +201,12 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 	}
 	t, err := k.h.scans.enter(k.r.Context(), k.turnPatience(st))
 	defer t.leave()
-	for err == nil && k.c.c.Clogged() { // other requests of the connection may have had their turn in the meantime
+	for err == nil && (k.c.c.Clogged() || k.c.c.Overload() != nil) { // other requests may have had their turn in the meantime
 		t.leave()
 		k.c.c.AwaitReader()
-		err = t.take()
-	}
-	if err == nil {
-		err = k.c.c.Overload()
+		if err = k.c.c.AwaitRoom(giveUp); err == nil {
+			err = t.take()
+		}
 	}
 	if err != nil {
 		return err
