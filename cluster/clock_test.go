@@ -29,6 +29,9 @@ import (
 
 const year = 365 * 24 * time.Hour
 
+// timeless is a timestamp for which no tombstone waits.
+var timeless = time.UnixMicro(1 << 60)
+
 // skewed is a ring of machines whose wall clocks can be set.
 type skewed struct {
 	*diverging
@@ -145,7 +148,7 @@ func TestPurgeAfterFastBallots(t *testing.T) {
 			}
 		}
 	})
-	s.purgeAt(fewKeys, time.Now().Add(2*year))
+	s.purgeAt(fewKeys, timeless)
 	stop()
 	rounds.Wait()
 	s.expectEmpty()
@@ -169,7 +172,7 @@ func TestJoinAfterFastBallots(t *testing.T) {
 	s.insertIf(s.nodes[0])
 	passed := time.Now().Add(ahead)
 	s.set(0, s.nodes[0])
-	s.purgeAt(fewKeys, time.Now().Add(year))
+	s.purgeAt(fewKeys, timeless)
 	time.Sleep(time.Until(passed))
 	s.add()
 	s.awaitUp()
@@ -220,7 +223,8 @@ func TestCopyWithFastClockMissesTruncate(t *testing.T) {
 	s.expectRows(n, cql.All, 0)
 }
 
-// TestCopyWithRowsOfFastClock puts back a copy whose rows are deleted and purged since, and have timestamps in the future.
+// TestCopyWithRowsOfFastClock puts back a copy whose rows have timestamps in the future, and were deleted and repaired since.
+// Those rows must go, and a write that only the copy has must stay.
 func TestCopyWithRowsOfFastClock(t *testing.T) {
 	t.Parallel()
 	s := newSkewed(t, func(o *Options) { withoutHints(o); o.Timeouts.Write = time.Second }, 3, 0, 0, 0)
@@ -228,12 +232,77 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 	for k := range fewKeys {
 		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 1, time.Now().Add(year).UnixMicro()), cql.WriteSimple, cql.All))
 	}
-	n := s.putBackAfter(s.nodes[2], func() { s.purgeAt(fewKeys, time.Now().Add(2*year)) })
+	_, err := s.nodes[2].engine.Apply(s.cell(fewKeys, 1, time.Now().Add(time.Hour).UnixMicro()))
+	s.must(err)
+	n := s.putBackAfter(s.nodes[2], func() {
+		s.must(s.nodes[2].engine.Truncate(s.table.ID, nil)) // so that no repair spreads that write
+		s.deleteAt(fewKeys, time.Now().Add(2*year))
+		deleted := time.Now().Unix()
+		await(t, "the tombstones are old enough", func() bool {
+			time.Sleep(200 * time.Millisecond)
+			s.repair(admin.RepairOptions{Full: true}, "successfully")
+			from, _ := s.nodes[0].purgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID))
+			return from > deleted+1
+		})
+		s.compact(s.nodes...)
+	})
+	s.expectRows(n, cql.All, 1)
+}
+
+// TestCopyWithTimelessRows puts back a copy whose rows are deleted and purged since, and have timestamps that are no times.
+func TestCopyWithTimelessRows(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, func(o *Options) { withoutHints(o); o.Timeouts.Write = time.Second }, 3, 0, 0, 0)
+	grace(t, s.nodes[0], s.table, 1)
+	for k := range fewKeys {
+		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 1, timeless.UnixMicro()), cql.WriteSimple, cql.All))
+	}
+	n := s.putBackAfter(s.nodes[2], func() { s.purgeAt(fewKeys, timeless) })
 	s.expectRows(n, cql.All, 0)
 	for k := range fewKeys { // what has removed the rows must not hide later ones
 		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 2, time.Now().UnixMicro()), cql.WriteSimple, cql.All))
 	}
 	s.expect(0, fewKeys, 2, n)
+}
+
+// TestFutureTombstonesGoWithoutGrace is the manual's way to get rid of the tombstones of a fast clock.
+func TestFutureTombstonesGoWithoutGrace(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, withoutHints, 3, 0, 0, 0)
+	grace(t, s.nodes[0], s.table, 0)
+	s.purgeAt(fewKeys, time.Now().Add(year))
+}
+
+// TestBareJoinerGetsBallots has conditional writes of a fast clock, and two nodes that join without data. After a repair these
+// must refuse a ballot below the rows' timestamps, because they may be the majority.
+func TestBareJoinerGetsBallots(t *testing.T) {
+	t.Parallel()
+	s := newSkewed(t, withoutHints, 3, 0, 0, 0)
+	s.set(year, s.nodes[0])
+	await(t, "the node has noticed its clock", func() bool { return time.Until(time.UnixMicro(s.nodes[0].clock.Timestamp())) > time.Hour })
+	s.insertIf(s.nodes[0])
+	s.set(0, s.nodes[0])
+	s.repair(admin.RepairOptions{Full: true}, "successfully")
+	usual := s.adjust
+	s.adjust = func(o *Options) { usual(o); o.Peers.JoinWithoutData = true }
+	s.add()
+	s.add()
+	s.awaitUp()
+	for _, n := range s.nodes[3:] {
+		if text, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}, Full: true}); !strings.Contains(text, "successfully") {
+			t.Fatal(text, err)
+		}
+		for k := range fewKeys {
+			if replicas := n.placementOf(s.table).Replicas(token.Murmur3{}.Token(keyOf(k))); ring.Has(replicas, n.self.ID) {
+				r, err := n.replica.Paxos(messaging.PaxosPrepare, &paxos.Request{
+					Table: s.table.ID, Key: keyOf(k), Ballot: paxos.Ballot{Time: time.Now().Add(time.Hour).UnixMicro()}, Electorate: ring.Elect(replicas, cql.Serial, "").ID,
+				})
+				if err != nil || r.Done {
+					t.Errorf("key %d: a ballot below the row's timestamp got %+v, %v", k, r, err)
+				}
+			}
+		}
+	}
 }
 
 // TestCounterOutlivesItsFile keeps writes by a counter that leads, and loses the counter's file, as a restore does. A later

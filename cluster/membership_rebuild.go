@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -40,7 +41,7 @@ func (mb *membership) Rebuild(ctx context.Context, o admin.RebuildOptions) error
 			return err
 		}
 	}
-	return mb.engine.Sync()
+	return errors.Join(mb.fetchBallots(ctx), mb.engine.Sync())
 }
 
 func (mb *membership) rebuildKeyspace(ctx context.Context, name string, ranges token.Ranges, o *admin.RebuildOptions) error {

@@ -132,9 +132,6 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if n.startRefills(); n.peers != nil {
 		n.background.Go(n.dropAllForeign)
 		n.background.Go(n.imports.run)
-		if n.opts.PurgeByTime {
-			n.background.Go(func() { n.events.WatchAhead(n.life) })
-		}
 	}
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()

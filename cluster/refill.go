@@ -128,7 +128,7 @@ func (rf *refillService) startRefills() {
 		return
 	}
 	s := rf.metadata()
-	if err := rf.events.NoteFirstStart(s.Generation, s.Epoch, s.Schema.Epoch); err != nil {
+	if err := errors.Join(rf.noteBareJoin(), rf.events.NoteFirstStart(s.Generation, s.Epoch, s.Schema.Epoch)); err != nil {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)

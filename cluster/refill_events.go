@@ -64,5 +64,5 @@ func (h *peerEvents) Inherit(ctx context.Context, from *ring.Node, keyspace stri
 // Purged implements refill.Others.
 func (h *peerEvents) Purged(ctx context.Context, of *ring.Node, t *schema.Table) (refill.Purged, error) {
 	theirs, err := h.ask(ctx, of)
-	return refill.Purged{Before: h.events.PurgedOn(theirs, t), Ahead: theirs.Ahead(t.ID)}, err
+	return h.events.PurgedOn(theirs, t), err
 }

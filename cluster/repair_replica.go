@@ -19,7 +19,6 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -61,7 +60,7 @@ func (rs *repairService) serveRepairNote(q *messaging.Request, reply func([]byte
 
 func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (err error) {
 	if note.State == syncing {
-		return rs.engine.Sync()
+		return errors.Join(rs.fetchBallots(ctx), rs.engine.Sync())
 	}
 	if note.State == preparing {
 		if err := unlessDropped(rs.engine.Flush(ctx, note.Tables...)); err != nil {
@@ -87,7 +86,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			continue
 		}
 		done := upkeep.Repaired{Ranges: ranges, At: note.Begun}
-		if err := errors.Join(rs.events.NoteAhead(id), rs.events.NoteRepairs(id, done)); err != nil { // first: the ledger lets tombstones go
+		if err := rs.events.NoteRepairs(id, done); err != nil { // first: the ledger lets tombstones go
 			return err
 		}
 		rs.ledger.Record(id, done)
@@ -319,6 +318,7 @@ func (rs *repairService) newLedger() *upkeep.Ledger {
 	}}
 }
 
-func (rs *repairService) purgeLimit(t *schema.Table) int64 {
-	return max(rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace)), answer.LongAgo+1)
+func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
+	from, shared = rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace))
+	return max(from, row.LongAgo+1), shared
 }

@@ -250,13 +250,17 @@ func TestPaxosAfterDrop(t *testing.T) {
 // purge deletes the rows and waits until no node has their tombstones.
 func (d *diverging) purge(keys int) { d.purgeAt(keys, time.Now()) }
 
-func (d *diverging) purgeAt(keys int, timestamp time.Time) {
+func (d *diverging) deleteAt(keys int, timestamp time.Time) {
 	for k := range keys {
 		var b request.Builder
 		b.Reset(d.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
 		b.DeletePartition(row.Deletion{Timestamp: timestamp.UnixMicro(), Local: time.Now().Unix()})
 		d.must(d.nodes[0].Write(d.t.Context(), []request.Mutation{b.Mutation()}, cql.WriteSimple, cql.All))
 	}
+}
+
+func (d *diverging) purgeAt(keys int, timestamp time.Time) {
+	d.deleteAt(keys, timestamp)
 	await(d.t, "the tombstones are purged", func() bool {
 		time.Sleep(200 * time.Millisecond)
 		d.repair(admin.RepairOptions{Full: true}, "successfully")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -12,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -29,26 +31,18 @@ func IsLacking(err error) bool {
 type Pruning struct {
 	// Before returns the timestamp below which the witnesses have had all rows of a partition, or 0.
 	Before func(token.Token) int64
-	// Ahead, unless 0, is the greatest timestamp that a fast clock may have given to those rows.
-	Ahead int64
+	// Timeless also removes the rows whose timestamps do not tell their age: see merge.Timeless.
+	Timeless bool
 	// Begin is called before each removal.
 	Begin func() error
 
-	// doubted holds the data up to Ahead that the witnesses lacked in the first pass. second is set in the next one.
+	// doubted holds the timeless data that the witnesses lacked in the first pass. second is set in the next one.
 	doubted map[answer.Element]bool
 	second  bool
 }
 
-// widely is Before for data that are known not to be on their way to the witnesses. It is 0 where Ahead adds nothing.
-func (p *Pruning) widely(at token.Token) int64 {
-	if before := p.Before(at); before != 0 && before <= p.Ahead {
-		return p.Ahead + 1
-	}
-	return 0
-}
-
 // Prune removes old data of this node that none of the witnesses has. The witnesses have had them, so they were deleted
-// and their tombstones purged. Data up to Ahead may as well be new. If there are any, the caller must call finish. That
+// and their tombstones purged. Timeless data may as well be new. If there are any, the caller must call finish. That
 // removes those which the witnesses still lack when their write has timed out.
 func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
 	nodes := append([]*ring.Node{c.self}, witnesses...)
@@ -72,9 +66,9 @@ func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyR
 // dropSurplus is the last step of a piece of Prune. This node is the first of the replicas.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
-	p, before := r.prune, r.prune.Before
+	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1
 	if p.second {
-		has, before = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:]), p.widely
+		has, after = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:]), timeless
 		maps.DeleteFunc(has[0], func(e answer.Element, _ bool) bool { return !p.doubted[e] })
 	}
 	for i, side := range [][]map[answer.Element]bool{has[:1], has[1:]} {
@@ -89,14 +83,14 @@ func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answ
 			return err
 		}
 	}
-	if !p.second && p.Ahead != 0 && len(answer.Surplus(r.layout, sides[0], sides[1], p.widely)) > 0 {
+	if !p.second && p.Timeless && len(answer.Surplus(r.layout, sides[0], sides[1], p.Before, timeless)) > 0 {
 		for e := range has[0] {
 			if !slices.ContainsFunc(has[1:], func(m map[answer.Element]bool) bool { return m[e] }) {
 				p.doubted[e] = true
 			}
 		}
 	}
-	ms := answer.Surplus(r.layout, sides[0], sides[1], before)
+	ms := answer.Surplus(r.layout, sides[0], sides[1], p.Before, after)
 	if len(ms) == 0 {
 		return nil
 	}

@@ -27,14 +27,9 @@ type Others interface {
 	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
 }
 
-// Purged says which tombstones a replica may have purged.
-type Purged struct {
-	// Before returns a time, in Unix seconds, for each token: the replica may have purged the tombstones from before it,
-	// and has had all rows from before it. Before is nil if there is no such time.
-	Before func(token.Token) int64
-	// Ahead is the greatest timestamp that a fast clock may have given to those rows, or 0.
-	Ahead int64
-}
+// Purged returns a time, in Unix seconds, for each token: a replica may have purged the tombstones from before it, and has
+// had all rows from before it. It is nil if there is no such time.
+type Purged func(token.Token) int64
 
 // Options connect a Filler to its node. All must be set.
 type Options struct {
@@ -251,7 +246,7 @@ func (w *filling) run(ctx context.Context) error {
 	return errors.Join(err, w.save())
 }
 
-// doubtful is a range with data that are either new, or old and from a fast clock. finish is that of Coordinator.Prune.
+// doubtful is a range with data that are new or old, and whose timestamps do not tell. finish is that of Coordinator.Prune.
 type doubtful struct {
 	token.Range
 	sources []*ring.Node
@@ -403,26 +398,21 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 		}
 		witnesses = append(witnesses, n)
 	}
-	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID].Before != nil }) {
+	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
 		return nil, nil
 	}
-	// Timestamps from a fast clock do not tell old rows from new ones. A new row that a quorum has acknowledged is on a
-	// witness, if all other replicas are witnesses.
-	var ahead int64
-	if len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1 {
-		for _, n := range witnesses {
-			ahead = max(ahead, w.purged[n.ID].Ahead)
-		}
-	}
+	// Some timestamps do not tell old rows from new ones. A new row that a quorum has acknowledged is on a witness, if all
+	// other replicas are witnesses.
+	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
 	before := func(at token.Token) (micros int64) {
 		for _, n := range witnesses {
-			if purged := w.purged[n.ID].Before; purged != nil && purged(at) > since {
+			if purged := w.purged[n.ID]; purged != nil && purged(at) > since {
 				micros = max(micros, purged(at)*1e6)
 			}
 		}
 		return micros
 	}
-	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Ahead: ahead, Begin: func() error {
+	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Timeless: timeless, Begin: func() error {
 		if w.removals == 0 {
 			if err := w.Pruning(ctx, w.table); err != nil {
 				return err

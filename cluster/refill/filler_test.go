@@ -38,7 +38,6 @@ type site struct {
 	options refill.Options
 	// purged is the time, in Unix seconds, before which the other replicas may have purged tombstones.
 	purged int64
-	ahead  int64 // Purged.Ahead
 }
 
 type member struct {
@@ -123,7 +122,7 @@ func (s *site) Call(to netip.AddrPort, m messaging.Message, done func([]byte, er
 func (s *site) Inherit(context.Context, *ring.Node, string, token.Range) error { return nil }
 
 func (s *site) Purged(context.Context, *ring.Node, *schema.Table) (refill.Purged, error) {
-	return refill.Purged{Before: func(token.Token) int64 { return s.purged }, Ahead: s.ahead}, nil
+	return func(token.Token) int64 { return s.purged }, nil
 }
 
 // put writes a partition on some replicas, at a time in Unix seconds.
@@ -224,22 +223,22 @@ func TestPurgedRowsGo(t *testing.T) {
 	}
 }
 
-// TestPurgedRowsOfFastClockGo has a purged row whose timestamp is later than the repair. It must be told from a write that
-// is on its way to the other replicas, and from one that a replica has lost.
-func TestPurgedRowsOfFastClockGo(t *testing.T) {
+// TestTimelessRowsGo has a purged row whose timestamp is no time. It must be told from a write that is on its way to the
+// other replicas, and from one that a replica has lost. A row from after the repair stays, although no other replica has it.
+func TestTimelessRowsGo(t *testing.T) {
 	for lost, want := range map[bool][]uint32{false: {2, 3}, true: {1, 2, 3}} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSite(t, 3)
-			s.purged, s.ahead = 200, 500e6
-			s.put(1, 500, 0)
-			s.put(2, 300, 0)
-			s.put(3, 600, 0)
+			s.purged = 200
+			s.put(1, 5e12, 0)
+			s.put(2, 3e12, 0)
+			s.put(3, 300, 0)
 			if s.lose(0, refill.Gap{}); lost {
 				s.lose(2, refill.Gap{})
 			}
 			f := s.fill()
 			time.Sleep(time.Second)
-			s.put(2, 300, 1)
+			s.put(2, 3e12, 1)
 			s.expect(f, "", want...)
 		})
 	}

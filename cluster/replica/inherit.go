@@ -41,6 +41,19 @@ func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from 
 	})
 }
 
+// InheritBallots makes this node refuse the ballots that another one would refuse in some ranges of a keyspace. It takes no
+// changes, so it brings no rows.
+func (r *Replica) InheritBallots(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return r.paxosOf(ctx, c, from, ranges, coordinator.AskAsIs, func(t *schema.Table, key []byte, s *paxos.State) error {
+		if t.Keyspace != keyspace {
+			return nil
+		}
+		r.replaying.RLock()
+		defer r.replaying.RUnlock()
+		return r.acceptor.merge(t, key, &paxos.State{Promised: paxos.Ballot{Time: max(s.Promised.Time, s.Committed.Time)}})
+	})
+}
+
 var errTruncated = errors.New("a table was truncated while its Paxos state was copied")
 
 // FinishRounds commits or discards the changes of a table that a node has accepted and not committed.

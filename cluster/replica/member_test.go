@@ -65,7 +65,7 @@ func (m *member) boot() {
 func (m *member) open() {
 	m.place(m.machine.State())
 	ledger := &upkeep.Ledger{Self: m.self.ID, Partitioner: token.Murmur3{}, ByTime: func(*schema.Table) bool { return false }}
-	m.purgeLimit = func(t *schema.Table) int64 { return ledger.PurgeLimit(t, m.placed.Load()) }
+	m.purgeLimit = func(t *schema.Table) (int64, bool) { return ledger.PurgeLimit(t, m.placed.Load()) }
 	m.end()
 	m.start()
 	log := m.logger()

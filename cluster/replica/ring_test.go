@@ -62,7 +62,7 @@ type node struct {
 	replica *Replica
 	// member is nil in a ring that does not change.
 	member     *member
-	purgeLimit func(*schema.Table) int64
+	purgeLimit func(*schema.Table) (int64, bool)
 	// compactedAt is the engine's clock, in Unix seconds. Its goroutines cannot ask the world's.
 	compactedAt atomic.Int64
 	// cutOff says that the node and the others see each other as down.

@@ -215,38 +215,6 @@ func (g *Log) LowerRepairs(to time.Time) (err error) {
 	return err
 }
 
-// NoteAhead is called before a repair of a table is noted. The tombstones of rows from a fast clock may be purged
-// afterwards, although the rows' timestamps are later than the repair.
-func (g *Log) NoteAhead(table schema.UUID) error {
-	if most := g.Engine.MaxTimestamp(table); most > g.Clock.Trusted().Add(time.Second).UnixMicro() {
-		return g.raiseAhead(table, most)
-	}
-	return nil
-}
-
-func (g *Log) raiseAhead(table schema.UUID, most int64) error {
-	if most <= g.Records().Ahead(table) {
-		return nil
-	}
-	return g.Note(ahead, most, table)
-}
-
-// WatchAhead calls NoteAhead each minute until ctx ends. It is for a node whose tombstones go by time, without a repair.
-func (g *Log) WatchAhead(ctx context.Context) {
-	for tick := time.Tick(time.Minute); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-		}
-		for _, t := range g.Engine.Tables() {
-			if t.Keyspace != g.Table.Keyspace {
-				_ = g.NoteAhead(t.ID) // the mark holds in memory, and the engine reports a failing disk
-			}
-		}
-	}
-}
-
 // NoteRepairs remembers repairs among all replicas.
 func (g *Log) NoteRepairs(table schema.UUID, list ...upkeep.Repaired) error {
 	g.mu.Lock()

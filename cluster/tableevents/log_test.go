@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/clock"
@@ -16,8 +15,6 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -131,25 +128,4 @@ func TestPurged(t *testing.T) {
 	expect("a table that was made again", g.Purged(table, inside, true), never)
 	g.ByTime = true
 	expect("tombstones that go by time", g.Purged(table, outside, true), today.Add(-grace))
-}
-
-func TestWatchAhead(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := start(t, vfs.NewMem(), time.Now())
-		rows := *g.Table
-		rows.Keyspace, rows.ID = "k", table.ID
-		g.Engine.SetSchema(schema.SnapshotOf(g.Table, &rows))
-		go g.WatchAhead(t.Context())
-		for _, c := range []struct{ written, want int64 }{{time.Now().UnixMicro(), 0}, {today.UnixMicro(), today.UnixMicro()}} {
-			var b request.Builder
-			b.Reset(&rows, []byte("a"), g.Partitioner.Token([]byte("a")))
-			b.DeletePartition(row.Deletion{Timestamp: c.written, Local: time.Now().Unix()})
-			_, err := g.Engine.Apply([]request.Mutation{b.Mutation()})
-			must(t, err)
-			time.Sleep(90 * time.Second)
-			if got := g.Records().Ahead(table.ID); got != c.want {
-				t.Errorf("after a tombstone at %d the mark is %d, want %d", c.written, got, c.want)
-			}
-		}
-	})
 }

@@ -101,7 +101,7 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 	if list = slices.DeleteFunc(list, func(x upkeep.Repaired) bool { return len(x.Ranges) == 0 }); len(list) == 0 {
 		return nil
 	}
-	return errors.Join(g.raiseAhead(table, theirs.Ahead(table)), g.NoteRepairs(table, list...))
+	return g.NoteRepairs(table, list...)
 }
 
 // inFlight is how long a write may be on one replica and not yet on the others.

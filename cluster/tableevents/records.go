@@ -28,8 +28,11 @@ const (
 	ImportSorted        Kind = "import sorted"   // the last of those times for which it has removed the rows of other nodes
 	ImportRepaired      Kind = "import repaired" // and the last one after which it has repaired a table with views
 	firstSchema         Kind = "first schema"    // the zero id has the schema's epoch at the node's first start, in the place of a time
-	ahead               Kind = "ahead"           // the greatest timestamp that the node has met in the future, in microseconds
-	repaired            Kind = "repaired"        // []upkeep.Repaired as JSON
+	ForeignTaken        Kind = "foreign taken"   // when helenus import took some SSTables; the id is a hash of them and their table
+	// The zero id has when the node joined without data, and when it had fetched the ballots of all other nodes afterwards.
+	JoinedBare     Kind = "joined bare"
+	BallotsFetched Kind = "ballots fetched"
+	repaired       Kind = "repaired" // []upkeep.Repaired as JSON
 )
 
 // Drop says that a table has left the schema. A restore makes it again with the same id, and the new table must get
@@ -94,10 +97,6 @@ func (f Records) Moment(kind Kind, table schema.UUID) Moment {
 	}
 	return Moment{binary.BigEndian.Uint32(b), binary.BigEndian.Uint64(b[4:]), f.Millis(kind, table)}
 }
-
-// Ahead returns the greatest timestamp of a table that Log.NoteAhead has met in the future, or 0. It outlasts a TRUNCATE,
-// because that may have failed on the replica that asks.
-func (f Records) Ahead(table schema.UUID) int64 { return f.Millis(ahead, table) }
 
 // EmptiedAt returns when a table was last truncated or dropped; 0 for never.
 func (f Records) EmptiedAt(table schema.UUID) int64 {

@@ -35,6 +35,7 @@ type Repaired struct {
 type limit struct {
 	placement *ring.Placement
 	before    int64
+	shared    bool
 }
 
 // Record notes a successful repair.
@@ -139,25 +140,25 @@ func Slack(t *schema.Table) time.Duration {
 	return min(time.Duration(t.Options.GCGraceSeconds)*time.Second/4, time.Hour)
 }
 
-// PurgeLimit returns the time, in Unix seconds, from which this node must keep a table's tombstones.
-func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) int64 {
+// PurgeLimit implements compaction.PurgeLimit.
+func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, shared bool) {
 	if p == nil || p.Strategy.Kind == ring.Local {
-		return math.MaxInt64
+		return math.MaxInt64, false
 	}
 	if known, ok := l.limits.Load(t.ID); ok && known.(*limit).placement == p {
-		return known.(*limit).before
+		return known.(*limit).before, known.(*limit).shared
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before := int64(math.MaxInt64)
+	before, ranges := int64(math.MaxInt64), l.Shared(p)
 	if l.copies(p) {
 		before = 0 // the rows that a tombstone hides may still arrive
-	} else if shared := l.Shared(p); len(shared) > 0 && !l.ByTime(t) {
-		oldest, _ := l.timesLocked(t.ID, shared)
+	} else if len(ranges) > 0 && !l.ByTime(t) {
+		oldest, _ := l.timesLocked(t.ID, ranges)
 		before = max(oldest.Add(-Slack(t)).Unix(), 0)
 	}
-	l.limits.Store(t.ID, &limit{p, before})
-	return before
+	l.limits.Store(t.ID, &limit{p, before, len(ranges) > 0})
+	return before, len(ranges) > 0
 }
 
 // copies reports whether a move may bring this node data.

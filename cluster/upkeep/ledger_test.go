@@ -21,12 +21,13 @@ func TestPurgeLimit(t *testing.T) {
 	table := &schema.Table{}
 	table.Options.GCGraceSeconds = 40 // a slack of 10
 	l := &Ledger{Self: a.ID, Partitioner: token.Murmur3{}, ByTime: func(*schema.Table) bool { return false }}
-	if alone, moving := l.PurgeLimit(table, one), l.PurgeLimit(table, one.Beside(two, nil)); alone != math.MaxInt64 || moving != 0 {
+	alone, shared := l.PurgeLimit(table, one)
+	if moving, _ := l.PurgeLimit(table, one.Beside(two, nil)); alone != math.MaxInt64 || shared || moving != 0 {
 		t.Errorf("%d with one copy, %d while the second is made", alone, moving)
 	}
 	for _, x := range []struct{ start, end, at, want int64 }{{0, 9, 100, 0}, {9, 0, 300, 90}, {0, 5, 400, 90}, {0, 0, 200, 190}, {5, 9, 500, 290}} {
 		l.Record(table.ID, Repaired{token.Union(l.Partitioner, token.Range{Start: token.FromInt64(x.start), End: token.FromInt64(x.end)}), time.Unix(x.at, 0)})
-		if got := l.PurgeLimit(table, two); got != x.want {
+		if got, shared := l.PurgeLimit(table, two); got != x.want || !shared {
 			t.Errorf("%+v: %d", x, got)
 		}
 	}

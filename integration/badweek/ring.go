@@ -59,7 +59,6 @@ func (w *week) joinBare() {
 	w.makeRoom()
 	w.load.hold(func() {
 		w.repairAll(true)
-		w.tables.locks.leavePaxos(w.tables.locks.keys()...) // a repair brings rows, and no ballots
 		first := w.members[0]
 		w.ready(w.launchNew(firstDC, "HELENUS_AUTO_BOOTSTRAP=false"))
 		w.settle()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -57,7 +58,7 @@ func FuzzDecode(f *testing.F) {
 	t := table()
 	l := row.NewLayout(t)
 	for _, limit := range []int{0, 1, 2} {
-		b, err := Append(nil, l, &request.Read{Table: t, RowLimit: limit}, &listed{left: sample()}, 0, 0, 0)
+		b, err := Append(nil, l, &request.Read{Table: t, RowLimit: limit}, &listed{left: sample()}, merge.Purger{}, 0)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -85,7 +86,7 @@ func TestLimits(t *testing.T) {
 		partitions, items int
 		more, whole       bool
 	}{{0, 0, 2, 4, false, true}, {1, 0, 1, 1, true, false}, {2, 0, 2, 3, true, false}, {0, 1, 2, 3, false, false}} {
-		b, err := Append(nil, l, &request.Read{Table: tb, RowLimit: v.rows, PartitionLimit: v.inPartition}, &listed{left: sample()}, 0, 0, 0)
+		b, err := Append(nil, l, &request.Read{Table: tb, RowLimit: v.rows, PartitionLimit: v.inPartition}, &listed{left: sample()}, merge.Purger{}, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

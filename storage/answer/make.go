@@ -24,10 +24,10 @@ func limitsOf(rd *request.Read) (rows, bytes int) {
 }
 
 // Append encodes the answer to a read from the data in src: everything that the read asks for, or its first part with
-// as many live rows as the reader needs. It drops tombstones older than gcBefore, in seconds, as if everything had been
+// as many live rows as the reader needs. It drops the tombstones that p purges, as if everything had been
 // compacted. Of columns that the read does not ask for, it only includes what shows that a row exists, without the
-// values. What has expired at now becomes a tombstone. longestTTL is that of merge.LapseOf. It closes src.
-func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, now, gcBefore int64, longestTTL int32) ([]byte, error) {
+// values. What has expired at p.Now becomes a tombstone. longestTTL is that of merge.LapseOf. It closes src.
+func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, p merge.Purger, longestTTL int32) ([]byte, error) {
 	e := row.New[encoder](rd.Scratch)
 	e.out, e.l, e.rd, e.inPartition = dst, l, rd, rd.PartitionLimit
 	e.rows, e.maxBytes = limitsOf(rd)
@@ -38,9 +38,8 @@ func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, now, gc
 		e.inPartition = 1
 	}
 	e.out = append(e.out, 0, 0, 0, 0, 0)
-	p := merge.Purger{Now: now, GCBefore: gcBefore, Strict: l.Table.IsStrict()}
-	if gcBefore > 0 {
-		p.Lapse = merge.LapseOf(l.Table, now, longestTTL)
+	if p.GCBefore > 0 {
+		p.Lapse = merge.LapseOf(l.Table, p.Now, longestTTL)
 	}
 	src = merge.PurgeIn(rd.Scratch, src, p)
 	defer src.Close()

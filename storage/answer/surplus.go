@@ -8,13 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// LongAgo is the local deletion time of the tombstones that Surplus makes. They stand for purged ones, so they may be
-// purged at once.
-const LongAgo = 1
-
 // Surplus returns the mutations that delete the data which ours has and theirs has no version of, if their timestamps are
-// below before. They delete nothing that theirs has. before returns 0 for a partition to leave alone.
-func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64) (out []request.Mutation) {
+// below before or above after. They delete nothing that theirs has. before returns 0 for a partition to leave alone.
+func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
 	next := 0
 	for i := range ours.Partitions {
 		p, other := &ours.Partitions[i], &Partition{}
@@ -24,7 +20,7 @@ func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64
 		if next < len(theirs.Partitions) && comparePartitions(&theirs.Partitions[next], p) == 0 {
 			other = &theirs.Partitions[next]
 		}
-		s := surplus{l: l, before: before(p.Token)}
+		s := surplus{l: l, before: before(p.Token), after: after}
 		if s.before != 0 && s.partition(p, other) {
 			out = append(out, s.b.Mutation())
 		}
@@ -34,11 +30,13 @@ func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64
 
 // surplus collects the deletions of one partition.
 type surplus struct {
-	l      *row.Layout
-	before int64
-	b      request.Builder
-	found  bool
+	l             *row.Layout
+	before, after int64
+	b             request.Builder
+	found         bool
 }
+
+func (s *surplus) old(timestamp int64) bool { return timestamp < s.before || timestamp > s.after }
 
 func (s *surplus) partition(p, other *Partition) bool {
 	s.b.Reset(s.l.Table, p.Key, p.Token)
@@ -71,7 +69,7 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 	kept.AddRow(t)
 	// Only a deletion of the row removes its marker, and lets a counter be used again.
 	whole := row.NoTimestamp
-	if at := r.Liveness.Timestamp; at < min(s.before, kept.MinTimestamp) {
+	if at := r.Liveness.Timestamp; s.old(at) && at < kept.MinTimestamp {
 		whole = at
 	}
 	var cells []row.Cell
@@ -79,11 +77,11 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 		c := &r.Cells[i]
 		_, known := slices.BinarySearchFunc(t.Cells, c, func(x row.Cell, c *row.Cell) int { return s.l.CompareCells(&x, c) })
 		switch {
-		case known || c.IsTombstone() || c.Timestamp >= s.before:
+		case known || c.IsTombstone() || !s.old(c.Timestamp):
 		case !static && c.Timestamp < kept.MinTimestamp:
 			whole = max(whole, c.Timestamp)
 		default:
-			cells = append(cells, row.Cell{Column: c.Column, Path: c.Path, Timestamp: c.Timestamp, Local: LongAgo})
+			cells = append(cells, row.Cell{Column: c.Column, Path: c.Path, Timestamp: c.Timestamp, Local: row.LongAgo})
 		}
 	}
 	if whole == row.NoTimestamp && len(cells) == 0 {
@@ -95,7 +93,7 @@ func (s *surplus) row(r, t *row.Row, static bool) {
 		s.b.Row(r.Clustering)
 	}
 	if whole != row.NoTimestamp {
-		s.b.DeleteRow(row.Deletion{Timestamp: whole, Local: LongAgo})
+		s.b.DeleteRow(row.Deletion{Timestamp: whole, Local: row.LongAgo})
 	}
 	for _, c := range cells {
 		s.b.Cell(c)

@@ -186,9 +186,9 @@ func (m *Manager) Notify(table schema.UUID) {
 
 func (m *Manager) now() time.Time { return m.opts.Now() }
 
-// gcBefore returns the time, in seconds, before which tombstones of t can be purged.
-func (m *Manager) gcBefore(t *schema.Table) int64 {
-	return m.opts.PurgeLimit.GCBefore(t, m.now().Unix())
+// grace returns which tombstones of t can be purged now.
+func (m *Manager) grace(t *schema.Table) merge.Purger {
+	return m.opts.PurgeLimit.Purger(t, m.now().Unix())
 }
 
 // lapse returns which expired data of a table need not wait for a repair.
@@ -200,16 +200,19 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 }
 
 // PurgeLimit returns the time, in Unix seconds, from which a table's tombstones must stay whatever their age, because
-// other nodes may still have data that they hide. Nil means no such limit.
-type PurgeLimit func(t *schema.Table) int64
+// other nodes may still have data that they hide. shared says that other nodes have the table too. Nil means no such nodes.
+type PurgeLimit func(t *schema.Table) (from int64, shared bool)
 
-// GCBefore returns the time before which tombstones of t can be purged. Times are Unix seconds.
-func (limit PurgeLimit) GCBefore(t *schema.Table, now int64) int64 {
-	before := now - int64(t.Options.GCGraceSeconds)
+// Purger returns which tombstones of t can be purged at a time in Unix seconds.
+func (limit PurgeLimit) Purger(t *schema.Table, now int64) merge.Purger {
+	p := merge.Purger{Now: now, GCBefore: now - int64(t.Options.GCGraceSeconds), Strict: t.IsStrict()}
 	if limit != nil {
-		return min(before, limit(t))
+		from, shared := limit(t)
+		if p.GCBefore = min(p.GCBefore, from); shared {
+			p.HoldBelow = merge.Timeless(t)
+		}
 	}
-	return before
+	return p
 }
 
 // loop starts background tasks while slots are free.
@@ -327,8 +330,9 @@ func (m *Manager) strategiesLocked(st *member) *Strategies {
 func (m *Manager) inventoryLocked(st *member) *Inventory {
 	moment := st.Acquire()
 	defer moment.Release()
+	grace := m.grace(st.Schema())
 	v := &Inventory{
-		Now: m.now().Unix(), GCBefore: m.gcBefore(st.Schema()), Running: m.running[st.Schema().ID], MemtableMin: moment.MemtableMin(),
+		Now: grace.Now, GCBefore: grace.GCBefore, HoldBelow: grace.HoldBelow, Running: m.running[st.Schema().ID], MemtableMin: moment.MemtableMin(),
 		FlushBytes: st.FlushBytes(), Rand: m.rand, Lapse: m.lapse(st.Schema()),
 	}
 	if m.opts.Bootstrapping != nil {

@@ -31,7 +31,7 @@ func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) error {
 		return err
 	}
 	entry := Entry{ID: job.id, Kind: t.Kind, At: m.now(), Inputs: len(live), Merged: map[int]int64{}}
-	expired := stillExpired(moment, t, m.gcBefore(s.Schema()))
+	expired := stillExpired(moment, t, m.grace(s.Schema()))
 	dropped := setOf(expired)
 	read := slices.DeleteFunc(slices.Clone(live), func(l Live) bool { return dropped[l.ID] })
 	if t.Relabel && len(read) == 1 && len(expired) == 0 {
@@ -101,12 +101,12 @@ func find(moment Moment, inputs []*Table) ([]Live, error) {
 
 // stillExpired checks the SSTables that a task wants to drop unread, and returns those that are still fully expired.
 // Data written since the decision may be older than their tombstones.
-func stillExpired(moment Moment, t *Task, gcBefore int64) []*Table {
+func stillExpired(moment Moment, t *Task, p merge.Purger) []*Table {
 	if len(t.Expired) == 0 || t.NoPurge {
 		return nil
 	}
 	all := lists.Append(nil, moment.Tables(), func(l Live) *Table { return l.Table })
-	return fullyExpired(t.Expired, without(overlapping(t.Expired, all), t.Expired), gcBefore, moment.MemtableMin())
+	return fullyExpired(t.Expired, without(overlapping(t.Expired, all), t.Expired), p, moment.MemtableMin())
 }
 
 // usable is the part of the free disk space that compactions may use (max_space_usable_for_compactions_in_percentage).
@@ -222,8 +222,8 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 
 // purger returns the purge rules of a task.
 func (m *Manager) purger(t *Task, table *schema.Table, inputs []*Table, b *purgeBounds) merge.Purger {
-	p := merge.Purger{Now: m.now().Unix(), GCBefore: m.gcBefore(table), IgnoreGrace: t.IgnoreGrace, Strict: table.IsStrict(), Overlap: b.of}
-	p.Lapse = m.lapse(table)
+	p := m.grace(table)
+	p.IgnoreGrace, p.Overlap, p.Lapse = t.IgnoreGrace, b.of, m.lapse(table)
 	if p.OnlyRepaired = t.AllRepaired; t.AllRepaired {
 		p.OldestUnrepaired = math.MinInt64
 		if allRepaired(inputs) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -310,9 +311,11 @@ func TestFullyExpired(t *testing.T) {
 		{"the other is expired too", []*Table{gone(1, 5, 100)}, []*Table{gone(2, 1, 9)}, math.MaxInt64, "1"},
 		{"a memtable", []*Table{gone(1, 5, 99)}, nil, 99, ""},
 		{"another input", []*Table{gone(1, 5, 100), live}, nil, math.MaxInt64, ""},
+		{"timestamps of a fast clock", []*Table{gone(1, 5, gc*1e6)}, nil, math.MaxInt64, ""},
+		{"timestamps that are no times", []*Table{gone(1, 1<<53, 1<<60)}, nil, math.MaxInt64, "1"},
 		{"at gcBefore", []*Table{tb(1, 1, 0, 1000, expiredAt(gc))}, nil, math.MaxInt64, ""},
 	} {
-		if got := ids(fullyExpired(c.candidates, c.overlap, gc, c.memtable)); got != c.want {
+		if got := ids(fullyExpired(c.candidates, c.overlap, merge.Purger{GCBefore: gc, HoldBelow: 1 << 53}, c.memtable)); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -183,17 +184,19 @@ func overlapping(tables, others []*Table) []*Table {
 }
 
 // fullyExpired returns the candidates that can be dropped without being read. All their data was deleted or has expired
-// before gcBefore, and no other SSTable or memtable can have older data that they still hide. overlapping holds the
+// before p.GCBefore, and no other SSTable or memtable can have older data that they still hide. overlapping holds the
 // SSTables that overlap the candidates; memtableMin is the lowest timestamp in all memtables. Source:
 // org.apache.cassandra.db.compaction.CompactionController.getFullyExpiredSSTables.
-func fullyExpired(candidates, overlapping []*Table, gcBefore, memtableMin int64) []*Table {
+func fullyExpired(candidates, overlapping []*Table, p merge.Purger, memtableMin int64) []*Table {
 	lowest := memtableMin
 	for _, set := range [2][]*Table{candidates, overlapping} {
 		for _, t := range set {
-			if t.MaxLocal >= gcBefore {
+			if t.MaxLocal >= p.GCBefore {
 				lowest = min(lowest, t.MinTimestamp)
 			}
 		}
 	}
-	return lists.Filter(candidates, func(t *Table) bool { return t.MaxLocal < gcBefore && t.MaxTimestamp < lowest })
+	return lists.Filter(candidates, func(t *Table) bool {
+		return t.MaxLocal < p.GCBefore && t.MaxTimestamp < lowest && !p.Holds(t.MinTimestamp, t.MaxTimestamp)
+	})
 }

@@ -125,6 +125,8 @@ type Task struct {
 type Inventory struct {
 	// Now and GCBefore are Unix seconds. Tombstones from before GCBefore can be purged.
 	Now, GCBefore int64
+	// HoldBelow is that of merge.Purger.
+	HoldBelow int64
 	// Lapse says which expired data can be purged besides.
 	Lapse merge.Lapse
 	// Tables are the live SSTables of one repair state. The field All holds every live SSTable of the store; these
@@ -156,7 +158,7 @@ func (v *Inventory) expired(candidates []*Table) []*Table {
 	if len(candidates) == 0 {
 		return nil
 	}
-	return fullyExpired(candidates, overlapping(candidates, v.All), v.GCBefore, v.MemtableMin)
+	return fullyExpired(candidates, overlapping(candidates, v.All), merge.Purger{GCBefore: v.GCBefore, HoldBelow: v.HoldBelow}, v.MemtableMin)
 }
 
 // Strategy creates compaction tasks. It may keep state between calls, and is used by one goroutine at a time.

@@ -1,6 +1,10 @@
 package compaction
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/merge"
+)
 
 // timeWindow merges SSTables whose newest write falls into the same time window. Source: TimeWindowCompactionStrategy.
 type timeWindow struct {
@@ -58,7 +62,7 @@ func (v *Inventory) lapsed(candidates []*Table) []*Table {
 	if v.Lapse.Before <= v.GCBefore {
 		return nil
 	}
-	all := fullyExpired(candidates, overlapping(candidates, v.All), v.Lapse.Before, v.MemtableMin)
+	all := fullyExpired(candidates, overlapping(candidates, v.All), merge.Purger{GCBefore: v.Lapse.Before}, v.MemtableMin)
 	if !slices.ContainsFunc(all, func(t *Table) bool { return t.MaxTTL >= v.Lapse.TTL }) {
 		return nil
 	}

@@ -23,7 +23,7 @@ func (o *options) worthDropping(v *Inventory, t *Table) bool {
 	}
 	alone := []*Table{t}
 	others := overlapping(alone, v.All)
-	if len(others) == 0 || len(fullyExpired(alone, others, v.GCBefore, v.MemtableMin)) > 0 {
+	if len(others) == 0 || len(v.expired(alone)) > 0 {
 		return true
 	}
 	if t.Keys == 0 {

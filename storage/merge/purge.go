@@ -16,6 +16,8 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Only what was deleted or has expired before
 	// it can be purged.
 	GCBefore int64
+	// HoldBelow keeps the tombstones that Holds names. It is 0, or Timeless for a table that other nodes have too.
+	HoldBelow int64
 	// Lapse lets expired data go later than GCBefore.
 	Lapse Lapse
 	// IgnoreGrace reports for which partitions gc_grace_seconds is ignored; nil means none.
@@ -32,6 +34,22 @@ type Purger struct {
 	// only if something in it is old enough. Nil means that there is no other data, as in a read that has merged all
 	// sources.
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
+}
+
+// Timeless returns the least timestamp for which the tombstones of a table do not wait. No clock gives those after the year
+// 2255, so a client has chosen them. With a gc_grace_seconds of 0 no tombstone waits.
+func Timeless(t *schema.Table) int64 {
+	if t.Options.GCGraceSeconds == 0 {
+		return 0
+	}
+	return 1 << 53
+}
+
+// Holds reports whether a tombstone with a timestamp from least to most may have to wait until GCBefore has passed that
+// timestamp. A replica that has lost a purged tombstone can then tell by the timestamp that its row is old, whatever
+// clock has written it.
+func (p *Purger) Holds(least, most int64) bool {
+	return p.HoldBelow > 0 && least < p.HoldBelow && most/1e6 >= p.GCBefore
 }
 
 // Lapse says which expired data go by time alone, while tombstones wait for a repair. Data expire on every replica by
@@ -138,7 +156,8 @@ func (r *purgedRows) begin(p *row.Partition) {
 // ttl is 0 for a deletion.
 func (r *purgedRows) old(timestamp, local int64, ttl int32) bool {
 	lapsed := r.p.Lapse.TTL > 0 && ttl >= r.p.Lapse.TTL && local < r.p.Lapse.Before
-	if local >= r.p.GCBefore && !lapsed && !r.ignoreGrace || r.p.OnlyRepaired && local >= r.p.OldestUnrepaired {
+	young := local >= r.p.GCBefore || local != row.LongAgo && r.p.Holds(timestamp, timestamp)
+	if young && !lapsed && !r.ignoreGrace || r.p.OnlyRepaired && local >= r.p.OldestUnrepaired {
 		return false
 	}
 	if !r.asked {

@@ -82,12 +82,12 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	if horizon := rd.opts.Horizon; horizon != nil { // a read repair would store what a fast clock has turned into tombstones
 		now = min(now, horizon().Unix())
 	}
-	gcBefore := rd.opts.PurgeLimit.GCBefore(r.Table, now)
+	purger := rd.opts.PurgeLimit.Purger(r.Table, now)
 	if r.ForRepair && st.Dir == "" {
-		gcBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
+		purger.GCBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
 	}
 	a.source = asked{src, ctx}
-	b, err := answer.Append(a.short[:0], v.Layout, r, rd.boundedSource(&a.source, r), now, gcBefore, st.LongestTTL())
+	b, err := answer.Append(a.short[:0], v.Layout, r, rd.boundedSource(&a.source, r), purger, st.LongestTTL())
 	if err = cmp.Or(r.Memory.Err(), err); len(dst) == 0 && cap(b) > len(a.short) {
 		return b, err
 	}
