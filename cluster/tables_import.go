@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/archive"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -187,7 +188,7 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 			if folder.ID != t.ID {
 				continue
 			}
-			got, err := ops.engine.Transfers().ImportFolder(ctx, t.ID, folder.Dir, o.Import)
+			got, err := ops.importOnce(ctx, t, folder.Dir, o.Import)
 			if err != nil {
 				return fmt.Errorf("table %s.%s: %w", t.Keyspace, t.Name, err)
 			}
@@ -198,4 +199,21 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 		}
 	}
 	return nil
+}
+
+// importOnce imports a folder of Cassandra, unless the table has taken the same SSTables before. They may be compacted by
+// now, and would bring back what was truncated or purged since.
+func (ops *tableOps) importOnce(ctx context.Context, t *schema.Table, dir string, o transfer.ImportOptions) (int, error) {
+	id, err := folder.Identify(ops.opts.FS, dir, t.ID)
+	if err != nil {
+		return 0, err
+	}
+	if known := ops.events.Records(); o.Again && known.Millis(tableevents.ForeignTaken, id) > known.Millis(tableevents.Dropped, t.ID) {
+		return 0, nil
+	}
+	count, err := ops.engine.Transfers().ImportFolder(ctx, t.ID, dir, o)
+	if err != nil || id == (schema.UUID{}) {
+		return count, err
+	}
+	return count, errors.Join(ops.events.Note(tableevents.ForeignTaken, ops.events.Mark(), id), ops.engine.Sync())
 }

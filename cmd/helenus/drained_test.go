@@ -105,6 +105,22 @@ func TestImportDrained(t *testing.T) {
 	}
 }
 
+// TestImportAfterTruncate repeats an import after a node has run. Truncated rows must stay away, and a dropped table comes back.
+func TestImportAfterTruncate(t *testing.T) {
+	node, data := t.TempDir(), t.TempDir()
+	unpack(t, drained+".tar.gz", node)
+	args := []string{"import", "--data-dir", data, filepath.Join(node, "data")}
+	succeed(t, args...)
+	n := start(t, command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data))
+	r := dialRaw(t, n.addr)
+	r.query("TRUNCATE shop.plain")
+	r.query("DROP TABLE shop.lcs")
+	n.stop(t)
+	if out := succeed(t, args...); !strings.Contains(out, "shop.plain: 0 sstables") || !strings.Contains(out, "shop.lcs: 1 sstables") {
+		t.Error(out)
+	}
+}
+
 // TestImportTwice imports a leveled table with enough SSTables for a compaction. Later calls must take none of them again.
 func TestImportTwice(t *testing.T) {
 	node, data := t.TempDir(), t.TempDir()

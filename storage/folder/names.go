@@ -1,6 +1,7 @@
 package folder
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -147,4 +148,22 @@ func Fingerprint(fsys vfs.FS, dir string, d sstable.Descriptor) (string, error) 
 		both = append(both, b...)
 	}
 	return string(both), nil
+}
+
+// Identify returns a hash of a table's id and of the SSTables in a folder. It is zero if there are none, or if one has no checksum.
+func Identify(fsys vfs.FS, dir string, table schema.UUID) (id schema.UUID, err error) {
+	found, err := FindSSTables(fsys, dir)
+	if err != nil || len(found) == 0 {
+		return id, err
+	}
+	hash := sha256.New()
+	hash.Write(table[:])
+	for _, d := range found {
+		content, err := Fingerprint(fsys, dir, d)
+		if err != nil || content == "" {
+			return id, err
+		}
+		hash.Write([]byte(content))
+	}
+	return schema.UUID(hash.Sum(nil)), nil
 }
