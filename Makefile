@@ -65,8 +65,8 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
 	./integration/sstables/sample.sh
 
-race: ## the tests under the race detector, without the moves on 48 nodes (needs a C compiler)
-	CGO_ENABLED=1 $(GO) test -tags invariants -race -skip TestRoundTripsOfMoves/48 ./...
+race: ## the tests under the race detector, with three seeds of the simulator and without the moves on 48 nodes (needs a C compiler)
+	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip TestRoundTripsOfMoves/48 ./...
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
