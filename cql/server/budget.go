@@ -10,6 +10,7 @@ type budget struct {
 	limit   int64
 	used    atomic.Int64
 	waiting atomic.Int32
+	parked  atomic.Int64 // the part of used that belongs to requests in Request.AwaitRoom
 
 	mu sync.Mutex    // guards ch
 	ch chan struct{} // closed when bytes are returned; nil while nobody waits

@@ -116,25 +116,28 @@ func (c *Conn) admit(r *Request) bool {
 	return ok
 }
 
-// Overload returns an error for the client if running requests and unread answers of all connections use all the memory
-// they may. Handlers call it before requests that they can refuse; other requests are limited when they arrive.
-func (c *Conn) Overload() error {
-	if c.srv.budget.over() {
-		return c.overloadError()
-	}
-	return nil
+// HasRoom reports whether the running requests and unread answers of all connections leave memory for a large answer to
+// the detached request r. The requests that wait in AwaitRoom do not count, or they would wait for each other.
+func (r *Request) HasRoom() bool {
+	b := &r.conn.srv.budget
+	return b.used.Load()-b.parked.Load()-r.cost() < b.limit
 }
 
-// AwaitRoom waits until Overload has no error, and returns that error at the deadline. It does not wait for a client that
-// prefers a refusal.
-func (c *Conn) AwaitRoom(deadline time.Time) error {
-	b := &c.srv.budget
-	if !b.over() || c.PrefersRefusal() {
-		return c.Overload()
+// AwaitRoom waits until HasRoom is true, and returns an error for the client at the deadline. It does not wait for a
+// client that prefers a refusal.
+func (r *Request) AwaitRoom(deadline time.Time) error {
+	c, b := r.conn, &r.conn.srv.budget
+	switch {
+	case r.HasRoom():
+		return nil
+	case c.PrefersRefusal():
+		return c.overloadError()
 	}
 	ctx, cancel := context.WithDeadline(c.ctx, deadline)
 	defer cancel()
-	if !b.wait(func() bool { return !b.over() }, nil, ctx.Done()) {
+	b.parked.Add(r.cost())
+	defer b.parked.Add(-r.cost())
+	if !b.wait(func() bool { return b.used.Load()-b.parked.Load() < b.limit }, nil, ctx.Done()) {
 		return c.overloadError()
 	}
 	return nil

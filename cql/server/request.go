@@ -181,9 +181,12 @@ func (r *Request) Detach() {
 	c.async.Add(1)
 	c.flying.Add(1)
 	c.flyingBytes.Add(int64(len(r.Body)))
-	c.srv.budget.take(int64(len(r.Body)) + requestCost)
+	c.srv.budget.take(r.cost())
 	c.detached = true
 }
+
+// cost is what a detached request takes from the server's budget.
+func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
 // Go detaches r and runs f in another goroutine, once the client has read enough of its pending answers. f must answer
 // r. A panic in f is answered with a server error, and a request without progress as w says.
@@ -235,7 +238,7 @@ func (r *Request) panicked(p any) {
 func (r *Request) leave() {
 	c := r.conn
 	c.flyingBytes.Add(-int64(len(r.Body)))
-	c.srv.budget.give(int64(len(r.Body)) + requestCost)
+	c.srv.budget.give(r.cost())
 	if r.chunk != nil {
 		r.chunk.release()
 	}

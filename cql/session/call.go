@@ -173,9 +173,9 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 	return err
 }
 
-// answerInTurn executes st independently of the connection's other requests. A read waits for its turn. It also waits for
-// memory for an answer that may be large, and fails if none comes; its client can retry later. If other nodes are involved there are
-// no turns, because a turn would be occupied while waiting for them.
+// answerInTurn executes st independently of the connection's other requests. A read waits for its turn, and for
+// memory for a large answer. It fails if no memory comes; its client can retry later. If other nodes are involved there
+// are no turns, because a turn would be occupied while waiting for them.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:
@@ -191,7 +191,7 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
 	}
 	if k.h.waits(st) {
-		if err := k.c.c.AwaitRoom(giveUp); err != nil {
+		if err := k.r.AwaitRoom(giveUp); err != nil {
 			return err
 		}
 		return k.answer(k.r.Context(), st, prepared, p)
@@ -201,10 +201,10 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 	}
 	t, err := k.h.scans.enter(k.r.Context(), k.turnPatience(st))
 	defer t.leave()
-	for err == nil && (k.c.c.Clogged() || k.c.c.Overload() != nil) { // other requests may have had their turn in the meantime
+	for err == nil && (k.c.c.Clogged() || !k.r.HasRoom()) { // other requests may have had their turn in the meantime
 		t.leave()
 		k.c.c.AwaitReader()
-		if err = k.c.c.AwaitRoom(giveUp); err == nil {
+		if err = k.r.AwaitRoom(giveUp); err == nil {
 			err = t.take()
 		}
 	}

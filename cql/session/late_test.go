@@ -167,29 +167,31 @@ func TestCrowdedScans(t *testing.T) {
 	}
 }
 
-// TestScanWaitsForRoom sends a scan while two writes hold the bytes in flight for a moment. It is refused only if the
-// client has asked for that.
+// TestScanWaitsForRoom sends two scans while two writes hold the bytes in flight for a moment. They are refused only if the
+// client has asked for that. Together they exceed the limit too, and must not wait for each other.
 func TestScanWaitsForRoom(t *testing.T) {
 	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
 	for throw, want := range map[string]bool{"0": false, "1": true} {
 		node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
 		h := New(Options{Backend: node, Partitioner: token.Murmur3{}, Waits: func(bool) bool { return true }})
-		s, send, receive := connect(t, h, 40<<10)
+		s, send, receive := connect(t, h, 24<<10)
 		send(0, message.NewStartup("THROW_ON_OVERLOAD", throw))
 		receive()
-		for stream, text := range []string{"INSERT INTO k.t (a) VALUES (1)", "INSERT INTO k.t (a) VALUES (2)", "SELECT * FROM k.t"} {
+		for stream, text := range []string{"INSERT INTO k.t (a) VALUES (1)", "INSERT INTO k.t (a) VALUES (2)", "SELECT * FROM k.t", "SELECT * FROM k.t"} {
 			send(stream, &message.Query{Query: text, Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
 		}
 		end := sync.OnceFunc(func() { close(node.end) })
 		if !want {
 			time.AfterFunc(100*time.Millisecond, end)
 		}
-		for range 3 {
+		for i := range 4 {
 			stream, m := receive()
-			if _, refused := m.(*message.Overloaded); stream == 2 && refused != want {
+			if _, refused := m.(*message.Overloaded); stream >= 2 && refused != want {
 				t.Errorf("THROW_ON_OVERLOAD %s: got %v", throw, m)
 			}
-			end()
+			if i == 1 {
+				end()
+			}
 		}
 		if err := s.Shutdown(t.Context()); err != nil {
 			t.Error(err)
