@@ -271,7 +271,7 @@ func difference(t testing.TB, e *Engine, m *moment, s state) string {
 // verify opens what a cut left and compares it. Meanwhile the power is cut once more, during the start or later.
 func (w *world) verify(c cut) {
 	w.t.Helper()
-	again := &cuts{r: w.r, every: 40, where: map[string]int{}, depth: w.depth + 1}
+	again := &cuts{r: rand.New(rand.NewPCG(w.r.Uint64(), 0)), every: 40, where: map[string]int{}, depth: w.depth + 1}
 	opts := w.options()
 	opts.FS = c.fs
 	opts.Compaction.Now = func() time.Time { return time.Unix(c.at.now, 0) }

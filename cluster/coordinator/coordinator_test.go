@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,11 +34,11 @@ type fake struct {
 	Replica // supplies the methods that no test calls
 	fate    fate
 	delay   time.Duration
-	got     int
+	got     atomic.Int32
 }
 
 func (f *fake) Apply([]request.Mutation) error {
-	f.got++
+	f.got.Add(1)
 	if f.fate == fails {
 		return errors.New("disk on fire")
 	}
@@ -64,7 +65,7 @@ func (n *fakeNet) Alive(x *ring.Node) bool { return !n.down[x.Internode] }
 
 func (n *fakeNet) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
 	f := n.replicas[to]
-	f.got++
+	f.got.Add(1)
 	d, err := f.delay, error(nil)
 	switch f.fate {
 	case fails:
@@ -200,11 +201,11 @@ func TestViewedWriteIsLocalLast(t *testing.T) {
 			c.StartWrite(ring.NewPlacement(ring.New([]*ring.Node{a, b}), s, a), []request.Mutation{m}, cql.One, cql.WriteSimple, func(err error) {
 				go func() { ended <- err }()
 			})
-			if synctest.Wait(); local.got > 0 {
+			if synctest.Wait(); local.got.Load() > 0 {
 				t.Error("the write is applied here before the other replica has answered")
 			}
-			if err := <-ended; err != nil || local.got != 1 || time.Since(begun) != want {
-				t.Errorf("fate %d: %v after %v, applied here %d times", other, err, time.Since(begun), local.got)
+			if err := <-ended; err != nil || local.got.Load() != 1 || time.Since(begun) != want {
+				t.Errorf("fate %d: %v after %v, applied here %d times", other, err, time.Since(begun), local.got.Load())
 			}
 			time.Sleep(time.Minute)
 		})
