@@ -2,13 +2,15 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// noteBareJoin remembers at the first start that the node has skipped its share of a cluster with tables.
+// noteBareJoin records that the node has joined with auto_bootstrap: false. It does so at the first start, and only if the
+// cluster has keyspaces.
 func (n *core) noteBareJoin() error {
 	if !n.opts.Peers.JoinWithoutData || n.events.Records().Millis(tableevents.TruncationBegun, schema.UUID{}) != 0 {
 		return nil
@@ -23,36 +25,41 @@ func (n *core) noteBareJoin() error {
 
 // fetchBallots gives a node that has joined without data the ballots that go with the rows of a repair or a rebuild. Without
 // them, a conditional write could get a lower timestamp than the one before it. The former owners may have the only
-// copies, so it asks all nodes. It asks again next time if one is down.
-func (n *core) fetchBallots(ctx context.Context) error {
+// copies, so it asks all nodes. The next call asks those that have not answered.
+func (n *core) fetchBallots(ctx context.Context) {
 	if known := n.events.Records(); known.Millis(tableevents.JoinedBare, schema.UUID{}) <= known.Millis(tableevents.BallotsFetched, schema.UUID{}) {
-		return nil
+		return
 	}
 	s, all := n.state.Load(), true
 	for _, x := range n.nodes() {
-		if x.ID == n.self.ID || s.meta.IsLost(x.ID) {
+		if _, done := n.gaveBallots.Load(x.ID); done || x.ID == n.self.ID || s.meta.IsLost(x.ID) {
 			continue
 		}
 		if !n.alive(x) {
 			all = false
+		} else if err := n.fetchBallotsFrom(ctx, s, x); err != nil {
+			all = false
+			n.opts.Log.Warn("Cannot fetch the ballots of conditional writes; the next repair tries again", slog.Any("node", x.Internode), slog.Any("reason", err))
+		} else {
+			n.gaveBallots.Store(x.ID, true)
+		}
+	}
+	if all {
+		_ = n.events.Note(tableevents.BallotsFetched, n.events.Mark(), schema.UUID{}) // the caller's sync reports a failing disk
+	}
+}
+
+func (n *core) fetchBallotsFrom(ctx context.Context, s *state, x *ring.Node) error {
+	for name := range s.snapshot.Keyspaces.Keys() {
+		p := s.placements.Of(name)
+		if p == nil || schema.IsSystem(name) {
 			continue
 		}
-		for name := range s.snapshot.Keyspaces.Keys() {
-			p := s.placements.Of(name)
-			if p == nil || schema.IsSystem(name) {
-				continue
-			}
-			own := p.Ranges(n.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, n.self.ID) })
-			if len(own) == 0 {
-				continue
-			}
+		if own := p.Ranges(n.opts.Partitioner, func(replicas []*ring.Node) bool { return ring.Has(replicas, n.self.ID) }); len(own) > 0 {
 			if err := n.replica.InheritBallots(ctx, n.coord, x, name, own); err != nil {
 				return err
 			}
 		}
 	}
-	if !all {
-		return nil
-	}
-	return n.events.Note(tableevents.BallotsFetched, n.events.Mark(), schema.UUID{})
+	return nil
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -41,7 +40,8 @@ func (mb *membership) Rebuild(ctx context.Context, o admin.RebuildOptions) error
 			return err
 		}
 	}
-	return errors.Join(mb.fetchBallots(ctx), mb.engine.Sync())
+	mb.fetchBallots(ctx)
+	return mb.engine.Sync()
 }
 
 func (mb *membership) rebuildKeyspace(ctx context.Context, name string, ranges token.Ranges, o *admin.RebuildOptions) error {

@@ -60,7 +60,8 @@ func (rs *repairService) serveRepairNote(q *messaging.Request, reply func([]byte
 
 func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (err error) {
 	if note.State == syncing {
-		return errors.Join(rs.fetchBallots(ctx), rs.engine.Sync())
+		rs.fetchBallots(ctx)
+		return rs.engine.Sync()
 	}
 	if note.State == preparing {
 		if err := unlessDropped(rs.engine.Flush(ctx, note.Tables...)); err != nil {

@@ -246,15 +246,16 @@ func (w *filling) run(ctx context.Context) error {
 	return errors.Join(err, w.save())
 }
 
-// doubtful is a range with data that are new or old, and whose timestamps do not tell. finish is that of Coordinator.Prune.
+// doubtful is a range with rows that only this node has, and whose timestamps do not tell their age. Coordinator.Prune
+// has returned finish.
 type doubtful struct {
 	token.Range
 	sources []*ring.Node
 	finish  func() error
 }
 
-// settle ends the pruning of some ranges. Its tombstones have timestamps in the future and would hide later writes on this
-// node. So a compaction purges them, and the sources send what they have hidden so far.
+// settle ends the pruning of some ranges. The pruning writes tombstones with high timestamps, which would hide later writes
+// on this node. So a compaction purges those tombstones, and then the sources send the writes that were hidden so far.
 func (w *filling) settle(ctx context.Context, list []doubtful) error {
 	var pruned []token.Range
 	for _, d := range list {

@@ -81,7 +81,7 @@ func importCommand() *cobra.Command {
 		}
 		b.Obey()
 		cfg.MaterializedViews = true // the source has views
-		cfg.AutoCompaction = false   // a second call knows the imported SSTables only while they are not compacted
+		cfg.AutoCompaction = false   // after a failure, the next call looks for the SSTables that are already there
 		made, err := instance.NodeOptions(cfg, &f.Options, &b, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(cfg.NativePort)), log)
 		if err != nil {
 			return err

@@ -571,3 +571,17 @@ func BenchmarkNext(b *testing.B) {
 		})
 	}
 }
+
+// TestHeldTombstonesStartNoCompaction has tombstones that wait for their timestamps. A compaction would only copy them.
+func TestHeldTombstonesStartNoCompaction(t *testing.T) {
+	for held, want := range map[bool]string{false: "TOMBSTONE_COMPACTION [1] L0", true: "nothing"} {
+		x := tb(1, 9, 0, 400, tombstones(900, now-30*day))
+		v := inventory(x)
+		if x.MinTimestamp, x.MaxTimestamp = v.Now*2e6, v.Now*2e6; held {
+			v.HoldBelow = 1 << 53
+		}
+		if got := told(NewStrategies(with("SizeTiered")).Next(v)); got != want {
+			t.Errorf("held %v: picked %s", held, got)
+		}
+	}
+}

@@ -158,7 +158,11 @@ func (v *Inventory) expired(candidates []*Table) []*Table {
 	if len(candidates) == 0 {
 		return nil
 	}
-	return fullyExpired(candidates, overlapping(candidates, v.All), merge.Purger{GCBefore: v.GCBefore, HoldBelow: v.HoldBelow}, v.MemtableMin)
+	return fullyExpired(candidates, overlapping(candidates, v.All), v.purger(), v.MemtableMin)
+}
+
+func (v *Inventory) purger() merge.Purger {
+	return merge.Purger{GCBefore: v.GCBefore, HoldBelow: v.HoldBelow}
 }
 
 // Strategy creates compaction tasks. It may keep state between calls, and is used by one goroutine at a time.

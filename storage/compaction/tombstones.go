@@ -14,6 +14,9 @@ func (o *options) worthDropping(v *Inventory, t *Table) bool {
 	if v.Now*1000 < t.CreationMs+o.tombstoneInterval*1000 {
 		return false
 	}
+	if p := v.purger(); p.Holds(t.MinTimestamp, t.MinTimestamp) {
+		return false // even its oldest tombstone waits for its timestamp
+	}
 	ratio := t.droppableRatio(v.GCBefore)
 	if ratio <= o.tombstoneThreshold {
 		return false

@@ -16,7 +16,9 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Only what was deleted or has expired before
 	// it can be purged.
 	GCBefore int64
-	// HoldBelow keeps the tombstones that Holds names. It is 0, or Timeless for a table that other nodes have too.
+	// HoldBelow makes the tombstones with a lower timestamp wait until GCBefore has passed that timestamp too. A replica
+	// that has lost a purged tombstone can then tell by the timestamp that its row is old, even if a fast clock wrote it.
+	// HoldBelow is the result of Timeless for a table that other nodes have too. With 0 no tombstone waits.
 	HoldBelow int64
 	// Lapse lets expired data go later than GCBefore.
 	Lapse Lapse
@@ -36,8 +38,8 @@ type Purger struct {
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
 }
 
-// Timeless returns the least timestamp for which the tombstones of a table do not wait. No clock gives those after the year
-// 2255, so a client has chosen them. With a gc_grace_seconds of 0 no tombstone waits.
+// Timeless returns the least timestamp that does not count as a time in a table. A timestamp after the year 2255 comes from
+// a client and not from a clock. With a gc_grace_seconds of 0 no timestamp counts, so that tombstones can go at once.
 func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
@@ -45,9 +47,7 @@ func Timeless(t *schema.Table) int64 {
 	return 1 << 53
 }
 
-// Holds reports whether a tombstone with a timestamp from least to most may have to wait until GCBefore has passed that
-// timestamp. A replica that has lost a purged tombstone can then tell by the timestamp that its row is old, whatever
-// clock has written it.
+// Holds reports whether HoldBelow may keep a tombstone whose timestamp lies between least and most.
 func (p *Purger) Holds(least, most int64) bool {
 	return p.HoldBelow > 0 && least < p.HoldBelow && most/1e6 >= p.GCBefore
 }
