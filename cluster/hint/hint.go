@@ -101,6 +101,8 @@ type file struct {
 	size int64
 	// version is the format version of its records.
 	version format.Version
+	// found says that the file is from before the start. Its end may be torn, so nothing is appended to it.
+	found bool
 	// read is the offset up to which it was delivered.
 	read int64
 	// failedReads counts the deliveries in a row that could not read it.
@@ -143,7 +145,7 @@ func list(fsys vfs.FS, dir string) ([]file, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.size = info.Size
+		f.size, f.found = info.Size, true
 		out = append(out, f)
 	}
 	return out, err
@@ -158,7 +160,7 @@ func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64
 	}
 	defer func() { err = errors.Join(err, h.Close()) }()
 	at := max(f.read, int64(len(magic)))
-	b := make([]byte, min(int64(bytes), f.size-at))
+	b := make([]byte, min(int64(bytes), max(f.size-at, 0))) // a power cut can leave a file without its magic
 	if n, err := h.ReadAt(b, at); err != nil && !errors.Is(err, io.EOF) {
 		return nil, 0, err
 	} else if b = b[:n]; n < recordHead {
@@ -179,7 +181,7 @@ func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64
 			break
 		}
 		body := b[recordHead:n:n]
-		if crc32.Checksum(body, castagnoli) != binary.LittleEndian.Uint32(b[4:]) {
+		if len(body) == 0 || crc32.Checksum(body, castagnoli) != binary.LittleEndian.Uint32(b[4:]) { // zeros would pass for an empty record
 			return hints, f.size, errDamaged
 		}
 		if len(body) != versionBody {

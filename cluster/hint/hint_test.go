@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -133,6 +134,34 @@ func TestDamage(t *testing.T) {
 		}
 		if names, _ := p.a.FS().List("hints"); len(names) > 0 {
 			t.Errorf("%v is left", names)
+		}
+	}
+}
+
+// TestTornFile starts with what a power cut can leave of a file. Its sound hints and all later ones must arrive, and no others.
+func TestTornFile(t *testing.T) {
+	whole := appendRecord([]byte(magic), 1, []byte("old"))
+	for size := range len(whole) + 1 {
+		for _, zeros := range []int{0, 64} {
+			p := newPair(t, Options{})
+			p.keeper.Keep(target, []byte("old"))
+			p.keeper.Flush()
+			names, _ := p.a.FS().List("hints")
+			rewrite(t, p.a.FS(), path.Join("hints", names[0]), func([]byte) []byte { return append(whole[:size:size], make([]byte, zeros)...) })
+			p.a.Crash()
+			p.a.Restart()
+			p.open(t, Options{})
+			p.keeper.Keep(target, []byte("new"))
+			p.keeper.Flush()
+			p.up = true
+			p.world.Run(time.Minute)
+			want := []string{"new"}
+			if size == len(whole) {
+				want = []string{"old", "new"}
+			}
+			if left, _ := p.a.FS().List("hints"); !slices.Equal(p.received, want) || len(left) > 0 {
+				t.Errorf("%d bytes and %d zeros: %q came, %v is left", size, zeros, p.received, left)
+			}
 		}
 	}
 }

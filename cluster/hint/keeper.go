@@ -244,7 +244,7 @@ func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 	}
 	version := k.opts.Folder.Version()
 	delivering := k.sending[id] && files == 1 // the oldest file goes first
-	fresh := f == nil || f.size >= k.opts.FileBytes || delivering || f.version < version
+	fresh := f == nil || f.found || f.size >= k.opts.FileBytes || delivering || f.version < version
 	if fresh {
 		k.nextSeq = max(k.nextSeq, uint64(k.env.Now().UnixMilli()))
 		f = &file{host: id, seq: k.nextSeq, version: version}
