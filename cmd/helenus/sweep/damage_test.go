@@ -40,6 +40,7 @@ var harms = []harm{
 		return err
 	}},
 	{"cut", func(_ vfs.FS, _ string, f vfs.File, _ []byte, at int) error { return f.Truncate(int64(at)) }},
+	{"empty", func(_ vfs.FS, _ string, f vfs.File, _ []byte, _ int) error { return f.Truncate(0) }},
 	{"delete", func(disk vfs.FS, name string, _ vfs.File, _ []byte, _ int) error { return disk.Remove(name) }},
 }
 
