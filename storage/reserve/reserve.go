@@ -158,10 +158,14 @@ func (r *FS) give(name string, bytes int) bool {
 	if f.Truncate(0) != nil {
 		return false
 	}
-	if r.held = keep; keep > 0 && f.Reserve(keep) != nil { // there was less, or somebody has taken it just now
-		r.held = 0
-		_ = f.Truncate(0) // at worst the write fails again
+	// The file may have held less, or another writer has taken room just now. The file takes what is left at once,
+	// because other writers would use it all.
+	for keep > 0 && f.Reserve(keep) != nil {
+		_ = f.Truncate(0)               // at worst the write fails again
+		free, _, _ := r.FS.Space(r.dir) // 0 after an error
+		keep = min(keep, free-int64(bytes)) - slack
 	}
+	r.held = max(keep, 0)
 	r.fillLaterLocked()
 	return true
 }

@@ -39,3 +39,37 @@ func TestShares(t *testing.T) {
 		expect("all", 1, false)
 	})
 }
+
+// TestRoomTakenMeanwhile lets another writer take room in the moment in which the reserve shrinks. The rest of the
+// reserve must stay, so that a start finds it after others have filled the disk again.
+func TestRoomTakenMeanwhile(t *testing.T) {
+	disk := vfs.NewMem()
+	disk.SetCapacity(Size)
+	if err := disk.MkdirAll("d"); err != nil {
+		t.Fatal(err)
+	}
+	reserves := 0
+	r := New(&vfs.Faulty{FS: disk, Hook: func(op vfs.Op, _ string) error {
+		if op == vfs.OpReserve {
+			if reserves++; reserves == 2 {
+				return vfs.WriteFile(disk, "d/other", make([]byte, 4*slack))
+			}
+		}
+		return nil
+	}}, "d")
+	r.Fill()
+	r.Lend(func(string) Share { return All })
+	if err := vfs.WriteFile(r, "d/first", []byte{1}); err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	free, total, _ := disk.Space("d")
+	disk.SetCapacity(total - free)
+
+	next := New(disk, "d")
+	defer next.Close()
+	next.Lend(func(string) Share { return All })
+	if err := vfs.WriteFile(next, "d/second", make([]byte, Size/2)); err != nil {
+		t.Errorf("the next start: %v", err)
+	}
+}
