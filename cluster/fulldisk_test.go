@@ -246,7 +246,8 @@ func withSnapshots(o *Options) { o.Snapshots.Auto = true }
 func (d *diverging) expectSnapshot(n *Node, prefix string) {
 	d.t.Helper()
 	list, err := n.ListSnapshots()
-	if err != nil || len(list) != 1 || !strings.HasPrefix(list[0].Tag, prefix) || list[0].Tables == 0 {
+	// True and Tables leave out an SSTable that a reader still keeps in the table's folder, so only their difference is certain.
+	if err != nil || len(list) != 1 || !strings.HasPrefix(list[0].Tag, prefix) || list[0].Size == list[0].True-list[0].Tables {
 		d.t.Fatalf("snapshots: %+v, %v", list, err)
 	}
 	d.must(n.ClearSnapshots(func(*admin.Snapshot) bool { return true }))

@@ -61,7 +61,11 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 	e.tables.Freeze(flushed...) // so that they are written side by side
 	for _, st := range flushed {
 		ctx, cancel := context.WithTimeout(context.Background(), discardTimeout)
-		note(e.tables.Flush(ctx, []*table.Store{st}), "flush for the snapshot", st.Schema())
+		err := e.tables.Flush(ctx, []*table.Store{st})
+		if vfs.IsFull(err) { // that attempt may have begun before the caller lent the table its reserve
+			err = e.tables.Flush(ctx, []*table.Store{st})
+		}
+		note(err, "flush for the snapshot", st.Schema())
 		cancel()
 	}
 	for _, st := range list {
