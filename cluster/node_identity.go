@@ -2,7 +2,6 @@ package cluster
 
 import (
 	crand "crypto/rand"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -39,6 +38,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside
+		m.StableName = p.StableName
 		m.Up, m.Halt = n.net.Alive, func(err error) {
 			n.expelled.Store(true)
 			if !n.disks.dying.Swap(true) {
@@ -72,7 +72,7 @@ func Registered(fsys vfs.FS, dir string) (netip.AddrPort, bool) {
 func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	known := s.Node(n.meta.HostID())
 	if known == nil {
-		return nil, errors.New("the cluster does not know this node any more: start it with an empty folder")
+		return nil, fmt.Errorf("the cluster does not know this node any more: start it with an empty folder (%w)", metadata.ErrRemoved)
 	}
 	if err := n.opts.fits(s, known); err != nil {
 		return nil, err

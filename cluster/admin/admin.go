@@ -250,6 +250,19 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.answer(w, result)
 }
 
+// Call carries out a verb for a caller in this process, who needs no login.
+func (s *Server) Call(ctx context.Context, verb *Spec, arguments any) error {
+	v, ok := s.verbs[verb.Name]
+	if !ok {
+		return Unsupported("unknown verb %q", verb.Name)
+	}
+	body, err := json.Marshal(arguments)
+	if err == nil {
+		_, err = s.call(ctx, v, body)
+	}
+	return err
+}
+
 // call carries out a verb for a caller, whose context ends when it leaves.
 func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) {
 	switch {

@@ -92,10 +92,11 @@ func (m *Machine) enter(s *search, c *census) {
 			old = append(old, n.Internode)
 		}
 	}
-	own, replaces := m.place().Internode, m.opts.Replace.IsValid()
+	named := m.named(c)
+	own, replaces := m.place().Internode, m.opts.Replace.IsValid() || len(named) > 0
 	holder := slices.IndexFunc(c.Nodes, func(n NodeRecord) bool { return n.Internode == own })
 	switch {
-	case holder >= 0 && m.opts.Replace != own:
+	case holder >= 0 && m.opts.Replace != own && !slices.Contains(named, c.Nodes[holder].ID):
 		s.done(fmt.Errorf("%w It is %v. If that node has lost its folder, start this one with --replace-address %v. Otherwise give this one "+
 			"another address, or run nodetool removenode %v, and then start this one with --seeds %v",
 			addressTaken(own), c.Nodes[holder].ID, own, c.Nodes[holder].ID, c.seed))
@@ -116,11 +117,20 @@ func (m *Machine) enter(s *search, c *census) {
 }
 
 // named returns the nodes that --replace-address may mean: the one at that address, and those that had it before.
+// Without that flag it returns the nodes that have this node's stable name.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
+	if !at.IsValid() {
+		for i := range c.Nodes {
+			if HasName(c.Nodes[i].ID, m.opts.StableName) {
+				all = append(all, c.Nodes[i].ID)
+			}
+		}
+		return all
+	}
 	for _, address := range []netip.AddrPort{at, netip.AddrPortFrom(at.Addr(), 0)} {
 		for i := range c.Nodes {
-			if at.IsValid() && c.Nodes[i].Internode == address {
+			if c.Nodes[i].Internode == address {
 				all = append(all, c.Nodes[i].ID)
 			}
 		}
@@ -149,6 +159,11 @@ func (m *Machine) replace(s *search, c *census) {
 		m.again(s)
 	case len(named) == 0:
 		s.done(refuse("Cannot replace_address /%v because it doesn't exist in gossip", m.opts.Replace.Addr()))
+	case dead < 0 && !m.opts.Replace.IsValid(): // a platform may start a successor before the old process has ended
+		if s.rounds%complainEvery == 1 {
+			m.opts.Log.Warn("Waiting until the other node with this stable_name has stopped", slog.String("node", named[0].String()))
+		}
+		m.again(s)
 	case dead < 0:
 		s.done(refuse("Cannot replace a live node (/%v)", m.opts.Replace.Addr()))
 	default:

@@ -58,6 +58,9 @@ type Options struct {
 	StayOutside bool
 	// Replace is the address of the dead node that a new node replaces, or the zero value.
 	Replace netip.AddrPort
+	// StableName is "" or a name that only one node has at a time. A new node replaces the dead one of that name. It
+	// begins a cluster only when all seeds answer, because a silent one may have the real cluster.
+	StableName string
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
 	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.
@@ -135,7 +138,7 @@ type Machine struct {
 
 // New opens the log. If the node has been in a cluster before, State is available at once.
 func New(env Env, o Options) (*Machine, error) {
-	d, err := openDisk(o.FS, o.Path, o.Folder, func() schema.UUID { return randomUUID(env.Rand()) })
+	d, err := openDisk(o.FS, o.Path, o.Folder, func() schema.UUID { return marked(randomUUID(env.Rand()), o.StableName) })
 	if err != nil {
 		return nil, fmt.Errorf("metadata log: %w", err)
 	}

@@ -127,6 +127,7 @@ func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discove
 		}
 	}
 	if len(missing) > 0 {
+		first = first && m.opts.StableName == ""
 		wait = max(wait, map[claim]time.Duration{firstSeed: firstPatience, aSeed: seedPatience}[own])
 	}
 	wait -= m.env.Now().Sub(s.began)
@@ -138,7 +139,9 @@ func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discove
 	case first:
 		m.searchIn(s, searchAgain)
 	default:
-		if s.rounds%complainEvery == 0 {
+		if s.rounds%complainEvery == 0 && m.opts.StableName != "" {
+			m.opts.Log.Warn("Waiting for all seeds: with a stable_name, a cluster begins only when none of them is silent", slog.Any("silent", missing))
+		} else if s.rounds%complainEvery == 0 {
 			m.opts.Log.Warn("Waiting for a cluster: no seed has one, and no member has called. Start a seed, or give --seeds a node of the cluster",
 				slog.Any("silent", missing))
 		}

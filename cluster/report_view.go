@@ -1,0 +1,34 @@
+package cluster
+
+import (
+	"github.com/helenusdb/helenus/cluster/ring"
+)
+
+// View is what a node believes of its cluster at one moment.
+type View struct {
+	// Mode is the node's own state, as nodetool netstats shows it.
+	Mode     string
+	Topology *ring.Topology
+	// Members has an entry for each node of Topology.
+	Members map[*ring.Node]Member
+}
+
+// Member is a node of a View.
+type Member struct {
+	// Shown has the addresses by which operators know the node.
+	Shown    *ring.Node
+	Self, Up bool
+	// State and Load are those of admin.Member.
+	State string
+	Load  int64
+}
+
+// View answers from memory, so it needs no other node.
+func (rep *reporter) View() View {
+	s := rep.state.Load()
+	v := View{Mode: rep.members.mode(), Topology: s.topology, Members: map[*ring.Node]Member{}}
+	for _, x := range s.topology.Nodes() {
+		v.Members[x] = Member{s.meta.Shown(x), x.ID == rep.self.ID, rep.alive(x), stateOf(s.meta, x.ID), rep.gossiper.loadOf(x)}
+	}
+	return v
+}
