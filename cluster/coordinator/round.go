@@ -388,7 +388,7 @@ func (r *round) read() {
 			all = a
 		} else if len(a.Partitions) > 0 {
 			p := &all.Partitions[0]
-			p.Items, p.Whole = append(p.Items, a.Partitions[0].Items...), a.Partitions[0].Whole
+			p.Items, p.Whole, p.End = append(p.Items, a.Partitions[0].Items...), a.Partitions[0].Whole, a.Partitions[0].End
 		} else {
 			all.Partitions[0].Whole = true
 		}

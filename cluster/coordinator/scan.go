@@ -279,7 +279,7 @@ func (s *scan) give() *row.Partition {
 	p := &s.block.Partitions[0]
 	s.block.Partitions = s.block.Partitions[1:]
 	s.rows.paid.Close()
-	s.rows = scanRows{s: s, p: p, left: p.Items, whole: p.Whole, doubted: p.Doubted}
+	s.rows = scanRows{s: s, p: p, left: p.Items, whole: p.Whole, doubted: p.Doubted, end: p.End}
 	s.part = row.Partition{Key: p.Key, Token: p.Token, Deletion: p.Deletion, Static: p.Static, Rows: &s.rows}
 	return &s.part
 }
@@ -303,6 +303,7 @@ type scanRows struct {
 	whole   bool
 	doubted bool     // of left: see answer.Partition
 	last    [][]byte // the clustering of the last row
+	end     [][]byte // of left: see answer.Partition
 	paid    ram.Tab  // for the last of the further blocks
 	err     error
 }
@@ -334,6 +335,9 @@ func (r *scanRows) Next() *row.Unfiltered {
 // more requests the rows after the last one.
 func (r *scanRows) more() {
 	var after *request.Position
+	if r.end != nil {
+		r.last = r.end
+	}
 	if r.last != nil {
 		after = &request.Position{Key: r.p.Key, Clustering: r.last}
 	} else if a := r.s.rd.After; a != nil && a.Clustering != nil && bytes.Equal(a.Key, r.p.Key) {
@@ -347,7 +351,7 @@ func (r *scanRows) more() {
 	}
 	if r.paid, r.whole = a.Paid, true; len(a.Partitions) > 0 {
 		p := &a.Partitions[0]
-		r.left, r.whole, r.doubted = p.Items, p.Whole, p.Doubted
+		r.left, r.whole, r.doubted, r.end = p.Items, p.Whole, p.Doubted, p.End
 	}
 }
 

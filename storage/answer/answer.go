@@ -40,6 +40,9 @@ type Partition struct {
 	// known about the rows.
 	Items []row.Unfiltered
 	Whole bool
+	// End is the clustering at which a merged partition ends, unless it is whole. Items lack that row if another answer
+	// has deleted it. It is not encoded.
+	End [][]byte
 	// Doubted says that the replicas of a search have not all found these rows. It is not encoded.
 	Doubted bool
 }

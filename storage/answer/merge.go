@@ -78,6 +78,9 @@ func MergePartition(l *row.Layout, parts []*Partition, reversed bool) (*Partitio
 			break
 		}
 	}
+	if last != nil {
+		out.End = last.Clustering
+	}
 	list := make([]*row.Partition, 0, len(parts))
 	for _, p := range parts {
 		if p == nil {
@@ -105,7 +108,7 @@ func MergePartition(l *row.Layout, parts []*Partition, reversed bool) (*Partitio
 	return out, m.Rows.Err()
 }
 
-// Last returns the clustering of the last row in a partition that is not whole, or nil.
+// Last returns the clustering after which a partition goes on that is not whole, or nil.
 func (p *Partition) Last() [][]byte {
 	if r := p.last(); r != nil {
 		return r.Clustering
@@ -113,8 +116,11 @@ func (p *Partition) Last() [][]byte {
 	return nil
 }
 
-// last returns the last row of a partition, or nil.
+// last returns the last row that a partition covers, or nil.
 func (p *Partition) last() *row.Row {
+	if p.End != nil {
+		return &row.Row{Clustering: p.End}
+	}
 	for _, u := range slices.Backward(p.Items) {
 		if u.Row != nil {
 			return u.Row

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/localring"
 	"github.com/helenusdb/helenus/cql"
@@ -146,3 +147,27 @@ func TestWideRing(t *testing.T) {
 }
 
 func on(text, table string) string { return strings.Replace(text, "#", table, 1) }
+
+// TestBlockEndsAtHiddenRow lets one replica's answer end at a row that the other replica has deleted. No read repair mends
+// that, so the read must go on behind this row although it never sees it.
+func TestBlockEndsAtHiddenRow(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := startSite(t, 2, "hinted_handoff_enabled: false\nauto_repair: false", func(o *localring.Options) { o.Dir = dir })
+	c, err := s.dial(0, client.Options{Timeout: 20 * time.Second})
+	check(t, err)
+	s.run(c, replicated("2"), "CREATE TABLE ks.t (k int, c int, v int, PRIMARY KEY (k, c)) WITH read_repair = 'NONE'", "CREATE INDEX ON ks.t (v) USING 'sai'")
+	for i := range 14 {
+		s.runAt(c, cql.All, fmt.Sprintf("INSERT INTO ks.t (k, c, v) VALUES (%d, %d, 0)", i/7, i%7))
+	}
+	check(t, s.Nodes[1].Kill())
+	s.run(c, "DELETE FROM ks.t WHERE k = 0 AND c < 3", "DELETE FROM ks.t WHERE k = 0 AND c > 3", "DELETE FROM ks.t WHERE k = 1")
+	check(t, s.Start(t.Context()))
+	for _, tail := range []string{"", "PER PARTITION LIMIT 2", "WHERE k = 0", "WHERE k = 0 ORDER BY c DESC", "WHERE k IN (0, 1) LIMIT 2", "WHERE v = 0"} {
+		for _, size := range []int32{1, 2, 100} {
+			if got := s.pagedInts(c, cql.All, size, "SELECT c FROM ks.t "+tail); !slices.Equal(got, []int{3}) {
+				t.Errorf("%q in pages of %d: %v", tail, size, got)
+			}
+		}
+	}
+}
