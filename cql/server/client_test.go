@@ -210,7 +210,7 @@ func queryBody(v cql.Version, text string) []byte {
 
 // next returns the next message. Its body is valid until the next call.
 func (c *client) next() (wire.Envelope, error) {
-	_ = c.net.SetReadDeadline(time.Now().Add(10 * time.Second))
+	_ = c.net.SetReadDeadline(time.Now().Add(time.Minute))
 	return c.message()
 }
 

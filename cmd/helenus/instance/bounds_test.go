@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // TestWarningOfLoginsWithoutPermissions checks that only a node on which each role may do everything says so.
@@ -29,6 +30,7 @@ func TestLargeSearchesTakeTurns(t *testing.T) {
 	var clients sync.WaitGroup
 	for range 16 {
 		c := s.login("")
+		c.Timeout = 10 * time.Minute // under the race detector, a client waits long for its turn
 		clients.Go(func() {
 			for range 3 {
 				if res, err := c.Query("SELECT k, b FROM ks.t ORDER BY v ANN OF [1, 1] LIMIT 1000"); err != nil || len(res.Rows) != 1000 {
