@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -34,6 +35,9 @@ const (
 	minPart  = 16 << 20
 	maxParts = 10000
 )
+
+// abortTime is how long a cancelled upload may take to remove its parts.
+const abortTime = 20 * time.Second
 
 // bucket is a Store below a prefix of an S3 bucket.
 type bucket struct {
@@ -84,13 +88,20 @@ func (b *bucket) Put(ctx context.Context, key string, size int64, r io.Reader) e
 // putParts does not leave the parts to PutObject, which for Google's store takes the whole object into memory.
 func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.Reader) (err error) {
 	core := minio.Core{Client: b.client}
-	id, err := core.NewMultipartUpload(ctx, b.name, object, minio.PutObjectOptions{})
+	// A cancelled backup must still learn the id of its upload, and abort it.
+	tidying, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(abortTime, cancel) })()
+	id, err := core.NewMultipartUpload(tidying, b.name, object, minio.PutObjectOptions{})
 	if err != nil {
 		return err
 	}
 	defer func() {
-		if err != nil {
-			_ = core.AbortMultipartUpload(ctx, b.name, object, id) // else the bucket's lifecycle rule removes the parts
+		if err == nil {
+			return
+		}
+		if failed := core.AbortMultipartUpload(tidying, b.name, object, id); failed != nil {
+			err = fmt.Errorf("%w; its parts stay in the bucket: %w", err, failed)
 		}
 	}()
 	var parts []minio.CompletePart

@@ -2,6 +2,8 @@ package backup
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -63,6 +65,43 @@ func TestLargeObjects(t *testing.T) {
 		}
 		if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, data) {
 			t.Errorf("%s: %d of %d bytes, %v", host, len(got), len(data), err)
+		}
+	}
+}
+
+// cancelling is a store that cancels the backup at a request, and counts the uploads that are open.
+type cancelling struct {
+	oneObject
+	at     string
+	cancel func()
+	open   int
+}
+
+func (s *cancelling) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := r.Context().Err(); err != nil {
+		return nil, err
+	}
+	s.open += map[string]int{http.MethodPost: 1, http.MethodDelete: -1}[r.Method]
+	if r.Method == s.at {
+		s.cancel()
+	}
+	if r.Method == http.MethodDelete || r.Context().Err() != nil {
+		return &http.Response{StatusCode: http.StatusNoContent, Body: http.NoBody}, r.Context().Err()
+	}
+	return s.oneObject.RoundTrip(r)
+}
+
+// TestCancelledUpload cancels a backup while an upload begins, and between its parts. No parts may stay.
+func TestCancelledUpload(t *testing.T) {
+	for _, at := range []string{http.MethodPost, http.MethodPut} {
+		ctx, cancel := context.WithCancel(t.Context())
+		fake := &cancelling{oneObject: oneObject{hosts: map[string]bool{}}, at: at, cancel: cancel}
+		s, err := openBucket("bucket", S3Options{Endpoint: "https://store.example", Region: "here", AccessKey: "id", SecretKey: "key", transport: fake})
+		if err == nil {
+			err = s.Put(ctx, "file", minPart+1, bytes.NewReader(make([]byte, minPart+1)))
+		}
+		if !errors.Is(err, context.Canceled) || fake.open != 0 {
+			t.Errorf("at %s: %d uploads are open, %v", at, fake.open, err)
 		}
 	}
 }
