@@ -57,6 +57,9 @@ func cassandraCommand() *cobra.Command {
 			f.pidFile = *pidFile
 		}
 		defined := append(extraProperties(), *properties...)
+		if f.image && isManaged() {
+			defined = append(fileProperties(os.Getenv(containerPrefix+"CONF")), defined...)
+		}
 		if err := f.define(cmd.Flags(), defined); err != nil {
 			return usageError{err, cmd}
 		}

@@ -66,7 +66,10 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 			set[name] = value
 		}
 	}
-	if dir := mountedConfiguration(root); dir != "" {
+	if isManaged() && exists(root, operatorConf, "cassandra.yaml") {
+		set[containerPrefix+"CONF"] = operatorConf
+		delete(set, containerPrefix+"LISTEN_ADDRESS") // it would make the node its own seed
+	} else if dir := mountedConfiguration(root); dir != "" {
 		set[containerPrefix+"CONF"] = dir
 	} else if dir := filepath.Join(bitnamiVolume, "conf"); exists(root, dir) {
 		log.Warn(dir + " is not read, because it has no cassandra.yaml")

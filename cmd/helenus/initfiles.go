@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,29 +22,28 @@ import (
 // initFiles are the *.cql, *.cql.gz and *.sh files that a new node runs before it serves clients. A marker file in the data folder records
 // the progress. It is created first and removed last, so that an interrupted start resumes where it stopped.
 type initFiles struct {
-	paths []string
+	files []initFile
 	mark  string // "" for a node in memory
 	log   *slog.Logger
 }
 
+// initFile has a name below the folder of init files, which gives its place in the order.
+type initFile struct{ name, path string }
+
 // findInitFiles returns the files to run and creates the marker for a new node. An existing node runs them only if it
 // still has the marker. first are files that come before those of the folder, also by name.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ...string) (*initFiles, error) {
-	entries, err := os.ReadDir(f.initDir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	i := &initFiles{log: log}
+	for _, path := range first {
+		i.files = append(i.files, initFile{filepath.Base(path), path})
+	}
+	if err := i.list(f.initDir, ""); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("files for the first start: %w", err)
 	}
-	i := &initFiles{log: log, paths: first}
-	for _, e := range entries {
-		if path := filepath.Join(f.initDir, e.Name()); isInitFile(path) {
-			i.paths = append(i.paths, path)
-		} else {
-			log.Warn(path + " is not run: only *.cql, *.cql.gz and *.sh files are")
-		}
-	}
-	if len(i.paths) == 0 {
+	if len(i.files) == 0 {
 		return nil, nil
 	}
+	slices.SortFunc(i.files[len(first):], func(a, b initFile) int { return strings.Compare(a.name, b.name) })
 	if f.Memory {
 		return i, nil
 	}
@@ -62,6 +62,30 @@ func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ..
 		return nil, err
 	}
 	return i, vfs.OS{}.SyncDir(filepath.ToSlash(cfg.DataDir))
+}
+
+// list adds the init files of a folder, with a prefix before their names. A subfolder counts if Kubernetes has mounted
+// it, or if the folder has no init files itself. Otherwise it may hold files that those read by SOURCE.
+func (i *initFiles) list(dir, prefix string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	hasOwn := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return isInitFile(e.Name()) })
+	for _, e := range entries {
+		switch path := filepath.Join(dir, e.Name()); {
+		case strings.HasPrefix(e.Name(), "..") && instance.IsKubernetesVolume(dir): // the same files again
+		case e.IsDir() && !strings.HasPrefix(e.Name(), ".") && e.Name() != "lost+found" && (!hasOwn || instance.IsKubernetesVolume(path)):
+			if err := i.list(path, prefix+e.Name()+"/"); err != nil {
+				return err
+			}
+		case isInitFile(path):
+			i.files = append(i.files, initFile{prefix + e.Name(), path})
+		default:
+			i.log.Warn(path + " is not run: only *.cql, *.cql.gz and *.sh files are")
+		}
+	}
+	return nil
 }
 
 // isInitFile leaves out the files in which macOS keeps the attributes of others.
@@ -96,8 +120,8 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func()
 		return err
 	}
 	defer batch.Close()
-	for _, path := range i.paths {
-		name := filepath.Base(path)
+	for _, file := range i.files {
+		name, path := file.name, file.path
 		if name < done.file {
 			continue
 		}

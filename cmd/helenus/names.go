@@ -8,8 +8,10 @@ func calledAs(name string, args []string) int {
 	switch name = strings.TrimSuffix(name, ".exe"); name {
 	case "nodetool", "cassandra", "cqlsh":
 		return run(append([]string{name}, args...))
-	case "docker-entrypoint.sh":
+	case "docker-entrypoint.sh", "entrypoint.sh", "run.sh": // the last two are Bitnami's
 		return entrypoint(args)
+	case "curl":
+		return curl(args)
 	case "ready-probe.sh":
 		return readyProbe()
 	case "nc":

@@ -35,8 +35,10 @@ var propertyRefusals = map[string]string{"cassandra.write_survey": "false", "cas
 
 // optionProperties returns the system properties in a variable with options for the JVM. Compose files often leave
 // quotes around them.
-func optionProperties(variable string) (out []string) {
-	for word := range strings.FieldsSeq(os.Getenv(variable)) {
+func optionProperties(variable string) []string { return propertiesIn(os.Getenv(variable)) }
+
+func propertiesIn(options string) (out []string) {
+	for word := range strings.FieldsSeq(options) {
 		if p, ok := strings.CutPrefix(strings.Trim(word, `"'`), "-D"); ok {
 			name, value, _ := strings.Cut(p, "=")
 			out = append(out, name+"="+strings.Trim(value, `"'`))
@@ -48,6 +50,19 @@ func optionProperties(variable string) (out []string) {
 // extraProperties returns the system properties that Cassandra's start script takes from the environment.
 func extraProperties() []string {
 	return slices.Concat(optionProperties("JVM_OPTS"), optionProperties("JVM_EXTRA_OPTS"))
+}
+
+// fileProperties returns the system properties that cass-operator has written into the JVM's files in a folder.
+func fileProperties(dir string) (out []string) {
+	for _, file := range []string{"jvm-server.options", "jvm11-server.options", "jvm17-server.options", "cassandra-env.sh"} {
+		text, _ := os.ReadFile(filepath.Join(dir, file)) // a file without options may be missing
+		for line := range strings.Lines(string(text)) {
+			if !strings.HasPrefix(strings.TrimSpace(line), "#") {
+				out = append(out, propertiesIn(line)...)
+			}
+		}
+	}
+	return out
 }
 
 // define applies system properties.

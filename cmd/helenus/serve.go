@@ -73,6 +73,10 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 			defer probes.Close()
 		}
 	}
+	if f.manager != nil {
+		f.manager.Watch(r.Managed())
+		defer f.manager.Watch(nil)
+	}
 	log.Info("Startup complete")
 	if f.readyFile != "" {
 		if err := writeReady(f.readyFile, r.Address().String()); err != nil {

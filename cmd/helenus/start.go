@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cmd/helenus/management"
 )
 
 // startFlags are the options of `helenus start` that are not settings of cassandra.yaml.
@@ -26,14 +27,15 @@ type startFlags struct {
 	instance.Options
 	configFile, readyFile string
 	dc, rack              string
-	strict                bool
+	strict, rejoin        bool
 	pidFile, initDir      string
 	// The rest is set only when the program runs under the name cassandra.
-	home, logDir string     // Cassandra's folders for data and system.log
-	properties   []property // the -D settings
-	warnings     []string   // about the command line
-	image        bool       // it runs as the image's entry point
-	startupCQL   string     // statements to run before the init files
+	home, logDir string             // Cassandra's folders for data and system.log
+	properties   []property         // the -D settings
+	warnings     []string           // about the command line
+	image        bool               // it runs as the image's entry point
+	startupCQL   string             // statements to run before the init files
+	manager      *management.Server // nil unless cass-operator runs the node
 }
 
 // settingOf names the setting behind a flag.
@@ -75,6 +77,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	fs.BoolVar(&f.strict, "strict-config", false, "refuse unknown names in the configuration file")
 	fs.BoolVar(&f.Memory, "memory", false, "keep everything in memory, nothing on disk")
 	fs.BoolVar(&f.Insecure, "insecure", false, "listen beyond loopback without authentication, or with the first password")
+	fs.BoolVar(&f.rejoin, "rejoin", false, "if the cluster has removed this node, rename its folder and join as a new node")
 	fs.StringVar(&f.readyFile, "ready-file", "", "file to write the address to when clients can connect")
 	fs.StringVar(&f.pidFile, "pid-file", "", "file to write the process id to, removed at the end")
 	fs.StringVar(&f.initDir, "init-dir", "", "folder of *.cql, *.cql.gz and *.sh files that a new node runs")
@@ -112,6 +115,12 @@ func nodeCommand(f *startFlags) *cobra.Command {
 				return nil, err
 			}
 			return configure(f, fs, given, slog.New(slog.DiscardHandler))
+		}
+		switch {
+		case f.image && isManaged():
+			return serveManaged(ctx, cfg, f, log)
+		case f.rejoin:
+			return serveOrRejoin(ctx, cfg, f, log)
 		}
 		return serve(ctx, cfg, f, log)
 	}

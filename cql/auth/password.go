@@ -70,6 +70,16 @@ func Hash(password string) (string, error) {
 	return string(h), nil
 }
 
+// IsHashOf reports whether a stored hash is that of a password.
+func IsHashOf(hash, password string) bool {
+	if CheckHash(hash) != nil || len(password) > maxPasswordBytes {
+		return false
+	}
+	slots <- struct{}{}
+	defer func() { <-slots }()
+	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
+}
+
 // MaxCost is the highest accepted cost of a hash. With the next one, a login would take more than two seconds of
 // processor time.
 const MaxCost = 14

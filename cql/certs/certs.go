@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -151,7 +152,7 @@ func (t *Store) Reload() (changed bool, err error) {
 // maxStore is the maximum size of a keystore in bytes.
 const maxStore = 16 << 20
 
-// readStore returns the content of a store, given as text or as a path.
+// readStore returns the content of a store, given as text, as a file, or as a folder with tls.key and tls.crt.
 func readStore(value string) ([]byte, error) {
 	if strings.Contains(value, pemBegin) {
 		return []byte(value), nil
@@ -162,6 +163,14 @@ func readStore(value string) ([]byte, error) {
 	info, err := os.Stat(value)
 	if err != nil {
 		return nil, err
+	}
+	if info.IsDir() { // as Kubernetes mounts a Secret of the type kubernetes.io/tls
+		key, err := readStore(filepath.Join(value, "tls.key"))
+		if err != nil {
+			return nil, err
+		}
+		chain, err := readStore(filepath.Join(value, "tls.crt"))
+		return slices.Concat(key, []byte("\n"), chain), err
 	}
 	if info.Size() > maxStore {
 		return nil, fmt.Errorf("%s is too large for a file of certificates", value)

@@ -109,6 +109,7 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 		folder("etc/cassandra", 0o755, cassandraID),
 		text("etc/cassandra/cassandra.yaml", string(settings), cassandraID), // it has no password, and any user may run the image
 		text("etc/cassandra/cassandra-rackdc.properties", "dc=dc1\nrack=rack1\n", cassandraID),
+		text("etc/cassandra/cassandra-env.sh", "# The config builder of cass-operator needs this file. Only under the operator are its -D properties read.\n", cassandraID),
 		text("etc/group", fmt.Sprintf("root:x:0:\ncassandra:x:%d:\n", cassandraID), 0),
 		text("etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n", 0),
 		text("etc/passwd", fmt.Sprintf("root:x:0:0:root:/root:/bin/bash\ncassandra:x:%d:%[1]d::/var/lib/cassandra:/bin/sh\n", cassandraID), 0),
@@ -128,12 +129,13 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 	}
 	link("usr/bin", "bin")
 	link("usr/local/bin/helenus", "ready-probe.sh")
-	for _, name := range []string{"cassandra", "cqlsh", "docker-entrypoint.sh", "nc", "nodetool"} {
+	for _, name := range []string{"cassandra", "cqlsh", "curl", "docker-entrypoint.sh", "nc", "nodetool"} {
 		link("helenus", "usr/local/bin/"+name)
 	}
 	for _, name := range []string{"cassandra", "cqlsh", "nodetool"} {
 		link("/usr/local/bin/helenus", "opt/cassandra/bin/"+name)
 	}
+	link("/usr/local/bin/helenus", "opt/bitnami/scripts/cassandra/entrypoint.sh", "opt/bitnami/scripts/cassandra/run.sh")
 	link("/opt/cassandra/bin", "opt/bitnami/cassandra/bin")
 	link("/etc/cassandra", "opt/cassandra/conf", "opt/bitnami/cassandra/conf")
 	link("/var/log/cassandra", "opt/cassandra/logs", "opt/bitnami/cassandra/logs")

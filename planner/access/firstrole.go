@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/types"
 )
 
 // FirstRole is a superuser that a cluster begins with, in place of the default one.
@@ -41,4 +42,21 @@ func (m *Manager) logCreated(name string, failed error) {
 	if failed == nil && m.o.Log != nil {
 		m.o.Log.Info("Created default superuser role '" + name + "'")
 	}
+}
+
+// PutRole creates a role or changes it, on behalf of the node's operator. It writes nothing if the role is as asked,
+// so it may be called again and again.
+func (m *Manager) PutRole(ctx context.Context, name, password string, login, superuser bool) error {
+	r, ok, err := m.role(ctx, name)
+	if err != nil || ok && r.CanLogin == login && r.Superuser == superuser && auth.IsHashOf(r.SaltedHash, password) {
+		return err
+	}
+	hash, err := auth.Hash(password)
+	if err != nil {
+		return err
+	}
+	defer m.Forget()
+	_, err = m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, ?, ?, ?)",
+		[]byte(name), types.AppendBool(nil, superuser), types.AppendBool(nil, login), []byte(hash))
+	return err
 }

@@ -82,6 +82,7 @@ func accessSettings() []setting {
 		class("internode_authenticator", nil, "AllowAllInternodeAuthenticator"),
 		consistency("auth_read_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.ReadLevel }),
 		consistency("auth_write_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.WriteLevel }),
+		atLeast(0, "system_auth_replicas", func(c *Config) *int { return &c.AuthReplicas }),
 		text("superuser_name", func(c *Config) *string { return &c.Superuser.Name }),
 		secret(text("superuser_password", func(c *Config) *string { return &c.Superuser.Password })),
 		text("superuser_password_file", func(c *Config) *string { return &c.Superuser.PasswordFile }),

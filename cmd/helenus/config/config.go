@@ -38,6 +38,8 @@ type Config struct {
 	Seeds                     []string // host or host:port; empty for a node without peers
 	AutoBootstrap             bool
 	ReplaceAddress            string // address of a dead node to replace
+	StableName                string
+	AuthReplicas              int // 0 leaves system_auth alone
 	PhiConvictThreshold       float64
 	Internode                 Internode
 	Streaming                 Streaming

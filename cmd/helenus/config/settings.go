@@ -75,6 +75,7 @@ var settings = slices.Concat([]setting{
 	{name: "seed_provider", set: setSeeds},
 	// In Cassandra this is a system property, for starting a node that replaces a dead one.
 	text("replace_address_first_boot", func(c *Config) *string { return &c.ReplaceAddress }),
+	text("stable_name", func(c *Config) *string { return &c.StableName }),
 	truth("auto_bootstrap", func(c *Config) *bool { return &c.AutoBootstrap }),
 	{name: "phi_convict_threshold", set: func(c *Config, v *yaml.Node, _ bool) (err error) {
 		c.PhiConvictThreshold, err = parseNumber(v)

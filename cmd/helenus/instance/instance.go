@@ -49,6 +49,8 @@ type Options struct {
 	// Name translates a command-line flag to the caller's name for that option, for error messages. Nil keeps the flag.
 	Name func(flag string) string
 
+	// NoDefaultRole leaves a new cluster without the role cassandra, unless superuser_password is set.
+	NoDefaultRole bool
 	// KeepTokens lets a node start that has other tokens than the settings say.
 	KeepTokens bool
 	// For the tests of drivers: answers carry the custom payload of their request, and the writes to a keyspace fail.
@@ -220,6 +222,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	}
 	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o))
 	r.monitor.watch(r.Node)
+	if cfg.AuthReplicas > 0 {
+		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })
+	}
 	if !f.NoAdmin {
 		endpoint := admin.Options{Extra: r.native.controls.verbs(), Monitor: &r.monitor, Log: r.log}
 		if l, ok := r.native.options.Auth.(*logins); ok && !cfg.AdminForAllUsers {

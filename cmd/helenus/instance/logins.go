@@ -26,7 +26,7 @@ type logins struct {
 // startLogins creates the default role and makes clients log in, if the settings ask for it.
 func startLogins(
 	ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, roles *access.Manager, sessions *session.Handler, native *nativeTransport,
-) error {
+) (err error) {
 	password, certificate := cfg.Logins()
 	if !password && !certificate {
 		return nil
@@ -36,13 +36,15 @@ func startLogins(
 			"Set authorizer: CassandraAuthorizer")
 	}
 	native.superuser = cfg.Superuser.Name
-	done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure || !password)
-	if err != nil {
-		return err
-	}
-	if !done {
-		native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
-		tasks.Go(func() { ensureLater(ctx, roles, native.log) })
+	if !f.NoDefaultRole || cfg.Superuser.Password != "" {
+		done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure || !password)
+		if err != nil {
+			return err
+		}
+		if !done {
+			native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
+			tasks.Go(func() { ensureLater(ctx, roles, native.log) })
+		}
 	}
 	tasks.Go(func() { roles.Refresh(ctx) })
 	l := &logins{class: cfg.Authenticator, roles: roles, sessions: sessions, certificates: certificate}

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/session"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/planner/access"
 )
 
 // nativeTransport is a CQL server that can be turned on and off.
@@ -26,6 +27,7 @@ type nativeTransport struct {
 	open       func(address string) (net.Listener, error)
 	options    server.Options
 	sessions   *session.Handler
+	roles      *access.Manager
 	controls   controls
 	history    server.History
 	onlyV5     atomic.Bool

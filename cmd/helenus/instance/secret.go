@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 
@@ -14,17 +15,30 @@ import (
 type secretKind struct {
 	name     string
 	minBytes int
-	closed   os.FileMode // the permissions that it may not have
-	text     bool        // people type it, so the encoding of its file does not count
+	text     bool // people type it, so the encoding of its file does not count
 }
 
 var (
-	adminToken = secretKind{"token", 16, 0o077, true}
-	// Kubernetes gives a mounted secret to the pod's group.
-	internodeSecret = secretKind{"secret", 32, 0o027, false}
+	adminToken      = secretKind{"token", 16, true}
+	internodeSecret = secretKind{"secret", 32, false}
 )
 
 const maxSecret = 4 << 10
+
+// IsKubernetesVolume reports whether Kubernetes has mounted a Secret or a ConfigMap at a folder.
+func IsKubernetesVolume(dir string) bool {
+	info, err := os.Lstat(filepath.Join(dir, "..data"))
+	return err == nil && info.Mode()&os.ModeSymlink != 0
+}
+
+// closedModes returns the permissions that the file of a secret may not have. Its group may read it, because Kubernetes
+// gives it to the pod's group. Everybody may read it in a Secret's volume, which only the pod sees.
+func closedModes(name string) os.FileMode {
+	if IsKubernetesVolume(filepath.Dir(name)) {
+		return 0o022
+	}
+	return 0o027
+}
 
 // readSecret returns the text in a file, "" when no file is named.
 func readSecret(name string, kind secretKind) (string, error) {
@@ -38,7 +52,7 @@ func readSecret(name string, kind secretKind) (string, error) {
 	defer file.Close()
 	if info, err := file.Stat(); err != nil {
 		return "", err
-	} else if mode := info.Mode().Perm(); mode&kind.closed != 0 && runtime.GOOS != "windows" {
+	} else if mode := info.Mode().Perm(); mode&closedModes(name) != 0 && runtime.GOOS != "windows" {
 		return "", fmt.Errorf("%s: the file of the %s can be read by others (mode %04o): make it 0600", name, kind.name, mode)
 	}
 	b, err := io.ReadAll(io.LimitReader(file, maxSecret+1))

@@ -84,6 +84,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	if !s.JoinRing && len(cfg.Seeds) == 0 {
 		return nil, ConfigError{errors.New("join_ring: false needs the seeds of a cluster")}
 	}
+	if cfg.StableName != "" && len(cfg.Seeds) == 0 {
+		return nil, ConfigError{errors.New("stable_name needs the seeds of a cluster")}
+	}
 	hints := cfg.Internode.Hints
 	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
 	switch {
@@ -150,7 +153,7 @@ func isMember(o *cluster.Options) bool {
 // listenForPeers opens the port for other nodes. own is the address that they know.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
-		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy,
+		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
 	}
@@ -258,7 +261,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		}[cfg.ExpirationOverflow],
 		Trace: func(s session.TraceStart) session.Trace { return node.NewTrace(s.Client, s.Request, s.Parameters) },
 	})
-	native.sessions = sessions
+	native.sessions, native.roles = sessions, roles
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,

@@ -12,6 +12,7 @@ import (
 	"net/http/httptrace"
 	"net/netip"
 	"net/url"
+	"os"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -53,7 +54,11 @@ func newClient(p *parsed) (*Client, error) {
 		return nil, wrongUse("port: can not convert %q to a Integer", port)
 	}
 	a := Access{User: p.value("-u"), Password: p.value("-pw"), TLS: p.has("--ssl")}
-	if err := a.ReadFiles(p.value("-pwf"), p.value("--tls-ca")); err != nil {
+	passwords := p.value("-pwf")
+	if p.value("-h") == "" && a.User == "" { // beside a node that has its token from the environment, as in a pod
+		passwords = cmp.Or(passwords, os.Getenv("HELENUS_ADMIN_TOKEN_FILE"))
+	}
+	if err := a.ReadFiles(passwords, p.value("--tls-ca")); err != nil {
 		return nil, err
 	}
 	return NewClient(net.JoinHostPort(host, port), a), nil

@@ -1,0 +1,99 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Once the call to decommission has succeeded, the operator deletes the volume as soon as it misses the node in a list
+// of endpoints. It takes a failed call for an empty list, and no node can promise that calls succeed. So:
+//
+//   - The call to decommission succeeds only when the node has left. Until then it fails, and the operator repeats it.
+//   - The pod stays ready meanwhile and afterwards, because the operator does not make that call to other pods.
+
+// leaveWait is shorter than the minute that the operator waits for an answer.
+const leaveWait = 50 * time.Second
+
+// departure is how far the node has followed the operator's order to leave.
+type departure int
+
+const (
+	staying departure = iota
+	leaving
+	left
+)
+
+func (s *Server) departure() departure {
+	s.mu.Lock()
+	n, asked, gone := s.node, s.leaving, s.gone
+	s.mu.Unlock()
+	if gone {
+		return left
+	}
+	if n == nil || !asked {
+		return staying
+	}
+	return map[string]departure{"LEAVING": leaving, "DECOMMISSIONED": left}[n.View().Mode]
+}
+
+// Removed tells the server that the node cannot start, because it is no member any more. It reports whether the operator
+// has asked for that. The process must then stay, until the operator has learned of it.
+func (s *Server) Removed() (asked bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.gone = s.leaving
+	return s.gone
+}
+
+// markLeaving durably records the order to leave.
+func (s *Server) markLeaving() error {
+	if err := cmp.Or(os.WriteFile(s.opts.LeaveMark, nil, 0o600), vfs.OS{}.SyncDir(filepath.ToSlash(filepath.Dir(s.opts.LeaveMark)))); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leaving = true
+	return nil
+}
+
+func (s *Server) decommission(w http.ResponseWriter, r *http.Request) error {
+	force, err := truth(r, "force")
+	if err != nil {
+		return err
+	}
+	j, err := s.jobs.begin("decommission", func() error {
+		n, err := s.running()
+		if err == nil {
+			err = s.markLeaving()
+		}
+		if s.departure() == left {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return n.Call(context.Background(), admin.DecommissionVerb.Spec, admin.DecommissionArguments{Force: force})
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case <-j.ended:
+		if j.err == nil {
+			fmt.Fprint(w, j.id)
+		}
+		return j.err
+	case <-time.After(leaveWait):
+	case <-r.Context().Done():
+	}
+	return errors.New("the node is still handing over its data: call again")
+}

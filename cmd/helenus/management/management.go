@@ -1,0 +1,250 @@
+// Package management serves the HTTP API by which cass-operator starts, watches and removes a node.
+//
+// The API has no login, and it makes superusers. Whoever reaches its port owns the cluster, unless the port asks for a
+// client certificate.
+//
+// Floor: above cluster. Source: k8ssandra/cass-operator, pkg/httphelper/client.go.
+package management
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+
+	"golang.org/x/net/netutil"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
+)
+
+// Bounds of the port: connections, bytes of a request's head and body, and how long a request may take to arrive.
+const (
+	maxConnections = 128
+	maxHead        = 16 << 10
+	maxBody        = 64 << 10
+	arriveTime     = 10 * time.Second
+)
+
+// Node is a node that has started.
+type Node interface {
+	View() cluster.View
+	// Ready and Healthy are those of cluster.Node.
+	Ready() error
+	Healthy() error
+	// Call carries out a verb of nodetool.
+	Call(ctx context.Context, verb *admin.Spec, arguments any) error
+	// PutRole creates a role, or changes it.
+	PutRole(ctx context.Context, name, password string, login, superuser bool) error
+}
+
+// Options configure a Server. All must be set.
+type Options struct {
+	// StartMark is a file that lasts as long as the pod. The operator orders one start for each pod, so a container that
+	// has crashed finds the order there.
+	StartMark string
+	// LeaveMark is a file on the node's volume. It says that the operator has asked the node to leave.
+	LeaveMark string
+	Log       *slog.Logger
+}
+
+// Server answers the operator, also before the node has started and after it has left.
+type Server struct {
+	opts   Options
+	http   *http.Server
+	orders chan string
+	jobs   jobs
+
+	mu      sync.Mutex // guards the rest
+	node    Node       // nil unless it runs
+	started bool
+	// leaving says that LeaveMark exists. gone says that the node could not start, because it has left.
+	leaving, gone bool
+}
+
+// New returns a server that is not serving yet.
+func New(o Options) (*Server, error) {
+	s := &Server{opts: o, orders: make(chan string, 1)}
+	mux := http.NewServeMux()
+	for pattern, route := range map[string]func(http.ResponseWriter, *http.Request) error{
+		"GET /api/v0/probes/liveness":            s.liveness,
+		"GET /api/v0/probes/readiness":           s.readiness,
+		"GET /api/v0/probes/cluster":             s.probeCluster,
+		"GET /api/v0/metadata/endpoints":         s.endpoints,
+		"GET /api/v0/metadata/versions/features": features,
+		"GET /api/v0/ops/executor/job":           s.jobs.tell,
+		"POST /api/v0/lifecycle/start":           s.start,
+		"POST /api/v0/ops/seeds/reload":          s.ifRunning(admin.ReloadSeedsVerb.Spec),
+		"POST /api/v0/ops/node/drain":            s.ifRunning(admin.DrainVerb.Spec),
+		"POST /api/v0/ops/auth/role":             s.putRole,
+		"POST /api/v1/ops/node/decommission":     s.decommission,
+		"POST /api/v1/ops/node/rebuild":          s.rebuild,
+		"POST /api/v1/ops/keyspace/cleanup":      s.cleanup,
+		"POST /api/v1/ops/tables/flush":          s.flush,
+	} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			if err := route(w, r); err != nil {
+				status := http.StatusInternalServerError
+				if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindArgument {
+					status = http.StatusBadRequest
+				}
+				if r.Method == http.MethodPost { // the query is left out, because it may have a password
+					o.Log.Warn("A call of the management API has not succeeded", slog.String("route", pattern), slog.String("error", err.Error()))
+				}
+				http.Error(w, err.Error(), status)
+			}
+		})
+	}
+	s.http = &http.Server{
+		Handler: http.NewCrossOriginProtection().Handler(mux), MaxHeaderBytes: maxHead, ReadTimeout: arriveTime, IdleTimeout: arriveTime,
+		ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
+	}
+	_, err := os.Stat(o.LeaveMark)
+	if s.leaving = err == nil; !s.leaving && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if replace, err := os.ReadFile(o.StartMark); err == nil {
+		s.started = true
+		s.orders <- string(replace)
+	}
+	return s, nil
+}
+
+// Serve answers on a listener until Close; it then returns nil.
+func (s *Server) Serve(l net.Listener) error {
+	if err := s.http.Serve(netutil.LimitListener(l, maxConnections)); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// Close ends all connections.
+func (s *Server) Close() error { return s.http.Close() }
+
+// Orders gives the one order to start: the address of the dead node to replace, or "".
+func (s *Server) Orders() <-chan string { return s.orders }
+
+// Order asks for the start, and reports whether it is the first such order.
+func (s *Server) Order(replace string) (first bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.started {
+		return false
+	}
+	s.started = true
+	s.orders <- replace
+	return true
+}
+
+// Watch gives the server the node that runs, or nil when that node stops.
+func (s *Server) Watch(n Node) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.node = n
+}
+
+var errNoNode = errors.New("the node has not started")
+
+func (s *Server) running() (Node, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.node == nil {
+		return nil, errNoNode
+	}
+	return s.node, nil
+}
+
+// start answers before the node is up, because the operator deletes the pod after an error or a time-out.
+func (s *Server) start(w http.ResponseWriter, r *http.Request) error {
+	replace := r.URL.Query().Get("replace_ip")
+	if _, err := netip.ParseAddr(replace); replace != "" && err != nil {
+		return admin.Argument("replace_ip: %v", err)
+	}
+	if !s.Order(replace) {
+		w.WriteHeader(http.StatusAccepted)
+		return nil
+	}
+	if err := os.WriteFile(s.opts.StartMark, []byte(replace), 0o600); err != nil {
+		s.opts.Log.Warn("After a crash this node will wait for another order to start", slog.String("error", err.Error()))
+	}
+	w.WriteHeader(http.StatusCreated)
+	return nil
+}
+
+func (s *Server) liveness(http.ResponseWriter, *http.Request) error {
+	if n, _ := s.running(); n != nil {
+		return n.Healthy()
+	}
+	return nil
+}
+
+func (s *Server) readiness(http.ResponseWriter, *http.Request) error {
+	if s.departure() != staying { // see leave.go
+		return nil
+	}
+	n, err := s.running()
+	if err != nil {
+		return err
+	}
+	return n.Ready()
+}
+
+// ifRunning returns a route for a verb that has nothing to do unless a node of the ring runs here.
+func (s *Server) ifRunning(verb *admin.Spec) func(http.ResponseWriter, *http.Request) error {
+	return func(_ http.ResponseWriter, r *http.Request) error {
+		if n, _ := s.running(); n != nil && s.departure() != left {
+			return n.Call(r.Context(), verb, admin.Nothing{})
+		}
+		return nil
+	}
+}
+
+func (s *Server) putRole(_ http.ResponseWriter, r *http.Request) error {
+	q := r.URL.Query()
+	login, err1 := truth(r, "can_login")
+	superuser, err2 := truth(r, "is_superuser")
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	if q.Get("username") == "" || q.Get("password") == "" {
+		return admin.Argument("a role needs a username and a password")
+	}
+	n, err := s.running()
+	if err != nil {
+		return err
+	}
+	return n.PutRole(r.Context(), q.Get("username"), q.Get("password"), login, superuser)
+}
+
+// truth reads a parameter of the query. A missing one is false.
+func truth(r *http.Request, name string) (bool, error) {
+	text := r.URL.Query().Get(name)
+	value, err := strconv.ParseBool(text)
+	if text != "" && err != nil {
+		return false, admin.Argument("%s: expected true or false", name)
+	}
+	return value, nil
+}
+
+func features(w http.ResponseWriter, _ *http.Request) error {
+	return answer(w, map[string]any{"cassandra_version": cql.ReleaseVersion, "features": []string{"async_sstable_tasks", "async_flush_task", "rebuild"}})
+}
+
+func answer(w http.ResponseWriter, v any) error {
+	text, err := json.Marshal(v)
+	if err == nil {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, "%s\n", text)
+	}
+	return err
+}

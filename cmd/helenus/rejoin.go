@@ -1,0 +1,32 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cmd/helenus/instance"
+)
+
+// serveOrRejoin runs a node until ctx ends. If the cluster has removed that node, a new one joins from an empty folder.
+// The old folder is only renamed: after nodetool removenode it may have the last copy of a row.
+func serveOrRejoin(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Logger) error {
+	if cfg.CommitlogDir != "" || len(cfg.MoreDataDirs) > 0 || cfg.Internode.Hints.Dir != "" || cfg.CDC.Dir != "" || cfg.SavedCachesDir != "" {
+		return instance.ConfigError{Err: errors.New("--rejoin needs all files of the node in one data folder")}
+	}
+	if err := serve(ctx, cfg, f, log); !errors.Is(err, metadata.ErrRemoved) {
+		return err
+	}
+	aside := filepath.Clean(cfg.DataDir) + ".removed-" + time.Now().UTC().Format("20060102T150405Z")
+	if err := os.Rename(cfg.DataDir, aside); err != nil {
+		return fmt.Errorf("the cluster has removed this node, and its folder cannot be set aside: %w", err)
+	}
+	log.Warn("The cluster has removed this node, so it joins as a new one. Delete its old folder to get the room back", slog.String("folder", aside))
+	return serve(ctx, cfg, f, log)
+}
