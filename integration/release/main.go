@@ -1,4 +1,4 @@
-// Command release makes what users install: archives, packages and a container image, with the licences of all that is in them.
+// Command release makes what users install: archives, packages, a container image and a Helm chart, with the licences of all that is in them.
 //
 //	go run . OUT [OS/ARCH ...]
 //
@@ -75,6 +75,9 @@ func run(out string, chosen []string) error {
 			return fmt.Errorf("%s: %w", t, err)
 		}
 	}
+	if err := r.chart(); err != nil {
+		return err
+	}
 	return r.finish()
 }
 
@@ -112,7 +115,7 @@ func begin(clone, out string) (*release, error) {
 }
 
 // releaseFile matches the names of the files that a release consists of.
-var releaseFile = regexp.MustCompile(`^(SHA256SUMS|helenus[-_][0-9].*\.(tar|tar\.gz|zip|deb|rpm))$`)
+var releaseFile = regexp.MustCompile(`^(SHA256SUMS|helenus[-_][0-9].*\.(tar|tar\.gz|tgz|zip|deb|rpm))$`)
 
 // prepare creates the output folder and removes an earlier release from it. It refuses a folder with other files.
 func prepare(out string) error {
