@@ -72,4 +72,4 @@ formatters:
     - gofmt
 run:
   timeout: 10m
-  build-tags: [faults, outside] # vet and staticcheck see the program without them
+  build-tags: [faults, outside, kubernetes] # vet and staticcheck see the program without them

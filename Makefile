@@ -9,10 +9,11 @@ OLDER     ?= cf1b80d
 BIN       := bin/helenus
 PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
+KUBE      ?= .cache/kube/bin
 
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
-	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
+	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
 	TestRoundTripsOfMoves/48x1$$ TestRoundTripsOfMoves/48x256
 LONG_INTEGRATION := TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
@@ -24,7 +25,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -169,11 +170,21 @@ abuse: build ## a million malformed frames, half-sent headers, floods and endles
 multiply: build ## 20,000 small statements that need much memory, from 32 clients, against a memory_limit of 256MiB
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_STATEMENTS=20000 ABUSE_STRICT=1 $(GO) test ./abuse -run Multiply -count=1 -timeout 40m -v
 
-release: ## archives, deb, rpm and container images in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS)
+release: ## archives, deb, rpm, container images and the Helm chart in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS)
 	cd integration/release && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 
 release-test: ## install the deb, the rpm, the archive, the image and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip and make release)
 	cd integration/release && $(GO) vet ./... && $(GO) test . && $(GO) run ./check $(abspath $(RELEASE))
+
+chart: $(KUBE)/helm ## helm lint, and the chart's manifests on a real API server (needs micromamba, or Helm, kubectl, etcd and Kubernetes' servers in KUBE)
+	cd integration && PATH="$(abspath $(KUBE)):$$PATH" $(GO) test -tags kubernetes -count=1 -run TestManifests ./kubernetes
+
+kubernetes: $(KUBE)/helm ## the chart, cass-operator's calls and Bitnami's pod on a real control plane, with the image of the last commit (also needs Linux, root and ip)
+	$(MAKE) --no-print-directory release RELEASE=.cache/image TARGETS=linux/$$($(GO) env GOARCH)
+	cd integration && PATH="$(abspath $(KUBE)):$$PATH" KUBE_IMAGE=$$(echo $(CURDIR)/.cache/image/*-image-*.tar) $(GO) test -tags kubernetes -count=1 -timeout 40m -v ./kubernetes
+
+.cache/kube/bin/helm:
+	micromamba create -q -y -p $(CURDIR)/.cache/kube -c conda-forge kubernetes-server=1.34 kubernetes-client etcd kubernetes-helm=4
 
 narrow: ## hold that the program compiles where a word has 32 bits
 	CGO_ENABLED=0 GOARCH=386 $(GO) build -o /dev/null ./cmd/helenus
@@ -181,7 +192,7 @@ narrow: ## hold that the program compiles where a word has 32 bits
 
 lint: ## go vet, staticcheck, formatting
 	$(GO) vet ./...
-	cd integration && $(GO) vet -tags outside ./...
+	cd integration && $(GO) vet -tags outside,kubernetes ./...
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
 

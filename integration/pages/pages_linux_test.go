@@ -30,10 +30,10 @@ var here = strings.NewReplacer(
 var onlyParsed = regexp.MustCompile(`^helenus (import|migrate|backup s3:|fql (replay|compare)|sstable (scrub|split)|start --data-dir NEW-FOLDER|bench)`)
 
 // notRun are commands of other programs, those for Cassandra, and those that need what an earlier one would have made.
-var notRun = regexp.MustCompile(`^(make|go|docker|kubectl|ccm|medusa|curl|export AWS)\b|# .*Cassandra|KEYSPACE TABLE|cdcrelease|ROLE alice`)
+var notRun = regexp.MustCompile(`^(make|go|docker|helm|kubectl|ccm|medusa|curl|export AWS)\b|# .*Cassandra|KEYSPACE TABLE|cdcrelease|ROLE alice`)
 
 var (
-	command = regexp.MustCompile(`^ {4}((?:HELENUS_\w+=\S+ )*(?:helenus|nodetool|cqlsh>?|export|\(umask|make|go|docker|kubectl|ccm|medusa|curl) .*)`)
+	command = regexp.MustCompile(`^ {4}((?:HELENUS_\w+=\S+ )*(?:helenus|nodetool|cqlsh>?|export|\(umask|make|go|docker|helm|kubectl|ccm|medusa|curl) .*)`)
 	starts  = regexp.MustCompile(`^(\w+=\S+ )*helenus start`)
 	comment = regexp.MustCompile(` +# .*`)
 )

@@ -1,0 +1,111 @@
+//go:build kubernetes && linux
+
+package kubernetes
+
+import (
+	"crypto/tls"
+	"errors"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/helenusdb/helenus/cql/client"
+)
+
+// TestChart takes a release through its life under writes, and restores its backup into another one.
+func TestChart(t *testing.T) {
+	k := startCluster(t)
+	k.run("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
+	bucket := "backup.store=s3://bucket/db,backup.secret=s3,backup.s3Endpoint=" + startBucket(t, k)
+	change := "helm upgrade db " + chart + " --reuse-values --force-conflicts --timeout 4m"
+	upgrade := change + " --set "
+	k.run("helm install db "+chart+" --set "+bucket, "--set-file", `initFiles.1\.cql=`+k.write("1.cql", schema))
+	secrets, err := k.data("secrets", "db-helenus")
+	check(t, err)
+	r := &ring{kubelet: k, prefix: "db-helenus-", login: client.Options{User: "cassandra", Password: secrets["password"]}}
+	hosts := r.whole("install", 1)
+	stage := func(name string, size int, changed ...int) {
+		t.Helper()
+		before := hosts
+		hosts = r.whole(name, size)
+		r.same(before, hosts, changed...)
+	}
+	for _, login := range []client.Options{{}, {User: "cassandra", Password: "cassandra"}} {
+		if _, err := (&ring{kubelet: k, prefix: r.prefix, login: login}).dial(); err == nil {
+			t.Errorf("%+v is let in", login)
+		}
+	}
+	r.startLoad()
+
+	k.run(upgrade + "replicas=3")
+	stage("grow", 3)
+	if out, err := k.exec(r.prefix+"0", "nodetool status | awk '/^UN/ { print $NF }' | sort | xargs"); out != "a b c\n" {
+		t.Errorf("the racks are not the zones: %q, %v", out, err)
+	}
+	r.replicate("shop")
+	k.run(upgrade + "replicas=4")
+	stage("grow again", 4)
+
+	k.run(upgrade + "image.tag=next,settings.read_request_timeout=7s")
+	r.updated()
+	stage("upgrade", 4)
+	if got := r.query("SELECT value FROM system_views.settings WHERE name = 'read_request_timeout'").Rows; !strings.HasPrefix(string(got[0][0]), "7") {
+		t.Errorf("the setting is %q", got)
+	}
+
+	k.lose(r.prefix+"1", "")
+	stage("lose a pod", 4)
+	k.lose(r.prefix+"0", "data")
+	stage("lose a volume", 4, 0)
+
+	k.run("kubectl scale statefulset/db-helenus --replicas 3")
+	k.run("kubectl wait --for=delete pod/db-helenus-3 --timeout 2m")
+	k.run("kubectl scale statefulset/db-helenus --replicas 4")
+	stage("scale down and up by hand", 4)
+
+	// While a receiver stands still the node cannot leave, so its pod must stay, also through a crash.
+	k.signal(r.prefix+"1", syscall.SIGSTOP)
+	if _, err := k.try(upgrade + "replicas=3 --timeout 15s"); err == nil || len(k.listed(r.prefix)) != 4 {
+		t.Fatalf("a shrink that cannot end: %d pods, %v", len(k.listed(r.prefix)), err)
+	}
+	k.signal(r.prefix+"3", syscall.SIGKILL)
+	k.signal(r.prefix+"1", syscall.SIGCONT)
+	k.run(upgrade + "replicas=3")
+	stage("shrink", 3)
+	if _, err := k.try(upgrade + "replicas=2"); err == nil {
+		t.Error("a ring with three replicas has shrunk to two nodes")
+	}
+	k.run(upgrade + "replicas=4")
+	stage("grow onto the old volume", 4)
+	k.run(upgrade + "replicas=3")
+	stage("shrink again", 3)
+	k.run("helm test db")
+	r.endLoad()
+
+	k.run(change, "--set", "backup.schedule=* * * * *")
+	await(t, "a backup by the schedule", func() error {
+		if !slices.ContainsFunc(k.seen.Load().pods, func(p podObject) bool {
+			return strings.HasPrefix(p.Metadata.Name, "db-helenus-backup") && p.Status.Phase == "Succeeded"
+		}) {
+			return errors.New("none has succeeded")
+		}
+		return nil
+	})
+	k.run("helm uninstall db")
+	if out, err := k.try("helm install db " + chart); err == nil || !strings.Contains(out, "ring of 3 nodes") {
+		t.Errorf("one pod on the volumes of three: %v", err)
+	}
+
+	certificate, key := selfSigned(t)
+	k.run("kubectl create secret tls server --cert " + k.write("tls.crt", certificate) + " --key " + k.write("tls.key", key))
+	k.run("helm install copy " + chart + " --timeout 4m --set replicas=3,tls.secret=server,backup.restore=newest,auth.password=" + r.login.Password + "," + bucket)
+	restored := &ring{kubelet: k, prefix: "copy-helenus-", login: r.login}
+	restored.whole("restore", 3)
+	if _, err := restored.dial(); err == nil {
+		t.Error("a client without TLS is let in")
+	}
+	restored.login.TLS = &tls.Config{InsecureSkipVerify: true}
+	restored.holds(r.acknowledged)
+	k.run("helm test copy")
+}

@@ -1,0 +1,54 @@
+//go:build kubernetes && linux
+
+package kubernetes
+
+import (
+	"strings"
+	"testing"
+)
+
+// monitors is enough of Prometheus' resource for the API server to check the fields that the chart uses.
+const monitors = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: servicemonitors.monitoring.coreos.com}
+spec:
+  group: monitoring.coreos.com
+  scope: Namespaced
+  names: {kind: ServiceMonitor, plural: servicemonitors}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          properties:
+            spec:
+              type: object
+              required: [selector, endpoints]
+              properties:
+                selector: {type: object, properties: {matchLabels: {type: object, additionalProperties: {type: string}}}}
+                endpoints:
+                  type: array
+                  items: {type: object, properties: {port: {type: string}, path: {type: string}, interval: {type: string}}}
+`
+
+// TestManifests has a real API server check what the chart renders, under the strictest policy for pods.
+func TestManifests(t *testing.T) {
+	c := startControl(t)
+	c.run("kubectl label namespace default pod-security.kubernetes.io/warn=restricted")
+	c.run("kubectl create -f " + c.write("monitors.yaml", monitors))
+	c.run("kubectl wait --for condition=established --timeout 2m crd/servicemonitors.monitoring.coreos.com")
+	for name, values := range map[string]string{"db": "testdata/no-values.yaml", strings.Repeat("long", 13): "testdata/all-values.yaml"} {
+		c.run("helm lint --strict " + chart + " -f " + values)
+		rendered := c.write("rendered.yaml", c.run("helm template "+name+" "+chart+" -f "+values))
+		c.run("kubectl create --dry-run=server --validate=strict --warnings-as-errors -f " + rendered)
+	}
+	for wrong, want := range map[string]string{
+		"replica=3": "replica", "replicas=0": "replicas", "initFiles.a=b": "initFiles", "backup.schedule=@daily": "backup.store", "backup.store=/mnt": "store",
+	} {
+		if out, err := c.try("helm template db " + chart + " --set " + wrong); err == nil || !strings.Contains(out, want) {
+			t.Errorf("%s: %v", wrong, err)
+		}
+	}
+}
