@@ -113,9 +113,9 @@ func New(o Options) (*Server, error) {
 	if s.leaving = err == nil; !s.leaving && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if replace, err := os.ReadFile(o.StartMark); err == nil {
-		s.started = true
-		s.orders <- string(replace)
+	// The operator may never start a pod that is to go, and the node must finish its leave.
+	if replace, err := os.ReadFile(o.StartMark); err == nil || s.leaving {
+		s.Order(string(replace))
 	}
 	return s, nil
 }

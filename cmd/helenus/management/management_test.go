@@ -142,7 +142,7 @@ func TestLeave(t *testing.T) {
 
 		p = startPod(t, dir)
 		p.expect(500, leave)
-		if !p.Removed() {
+		if len(p.Orders()) != 1 || !p.Removed() {
 			t.Error("a restart has forgotten the order to leave")
 		}
 		p.expect(200, "GET v0/probes/readiness")
