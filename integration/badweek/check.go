@@ -20,7 +20,7 @@ func (w *week) check() {
 		w.checkReplicas(n, "plain")
 	}
 	w.checkVectors(through)
-	w.mustRead(func() (*fault, error) { return scanLists(w.session, through.address, level) })
+	w.mustRead(func() (*fault, error) { return scanLists(w.session, through.address, level, t.locks) })
 	if keys := t.locks.keys(); len(keys) > 0 {
 		w.checkLocks([]int{pick(w.rand, keys)})
 	}

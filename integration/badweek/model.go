@@ -102,6 +102,13 @@ func (h *history) latest(key int) (value int, sure bool) {
 	return ws[i].value, i == len(ws)-1
 }
 
+// isLater reports whether a value is that of a write which follows the last acknowledged one at a mark.
+func (h *history) isLater(since mark, key, value int) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.ContainsFunc(h.of(key)[since[key]+1:], func(w write) bool { return w.value == value })
+}
+
 // hasRows reports whether the table surely has a row.
 func (h *history) hasRows() bool {
 	for key, least := range h.acknowledged() {

@@ -68,10 +68,13 @@ func qualified(table string) string {
 }
 
 // scanLists reads the lists of the table locks. Values only grow, so a list must ascend to the value of its row.
-func scanLists(s session, address string, level cql.Consistency) (*fault, error) {
+// A write that was not acknowledged may show its value without its element: as in Cassandra, a read repair sends only the
+// columns that its read has asked for.
+func scanLists(s session, address string, level cql.Consistency, h *history) (*fault, error) {
+	since := h.acknowledged()
 	rows, err := s.query(address, level, "SELECT k, v, l FROM week.locks")
 	for _, r := range rows {
-		if list := r[2:]; !slices.IsSorted(list) || list[len(list)-1] != r[1] {
+		if list := r[2:]; !slices.IsSorted(list) || list[len(list)-1] != r[1] && !h.isLater(since, r[0], r[1]) {
 			return where(faultf(wrong, "locks: key %d is %d, and its list is %v", r[0], r[1], list), "a scan", level, address), nil
 		}
 	}
