@@ -71,5 +71,5 @@ formatters:
   enable:
     - gofmt
 run:
-  timeout: 10m
+  timeout: 25m
   build-tags: [faults, outside, kubernetes] # vet and staticcheck see the program without them
