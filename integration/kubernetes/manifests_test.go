@@ -45,7 +45,7 @@ func TestManifests(t *testing.T) {
 		c.run("kubectl create --dry-run=server --validate=strict --warnings-as-errors -f " + rendered)
 	}
 	for wrong, want := range map[string]string{
-		"replica=3": "replica", "replicas=0": "replicas", "initFiles.a=b": "initFiles", "backup.schedule=@daily": "backup.store", "backup.store=/mnt": "store",
+		"replica=3": "replica", "replicas=0": "replicas", "initFiles.a=b": "cql|sh", "backup.schedule=@daily": "backup.store", "backup.store=/mnt": "store",
 	} {
 		if out, err := c.try("helm template db " + chart + " --set " + wrong); err == nil || !strings.Contains(out, want) {
 			t.Errorf("%s: %v", wrong, err)
