@@ -42,12 +42,13 @@ func (d draft) give() { d <- struct{}{} }
 // take counts n bytes, even beyond the limit.
 func (b *budget) take(n int64) { b.used.Add(n) }
 
-// tryTake counts n bytes unless that would exceed the limit.
+// tryTake counts n bytes unless that would exceed the limit. A refusal wakes nobody, or a waiter would wake itself.
 func (b *budget) tryTake(n int64) bool {
-	if b.used.Add(n) <= b.limit {
-		return true
+	for used := b.used.Load(); used+n <= b.limit; used = b.used.Load() {
+		if b.used.CompareAndSwap(used, used+n) {
+			return true
+		}
 	}
-	b.give(n)
 	return false
 }
 

@@ -99,14 +99,19 @@ func answer(r *Request, q *wire.Query) {
 // start starts a server with h and returns it with its address. The end of the test stops both.
 func start(t testing.TB, o Options) (*Server, string) {
 	t.Helper()
-	if o.Handler == nil {
-		o.Handler = &echo{}
-	}
-	s := New(o)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return startOn(t, l, o), l.Addr().String()
+}
+
+// startOn serves a listener until the test ends.
+func startOn(t testing.TB, l net.Listener, o Options) *Server {
+	if o.Handler == nil {
+		o.Handler = &echo{}
+	}
+	s := New(o)
 	done := make(chan error, 1)
 	go func() { done <- s.Serve(l) }()
 	t.Cleanup(func() {
@@ -115,7 +120,7 @@ func start(t testing.TB, o Options) (*Server, string) {
 			t.Errorf("Serve: %v", err)
 		}
 	})
-	return s, l.Addr().String()
+	return s
 }
 
 // client is the test's side of a connection.
@@ -135,18 +140,26 @@ func dial(t testing.TB, addr string, v cql.Version) *client {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return newClient(t, nc, v)
+}
+
+func newClient(t testing.TB, nc net.Conn, v cql.Version) *client {
 	t.Cleanup(func() { _ = nc.Close() })
-	c := &client{t: t, net: nc, v: v, dec: wire.Decoder{Responses: true, MaxFrame: 256 << 20}, buf: make([]byte, 1<<16)}
-	return c
+	return &client{t: t, net: nc, v: v, dec: wire.Decoder{Responses: true, MaxFrame: 256 << 20}, buf: make([]byte, 1<<16)}
 }
 
 // connect opens a connection and waits for READY.
 func connect(t testing.TB, addr string, v cql.Version, comp wire.Compression) *client {
 	t.Helper()
-	c := dial(t, addr, v)
+	return dial(t, addr, v).ready(comp)
+}
+
+// ready sends STARTUP and waits for READY.
+func (c *client) ready(comp wire.Compression) *client {
+	c.t.Helper()
 	c.startup(comp, nil)
 	if e := c.read(); e.Opcode != wire.OpReady {
-		t.Fatalf("STARTUP was answered %s %q", e.Opcode, e.Body)
+		c.t.Fatalf("STARTUP was answered %s %q", e.Opcode, e.Body)
 	}
 	c.switchOver(comp)
 	return c

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"log/slog"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/cable"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -76,15 +79,22 @@ func TestLargeProgress(t *testing.T) {
 }
 
 // TestLargeQueue checks that the time which a message waits for memory behind others does not count against it.
-func TestLargeQueue(t *testing.T) {
+func TestLargeQueue(t *testing.T) { synctest.Test(t, largeQueue) }
+
+func largeQueue(t *testing.T) {
 	const clients, pause = 12, 300 * time.Millisecond
-	_, addr := start(t, Options{Limits: Limits{MaxLargeBytes: 2 << 20, FrameTimeout: clients * pause / 2}})
-	text := strings.Repeat("x", 12<<20) // more than a socket holds, so a client pauses only when it is read
+	l := cable.NewPipes(netip.AddrPort{})
+	startOn(t, l, Options{Limits: Limits{MaxLargeBytes: 2 << 20, FrameTimeout: clients * pause / 2}})
+	text := strings.Repeat("x", 3<<20) // a pipe holds nothing, so a client pauses only when it is read
 	body := queryBody(cql.V4, text)
 	m := append(head(byte(cql.V4), wire.OpQuery, 0, 1, len(body)), body...)
 	var wg sync.WaitGroup
 	for range clients {
-		c := connect(t, addr, cql.V4, wire.NoCompression)
+		nc, err := l.Connect(t.Context(), netip.AddrPort{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := newClient(t, nc, cql.V4).ready(wire.NoCompression)
 		wg.Go(func() {
 			c.raw(m[:len(m)-1])
 			time.Sleep(pause)
@@ -94,7 +104,11 @@ func TestLargeQueue(t *testing.T) {
 			}
 		})
 	}
+	began := time.Now()
 	wg.Wait()
+	if took := time.Since(began); took < clients*pause {
+		t.Errorf("the messages did not wait in line: all took %v", took)
+	}
 }
 
 // TestOthersFillBudget checks that connections that use the whole budget do not block one with few requests.
