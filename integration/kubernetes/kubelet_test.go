@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // kubelet stands in for the kubelets of three machines in three zones.
@@ -57,7 +59,7 @@ func startCluster(t *testing.T) *kubelet {
 	}
 	k.serveNames()
 	k.workers.Go(func() {
-		for pause(t.Context(), 400*time.Millisecond) {
+		for backoff.Sleep(t.Context(), 400*time.Millisecond) == nil {
 			if err := k.look(t.Context()); err != nil {
 				t.Log("kubelet:", err)
 			}
@@ -71,15 +73,6 @@ func startCluster(t *testing.T) *kubelet {
 		}
 	})
 	return k
-}
-
-// pause reports whether a time has passed before ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // look starts the pods that are new, and stops those that are deleted.

@@ -18,6 +18,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -74,9 +75,9 @@ func (r *ring) startLoad() {
 	r.ended = make(chan struct{})
 	go func() {
 		defer close(r.ended)
-		for key := 0; pause(ctx, 100*time.Millisecond); {
+		for key := 0; backoff.Sleep(ctx, 100*time.Millisecond) == nil; {
 			c, err := r.dial()
-			for i := 0; i < 20 && err == nil && pause(ctx, 10*time.Millisecond); i++ {
+			for i := 0; i < 20 && err == nil && backoff.Sleep(ctx, 10*time.Millisecond) == nil; i++ {
 				key++
 				if _, err = atQuorum(c, fmt.Sprintf("INSERT INTO shop.t (k, v) VALUES (%d, -%[1]d)", key)); err == nil {
 					r.acknowledged = append(r.acknowledged, key)

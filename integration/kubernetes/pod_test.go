@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/backoff"
 )
 
 // pod runs the init containers of a pod, and then its one container.
@@ -102,7 +104,7 @@ func (p *pod) run(ctx context.Context) (err error) {
 		c, failed := p.start(spec)
 		if failed != nil {
 			p.note("cannot start", spec.Name, failed)
-			pause(p.wanted, time.Second)
+			backoff.Sleep(p.wanted, time.Second)
 			continue
 		}
 		err = p.watch(ctx, c, last)
@@ -115,7 +117,7 @@ func (p *pod) run(ctx context.Context) (err error) {
 		default:
 			p.restarts++
 			p.report("Running", false, object{"waiting": object{"reason": "CrashLoopBackOff"}})
-			pause(p.wanted, 2*time.Second)
+			backoff.Sleep(p.wanted, 2*time.Second)
 		}
 	}
 	return err
