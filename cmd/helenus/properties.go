@@ -52,15 +52,22 @@ func extraProperties() []string {
 	return slices.Concat(optionProperties("JVM_OPTS"), optionProperties("JVM_EXTRA_OPTS"))
 }
 
+// jvmFiles are the files of Cassandra 5.0 with options for the JVM. A later one overrides an earlier one.
+var jvmFiles = []string{"jvm-server.options", "jvm11-server.options", "jvm17-server.options", "cassandra-env.sh"}
+
+// shellSyntax matches a comment, and the left side of an assignment.
+var shellSyntax = regexp.MustCompile(`(^|\s)(#.*|\w+\+?=)`)
+
+// propertiesOfFile returns the system properties in a file of options or in a shell script, which it does not run.
+func propertiesOfFile(dir, file string) []string {
+	text, _ := os.ReadFile(filepath.Join(dir, file)) // a file without options may be missing
+	return propertiesIn(shellSyntax.ReplaceAllString(string(text), " "))
+}
+
 // fileProperties returns the system properties that cass-operator has written into the JVM's files in a folder.
 func fileProperties(dir string) (out []string) {
-	for _, file := range []string{"jvm-server.options", "jvm11-server.options", "jvm17-server.options", "cassandra-env.sh"} {
-		text, _ := os.ReadFile(filepath.Join(dir, file)) // a file without options may be missing
-		for line := range strings.Lines(string(text)) {
-			if !strings.HasPrefix(strings.TrimSpace(line), "#") {
-				out = append(out, propertiesIn(line)...)
-			}
-		}
+	for _, file := range jvmFiles {
+		out = append(out, propertiesOfFile(dir, file)...)
 	}
 	return out
 }
@@ -106,17 +113,14 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
 	return nil
 }
 
-// propertyLine matches a property in a line that is no comment.
-var propertyLine = regexp.MustCompile(`(?m)^[^#\n]*-D(cassandra\.[\w.]+)=`)
-
 // unreadProperties returns a warning for each setting that only the JVM's files in the configuration folder have.
 func unreadProperties(dir string, defined []string) (warnings []string) {
-	for _, file := range []string{"cassandra-env.sh", "jvm.options", "jvm-server.options"} {
-		text, _ := os.ReadFile(filepath.Join(dir, file)) // most nodes have none
-		for _, m := range propertyLine.FindAllStringSubmatch(string(text), -1) {
-			isSetting := propertySettings[m[1]] != "" || strings.HasPrefix(m[1], "cassandra.settings.")
-			if isSetting && !slices.ContainsFunc(defined, func(p string) bool { return strings.HasPrefix(p, m[1]+"=") }) {
-				warnings = append(warnings, fmt.Sprintf("-D%s has no effect in %s, which is not read: give it in JVM_OPTS", m[1], file))
+	for _, file := range append([]string{"jvm.options"}, jvmFiles...) {
+		for _, found := range propertiesOfFile(dir, file) {
+			name, _, _ := strings.Cut(found, "=")
+			isSetting := propertySettings[name] != "" || strings.HasPrefix(name, "cassandra.settings.")
+			if isSetting && !slices.ContainsFunc(defined, func(p string) bool { return strings.HasPrefix(p, name+"=") }) {
+				warnings = append(warnings, fmt.Sprintf("-D%s has no effect in %s, which is not read: give it in JVM_OPTS", name, file))
 			}
 		}
 	}

@@ -1,0 +1,22 @@
+package main
+
+import (
+	"slices"
+	"testing"
+)
+
+// TestPropertiesOfFiles checks that a node warns of the same properties that it takes under cass-operator.
+func TestPropertiesOfFiles(t *testing.T) {
+	dir := mount(t, t.TempDir(), 0o644, map[string]string{
+		"jvm17-server.options": "-Dcassandra.storage_port=1\n#-Dcassandra.join_ring=false\n",
+		"cassandra-env.sh": `JVM_OPTS="-Dcassandra.initial_token=2 -Dcassandra.settings.cluster_name=a#b"
+JVM_OPTS="$JVM_OPTS -Dcassandra.auto_bootstrap=true" # not -Dcassandra.join_ring=false`,
+	})
+	want := []string{"cassandra.storage_port=1", "cassandra.initial_token=2", "cassandra.settings.cluster_name=a#b", "cassandra.auto_bootstrap=true"}
+	if got := fileProperties(dir); !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+	if got := unreadProperties(dir, want[:1]); len(got) != len(want)-1 {
+		t.Errorf("the warnings are %q", got)
+	}
+}
