@@ -28,6 +28,10 @@ func isManaged() bool { return isYes(os.Getenv("USE_MGMT_API")) }
 
 // serveManaged serves the management API until ctx ends, and runs a node when the operator orders that.
 func serveManaged(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Logger) error {
+	if f.rejoin { // a node that has left would join again, just before the operator deletes its volume
+		return instance.ConfigError{Err: errors.New("--rejoin cannot be used with USE_MGMT_API: the operator decides which pods are members. " +
+			"Its task replacenode brings a removed node back")}
+	}
 	api, err := management.New(management.Options{
 		StartMark: filepath.Join(os.TempDir(), "helenus-start-order"), LeaveMark: filepath.Join(cfg.DataDir, "decommission.requested"), Log: log,
 	})

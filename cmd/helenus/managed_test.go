@@ -1,0 +1,16 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestManagedRefusesRejoin(t *testing.T) {
+	t.Setenv("USE_MGMT_API", "true")
+	t.Setenv("MGMT_API_LISTEN_TCP_PORT", "0")
+	t.Setenv("CASSANDRA_CONF", t.TempDir())
+	code, _, errs := call(t, "cassandra", "-f", "--"+entryFlag, "--rejoin", "--data-dir", t.TempDir(), "--port", "0", "--admin-port", "0")
+	if code != exitConfig || !strings.Contains(errs, "replacenode") {
+		t.Errorf("exit code %d\n%s", code, errs)
+	}
+}
