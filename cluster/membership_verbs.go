@@ -134,7 +134,7 @@ func (mb *membership) checkReplicasRemain(force bool) error {
 			nodes = near
 		}
 		if copies := p.Strategy.InDC(s.topology, mb.self.DC); nodes <= copies && !force {
-			return admin.Failed("Unsupported operation: Not enough live nodes to maintain replication factor in keyspace %s (RF = %d, N = %d). "+
+			return admin.Refused("Unsupported operation: Not enough live nodes to maintain replication factor in keyspace %s (RF = %d, N = %d). "+
 				"Perform a forceful decommission to ignore.", name, copies, nodes)
 		}
 	}
