@@ -6,12 +6,23 @@ import (
 	"crypto/tls"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/client"
 )
+
+// recorded checks the size and the number of seeds that the release db has in its ConfigMap.
+func (c *control) recorded(stage string, size int) {
+	c.t.Helper()
+	var m struct{ Data struct{ Size, Seeds string } }
+	check(c.t, c.call("GET", inDefault+"configmaps/db-helenus-ring", nil, &m))
+	if m.Data.Size != strconv.Itoa(size) || strings.Count(m.Data.Seeds, ",")+1 != size {
+		c.t.Errorf("%s: the ring has %d nodes, and its ConfigMap has %+v", stage, size, m.Data)
+	}
+}
 
 // TestChart takes a release through its life under writes, and restores its backup into another one.
 func TestChart(t *testing.T) {
@@ -30,6 +41,7 @@ func TestChart(t *testing.T) {
 		before := hosts
 		hosts = r.whole(name, size)
 		r.same(before, hosts, changed...)
+		k.recorded(name, size)
 	}
 	for _, login := range []client.Options{{}, {User: "cassandra", Password: "cassandra"}} {
 		if _, err := (&ring{kubelet: k, prefix: r.prefix, login: login}).dial(); err == nil {
@@ -69,19 +81,32 @@ func TestChart(t *testing.T) {
 	if _, err := k.try(upgrade + "replicas=3 --timeout 15s"); err == nil || len(k.listed(r.prefix)) != 4 {
 		t.Fatalf("a shrink that cannot end: %d pods, %v", len(k.listed(r.prefix)), err)
 	}
+	k.recorded("a shrink that cannot end", 4)
 	k.signal(r.prefix+"3", syscall.SIGKILL)
 	k.signal(r.prefix+"1", syscall.SIGCONT)
 	k.run(upgrade + "replicas=3")
 	stage("shrink", 3)
-	if _, err := k.try(upgrade + "replicas=2"); err == nil {
-		t.Error("a ring with three replicas has shrunk to two nodes")
+	if _, err := k.try(upgrade + "replicas=1"); err == nil {
+		t.Error("a ring with three replicas has shrunk to one node")
 	}
+	k.run("sh -c", "grep -q 'stays: lower the replication' "+k.dir+"/pod-db-helenus-shrink-*.log")
+	stage("refuse to shrink", 3)
 	k.run(upgrade + "replicas=4")
 	stage("grow onto the old volume", 4)
 	k.run(upgrade + "replicas=3")
 	stage("shrink again", 3)
 	k.run("helm test db")
 	r.endLoad()
+
+	// Without pods nobody answers and no name resolves, but the volumes still hold three members.
+	k.run("kubectl scale statefulset/db-helenus --replicas 0")
+	k.run("kubectl wait --for=delete pod db-helenus-0 db-helenus-1 db-helenus-2 --timeout 2m")
+	if _, err := k.try(upgrade + "replicas=1 --timeout 10s"); err == nil {
+		t.Fatal("a ring without pods has shrunk")
+	}
+	k.recorded("a shrink without pods", 3)
+	k.run(upgrade + "replicas=3")
+	stage("upgrade a ring that is down", 3)
 
 	k.run(change, "--set", "backup.schedule=* * * * *")
 	await(t, "a backup by the schedule", func() error {

@@ -33,7 +33,8 @@ spec:
                   items: {type: object, properties: {port: {type: string}, path: {type: string}, interval: {type: string}}}
 `
 
-// TestManifests has a real API server check what the chart renders, under the strictest policy for pods.
+// TestManifests has a real API server check what the chart renders, under the strictest policy for pods. It also has the
+// other checks that need no running pod.
 func TestManifests(t *testing.T) {
 	c := startControl(t)
 	c.run("kubectl label namespace default pod-security.kubernetes.io/warn=restricted")
@@ -51,4 +52,12 @@ func TestManifests(t *testing.T) {
 			t.Errorf("%s: %v", wrong, err)
 		}
 	}
+
+	// No controller runs here, so the job of a shrink never ends.
+	c.run("helm install db " + chart + " --set replicas=3")
+	if out, err := c.try("helm upgrade db " + chart + " --set replicas=1 --timeout 5s"); err == nil || !strings.Contains(out, "db-helenus-shrink") {
+		t.Errorf("a shrink whose job does not run: %v", err)
+	}
+	c.recorded("a shrink whose job does not run", 3)
+
 }

@@ -59,7 +59,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* The spec of a pod that runs a script against the ring. It takes the keys root, script and s3. */}}
+{{/* The spec of a pod that runs a script against the ring. It takes the keys root, script, ring and s3. */}}
 {{- define "helenus.task" -}}
 {{- $backup := .root.Values.backup -}}
 {{ include "helenus.pod" .root }}
@@ -73,6 +73,10 @@ containers:
       - {name: FIRST, value: {{ printf (include "helenus.pods" .root) 0 | quote }}}
       - {name: REPLICAS, value: {{ .root.Values.replicas | quote }}}
       - {name: SUPERUSER, value: {{ .root.Values.auth.username | quote }}}
+      {{- if .ring }}
+      - name: RING_SIZE # missing before the first install, like the Secret below
+        valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-ring, key: size, optional: true}}
+      {{- end }}
       {{- if .s3 }}
       - {name: STORE, value: {{ required "backup.store is missing" $backup.store | quote }}}
       - {name: AWS_ENDPOINT_URL, value: {{ required "backup.s3Endpoint is missing" $backup.s3Endpoint | quote }}}

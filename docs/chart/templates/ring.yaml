@@ -10,19 +10,18 @@
 {{- range until $size }}
 {{- $seeds = append $seeds (printf (include "helenus.pods" $) .) }}
 {{- end }}
-# The size is not in the pods' template, so that a change of it restarts no pod. It is a hook, so that a pod which
-# restarts during a shrink already knows that it is to go.
+# The three hooks run in this order. The sizes are not in the pods' template, so that a change of them restarts no pod.
+# A pod that restarts during a shrink reads here that it is to go.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}-ring
+  name: {{ $name }}-wanted
   labels: {{- include "helenus.labels" . | nindent 4 }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-1"
 data:
   size: {{ quote $size }}
-  seeds: {{ join "," $seeds | quote }}
 ---
 # Helm changes the StatefulSet only after this job has succeeded. No hook of a pod decommissions, so a restart moves no data.
 apiVersion: batch/v1
@@ -40,5 +39,19 @@ spec:
     metadata:
       labels: {{- include "helenus.labels" . | nindent 8 }}
     spec:
-      {{- $script := `exec helenus shrink "$PODS" --keep "$REPLICAS" --admin-token-file /secrets/admin-token` }}
-      {{- include "helenus.task" (dict "root" . "script" $script) | nindent 6 }}
+      {{- $script := `exec helenus shrink "$PODS" --from "${RING_SIZE:-$REPLICAS}" --keep "$REPLICAS" --admin-token-file /secrets/admin-token` }}
+      {{- include "helenus.task" (dict "root" . "ring" true "script" $script) | nindent 6 }}
+---
+# This changes only after the job has succeeded, so each member is a seed. With fewer seeds, a pod that has lost its
+# volume could begin a second cluster. As a hook it outlives the release, like the volumes.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-ring
+  labels: {{- include "helenus.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "1"
+data:
+  size: {{ quote $size }}
+  seeds: {{ join "," $seeds | quote }}

@@ -49,7 +49,7 @@ spec:
               [ -s $rack ] || { echo "${ZONE:-${ALPHA_ZONE:-rack1}}" > $rack; sync $rack; }
               export HELENUS_RACK=`cat $rack`
               # A pod that an earlier shrink has left behind joins again. One that is about to go must not.
-              [ "${POD_NAME##*-}" -ge "$RING_SIZE" ] || export HELENUS_REJOIN=true
+              [ "${POD_NAME##*-}" -ge "$WANTED_SIZE" ] || export HELENUS_REJOIN=true
               exec docker-entrypoint.sh cassandra -f
           env:
             - name: POD_NAME
@@ -58,8 +58,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - name: ALPHA_ZONE # the label's name in Kubernetes 1.33 and 1.34
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.k8s.io/zone']"}}
-            - name: RING_SIZE
-              valueFrom: {configMapKeyRef: {name: {{ $name }}-ring, key: size}}
+            - name: WANTED_SIZE
+              valueFrom: {configMapKeyRef: {name: {{ $name }}-wanted, key: size}}
             - name: CASSANDRA_SEEDS
               valueFrom: {configMapKeyRef: {name: {{ $name }}-ring, key: seeds}}
             - name: CASSANDRA_LISTEN_ADDRESS
