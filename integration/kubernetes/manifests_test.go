@@ -60,4 +60,5 @@ func TestManifests(t *testing.T) {
 	}
 	c.recorded("a shrink whose job does not run", 3)
 
+	checkOperatorPolicy(t, c)
 }
