@@ -38,8 +38,7 @@ spec:
 func TestManifests(t *testing.T) {
 	c := startControl(t)
 	c.run("kubectl label namespace default pod-security.kubernetes.io/warn=restricted")
-	c.run("kubectl create -f " + c.write("monitors.yaml", monitors))
-	c.run("kubectl wait --for condition=established --timeout 2m crd/servicemonitors.monitoring.coreos.com")
+	c.define(c.write("monitors.yaml", monitors))
 	for name, values := range map[string]string{"db": "testdata/no-values.yaml", strings.Repeat("long", 13): "testdata/all-values.yaml"} {
 		c.run("helm lint --strict " + chart + " -f " + values)
 		rendered := c.write("rendered.yaml", c.run("helm template "+name+" "+chart+" -f "+values))
@@ -61,4 +60,14 @@ func TestManifests(t *testing.T) {
 	c.recorded("a shrink whose job does not run", 3)
 
 	checkOperatorPolicy(t, c)
+}
+
+// define creates the CustomResourceDefinition in a file, and waits until the API server serves its resource.
+func (c *control) define(file string) {
+	c.t.Helper()
+	c.run("kubectl create -f " + file)
+	await(c.t, file, func() error { // kubectl wait fails while the definition has no conditions yet
+		_, err := c.try("kubectl wait --for condition=established -f " + file)
+		return err
+	})
 }

@@ -46,8 +46,7 @@ spec: {size: %d, clusterName: shop, serverType: cassandra, serverVersion: 5.0.6,
 		}
 		return err == nil
 	}
-	c.run("kubectl create -f " + c.write("datacenters.yaml", datacenters))
-	c.run("kubectl wait --for condition=established --timeout 2m crd/cassandradatacenters.cassandra.datastax.com")
+	c.define(c.write("datacenters.yaml", datacenters))
 	admitted("older", serial, 4)
 	c.run("kubectl apply -f ../../docs/cass-operator-policy.yaml")
 	await(t, "the policy", func() error {
