@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand"
+	"slices"
 	"strings"
 )
 
@@ -185,10 +186,14 @@ func (k *kind) compoundLiteral(r *rand.Rand, long int) string {
 		seen := map[string]bool{}
 		for range r.Intn(4) {
 			key := k.elems[0].literal(r, long)
-			if seen[key] {
+			letters := []byte(key)
+			if strings.Contains(key, "{") { // a set or map is the same in any order
+				slices.Sort(letters)
+			}
+			if seen[string(letters)] {
 				continue
 			}
-			seen[key] = true
+			seen[string(letters)] = true
 			if k.name == "map" {
 				key += ": " + k.elems[1].literal(r, long)
 			}
