@@ -96,7 +96,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 		}
 		for i, cut := range cuts {
 			n := open(cut)
-			got, err := n.tally(t.Context(), table, 0)
+			got, err := n.tally(t.Context(), table, 0, row.LastExpiry)
 			if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+restoreMark) {
 				t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.self.ID, host, err)
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/format"
 )
 
 // gossipService tells the other nodes how this one is, and reads what they tell.
@@ -105,20 +106,20 @@ func (gs *gossipService) localGossipState() map[gossip.State]string {
 	if self := gs.inRing(); len(self.Tokens) > 0 {
 		status += "," + gs.opts.Partitioner.Format(self.Tokens[0])
 	}
+	netVersion, sstables := netVersion4, "big-nb"
+	if gs.opts.Storage.Compatibility != format.Cassandra4 {
+		netVersion, sstables = netVersion5, "big-oa"
+	}
 	return map[gossip.State]string{
 		gossip.Status: status, gossip.StatusWithPort: status, gossip.Schema: gs.Schema().Version.String(), gossip.DC: gs.self.DC, gossip.Rack: gs.self.Rack,
 		gossip.ReleaseVersion: cql.ReleaseVersion, gossip.NetVersion: netVersion, gossip.HostID: uuidText(gs.self.ID),
 		gossip.RPCAddress: gs.self.Native.Addr().String(), gossip.NativeAddressAndPort: gs.self.Native.String(),
-		gossip.SSTableVersions: "big-" + string(currentVersion), gossip.Tokens: hiddenTokens,
+		gossip.SSTableVersions: sstables, gossip.Tokens: hiddenTokens,
 	}
 }
 
-const (
-	// netVersion is the version of messages that Cassandra 5.0 has; nothing depends on it here.
-	netVersion = "12"
-	// hiddenTokens is what nodetool gossipinfo shows for tokens. The real tokens are in the metadata log.
-	hiddenTokens = "<hidden>"
-)
+// hiddenTokens is what nodetool gossipinfo shows for tokens. The real tokens are in the metadata log.
+const hiddenTokens = "<hidden>"
 
 // gossipStates publishes this node's gossip state.
 func (gs *gossipService) gossipStates() {

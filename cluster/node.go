@@ -135,6 +135,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 		}
 		return nil, errors.Join(err, n.unlock())
 	}
+	n.allowLateExpiry(ctx)
 	return n, nil
 }
 

@@ -12,9 +12,6 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// currentVersion is the version of the tables that the engine writes.
-const currentVersion sstable.Version = "nb"
-
 // percent returns part/all in percent with one decimal, or 100 if all is 0.
 func percent(part, all int64) float64 {
 	if all == 0 {
@@ -101,7 +98,7 @@ func (x *tableSums) add(s *admin.TableStats, f *table.File, filter int64) {
 	st := &f.Reader().Statistics().Stats
 	length := f.Reader().DataLength()
 	s.MaxSSTable = max(s.MaxSSTable, f.Size())
-	if f.Descriptor().Version != currentVersion {
+	if f.Outdated() {
 		s.OldSSTables++
 	}
 	if f.RepairedAt() != 0 {

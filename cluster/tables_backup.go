@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -20,7 +21,7 @@ func (ops *tableOps) Layout() admin.Layout {
 	s := ops.state.Load()
 	l := admin.Layout{
 		Host: ops.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
-		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{},
+		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V6,
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {
@@ -143,7 +144,7 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 		err = area.End()
 	case admin.RestoreTally:
 		var all row.Tally
-		all, err = ops.tally(ctx, t, r.Now)
+		all, err = ops.tally(ctx, t, r.Now, max(r.Latest, row.LastExpiry))
 		state.Partitions, state.Rows, state.Sum = all.Partitions, all.Rows, all.Sum
 	default:
 		err = admin.Argument("unknown step %q", r.Step)
@@ -152,10 +153,10 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 }
 
 // tally sums up this node's rows of a table that are live at now, in Unix seconds.
-func (ops *tableOps) tally(ctx context.Context, t *schema.Table, now int64) (all row.Tally, err error) {
+func (ops *tableOps) tally(ctx context.Context, t *schema.Table, now, latest int64) (all row.Tally, err error) {
 	it, err := ops.engine.ReadAll(ctx, t.ID)
 	if err == nil {
-		err = row.EachTally(it, t, now, all.Add)
+		err = row.EachTally(it, t, now, latest, all.Add)
 	}
 	return all, err
 }

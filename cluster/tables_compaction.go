@@ -122,7 +122,7 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 		switch r.Kind {
 		case "upgradesstables":
 			err = m.Rewrite(ctx, t.ID, r.Jobs, func(x *compaction.Table) bool {
-				return (r.All || x.Outdated()) && (r.MaxTimestamp == 0 || x.CreationMs < r.MaxTimestamp)
+				return (r.All || x.Outdated) && (r.MaxTimestamp == 0 || x.CreationMs < r.MaxTimestamp)
 			})
 		case "recompress_sstables":
 			err = ops.recompress(ctx, m, t, r.Jobs)

@@ -147,7 +147,7 @@ func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if v.CheckVersion && f.Descriptor().Version != currentVersion {
+		if v.CheckVersion && f.Outdated() {
 			return admin.Failed("%s is not the latest version, run upgradesstables", name)
 		}
 		if v.CheckTokens {

@@ -117,7 +117,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 		return nil, err
 	}
 	e := &Engine{opts: opts, dir: dir, bg: background.New(opts.Log), wakeCleaner: make(chan struct{}, 1)}
-	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, Background: e.bg}
+	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, Mode: opts.Compatibility, Background: e.bg}
 	e.throttle = writeThrottle{bg: e.bg, space: opts.MemtableSpace, wake: make(chan struct{}, 1)}
 	e.hooks.Store(&Hooks{})
 	e.columnIndex.Store(int64(e.opts.ColumnIndexSize))

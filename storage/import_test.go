@@ -251,7 +251,7 @@ func TestRefresh(t *testing.T) {
 	if err != nil || len(descs) != 1 || descs[0].ID == "1" {
 		t.Errorf("%v, %v", descs, err)
 	}
-	d, err := e.tables.Get(table.ID).NextName()
+	d, err := e.tables.Get(table.ID).NextName(sstable.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

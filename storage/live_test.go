@@ -17,7 +17,7 @@ import (
 // mergeAll writes all tables of l into one, as a compaction would.
 func mergeAll(t testing.TB, fs vfs.FS, e *Engine, l *Live) manifest.Written {
 	t.Helper()
-	d, err := e.tables.Get(l.Table.ID).NextName()
+	d, err := e.tables.Get(l.Table.ID).NextName(sstable.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

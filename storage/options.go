@@ -100,6 +100,8 @@ type Options struct {
 	Damaged, LogFailed func(error)
 	// Folder is the format version of the engine's folder; if nil, the engine opens it itself.
 	Folder *format.Folder
+	// Compatibility chooses the version of new SSTables.
+	Compatibility format.Mode
 	// HostID is written into SSTable statistics; nil leaves it out.
 	HostID *schema.UUID
 	// Log receives errors of background work; nil discards them.

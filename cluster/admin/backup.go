@@ -48,6 +48,8 @@ type Layout struct {
 	Schema [][]byte `json:"schema"`
 	// Spans are the ranges of which the node is a replica, by keyspace, in token order.
 	Spans map[string][]Span `json:"spans"`
+	// LateExpiry says that the node keeps expiry times after 2038.
+	LateExpiry bool `json:"late_expiry,omitempty"`
 }
 
 // LayoutNode is a member of the ring.
@@ -121,6 +123,8 @@ type RestoreStep struct {
 	Step string `json:"step"`
 	// Now is the time at which RestoreTally judges what has expired, in Unix seconds.
 	Now int64 `json:"now,omitempty"`
+	// Latest is the time from which on RestoreTally takes expiry times for equal; 0 means the last one in 2038.
+	Latest int64 `json:"latest,omitempty"`
 }
 
 // RestoreState is the answer to restore.

@@ -30,6 +30,7 @@ CREATE KEYSPACE f WITH replication = {'class': 'SimpleStrategy', 'replication_fa
 CREATE TYPE f.address (street text, zip int)
 CREATE TABLE f.kinds (k int, c int, t text, l list<text>, s set<int>, m map<text, bigint>, a address, v vector<float, 2>, st text static, gone int, PRIMARY KEY (k, c))
 CREATE TABLE f.counts (k int PRIMARY KEY, n counter)
+CREATE TABLE f.late (k int PRIMARY KEY, v int)
 CREATE TABLE f.people (id int PRIMARY KEY, town text, born int)
 CREATE TABLE f.dense (k int, a int, b int, v text, PRIMARY KEY (k, a, b)) WITH COMPACT STORAGE
 CREATE TABLE f.static (k int PRIMARY KEY, v text) WITH COMPACT STORAGE
@@ -46,6 +47,7 @@ EACH INSERT INTO f.dense (k, a, b, v) VALUES (%[2]d, %[1]d, 0, 'whole')
 EACH INSERT INTO f.static (k, v) VALUES (%[1]d, 'v%[2]d')
 EACH UPDATE f.counts SET n = n + %[1]d WHERE k = %[2]d
 EACH INSERT INTO f.people (id, town, born) VALUES (%[1]d, 't%[2]d', 19%02[1]d)
+EACH INSERT INTO f.late (k, v) VALUES (%[1]d, %[2]d) USING TTL 630720000
 UPDATE f.kinds USING TIMESTAMP 100 SET st = 'static' WHERE k = 1
 DELETE FROM f.kinds USING TIMESTAMP 100 WHERE k = 2 AND c > 10 AND c < 15
 !flush
@@ -72,7 +74,7 @@ var laterReads = map[string]format.Version{
 	"SELECT zips(a) FROM f.kinds WHERE k = 1": format.V3, "SELECT * FROM system_schema.functions": format.V3, "SELECT * FROM system_schema.aggregates": format.V3,
 	"SELECT * FROM f.dense": format.V4, "SELECT * FROM f.static": format.V4, "SELECT * FROM system_schema.column_masks": format.V4, "DESCRIBE TABLE f.guarded": format.V4,
 	"SELECT c FROM f.kinds WHERE t LIKE '%xt 1%'": format.V5, "SELECT c FROM f.kinds WHERE t : '12'": format.V5,
-	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5,
+	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5, "SELECT * FROM f.late": format.V6,
 }
 
 func readsOf(v format.Version) []string {
@@ -90,7 +92,7 @@ func readsOf(v format.Version) []string {
 func TestFormats(t *testing.T) {
 	allowAllSchema(t)
 	if binary := os.Getenv("HELENUS_RECORD"); binary != "" {
-		recordFormat(t, binary)
+		t.Run("record", func(t *testing.T) { recordFormat(t, binary) })
 	}
 	for v := format.V1; v <= format.Newest; v++ {
 		name := filepath.Join(formats, fmt.Sprint(v))
@@ -128,6 +130,7 @@ func recordFormat(t *testing.T, binary string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Setenv("HELENUS_STORAGE_COMPATIBILITY_MODE", "NONE")
 	seed := spareport.Number(t)
 	begin := func(admin, data, internode string) *exec.Cmd {
 		return exec.Command(binary, "start", "--port", "0", "--admin-port", admin, "--data-dir", data, "--internode-port", internode, "--seeds", "127.0.0.1:"+seed)

@@ -93,7 +93,7 @@ func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []strin
 		}
 	}
 	o.disks = disks.New(fsys, append([]string{dir}, more...)...)
-	if o.Folder, err = offline.Open(o.disks, dir, log.Host, log.State.Schema.Table(keyspace, table)); err != nil {
+	if o.Folder, err = offline.Open(o.disks, dir, format.ModeNamed(cfg.StorageCompatibilityMode), log.Host, log.State.Schema.Table(keyspace, table)); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, o.Close()) }()

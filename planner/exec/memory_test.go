@@ -372,3 +372,5 @@ func (n *testNode) functions() *function.Env {
 
 // defaultBatchLimits holds Cassandra's defaults.
 var defaultBatchLimits = BatchLimits{WarnBytes: 5 << 10, FailBytes: 50 << 10, UnloggedPartitions: 10}
+
+func (*memory) LatestExpiry() int64 { return row.LastExpiry }

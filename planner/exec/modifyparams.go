@@ -2,6 +2,7 @@ package exec
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -13,14 +14,6 @@ import (
 // maxTTL is the maximum TTL in seconds: 20 years. Source: org.apache.cassandra.cql3.Attributes.MAX_TTL.
 const maxTTL = 20 * 365 * 24 * 60 * 60
 
-// maxExpiry is the latest possible expiry of a cell in Unix seconds, followed by its text. It corresponds to
-// storage_compatibility_mode: CASSANDRA_4, the value in Cassandra's default file, whose SSTable format cannot store
-// later times. Source: org.apache.cassandra.db.rows.Cell.getVersionedMaxDeletiontionTime.
-const (
-	maxExpiry     int64 = 1<<31 - 2
-	maxExpiryText       = "2038-01-19T03:14:06+00:00"
-)
-
 // writeParams holds the times for the cells of a statement, and the data that was read before. Source:
 // org.apache.cassandra.cql3.UpdateParameters.
 type writeParams struct {
@@ -30,6 +23,7 @@ type writeParams struct {
 	timestamp   int64 // microseconds
 	ttl         int32 // seconds; 0 if cells do not expire
 	now         int64 // seconds
+	latest      int64 // Writer.LatestExpiry, or 0 until a time after 2038 needs it
 	// before holds the rows that operations need to read.
 	before map[string]readRows // by partition key
 	// pending is a copy of the current row while operations must see those before them, else nil.
@@ -114,11 +108,11 @@ const expiryTail = "this limitation is fixed. See CASSANDRA-14092 and CASSANDRA-
 // checkExpiry returns an error or adds a warning if a TTL ends too late. which says whether it is the table's default
 // or the statement's own.
 func (p *writeParams) checkExpiry(m *planner.ModificationPlan, ttl int32, which string) error {
-	if ttl == 0 || p.now+int64(ttl) <= maxExpiry || p.st.overflow == OverflowCapNoWarn {
+	if end := p.now + int64(ttl); ttl == 0 || p.capped(end) == end || p.st.overflow == OverflowCapNoWarn {
 		return nil
 	}
 	text := fmt.Sprintf("Request on table %s.%s with %sttl of %d seconds exceeds maximum supported expiration date of %s", m.Table.Keyspace,
-		m.Table.Name, which, ttl, maxExpiryText)
+		m.Table.Name, which, ttl, time.Unix(p.latest, 0).UTC().Format("2006-01-02T15:04:05-07:00"))
 	if p.st.overflow == OverflowReject {
 		return cql.Invalidf("%s. In order to avoid this use a lower TTL, change the expiration date overflow policy or upgrade to a version "+
 			"where %s", text, expiryTail)
@@ -147,8 +141,19 @@ func (p *writeParams) expiry() int64 {
 	if p.ttl == 0 {
 		return row.NoLocal
 	}
-	return min(p.now+int64(p.ttl), maxExpiry)
+	return p.capped(p.now + int64(p.ttl))
+}
+
+// capped returns a time in Unix seconds, or the latest possible expiry if that is earlier.
+func (p *writeParams) capped(second int64) int64 {
+	if second <= row.LastExpiry {
+		return second
+	}
+	if p.latest == 0 {
+		p.latest = p.st.w.LatestExpiry()
+	}
+	return min(second, p.latest)
 }
 
 // deletedAt returns the time of tombstones, in seconds.
-func (p *writeParams) deletedAt() int64 { return max(p.now, min(p.st.env.DeletedAt, maxExpiry)) }
+func (p *writeParams) deletedAt() int64 { return max(p.now, p.capped(p.st.env.DeletedAt)) }

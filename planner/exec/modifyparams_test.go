@@ -77,3 +77,25 @@ func TestExpiryOverflowOfConditions(t *testing.T) {
 		}
 	}
 }
+
+// lateWriter takes expiry times up to 2106.
+type lateWriter struct{ Writer }
+
+func (lateWriter) LatestExpiry() int64 { return row.LastLateExpiry }
+
+func TestExpiryUpTo2106(t *testing.T) {
+	n := newCellNode(t, "CREATE TABLE t (k int PRIMARY KEY, v int)")
+	m := NewModifier(lateWriter{n.w}, defaultBatchLimits, OverflowReject)
+	p, _ := n.plan(t, "INSERT INTO t (k, v) VALUES (1, 1) USING TTL 100")
+	write := func(now int64) error {
+		n.now = now
+		_, err := m.Modify(t.Context(), p.Body.(*planner.ModificationPlan), n.env(), &n.o, &rowSink{})
+		return err
+	}
+	if err := write(row.LastLateExpiry - 100); err != nil || n.rows(t)[0].Cells[0].Local != row.LastLateExpiry {
+		t.Errorf("the last second was not kept: %v", err)
+	}
+	if err := write(row.LastLateExpiry - 99); err == nil || !strings.Contains(err.Error(), "date of 2106-02-07T06:28:13+00:00") {
+		t.Errorf("a second too late: %v", err)
+	}
+}

@@ -30,6 +30,8 @@ type Writer interface {
 	Timestamp(now int64) int64
 	// TimeUUID returns a version 1 UUID for the current time, greater than all earlier ones.
 	TimeUUID() schema.UUID
+	// LatestExpiry returns the latest expiry time that a write may have now, in Unix seconds: row.LastExpiry or later.
+	LatestExpiry() int64
 	// Describe returns the content of DESCRIBE CLUSTER.
 	Describe() ClusterInfo
 	// SchemaVersion returns the version of a schema as the other nodes know it.

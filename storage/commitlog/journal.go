@@ -256,6 +256,13 @@ func (j *Journal) Append(record []byte) error {
 	return j.appendLocked(record)
 }
 
+// Version returns the format version that the journal carries.
+func (j *Journal) Version() format.Version {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.version
+}
+
 // Carry implements format.Carrier. If the journal is closed it does nothing, because the journal that replaced it
 // records the version.
 func (j *Journal) Carry(v format.Version) error {

@@ -226,18 +226,12 @@ func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int
 	return out
 }
 
-// Outdated reports whether the SSTable's version is not the one that is written now.
-func (t *Table) Outdated() bool { return len(t.ID) < 2 || t.ID[:2] != currentVersion }
-
 // Rewrite writes the wanted SSTables again, one by one and without purging.
 func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want func(*Table) bool) error {
 	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
 		return singles(v, s, Upgrade, bySize, want, func(t *Task) { t.NoPurge = true })
 	})
 }
-
-// currentVersion is the version of newly written SSTables.
-const currentVersion = "nb"
 
 // CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep when the SSTables are
 // chosen, so these have no data of a range that the node gains later.

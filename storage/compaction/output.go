@@ -21,6 +21,7 @@ type output struct {
 	store Store
 	task  *Task
 	opts  sstable.WriterOptions
+	needs sstable.Needs // of all inputs
 
 	w    *sstable.Writer
 	desc sstable.Descriptor
@@ -54,6 +55,7 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 	var keys, size int64
 	for _, in := range inputs {
 		o.opts.RepairedAt = min(o.opts.RepairedAt, in.RepairedAt)
+		o.needs = o.needs.With(in.Reader.Needs())
 		keys += in.Keys
 		size += in.Size
 	}
@@ -127,7 +129,7 @@ func (o *output) append(p *row.Partition) error {
 	}
 	if o.w == nil {
 		var err error
-		if o.desc, err = o.store.Next(); err != nil {
+		if o.desc, err = o.store.Next(o.needs); err != nil {
 			return err
 		}
 		opts := o.opts

@@ -51,7 +51,7 @@ type Store interface {
 	Acquire() Moment
 	// Dir is the folder of the store's SSTables. Next returns an unused name for a new one.
 	Dir() string
-	Next() (sstable.Descriptor, error)
+	Next(sstable.Needs) (sstable.Descriptor, error)
 	// Forget releases a name from Next that has no files and will not get any.
 	Forget(d sstable.Descriptor)
 	// Exchange removes SSTables by id and adds others, whose files are complete, in one durable edit. If one to remove

@@ -95,7 +95,7 @@ func (s *memStore) FlushBytes() int64     { return 0 }
 
 func (s *memStore) Forget(sstable.Descriptor) {}
 
-func (s *memStore) Next() (sstable.Descriptor, error) {
+func (s *memStore) Next(sstable.Needs) (sstable.Descriptor, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.gen++
@@ -220,7 +220,7 @@ func (s *memStore) flush() {
 	if s.mem.Partitions() == 0 {
 		return
 	}
-	d, _ := s.Next()
+	d, _ := s.Next(sstable.Needs{})
 	w, err := sstable.NewWriter(s.fs, s.Dir(), d, sstable.WriterOptions{Table: s.table})
 	if err != nil {
 		s.t.Fatal(err)

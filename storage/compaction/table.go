@@ -59,6 +59,8 @@ type Table struct {
 	Coverage float64
 	// Suspect says that a read found damage. Strategies skip such SSTables.
 	Suspect bool
+	// Outdated says that a rewrite would give the SSTable another version.
+	Outdated bool
 }
 
 // Describe fills in the fields known from statistics. The caller sets ID, Size, CreationMs, First and Last.

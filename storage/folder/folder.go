@@ -57,11 +57,11 @@ func (f *Folder) Make() error {
 
 // NextName creates the folder and returns an unused name for a new SSTable. If a crash leaves files of that name before
 // the SSTable is live, the next start removes them.
-func (f *Folder) NextName() (sstable.Descriptor, error) {
+func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
 	if err := f.Make(); err != nil {
 		return sstable.Descriptor{}, err
 	}
-	return f.Reserve(sstable.Descriptor{Version: "nb", Format: "big"}), nil
+	return f.Reserve(sstable.Descriptor{Version: f.root.VersionFor(needs), Format: "big"}), nil
 }
 
 // Reserve returns like with an unused generation number. It skips numbers whose files a user has put into the folder.

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -24,19 +25,38 @@ type Root struct {
 	Dir        string       // "" in memory
 	HostID     *schema.UUID // in the SSTables that this node has written; may be nil
 	Restored   bool         // an operator has put a snapshot of the whole node in place
+	Mode       format.Mode
 	Background *background.Group
 	Manifest   *manifest.Manifest // set by Open
+	version    *format.Folder     // set by Open
 	ended      time.Time          // last write of the manifest before Open
 }
 
-// Open opens the manifest, or creates it.
+// Open opens the manifest, or creates it. It steps the folder up if the mode needs that.
 func (r *Root) Open(version *format.Folder) (err error) {
 	name := path.Join(r.Dir, manifest.Name)
 	if info, err := r.FS.Stat(name); err == nil {
 		r.ended = info.ModTime
 	}
+	if r.version = version; r.Mode != format.Cassandra4 {
+		if err := version.StepUp(format.V6); err != nil {
+			return err
+		}
+	}
 	r.Manifest, err = manifest.Open(r.FS, name, version)
 	return err
+}
+
+// KeepsLateExpiry reports whether new SSTables keep expiry times after 2038. Once true, it stays so in every mode.
+func (r *Root) KeepsLateExpiry() bool { return r.version.Version() >= format.V6 }
+
+// VersionFor returns the version of a new SSTable for data with these needs.
+func (r *Root) VersionFor(needs sstable.Needs) sstable.Version {
+	if r.Mode != format.Cassandra4 {
+		return needs.Version(sstable.OA)
+	}
+	needs.Late = needs.Late && r.KeepsLateExpiry()
+	return needs.Version(sstable.NB)
 }
 
 // Commit edits the manifest. It returns when the edit is durable, or when the engine closes: the edit is in effect in

@@ -43,7 +43,7 @@ type Folder struct {
 }
 
 // Open opens the manifest in an engine's folder. The caller keeps the node from starting until Close.
-func Open(fsys vfs.FS, root string, host schema.UUID, t *schema.Table) (*Folder, error) {
+func Open(fsys vfs.FS, root string, mode format.Mode, host schema.UUID, t *schema.Table) (*Folder, error) {
 	if _, err := fsys.Stat(path.Join(root, manifest.Name)); err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func Open(fsys vfs.FS, root string, host schema.UUID, t *schema.Table) (*Folder,
 	if err != nil {
 		return nil, err
 	}
-	r := &folder.Root{FS: fsys, Dir: root}
+	r := &folder.Root{FS: fsys, Dir: root, Mode: mode}
 	err = r.Open(version)
 	return &Folder{Table: t, Dir: folder.Dir(root, t), fs: fsys, root: r, host: host, manifest: r.Manifest}, err
 }
@@ -190,7 +190,7 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 		return nil, err
 	}
 	defer source.Close()
-	if r.ExpiresLate() && o.Warn != nil {
+	if r.ExpiresLate() && !o.root.KeepsLateExpiry() && o.Warn != nil {
 		o.Warn(old.Descriptor, table.ExpiryCapped)
 	}
 	options := r.RewriteOptions(o.Table)
@@ -198,7 +198,7 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 	options.ExpectedKeys /= max(r.DataSize()/size, 1)
 	for p := source.Next(); p != nil; {
 		part := old
-		if part.Descriptor, err = o.reserve(); err != nil {
+		if part.Descriptor, err = o.reserve(o.root.VersionFor(r.Needs())); err != nil {
 			return nil, err
 		}
 		w, err := sstable.NewWriter(o.fs, o.Dir, part.Descriptor, options)
@@ -222,9 +222,9 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 }
 
 // reserve returns an unused name, whose files a start deletes unless they have become live.
-func (o *Folder) reserve() (sstable.Descriptor, error) {
+func (o *Folder) reserve(v sstable.Version) (sstable.Descriptor, error) {
 	for {
-		d := sstable.Descriptor{Version: "nb", ID: strconv.FormatUint(o.manifest.NextGeneration(o.Table.ID), 10), Format: "big"}
+		d := sstable.Descriptor{Version: v, ID: strconv.FormatUint(o.manifest.NextGeneration(o.Table.ID), 10), Format: "big"}
 		if files, err := o.Files(d); err != nil {
 			return d, err
 		} else if len(files) == 0 {

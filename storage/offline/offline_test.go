@@ -22,7 +22,7 @@ func TestExchangeKeepsTime(t *testing.T) {
 	x := tabletest.New(t, false)
 	x.Flushed(1, 7)
 	disk := x.Root.FS.(*vfs.Mem).KillClone()
-	o, err := offline.Open(undeletable{disk}, x.Root.Dir, schema.UUID{}, x.Store.Schema())
+	o, err := offline.Open(undeletable{disk}, x.Root.Dir, x.Root.Mode, schema.UUID{}, x.Store.Schema())
 	x.Must(err)
 	old := o.Live()[0].Descriptor
 	if err := o.Exchange(nil, old); !errors.Is(err, fs.ErrPermission) {

@@ -21,7 +21,15 @@ type Stats struct {
 	MaxTTL int32
 	// Columns holds the columns with cells or deletions.
 	Columns ColumnSet
+	// ExpiresLate says that a marker or cell expires after LastExpiry.
+	ExpiresLate bool
 }
+
+// The latest expiry times that SSTables can hold, in Unix seconds.
+const (
+	LastExpiry     = math.MaxInt32 - 1  // in version nb: 2038-01-19T03:14:06Z
+	LastLateExpiry = math.MaxUint32 - 2 // in version oa: 2106-02-07T06:28:13Z
+)
 
 // Forever is the longest TTL, that of data which do not expire.
 const Forever = math.MaxInt32
@@ -36,6 +44,7 @@ func (s *Stats) Add(o *Stats) {
 	s.MinLocal = min(s.MinLocal, o.MinLocal)
 	s.MinTTL, s.MaxTTL = min(s.MinTTL, o.MinTTL), max(s.MaxTTL, o.MaxTTL)
 	s.Columns |= o.Columns
+	s.ExpiresLate = s.ExpiresLate || o.ExpiresLate
 }
 
 // AddDeletion includes a deletion, which may be Live.
@@ -54,6 +63,7 @@ func (s *Stats) AddRow(r *Row) {
 		s.MaxTimestamp = max(s.MaxTimestamp, l.Timestamp)
 		if l.TTL > 0 {
 			s.MinLocal, s.MinTTL, s.MaxTTL = min(s.MinLocal, l.Expiry), min(s.MinTTL, l.TTL), max(s.MaxTTL, l.TTL)
+			s.ExpiresLate = s.ExpiresLate || l.Expiry > LastExpiry
 		} else {
 			s.MaxTTL = Forever
 		}
@@ -71,6 +81,7 @@ func (s *Stats) AddRow(r *Row) {
 		s.MinLocal = min(s.MinLocal, c.Local)
 		if c.TTL > 0 {
 			s.MinTTL, s.MaxTTL = min(s.MinTTL, c.TTL), max(s.MaxTTL, c.TTL)
+			s.ExpiresLate = s.ExpiresLate || c.Local > LastExpiry
 		} else if c.Local == NoLocal {
 			s.MaxTTL = Forever
 		}

@@ -3,7 +3,6 @@ package row
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"math"
 
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -21,17 +20,14 @@ func (t *Tally) Add(o Tally) {
 	t.Partitions, t.Rows, t.Sum = t.Partitions+o.Partitions, t.Rows+o.Rows, t.Sum+o.Sum
 }
 
-// LastExpiry is the latest expiry time that an SSTable of version nb can hold, in Unix seconds: 2038-01-19T03:14:06Z.
-const LastExpiry = math.MaxInt32 - 1
-
 // EachTally calls f with the tally of each partition of it that has live data at now, in Unix seconds. it is at that
-// partition during the call, and is closed at the end.
-func EachTally(it Iterator, t *schema.Table, now int64, f func(Tally)) error {
+// partition during the call, and is closed at the end. An expiry time after latest counts as latest.
+func EachTally(it Iterator, t *schema.Table, now, latest int64, f func(Tally)) error {
 	it = LiveFilter(it, t, now)
 	defer it.Close()
 	var b []byte
 	sum := func(b []byte, timestamp, expiry int64) uint64 {
-		h := sha256.Sum256(binary.AppendVarint(binary.AppendVarint(b, timestamp), min(expiry, LastExpiry)))
+		h := sha256.Sum256(binary.AppendVarint(binary.AppendVarint(b, timestamp), min(expiry, latest)))
 		return binary.LittleEndian.Uint64(h[:])
 	}
 	of := func(r *Row) (total uint64) {

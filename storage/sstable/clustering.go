@@ -127,14 +127,15 @@ func readDeletion(c *cursor, v Version) row.Deletion {
 		local, ts := c.u32(), c.i64()
 		return deletionOf(ts, localOf(local, v))
 	}
-	first := c.u8()
-	if first&0x80 != 0 {
-		if first != 0x80 {
-			c.fail("%02x are not the flags of a deletion", first)
-		}
+	switch first := c.u8(); {
+	case first < 0x80:
+		c.i -= min(c.i, 1)
+	case first == 0x80:
+		return row.Live
+	case first != signedDeletion:
+		c.fail("%02x are not the flags of a deletion", first)
 		return row.Live
 	}
-	c.i -= min(c.i, 1)
 	ts, local := c.i64(), c.u32()
 	return deletionOf(ts, localOf(local, v))
 }

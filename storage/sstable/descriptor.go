@@ -32,6 +32,12 @@ const (
 // Version is a format version: two letters, major and minor.
 type Version string
 
+// The versions that a Writer writes.
+const (
+	NB Version = "nb"
+	OA Version = "oa"
+)
+
 // The supported versions. ma to nb and oa have the format "big", da has "bti".
 var (
 	bigVersions = []Version{"ma", "mb", "mc", "md", "me", "na", "nb", "oa"}

@@ -95,7 +95,7 @@ func TestForgottenFrozen(t *testing.T) {
 			forgot++
 		}
 	}
-	if err := os.WriteFile(dir+"/"+d.File(CompStatistics), appendStatistics(nil, stats), 0o600); err != nil || forgot != 2 {
+	if err := os.WriteFile(dir+"/"+d.File(CompStatistics), appendStatistics(nil, stats, NB), 0o600); err != nil || forgot != 2 {
 		t.Fatal(forgot, err)
 	}
 	if got := dump(table); got != want {

@@ -1,16 +1,13 @@
 package sstable
 
-import (
-	"slices"
+import "github.com/helenusdb/helenus/storage/row"
 
-	"github.com/helenusdb/helenus/storage/row"
-)
-
-// LateExpiry says what follows for the SSTables of which ExpiresLate is true.
-const LateExpiry = "expire after 2038-01-19. Helenus writes the format nb, which cannot hold that: " +
-	"they expire on that day once a compaction, a cleanup or a stream has written them again"
+// LateExpiry says what follows for data that expire late, on a node that writes only version nb.
+const LateExpiry = "expire after 2038-01-19. The format nb cannot hold that: they expire on that day once a compaction or a cleanup " +
+	"has written them again. To keep the dates, set storage_compatibility_mode: NONE on all nodes before the data move in"
 
 // ExpiresLate reports whether the statistics show data that expire after row.LastExpiry, which only oa and da can hold.
+// It may be true for data that expire shortly before.
 func (r *Reader) ExpiresLate() bool {
 	s := &r.stats.Stats
 	if !r.desc.Version.modern() || s.MaxTTL == 0 {
@@ -19,5 +16,47 @@ func (r *Reader) ExpiresLate() bool {
 	if s.MaxLocal != row.NoLocal { // else some data never expire
 		return s.MaxLocal > row.LastExpiry
 	}
-	return slices.ContainsFunc(s.DropTimes, func(d DropTime) bool { return d.Second > row.LastExpiry })
+	n := len(s.DropTimes)
+	if n == 0 {
+		return false
+	}
+	last := s.DropTimes[n-1].Second
+	if n >= dropBins { // a bin of a full histogram is a mean, and Cassandra's may hide later times
+		last += 4 * (last - s.DropTimes[0].Second) / dropBins
+	}
+	return last > row.LastExpiry
+}
+
+// Needs describes the data for a new SSTable, as far as only one version suits them.
+type Needs struct {
+	// Late says that some may expire after row.LastExpiry.
+	Late bool
+	// Signed says that a deletion may have a negative timestamp. See signedDeletion.
+	Signed bool
+}
+
+// NeedsOf returns the needs of a memtable's data.
+func NeedsOf(s row.Stats) Needs {
+	return Needs{Late: s.ExpiresLate, Signed: s.MinTimestamp < 0 && s.MinLocal != row.NoLocal}
+}
+
+// Needs returns the needs of the SSTable's data.
+func (r *Reader) Needs() Needs {
+	return Needs{Late: r.ExpiresLate(), Signed: r.stats.Stats.MinTimestamp < 0 && r.HasTombstones()}
+}
+
+// With returns the needs of both data together.
+func (n Needs) With(o Needs) Needs {
+	return Needs{Late: n.Late || o.Late, Signed: n.Signed || o.Signed}
+}
+
+// Version returns the version that holds the data unchanged, and usual if both do.
+func (n Needs) Version(usual Version) Version {
+	switch {
+	case n.Late:
+		return OA
+	case n.Signed:
+		return NB
+	}
+	return usual
 }

@@ -20,15 +20,23 @@ func (p *partition) plainHead(v *Projection) bool {
 	}
 	b := p.w.buf[i:]
 	n := 2 + int(binary.BigEndian.Uint16(b))
-	if len(b) < n+len(liveHead) || string(b[n:n+len(liveHead)]) != liveHead {
+	end := n + len(liveHead)
+	if v.shortHeads {
+		if end = n + 1; len(b) < end || b[n] != shortLiveHead[0] {
+			return false
+		}
+	} else if len(b) < end || string(b[n:end]) != liveHead {
 		return false
 	}
-	p.Key, p.Deletion, p.Static, p.rows = append(p.Key[:0], b[2:n]...), row.Live, nil, p.start+int64(n+len(liveHead))
+	p.Key, p.Deletion, p.Static, p.rows = append(p.Key[:0], b[2:n]...), row.Live, nil, p.start+int64(end)
 	return true
 }
 
-// liveHead is the encoding of "no deletion" after the key, except in versions oa and da.
-const liveHead = "\x7f\xff\xff\xff\x80\x00\x00\x00\x00\x00\x00\x00"
+// The encodings of "no deletion" after the key. Versions oa and da have the short one.
+const (
+	liveHead      = "\x7f\xff\xff\xff\x80\x00\x00\x00\x00\x00\x00\x00"
+	shortLiveHead = "\x80"
+)
 
 // plain decodes the next row and returns true, if it is plain.
 func (p *partition) plain() bool {

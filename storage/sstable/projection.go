@@ -18,6 +18,7 @@ type Projection struct {
 	static, regular columns
 	// plain says that rows may be plain, plainHeads that partition heads may be; see partition.plain.
 	plain, plainHeads bool
+	shortHeads        bool // see shortLiveHead
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a
 	// chunk.
 	chance float64
@@ -72,7 +73,7 @@ func (r *Reader) Project(t *schema.Table) (*Projection, error) {
 		return nil, err
 	}
 	v.regular, err = v.columns(r.stats.Header.Regular, schema.Regular)
-	v.plainHeads = len(v.static.list) == 0 && !r.desc.Version.modern()
+	v.plainHeads, v.shortHeads = len(v.static.list) == 0, r.desc.Version.modern()
 	v.plain = !v.regular.complex && v.regular.sorted && len(v.regular.list) < manyColumns && len(v.values) <= groupSize
 	return v, err
 }

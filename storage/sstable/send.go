@@ -94,13 +94,13 @@ func (r *Reader) Share(ranges token.Ranges) (float64, error) {
 	return float64(bytes) / float64(max(r.data.length, 1)), nil
 }
 
-// SendPart gives sink a new table of version nb, without TOC.txt, that has the partitions in the ranges. Nothing is
+// SendPart gives sink a new table of a version, without TOC.txt, that has the partitions in the ranges. Nothing is
 // written to disk.
-func (v *Projection) SendPart(ranges token.Ranges, o WriterOptions, sink Sink) error {
+func (v *Projection) SendPart(ranges token.Ranges, version Version, o WriterOptions, sink Sink) error {
 	h := &v.r.stats.Header
 	o.Table, o.Partitioner = v.table, v.r.stats.Partitioner
 	o.Encoding = EncodingStats{MinTimestamp: h.MinTimestamp, MinLocal: h.MinLocal, MinTTL: int32(h.MinTTL)}
-	w, err := NewWriter(sinkFS{sink: sink}, "", Descriptor{Version: "nb", ID: "0", Format: "big"}, o)
+	w, err := NewWriter(sinkFS{sink: sink}, "", Descriptor{Version: version, ID: "0", Format: "big"}, o)
 	if err != nil {
 		return err
 	}

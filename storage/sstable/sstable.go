@@ -1,5 +1,5 @@
 // Package sstable reads Cassandra's SSTables in the versions ma to nb and oa of the big format and da of the bti
-// format, and writes version nb. It does not need a storage engine. Main types: Reader is an open table; Projection
+// format, and writes nb and oa. It does not need a storage engine. Main types: Reader is an open table; Projection
 // reads it with the columns of a schema or of its own header; Writer writes a table.
 //
 // Every length in a file is checked against the file's size before it is used, so damaged files cause neither panics

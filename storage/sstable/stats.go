@@ -73,6 +73,7 @@ const notCompressed = -1
 type Covered struct {
 	Types      []string
 	Start, End Bound
+	encoded    []byte // all of it, as in the file
 }
 
 // The numbers of the components in Statistics.db.
@@ -295,7 +296,7 @@ func parseUUID(c *cursor) *schema.UUID {
 }
 
 func parseCovered(c *cursor) *Covered {
-	s := &Covered{}
+	s, start := &Covered{}, c.i
 	n := c.count(1)
 	var values []valueType
 	for range n {
@@ -313,5 +314,8 @@ func parseCovered(c *cursor) *Covered {
 		values = append(values, valueTypeOf(t.typ))
 	}
 	s.Start, s.End = parseBound(c, nil, values), parseBound(c, nil, values)
+	if c.err == nil {
+		s.encoded = c.b[start:c.i]
+	}
 	return s
 }

@@ -57,12 +57,18 @@ type dropTimes struct {
 	last, count int64           // the last time and its count, not in spool yet
 	spool       map[int64]int64 // counts by rounded time
 	bins        []DropTime
+	// lateApart keeps the times after row.LastExpiry in bins of their own, for Reader.ExpiresLate.
+	lateApart bool
 }
 
 // add counts a time in seconds.
 func (d *dropTimes) add(second int64) {
+	early := d.lateApart && second <= row.LastExpiry
 	if r := second % dropRound; r > 0 {
 		second += dropRound - r
+	}
+	if early {
+		second = min(second, row.LastExpiry)
 	}
 	if second == d.last {
 		d.count++
@@ -110,7 +116,7 @@ func (d *dropTimes) insert(p DropTime) {
 	}
 	nearest := 0
 	for i := 1; i+1 < len(d.bins); i++ {
-		if d.bins[i+1].Second-d.bins[i].Second < d.bins[nearest+1].Second-d.bins[nearest].Second {
+		if d.gap(i) < d.gap(nearest) {
 			nearest = i
 		}
 	}
@@ -118,6 +124,15 @@ func (d *dropTimes) insert(p DropTime) {
 	n := a.Count + b.Count
 	*a = DropTime{(a.Second*float64(a.Count) + b.Second*float64(b.Count)) / float64(n), n}
 	d.bins = slices.Delete(d.bins, nearest+1, nearest+2)
+}
+
+// gap returns the distance from bin i to the next, which is infinite if they must not be joined.
+func (d *dropTimes) gap(i int) float64 {
+	a, b := d.bins[i].Second, d.bins[i+1].Second
+	if d.lateApart && a <= row.LastExpiry && b > row.LastExpiry {
+		return math.Inf(1)
+	}
+	return b - a
 }
 
 func (d *dropTimes) finish() []DropTime {

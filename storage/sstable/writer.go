@@ -2,13 +2,14 @@ package sstable
 
 import (
 	"fmt"
+	"math"
 	"path"
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Writer writes an SSTable of version nb. For one goroutine. After an error, only Abort may be called. Source:
+// Writer writes an SSTable of version nb or oa. For one goroutine. After an error, only Abort may be called. Source:
 // org.apache.cassandra.io.sstable.format.big.BigTableWriter.
 type Writer struct {
 	fs    vfs.FS
@@ -42,10 +43,11 @@ type Writer struct {
 
 // NewWriter creates the files of a new SSTable in an existing folder. The caller must call Finish or Abort.
 func NewWriter(fs vfs.FS, dir string, d Descriptor, o WriterOptions) (*Writer, error) {
-	if d.Version != "nb" || d.Format != "big" {
-		return nil, fmt.Errorf("%s: %w: only nb of format big is written", d, ErrVersion)
+	if d.Version != NB && d.Version != OA || d.Format != "big" {
+		return nil, fmt.Errorf("%s: %w: only nb and oa of format big are written", d, ErrVersion)
 	}
 	w := &Writer{fs: fs, dir: dir, desc: d, opts: o, seen: newCollector()}
+	w.blocks.version, w.seen.drops.lateApart = d.Version, d.Version.modern()
 	how, err := compressionOf(&o.Table.Options, o.Compression)
 	if err != nil {
 		return nil, err
@@ -109,12 +111,14 @@ func (w *Writer) finish() error {
 	if err := w.index.out.flush(); err != nil {
 		return err
 	}
-	w.summarize()
+	if err := w.summarize(); err != nil {
+		return err
+	}
 	calls := []func() error{w.data.out.finish, w.data.side.finish, w.index.out.finish}
 	if head, bits, ok := w.filter.finish(); ok {
 		calls = append(calls, w.component(CompFilter, head, bits))
 	}
-	calls = append(calls, w.component(CompSummary, w.index.summary()), w.component(CompStatistics, appendStatistics(nil, &w.stats)),
+	calls = append(calls, w.component(CompSummary, w.index.summary()), w.component(CompStatistics, appendStatistics(nil, &w.stats, w.desc.Version)),
 		w.component(CompDigest, w.data.digest()))
 	if err := w.fs.Together(calls...); err != nil {
 		return err
@@ -134,7 +138,7 @@ func (w *Writer) finish() error {
 }
 
 // summarize completes the statistics.
-func (w *Writer) summarize() {
+func (w *Writer) summarize() error {
 	s := &w.stats.Stats
 	w.seen.fill(s)
 	w.stats.Cardinality = w.seen.keys.appendTo(nil)
@@ -143,6 +147,19 @@ func (w *Writer) summarize() {
 	s.CompressionRatio = w.data.ratio()
 	s.Level, s.RepairedAt, s.HostID = w.opts.Level, w.opts.RepairedAt, w.opts.HostID
 	s.MinClustering, s.MaxClustering = w.lowest.values, w.highest.values
+	if !w.desc.Version.modern() {
+		return nil
+	}
+	s.FirstKey, s.LastKey, s.TokenCoverage = w.index.first, w.index.last, math.NaN()
+	c := &Covered{Types: w.stats.Header.ClusteringTypes, Start: Bound{KindInclStart, w.lowest.values}, End: Bound{KindInclEnd, w.highest.values}}
+	if w.lowest.side > 0 {
+		c.Start.Kind = KindExclStart
+	}
+	if w.highest.side < 0 {
+		c.End.Kind = KindExclEnd
+	}
+	s.Covered = c
+	return c.encode(&w.enc)
 }
 
 // component notes a file, and returns the call that writes all of it.

@@ -27,6 +27,8 @@ func optionsOf(t *testing.T, g golden, r *Reader) WriterOptions {
 	}
 	if strings.Contains(g.dir, "legacy") {
 		o.ColumnIndexSize = 4096
+	} else if strings.HasSuffix(g.dir, "comp_none/oa") {
+		o.ColumnIndexSize = 64 << 10
 	}
 	return o
 }
@@ -74,12 +76,12 @@ func content(t *testing.T, r *Reader) []byte {
 	return b
 }
 
-// TestWriterGolden rewrites each table of version nb. Data, indexes, summary, filter and statistics must be identical,
+// TestWriterGolden rewrites each table of version nb or oa. Data, indexes, summary, filter and statistics must be identical,
 // byte for byte.
 func TestWriterGolden(t *testing.T) {
 	n := 0
 	for _, g := range goldens(t) {
-		if g.desc.Version != "nb" {
+		if g.desc.Version != NB && g.desc.Version != OA {
 			continue
 		}
 		n++
@@ -114,10 +116,11 @@ func TestWriterGolden(t *testing.T) {
 			}
 			b.Stats.CompressionRatio, b.Stats.LogLower, b.Stats.LogUpper, b.Stats.LogIntervals =
 				a.Stats.CompressionRatio, a.Stats.LogLower, a.Stats.LogUpper, a.Stats.LogIntervals
+			b.Stats.TokenCoverage = a.Stats.TokenCoverage
 			if n := len(a.Stats.PartitionSizes); n < len(b.Stats.PartitionSizes) {
 				b.Stats.PartitionSizes = b.Stats.PartitionSizes[:n] // 4.x has fewer buckets
 			}
-			if x, y := a.Stats.appendTo(nil), b.Stats.appendTo(nil); !bytes.Equal(x, y) {
+			if x, y := a.Stats.appendTo(nil, g.desc.Version), b.Stats.appendTo(nil, g.desc.Version); !bytes.Equal(x, y) {
 				t.Errorf("statistics differ:\n%+v\n%+v", b.Stats, a.Stats)
 			}
 		})

@@ -28,6 +28,7 @@ func vintLen(v uint64) int { return (639 - 9*bits.LeadingZeros64(v|1)) >> 6 }
 
 // encoder encodes rows and markers for Data.db and passes them to the collector.
 type encoder struct {
+	version         Version
 	minTimestamp    int64
 	minLocal        uint32
 	minTTL          int64
@@ -87,7 +88,7 @@ func (e *encoder) timestamp(dst []byte, ts int64) []byte {
 
 // local appends the difference of two int32, with its sign.
 func (e *encoder) local(dst []byte, second int64) []byte {
-	return appendVint(dst, uint64(int64(int32(storedLocal(second)-e.minLocal))))
+	return appendVint(dst, uint64(int64(int32(storedLocal(second, e.version)-e.minLocal))))
 }
 
 func (e *encoder) ttl(dst []byte, ttl int32) []byte {

@@ -42,7 +42,7 @@ func (x *indexWriter) add(key []byte, position int64, b *blockBuilder, del row.D
 		return x.out.spill()
 	}
 	b.entry = appendVint(b.entry[:0], uint64(b.head))
-	b.entry = appendDeletion(b.entry, del)
+	b.entry = appendDeletion(b.entry, del, b.version)
 	b.entry = appendVint(b.entry, uint64(len(b.offsets)))
 	dst = appendVint(dst, uint64(len(b.entry)+len(b.blocks)+4*len(b.offsets)))
 	dst = append(append(dst, b.entry...), b.blocks...)
@@ -71,17 +71,31 @@ func (x *indexWriter) summary() []byte {
 	return b
 }
 
-// appendDeletion appends a deletion in the encoding of version nb, as used before a partition's rows and in indexes.
-func appendDeletion(dst []byte, d row.Deletion) []byte {
-	if d.IsLive() {
-		return append(dst, 0x7f, 0xff, 0xff, 0xff, 0x80, 0, 0, 0, 0, 0, 0, 0)
+// signedDeletion comes before a deletion with a negative timestamp in version oa, where the sign bit means "none".
+//
+// Deviation: Cassandra writes such a deletion without a mark, and can read neither its own file nor this one. Needs.Version
+// therefore chooses nb for it, unless the same data expire late.
+const signedDeletion = 0x8f
+
+// appendDeletion appends a deletion in the encoding that is used before a partition's rows and in indexes.
+func appendDeletion(dst []byte, d row.Deletion, v Version) []byte {
+	switch {
+	case d.IsLive() && v.modern():
+		return append(dst, shortLiveHead...)
+	case d.IsLive():
+		return append(dst, liveHead...)
+	case !v.modern():
+		return appendUint64(binary.BigEndian.AppendUint32(dst, storedLocal(d.Local, v)), uint64(d.Timestamp))
+	case d.Timestamp < 0:
+		dst = append(dst, signedDeletion)
 	}
-	return appendUint64(binary.BigEndian.AppendUint32(dst, storedLocal(d.Local)), uint64(d.Timestamp))
+	return binary.BigEndian.AppendUint32(appendUint64(dst, uint64(d.Timestamp)), storedLocal(d.Local, v))
 }
 
 // blockBuilder builds the block index of a partition. A block has consecutive rows and markers of at least size bytes.
 // Offsets are relative to the start of the partition.
 type blockBuilder struct {
+	version Version
 	size    int64
 	head    int64 // length of the partition's key, deletion and static row
 	start   int64 // start of the current block; -1 if there is none
@@ -124,7 +138,7 @@ func (b *blockBuilder) close(kind BoundKind, prefix []byte, end int64, open row.
 	if open.IsLive() {
 		b.blocks = append(b.blocks, 0)
 	} else {
-		b.blocks = appendDeletion(append(b.blocks, 1), open)
+		b.blocks = appendDeletion(append(b.blocks, 1), open, b.version)
 	}
 	b.start = -1
 }

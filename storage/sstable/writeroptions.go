@@ -63,7 +63,7 @@ func (w *Writer) describe() error {
 		o.Static, o.Regular = t.Static, t.Regular
 	}
 	h := &w.stats.Header
-	// The rows must be relative to the time that the header can hold. That of a file of version oa may be after 2038.
+	// The rows must be relative to a time that the header of either version can hold.
 	h.MinTimestamp, h.MinLocal, h.MinTTL = o.Encoding.MinTimestamp, min(o.Encoding.MinLocal, row.LastExpiry), int64(o.Encoding.MinTTL)
 	h.KeyType = keyType(t)
 	key, err := parseColumnType(h.KeyType)
@@ -77,7 +77,7 @@ func (w *Writer) describe() error {
 	w.rows = clusteringOrder{table: t}
 	w.enc = encoder{
 		minTimestamp: h.MinTimestamp, minLocal: uint32(h.MinLocal), minTTL: h.MinTTL, stats: &w.seen,
-		values: make([]valueType, len(t.Clustering)),
+		version: w.desc.Version, values: make([]valueType, len(t.Clustering)),
 	}
 	for i, c := range t.Clustering {
 		name := c.Type.JavaName()

@@ -46,9 +46,10 @@ func (w *Writer) append(p *row.Partition) error {
 	}
 	start := w.data.position()
 	buf := append(append(w.data.buf, byte(len(p.Key)>>8), byte(len(p.Key))), p.Key...)
-	buf = appendDeletion(buf, p.Deletion)
+	buf = appendDeletion(buf, p.Deletion, w.desc.Version)
 	if !p.Deletion.IsLive() {
 		w.seen.deletion(p.Deletion)
+		w.stats.Stats.PartitionDeletions = true
 	}
 	if w.tombstones = 0; w.opts.Guard != nil && p.Static != nil {
 		w.guardRow(p.Key, p.Static)

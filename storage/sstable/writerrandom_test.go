@@ -249,7 +249,9 @@ func TestWriterRandom(t *testing.T) {
 			continue
 		}
 		fs := newMem(t)
-		w, err := NewWriter(fs, "d", writerDesc, WriterOptions{
+		d := writerDesc
+		d.Version = []Version{NB, OA}[seed%2]
+		w, err := NewWriter(fs, "d", d, WriterOptions{
 			Table: table, ColumnIndexSize: 200 << r.Intn(9), ExpectedKeys: int64(r.Intn(2) * len(parts)),
 			Encoding: EncodingStats{1_700_000_000_000_000, 1_700_000_000, int32(r.Intn(3))},
 		})
@@ -266,13 +268,13 @@ func TestWriterRandom(t *testing.T) {
 		if err := w.Finish(); err != nil {
 			t.Fatal(seed, err)
 		}
-		checkRandom(t, seed, fs, table, parts)
+		checkRandom(t, seed, fs, d, table, parts)
 	}
 }
 
 // checkRandom reads a table and compares it with the original.
-func checkRandom(t *testing.T, seed int64, fs vfs.FS, table *schema.Table, parts []writtenPartition) {
-	rd, err := Open(fs, "d", writerDesc)
+func checkRandom(t *testing.T, seed int64, fs vfs.FS, d Descriptor, table *schema.Table, parts []writtenPartition) {
+	rd, err := Open(fs, "d", d)
 	if err != nil {
 		t.Fatal(seed, err)
 	}

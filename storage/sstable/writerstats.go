@@ -18,20 +18,25 @@ func appendUTF(dst []byte, s string) []byte {
 // appendVBytes appends a variable-length integer and a string.
 func appendVBytes(dst []byte, s string) []byte { return append(appendVint(dst, uint64(len(s))), s...) }
 
-// storedLocal returns a local deletion time as stored by version nb, which caps it at the greatest possible value.
-func storedLocal(second int64) uint32 {
-	if second == row.NoLocal {
+// storedLocal returns a local deletion time as stored by version v, which caps it at the greatest possible value.
+func storedLocal(second int64, v Version) uint32 {
+	switch {
+	case v == OA && second == row.NoLocal:
+		return math.MaxUint32
+	case v == OA:
+		return uint32(max(min(second, row.LastLateExpiry), 0))
+	case second == row.NoLocal:
 		return math.MaxInt32
 	}
 	return uint32(max(min(second, row.LastExpiry), math.MinInt32))
 }
 
-// appendStatistics appends the content of Statistics.db for version nb.
-func appendStatistics(dst []byte, s *Statistics) []byte {
+// appendStatistics appends the content of Statistics.db for version nb or oa.
+func appendStatistics(dst []byte, s *Statistics, v Version) []byte {
 	parts := make([][]byte, statComponents)
 	parts[statValidation] = appendUint64(appendUTF(nil, s.Partitioner), math.Float64bits(s.FilterChance))
 	parts[statCompaction] = append(binary.BigEndian.AppendUint32(nil, uint32(len(s.Cardinality))), s.Cardinality...)
-	parts[statStats] = s.Stats.appendTo(nil)
+	parts[statStats] = s.Stats.appendTo(nil, v)
 	parts[statHeader] = s.Header.appendTo(nil)
 	start := len(dst)
 	dst = binary.BigEndian.AppendUint32(dst, statComponents)
@@ -67,20 +72,28 @@ func (p LogPosition) appendTo(dst []byte) []byte {
 }
 
 // appendTo appends the component STATS.
-func (s *Stats) appendTo(dst []byte) []byte {
+func (s *Stats) appendTo(dst []byte, v Version) []byte {
 	u32 := binary.BigEndian.AppendUint32
 	dst = appendBuckets(appendBuckets(dst, s.PartitionSizes), s.PartitionCells)
 	dst = s.LogUpper.appendTo(dst)
 	dst = appendUint64(appendUint64(dst, uint64(s.MinTimestamp)), uint64(s.MaxTimestamp))
-	dst = u32(u32(dst, storedLocal(s.MinLocal)), storedLocal(s.MaxLocal))
+	dst = u32(u32(dst, storedLocal(s.MinLocal, v)), storedLocal(s.MaxLocal, v))
 	dst = u32(u32(dst, uint32(s.MinTTL)), uint32(s.MaxTTL))
 	dst = appendUint64(dst, math.Float64bits(s.CompressionRatio))
 	dst = u32(u32(dst, uint32(len(s.DropTimes))), uint32(len(s.DropTimes)))
 	for _, d := range s.DropTimes {
-		dst = appendUint64(appendUint64(dst, math.Float64bits(d.Second)), uint64(d.Count))
+		if v.modern() {
+			dst = u32(appendUint64(dst, uint64(int64(d.Second))), uint32(min(d.Count, math.MaxInt32)))
+		} else {
+			dst = appendUint64(appendUint64(dst, math.Float64bits(d.Second)), uint64(d.Count))
+		}
 	}
 	dst = appendUint64(u32(dst, uint32(s.Level)), uint64(s.RepairedAt))
-	dst = appendPrefix(appendPrefix(dst, s.MinClustering), s.MaxClustering)
+	if v.modern() {
+		dst = append(dst, s.Covered.encoded...)
+	} else {
+		dst = appendPrefix(appendPrefix(dst, s.MinClustering), s.MaxClustering)
+	}
 	dst = types.AppendBool(dst, s.LegacyCounters)
 	dst = appendUint64(appendUint64(dst, uint64(s.Columns)), uint64(s.Rows))
 	dst = s.LogLower.appendTo(dst)
@@ -89,7 +102,28 @@ func (s *Stats) appendTo(dst []byte) []byte {
 		dst = i[1].appendTo(i[0].appendTo(dst))
 	}
 	dst = types.AppendBool(appendID(dst, s.PendingRepair), s.Transient)
-	return appendID(dst, s.HostID)
+	if dst = appendID(dst, s.HostID); !v.modern() {
+		return dst
+	}
+	dst = types.AppendBool(dst, s.PartitionDeletions)
+	dst = appendVBytes(appendVBytes(dst, string(s.FirstKey)), string(s.LastKey))
+	return appendUint64(dst, math.Float64bits(s.TokenCoverage))
+}
+
+// encode sets c.encoded from the other fields.
+func (c *Covered) encode(e *encoder) (err error) {
+	dst := appendVint(nil, uint64(len(c.Types)))
+	for _, t := range c.Types {
+		dst = appendVBytes(dst, t)
+	}
+	for _, b := range []Bound{c.Start, c.End} {
+		dst = binary.BigEndian.AppendUint16(append(dst, byte(b.Kind)), uint16(len(b.Values)))
+		if dst, err = e.clustering(dst, b.Values); err != nil {
+			return err
+		}
+	}
+	c.encoded = dst
+	return nil
 }
 
 func appendID(dst []byte, id *schema.UUID) []byte {
@@ -111,7 +145,7 @@ func appendPrefix(dst []byte, values [][]byte) []byte {
 // appendTo appends the component HEADER.
 func (h *Header) appendTo(dst []byte) []byte {
 	dst = appendVint(dst, uint64(h.MinTimestamp-epochMicros))
-	dst = appendVint(dst, uint64(int64(int32(storedLocal(h.MinLocal)-epochSeconds))))
+	dst = appendVint(dst, uint64(int64(int32(storedLocal(h.MinLocal, NB)-epochSeconds))))
 	dst = appendVint(dst, uint64(h.MinTTL))
 	dst = appendVBytes(dst, h.KeyType)
 	dst = appendVint(dst, uint64(len(h.ClusteringTypes)))

@@ -25,7 +25,9 @@ func (s Compactable) Schema() *schema.Table { return s.Store.Schema() }
 func (s Compactable) Dir() string { return s.Store.Dir }
 
 // Next implements compaction.Store.
-func (s Compactable) Next() (sstable.Descriptor, error) { return s.Store.NextName() }
+func (s Compactable) Next(needs sstable.Needs) (sstable.Descriptor, error) {
+	return s.Store.NextName(needs)
+}
 
 // Forget implements compaction.Store.
 func (s Compactable) Forget(d sstable.Descriptor) { s.Store.Abandon(d) }
@@ -69,6 +71,7 @@ func (s Compactable) Acquire() compaction.Moment {
 		t := &v.SSTables[i]
 		tables[i] = *t.described()
 		tables[i].Level, tables[i].RepairedAt, tables[i].Suspect = t.Level(), t.RepairedAt(), t.reader.Suspect()
+		tables[i].Outdated = t.Outdated()
 		m.live[i] = compaction.Live{Table: &tables[i], Projection: t.Projection, Reader: t.reader, Err: t.Err}
 		if t.Err != nil {
 			m.live[i].Projection = nil

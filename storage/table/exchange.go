@@ -151,7 +151,7 @@ const ExpiryCapped = "An SSTable is written again in the format nb. Its data tha
 func (ts *Set) tellLateExpiry(added, removed []*File) {
 	tell := func(text string, files []*File) {
 		for _, f := range files {
-			if f.reader.ExpiresLate() {
+			if f.reader.ExpiresLate() && !ts.root.KeepsLateExpiry() {
 				ts.bg.Log.Warn(text, slog.String("sstable", path.Join(f.dir, f.Descriptor().String())))
 			}
 		}

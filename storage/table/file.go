@@ -116,3 +116,8 @@ func (f *File) CountHit() { f.filterTrue.Add(1) }
 
 // CountFalsePositive counts a lookup that the Bloom filter has let pass in vain.
 func (f *File) CountFalsePositive() { f.filterFalse.Add(1) }
+
+// Outdated reports whether a rewrite would give the SSTable another version.
+func (f *File) Outdated() bool {
+	return f.Descriptor().Version != f.store.set.root.VersionFor(f.reader.Needs())
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"path"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/lists"
@@ -199,12 +201,15 @@ func (ts *Set) writeMemories(st *Store, m *Memtable) ([]*File, error) {
 
 // writeMemory writes a memtable to an SSTable. It returns nil if nothing in it needs to be kept.
 func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
-	t := m.Layout().Table
-	d, err := st.NextName()
+	t, stats := m.Layout().Table, m.Stats()
+	d, err := st.NextName(sstable.NeedsOf(stats))
 	if err != nil {
 		return nil, err
 	}
-	stats := m.Stats()
+	if stats.ExpiresLate && d.Version == sstable.NB {
+		ts.bg.Log.Warn("A memtable is written in the format nb. Its data that were to expire after 2038-01-19 now expire on that day",
+			slog.String("sstable", path.Join(st.Dir, d.String())))
+	}
 	w, err := sstable.NewWriter(ts.root.FS, st.Dir, d, sstable.WriterOptions{
 		// Leave out columns that were never written, as Cassandra does. Otherwise every row would have to list the
 		// columns it has.

@@ -60,7 +60,8 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 		if p.Whole {
 			p.Bytes = t.Size()
 		} else {
-			p.Descriptor.Version, p.Descriptor.Format = "nb", "big"
+			needs := t.Reader().Needs() // the receiver may keep late expiry times, even if this node does not
+			p.Descriptor.Version, p.Descriptor.Format = needs.Version(tr.root.VersionFor(needs)), "big"
 		}
 		o.Parts, o.tables = append(o.Parts, p), append(o.tables, t)
 	}
@@ -76,7 +77,7 @@ func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
 	case t.Err != nil:
 		return t.Err
 	}
-	return t.Projection.SendPart(o.ranges, sstable.WriterOptions{
+	return t.Projection.SendPart(o.ranges, p.Descriptor.Version, sstable.WriterOptions{
 		ExpectedKeys:    int64(float64(t.Reader().EstimatedKeys())*float64(p.Bytes)/float64(t.SizeWithoutIndexes())) + 1,
 		ColumnIndexSize: o.service.host.ColumnIndexSize, Level: int32(p.Level), RepairedAt: p.RepairedAt, HostID: o.service.root.HostID,
 	}, sink)

@@ -86,6 +86,11 @@ func (n *node) refresh(ctx context.Context) error {
 
 func (c *Cluster) layout() *admin.Layout { return &c.nodes[0].Layout }
 
+// keepsLateExpiry reports whether all nodes keep expiry times after 2038.
+func (c *Cluster) keepsLateExpiry() bool {
+	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.LateExpiry })
+}
+
 func (c *Cluster) node(host schema.UUID) *node {
 	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.Host == host }); i >= 0 {
 		return c.nodes[i]

@@ -54,15 +54,19 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 		return total, nil, err
 	}
 	now := time.Now().Add(compareAhead).Unix()
+	var latest int64
+	if r.cluster.keepsLateExpiry() {
+		latest = row.NoLocal
+	}
 	states := make([]admin.RestoreState, len(shares))
 	asked := make(chan error, 1)
 	go func() {
 		asked <- r.cluster.each(func(i int, n *node) error {
-			return n.Call(ctx, admin.RestoreVerb.Name, admin.RestoreStep{RestoreTarget: r.target(t, n), Step: admin.RestoreTally, Now: now}, &states[i])
+			return n.Call(ctx, admin.RestoreVerb.Name, admin.RestoreStep{RestoreTarget: r.target(t, n), Step: admin.RestoreTally, Now: now, Latest: latest}, &states[i])
 		})
 	}()
 	want := make([]row.Tally, len(shares))
-	total, err = r.tally(ctx, t, now, shares, want)
+	total, err = r.tally(ctx, t, now, max(latest, row.LastExpiry), shares, want)
 	if err = errors.Join(err, <-asked); err != nil {
 		return total, nil, err
 	}
@@ -76,7 +80,7 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 }
 
 // tally merges the SSTables of a table. It adds each partition to the result, and to the tally of each share that has it.
-func (r *restorer) tally(ctx context.Context, t *schema.Table, now int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
+func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
 	var sources []row.Source
 	for i := range r.manifest.SSTables {
 		x := &r.manifest.SSTables[i]
@@ -103,7 +107,7 @@ func (r *restorer) tally(ctx context.Context, t *schema.Table, now int64, shares
 	}
 	layout := row.NewLayout(t)
 	it, told := merge.Rows(ctx, layout, merge.Sources(layout, sources)), time.Now()
-	err = row.EachTally(it, t, now, func(p row.Tally) {
+	err = row.EachTally(it, t, now, latest, func(p row.Tally) {
 		total.Add(p)
 		for i, share := range shares {
 			if share.contain(it.Token(), it.Token()) {

@@ -62,6 +62,9 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 		return err
 	}
 	defer d.reader.Close()
+	if d.store != nil && d.reader.ExpiresLate() && !d.cluster.keepsLateExpiry() { // Migrate has warned already
+		d.Report.warnOnce(fmt.Sprintf("some data of %s.%s %s", d.table.Keyspace, d.table.Name, sstable.LateExpiry))
+	}
 	for _, r := range to {
 		if err = d.sendPart(ctx, r); err == nil {
 			err = r.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, r.node), Name: d.receipt()}, 0, http.NoBody)
@@ -102,7 +105,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	case !dropped && to.share.contain(first, last) && d.owned.contain(first, last):
 		return d.send(ctx, to.node, d.files(), d.reader.Descriptor())
 	}
-	dir, desc := path.Join(d.dir, "part"), sstable.Descriptor{Version: "nb", ID: d.number, Format: "big"}
+	dir, desc := path.Join(d.dir, "part"), sstable.Descriptor{Version: d.reader.Needs().Version(sstable.NB), ID: d.number, Format: "big"}
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}

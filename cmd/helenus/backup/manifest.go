@@ -33,7 +33,7 @@ import (
 )
 
 const (
-	manifestVersion = 1
+	manifestVersion = 2       // the newest; only a manifest with LateExpiry needs it
 	maxManifest     = 1 << 30 // bytes
 
 	backupsFolder  = "backups"
@@ -63,6 +63,8 @@ type Manifest struct {
 	// Spans holds the ranges of each node, by keyspace. Rows outside of them are leftovers, which a restore leaves out.
 	Spans    map[schema.UUID]map[string][]admin.Span `json:"spans"`
 	SSTables []SSTable                               `json:"sstables"`
+	// LateExpiry says that data may expire after 2038. Earlier programs would cut that short, so they must refuse the backup.
+	LateExpiry bool `json:"late_expiry,omitempty"`
 }
 
 // SSTable is an SSTable of a backup.
@@ -144,9 +146,13 @@ type envelope struct {
 var errDamaged = errors.New("is damaged")
 
 func putJSON(ctx context.Context, s Store, key string, v any) error {
+	version := 1
+	if m, ok := v.(*Manifest); ok && m.LateExpiry {
+		version = 2
+	}
 	b, err := json.Marshal(v)
 	if err == nil {
-		b, err = json.Marshal(envelope{manifestVersion, fmt.Sprintf("%x", sha256.Sum256(b)), b})
+		b, err = json.Marshal(envelope{version, fmt.Sprintf("%x", sha256.Sum256(b)), b})
 	}
 	if err != nil {
 		return err

@@ -81,7 +81,7 @@ func (r *restorer) describe(from *cluster.ForeignCluster, s *schema.Snapshot) (w
 				if class := x.Statistics().Partitioner; class != m.Partitioner {
 					return fmt.Errorf("it has partitioner %s, the cluster has %s", class, m.Partitioner)
 				}
-				if name := t.Keyspace + "." + t.Name; x.ExpiresLate() && !late[name] {
+				if name := t.Keyspace + "." + t.Name; x.ExpiresLate() && !late[name] && !r.cluster.keepsLateExpiry() {
 					late[name], warnings = true, append(warnings, fmt.Sprintf("some data of %s %s", name, sstable.LateExpiry))
 				}
 				return x.Fits(t)

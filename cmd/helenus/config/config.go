@@ -261,12 +261,8 @@ func known(name string) bool {
 }
 
 // Partly returns a warning for each setting that was set but only has a part of the effect that it has in Cassandra.
-func (c *Config) Partly() (warnings []string) {
-	if c.StorageCompatibilityMode != "CASSANDRA_4" {
-		warnings = append(warnings, fmt.Sprintf("storage_compatibility_mode: %s is treated as CASSANDRA_4: SSTables are written in the format nb, so "+
-			"that nothing can expire after 2038-01-19T03:14:06Z", c.StorageCompatibilityMode))
-	}
-	return slices.Concat(warnings, c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace())
+func (c *Config) Partly() []string {
+	return slices.Concat(c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace())
 }
 
 // nearest returns the setting whose name is like name, or "".

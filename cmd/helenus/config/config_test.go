@@ -75,8 +75,7 @@ initial_token:
 	}
 }
 
-// TestExpiryDates checks that the policy's case is ignored, and that a mode that needs another file format causes a
-// warning.
+// TestExpiryDates checks that the policy's case is ignored, and that no mode causes a warning.
 func TestExpiryDates(t *testing.T) {
 	c, w, err := load(t, "expiration_date_overflow_policy: cap_nowarn\nstorage_compatibility_mode: CASSANDRA_4\n", true)
 	if err != nil || len(w)+len(c.Partly()) > 0 || c.ExpirationOverflow != "CAP_NOWARN" {
@@ -86,7 +85,7 @@ func TestExpiryDates(t *testing.T) {
 		if c, _, err = load(t, "storage_compatibility_mode: "+mode+"\n", true); err != nil {
 			t.Fatal(err)
 		}
-		if w := c.Partly(); len(w) != 1 || !strings.HasPrefix(w[0], "storage_compatibility_mode: "+mode+" is treated as CASSANDRA_4") {
+		if w := c.Partly(); len(w) > 0 || c.StorageCompatibilityMode != mode {
 			t.Errorf("%q", w)
 		}
 	}

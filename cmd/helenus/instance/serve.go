@@ -32,6 +32,7 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/savedcache"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -202,6 +203,8 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		Memory:      ram.NewPool(b.work),
 		Archive:     archiver(&cfg.Archiving),
 		Tombstones:  reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
+
+		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode),
 	}
 }
 

@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// An expiry after 2038 is only safe if every replica keeps it, also a future one. So the cluster steps up to format.V6
+// when all nodes have left the mode CASSANDRA_4, and takes such writes only from then on.
+
+// A node tells its mode as Cassandra 5.0 does, by the version of its messages.
+const (
+	netVersion4 = "12" // CASSANDRA_4
+	netVersion5 = "13" // UPGRADING and NONE
+)
+
+// LatestExpiry returns the latest expiry time that the cluster takes through this node now, in Unix seconds:
+// row.LastExpiry or row.LastLateExpiry. Source: org.apache.cassandra.db.rows.Cell.getVersionedMaxDeletiontionTime.
+func (gs *gossipService) LatestExpiry() int64 {
+	mode := gs.opts.Storage.Compatibility
+	if mode == format.Cassandra4 || gs.meta.State().Format < format.V6 ||
+		mode == format.Upgrading && gs.anyPeerTells(func(v string) bool { return v == netVersion4 }) {
+		return row.LastExpiry
+	}
+	return row.LastLateExpiry
+}
+
+// anyPeerTells reports whether the version of messages of another node matches. It is "" if gossip does not know it.
+func (gs *gossipService) anyPeerTells(matches func(netVersion string) bool) bool {
+	s := gs.meta.State()
+	return slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {
+		return x.ID != gs.self.ID && !s.IsLost(x.ID) && matches(gs.gossipValue(x.Internode, gossip.NetVersion))
+	})
+}
+
+// allowLateExpiry steps the cluster up if this node's mode asks for it: at once if possible, else in the background.
+func (gs *gossipService) allowLateExpiry(ctx context.Context) {
+	if gs.opts.Storage.Compatibility == format.Cassandra4 || gs.stepToLateExpiry(ctx) {
+		return
+	}
+	gs.opts.Log.Info("Nothing can expire after 2038 until all nodes are up with storage_compatibility_mode UPGRADING or NONE")
+	gs.background.Go(func() {
+		for backoff.Sleep(gs.life, time.Second) == nil && !gs.drained.Load() {
+			if gs.stepToLateExpiry(gs.life) {
+				gs.opts.Log.Info("The cluster now keeps expiry times up to 2106")
+				return
+			}
+		}
+	})
+}
+
+// stepToLateExpiry makes one attempt, and reports whether the cluster has format.V6.
+func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
+	s := gs.meta.State()
+	if s.Format >= format.V6 {
+		return true
+	}
+	if gs.peers == nil && len(s.Topology.Nodes()) > 1 || gs.anyPeerTells(func(v string) bool { return v != netVersion5 }) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	step, err := gs.meta.StepTo(ctx, format.V6)
+	if step != nil {
+		// A step is part of a schema change. This one leaves the schema as it is.
+		k := s.Schema.Keyspaces.At("system_traces")
+		same := schema.AppendChange(nil, &schema.PutKeyspace{Name: k.Name, DurableWrites: k.DurableWrites, Replication: k.Replication})
+		_, err = gs.meta.Propose(ctx, &metadata.Command{ID: gs.TimeUUID(), Schema: &metadata.SchemaChange{Base: s.Schema.Epoch, Change: same, Step: step}})
+	}
+	if err != nil {
+		gs.opts.Log.Debug("The cluster cannot keep expiry times after 2038 yet", slog.Any("error", err))
+	}
+	return gs.meta.State().Format >= format.V6
+}
