@@ -3,6 +3,7 @@
 package sstables
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -152,6 +153,9 @@ func TestHelenusTables(t *testing.T) {
 				types := map[string]string{}
 				for _, r := range tables(t, again) {
 					files++
+					if v := cmp.Or(os.Getenv("SSTABLES_VERSION"), "nb"); string(r.Descriptor().Version) != v {
+						t.Errorf("%s is not of version %s", r.Descriptor(), v)
+					}
 					headerTypes(t, types, r)
 					dumpsOf(t, j, s, again, r)
 				}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/integration/oracle"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -173,7 +174,9 @@ func metadata(t *testing.T, j *Judge, dir string, r *sstable.Reader) {
 	}
 	a, c := strings.Split(passing.ReplaceAllString(theirs, ""), "\n"), strings.Split(passing.ReplaceAllString(b.String(), ""), "\n")
 	for i := range min(len(a), len(c)) {
-		if a[i] != c[i] {
+		// Cassandra shows this time in the early 1900s if it is after 2038.
+		wrapped := r.Statistics().Header.MinLocal > row.LastExpiry && strings.HasPrefix(a[i], "EncodingStats minLocalDeletionTime")
+		if a[i] != c[i] && !wrapped {
 			t.Errorf("%s: sstablemetadata differs:\nCassandra %s\nHelenus   %s", dir, a[i], c[i])
 			return
 		}
@@ -190,7 +193,7 @@ func rewrite(t *testing.T, dir string, r *sstable.Reader, id string, interval in
 	st := r.Statistics()
 	table.Options = schema.DefaultOptions()
 	table.Options.BloomFilterFPChance, table.Options.Compression, table.Options.MinIndexInterval = st.FilterChance, how, interval
-	d := sstable.Descriptor{Version: "nb", ID: id, Format: "big"}
+	d := sstable.Descriptor{Version: r.Descriptor().Version, ID: id, Format: "big"}
 	w, err := sstable.NewWriter(vfs.OS{}, dir, d, sstable.WriterOptions{
 		Table: &table, Encoding: sstable.EncodingStats{
 			MinTimestamp: st.Header.MinTimestamp, MinLocal: st.Header.MinLocal, MinTTL: int32(st.Header.MinTTL),
