@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -154,8 +155,8 @@ func (f *feeder) partitions(ctx context.Context, source row.Source) error {
 				continue
 			}
 			if !u.Marker.Closed.IsLive() {
-				for _, w := range f.between(p.Key, open, u.Marker.Cut) {
-					f.send(ctx, f.deletion(w, "", u.Marker.Closed))
+				for _, rows := range request.RelationsToDelete(f.table, open, u.Marker.Cut) {
+					f.send(ctx, f.deletion(f.rowsOf(p.Key, rows), "", u.Marker.Closed))
 				}
 			}
 			open = row.Cut{Values: row.CloneValues(u.Marker.Values), After: u.Marker.After}

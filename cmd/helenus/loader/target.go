@@ -79,49 +79,17 @@ func (c clause) with(term string, value []byte) clause {
 func (c clause) asWhere() string { return " WHERE " + strings.Join(c.terms, " AND ") }
 
 // where selects a partition, and in it the rows that begin with some clustering values.
-func (t *target) where(key []byte, prefix [][]byte) (w clause) {
+func (t *target) where(key []byte, prefix [][]byte) clause {
+	return t.rowsOf(key, request.Prefix(t.table, prefix))
+}
+
+// rowsOf selects a partition, and in it the rows that satisfy some relations.
+func (t *target) rowsOf(key []byte, relations []request.Filter) (w clause) {
 	for i := range t.table.PartitionKey {
 		w = w.with(t.keys[i]+" = ?", request.KeyComponent(t.table, key, i))
 	}
-	for _, v := range prefix {
-		if v != nil { // a row of a compact table may end with nulls
-			w = w.with(t.keys[len(w.terms)]+" = ?", v)
-		}
+	for _, f := range relations {
+		w = w.with(t.names[f.Column.ID]+" "+f.Op.String()+" ?", f.Value)
 	}
 	return w
-}
-
-// bound restricts clustering column i to one side of a cut, in stored order.
-func (t *target) bound(w clause, c row.Cut, i int, start bool) clause {
-	if i >= len(c.Values) {
-		return w
-	}
-	column, op := t.table.Clustering[i], " <"
-	if start != column.Desc {
-		op = " >"
-	}
-	if i == len(c.Values)-1 && c.After != start {
-		op += "="
-	}
-	return w.with(t.names[column.ID]+op+" ?", c.Values[i])
-}
-
-// between returns clauses that together select the rows between two cuts. Each has a range of only one column, because
-// a relation on a tuple does not follow the stored order if some columns descend.
-func (t *target) between(key []byte, start, end row.Cut) (out []clause) {
-	if len(start.Values)+len(end.Values) == 0 { // the key alone would also select the static row
-		middle := row.Cut{Values: [][]byte{{}}}
-		return append(t.between(key, start, middle), t.between(key, middle, end)...)
-	}
-	same := 0
-	for same < min(len(start.Values), len(end.Values)) && t.table.Clustering[same].Compare(start.Values[same], end.Values[same]) == 0 {
-		same++
-	}
-	for i := same + 1; i < len(start.Values); i++ {
-		out = append(out, t.bound(t.where(key, start.Values[:i]), start, i, true))
-	}
-	for i := same + 1; i < len(end.Values); i++ {
-		out = append(out, t.bound(t.where(key, end.Values[:i]), end, i, false))
-	}
-	return append(out, t.bound(t.bound(t.where(key, start.Values[:same]), start, same, true), end, same, false))
 }
