@@ -171,6 +171,16 @@ func (f *Foreign) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) er
 			return fmt.Errorf("system_schema.%s: %w", table, err)
 		}
 	}
+	return f.takeSchema(records)
+}
+
+// ForeignOf returns the schema in the rows of a Cassandra's system_schema.
+func ForeignOf(records schema.Records) (*Foreign, error) {
+	f := new(Foreign)
+	return f, f.takeSchema(records)
+}
+
+func (f *Foreign) takeSchema(records schema.Records) error {
 	f.Replication = map[string]map[string]string{}
 	for _, k := range records["keyspaces"] {
 		f.Replication[string(k["keyspace_name"])], _ = types.TextMap(k["replication"]) // as far as it is valid

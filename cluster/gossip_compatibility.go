@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// An expiry after 2038 is only safe if every replica keeps it, also a future one. So the cluster steps up to format.V6
+// An expiry after 2038 is only safe if every replica keeps it, also a future one. So the cluster steps up to format.V7
 // when all nodes have left the mode CASSANDRA_4, and takes such writes only from then on.
 
 // A node tells its mode as Cassandra 5.0 does, by the version of its messages.
@@ -28,7 +28,7 @@ const (
 // row.LastExpiry or row.LastLateExpiry. Source: org.apache.cassandra.db.rows.Cell.getVersionedMaxDeletiontionTime.
 func (gs *gossipService) LatestExpiry() int64 {
 	mode := gs.opts.Storage.Compatibility
-	if mode == format.Cassandra4 || gs.meta.State().Format < format.V6 ||
+	if mode == format.Cassandra4 || gs.meta.State().Format < format.V7 ||
 		mode == format.Upgrading && gs.anyPeerTells(func(v string) bool { return v == netVersion4 }) {
 		return row.LastExpiry
 	}
@@ -59,10 +59,10 @@ func (gs *gossipService) allowLateExpiry(ctx context.Context) {
 	})
 }
 
-// stepToLateExpiry makes one attempt, and reports whether the cluster has format.V6.
+// stepToLateExpiry makes one attempt, and reports whether the cluster has format.V7.
 func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
 	s := gs.meta.State()
-	if s.Format >= format.V6 {
+	if s.Format >= format.V7 {
 		return true
 	}
 	if gs.peers == nil && len(s.Topology.Nodes()) > 1 || gs.anyPeerTells(func(v string) bool { return v != netVersion5 }) {
@@ -70,7 +70,7 @@ func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	step, err := gs.meta.StepTo(ctx, format.V6)
+	step, err := gs.meta.StepTo(ctx, format.V7)
 	if step != nil {
 		// A step is part of a schema change. This one leaves the schema as it is.
 		k := s.Schema.Keyspaces.At("system_traces")
@@ -80,5 +80,5 @@ func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
 	if err != nil {
 		gs.opts.Log.Debug("The cluster cannot keep expiry times after 2038 yet", slog.Any("error", err))
 	}
-	return gs.meta.State().Format >= format.V6
+	return gs.meta.State().Format >= format.V7
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/lists"
@@ -321,5 +322,8 @@ func (rs *repairService) newLedger() *upkeep.Ledger {
 
 func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
 	from, shared = rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace))
+	if m := &rs.metadata().Migration; m.Moves(t.Keyspace) && m.Phase != metadata.Mirroring {
+		from = 0 // the rows that a tombstone hides may still come from the origin
+	}
 	return max(from, row.LongAgo+1), shared
 }

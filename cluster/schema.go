@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -55,7 +56,7 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 		if err != nil || res.NoOp {
 			return res, err
 		}
-		if err := schema.CheckStorable(old.snapshot, res.Change); err != nil {
+		if err := cmp.Or(schema.CheckStorable(old.snapshot, res.Change), checkChangeWhileMigrating(old.meta, res.Events)); err != nil {
 			return schema.Result{}, err
 		}
 		step, err := ss.meta.StepTo(ctx, format.Version(schema.FormatOf(res.Change)))

@@ -21,7 +21,7 @@ func (ops *tableOps) Layout() admin.Layout {
 	s := ops.state.Load()
 	l := admin.Layout{
 		Host: ops.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
-		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V6,
+		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {

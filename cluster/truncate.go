@@ -34,6 +34,9 @@ type truncator struct{ *core }
 // StorageProxy.truncateBlocking.
 func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
 	before, timeout := tr.metadata(), tr.coord.Within(cql.Remaining(ctx)).Timeouts().Truncate
+	if err := refuseWhileMigrating(before, t.Keyspace, "TRUNCATE"); err != nil {
+		return err
+	}
 	if err := tr.truncateAll(t, timeout); err != nil || !tr.movedSince(before) {
 		return err
 	}

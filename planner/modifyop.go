@@ -43,6 +43,8 @@ type Operation struct {
 	Field  int
 	// Add computes the new value for OpCompute from the current value and Value.
 	Add func(current, value []byte) ([]byte, error)
+	// Subtracts says that the operator of OpCompute is a minus.
+	Subtracts bool
 }
 
 // NeedsRead reports whether the operation depends on stored data.
@@ -196,7 +198,7 @@ func (s *scope) subtraction(a *ast.Assignment, c *schema.Column, conditional boo
 		}
 		v, err := s.columnTerm(a.Value, c)
 		subtract, unknown := operator('-', c.Type)
-		return Operation{Kind: OpCompute, Column: c, Value: v, Add: subtract}, cmp.Or(err, unknown)
+		return Operation{Kind: OpCompute, Column: c, Value: v, Add: subtract, Subtracts: true}, cmp.Or(err, unknown)
 	case !c.Type.IsCollection():
 		if c.Type.Kind != types.Counter {
 			return refuseOp(text(), "non counter", c)

@@ -52,6 +52,14 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	return request.Resuming(merge.RowsIn(ctx, scratch, c.layoutOf(rd.Table), s), rd), nil
 }
 
+// Stored returns the merged partitions of a read without filters, with all their tombstones. rd must not change afterwards.
+func (c *Coordinator) Stored(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Source, error) {
+	if _, err := c.judge(p, rd, cl); err != nil {
+		return nil, err
+	}
+	return c.newScan(ctx, p, rd, cl), nil
+}
+
 // layoutOf is row.NewLayout with a small cache.
 func (c *Coordinator) layoutOf(t *schema.Table) *row.Layout {
 	kept := &c.layouts[t.ID[2]^t.ID[3]]

@@ -53,4 +53,7 @@ const (
 	Relay   Verb = 70 // pass this write on to some replicas; without a body, do you pass writes on
 	Relayed Verb = 71 // what one of those replicas has answered
 	Survey  Verb = 72 // checksums of many ranges and tables, for a repair
+
+	// Migration asks for a node's part in a live migration: cmd/helenus/migration.
+	Migration Verb = 80
 )

@@ -68,6 +68,8 @@ var traits = [...]trait{
 	Relay:   {name: "_RELAY", lane: Small},
 	Relayed: {name: "_RELAYED", lane: Small},
 	Survey:  {name: "_SURVEY", lane: Small},
+
+	Migration: {name: "_MIGRATION", lane: Urgent},
 }
 
 // trait returns the verb's row of the table.

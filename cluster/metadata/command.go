@@ -28,6 +28,8 @@ type Command struct {
 	Move      *MoveStep  `json:"move,omitempty"`
 	// Spread makes the data follow a Schema change of replication by a move. Without it the replicas change at once.
 	Spread bool `json:"spread,omitempty"`
+	// Since format version 6.
+	Migration *MigrationChange `json:"migration,omitempty"`
 }
 
 // change is the effect of a command. It edits a shallow copy of the state, so it must replace parts and never modify
@@ -57,6 +59,9 @@ func (c *Command) change() change {
 	}
 	if c.Move != nil {
 		is, count = c.Move, count+1
+	}
+	if c.Migration != nil {
+		is, count = c.Migration, count+1
 	}
 	if count != 1 {
 		return nil
@@ -101,6 +106,9 @@ func (c *SchemaChange) String() string {
 	var list []string
 	for _, v := range c.Events {
 		list = append(list, strings.TrimSpace(strings.Join([]string{v.Change, v.Target, v.Keyspace, v.Name}, " ")))
+	}
+	if list == nil && c.Step != nil {
+		return fmt.Sprint("step to format ", c.Step.Format)
 	}
 	return strings.Join(list, ", ")
 }

@@ -396,6 +396,7 @@ func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Versio
 	v := format.V1
 	var is struct {
 		Bootstrap, Move *struct{}
+		Migration       *struct{}
 		Spread          bool
 		LastMove        uint64 `json:"last_move"`
 		Lost            []struct{}
@@ -405,6 +406,9 @@ func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Versio
 		if len(b) > 0 && json.Unmarshal(b, &is) == nil {
 			if v = max(v, is.Format); is.Bootstrap != nil || is.Move != nil || is.Spread || is.LastMove > 0 || is.Lost != nil {
 				v = max(v, format.V2)
+			}
+			if is.Migration != nil {
+				v = max(v, format.V6)
 			}
 		}
 	}

@@ -40,7 +40,8 @@ type State struct {
 	// that skips changes can tell it from an earlier table with that id.
 	Reused map[schema.UUID]uint64
 	// Format is the newest format of which the schema has had a change, or 0. All nodes know it.
-	Format format.Version
+	Format    format.Version
+	Migration Migration
 
 	partitioner token.Partitioner
 	// other is the ring on the other side of all moves, nil while no node moves.
@@ -88,6 +89,8 @@ type stateRecord struct {
 	Motion
 	Reused map[schema.UUID]uint64 `json:"reused,omitempty"`
 	Format format.Version         `json:"format,omitempty"`
+
+	Migration Migration `json:"migration,omitzero"`
 }
 
 // NodeRecord is a node in JSON, as commands and snapshots hold it.
@@ -121,7 +124,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 // encode returns the state as decodeState reads it.
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
-	r.Format = s.Format
+	r.Format, r.Migration = s.Format, s.Migration
 	r.Nodes = lists.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
 	r.Schema = lists.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
@@ -138,7 +141,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 		return nil, err
 	}
 	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
-	s.Format = r.Format
+	s.Format, s.Migration = r.Format, r.Migration
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {

@@ -57,13 +57,17 @@ type clusterFlags struct {
 }
 
 func (f *clusterFlags) add(cmd *cobra.Command) {
+	f.addAccess(cmd)
+	cmd.Flags().IntVarP(&f.jobs, "jobs", "j", defaultJobs, "SSTables to copy at a time")
+}
+
+func (f *clusterFlags) addAccess(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&f.hosts, "host", []string{"127.0.0.1"}, "admin endpoint of a node, HOST[:PORT]; the other nodes are expected at the same port")
 	cmd.Flags().StringVar(&f.tokenFile, "admin-token-file", "", "file with the token of the admin endpoints, or with the password of --username")
 	cmd.Flags().StringVarP(&f.access.User, "username", "u", "", "superuser to log in as, in place of a token")
 	cmd.Flags().StringVar(&f.access.Password, "password", "", "its password, also as -pw (default: HELENUS_PASSWORD)")
 	cmd.Flags().BoolVar(&f.access.TLS, "ssl", false, "refuse nodes without TLS")
 	cmd.Flags().StringVar(&f.ca, "tls-ca", "", "use TLS, and trust the certificates in this PEM file")
-	cmd.Flags().IntVarP(&f.jobs, "jobs", "j", defaultJobs, "SSTables to copy at a time")
 }
 
 func (f *clusterFlags) connect(ctx context.Context, cmd *cobra.Command) (c *backup.Cluster, err error) {
@@ -73,13 +77,21 @@ func (f *clusterFlags) connect(ctx context.Context, cmd *cobra.Command) (c *back
 	case f.jobs < 1 || f.jobs > maxJobs:
 		return nil, usageError{fmt.Errorf("--jobs must be between 1 and %d", maxJobs), cmd}
 	}
-	if err := f.access.ReadFiles(f.tokenFile, f.ca); err != nil {
+	if err := f.readAccess(); err != nil {
 		return nil, err
+	}
+	return backup.Connect(ctx, f.hosts, f.access, f.skipDown)
+}
+
+// readAccess reads the token or password, and the certificates.
+func (f *clusterFlags) readAccess() error {
+	if err := f.access.ReadFiles(f.tokenFile, f.ca); err != nil {
+		return err
 	}
 	if f.access.User != "" {
 		f.access.Password = cmp.Or(f.access.Password, os.Getenv("HELENUS_PASSWORD"))
 	}
-	return backup.Connect(ctx, f.hosts, f.access, f.skipDown)
+	return nil
 }
 
 // longPassword spells nodetool's -pw as the commands with clusterFlags know it.

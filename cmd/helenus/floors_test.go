@@ -114,9 +114,9 @@ var floors = map[string]string{
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs storage/archive storage/folder storage/manifest storage/offline storage/snapshot storage/table storage/transfer",
-	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/cqlsh cmd/helenus/faults cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/management cmd/helenus/nodetool cmd/helenus/progressbar cql cql/auth cql/certs cql/schema cql/textfile cql/token parser planner storage/disks storage/format storage/request storage/sstable storage/vfs storage/manifest storage/offline",
+	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/cqlsh cmd/helenus/faults cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/management cmd/helenus/migration cmd/helenus/nodetool cmd/helenus/progressbar cql cql/auth cql/certs cql/schema cql/textfile cql/token parser planner storage/disks storage/format storage/request storage/sstable storage/vfs storage/manifest storage/offline",
 	"cmd/helenus/faults":    "storage/vfs",
-	"cmd/helenus/instance":  "cluster cluster/admin cluster/cable cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/format storage/vfs storage/reading storage/savedcache",
+	"cmd/helenus/instance":  "cluster cluster/admin cluster/cable cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cmd/helenus/migration cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/format storage/vfs storage/reading storage/savedcache",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",
@@ -128,6 +128,8 @@ var floors = map[string]string{
 	"cmd/helenus/bench":     "cql cql/types cql/wire",
 
 	"cmd/helenus/management":     "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
+	"cmd/helenus/migration":      "cluster cluster/admin cluster/metadata cluster/ring cmd/helenus/origin cql cql/schema cql/token cql/types parser planner planner/exec storage/request storage/row storage/vfs",
+	"cmd/helenus/origin":         "cluster/admin cql cql/schema cql/socket cql/token cql/types planner planner/exec storage/request storage/row",
 	"cmd/helenus/progressbar":    "",
 	"cmd/helenus/cqlsh":          "cmd/helenus/cqlsh/complete cmd/helenus/cqlsh/csvcopy cmd/helenus/cqlsh/display cmd/helenus/cqlsh/remote cmd/helenus/cqlsh/script cql cql/certs cql/client cql/textfile cql/types cql/wire",
 	"cmd/helenus/cqlsh/complete": "cmd/helenus/cqlsh/remote cmd/helenus/cqlsh/script cql cql/types parser",

@@ -53,6 +53,7 @@ DELETE FROM f.kinds USING TIMESTAMP 100 WHERE k = 2 AND c > 10 AND c < 15
 !flush
 !snapshot -t first f
 GUEST
+MIGRATE
 AGAIN
 DELETE FROM f.people WHERE id = 7
 ALTER TABLE f.kinds DROP gone
@@ -74,7 +75,7 @@ var laterReads = map[string]format.Version{
 	"SELECT zips(a) FROM f.kinds WHERE k = 1": format.V3, "SELECT * FROM system_schema.functions": format.V3, "SELECT * FROM system_schema.aggregates": format.V3,
 	"SELECT * FROM f.dense": format.V4, "SELECT * FROM f.static": format.V4, "SELECT * FROM system_schema.column_masks": format.V4, "DESCRIBE TABLE f.guarded": format.V4,
 	"SELECT c FROM f.kinds WHERE t LIKE '%xt 1%'": format.V5, "SELECT c FROM f.kinds WHERE t : '12'": format.V5,
-	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5, "SELECT * FROM f.late": format.V6,
+	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5, "SELECT * FROM g.moved": format.V6, "SELECT * FROM f.late": format.V7,
 }
 
 func readsOf(v format.Version) []string {
@@ -164,6 +165,16 @@ func recordFormat(t *testing.T, binary string) {
 				t.Fatalf("decommission: %v, %s", err, out)
 			}
 			guest.stop(t)
+		case s == "MIGRATE": // a keyspace moves in from another cluster: since format 6
+			origin := start(t, exec.Command(binary, "start", "--memory", "--port", "0", "--admin-port", "0"))
+			for _, text := range []string{strings.Replace(formatWrites[0], " f ", " g ", 1), "CREATE TABLE g.moved (k int PRIMARY KEY, n counter)", "UPDATE g.moved SET n = n + 6 WHERE k = 1"} {
+				dialRaw(t, origin.addr).query(text)
+			}
+			for _, step := range []string{"mirror --ignore-client all " + origin.addr, "copy", "verify", "switch", "finish"} {
+				if out, err := exec.Command(binary, strings.Fields("migrate "+step+" --host 127.0.0.1:"+port)...).CombinedOutput(); err != nil {
+					t.Fatalf("%s: %v, %s", step, err, out)
+				}
+			}
 		case s == "AGAIN":
 			many(20, 40)
 		default:

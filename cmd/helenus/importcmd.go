@@ -17,11 +17,9 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cmd/helenus/migration"
 	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/parser"
-	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -71,7 +69,7 @@ func importCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		functions, err := foreignFunctions(found, o)
+		functions, err := migration.ForeignFunctions(found, o)
 		if err != nil {
 			return err
 		}
@@ -159,24 +157,11 @@ func dataSizes(dirs []string) (sizes map[string]int64, total int64) {
 
 // makeView runs CREATE MATERIALIZED VIEW. The view is filled in the background, if need be by the next start.
 func makeView(ctx context.Context, node *cluster.Node, text string) error {
-	change, err := planChange(node.Schema(), node.Partitioner(), text)
+	change, err := migration.PlanChange(node.Schema(), node.Partitioner(), text)
 	if err == nil {
 		_, err = node.ApplySchema(ctx, change)
 	}
 	return err
-}
-
-// planChange returns what computes the change of CREATE MATERIALIZED VIEW, FUNCTION or AGGREGATE.
-func planChange(s *schema.Snapshot, p token.Partitioner, text string) (func(*schema.Snapshot, *schema.Env) (schema.Result, error), error) {
-	parsed, err := parser.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	plan, err := planner.Prepare(s, "", parsed.Statement, parsed.Markers, planner.PrepareEnv{Partitioner: p, UserFunctions: true})
-	if err != nil {
-		return nil, err
-	}
-	return plan.Body.(*planner.SchemaPlan).Change, nil
 }
 
 func hasMasks(s *schema.Snapshot) bool {

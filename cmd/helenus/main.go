@@ -41,7 +41,7 @@ func run(args []string) int {
 	root.AddCommand(startCommand(), cassandraCommand(), demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 	root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
 	arrange(root)
-	root.SetArgs(longPassword(args))
+	root.SetArgs(folderNamedAsStep(longPassword(args)))
 	cmd, err := root.ExecuteC()
 	if err == nil {
 		return 0

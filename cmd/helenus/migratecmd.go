@@ -1,22 +1,19 @@
 package main
 
 import (
-	"crypto/rand"
 	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/migration"
 	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
-	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -28,11 +25,15 @@ func migrateCommand() *cobra.Command {
 	var tag string
 	cmd := &cobra.Command{
 		Use:   "migrate DIR...",
-		Short: "Copy the data directories or snapshots of all nodes of a Cassandra cluster into a running cluster",
+		Short: "Move a Cassandra cluster into a running cluster: from its data directories, or live while its clients go on",
 		Long: "Copy a cluster of Cassandra 3.0 to 5.0 into a running cluster of any size, schema included, and compare the rows.\n" +
 			"Each DIR is the data directory of one node; join several of one node with commas. The nodes must be drained, unless\n" +
-			"--snapshot is given. Their files stay unchanged. After a failure, run the same command to continue.",
+			"--snapshot is given. Their files stay unchanged. After a failure, run the same command to continue.\n\n" +
+			"To move a running Cassandra without a pause, use the commands mirror, copy, verify, switch and finish, in this order.",
 		Args: cobra.MinimumNArgs(1),
+	}
+	for _, step := range liveSteps {
+		cmd.AddCommand(liveCommand(step.name, step.short, step.done))
 	}
 	f.add(cmd)
 	fs := cmd.Flags()
@@ -65,7 +66,7 @@ func migrateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		s, err := wholeSchema(from.Foreign, foreign)
+		s, err := migration.WholeSchema(from.Foreign, foreign)
 		if err != nil {
 			return err
 		}
@@ -99,38 +100,4 @@ func absolute(dirs []string) (out []string, err error) {
 		out = append(out, filepath.ToSlash(dir))
 	}
 	return out, nil
-}
-
-// wholeSchema returns the schema of a Cassandra with its views and functions.
-func wholeSchema(f *cluster.Foreign, o cluster.ForeignOptions) (*schema.Snapshot, error) {
-	s, err := f.Schema()
-	env := &schema.Env{Views: true, Now: time.Now().UnixMicro(), NewID: func() (id schema.UUID) {
-		_, _ = rand.Read(id[:]) // never fails
-		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
-		return id
-	}}
-	if err != nil {
-		return nil, err
-	}
-	functions, err := foreignFunctions(f, o)
-	if err == nil {
-		s, err = schema.Restore(s, functions, 0)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, text := range f.Views {
-		var res schema.Result
-		change, err := planChange(s, token.Murmur3{}, text) // a definition has no tokens
-		if err == nil {
-			res, err = change(s, env)
-		}
-		if err == nil && !res.NoOp {
-			s, err = schema.Apply(s, res.Change)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%w\n%s", err, text)
-		}
-	}
-	return s, nil
 }

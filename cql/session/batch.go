@@ -37,7 +37,7 @@ func (k *call) serveBatch() {
 				k.allowCalls(k.r.Context())
 			}
 		}
-		return k.result(k.h.modifier.Batch(k.r.Context(), cql.BatchKind(k.batch.Type), items, &k.env, &k.opts, &k.out))
+		return k.result(k.write(k.r.Context(), nil))
 	}
 	if waits {
 		k.move(k.h.late(conditionalBatch.plan, p.Consistency), func() { k.finish(answer()) })

@@ -91,7 +91,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	}
 	switch body := st.plan.Body.(type) {
 	case *planner.SelectPlan:
-		res, err := exec.Select(ctx, k.h.o.Backend, st.plan, &k.env, &k.opts, &k.out)
+		res, err := exec.Select(ctx, k.h.readerOf(st.plan), st.plan, &k.env, &k.opts, &k.out)
 		tooLong := errors.Is(err, errTooLong)
 		if tooLong || k.out.rows.Count() > smallRows {
 			st.heavy.Store(true)
@@ -106,10 +106,8 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 			k.logIfSlow(body, err)
 		}
 		return k.result(res, err)
-	case *planner.ModificationPlan:
-		return k.result(k.h.modifier.Modify(ctx, body, &k.env, &k.opts, &k.out))
-	case *planner.BatchPlan:
-		return k.result(k.h.modifier.BatchText(ctx, body, &k.env, &k.opts, &k.out))
+	case *planner.ModificationPlan, *planner.BatchPlan:
+		return k.result(k.write(ctx, body))
 	case *planner.SchemaPlan:
 		return k.schemaChange(ctx, body)
 	case *planner.UsePlan:

@@ -34,6 +34,8 @@ import (
 type Options struct {
 	Backend     exec.Writer
 	Partitioner token.Partitioner
+	// Migration may be nil.
+	Migration Migration
 	// BatchLimits are the sizes from which batches cause a warning or an error.
 	BatchLimits exec.BatchLimits
 	// ReadLimits limits the size of results; nil means no limit.

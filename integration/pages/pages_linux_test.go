@@ -23,11 +23,12 @@ var here = strings.NewReplacer(
 	"--listen-address 10.0.0.2", "--listen-address 0.0.0.0 --port 9043 --admin-port 0 --data-dir second",
 	"-d 10.0.0.1,10.0.0.2", "-d 127.0.0.1", "10.0.1.1", "127.0.0.1", "10.0.0.", "127.0.0.",
 	"/backups/", "backups/", "/var/log/cassandra/", "$PWD/", "--name NAME", "--name $(ls backups/shop/backups)", "orders 5000", "orders 100",
+	"cassandra-1", "127.0.0.2",
 	"node1/shop", "helenus-data/shop", "node2/shop", "helenus-data/shop",
 )
 
 // onlyParsed are commands that need more than a node. They run with --help, which checks their verbs and flags.
-var onlyParsed = regexp.MustCompile(`^helenus (import|migrate|backup s3:|fql (replay|compare)|sstable (scrub|split)|start --data-dir NEW-FOLDER|bench)`)
+var onlyParsed = regexp.MustCompile(`^helenus (import|migrate .*/|backup s3:|fql (replay|compare)|sstable (scrub|split)|start --data-dir NEW-FOLDER|bench)`)
 
 // notRun are commands of other programs, those for Cassandra, and those that need what an earlier one would have made.
 var notRun = regexp.MustCompile(`^(make|go|docker|helm|kubectl|ccm|medusa|curl|export AWS)\b|# .*Cassandra|KEYSPACE TABLE|cdcrelease|ROLE alice`)
@@ -147,6 +148,13 @@ func (r *reader) block(text string) {
 			r.start(line)
 		case strings.HasPrefix(line, "(umask"):
 			r.run("command -v openssl || openssl() { echo 0123456789abcdef0123456789abcdef; }\n"+line, "")
+		case strings.HasPrefix(line, "helenus migrate"):
+			if len(r.nodes) == 0 {
+				r.start("helenus start")
+				r.start("helenus start --memory --listen-address 127.0.0.2 --admin-port 0")
+				r.run("cqlsh 127.0.0.2", shop)
+			}
+			r.run(line, "")
 		default:
 			r.fill()
 			if strings.HasPrefix(line, "helenus restore") {
@@ -189,14 +197,16 @@ func (r *reader) dialog(text string) {
 	}
 }
 
+const shop = "CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};" +
+	"CREATE TABLE shop.orders (id int PRIMARY KEY, item text); INSERT INTO shop.orders (id, item) VALUES (1, 'hammer');"
+
 // fill gives the reader the node and the table that the pages take for granted.
 func (r *reader) fill() {
 	if len(r.nodes) == 0 {
 		r.start("HELENUS_CDC_ENABLED=true helenus start")
 	}
 	if !r.filled && r.exports == "" {
-		r.run("cqlsh && nodetool flush", "CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"+
-			"CREATE TABLE shop.orders (id int PRIMARY KEY, item text); INSERT INTO shop.orders (id, item) VALUES (1, 'hammer');")
+		r.run("cqlsh && nodetool flush", shop)
 	}
 	r.filled = true
 }

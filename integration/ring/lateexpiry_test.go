@@ -86,7 +86,7 @@ func hasFormat6(t *testing.T, r *start.Ring, i int) bool {
 	t.Helper()
 	b, err := os.ReadFile(r.Dir(i) + "/data/helenus.format")
 	must(t, err)
-	return strings.HasPrefix(string(b), "helenus format 6")
+	return strings.HasPrefix(string(b), "helenus format 7")
 }
 
 // TestModesInRing takes a ring from the default mode to NONE node by node, and adds a node in the default mode.
@@ -99,7 +99,7 @@ func TestModesInRing(t *testing.T) {
 		"CREATE MATERIALIZED VIEW late.byv AS SELECT * FROM late.t WHERE k IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k)"))
 	restartInMode(t, r, 0, "NONE")
 	if awaitLimit(t, r, 0, false); !hasFormat6(t, r, 0) || hasFormat6(t, r, 1) {
-		t.Fatal("only the node that has asked for it should have format 6")
+		t.Fatal("only the node that has asked for it should have format 7")
 	}
 	restartInMode(t, r, 1, "UPGRADING")
 	awaitLimit(t, r, 0, true)

@@ -81,6 +81,7 @@ func (m *Modifier) batch(
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
 	st.begin(ctx, env, o.Consistency, ts)
+	st.mirrorTo(o.Mirror)
 	forget := false
 	for _, s := range list {
 		if s.plan.Forgets {
@@ -106,7 +107,7 @@ func (m *Modifier) batch(
 	if kind == cql.LoggedBatch && len(ms) > 1 {
 		t = cql.WriteBatch
 	}
-	return res, m.w.Write(ctx, ms, t, o.Consistency)
+	return res, m.write(ctx, st, ms, t, o)
 }
 
 // BatchSizes returns the distribution of the number of partitions in non-conditional batches of a kind. Source:

@@ -39,6 +39,10 @@ func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink S
 	defer m.release(st)
 	st.begin(ctx, c.env, o.Consistency, 0)
 	c.st, c.warned = st, c.env.Guard.Mark()
+	if st.mirrorTo(o.Mirror); st.mirrored {
+		err := m.mirroredCAS(ctx, c, o, sink)
+		return Result{Warnings: st.warnings}, err
+	}
 	applied, err := m.w.CAS(ctx, c, o.Serial, o.Consistency)
 	res := Result{Warnings: st.warnings}
 	if err != nil {
@@ -339,16 +343,17 @@ const appliedName = "[applied]"
 // answer returns the result rows: only [applied] or, if a condition was not met, also the current values. Source:
 // ModificationStatement.buildCasResultSet.
 func (c *casRequest) answer(applied bool, sink Sink) error {
-	specs := []planner.Spec{{Keyspace: c.table.Keyspace, Table: c.table.Name, Name: appliedName, Type: types.TBoolean}}
-	first := types.AppendBool(nil, applied)
 	if applied {
-		if err := sink.Begin(specs); err != nil {
-			return err
-		}
-		return sink.Row([][]byte{first})
+		return c.send(true, nil, nil, sink)
 	}
 	columns := c.columns()
-	rows := c.foundRows(columns)
+	return c.send(false, columns, c.foundRows(columns), sink)
+}
+
+// send passes [applied] and the values of some columns to the sink.
+func (c *casRequest) send(applied bool, columns []*schema.Column, rows [][][]byte, sink Sink) error {
+	specs := []planner.Spec{{Keyspace: c.table.Keyspace, Table: c.table.Name, Name: appliedName, Type: types.TBoolean}}
+	first := types.AppendBool(nil, applied)
 	if len(rows) > 0 {
 		for _, col := range columns {
 			specs = append(specs, planner.Spec{Keyspace: col.Keyspace, Table: col.Table, Name: col.Name, Type: col.Type, Desc: col.Desc})

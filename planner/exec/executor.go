@@ -32,6 +32,8 @@ type Options struct {
 	ReadLimits *ReadLimits
 	// Cores is nil if a scan must stay on its goroutine.
 	Cores Cores
+	// Mirror is nil unless a write goes to tables that are being migrated.
+	Mirror Mirror
 }
 
 // Sink receives the rows of a result while they are computed.

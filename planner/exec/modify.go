@@ -59,6 +59,7 @@ func (m *Modifier) Modify(
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
 	st.begin(ctx, env, o.Consistency, m.timestamp(o))
+	st.mirrorTo(o.Mirror)
 	if err := guardTimestamp(p, env, st.timestamp); err != nil {
 		return Result{}, err
 	}
@@ -69,7 +70,7 @@ func (m *Modifier) Modify(
 	if len(ms) == 0 {
 		return Result{}, nil
 	}
-	return Result{Warnings: st.warnings}, m.w.Write(ctx, ms, writeType(p.Table, len(ms)), o.Consistency)
+	return Result{Warnings: st.warnings}, m.write(ctx, st, ms, writeType(p.Table, len(ms)), o)
 }
 
 // timestamp returns the timestamp of a request's writes: the client's, or else the current time.
@@ -135,6 +136,9 @@ type writeState struct {
 	index       map[partitionID]*partition
 	// built pays for the mutations and for the rows that were read before.
 	built ram.Tab
+	// mirrored says that the changes are also recorded as statements. blind leaves all that depends on rows to the origin.
+	mirrored, blind bool
+	statements      []Statement
 }
 
 // partition is the change of a partition under construction.
@@ -171,7 +175,7 @@ func (st *writeState) chargeValues(n int, values ...[]byte) error {
 }
 
 func (st *writeState) end() {
-	st.ctx, st.env, st.warnings = nil, nil, nil
+	st.ctx, st.env, st.warnings, st.statements = nil, nil, nil, nil
 	if cap(st.parts) > maxPooledParts || cap(st.keys) > maxPooledParts || st.built.Mark() > maxPooled {
 		st.parts, st.ms, st.keys = nil, nil, nil
 	}
@@ -258,7 +262,7 @@ func (st *writeState) statement(p *planner.ModificationPlan, timestamp int64) er
 		return err
 	}
 	st.params = writeParams{st: st, table: p.Table, now: st.env.Now}
-	if p.NeedsRead() {
+	if p.NeedsRead() && !st.blind {
 		if err := st.readBefore(p, keys, &t); err != nil {
 			return err
 		}

@@ -221,7 +221,9 @@ func (p *writeParams) compute(o *planner.Operation, v []byte, b *request.Builder
 	if err != nil {
 		return err
 	}
-	cells[0].Value = sum
+	if cells[0].Value = sum; p.st.mirrored {
+		p.st.noteSum(o.Column, sum)
+	}
 	p.cell(o, b, nil, sum)
 	return nil
 }

@@ -162,6 +162,12 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 	if err := st.checkKeys(p, key, t); err != nil {
 		return err
 	}
+	if st.mirrored {
+		var err error
+		if p, err = st.record(p, key, t); err != nil {
+			return err
+		}
+	}
 	part := st.partition(p.Table, key)
 	params := &st.params
 	params.constraints = p.Constraints

@@ -39,7 +39,7 @@ func (r *Root) Open(version *format.Folder) (err error) {
 		r.ended = info.ModTime
 	}
 	if r.version = version; r.Mode != format.Cassandra4 {
-		if err := version.StepUp(format.V6); err != nil {
+		if err := version.StepUp(format.V7); err != nil {
 			return err
 		}
 	}
@@ -48,7 +48,7 @@ func (r *Root) Open(version *format.Folder) (err error) {
 }
 
 // KeepsLateExpiry reports whether new SSTables keep expiry times after 2038. Once true, it stays so in every mode.
-func (r *Root) KeepsLateExpiry() bool { return r.version.Version() >= format.V6 }
+func (r *Root) KeepsLateExpiry() bool { return r.version.Version() >= format.V7 }
 
 // VersionFor returns the version of a new SSTable for data with these needs.
 func (r *Root) VersionFor(needs sstable.Needs) sstable.Version {

@@ -26,10 +26,11 @@ const (
 	V3 Version = 3 // user functions and aggregates in the schema
 	V4 Version = 4 // compact tables, masks, constraints, comments and labels in the schema
 	V5 Version = 5 // SASI indexes and index_analyzer in the schema
-	V6 Version = 6 // expiry times after 2038, which earlier programs would cut short
+	V6 Version = 6 // a live migration in the metadata log
+	V7 Version = 7 // expiry times after 2038, which earlier programs would cut short
 
 	// Newest is the latest version that this program knows.
-	Newest = V6
+	Newest = V7
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

@@ -49,8 +49,8 @@ func Open(fs vfs.FS, name string, folder *format.Folder) (*Manifest, error) {
 			return nil, errors.Join(fmt.Errorf("manifest %s, edit %d: %w", name, i, err), j.Close())
 		}
 	}
-	// An operator may have deleted the folder's mark. From V6 on the version decides what a compaction keeps.
-	if v := j.Version(); v >= format.V6 {
+	// An operator may have deleted the folder's mark. From V7 on the version decides what a compaction keeps.
+	if v := j.Version(); v >= format.V7 {
 		if err := folder.StepUp(v); err != nil {
 			return nil, errors.Join(err, j.Close())
 		}

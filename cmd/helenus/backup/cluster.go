@@ -37,10 +37,7 @@ const (
 func Connect(ctx context.Context, addresses []string, access nodetool.Access, skipDown bool) (*Cluster, error) {
 	c := &Cluster{}
 	for _, a := range addresses {
-		if _, _, err := net.SplitHostPort(a); err != nil {
-			a = net.JoinHostPort(strings.Trim(a, "[]"), strconv.Itoa(admin.DefaultPort))
-		}
-		if err := c.add(ctx, a, access); err != nil {
+		if err := c.add(ctx, AdminAddress(a), access); err != nil {
 			return nil, err
 		}
 	}
@@ -61,6 +58,14 @@ func Connect(ctx context.Context, addresses []string, access nodetool.Access, sk
 		}
 	}
 	return c, nil
+}
+
+// AdminAddress adds the default port to a host that has none.
+func AdminAddress(host string) string {
+	if _, _, err := net.SplitHostPort(host); err != nil {
+		return net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(admin.DefaultPort))
+	}
+	return host
 }
 
 func (c *Cluster) add(ctx context.Context, address string, access nodetool.Access) error {

@@ -50,6 +50,8 @@ type Options struct {
 	// Superuser reports whether a role is one, and may work from an address. It is nil if the node has no logins.
 	Superuser func(ctx context.Context, role string, from netip.Addr) bool
 	SlowReads func() []session.SlowRead
+	// Migration returns the part of this node in a live migration.
+	Migration func() admin.MigrationProgress
 }
 
 // Console implements admin.Console.

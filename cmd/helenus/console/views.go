@@ -43,17 +43,18 @@ func (k *call) node() nodeView {
 
 type clusterView struct {
 	admin.Ring
-	Partitioner string                `json:"partitioner"`
-	Keyspaces   []admin.Replication   `json:"keyspaces"`
-	Streams     []admin.Stream        `json:"streams,omitempty"`
-	Repairs     []admin.RepairSession `json:"repairs"`
+	Partitioner string                  `json:"partitioner"`
+	Keyspaces   []admin.Replication     `json:"keyspaces"`
+	Streams     []admin.Stream          `json:"streams,omitempty"`
+	Repairs     []admin.RepairSession   `json:"repairs"`
+	Migration   admin.MigrationProgress `json:"migration,omitzero"`
 }
 
 func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterView, error) {
 	n := k.opts.Node
 	status, err := n.Status(a.Keyspace)
 	d := n.DescribeCluster()
-	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, n.Repairs()}, err
+	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, n.Repairs(), k.opts.Migration()}, err
 }
 
 // tableSize is what a table takes on this node, in bytes.

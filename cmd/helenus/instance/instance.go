@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/console"
+	"github.com/helenusdb/helenus/cmd/helenus/migration"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -217,10 +218,12 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	life, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	r.tasks.Go(func() { r.obeyHalts(life) })
+	r.native.migration = migration.New(migration.Options{Node: r.Node, FS: o.FS, Dir: o.Dir, MaxOpenBytes: max(b.requests/2, 4<<20), Log: r.log})
+	r.tasks.Go(func() { r.native.migration.Run(life) })
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
-	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o))
+	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration})
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {
 		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })

@@ -118,7 +118,11 @@ func (m *monitor) scrape(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var figures *metrics.Node
-	if err := m.use(func(n *cluster.Node) error { figures = n.Metrics(); return nil }, errNoNode); err != nil {
+	if err := m.use(func(n *cluster.Node) error {
+		figures = n.Metrics()
+		addMigration(figures, m.native.migration.Progress())
+		return nil
+	}, errNoNode); err != nil {
 		probe(w, err)
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cmd/helenus/migration"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/session"
@@ -27,6 +28,7 @@ type nativeTransport struct {
 	open       func(address string) (net.Listener, error)
 	options    server.Options
 	sessions   *session.Handler
+	migration  *migration.Service
 	roles      *access.Manager
 	controls   controls
 	history    server.History

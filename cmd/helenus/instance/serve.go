@@ -252,7 +252,8 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, native.adminCerts, node},
 		cidrGroups{roles}, &authCaches{roles: roles, changed: map[string]string{}})
 	sessions := session.New(session.Options{
-		Access: roles, Backend: node, Partitioner: node.Partitioner(), Waits: func(write bool) bool { return write && synced || node.HasPeers() },
+		Access: roles, Backend: node, Partitioner: node.Partitioner(), Migration: native.migration,
+		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
 		Clock: node.Clock().Request, Cold: node.Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,

@@ -60,6 +60,7 @@ var kinds = []kind{
 	{name: "Attached", pattern: "*-Attached.db"},
 	{name: "lost-rows", pattern: "lost-rows.*", ring: true, scene: loss},
 	{name: "receipt", pattern: "streamed.tmp/*", beyond: "it is empty, and a move without it only streams a table again"},
+	{name: "origin-login", pattern: "origin.login", beyond: "it needs a second cluster; TestLogins in integration/migration damages it"},
 	{name: "waiting", pattern: "waiting-*.journal*", scene: oldSchema, spared: "a single node can only say that its writes are lost"},
 	{name: "restored", pattern: "restored.journal", scene: archive},
 	{name: "restore-mark", pattern: "restore.pending", scene: restore},

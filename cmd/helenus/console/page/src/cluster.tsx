@@ -9,7 +9,10 @@ interface Member extends Owner { port: number; data_center: string; rack: string
 
 interface Stream { operation: string; peer: string; sending: boolean; bytes: number; bytes_done: number; seconds_left: number }
 
+interface Migration { phase: string; done: number; seconds_left: number; rows: number; open_keys: number; mended: number }
+
 interface Cluster {
+  migration?: Migration;
   nodes: Member[];
   ownership_effective: boolean;
   waits?: string[];
@@ -58,6 +61,18 @@ function Moves({ cluster }: { cluster: Cluster }): VNode {
   );
 }
 
+function LiveMigration({ of }: { of: Migration }): VNode {
+  return (
+    <Card title="Live migration" same="helenus migrate status">
+      <p>Phase {of.phase}: {of.phase === "switched" ? "this cluster" : "the origin"} decides. This node has {count(of.open_keys, "open key")}, and has made {count(of.mended, "mend")}.</p>
+      {of.phase !== "mirror" && (
+        <Progress label={`${of.phase === "copy" ? "Copy" : "Comparison"} of this node's ranges`} done={of.done} total={1}
+          detail={`${count(of.rows, "row")}${of.seconds_left > 0 ? `, ${number(of.seconds_left)} s left` : ""}`} />
+      )}
+    </Card>
+  );
+}
+
 export function ClusterView({ self }: { self: string }): VNode {
   const [keyspace, setKeyspace] = useState("");
   const { value: cluster, error } = useAnswer(() => call<Cluster>("cluster", { keyspace }), [keyspace], pollTime);
@@ -76,6 +91,7 @@ export function ClusterView({ self }: { self: string }): VNode {
     <div class="stack">
       <Problem text={error} />
       {cluster.waits && <Card title="Waits" same="nodetool status">{cluster.waits.map((w) => <Warning text={w} />)}</Card>}
+      {cluster.migration && <LiveMigration of={cluster.migration} />}
       {cluster.clocks && <Card title="Clocks" same="nodetool status">{cluster.clocks.map((w) => <Warning text={w} />)}</Card>}
       {sorted(nodes.map((n) => n.data_center)).map((dc, i) => {
         const here = nodes.filter((n) => n.data_center === dc);

@@ -101,6 +101,10 @@ export class Site {
     return output(["nodetool", "-h", this.host(n), "-p", `${this.ports.admin}`, ...command.split(" ")]);
   }
 
+  migrate(...args: string[]): Promise<string> {
+    return output(["migrate", ...args, `--host=${this.host(1)}:${this.ports.admin}`]);
+  }
+
   cqlsh(script: string): Promise<string> {
     const file = join(this.dir, "script.cql");
     writeFileSync(file, script);

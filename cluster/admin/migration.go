@@ -1,0 +1,74 @@
+package admin
+
+// The verbs of a live migration are answered above the node, through Options.Extra.
+var (
+	MigrationStepVerb   = declare[MigrationStep, MigrationResult]("migrationstep", logged|lasting)
+	MigrationStatusVerb = declare[Nothing, MigrationStatus]("migrationstatus", 0)
+)
+
+// MigrationStep is a command of helenus migrate.
+type MigrationStep struct {
+	// Step is check, mirror, copy, verify, switch, back, finish or abort.
+	Step string `json:"step"`
+	// These are for check and mirror. No keyspaces means all.
+	Origin          []string    `json:"origin,omitempty"`
+	Login           OriginLogin `json:"login,omitzero"`
+	Keyspaces       []string    `json:"keyspaces,omitempty"`
+	Roles           bool        `json:"roles,omitempty"`
+	SkipUnsupported bool        `json:"skip_unsupported,omitempty"`
+	// Rate, unless nil, is the new limit of each node in bytes a second; 0 means none.
+	Rate *int64 `json:"rate,omitempty"`
+	// Ignore adds addresses or roles of the origin's clients that need not move; "all" stands for every client.
+	Ignore []string `json:"ignore,omitempty"`
+	// Force lets finish go on without the origin.
+	Force bool `json:"force,omitempty"`
+}
+
+// OriginLogin holds the secrets for the origin. CA, Certificate and Key are PEM texts.
+type OriginLogin struct {
+	User        string `json:"user,omitempty"`
+	Password    string `json:"password,omitempty"`
+	TLS         bool   `json:"tls,omitempty"`
+	CA          string `json:"ca,omitempty"`
+	Certificate string `json:"certificate,omitempty"`
+	Key         string `json:"key,omitempty"`
+}
+
+// MigrationResult is what the operator must know of a step.
+type MigrationResult struct {
+	Notes []string `json:"notes,omitempty"`
+}
+
+// MigrationProgress is one node's part in a migration. It names no rows.
+type MigrationProgress struct {
+	// Phase is "" if nothing is migrated.
+	Phase string `json:"phase"`
+	// Done is the finished share of the node's copy or comparison, from 0 to 1. SecondsLeft is 0 if it is unknown.
+	Done        float64 `json:"done"`
+	SecondsLeft int64   `json:"seconds_left"`
+	Rows        int64   `json:"rows"`
+	// OpenKeys counts the rows and partitions that may differ, and Mended the repairs of rows since the node's start.
+	OpenKeys int64 `json:"open_keys"`
+	Mended   int64 `json:"mended"`
+}
+
+// MigrationNode is a node's line in the status.
+type MigrationNode struct {
+	Address string `json:"address"`
+	MigrationProgress
+	// Problem says what the node waits for.
+	Problem string `json:"problem,omitempty"`
+}
+
+// MigrationStatus is the migration of the whole cluster.
+type MigrationStatus struct {
+	Phase     string          `json:"phase"`
+	Origin    []string        `json:"origin,omitempty"`
+	Keyspaces []string        `json:"keyspaces,omitempty"`
+	Nodes     []MigrationNode `json:"nodes,omitempty"`
+	// Clients lists the clients that still talk to the origin.
+	Clients []string `json:"clients,omitempty"`
+	// KeyOnly counts the copied rows without cells, whose TTL the origin cannot tell.
+	KeyOnly  int64    `json:"key_only,omitempty"`
+	Problems []string `json:"problems,omitempty"`
+}

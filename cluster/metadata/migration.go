@@ -1,0 +1,78 @@
+package metadata
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// MigrationPhase is how far a live migration has come.
+type MigrationPhase string
+
+// The phases. In Deciding this cluster decides, and in the others the origin.
+const (
+	NotMigrating MigrationPhase = ""
+	Mirroring    MigrationPhase = "mirror"
+	Copying      MigrationPhase = "copy"
+	Verifying    MigrationPhase = "verify"
+	Deciding     MigrationPhase = "switched"
+	Aborting     MigrationPhase = "aborting"
+)
+
+// Migration is what the nodes agree on while keyspaces move in from another cluster, the origin. Backups hold it, so it
+// has no secret.
+type Migration struct {
+	// Version counts the changes of this record, over all migrations.
+	Version   uint64         `json:"version"`
+	ID        schema.UUID    `json:"id,omitzero"`
+	Phase     MigrationPhase `json:"phase,omitempty"`
+	Keyspaces []string       `json:"keyspaces,omitempty"`
+	// Origin lists addresses of the origin. Login names the secrets for it, which each node keeps in a file.
+	Origin []string    `json:"origin,omitempty"`
+	Login  schema.UUID `json:"login,omitzero"`
+	// Held makes writes wait, so that the side that decides can change.
+	Held bool `json:"held,omitempty"`
+	// Pass is raised whenever the sides may differ in rows that no node knows of. All rows are then compared again.
+	Pass uint64 `json:"pass,omitempty"`
+	// Ring is a hash of the nodes and tokens by which the work is shared.
+	Ring uint64 `json:"ring,omitempty"`
+	// Copied holds how far each node has copied its ranges.
+	Copied map[schema.UUID]CopyMark `json:"copied,omitempty"`
+	// Rate limits the bytes that a node reads from the origin in a second; 0 means no limit.
+	Rate int64 `json:"rate,omitempty"`
+	// Ignored lists the addresses and roles of the origin's clients that need not move.
+	Ignored []string `json:"ignored,omitempty"`
+}
+
+// CopyMark is the place at which a node's copy goes on.
+type CopyMark struct {
+	Piece int          `json:"piece"`
+	Token *token.Token `json:"token,omitempty"`
+	Rows  int64        `json:"rows"`
+	// KeyOnly counts the rows without cells, whose TTL the origin cannot tell.
+	KeyOnly int64 `json:"key_only,omitempty"`
+	Done    bool  `json:"done,omitempty"`
+}
+
+// Moves reports whether a keyspace is being migrated.
+func (m *Migration) Moves(keyspace string) bool { return slices.Contains(m.Keyspaces, keyspace) }
+
+// MigrationChange replaces the Migration of the version before.
+type MigrationChange struct {
+	Next Migration `json:"next"`
+	Step *Step     `json:"step,omitempty"`
+}
+
+func (c *MigrationChange) String() string {
+	return fmt.Sprintf("migration: phase %q, pass %d, held %v", c.Next.Phase, c.Next.Pass, c.Next.Held)
+}
+
+func (c *MigrationChange) apply(s *State) error {
+	if c.Next.Version != s.Migration.Version+1 {
+		return &refusal{"the migration has changed meanwhile", true}
+	}
+	s.Migration = c.Next
+	return c.Step.apply(s)
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
+)
+
+func migrationStatus(ctx context.Context, c *nodetool.Client) (st admin.MigrationStatus, err error) {
+	err = c.Call(ctx, admin.MigrationStatusVerb.Name, admin.Nothing{}, &st)
+	return st, err
+}
+
+// waits returns the lines that say what holds a migration up.
+func waits(st *admin.MigrationStatus) []string {
+	lines := lists.Append(slices.Clone(st.Problems), st.Clients, func(c string) string { return "Still at the origin: " + c })
+	for _, n := range st.Nodes {
+		if n.Problem != "" {
+			lines = append(lines, fmt.Sprintf("Node %s waits: %s", n.Address, n.Problem))
+		}
+	}
+	return lists.Map(lines, nodetool.Printable)
+}
+
+// awaitNodes shows the progress until all nodes have copied or compared their rows.
+func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer) error {
+	bar := progressbar.New(out, progressbar.Count)
+	defer bar.Close()
+	var told []string
+	for began := time.Now(); ; {
+		st, err := migrationStatus(ctx, c)
+		if err != nil {
+			return err
+		}
+		if st.Phase == "" {
+			return errors.New("the migration has ended")
+		}
+		if lists.All(st.Nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
+			bar.Close()
+			return printMigration(out, &st)
+		}
+		var done, total int64
+		for _, n := range st.Nodes {
+			done, total = done+n.Rows, total+int64(float64(n.Rows)/max(n.Done, 1e-6))
+		}
+		bar.Set(done, total)
+		if lines := waits(&st); !slices.Equal(lines, told) {
+			for _, line := range lines {
+				fmt.Fprintln(bar, line)
+			}
+			told = lines
+		}
+		if err := backoff.Sleep(ctx, min(50*time.Millisecond+time.Since(began)/20, 2*time.Second)); err != nil {
+			return err
+		}
+	}
+}
+
+func printMigration(out io.Writer, st *admin.MigrationStatus) error {
+	if st.Phase == "" {
+		_, err := fmt.Fprintln(out, "Nothing is being migrated.")
+		return err
+	}
+	fmt.Fprintln(out, nodetool.Printable(fmt.Sprintf("Phase %s: %s from %s", st.Phase, strings.Join(st.Keyspaces, ", "), strings.Join(st.Origin, ", "))))
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "Node\tDone\tRows\tTime left\tOpen keys\tMends")
+	for _, n := range st.Nodes {
+		left := "-"
+		if n.SecondsLeft > 0 {
+			left = (time.Duration(n.SecondsLeft) * time.Second).String()
+		}
+		fmt.Fprintf(w, "%s\t%d%%\t%d\t%s\t%d\t%d\n", n.Address, int(100*n.Done), n.Rows, left, n.OpenKeys, n.Mended)
+	}
+	if st.KeyOnly > 0 {
+		fmt.Fprintf(w, "Rows that had only a key, and got their table's default TTL: %d\n", st.KeyOnly)
+	}
+	for _, line := range waits(st) {
+		fmt.Fprintln(w, line)
+	}
+	return w.Flush()
+}

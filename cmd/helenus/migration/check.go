@@ -1,0 +1,259 @@
+package migration
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cmd/helenus/origin"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// check says what cannot be moved exactly, and creates the schema. It changes nothing if something forbids the migration.
+func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (keyspaces, notes []string, err error) {
+	if s.Active() {
+		return nil, nil, errors.New("a migration is under way: see helenus migrate status")
+	}
+	c, err := s.connect(a.Origin, a.Login)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer c.Close()
+	if err := s.checkCluster(ctx, c); err != nil {
+		return nil, nil, err
+	}
+	found, _, err := readSchema(ctx, c, a.Keyspaces)
+	if err != nil {
+		return nil, nil, err
+	}
+	theirs, err := WholeSchema(found, cluster.ForeignOptions{Skip: true})
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(found.Left) > 0 && (!a.SkipUnsupported || slices.ContainsFunc(found.Left, isTrigger)) {
+		return nil, nil, fmt.Errorf("the origin has unsupported objects: %s. --skip-unsupported leaves them out, "+
+			"but triggers must be dropped, because they write at the origin alone", strings.Join(found.Left, "; "))
+	}
+	keyspaces = slices.DeleteFunc(theirs.KeyspaceNames(), schema.IsSystem)
+	if missing := lists.Filter(a.Keyspaces, func(name string) bool { return !slices.Contains(keyspaces, name) }); len(keyspaces) == 0 || missing != nil {
+		return nil, nil, fmt.Errorf("the origin has no keyspace %s", cmp.Or(strings.Join(missing, ", "), "of its own"))
+	}
+	tables := tablesOf(theirs, keyspaces)
+	if err := compareSchemas(s.node.Schema(), theirs, keyspaces, false); err != nil {
+		return nil, nil, fmt.Errorf("%w: drop the table here", err)
+	}
+	for _, t := range tables {
+		if err := s.checkTable(ctx, c, a, theirs, t); err != nil {
+			return nil, nil, fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
+		}
+	}
+	notes = []string{fmt.Sprintf("The origin runs version %s. Tables to move: %d, in %s.", c.Release, len(tables), strings.Join(keyspaces, ", "))}
+	notes = lists.Append(notes, found.Left, func(what string) string { return "Left out: " + what })
+	limits, err := s.limits(ctx, c, tables)
+	if err != nil {
+		return nil, nil, err
+	}
+	changes := theirs.Changes()
+	slices.SortStableFunc(changes, func(a, b schema.Change) int { return row.CompareBools(isView(a), isView(b)) })
+	for _, change := range changes {
+		if err := s.node.CreateMissing(ctx, change); err != nil {
+			return nil, nil, err
+		}
+	}
+	if notes = append(notes, limits...); !a.Roles {
+		return keyspaces, append(notes, "Left out: roles and permissions, which --roles copies."), nil
+	}
+	return keyspaces, notes, s.copyRoles(ctx, c)
+}
+
+func isView(c schema.Change) bool {
+	put, ok := c.(*schema.PutTable)
+	return ok && put.Table.View != nil
+}
+
+func isTrigger(left string) bool { return strings.HasPrefix(left, "triggers:") }
+
+// readSchema returns the origin's schema of some keyspaces, or of all. The snapshot lacks views and functions.
+func readSchema(ctx context.Context, c *origin.Cluster, keyspaces []string) (*cluster.Foreign, *schema.Snapshot, error) {
+	records, err := c.Schema(ctx, keyspaces)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := cluster.ForeignOf(records)
+	if err != nil {
+		return nil, nil, err
+	}
+	s, err := f.Schema()
+	return f, s, err
+}
+
+func (s *Service) checkCluster(ctx context.Context, c *origin.Cluster) error {
+	if c.Major < 3 || c.Major > 5 || strings.HasPrefix(c.Release, "3.0.") {
+		return fmt.Errorf("the origin runs version %s, and a live migration takes 3.11 to 5.0", c.Release)
+	}
+	state, _ := s.port.State()
+	nodes := c.Nodes()
+	centers := slices.Compact(slices.Sorted(maps.Values(nodes)))
+	for _, n := range members(state) {
+		if _, same := nodes[n.ID]; same {
+			return errors.New("the origin is this cluster")
+		}
+		if !slices.Contains(centers, n.DC) {
+			return fmt.Errorf("the origin has no data center %s. Drivers and keyspaces name it, so start this cluster with one of: %s", n.DC, strings.Join(centers, ", "))
+		}
+	}
+	rows, err := c.Records(ctx, "SELECT partitioner FROM system.local")
+	if len(rows) == 1 && string(rows[0]["partitioner"]) != state.Cluster.Partitioner {
+		return fmt.Errorf("the origin has the partitioner %s: start this cluster with it", rows[0]["partitioner"])
+	}
+	return err
+}
+
+// checkSameOrigin returns an error unless new addresses lead to the origin of a running migration.
+func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m *metadata.Migration) error {
+	if a.Keyspaces != nil && !slices.Equal(slices.Sorted(slices.Values(a.Keyspaces)), m.Keyspaces) {
+		return fmt.Errorf("the migration of %s is under way: finish or abort it first", strings.Join(m.Keyspaces, ", "))
+	}
+	c, err := s.connect(a.Origin, a.Login)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, theirs, err := readSchema(ctx, c, m.Keyspaces)
+	if err = cmp.Or(err, s.checkCluster(ctx, c)); err != nil {
+		return err
+	}
+	if err := compareSchemas(s.node.Schema(), theirs, m.Keyspaces, true); err != nil {
+		return fmt.Errorf("this is not the origin of the migration under way: %w", err)
+	}
+	for _, t := range tablesOf(theirs, m.Keyspaces) {
+		err = cmp.Or(err, checkMasks(ctx, c, a.Login.User, t))
+	}
+	if err == nil && a.Roles {
+		return s.copyRoles(ctx, c)
+	}
+	return err
+}
+
+// compareSchemas returns an error for a table that is not the origin's. With whole, none may be missing either.
+func compareSchemas(ours, theirs *schema.Snapshot, keyspaces []string, whole bool) error {
+	for _, t := range slices.Concat(tablesOf(ours, keyspaces), tablesOf(theirs, keyspaces)) {
+		a, b := ours.Table(t.Keyspace, t.Name), theirs.Table(t.Keyspace, t.Name)
+		switch {
+		case a == nil && !whole:
+		case a == nil || b == nil:
+			return fmt.Errorf("only one side has the table %s.%s", t.Keyspace, t.Name)
+		case a.ID != b.ID:
+			return fmt.Errorf("the table %s.%s was not made from the origin's", t.Keyspace, t.Name)
+		case a.Options.DefaultTTL != b.Options.DefaultTTL || !maps.EqualFunc(a.ByName, b.ByName, sameColumn):
+			return fmt.Errorf("the table %s.%s differs from the origin's", t.Keyspace, t.Name)
+		}
+	}
+	return nil
+}
+
+func sameColumn(a, b *schema.Column) bool {
+	return a.Kind == b.Kind && a.Position == b.Position && a.DroppedAt == b.DroppedAt && a.Type.Equal(b.Type) && (a.Mask == nil) == (b.Mask == nil)
+}
+
+// checkTable returns an error if a table of the origin cannot be moved.
+func (s *Service) checkTable(ctx context.Context, c *origin.Cluster, a *admin.MigrationStep, theirs *schema.Snapshot, t *schema.Table) error {
+	if t.Compact != 0 {
+		return errors.New("CQL hides parts of a compact table: DROP COMPACT STORAGE first, or move its folders by helenus migrate DIR")
+	}
+	state, _ := s.port.State()
+	strategy, err := ring.ParseStrategy(cmp.Or(state.Schema.Keyspaces.At(t.Keyspace), theirs.Keyspaces.At(t.Keyspace)).Replication)
+	if err != nil {
+		return err
+	}
+	p := ring.NewPlacement(state.Topology, strategy, s.port.Self())
+	if replicas := p.Sets()[0]; len(replicas) == 0 || p.BlockFor(cql.All, s.port.Self().DC) > len(replicas) {
+		return errors.New("the replication of its keyspace does not fit this cluster: add nodes, or create the keyspace here first")
+	}
+	if err := checkMasks(ctx, c, a.Login.User, t); err != nil {
+		return err
+	}
+	ours := state.Schema.Table(t.Keyspace, t.Name)
+	if ours == nil {
+		return nil
+	}
+	source, err := s.port.Stored(ctx, &request.Read{Table: ours, Range: wholeRing, RowLimit: 1, Now: s.now()})
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if source.Next() != nil {
+		return errors.New("it has been written to in this cluster, and the migration would undo that: truncate or drop it")
+	}
+	return source.Err()
+}
+
+var wholeRing = request.KeyRange{Start: request.KeyBound{Open: true}, End: request.KeyBound{Open: true}}
+
+// checkMasks returns an error if the origin would show the migration masked values.
+func checkMasks(ctx context.Context, c *origin.Cluster, user string, t *schema.Table) error {
+	if len(t.Masked()) == 0 {
+		return nil
+	}
+	rows, err := c.Records(ctx, "SELECT is_superuser FROM system_auth.roles WHERE role = ?", user)
+	if err != nil || len(rows) != 1 || !bytes.Equal(rows[0]["is_superuser"], []byte{1}) {
+		return errors.New("it has masked columns, so --origin-username must name a superuser")
+	}
+	return nil
+}
+
+// limits returns what will not be exactly as at the origin.
+func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schema.Table) ([]string, error) {
+	notes := []string{"Not exact: CQL hides whether INSERT or UPDATE has made a row. A copied row counts as inserted, and expires with its last cell."}
+	if !c.ExactExpiry() {
+		notes = append(notes, "Not exact: this version counts TTLs by its own clock, so expiries may differ by a second and by the error of the clocks.",
+			"This version cannot list its clients. When all have moved, give --ignore-client all.")
+	}
+	if c.Major >= 5 && s.node.LatestExpiry() == row.LastExpiry {
+		notes = append(notes, "The copy stops at a row that expires after January 2038, unless all nodes have storage_compatibility_mode: NONE.")
+	}
+	for _, t := range tables {
+		unstamped, err := c.UnstampedColumns(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		name := t.Keyspace + "." + t.Name
+		if columns := lists.Filter(t.AllColumns(), func(c *schema.Column) bool { return unstamped[c.ID] }); columns != nil {
+			notes = append(notes, fmt.Sprintf("Not exact: this version hides the timestamps and TTLs of %s (%s). Copied elements never expire.",
+				name, strings.Join(lists.Map(columns, func(c *schema.Column) string { return c.Name }), ", ")))
+		}
+		if len(t.Regular) == 0 {
+			notes = append(notes, fmt.Sprintf("Not exact: CQL hides the TTLs in %s, whose rows have only a key. Copied rows get the table's default TTL.", name))
+		}
+		if slices.ContainsFunc(t.Indexes, func(x *schema.Index) bool { return x.SASI != nil || x.Analysis != nil && x.Column.Type.IsCollection() }) {
+			notes = append(notes, fmt.Sprintf("Slow: until the switch, a search of analyzed text in %s reads the whole table.", name))
+		}
+	}
+	return notes, nil
+}
+
+// copyRoles copies the tables of system_auth that the origin's version has.
+func (s *Service) copyRoles(ctx context.Context, c *origin.Cluster) error {
+	rows, err := c.Records(ctx, "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'")
+	for _, r := range rows {
+		if t := s.node.Schema().Table("system_auth", string(r["table_name"])); t != nil {
+			if err := s.copyRows(ctx, c, request.Read{Table: t, Range: wholeRing}, nil, func(*batch) error { return nil }); err != nil {
+				return fmt.Errorf("copy system_auth.%s: %w", t.Name, err)
+			}
+		}
+	}
+	return err
+}

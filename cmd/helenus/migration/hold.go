@@ -1,0 +1,174 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/wake"
+)
+
+const (
+	// holdTime is how long one attempt may hold the writes. After longestHold any node ends the hold.
+	holdTime    = 1500 * time.Millisecond
+	longestHold = 1800 * time.Millisecond
+	// tryTime is how long a step makes attempts.
+	tryTime = 20 * time.Second
+)
+
+// turn leaves a phase at a moment when both sides are equal and nothing is written. It returns how long writes were held.
+func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held time.Duration, err error) {
+	for began := time.Now(); time.Since(began) < tryTime; {
+		if err = r.checkOrigin(ctx, r.record()); err != nil {
+			return 0, err
+		}
+		pause := restTime
+		if _, err = r.askAll(ctx, question{Ask: askVerified}); err == nil {
+			if held, err = r.hold(ctx, from, to); err == nil || r.record().Phase == to {
+				return held, nil
+			}
+			pause = 2 * held // clients catch up
+		}
+		if r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
+			break
+		}
+	}
+	return 0, err
+}
+
+// hold makes one attempt.
+func (r *run) hold(ctx context.Context, from, to metadata.MigrationPhase) (time.Duration, error) {
+	began, lasting := time.Now(), context.WithoutCancel(ctx)
+	ctx, cancel := context.WithTimeout(ctx, holdTime)
+	defer cancel()
+	m, err := r.update(ctx, r.record().ID, func(m *metadata.Migration) error {
+		if m.Phase != from || m.Held {
+			return errChanged
+		}
+		m.Held = true
+		return nil
+	})
+	if err != nil {
+		return time.Since(began), err
+	}
+	failed := r.drainAll(ctx, &m, to)
+	// A node that has restarted or joined since its answer has changed the version.
+	_, err = r.update(lasting, m.ID, func(next *metadata.Migration) error {
+		if next.Version != m.Version {
+			return errChanged
+		}
+		if next.Held = false; failed == nil {
+			setPhase(next, to)
+		}
+		return nil
+	})
+	return time.Since(began), cmp.Or(failed, err)
+}
+
+func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
+	if m.Phase = to; to == metadata.NotMigrating {
+		*m = metadata.Migration{}
+	}
+}
+
+func (r *run) drainAll(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
+	if _, err := r.askAll(ctx, question{Ask: askQuiet, Version: m.Version}); err != nil {
+		return err
+	}
+	// Two nodes that mend the same counter of the origin at once would both add what it lacks.
+	drain := question{Ask: askDrain, Version: m.Version}
+	if state, _ := r.port.State(); m.Phase == metadata.Deciding {
+		for _, n := range members(state) {
+			if _, err := r.ask(ctx, n, drain); err != nil {
+				return err
+			}
+		}
+	}
+	_, err := r.askAll(ctx, drain)
+	if err == nil && to != metadata.NotMigrating {
+		_, err = r.askAll(ctx, question{Ask: askClock, Version: m.Version})
+	}
+	return err
+}
+
+func (p *passage) answerInHold(ctx context.Context, q *question) error {
+	if p.record().Version != q.Version {
+		return errChanged
+	}
+	if q.Ask == askClock {
+		return p.awaitClock(ctx)
+	}
+	if !p.gate.awaitRequests(ctx) {
+		return errors.New("its writes take too long for a hold")
+	}
+	if err := p.checkSettled(); err != nil || q.Ask == askQuiet {
+		return err
+	}
+	p.open.draining.Add(1)
+	defer p.open.draining.Add(-1)
+	for !p.open.empty() {
+		wake.Up(p.open.wake)
+		if backoff.Sleep(ctx, 2*time.Millisecond) != nil {
+			return errors.New("it has too many open keys for a hold: try again with fewer conditional, counter and list writes")
+		}
+	}
+	return p.checkSettled()
+}
+
+// maxClockLead is by how much the clock of the side that decides may be ahead of the other side's.
+const maxClockLead = 500 * time.Millisecond
+
+// awaitClock waits until the clocks of the side that will decide have passed those of the side that has. A conditional
+// write takes its timestamp from the clock, and would otherwise lose against the one before it.
+func (p *passage) awaitClock(ctx context.Context) error {
+	before := time.UnixMicro(p.node.Clock().Timestamp())
+	earliest, latest, err := p.origin.Clocks(ctx)
+	if err != nil {
+		return err
+	}
+	lead := before.Sub(earliest)
+	if p.originDecides {
+		lead = latest.Sub(p.node.Clock().Wall())
+	}
+	if lead > maxClockLead {
+		return fmt.Errorf("its clock and one of the origin differ by %v: set them right", lead.Round(time.Millisecond))
+	}
+	return backoff.Sleep(ctx, lead+time.Millisecond)
+}
+
+// isVerified reports whether this node knows each row in which the sides may differ, as far as its share and its writes go.
+func (r *run) isVerified() bool {
+	sure := r.doubts.Load() == r.announced.Load()
+	state, _ := r.port.State()
+	return sure && r.verified.Load() == state.Migration.Pass && state.Migration.Ring == ringHash(state)
+}
+
+// checkSettled returns an error unless this node can close its keys at once.
+func (r *run) checkSettled() error {
+	if !r.isVerified() {
+		return errors.New("it has not compared all its rows: wait for helenus migrate verify")
+	}
+	_, due, err := r.open.state()
+	if err == nil && time.Now().Before(due) {
+		err = fmt.Errorf("a write has failed, and may still arrive within %v: try again", time.Until(due).Round(restTime))
+	}
+	return cmp.Or(err, r.checkHints())
+}
+
+// endLongHolds lets writes go on if the node that holds them has died.
+func (r *run) endLongHolds(ctx context.Context) {
+	for r.await(ctx, func(s *metadata.State) bool { return s.Migration.Held }) == nil {
+		m := *r.record()
+		version := m.Version
+		r.while(ctx, func(s *metadata.State) bool { return s.Migration.Held && s.Migration.Version == version }, func(ctx context.Context) {
+			m.Held, m.Version = false, version+1
+			for pause := longestHold; backoff.Sleep(ctx, pause) == nil; pause = restTime {
+				_, _ = r.port.Propose(ctx, m) // any change of the record ends ctx
+			}
+		})
+	}
+}

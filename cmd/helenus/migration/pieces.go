@@ -1,0 +1,120 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// members returns the nodes that take part.
+func members(s *metadata.State) []*ring.Node {
+	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !s.IsLost(n.ID) })
+}
+
+// ringHash changes whenever a node comes or goes, or a move begins or ends.
+func ringHash(s *metadata.State) uint64 {
+	h := fnv.New64a()
+	fmt.Fprint(h, s.LastMove, s.AtRest())
+	for _, n := range members(s) {
+		fmt.Fprint(h, n.ID, len(n.Tokens))
+	}
+	return h.Sum64()
+}
+
+// tablesOf returns the tables of some keyspaces. Views are built here, so they are left out.
+func tablesOf(s *schema.Snapshot, keyspaces []string) (out []*schema.Table) {
+	for _, name := range keyspaces {
+		if k := s.Keyspaces.At(name); k != nil {
+			out = append(out, lists.Filter(k.SortedTables(), func(t *schema.Table) bool { return t.View == nil })...)
+		}
+	}
+	return out
+}
+
+// share is a node's part of the work: each table in each of its primary ranges is a piece. The pieces go range by range,
+// so that their count tells the progress whatever the sizes of the tables are.
+type share struct {
+	by     token.Partitioner
+	ranges token.Ranges
+	tables []*schema.Table
+}
+
+func (s *Service) shareOf(state *metadata.State) share {
+	sh := share{by: s.node.Partitioner(), tables: tablesOf(state.Schema, state.Migration.Keyspaces)}
+	for _, r := range state.Topology.Ranges() {
+		if r.Node.ID == s.port.Self().ID {
+			sh.ranges = append(sh.ranges, token.Union(sh.by, r.Range)...)
+		}
+	}
+	return sh
+}
+
+func (s share) pieces() int { return len(s.ranges) * len(s.tables) }
+
+func (s share) read(piece int) *request.Read {
+	r := s.ranges[piece/len(s.tables)]
+	rd := &request.Read{Table: s.tables[piece%len(s.tables)], Range: request.Between(r), BypassCache: true}
+	rd.Range.End.Open = r.End == s.by.Max()
+	return rd
+}
+
+// done returns the part of the share that lies before a position in a piece; nil is its beginning.
+func (s share) done(piece int, at *request.Position) float64 {
+	done := float64(piece)
+	if r := s.ranges[piece/len(s.tables)]; at != nil && s.by.Share(r) > 0 {
+		done += min(0.99, s.by.Share(token.Range{Start: r.Start, End: s.by.Token(at.Key)})/s.by.Share(r))
+	}
+	return done / float64(s.pieces())
+}
+
+// progress is how far the copy or the pass of this node has come. It is safe for concurrent use.
+type progress struct {
+	mu          sync.Mutex // guards the rest
+	began       time.Time
+	first, done float64
+	rows        int64
+}
+
+func (p *progress) begin(done float64, rows int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.began, p.first, p.done, p.rows = time.Now(), done, done, rows
+}
+
+func (p *progress) advance(done float64, rows int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.done, p.rows = done, p.rows+rows
+}
+
+func (p *progress) show(into *admin.MigrationProgress) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if into.Done, into.Rows = p.done, p.rows; p.done > p.first {
+		into.SecondsLeft = int64(math.Ceil(time.Since(p.began).Seconds() * (1 - p.done) / (p.done - p.first)))
+	}
+}
+
+// pacer returns what keeps a scan of the origin within the rate.
+func (r *run) pacer(ctx context.Context) func(bytes int, rest time.Duration) {
+	last := time.Now()
+	return func(bytes int, rest time.Duration) {
+		if rate := r.record().Rate; rate > 0 {
+			rest = max(rest, time.Duration(bytes)*time.Second/time.Duration(rate)-time.Since(last))
+		}
+		_ = backoff.Sleep(ctx, rest) // the next page sees the end
+		last = time.Now()
+	}
+}

@@ -1,0 +1,104 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// rowsAtOnce is the number of rows after which a comparison notes its position.
+const rowsAtOnce = 1000
+
+// verify compares this node's share on both sides. Rows that still differ after a mend stay as open keys.
+func (r *run) verify(ctx context.Context, state *metadata.State) {
+	sh := r.shareOf(state)
+	r.progress.begin(0, 0)
+	ready := func() error {
+		_, err := r.askAll(ctx, question{Ask: askReady})
+		return err
+	}
+	// After its first answer each node opens the keys of its writes. After its second, no earlier write is on its way.
+	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record())) }) ||
+		backoff.Sleep(ctx, settleTime) != nil || !persist(ctx, &r.working, ready) {
+		return
+	}
+	for piece := range sh.pieces() {
+		rd := sh.read(piece)
+		if !persist(ctx, &r.working, func() error {
+			from := *rd
+			from.Now = r.now()
+			return r.compare(ctx, &from, func(at *request.Position, rows int64) {
+				rd.After = cmp.Or(at, rd.After)
+				r.working.set(nil)
+				r.progress.advance(sh.done(piece, rd.After), rows)
+			})
+		}) {
+			return
+		}
+	}
+	r.verified.Store(state.Migration.Pass)
+}
+
+// compare goes through the rows of a read on both sides. A row that differs may just be written, so it is read again
+// before it is mended. reached is set for a pass, which is throttled.
+func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
+	j, err := r.judgeOf(ctx, rd.Table)
+	if err != nil {
+		return err
+	}
+	pace := r.pacer(ctx)
+	if reached == nil {
+		pace, reached = nil, func(*request.Position, int64) {}
+	}
+	here, err := r.node.Read(ctx, rd, cql.All)
+	if err != nil {
+		return err
+	}
+	defer here.Close()
+	there, err := r.origin.Scan(ctx, rd, cql.All, pace)
+	if err != nil {
+		return err
+	}
+	defer there.Close()
+	var mends errgroup.Group
+	mends.SetLimit(menders / 2)
+	var rows int64
+	ours, theirs := openCursor(rd.Table, here), openCursor(rd.Table, there)
+	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {
+		order, first := ours.compare(theirs), ours
+		if order > 0 {
+			first = theirs
+		}
+		if order != 0 || !j.equal(first.at, ours.row, theirs.row) {
+			k := &openKey{scope: first.at.clone()}
+			mends.Go(func() error {
+				if found, err := r.mendKey(ctx, k); err != nil {
+					r.reopen(k.scope, reason{settle: settleTime})
+				} else if found != 0 {
+					r.reopen(k.scope, reason{})
+				}
+				return nil
+			})
+		}
+		if rows++; rows >= rowsAtOnce && !first.at.static {
+			reached(first.position(), rows)
+			rows = 0
+		}
+		if order <= 0 {
+			ours.step()
+		}
+		if order >= 0 {
+			theirs.step()
+		}
+	}
+	if err = cmp.Or(mends.Wait(), here.Err(), there.Err()); err == nil {
+		reached(nil, rows)
+	}
+	return err
+}

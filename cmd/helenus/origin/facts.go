@@ -1,0 +1,119 @@
+package origin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/apache/cassandra-gocql-driver/v2"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+)
+
+// Records returns the rows of a small result from any node.
+func (c *Cluster) Records(ctx context.Context, statement string, values ...any) ([]schema.Record, error) {
+	return c.recordsAt(ctx, "", statement, values...)
+}
+
+func (c *Cluster) recordsAt(ctx context.Context, host, statement string, values ...any) (out []schema.Record, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.o.Timeouts().Range)
+	defer cancel()
+	p, err := readPage(c.session.Query(statement, values...).SetHostID(host).Consistency(gocql.One).PageSize(0).NoSkipMetadata().IterContext(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", statement, err)
+	}
+	for _, values := range p.rows {
+		r := schema.Record{}
+		for i, v := range values {
+			if v != nil {
+				r[p.columns[i]] = v
+			}
+		}
+		out = append(out, r)
+	}
+	return out, nil
+}
+
+// recordsOfAll returns the rows of a statement from every node.
+func (c *Cluster) recordsOfAll(ctx context.Context, statement string) ([]schema.Record, error) {
+	hosts := c.session.GetHosts()
+	all := make([][]schema.Record, len(hosts))
+	var g errgroup.Group
+	for i, h := range hosts {
+		g.Go(func() (err error) {
+			if all[i], err = c.recordsAt(ctx, h.HostID(), statement); err != nil {
+				return fmt.Errorf("node %v of the origin: %w", h.ConnectAddress(), err)
+			}
+			return nil
+		})
+	}
+	err := g.Wait()
+	return slices.Concat(all...), err
+}
+
+// Schema returns the rows of system_schema for some keyspaces, or for all.
+func (c *Cluster) Schema(ctx context.Context, keyspaces []string) (schema.Records, error) {
+	all := schema.Records{}
+	for table := range schema.RecordKeys() {
+		if table == "column_masks" && c.Major < 5 {
+			continue
+		}
+		rows, err := c.Records(ctx, "SELECT * FROM system_schema."+table)
+		if err != nil {
+			return nil, err
+		}
+		all[table] = lists.Filter(rows, func(r schema.Record) bool {
+			return len(keyspaces) == 0 || slices.Contains(keyspaces, string(r["keyspace_name"]))
+		})
+	}
+	return all, nil
+}
+
+// Nodes returns the data center of each node, by its host id.
+func (c *Cluster) Nodes() map[schema.UUID]string {
+	out := map[schema.UUID]string{}
+	for _, h := range c.session.GetHosts() {
+		id, _ := types.ParseUUID(h.HostID()) // gocql has printed it
+		out[id] = h.DataCenter()
+	}
+	return out
+}
+
+// Clocks returns what the slowest and the fastest clock of the origin said, at some moment during the call.
+func (c *Cluster) Clocks(ctx context.Context) (earliest, latest time.Time, err error) {
+	rows, err := c.recordsOfAll(ctx, "SELECT now() AS at FROM system.local WHERE key = 'local'")
+	if err != nil || len(rows) == 0 || !lists.All(rows, func(r schema.Record) bool { return len(r["at"]) == 16 }) {
+		return earliest, latest, cmp.Or(err, errors.New("the origin does not tell its time"))
+	}
+	times := lists.Map(rows, func(r schema.Record) int64 { return types.TimeuuidMillis(r["at"]) })
+	return time.UnixMilli(slices.Min(times)), time.UnixMilli(slices.Max(times) + 1), nil
+}
+
+// Client is a connection to the origin.
+type Client struct {
+	From         netip.AddrPort
+	Role, Driver string
+}
+
+// Clients returns the connections of all nodes.
+func (c *Cluster) Clients(ctx context.Context) (out []Client, err error) {
+	if c.Major < 4 {
+		return nil, fmt.Errorf("version %s of the origin cannot list its clients: when all have moved, give --ignore-client all", c.Release)
+	}
+	rows, err := c.recordsOfAll(ctx, "SELECT address, port, connection_stage, username, driver_name FROM system_views.clients")
+	for _, r := range rows {
+		address, _ := netip.AddrFromSlice(r["address"])
+		if strings.EqualFold(string(r["connection_stage"]), "ready") && len(r["port"]) == 4 { // a probe of the port never gets so far
+			out = append(out, Client{netip.AddrPortFrom(address.Unmap(), uint16(types.Int32(r["port"]))), string(r["username"]), string(r["driver_name"])})
+		}
+	}
+	return out, err
+}

@@ -1,0 +1,173 @@
+package origin
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// selection is one SELECT of those that answer a read.
+type selection struct {
+	// key is nil for the range of tokens.
+	key    []byte
+	tokens request.KeyRange
+	rows   []request.Filter
+	// after, if set, leaves out the rows up to this one.
+	after [][]byte
+	// sifted says that the origin sends more rows than the slices select.
+	sifted bool
+}
+
+// staticOnly reports whether a read wants no rows.
+func staticOnly(rd *request.Read) bool { return rd.Slices != nil && len(rd.Slices) == 0 }
+
+// selectionsOf returns the statements for one partition, or for the range if key is nil, in the order of the read.
+func (r *reader) selectionsOf(key []byte, after [][]byte) (out []selection) {
+	rd, t := r.rd, r.rd.Table
+	wanted := rd.Slices
+	if len(wanted) == 0 || len(t.Clustering) == 0 {
+		wanted = []row.Slice{row.All}
+	}
+	for _, s := range wanted {
+		start, end := row.StartCut(s.Start), row.EndCut(s.End)
+		if cut := (row.Cut{Values: after, After: !rd.Reversed}); after != nil && rd.Reversed && row.CompareCuts(t, cut, end) < 0 {
+			end = cut
+		} else if after != nil && !rd.Reversed && row.CompareCuts(t, cut, start) > 0 {
+			start = cut
+		}
+		if row.CompareCuts(t, start, end) < 0 {
+			out = lists.Append(out, request.Relations(t, start, end), func(rows []request.Filter) selection { return selection{key: key, rows: rows} })
+		}
+	}
+	if len(out) > 1 && (key == nil || r.level.IsSerial()) { // the order of a range and the atomicity of SERIAL need one statement
+		return []selection{{key: key, after: after, sifted: true}}
+	}
+	if rd.Reversed {
+		slices.Reverse(out)
+	}
+	return out
+}
+
+// wants reports whether a row of a sifted selection belongs to the read.
+func (r *reader) wants(s *selection, clustering [][]byte) bool {
+	t := r.rd.Table
+	if s.after != nil {
+		if c := row.CompareClustering(t, clustering, s.after); c == 0 || (c < 0) != r.rd.Reversed {
+			return false
+		}
+	}
+	return r.rd.Slices == nil || slices.ContainsFunc(r.rd.Slices, func(s row.Slice) bool {
+		return row.StartCut(s.Start).CompareRow(t, clustering) > 0 && row.EndCut(s.End).CompareRow(t, clustering) < 0
+	})
+}
+
+// plan sets the statements and keys with which the read begins.
+func (r *reader) plan() error {
+	rd, after := r.rd, r.rd.After
+	if after != nil && after.Clustering != nil {
+		r.queue = r.selectionsOf(after.Key, after.Clustering)
+	}
+	if rd.Keys != nil {
+		r.keys = rd.Keys
+		if after != nil {
+			r.keys = rd.Keys[slices.IndexFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, after.Key) })+1:]
+		}
+		return nil
+	}
+	tokens := rd.Range
+	if after != nil {
+		tokens.Start = request.KeyBound{Token: r.c.o.Partitioner.Token(after.Key)}
+		if err := r.planTwins(after.Key, tokens.Start.Token); err != nil {
+			return err
+		}
+	}
+	if a, b := tokens.Start, tokens.End; !b.Open && (b.Token == r.c.o.Partitioner.Min() || !a.Open && !a.Token.Less(b.Token) && !(a.Inclusive && b.Inclusive)) {
+		return nil // Cassandra could take such an empty range for the whole ring
+	}
+	for _, s := range r.selectionsOf(nil, nil) {
+		s.tokens = tokens
+		r.queue = append(r.queue, s)
+	}
+	return nil
+}
+
+// planTwins adds the later partitions that have the same token as key. A range of tokens cannot begin between them.
+func (r *reader) planTwins(key []byte, at token.Token) error {
+	t := r.rd.Table
+	x := new(text).add("SELECT DISTINCT ", keyNames(t), " FROM ", tableName(t), " WHERE token(", keyNames(t), ") = ").value(nil, r.c.o.Partitioner.Append(nil, at))
+	p, err := r.fetch(x, maxPageRows, nil)
+	for i := 0; err == nil && i < len(p.rows); i++ {
+		if twin := request.JoinKey(p.rows[i]); bytes.Compare(twin, key) > 0 {
+			r.queue = append(r.queue, r.selectionsOf(twin, nil)...)
+		}
+	}
+	return err
+}
+
+func keyNames(t *schema.Table) string { return strings.Join(lists.Map(t.PartitionKey, nameOf), ", ") }
+
+// textOf returns the CQL of a selection.
+func (r *reader) textOf(s *selection) *text {
+	rd, t := r.rd, r.rd.Table
+	x := (&text{b: make([]byte, 0, 512)}).add("SELECT ", keyNames(t))
+	for _, c := range t.Clustering {
+		x.add(", ", nameOf(c))
+	}
+	for _, c := range r.columns {
+		name := nameOf(c)
+		if x.add(", ", name); !r.shape.unstamped[c.ID] {
+			x.add(", writetime(", name, "), ttl(", name, ")")
+		}
+	}
+	x.add(" FROM ", tableName(t)).where(t, s.key, s.rows)
+	for i, b := range []request.KeyBound{s.tokens.Start, s.tokens.End} {
+		if s.key != nil || b.Open {
+			continue
+		}
+		if x.term(" AND ", "token(", keyNames(t), ") ", "><"[i:i+1]); b.Inclusive {
+			x.add("=")
+		}
+		x.value(nil, r.c.o.Partitioner.Append([]byte{}, b.Token))
+	}
+	filters := lists.Filter(r.filters, func(f request.Filter) bool { return !rd.Reversed && s.takes(f) })
+	for _, f := range filters {
+		x.relation(f)
+	}
+	number := func(n int) []byte { return types.AppendInt32(nil, int32(min(n, math.MaxInt32))) }
+	if rd.Reversed && len(t.Clustering) > 0 {
+		x.add(" ORDER BY ", nameOf(t.Clustering[0]), map[bool]string{false: " DESC", true: " ASC"}[t.Clustering[0].Desc])
+	}
+	switch n := rd.Nearest; {
+	case n != nil:
+		x.add(" ORDER BY ", nameOf(n.Column), " ANN OF ").value(nil, n.Query).add(" LIMIT ").value(nil, number(n.Limit))
+	case len(r.filters) > 0 || s.sifted || len(t.Clustering) == 0:
+	case rd.Distinct || staticOnly(rd):
+		x.add(" PER PARTITION LIMIT 1")
+	case rd.PartitionLimit > 0:
+		x.add(" PER PARTITION LIMIT ").value(nil, number(rd.PartitionLimit))
+	}
+	if len(filters) > 0 || s.key == nil && len(s.rows) > 0 {
+		x.add(" ALLOW FILTERING")
+	}
+	return x
+}
+
+// takes reports whether every origin accepts a filter beside the selection's own relations. All filters are also applied
+// here, so one that is left out only costs time.
+func (s *selection) takes(f request.Filter) bool {
+	switch {
+	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:
+		return false
+	case f.Column.Kind == schema.PartitionKey:
+		return s.key == nil && s.tokens.Start.Open && s.tokens.End.Open
+	}
+	return f.Column.Kind != schema.Clustering || len(s.rows) == 0
+}

@@ -1,0 +1,77 @@
+package session
+
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/planner/exec"
+)
+
+// Migration serves the keyspaces that move in from another cluster.
+type Migration interface {
+	exec.Reader
+	// Active reports whether any keyspace moves, and Moves whether a given one does.
+	Active() bool
+	Moves(keyspace string) bool
+	// Mirror waits while writes are held, and calls write. The phase does not change until write returns.
+	Mirror(ctx context.Context, write func(exec.Mirror) error) error
+}
+
+func (h *Handler) migrating() bool { return h.o.Migration != nil && h.o.Migration.Active() }
+
+// readerOf returns what answers a SELECT.
+func (h *Handler) readerOf(p *planner.Plan) exec.Reader {
+	if h.migrating() && h.o.Migration.Moves(p.Table.Keyspace) {
+		return h.o.Migration
+	}
+	return h.o.Backend
+}
+
+// modify executes a modification or a batch. Any other body stands for the items of a BATCH message.
+func (k *call) modify(ctx context.Context, body planner.Body) (exec.Result, error) {
+	switch body := body.(type) {
+	case *planner.ModificationPlan:
+		return k.h.modifier.Modify(ctx, body, &k.env, &k.opts, &k.out)
+	case *planner.BatchPlan:
+		return k.h.modifier.BatchText(ctx, body, &k.env, &k.opts, &k.out)
+	}
+	return k.h.modifier.Batch(ctx, cql.BatchKind(k.batch.Type), k.items, &k.env, &k.opts, &k.out)
+}
+
+// write is modify, in both clusters if the tables move.
+func (k *call) write(ctx context.Context, body planner.Body) (exec.Result, error) {
+	if !k.h.migrating() {
+		return k.modify(ctx, body)
+	}
+	plans := appendModifications(nil, body)
+	for i := 0; body == nil && i < len(k.items); i++ {
+		plans = appendModifications(plans, k.items[i].Plan.Body)
+	}
+	moving := lists.Count(plans, func(p *planner.ModificationPlan) bool { return k.h.o.Migration.Moves(p.Table.Keyspace) })
+	if moving == 0 {
+		return k.modify(ctx, body)
+	}
+	if moving < len(plans) {
+		return exec.Result{}, cql.Invalidf("A batch cannot mix keyspaces that are being migrated with others")
+	}
+	var res exec.Result
+	err := k.h.o.Migration.Mirror(ctx, func(m exec.Mirror) (err error) {
+		k.opts.Mirror = m
+		res, err = k.modify(ctx, body)
+		k.opts.Mirror = nil
+		return err
+	})
+	return res, err
+}
+
+func appendModifications(dst []*planner.ModificationPlan, body planner.Body) []*planner.ModificationPlan {
+	switch body := body.(type) {
+	case *planner.ModificationPlan:
+		return append(dst, body)
+	case *planner.BatchPlan:
+		return append(dst, body.Statements...)
+	}
+	return dst
+}
