@@ -4,7 +4,10 @@ FUZZTIME  ?= 30s
 MODELTIME ?= 10m
 CUTS      ?= 20000
 SEEDS     ?= 2000
+KINDS     ?= Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days
 WEEKS     ?= 500
+ORIGIN    ?= 5.0.6
+MOVES     ?= 10
 OLDER     ?= cf1b80d
 BIN       := bin/helenus
 PAGE      := cmd/helenus/console/page
@@ -18,14 +21,14 @@ LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[1
 LONG_INTEGRATION := TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
-	TestGoClientsOnRing TestNoInternalErrorsInExtras
+	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras
 SIMULATED := ./cluster/coordinator ./cluster/metadata ./cluster/replica ./cluster/upkeep
 empty :=
 space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -112,9 +115,12 @@ powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened 
 sweep: ## every kind of file that a node writes, with failing writes and with damage; make test runs a sample
 	HELENUS_SWEEP=all $(GO) test -tags invariants ./cmd/helenus/sweep -count=1 -timeout 0 -parallel 8
 
+# Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
 simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
-	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/replica ./cluster/metadata -run 'Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days' \
-		-count=1 -timeout 0 -v | grep -v -e '^=== '
+	@for first in $$(seq 1 50 $(SEEDS)); do \
+		echo "seeds from $$first"; SIMULATOR_SEED=$$first SIMULATOR_SEEDS=$$(($(SEEDS) - first < 50 ? $(SEEDS) - first + 1 : 50)) \
+		$(GO) test -tags invariants ./cluster/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
+	done
 
 badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
 	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
@@ -149,8 +155,8 @@ bench-copy: build ## COPY of a million rows each way beside the real cqlsh, as r
 suites: build ## the drivers' own test suites against Helenus, on one node, on three and with ccm, with what fails and why
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./suites/run.sh
 
-temporal: build ## a Temporal server with Helenus as its database, killed under its workflows; the first run compiles for minutes
-	cd integration/temporal && $(GO) run . $(CURDIR)/$(BIN)
+temporal: build ## a Temporal server with Helenus as its database, killed under its workflows, or moved from Cassandra (TEMPORALFLAGS=-move); the first run compiles for minutes
+	cd integration/temporal && $(GO) run . $(TEMPORALFLAGS) $(CURDIR)/$(BIN)
 
 dashboards: build ## Prometheus checks /metrics and runs the queries of public Grafana dashboards (needs git; compiles for minutes)
 	cd integration/dashboards && HELENUS_BIN=$(CURDIR)/$(BIN) ./run.sh
@@ -163,6 +169,12 @@ medusa: build ## cassandra-medusa backs up and restores a node and a ring of thr
 
 migrate: build ## four nodes of Cassandra, one of them stale, move into three of Helenus and back (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -tags outside ./ring -run TestMigrateLive -count=1 -timeout 30m -v
+
+migrate-live: build ## three running nodes of Cassandra ORIGIN (5.0.6) move into three of Helenus under load and crashes, MOVES (10) times (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run TestLive -count=1 -timeout 0 -v
+
+bench-migrate: build ## a live migration's copy beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0
 
 abuse: build ## a million malformed frames, half-sent headers, floods and endless functions beside a good client
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_FRAMES=1000000 ABUSE_SECONDS=15 ABUSE_STRICT=1 $(GO) test ./abuse -run 'Campaign|HarmfulFunctions' -count=1 -timeout 40m -v

@@ -1,6 +1,6 @@
 // Command planted checks that the simulator's tests find well-known bugs of distributed databases. It plants the bugs
 // in Helenus one at a time. The source files do not change: the compiler gets modified copies instead (go build
-// -overlay). In the same way it takes out mends, whose absence the bad week must find.
+// -overlay). In the same way it takes out mends, whose absence the bad week must find, and the cures of a live migration.
 //
 //	go run ./planted [-run name] [-seeds n] [-v]
 package main
@@ -214,6 +214,9 @@ func trials(root, dir string, seeds int) (all []trial) {
 	}
 	for _, m := range mends {
 		all = append(all, trial{m.name, m.edits, func() (string, string, error) { return m.takeOut(root, dir, seeds) }})
+	}
+	for _, c := range cures {
+		all = append(all, trial{c.name, c.edits, func() (string, string, error) { return c.takeOut(root, dir) }})
 	}
 	return all
 }

@@ -91,15 +91,9 @@ var failedWeek = regexp.MustCompile(`(?s)FAIL .*?-replay '([^']*)'`)
 // takeOut runs bad weeks on a program without the mend, until one fails. That counts only if the whole program passes
 // the same steps. by has them.
 func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) {
-	list, err := overlay(root, dir, m.edits)
+	program, out, err := buildWith(root, dir, m.edits)
 	if err != nil {
-		return "", "", err
-	}
-	program := filepath.Join(dir, "helenus")
-	build := exec.Command("go", "build", "-tags", "invariants,faults", "-overlay", list, "-o", program, "./cmd/helenus")
-	build.Dir = root
-	if o, err := build.CombinedOutput(); err != nil {
-		return string(o), "", fmt.Errorf("it does not compile: %w", err)
+		return out, "", err
 	}
 	weeks := func(program string, flags ...string) (string, error) {
 		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "8", "-shrink", "0", "-patience", "60s"}, flags...)...)
@@ -120,4 +114,19 @@ func (m *mend) takeOut(root, dir string, seeds int) (out, by string, err error) 
 		return out + o, "", errors.New("the same steps fail with the mend too")
 	}
 	return out, failure[1], nil
+}
+
+// buildWith builds the program with some edits.
+func buildWith(root, dir string, edits []edit) (program, out string, err error) {
+	list, err := overlay(root, dir, edits)
+	if err != nil {
+		return "", "", err
+	}
+	program = filepath.Join(dir, "helenus")
+	build := exec.Command("go", "build", "-tags", "invariants,faults", "-overlay", list, "-o", program, "./cmd/helenus")
+	build.Dir = root
+	if o, err := build.CombinedOutput(); err != nil {
+		return "", string(o), fmt.Errorf("it does not compile: %w", err)
+	}
+	return program, "", nil
 }

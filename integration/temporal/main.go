@@ -1,12 +1,14 @@
 // Command temporal runs a Temporal server with a Helenus node as its database, and runs workflows on it. Half-way it
-// kills the node and starts it again.
+// kills the node and starts it again. With -move the server begins on Cassandra instead, and moves to the node.
 //
-//	temporal HELENUS
+//	temporal [-move] HELENUS
 package main
 
 import (
+	"bytes"
 	"context"
 	_ "embed"
+	"flag"
 	"fmt"
 	"log/slog"
 	"os"
@@ -39,12 +41,22 @@ const (
 // workflows is how many run at once, both before and after the node is killed.
 const workflows = 100
 
+var (
+	moving   = flag.Bool("move", false, "begin on Cassandra, and migrate while workflows run (needs Java and Maven)")
+	database = flag.String("serve", "", "for -move: only run a server on this database; the argument is its folder")
+)
+
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: temporal path/of/helenus")
+	flag.Parse()
+	if flag.NArg() != 1 {
+		fmt.Fprintln(os.Stderr, "usage: temporal [-move] path/of/helenus")
 		os.Exit(2)
 	}
-	if err := run(os.Args[1]); err != nil {
+	do := run
+	if *database != "" {
+		do = serveUntilKilled
+	}
+	if err := do(flag.Arg(0)); err != nil {
 		fmt.Fprintln(os.Stderr, "temporal:", err)
 		os.Exit(1)
 	}
@@ -61,17 +73,12 @@ func run(bin string) error {
 		return err
 	}
 	defer func() { _ = node.Process.Kill() }()
-	for _, args := range [][]string{
-		{"create", "-k", "temporal", "--rf", "1"},
-		{"-k", "temporal", "setup-schema", "-v", "0.0"},
-		{"-k", "temporal", "update-schema", "--schema-name", "cassandra/temporal"},
-	} {
-		// RunTool ends the process if it fails.
-		if err := cassandra.RunTool(append([]string{"temporal-cassandra-tool", "--ep", host}, args...)); err != nil {
-			return err
-		}
+	if *moving {
+		return move(bin, dir)
 	}
-	fmt.Println("Temporal's schema is there")
+	if err := createSchema(host); err != nil {
+		return err
+	}
 	stop, err := serve(dir)
 	if err != nil {
 		return err
@@ -94,11 +101,35 @@ func run(bin string) error {
 	return work()
 }
 
+func createSchema(host string) error {
+	for _, args := range [][]string{
+		{"create", "-k", "temporal", "--rf", "1"},
+		{"-k", "temporal", "setup-schema", "-v", "0.0"},
+		{"-k", "temporal", "update-schema", "--schema-name", "cassandra/temporal"},
+	} {
+		// RunTool ends the process if it fails.
+		if err := cassandra.RunTool(append([]string{"temporal-cassandra-tool", "--ep", host}, args...)); err != nil {
+			return err
+		}
+	}
+	fmt.Println("Temporal's schema is there")
+	return nil
+}
+
+func serveUntilKilled(dir string) error {
+	settings = bytes.Replace(settings, []byte(host), []byte(*database), 1)
+	_, err := serve(dir)
+	if err == nil {
+		time.Sleep(20 * time.Minute)
+	}
+	return err
+}
+
 // start starts a node with its data in dir, and returns when clients can connect.
 func start(bin, dir string) (*exec.Cmd, error) {
 	ready := filepath.Join(dir, "ready")
 	_ = os.Remove(ready) // left by the node before it was killed
-	cmd := exec.Command(bin, "start", "--data-dir", filepath.Join(dir, "data"), "--listen-address", host, "--port", "9042", "--admin-port", "0",
+	cmd := exec.Command(bin, "start", "--data-dir", filepath.Join(dir, "data"), "--listen-address", host, "--port", "9042", "--admin-address", host,
 		"--ready-file", ready)
 	if err := cmd.Start(); err != nil {
 		return nil, err

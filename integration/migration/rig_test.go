@@ -1,0 +1,237 @@
+package migration
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/integration/start"
+)
+
+var cassandra = os.Getenv("MIGRATE_ORIGIN")
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// eventually repeats f until it succeeds.
+func eventually(t testing.TB, f func() error) {
+	t.Helper()
+	err := f()
+	for began := time.Now(); err != nil && time.Since(began) < time.Minute; err = f() {
+		time.Sleep(100 * time.Millisecond)
+	}
+	must(t, err)
+}
+
+func newRing(t testing.TB, n int, env ...string) *start.Ring {
+	t.Helper()
+	r, err := start.NewRingOf(slices.Repeat([][]string{env}, n))
+	must(t, err)
+	t.Cleanup(func() {
+		if err := r.Stop(); err != nil {
+			t.Error(err)
+		}
+	})
+	return r
+}
+
+// lateExpiry lets rows expire after 2038.
+const lateExpiry = "HELENUS_STORAGE_COMPATIBILITY_MODE=NONE"
+
+// modern says that the origin tells the times of collections' elements, and has vectors and late expiries.
+var modern = cassandra == "" || cassandra >= "5"
+
+// originRing is three nodes of Helenus or of Cassandra.
+type originRing struct{ *start.Ring }
+
+// newOrigin starts the origin. Nodes of Cassandra that run already are used, and stay.
+func newOrigin(t testing.TB) originRing {
+	if cassandra == "" {
+		return originRing{newRing(t, 3, lateExpiry)}
+	}
+	o := originRing{start.Addresses("127.0.3"+cassandra[:1], 3)}
+	for i := range o.Nodes {
+		if o.judge(t, i, "status") != "running" {
+			t.Cleanup(func() { o.judge(t, i, "clean") })
+			o.judge(t, i, "start")
+		}
+	}
+	return o
+}
+
+func (o originRing) judge(t testing.TB, i int, verb string) string {
+	t.Helper()
+	cmd := exec.Command(filepath.Join(start.Root(), "integration", "oracle", "cassandra"), verb)
+	cmd.Env = append(os.Environ(), "JUDGE_HOST="+o.Host(i), "JUDGE_SEED="+o.Host(0))
+	if cassandra != "5.0.6" {
+		cmd.Env = append(cmd.Env, "JUDGE_VERSION="+cassandra)
+	}
+	if modern {
+		cmd.Env = append(cmd.Env, "JUDGE_YAML=storage_compatibility_mode: NONE")
+	}
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("cassandra %s: %v\n%s", verb, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// crash kills a node, calls meanwhile, and starts the node again.
+func (o originRing) crash(t testing.TB, i int, meanwhile func()) {
+	if cassandra == "" {
+		must(t, o.Kill(i))
+		meanwhile()
+		must(t, o.Restart(i))
+		return
+	}
+	must(t, exec.Command("kill", "-9", o.judge(t, i, "pid")).Run())
+	defer o.judge(t, i, "start")
+	defer o.judge(t, i, "stop") // waits for the process
+	meanwhile()
+}
+
+// observer is the address from which a test looks at the origin. The migration is told to ignore it.
+const observer = "127.0.0.99"
+
+func observing(c *gocql.ClusterConfig) {
+	c.Dialer = &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(observer)}}
+}
+
+// connect returns a session at QUORUM that repeats nothing.
+func connect(t testing.TB, r *start.Ring, options ...func(*gocql.ClusterConfig)) (s *gocql.Session) {
+	t.Helper()
+	eventually(t, func() (err error) {
+		c := gocql.NewCluster(r.Host(0))
+		c.Timeout, c.ReconnectInterval, c.NumConns, c.WriteCoalesceWaitTime = 30*time.Second, 200*time.Millisecond, 1, 0
+		c.Logger, c.PoolConfig.HostSelectionPolicy = gocql.NewLogger(gocql.LogLevelNone), gocql.TokenAwareHostPolicy(gocql.RoundRobinHostPolicy())
+		for _, set := range options {
+			set(c)
+		}
+		s, err = c.CreateSession()
+		return err
+	})
+	t.Cleanup(s.Close)
+	return s
+}
+
+func run(t testing.TB, s *gocql.Session, statements ...string) {
+	t.Helper()
+	for _, text := range statements {
+		if err := s.Query(text).Exec(); err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+	}
+}
+
+func keyspace(name string, replicas int) string {
+	return fmt.Sprintf("CREATE KEYSPACE IF NOT EXISTS %s WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': %d}", name, replicas)
+}
+
+func migrate(t testing.TB, r *start.Ring, args ...string) string {
+	t.Helper()
+	out, err := r.Migrate(0, args...)
+	must(t, err)
+	return out
+}
+
+// insist is migrate for a step that may be refused for a while, as after a restart.
+func insist(t testing.TB, r *start.Ring, args ...string) (out string) {
+	t.Helper()
+	eventually(t, func() (err error) {
+		out, err = r.Migrate(0, args...)
+		return err
+	})
+	return out
+}
+
+func refused(t testing.TB, r *start.Ring, why string, args ...string) {
+	t.Helper()
+	if out, err := r.Migrate(0, args...); err == nil || !strings.Contains(out, why) {
+		t.Fatalf("helenus migrate %v was not refused with %q:\n%s", args, why, out)
+	}
+}
+
+// awaitStatus waits until the status does or does not match a pattern.
+func awaitStatus(t testing.TB, r *start.Ring, pattern string, matches bool) {
+	t.Helper()
+	eventually(t, func() error {
+		if out := migrate(t, r, "status", "--json"); regexp.MustCompile(pattern).MatchString(out) != matches {
+			return fmt.Errorf("waiting for %s to be %v in %s", pattern, matches, out)
+		}
+		return nil
+	})
+}
+
+func nodetool(t testing.TB, r *start.Ring, i int, args ...string) {
+	t.Helper()
+	cmd, err := start.Command(append([]string{"nodetool", "-h", r.Host(i)}, args...)...)
+	must(t, err)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("nodetool %v: %v\n%s", args, err, out)
+	}
+}
+
+// hexValue takes any value as it comes.
+type hexValue string
+
+func (h *hexValue) UnmarshalCQL(_ gocql.TypeInfo, v []byte) error {
+	if *h = "null"; v != nil {
+		*h = hexValue(fmt.Sprintf("0x%x", v))
+	}
+	return nil
+}
+
+// rowsOf returns each row of a query as its columns' names and bytes.
+func rowsOf(q *gocql.Query) (rows [][]string, err error) {
+	it := q.Iter()
+	values, into := make([]hexValue, len(it.Columns())), []any{}
+	for i := range values {
+		into = append(into, &values[i])
+	}
+	for it.Scan(into...) {
+		var line []string
+		for i, c := range it.Columns() {
+			line = append(line, c.Name+"="+string(values[i]))
+		}
+		rows = append(rows, line)
+	}
+	return rows, it.Close()
+}
+
+// expectEqual compares the results of queries on both sides. Both count TTLs from the same second.
+func expectEqual(t testing.TB, when string, origin, target *gocql.Session, queries ...string) {
+	t.Helper()
+	now := int(time.Now().Unix())
+	for _, text := range queries {
+		var sides [2][][]string
+		for i, s := range []*gocql.Session{origin, target} {
+			eventually(t, func() (err error) {
+				sides[i], err = rowsOf(s.Query(text).Consistency(gocql.All).WithNowInSeconds(now).PageSize(500))
+				return err
+			})
+		}
+		for i := range min(len(sides[0]), len(sides[1])) {
+			for j, want := range sides[0][i] {
+				if got := sides[1][i][j]; got != want {
+					t.Fatalf("%s, the sides differ in %s, row %v: %.300s here, %.300s at the origin", when, text[strings.Index(text, "FROM"):], sides[0][i][:2], got, want)
+				}
+			}
+		}
+		if len(sides[0]) != len(sides[1]) || len(sides[0]) == 0 {
+			t.Fatalf("%s, the sides differ in %s: %d rows here, %d at the origin", when, text, len(sides[1]), len(sides[0]))
+		}
+	}
+}
