@@ -22,8 +22,8 @@ import (
 // MigrationPort is what a live migration needs of a node besides reads and writes: the log, the peers and tombstones.
 type MigrationPort struct{ n *core }
 
-// MigrationPortOf returns the port of an open node.
-func MigrationPortOf(n *Node) MigrationPort { return MigrationPort{n.core} }
+// MigrationPort returns the port of an open node.
+func (n *core) MigrationPort() MigrationPort { return MigrationPort{n} }
 
 // Self returns this node.
 func (p MigrationPort) Self() *ring.Node { return p.n.self }

@@ -128,8 +128,8 @@ func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []pla
 		if o.Kind == planner.OpCompute && !st.blind {
 			a = Assignment{Kind: planner.OpSet, Column: o.Column, Value: planner.Value{Unset: true}} // see noteSum
 		} else if o.Subtracts {
-a.Kind = planner.OpDecrement
-}
+			a.Kind = planner.OpDecrement
+		}
 		if s.Assignments = append(s.Assignments, a); !st.blind || !o.NeedsRead() {
 			here = append(here, o)
 		} else if err := guardListRead(st.env.Guard, &o); err != nil {

@@ -73,7 +73,7 @@ func (t *trouble) get() error {
 
 // New returns a Service that answers other nodes. It does nothing else before Run.
 func New(o Options) *Service {
-	s := &Service{o: o, node: o.Node, port: cluster.MigrationPortOf(o.Node), logins: logins{fs: o.FS, dir: o.Dir}}
+	s := &Service{o: o, node: o.Node, port: o.Node.MigrationPort(), logins: logins{fs: o.FS, dir: o.Dir}}
 	s.port.Serve(s.serve)
 	return s
 }
