@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // routeViews implements storage.ViewRouter. Each base replica sends its view updates to one view replica, itself if
@@ -37,8 +38,9 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 			send(to, m)
 		}
 	}
+	spread := r.spreadRemovals(base, changes)
 	if len(parcels) == 0 {
-		return here, nil
+		return here, spread
 	}
 	ids, records := make([]schema.UUID, len(parcels)), make([][]byte, len(parcels))
 	views := make([]schema.UUID, len(parcels))
@@ -54,7 +56,63 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 				}
 			})
 		}
+		if spread != nil {
+			spread()
+		}
 	}
+}
+
+// spreadRemovals returns what sends updates to the other live view replicas of this data center too, or nil if none of them
+// removes a row. After a failed write this node may be the only one that has had the old row, while reads have brought
+// its view row to all view replicas. These copies are sent once. If they get lost, a repair of the view does their work.
+func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) func() {
+	if !slices.ContainsFunc(changes, removesRow) {
+		return nil
+	}
+	var nodes []*ring.Node
+	var records [][]request.Mutation
+	for _, m := range changes {
+		p := r.opts.Placement(m.Table)
+		if p == nil || p.Other() != nil {
+			continue
+		}
+		partners := r.partners(p, base, m.Token)
+		for _, n := range r.near(p, m.Token) {
+			if partners == nil || ring.Has(partners, n.ID) || !r.opts.Alive(n) {
+				continue
+			}
+			if !slices.Contains(nodes, n) {
+				nodes, records = append(nodes, n), append(records, nil)
+			}
+			i := slices.Index(nodes, n)
+			records[i] = append(records[i], m)
+		}
+	}
+	if nodes == nil {
+		return nil
+	}
+	return func() {
+		for i, n := range nodes {
+			r.opts.Send(n, records[i][0].Table.ID, request.EncodeMutations(nil, records[i]), func(error) {})
+		}
+	}
+}
+
+// removesRow reports whether a view update deletes its row or ends its marker.
+func removesRow(m request.Mutation) (removes bool) {
+	if m.Stats.MinLocal == row.NoLocal {
+		return false
+	}
+	var x row.Row
+	_ = m.EachRow(&x, func([]byte) { // this node has just built the mutation
+		removes = removes || x.Liveness.TTL == row.ExpiredTTL || !x.Deletion.IsLive() && x.Deletion.Deletes(x.Liveness.Timestamp)
+	})
+	return removes
+}
+
+// near returns the replicas of a token among which partners are chosen.
+func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
+	return lists.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 }
 
 // targets returns the view replicas that this node sends an update to. While data move, nodes may disagree on their
@@ -77,10 +135,7 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 // The partners of base replicas that are down are added. This node may be the only other one that has the old row, and
 // one view replica alone cannot take that row out of a read at QUORUM.
 func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring.Node) {
-	near := func(list []*ring.Node) []*ring.Node {
-		return lists.Filter(list, func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
-	}
-	bases, views := near(p.Replicas(base)), near(p.Replicas(of))
+	bases, views := r.near(p, base), r.near(p, of)
 	if !ring.Has(bases, r.opts.Host) {
 		return nil
 	}

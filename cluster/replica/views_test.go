@@ -111,7 +111,12 @@ func TestViews(t *testing.T) {
 }
 
 // TestViewWithoutReplica changes a row at QUORUM while a replica is down. Of the other two, only one has the old row.
-func TestViewWithoutReplica(t *testing.T) {
+func TestViewWithoutReplica(t *testing.T) { changeRareRow(t, true) }
+
+// TestViewOfFailedWrite changes a row that only one replica has ever had, and that a read has spread in the view.
+func TestViewOfFailedWrite(t *testing.T) { changeRareRow(t, false) }
+
+func changeRareRow(t *testing.T, crash bool) {
 	for seed := range uint64(12) {
 		r := newRing(t, seed, 6, 3)
 		key := intBytes(int(seed))
@@ -146,12 +151,18 @@ func TestViewWithoutReplica(t *testing.T) {
 			}
 			return nodes
 		}
-		write(1, on(0), on(1))
+		if write(1, on(0)); crash {
+			write(1, on(1))
+		}
 		on(0).coord.StartRead(t.Context(), r.placement, view, cql.All, func(*answer.Answer, error) {})
 		if r.world.Run(time.Second); showing() != 3 {
 			t.Fatalf("seed %d: the read repair has brought the row to %d view replicas", seed, showing())
 		}
-		on(1).crash()
+		if crash {
+			on(1).crash()
+		} else {
+			write(2, on(1))
+		}
 		r.world.Run(3 * time.Second)
 		if write(2, on(0), on(2)); showing() > 1 {
 			t.Errorf("seed %d: a quorum of the view still has the old row", seed)
