@@ -156,6 +156,7 @@ type Options struct {
 	ReadRepair            string // BLOCKING or NONE
 	AllowAutoSnapshot     *bool  // nil if not given
 	IncrementalBackups    *bool  // nil if not given
+	Transactions          Transactions
 }
 
 // AllColumns returns the columns in the order of SELECT *: partition key, clustering, static, regular. The caller owns

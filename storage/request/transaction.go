@@ -1,0 +1,26 @@
+package request
+
+import (
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Partition names a partition.
+type Partition struct {
+	Table *schema.Table
+	Key   []byte
+}
+
+// Transaction reads some partitions and then writes some, as if in one moment. Its runner keeps none of its memory.
+type Transaction struct {
+	// Reads have one key each, and use no index. A partition may have several.
+	Reads []*Read
+	// Writes lists each partition that Decide may change. It may have duplicates.
+	Writes []Partition
+	// Decide gets the live rows of each read, at least up to its limits, and returns the changes. It does not close the
+	// iterators. timestamp, in microseconds, is for all writes and for the positions of list elements. Each attempt calls
+	// Decide again, on any goroutine, and only the last call counts.
+	Decide func(rows []row.Iterator, timestamp int64) ([]Mutation, error)
+	// Explicit is set for BEGIN TRANSACTION, and not for the other statements on transactional tables.
+	Explicit bool
+}
