@@ -91,6 +91,23 @@ func (m *memory) CAS(ctx context.Context, c CAS, _, _ cql.Consistency) (bool, er
 	return applied, m.Write(ctx, ms, cql.WriteCAS, cql.One)
 }
 
+func (m *memory) Transact(ctx context.Context, t *request.Transaction, cl cql.Consistency) error {
+	rows := make([]row.Iterator, len(t.Reads))
+	for i, rd := range t.Reads {
+		it, err := m.Read(ctx, rd, cl)
+		if err != nil {
+			return err
+		}
+		defer it.Close()
+		rows[i] = it
+	}
+	ms, err := t.Decide(rows, m.Timestamp(0))
+	if err != nil {
+		return err
+	}
+	return m.Write(ctx, ms, cql.WriteCAS, cl)
+}
+
 func (m *memory) apply(mu *request.Mutation) error {
 	t := mu.Table
 	layout := row.NewLayout(t)

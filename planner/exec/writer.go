@@ -18,6 +18,9 @@ type Writer interface {
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
 	// CAS executes a conditional change. serial is the consistency level of the Paxos round, commit that of the write.
 	CAS(ctx context.Context, c CAS, serial, commit cql.Consistency) (applied bool, err error)
+	// Transact runs a transaction on transactional tables. Its writes reach level cl before it returns. An error of
+	// t.Decide is returned unchanged.
+	Transact(ctx context.Context, t *request.Transaction, cl cql.Consistency) error
 	// Truncate removes all rows of t.
 	Truncate(ctx context.Context, t *schema.Table) error
 	// Schema returns the newest schema.

@@ -28,9 +28,10 @@ const (
 	V5 Version = 5 // SASI indexes and index_analyzer in the schema
 	V6 Version = 6 // a live migration in the metadata log
 	V7 Version = 7 // expiry times after 2038, which earlier programs would cut short
+	V8 Version = 8 // transactional tables in the schema, and the votes on their transactions
 
 	// Newest is the latest version that this program knows.
-	Newest = V7
+	Newest = V8
 )
 
 // NewerError says that a file or folder has a version that this program does not know.
