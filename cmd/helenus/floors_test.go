@@ -89,6 +89,7 @@ var floors = map[string]string{
 	"cluster/ring":            "cql cql/schema cql/token",
 	"cluster/cable":           "",
 	"cluster/linear":          "",
+	"cluster/serial":          "",
 	"cluster/spareport":       "",
 	"cluster/gossip":          "cluster/messaging",
 	"cluster/messaging":       "cql cql/socket cql/certs cql/latency",

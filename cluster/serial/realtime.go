@@ -1,0 +1,32 @@
+package serial
+
+import (
+	"cmp"
+	"slices"
+)
+
+// orderByTime puts each committed transaction before all that start after its end. A chain of junctions, one for each end, keeps the
+// number of edges linear: a transaction enters the chain at its end, and is reached from the last end before its start.
+func (c *checker) orderByTime() {
+	var ended []int
+	for i, t := range c.history {
+		if t.Outcome == Committed {
+			ended = append(ended, i)
+		}
+	}
+	slices.SortFunc(ended, func(a, b int) int { return cmp.Compare(c.history[a].End, c.history[b].End) })
+	chain := make([]int, len(ended))
+	for n, i := range ended {
+		chain[n] = c.graph.junction()
+		c.graph.add(i, edge{to: chain[n], kind: realTime})
+		if n > 0 {
+			c.graph.add(chain[n-1], edge{to: chain[n], kind: realTime})
+		}
+	}
+	for i, t := range c.history {
+		before, _ := slices.BinarySearchFunc(ended, t.Start, func(e int, start int64) int { return cmp.Compare(c.history[e].End, start) })
+		if before > 0 {
+			c.graph.add(chain[before-1], edge{to: i, kind: realTime})
+		}
+	}
+}

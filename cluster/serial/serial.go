@@ -1,0 +1,202 @@
+// Package serial checks whether a history of transactions that read lists and append to them is strictly serializable.
+//
+// The longest list that was read of a key tells the order of its appends. That order, the reads and the real time each say that one
+// transaction precedes another. The history is strictly serializable if these edges form no cycle.
+//
+// Floor: below all; only tests use it. Source of the idea: Kingsbury and Alvaro, "Elle" (VLDB 2020).
+package serial
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Outcome is what a client knows about its transaction.
+type Outcome uint8
+
+// The outcomes of a transaction.
+const (
+	Committed Outcome = iota
+	Aborted           // certainly not applied
+	Unknown           // applied at any time after its start, or never
+)
+
+// Read is the list of a key before the appends of the reading transaction.
+type Read struct {
+	Key  string
+	List []int64
+}
+
+// Append adds a value to the end of a list. A history must not append one value to one key twice.
+type Append struct {
+	Key   string
+	Value int64
+}
+
+// Transaction is one attempt of a client. It may append to a key that it does not read, and several times to one key.
+type Transaction struct {
+	// Start and End come from one clock for the whole history. Equal times count as overlapping. End counts only when Committed.
+	Start, End int64
+	Outcome    Outcome
+	Reads      []Read // count only when Committed
+	Appends    []Append
+}
+
+// Check returns an error unless one order of the transactions explains all reads and respects real time. All lists begin empty.
+// The history must end with committed reads of all keys. The error names transactions by their index: T0 is history[0].
+func Check(history []Transaction) error {
+	c := checker{history: history, byKey: map[string]*list{}, applied: make([]bool, len(history)), graph: newGraph(len(history))}
+	for _, step := range []func() error{c.collect, c.orderAppends, c.orderReads, c.orderUnseen} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	c.orderByTime()
+	if cycle := c.graph.shortCycle(); cycle != nil {
+		return c.explain(cycle)
+	}
+	return nil
+}
+
+// checker turns a history into a graph. The node of a transaction is its index in the history.
+type checker struct {
+	history []Transaction
+	byKey   map[string]*list
+	lists   []*list // in the order of the history, so that one history always gives the same error
+	applied []bool  // for each transaction: a read shows one of its appends
+	graph   *graph
+}
+
+// list is what the history tells about one key.
+type list struct {
+	key     string
+	writes  []write // in the order of the history
+	byValue map[int64]int
+	longest []int64
+	reader  int   // a transaction that has read longest
+	writers []int // for each value of longest, the transaction that has appended it
+	current []int // the transactions that have read all of longest
+}
+
+// write is one append.
+type write struct {
+	transaction int
+	value       int64
+	seen        bool // the longest list has it
+}
+
+func (c *checker) list(key string) *list {
+	l := c.byKey[key]
+	if l == nil {
+		l = &list{key: key, byValue: map[int64]int{}}
+		c.byKey[key] = l
+		c.lists = append(c.lists, l)
+	}
+	return l
+}
+
+// collect sorts the appends by key, and finds the longest read of each key.
+func (c *checker) collect() error {
+	for i, t := range c.history {
+		for _, a := range t.Appends {
+			l := c.list(a.Key)
+			if first, ok := l.byValue[a.Value]; ok {
+				return fmt.Errorf("bad history: T%d and T%d both append %d to %q", l.writes[first].transaction, i, a.Value, a.Key)
+			}
+			l.byValue[a.Value] = len(l.writes)
+			l.writes = append(l.writes, write{transaction: i, value: a.Value})
+		}
+		if t.Outcome != Committed {
+			continue
+		}
+		if t.End < t.Start {
+			return fmt.Errorf("bad history: T%d ends before it starts", i)
+		}
+		for _, r := range t.Reads {
+			if l := c.list(r.Key); len(r.List) > len(l.longest) {
+				l.longest, l.reader = r.List, i
+			}
+		}
+	}
+	return nil
+}
+
+// orderAppends finds the writer of each value of the longest lists, and adds the ww edges.
+func (c *checker) orderAppends() error {
+	for _, l := range c.lists {
+		for at, value := range l.longest {
+			n, ok := l.byValue[value]
+			if !ok {
+				return fmt.Errorf("stray value: T%d reads %d in %q, which nobody has appended", l.reader, value, l.key)
+			}
+			w := &l.writes[n]
+			switch {
+			case w.seen:
+				return fmt.Errorf("duplicate: T%d reads %d of T%d twice in %q", l.reader, value, w.transaction, l.key)
+			case c.history[w.transaction].Outcome == Aborted:
+				return fmt.Errorf("aborted read: T%d reads %d in %q, which the aborted T%d has appended", l.reader, value, l.key, w.transaction)
+			case n > 0 && l.writes[n-1].transaction == w.transaction && (at == 0 || l.longest[at-1] != l.writes[n-1].value):
+				return fmt.Errorf("torn appends: T%d appends %d and then %d to %q, but T%d does not read them in a row",
+					w.transaction, l.writes[n-1].value, value, l.key, l.reader)
+			}
+			w.seen, c.applied[w.transaction] = true, true
+			l.writers = append(l.writers, w.transaction)
+			if at > 0 && l.writers[at-1] != w.transaction {
+				c.graph.add(l.writers[at-1], edge{w.transaction, writeWrite, l})
+			}
+		}
+	}
+	return nil
+}
+
+// orderReads puts each reader after the last append that it sees (wr) and before the first that it misses (rw).
+func (c *checker) orderReads() error {
+	for i, t := range c.history {
+		if t.Outcome != Committed {
+			continue
+		}
+		for _, r := range t.Reads {
+			l, n := c.byKey[r.Key], len(r.List)
+			if !slices.Equal(r.List, l.longest[:n]) {
+				at := 0
+				for r.List[at] == l.longest[at] {
+					at++
+				}
+				return fmt.Errorf("no prefix: at index %d of %q, T%d reads %d and T%d reads %d", at, l.key, i, r.List[at], l.reader, l.longest[at])
+			}
+			if n > 0 {
+				c.graph.add(l.writers[n-1], edge{i, writeRead, l}) // a cycle by itself if the transaction sees its own append
+			}
+			if n == len(l.longest) {
+				l.current = append(l.current, i)
+			} else if l.writers[n] != i {
+				c.graph.add(i, edge{l.writers[n], readWrite, l})
+			}
+		}
+	}
+	return nil
+}
+
+// orderUnseen handles the appends that no read shows. A committed one is lost. An Unknown transaction that shows at another key may
+// have come after the last read of this key, so it is put after all readers.
+func (c *checker) orderUnseen() error {
+	for _, l := range c.lists {
+		hub := -1
+		for _, w := range l.writes {
+			switch {
+			case w.seen:
+			case c.history[w.transaction].Outcome == Committed:
+				return fmt.Errorf("lost append: T%d has committed %d to %q, but no read shows it", w.transaction, w.value, l.key)
+			case c.applied[w.transaction]:
+				if hub < 0 {
+					hub = c.graph.junction()
+					for _, reader := range l.current {
+						c.graph.add(reader, edge{hub, unseenWrite, l})
+					}
+				}
+				c.graph.add(hub, edge{w.transaction, unseenWrite, l})
+			}
+		}
+	}
+	return nil
+}
