@@ -85,7 +85,10 @@ func (s *scope) prepareSchema(st ast.Statement) (d definition, ok bool, err erro
 	case *ast.AlterView:
 		var ks, name string
 		ks, name, err = s.qualify(st.View)
-		def := schema.ViewAlter{Keyspace: ks, Name: name, IfExists: st.IfExists, With: properties(st.With)}
+		def := schema.ViewAlter{Keyspace: ks, Name: name, IfExists: st.IfExists}
+		if err == nil {
+			def.With, err = s.tableProperties(st.With)
+		}
 		d = func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.AlterView(n, e, def) }
 	case *ast.DropView:
 		d, err = s.drop(st.View, st.IfExists, schema.DropView)

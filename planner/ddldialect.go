@@ -50,18 +50,21 @@ func (s *scope) dialectNeeds(st ast.Statement) []auth.Need {
 	return nil
 }
 
-// transactionOptions holds the table options of Cassandra 6.0 about transactions, with the values that turn them off.
-var transactionOptions = map[string]string{"transactional_mode": "off", "transactional_migration_from": "none", "fast_path": "keyspace"}
+// accordOptions holds the table options of Cassandra 6.0 that steer its own protocol, with the values that Helenus
+// takes and ignores.
+var accordOptions = map[string][]string{"transactional_migration_from": {"none"}, "fast_path": {"keyspace", "simple"}}
 
-// tableProperties converts the options of a table. The dialect 6.0 takes those that its DESCRIBE prints for a table
-// without transactions.
+// tableProperties converts the options of a table or view. The dialect 6.0 takes all that its DESCRIBE prints.
 func (s *scope) tableProperties(list []ast.Property) (kept []schema.Property, err error) {
+	six := s.env.Dialect == cql.Dialect6
 	for _, p := range properties(list) {
-		switch off, known := transactionOptions[p.Name]; {
-		case !known || s.env.Dialect != cql.Dialect6:
+		switch ignored := accordOptions[p.Name]; {
+		case p.Name == schema.ModeOption && !six:
+			return nil, cql.Syntaxf("Unknown property '%s'. It needs cql_dialect: 6.0", p.Name)
+		case ignored == nil || !six:
 			kept = append(kept, p)
-		case !strings.EqualFold(p.Value, off):
-			return nil, cql.Invalidf("Transactions are not supported by Helenus, so %s must be '%s'", p.Name, off)
+		case !slices.Contains(ignored, strings.ToLower(p.Value)):
+			return nil, cql.Invalidf("%s is not used by Helenus, so it must be '%s'", p.Name, strings.Join(ignored, "' or '"))
 		}
 	}
 	return kept, nil

@@ -23,7 +23,10 @@ func (s *scope) createView(st *ast.CreateView) (definition, error) {
 	case slices.ContainsFunc(st.Where, s.binds):
 		return nil, cql.Invalidf("Bind variables are not allowed in CREATE MATERIALIZED VIEW statements")
 	}
-	def := schema.ViewDef{Keyspace: ks, Name: name, IfNotExists: st.IfNotExists, Base: st.Table.Name, Key: schema.KeyDef(st.Key), With: properties(st.With)}
+	def := schema.ViewDef{Keyspace: ks, Name: name, IfNotExists: st.IfNotExists, Base: st.Table.Name, Key: schema.KeyDef(st.Key)}
+	if def.With, err = s.tableProperties(st.With); err != nil {
+		return nil, err
+	}
 	for i := range st.Items {
 		x := &st.Items[i]
 		c := schema.ViewColumn{Text: x.String(), Alias: x.Alias != ""}

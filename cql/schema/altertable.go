@@ -375,6 +375,7 @@ func (a *alteration) with(p properties) error {
 		return err
 	}
 	o := &a.t.Options
+	o.Transactions = a.old.Options.Transactions.toward(o.Transactions.Mode)
 	if len(a.old.Views) > 0 && o.GCGraceSeconds == 0 {
 		return cql.Invalidf("Cannot alter gc_grace_seconds of the base table of a materialized view to 0, %s", undeliveredIn)
 	}
@@ -393,5 +394,5 @@ func changeOptions(env *Env, p properties, t *Table) error {
 	if t.Counter && t.Options.DefaultTTL > 0 {
 		return cql.Invalidf(errCounterTTL)
 	}
-	return nil
+	return setMode(p, t)
 }

@@ -32,6 +32,8 @@ func FormatOf(c Change) byte {
 
 func formatOfTables(tables ...*Table) byte {
 	switch {
+	case slices.ContainsFunc(tables, (*Table).Transactional):
+		return 8
 	case slices.ContainsFunc(tables, func(t *Table) bool { return slices.ContainsFunc(t.Indexes, (*Index).isNewer) }):
 		return 5
 	case slices.ContainsFunc(tables, (*Table).extended):
@@ -41,7 +43,7 @@ func formatOfTables(tables ...*Table) byte {
 }
 
 // newestFormat is the greatest result of FormatOf.
-const newestFormat = 5
+const newestFormat = 8
 
 const (
 	opPutKeyspace = iota + 1
@@ -56,6 +58,7 @@ const (
 	opRemoveFunction
 	opPutExtended // see codecextras.go
 	opPutNote
+	opPutTransactional // the fields of Transactions, a byte each, and then the table as it would be without them
 )
 
 // maxTypeDepth is how deep the types of a change may be nested. All versions must agree on it, or they would differ in
@@ -120,7 +123,7 @@ func decodeChange(b []byte, maxDepth int) (Change, error) {
 		c = &PutKeyspace{d.string(), d.bool(), d.stringMap()}
 	case opRemoveKeyspace:
 		c = &RemoveKeyspace{d.string()}
-	case opPutTable, opPutView, opPutExtended:
+	case opPutTable, opPutView, opPutExtended, opPutTransactional:
 		c = &PutTable{d.tableOrView(op)}
 	case opPutTables:
 		c = &PutTables{d.tables()}
@@ -230,6 +233,9 @@ func appendTable(dst []byte, t *Table) []byte {
 }
 
 func appendTableOrView(dst []byte, t *Table) []byte {
+	if x := t.Options.Transactions; t.Transactional() {
+		dst = append(types.AppendBool(append(dst, opPutTransactional, byte(x.Mode)), x.Changing), byte(x.From))
+	}
 	if t.extended() {
 		return appendExtras(appendPlain(append(dst, opPutExtended), t), t)
 	}
@@ -482,6 +488,18 @@ func (d *decoder) table() *Table {
 
 // tableOrView decodes a table or view, after the byte op.
 func (d *decoder) tableOrView(op byte) *Table {
+	if op != opPutTransactional {
+		return d.withExtras(op)
+	}
+	x := Transactions{TransactionalMode(d.byte()), d.bool(), TransactionalMode(d.byte())}
+	t := d.withExtras(d.byte())
+	t.Options.Transactions = x
+	d.bad = d.bad || !t.Transactional() || max(x.Mode, x.From) > FullTransactions || !x.Changing && x.From != TransactionsOff ||
+		t.Counter || t.View != nil
+	return t
+}
+
+func (d *decoder) withExtras(op byte) *Table {
 	if op != opPutExtended {
 		return d.plain(op)
 	}

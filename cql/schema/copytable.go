@@ -80,6 +80,7 @@ func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 	used := map[string]bool{}
 	t := from.clone()
 	t.Keyspace, t.Name, t.Dropped, t.Readded, t.Indexes, t.Views, t.Notes = k.Name, name, nil, nil, nil, nil, nil
+	t.Options.Transactions = Transactions{Mode: from.Options.Transactions.Mode}
 	var err error
 	t.edit(func(c *Column) *Column {
 		n := *c

@@ -245,7 +245,7 @@ func (t *Table) propertiesToPrint(internals bool) []string {
 	if t.View == nil {
 		p = append(p, fmt.Sprintf("default_time_to_live = %d", o.DefaultTTL))
 	}
-	return append(p,
+	p = append(p,
 		"extensions = {"+join(extensions)+"}",
 		fmt.Sprintf("gc_grace_seconds = %d", o.GCGraceSeconds),
 		fmt.Sprintf("incremental_backups = %t", !isFalse(o.IncrementalBackups)),
@@ -253,6 +253,9 @@ func (t *Table) propertiesToPrint(internals bool) []string {
 		fmt.Sprintf("memtable_flush_period_in_ms = %d", o.MemtableFlushPeriodMs),
 		fmt.Sprintf("min_index_interval = %d", o.MinIndexInterval),
 		"read_repair = "+quote(o.ReadRepair),
-		"speculative_retry = "+quote(o.SpeculativeRetry),
 	)
+	if mode := o.Transactions.Mode; mode != TransactionsOff {
+		p = append(p, ModeOption+" = "+quote(mode.String()))
+	}
+	return append(p, "speculative_retry = "+quote(o.SpeculativeRetry))
 }

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ func CreateTable(s *Snapshot, env *Env, d TableDef) (Result, error) {
 	if err := b.build(key); err != nil {
 		return Result{}, err
 	}
-	if err := checkTableName(d.Keyspace, d.Name); err != nil {
+	if err := cmp.Or(setMode(p, t), checkTableName(d.Keyspace, d.Name)); err != nil {
 		return Result{}, err
 	}
 	return done(&PutTable{t}, event("CREATED", "TABLE", d.Keyspace, d.Name))

@@ -15,7 +15,7 @@ import (
 // tableOptions are the properties of CREATE and ALTER TABLE.
 const tableOptions = " additional_write_policy allow_auto_snapshot bloom_filter_fp_chance caching cdc comment compaction " +
 	"compression crc_check_chance default_time_to_live extensions gc_grace_seconds id incremental_backups max_index_interval " +
-	"memtable memtable_flush_period_in_ms min_index_interval read_repair speculative_retry "
+	"memtable memtable_flush_period_in_ms min_index_interval read_repair speculative_retry " + ModeOption + " "
 
 // IsTableOption reports whether name is a property of tables.
 func IsTableOption(name string) bool { return listed(tableOptions, name) }
@@ -153,7 +153,7 @@ func (o *Options) equal(p *Options) bool {
 		a.CRCCheckChance == b.CRCCheckChance && a.DefaultTTL == b.DefaultTTL && a.GCGraceSeconds == b.GCGraceSeconds &&
 		a.MaxIndexInterval == b.MaxIndexInterval && a.MinIndexInterval == b.MinIndexInterval &&
 		a.MemtableFlushPeriodMs == b.MemtableFlushPeriodMs && a.SpeculativeRetry == b.SpeculativeRetry &&
-		a.AdditionalWritePolicy == b.AdditionalWritePolicy && a.ReadRepair == b.ReadRepair
+		a.AdditionalWritePolicy == b.AdditionalWritePolicy && a.ReadRepair == b.ReadRepair && a.Transactions == b.Transactions
 }
 
 func isTrue(b *bool) bool  { return b != nil && *b }

@@ -1,5 +1,12 @@
 package schema
 
+import (
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+)
+
 // TransactionalMode is the table option transactional_mode.
 type TransactionalMode uint8
 
@@ -9,6 +16,14 @@ const (
 	MixedReads                         // all writes are transactions, and so are reads at SERIAL
 	FullTransactions                   // all reads of named partitions are transactions too
 )
+
+// ModeOption is the name of the table option.
+const ModeOption = "transactional_mode"
+
+var modeNames = []string{"off", "mixed_reads", "full"}
+
+// String returns the mode as the option spells it.
+func (m TransactionalMode) String() string { return modeNames[m] }
 
 // Transactions says how a table takes part in transactions. The zero value means that it does not.
 type Transactions struct {
@@ -25,4 +40,48 @@ func (t *Table) Transactional() bool { return t.Options.Transactions != Transact
 // TakesTransactions reports whether BEGIN TRANSACTION may use the table.
 func (t *Table) TakesTransactions() bool {
 	return t.Transactional() && !t.Options.Transactions.Changing
+}
+
+// setMode applies the option transactional_mode, if p has it, to a table without rows that is not shared yet.
+func setMode(p properties, t *Table) error {
+	name, given, err := p.text(ModeOption)
+	if !given {
+		return err
+	}
+	i := slices.Index(modeNames, strings.ToLower(name))
+	switch mode := TransactionalMode(i); {
+	case i < 0:
+		return cql.Configf("Invalid value '%s' for option '%s': only 'off', 'mixed_reads' and 'full' are allowed", name, ModeOption)
+	case mode == TransactionsOff:
+	case t.Counter:
+		return cql.Invalidf("Counters are not supported with Accord for table %s.%s", t.Keyspace, t.Name)
+	case t.View != nil:
+		return cql.Invalidf("Cannot set %s for a materialized view. Set it for the base table", ModeOption)
+	case IsSystem(t.Keyspace):
+		return cql.Invalidf("Cannot set %s for a table of the keyspace %s", ModeOption, t.Keyspace)
+	}
+	t.Options.Transactions = Transactions{Mode: TransactionalMode(i)}
+	return nil
+}
+
+// toward returns the state after an ALTER TABLE that asks for a mode.
+func (x Transactions) toward(mode TransactionalMode) Transactions {
+	if !x.Changing && (x.Mode == TransactionsOff) != (mode == TransactionsOff) {
+		x.Changing, x.From = true, x.Mode
+	}
+	x.Mode = mode
+	return x
+}
+
+// FinishModeChange ends the change of a table to mode. It does nothing if the table is gone, is not changing, or is
+// changing to another mode by now.
+func FinishModeChange(s *Snapshot, id UUID, mode TransactionalMode) (Result, error) {
+	old := s.ByID.At(id)
+	if old == nil || !old.Options.Transactions.Changing || old.Options.Transactions.Mode != mode {
+		return noOp()
+	}
+	t := old.clone()
+	t.Options.Transactions = Transactions{Mode: mode}
+	t.Finish()
+	return done(&PutTable{t}, event("UPDATED", "TABLE", t.Keyspace, t.Name))
 }

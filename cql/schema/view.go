@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -140,7 +141,7 @@ func CreateView(s *Snapshot, env *Env, d ViewDef) (Result, error) {
 	if err := setOptions(env, p, &b.t.Options, true); err != nil {
 		return Result{}, err
 	}
-	if err := b.t.Options.validate(); err != nil {
+	if err := cmp.Or(b.t.Options.validate(), setMode(p, b.t)); err != nil {
 		return Result{}, err
 	}
 	if err := checkTableName(d.Keyspace, d.Name); err != nil {
@@ -341,7 +342,7 @@ func AlterView(s *Snapshot, env *Env, d ViewAlter) (Result, error) {
 	if err := setOptions(env, p, &t.Options, false); err != nil {
 		return Result{}, err
 	}
-	if err := t.Options.validate(); err != nil {
+	if err := cmp.Or(t.Options.validate(), setMode(p, t)); err != nil {
 		return Result{}, err
 	}
 	switch {

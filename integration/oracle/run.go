@@ -90,16 +90,30 @@ func (r *Runner) Run(s *Script) ([]Answer, error) {
 // clean drops the keyspaces of a script.
 func (r *Runner) clean(script string) error {
 	for _, suffix := range []string{"", "_2", "_3"} {
-		step := Step{Text: "DROP KEYSPACE IF EXISTS " + keyspaceOf(script) + suffix, Level: 1}
-		lines, err := r.exchange(&step)
+		drop := "DROP KEYSPACE IF EXISTS " + keyspaceOf(script) + suffix
+		err := r.must(drop)
+		if _, tables, found := strings.Cut(fmt.Sprint(err), "as it contains accord tables. ("); found { // 6.0 wants them dropped first
+			for table := range strings.SplitSeq(strings.TrimSuffix(tables, ")"), ",") {
+				if err := r.must("DROP TABLE " + table); err != nil {
+					return err
+				}
+			}
+			err = r.must(drop)
+		}
 		if err != nil {
 			return err
 		}
-		if len(lines) > 0 && strings.HasPrefix(lines[0], "error") {
-			return fmt.Errorf("%s: %s", step.Text, lines[0])
-		}
 	}
 	return nil
+}
+
+// must runs a statement that is no part of a script, and returns the server's error too.
+func (r *Runner) must(text string) error {
+	lines, err := r.exchange(&Step{Text: text, Level: 1})
+	if err == nil && len(lines) > 0 && strings.HasPrefix(lines[0], "error") {
+		return fmt.Errorf("%s: %s", text, lines[0])
+	}
+	return err
 }
 
 // watch opens the connection that receives schema events.

@@ -129,10 +129,11 @@ func (p *scriptParser) line() error {
 	return nil
 }
 
-// insideBatchText says whether the parser is inside a BEGIN BATCH statement that this line does not end.
+// insideBatchText says whether the parser is inside a batch or a transaction that this line does not end.
 func (p *scriptParser) insideBatchText(line string) bool {
 	first := strings.ToUpper(strings.TrimSpace(p.text[0]))
-	return strings.HasPrefix(first, "BEGIN ") && !strings.HasSuffix(strings.ToUpper(line), "APPLY BATCH;")
+	line = strings.ToUpper(line)
+	return strings.HasPrefix(first, "BEGIN ") && !strings.HasSuffix(line, "APPLY BATCH;") && !strings.HasSuffix(line, "COMMIT TRANSACTION;")
 }
 
 func (p *scriptParser) finish(text string) {
