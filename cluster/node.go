@@ -43,6 +43,7 @@ type Node struct {
 	*settingsService
 	*reporter
 	*sampling.Service
+	Inspector *Inspector
 
 	lock io.Closer // of the folder; nil in memory
 	// following is held while a state of the metadata is applied, and while the engine is put in place. It guards the rest.
@@ -87,6 +88,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 		core: c, proxy: n.proxy, views: n.viewBuilder, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService,
 		members: n.membership, refills: n.refillService, tableOps: n.tableOps, clocks: n.clockService,
 	}
+	n.Inspector = &Inspector{rep: n.reporter, repairs: n.repairService}
 	n.Service = &sampling.Service{
 		Samplers: func() *sampler.Set { return c.engine.Samplers() }, Log: o.Log,
 		Go: func(f func(context.Context)) { c.background.Go(func() { f(c.life) }) },

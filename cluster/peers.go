@@ -97,6 +97,7 @@ type peers struct {
 
 // dataVerbs are answered once the storage engine is open.
 var dataVerbs = [...]messaging.Verb{
+	messaging.Inspect,
 	messaging.ReadParts, messaging.PaxosRead,
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.PaxosPrepare, messaging.PaxosPropose, messaging.PaxosCommit,
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,

@@ -40,13 +40,19 @@ func (rep *reporter) Metrics() *metrics.Node {
 	}
 	key, row, chunk := rep.caches(&engine)
 	m.Caches = []metrics.Cache{{Name: "Key", Cache: key}, {Name: "Row", Cache: row}, {Name: "Chunk", Cache: chunk}}
-	for _, dir := range slices.Compact(slices.Sorted(slices.Values(append(rep.disks.Dirs(), rep.opts.Storage.CommitLogDir)))) {
-		if free, total, err := rep.disks.FS.Space(dir); dir != "" && rep.opts.Dir != "" && err == nil {
-			m.Disks = append(m.Disks, metrics.Disk{Dir: dir, Free: free, Total: total})
-		}
-	}
+	m.Disks = diskMetrics(rep.core)
 	rep.peerMetrics(m)
 	return m
+}
+
+// diskMetrics returns the room in each data directory and in that of the commit log.
+func diskMetrics(n *core) (all []metrics.Disk) {
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(append(n.disks.Dirs(), n.opts.Storage.CommitLogDir)))) {
+		if free, total, err := n.disks.FS.Space(dir); dir != "" && n.opts.Dir != "" && err == nil {
+			all = append(all, metrics.Disk{Dir: dir, Free: free, Total: total})
+		}
+	}
+	return all
 }
 
 // nodeMetrics adds the figures of the node as a whole. This is the only place that names them.

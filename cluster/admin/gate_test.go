@@ -60,4 +60,4 @@ var withoutLogin = strings.Fields(`version info status ring describering describ
 	proxyhistograms tablestats tablehistograms compactionstats compactionhistory listsnapshots datapaths statusgossip statusbinary statushandoff
 	statusautocompaction listpendinghints viewbuildstatus cdcstatus repairsummary repairprogress repairs autorepairstatus getsetting gettimeout
 	getlogginglevels getmaxhintwindow getcompactionthroughput getconcurrentcompactors getcompactionthreshold getstreamthroughput
-	getguardrailsconfig gettraceprobability`)
+	getguardrailsconfig gettraceprobability vitals`)

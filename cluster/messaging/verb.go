@@ -56,4 +56,7 @@ const (
 
 	// Migration asks for a node's part in a live migration: cmd/helenus/migration.
 	Migration Verb = 80
+
+	// Inspect asks how a node is, for nodetool checkup and vitals: cluster.Inspector.
+	Inspect Verb = 100
 )

@@ -37,6 +37,7 @@ var traits = [...]trait{
 	Sees:         {name: "_SEES", lane: Urgent},
 
 	ReadClock: {name: "_CLOCK", lane: Urgent},
+	Inspect:   {name: "_INSPECT", lane: Small},
 
 	// A new node uses these verbs to find and join its cluster.
 	Discover:    {name: "TCM_DISCOVER_REQ", lane: Urgent, open: true},

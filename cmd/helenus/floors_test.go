@@ -108,16 +108,17 @@ var floors = map[string]string{
 	"cluster/system":          "cluster/admin cluster/gossip cluster/stream storage/attached storage/compaction cql cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/metrics":         "cluster/admin cluster/system cql/latency cql/schema storage/cdc storage/compaction storage/table",
 	"cluster/admin":           "cql cql/audit cql/schema storage/cdc",
+	"cluster/checkup":         "cluster/admin cluster/ring cql cql/guardrail",
 	"cluster/sampling":        "cluster/admin cql/schema storage/request storage/sampler",
 	"cluster/tracing":         "cluster/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/tableevents":     "cluster/clock cluster/coordinator cluster/replica cluster/ring cluster/upkeep cql/schema cql/token storage storage/answer storage/request storage/row",
-	"cluster": "cluster/clock cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
+	"cluster": "cluster/checkup cluster/clock cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs storage/archive storage/folder storage/manifest storage/offline storage/snapshot storage/table storage/transfer",
 	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/cqlsh cmd/helenus/faults cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/management cmd/helenus/migration cmd/helenus/nodetool cmd/helenus/progressbar cql cql/auth cql/certs cql/schema cql/textfile cql/token parser planner storage/disks storage/format storage/request storage/sstable storage/vfs storage/manifest storage/offline",
 	"cmd/helenus/faults":    "storage/vfs",
-	"cmd/helenus/instance":  "cluster cluster/admin cluster/cable cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cmd/helenus/migration cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/format storage/vfs storage/reading storage/savedcache",
+	"cmd/helenus/instance":  "cluster cluster/admin cluster/cable cluster/checkup cluster/hint cluster/messaging cluster/metrics cluster/stream cluster/system cmd/helenus/config cmd/helenus/console cmd/helenus/migration cql cql/audit cql/auth cql/certs cql/guardrail cql/latency cql/schema cql/server cql/session cql/textfile cql/token cql/wire planner/access planner/exec planner/function storage storage/cdc storage/format storage/vfs storage/reading storage/savedcache",
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",

@@ -104,7 +104,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		f.AdminGiven = fs.Changed("admin-port")
+		f.Version, f.AdminGiven = version, fs.Changed("admin-port")
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
 		ctx, cancel := context.WithCancel(ctx)

@@ -31,6 +31,8 @@ const (
 
 // Options holds the configuration that has no setting in cassandra.yaml.
 type Options struct {
+	// Version is the release of the program, or "" if it is not known.
+	Version string
 	// Memory keeps everything in memory, nothing on disk.
 	Memory bool
 	// Insecure allows listening beyond loopback without authentication, or with the default password.
@@ -224,12 +226,13 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 		return err
 	}
 	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration})
+	inspector := newInspection(cfg, f, b, r.Node, o.Peers != nil, r.native)
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {
 		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })
 	}
 	if !f.NoAdmin {
-		endpoint := admin.Options{Extra: r.native.controls.verbs(), Monitor: &r.monitor, Log: r.log}
+		endpoint := admin.Options{Extra: append(r.native.controls.verbs(), inspector.verbs()...), Monitor: &r.monitor, Log: r.log}
 		if l, ok := r.native.options.Auth.(*logins); ok && !cfg.AdminForAllUsers {
 			endpoint.Login = l.superuser
 		}

@@ -56,12 +56,15 @@ func bySecret(c *config.Internode) (o messaging.EncryptionOptions, err error) {
 	return o, err
 }
 
+// guardsPeers reports whether every node that connects must show the secret or a certificate.
+func guardsPeers(cfg *config.Config) bool {
+	c, e := &cfg.Internode, &cfg.Internode.Encryption
+	return c.SecretFile != "" && !c.SecretOptional || e.InternodeEncryption == "all" && !e.Optional && cmp.Or(e.RequireClientAuth, "true") == "true"
+}
+
 // warnIfOpen tells an operator who relies on logins that strangers can still join.
 func warnIfOpen(cfg *config.Config, at netip.Addr, log *slog.Logger) {
-	c, e := &cfg.Internode, &cfg.Internode.Encryption
-	closed := c.SecretFile != "" && !c.SecretOptional ||
-		e.InternodeEncryption == "all" && !e.Optional && cmp.Or(e.RequireClientAuth, "true") == "true"
-	if password, certificate := cfg.Logins(); (password || certificate) && !closed && !at.IsLoopback() {
+	if password, certificate := cfg.Logins(); (password || certificate) && !guardsPeers(cfg) && !at.IsLoopback() {
 		log.Warn("Logins do not guard the port for other nodes: whoever reaches it can join and read all data and password hashes. " +
 			"Set internode_secret_file on all nodes, without internode_secret_optional")
 	}

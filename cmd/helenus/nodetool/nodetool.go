@@ -1,7 +1,8 @@
 // Package nodetool is a client of a node's admin endpoint with the command line and the output of Cassandra's nodetool: the
 // flags -h, -p, -u, -pw and -pwf, the verbs that a node of this kind can answer, and -F json and -F yaml on each of them.
 //
-// Exit codes are nodetool's: 0, 1 for a call that makes no sense, 2 for one that the node could not carry out.
+// Exit codes are nodetool's: 0, 1 for a call that makes no sense, 2 for one that the node could not carry out. The verb
+// checkup has two more.
 //
 // Floor: above cluster/admin. Source: org.apache.cassandra.tools.NodeTool and nodetool.*.
 package nodetool

@@ -326,6 +326,8 @@ func TestFormats(t *testing.T) {
 			args = append(args, "resume")
 		case "viewbuildstatus":
 			args = append(args, "ks.v")
+		case "checkup":
+			n.answers["checkup"] = admin.Checkup{Verdict: admin.Safe}
 		case "stopdaemon":
 			n.answers["version"] = &admin.Error{Message: "stopped"}
 		case "refresh":

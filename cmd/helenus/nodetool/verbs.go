@@ -27,6 +27,7 @@ var verbs = joined(offeredVerbs(), tuningVerbs, maintenanceVerbs, authCacheVerbs
 	admin.StatusVerb.Name: {summary: "Print cluster information (state, load, IDs, ...)", params: "[<keyspace>]", run: status, options: []option{
 		{names: []string{"-r", "--resolve-ip"}, help: "Show node domain names instead of IPs"},
 	}},
+	admin.CheckupVerb.Name:             checkupVerb,
 	admin.GetGuardrailsConfigVerb.Name: getGuardrailsVerb,
 	admin.SetGuardrailsConfigVerb.Name: setGuardrailsVerb,
 	admin.RingVerb.Name: {summary: "Print information about the token ring", params: "[<keyspace>]", run: tokens, options: []option{

@@ -1,0 +1,27 @@
+package checkup
+
+import "github.com/helenusdb/helenus/cluster/admin"
+
+func logins(c *Cluster) []admin.Finding {
+	found := c.onNodes(func(f *Facts) bool { return !f.Logins },
+		"Clients need no login on %s.", "Set superuser_password_file, which turns on logins, and restart each node.", "")
+	if c.FirstPassword {
+		found = append(found, unsafe("The role cassandra still has the password that every new cluster has.",
+			"Give the role a password of your own.", "ALTER ROLE cassandra WITH PASSWORD = '...';"))
+	}
+	if c.RolesUnread {
+		found = append(found, admin.Finding{Verdict: admin.Unknown, Problem: "The first password was not checked, because the roles could not be read."})
+	}
+	return found
+}
+
+func permissions(c *Cluster) []admin.Finding {
+	return c.onNodes(func(f *Facts) bool { return !f.Permissions },
+		"Every client may do everything on %s.", "Set authorizer: CassandraAuthorizer beside logins, and restart each node.", "")
+}
+
+func openPorts(c *Cluster) []admin.Finding {
+	return c.onNodes(func(f *Facts) bool { return f.OpenPort },
+		"Whoever reaches the port for nodes on %s can join, and read and change all data.",
+		"Restart each node with internode_secret_file and internode_secret_optional: true, and then once more without internode_secret_optional.", "")
+}

@@ -1,0 +1,97 @@
+package checkup
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+const (
+	// clockTolerance is that of cluster/clock.
+	clockTolerance = time.Second
+	// A disk has little room if less than 1/lowShare of it and less than lowBytes are free.
+	lowShare = 10
+	lowBytes = 50 << 30
+)
+
+func silentNodes(c *Cluster) (found []admin.Finding) {
+	for _, n := range c.Nodes {
+		switch n.Silence {
+		case admin.Down:
+			found = append(found, unsafe(fmt.Sprintf("Node %s is down.", n.Address), "Start the node. If it is lost for good, replace or remove it.", "nodetool removenode "+n.HostID))
+		case admin.EarlierVersion:
+			found = append(found, admin.Finding{
+				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s runs an earlier version, which cannot be asked.", n.Address), Mend: "Upgrade the node.",
+			})
+		case admin.NoAnswer:
+			found = append(found, admin.Finding{
+				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s is up, but has not answered.", n.Address), Mend: "Try again, and look into the node's log.",
+			})
+		}
+	}
+	return found
+}
+
+// clocks believes a node that finds its own clock wrong. Of two nodes that only disagree, neither can tell which is right.
+func clocks(c *Cluster) (found []admin.Finding) {
+	const mend = "Keep all clocks right with NTP."
+	for _, n := range c.answered() {
+		if n.Facts.Clock != "" {
+			found = append(found, unsafe(fmt.Sprintf("Node %s says: %s", n.Address, n.Facts.Clock), mend, ""))
+		}
+	}
+	if len(found) > 0 {
+		return found
+	}
+	for _, n := range c.Nodes {
+		if off := n.ClockAhead.Abs(); off > clockTolerance {
+			found = append(found, unsafe(fmt.Sprintf("The clock of node %s is %v off this node's.", n.Address, off.Round(100*time.Millisecond)), mend, ""))
+		}
+	}
+	return found
+}
+
+func repairs(c *Cluster) []admin.Finding {
+	found := c.onNodes(func(f *Facts) bool { return f.Schedule == "paused" },
+		"Scheduled repairs are paused on %s.", "Resume the schedule on each of these nodes.", "nodetool resumeautorepair")
+	if c.Moving {
+		found = append(found, admin.Finding{
+			Verdict: admin.Unknown, Problem: "Scheduled repairs wait while data move, and late ones are not known.", Mend: "Let the move end.", Command: "nodetool status",
+		})
+	}
+	var late []string
+	for _, n := range c.answered() {
+		late = append(late, n.Facts.Unrepaired...)
+	}
+	if len(late) == 0 {
+		return found
+	}
+	slices.Sort(late)
+	mend := "Bring all replicas up, and repair on each node. nodetool autorepairstatus tells why a repair has failed."
+	if slices.ContainsFunc(c.answered(), func(n Node) bool { return n.Facts.Schedule == "off" && len(n.Facts.Unrepaired) > 0 }) {
+		mend = "Set auto_repair: true, or repair on each node within gc_grace_seconds."
+	}
+	return append(found, unsafe(fmt.Sprintf("Ranges of %s were not repaired in time, so their replicas may differ.", inWords(slices.Compact(late))), mend, "nodetool repair --full"))
+}
+
+func disks(c *Cluster) []admin.Finding {
+	const mend, command = "Enlarge the disk, add a node, or clear the snapshots that you no longer need.", "nodetool listsnapshots"
+	found := c.onNodes(func(f *Facts) bool { return f.InMemory },
+		"The data on %s are in memory, and end with the process.", "Start the nodes with --data-dir.", "")
+	for _, n := range c.answered() {
+		f := n.Facts
+		if i := slices.IndexFunc(f.Disks, func(d Disk) bool { return d.Free < min(d.Total/lowShare, lowBytes) }); i >= 0 {
+			d := f.Disks[i]
+			found = append(found, unsafe(fmt.Sprintf("Node %s has %s of %s free in %s.", n.Address, size(d.Free), size(d.Total), d.Dir), mend, command))
+		} else if f.Room < f.LargestBytes {
+			found = append(found, unsafe(fmt.Sprintf("Node %s has %s free, and a compaction of %s may need %s.", n.Address, size(f.Room), f.Largest, size(f.LargestBytes)), mend, command))
+		}
+	}
+	return found
+}
+
+func size(bytes int64) string { return humanize.IBytes(uint64(max(bytes, 0))) }

@@ -1,0 +1,140 @@
+package checkup
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+)
+
+// RolesKeyspace holds the roles and their permissions.
+const RolesKeyspace = "system_auth"
+
+// enough is the least number of replicas of which a quorum outlives the loss of one.
+const enough = 3
+
+// roleReplicas wants replicas in every data center, because a client of any node must log in.
+func roleReplicas(c *Cluster) []admin.Finding {
+	p := c.Keyspaces[RolesKeyspace]
+	if p == nil {
+		return nil
+	}
+	problem := replicaProblem(p)
+	for _, dc := range p.Topology.DataCenters() {
+		if have, nodes := p.Strategy.InDC(p.Topology, dc), len(owners(p.Topology, dc)); problem == "" && have < min(enough, nodes) {
+			problem = fmt.Sprintf("has %s in %s, which has %s", count(have, "replica"), dc, count(nodes, "node"))
+		}
+	}
+	if problem == "" {
+		return nil
+	}
+	return []admin.Finding{unsafe(fmt.Sprintf("%s %s. Logins can fail while a node is down.", RolesKeyspace, problem), changeReplication, alter(RolesKeyspace, p))}
+}
+
+func dataReplicas(c *Cluster) (found []admin.Finding) {
+	for _, name := range slices.Sorted(maps.Keys(c.Keyspaces)) {
+		if problem := replicaProblem(c.Keyspaces[name]); problem != "" && name != RolesKeyspace {
+			found = append(found, unsafe(fmt.Sprintf("Keyspace %s %s.", name, problem), changeReplication, alter(name, c.Keyspaces[name])))
+		}
+	}
+	return found
+}
+
+// replicaProblem returns what is wrong with the number of a keyspace's replicas, as the rest of a sentence, or "".
+func replicaProblem(p *ring.Placement) string {
+	s, t := p.Strategy, p.Topology
+	for _, dc := range slices.Sorted(maps.Keys(s.PerDC)) {
+		if nodes := len(owners(t, dc)); s.PerDC[dc] > nodes {
+			return fmt.Sprintf("asks for %s in %s, which has %s", count(s.PerDC[dc], "replica"), dc, count(nodes, "node"))
+		}
+	}
+	switch total := s.Total(t); {
+	case s.Kind == ring.Simple && len(t.DataCenters()) > 1:
+		return "has SimpleStrategy, which ignores the data centers"
+	case total > t.Size():
+		return fmt.Sprintf("asks for %s, and the ring has %s", count(total, "replica"), count(t.Size(), "node"))
+	case total < min(enough, t.Size()):
+		return fmt.Sprintf("has %s on a ring of %s", count(total, "replica"), count(t.Size(), "node"))
+	}
+	return ""
+}
+
+// racks passes a data center with one rack: its operator has not said which nodes fail together.
+func racks(c *Cluster) (found []admin.Finding) {
+	for _, name := range slices.Sorted(maps.Keys(c.Keyspaces)) {
+		p := c.Keyspaces[name]
+		for _, dc := range p.Topology.DataCenters() {
+			sizes := byRack(owners(p.Topology, dc))
+			if len(sizes) < 2 {
+				continue
+			}
+			factor, counts := p.Strategy.InDC(p.Topology, dc), slices.Sorted(maps.Values(sizes))
+			switch rack, held, of := crowdedRack(p, dc); {
+			case rack != "":
+				f := unsafe(fmt.Sprintf("Rack %s of %s holds %d of the %d replicas of some rows of %s. LOCAL_QUORUM fails without that rack.", rack, dc, held, of, name),
+					"Spread the nodes over as many racks as there are replicas. A node keeps its rack, so add new nodes and decommission old ones.", "")
+				if p.Strategy.Kind == ring.Simple && len(sizes) >= factor {
+					f.Mend, f.Command = "SimpleStrategy ignores racks. "+changeReplication, alter(name, p)
+				}
+				found = append(found, f)
+			case p.Strategy.Kind == ring.NetworkTopology && len(sizes) == factor && counts[len(counts)-1] >= 2*counts[0]:
+				f := unsafe(fmt.Sprintf("The racks of %s have %d to %d nodes. Each rack holds a whole replica, so the nodes of a small rack hold far more.",
+					dc, counts[0], counts[len(counts)-1]), "Give the racks the same number of nodes.", "")
+				if !slices.Contains(found, f) {
+					found = append(found, f)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// crowdedRack returns a rack that holds several replicas of a range, without which the rest in the data center is no quorum.
+// rack is "" if there is none.
+func crowdedRack(p *ring.Placement, dc string) (rack string, held, of int) {
+	for _, set := range p.Sets() {
+		local := ring.InDC(set, dc)
+		sizes := byRack(local)
+		for _, name := range slices.Sorted(maps.Keys(sizes)) {
+			if n := sizes[name]; n > 1 && len(local)-n <= len(local)/2 {
+				return name, n, len(local)
+			}
+		}
+	}
+	return "", 0, 0
+}
+
+// owners returns the nodes of a data center that have tokens.
+func owners(t *ring.Topology, dc string) []*ring.Node {
+	return lists.Filter(t.Nodes(), func(x *ring.Node) bool { return x.DC == dc && len(x.Tokens) > 0 })
+}
+
+func byRack(nodes []*ring.Node) map[string]int {
+	sizes := map[string]int{}
+	for _, x := range nodes {
+		sizes[x.Rack]++
+	}
+	return sizes
+}
+
+const changeReplication = "Change the replication. The nodes then copy the rows by themselves."
+
+// alter returns the statement that gives a keyspace enough replicas. It takes none away that has a node. A keyspace of users
+// that names its data centers stays out of the others, if those that it names have enough nodes.
+func alter(keyspace string, p *ring.Placement) string {
+	s, t := p.Strategy, p.Topology
+	centers := lists.Filter(t.DataCenters(), func(dc string) bool { return s.PerDC[dc] > 0 })
+	if keyspace == RolesKeyspace || lists.Sum(centers, func(dc string) int { return len(owners(t, dc)) }) < min(enough, t.Size()) {
+		centers = t.DataCenters()
+	}
+	var factors strings.Builder
+	for _, dc := range centers {
+		fmt.Fprintf(&factors, ", '%s': %d", strings.ReplaceAll(dc, "'", "''"), min(max(enough, s.InDC(t, dc)), len(owners(t, dc))))
+	}
+	return fmt.Sprintf("ALTER KEYSPACE %s WITH replication = {'class': 'NetworkTopologyStrategy'%s};", cql.QuoteIdent(keyspace), &factors)
+}

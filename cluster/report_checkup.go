@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Checkup asks all nodes for their facts, and has them judged.
+func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
+	rep := in.rep
+	c := checkup.Cluster{Keyspaces: map[string]*ring.Placement{}}
+	for _, t := range askAll[checkup.Facts](ctx, in, askFacts, factsTime) {
+		n := checkup.Node{Address: t.node.Internode.String(), HostID: uuidText(t.node.ID), Facts: t.answer, Silence: t.silence}
+		if t.node.Internode.Port() == rep.self.Internode.Port() {
+			n.Address = t.node.Internode.Addr().String()
+		}
+		if t.silence != admin.Down {
+			n.ClockAhead, _ = rep.clock.Offset(t.node.ID)
+		}
+		c.Nodes = append(c.Nodes, n)
+	}
+	s := rep.state.Load()
+	c.Moving = !s.meta.AtRest()
+	for name := range s.snapshot.Keyspaces.Keys() {
+		if p := s.placements.Of(name); p != nil && p.Strategy.Kind != ring.Local && (!schema.IsSystem(name) || name == checkup.RolesKeyspace) {
+			c.Keyspaces[name] = p
+		}
+	}
+	var err error
+	c.FirstPassword, err = in.above.FirstPassword()
+	c.RolesUnread = err != nil
+	return checkup.Judge(&c)
+}
+
+func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
+	rep := in.rep
+	f := &checkup.Facts{Version: in.above.Version, InMemory: in.above.InMemory, Settings: map[string]string{}}
+	in.above.Guards(f)
+	inForce := systemSource{rep}.Settings()
+	for _, name := range checkup.SharedSettings() {
+		f.Settings[name] = in.above.Spelling(name, cmp.Or(inForce[name], inForce[name+".class_name"]))
+	}
+	for _, w := range rep.clock.Warnings(nil) {
+		f.Clock = w.Text
+	}
+	if err := in.noteRepairs(ctx, f); err != nil {
+		return nil, err
+	}
+	return f, in.noteDisks(f)
+}
+
+// noteRepairs finds the late ranges among those that this node repairs. A repair by hand counts, although the schedule does
+// not know of it. Without a schedule, a range is late when gc_grace_seconds have passed, which are two intervals.
+func (in *Inspector) noteRepairs(ctx context.Context, f *checkup.Facts) error {
+	schedule, err := in.repairs.RepairSchedule(ctx)
+	if err != nil {
+		return err
+	}
+	now, off, overdue := time.Now(), schedule.State == "off", map[string]bool{}
+	for _, p := range schedule.Parts {
+		overdue[p.Keyspace] = overdue[p.Keyspace] || p.Due < now.UnixMilli()
+	}
+	last := in.repairs.lastRepairs()
+	for p, every := range in.repairs.ownedRepairRanges() {
+		if age := now.Sub(last[p]); off && age > 2*every || overdue[p.Keyspace] && age > every {
+			f.Unrepaired = append(f.Unrepaired, p.Keyspace)
+		}
+	}
+	slices.Sort(f.Unrepaired)
+	f.Schedule, f.Unrepaired = schedule.State, slices.Compact(f.Unrepaired)
+	return nil
+}
+
+func (in *Inspector) noteDisks(f *checkup.Facts) (err error) {
+	rep := in.rep
+	if rep.opts.Dir == "" {
+		return nil
+	}
+	for _, d := range diskMetrics(rep.core) {
+		f.Disks = append(f.Disks, checkup.Disk(d))
+	}
+	for _, t := range rep.engine.Tables() {
+		var bytes int64
+		if err := rep.eachLive(t, func(file *table.File) { bytes += file.Size() }); err != nil {
+			return err
+		}
+		if bytes > f.LargestBytes {
+			f.Largest, f.LargestBytes = t.Keyspace+"."+t.Name, bytes
+		}
+	}
+	f.Room, _, err = rep.opts.FS.Space(rep.opts.Dir)
+	return err
+}

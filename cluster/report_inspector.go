@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+)
+
+// Inspector asks all nodes how they are, and answers such questions of the others. It does nothing between two questions.
+type Inspector struct {
+	rep     *reporter
+	repairs *repairService
+	above   Inspected
+}
+
+// Inspected is what only the server above a node knows.
+type Inspected struct {
+	Version     string
+	InMemory    bool
+	MemoryLimit int64 // bytes
+	// Guards fills in Logins, Permissions and OpenPort.
+	Guards func(*checkup.Facts)
+	// Spelling returns the one spelling of a setting's value, and its default for "".
+	Spelling func(name, value string) string
+	// FirstPassword reports whether the role cassandra can log in with the password cassandra.
+	FirstPassword func() (bool, error)
+}
+
+// A question is the body of messaging.Inspect. The answer is JSON.
+const (
+	askVitals = "vitals"
+	askFacts  = "facts"
+)
+
+// How long a node may take to answer. The console asks for vitals every two seconds.
+const (
+	vitalsTime = 2 * time.Second
+	factsTime  = 10 * time.Second
+)
+
+// Open lets the inspector of an open node answer its peers. Call it once, before the other methods.
+func (in *Inspector) Open(above Inspected) {
+	in.above = above
+	if p := in.rep.peers; p != nil {
+		lateNetwork{p}.Handle(messaging.Inspect, in.serve)
+	}
+}
+
+func (in *Inspector) serve(r *messaging.Request, reply func([]byte, error)) {
+	if reply == nil {
+		return
+	}
+	question, deadline := string(r.Body), r.Deadline
+	in.rep.crew.Go(func() {
+		ctx, cancel := context.WithDeadline(in.rep.life, deadline)
+		defer cancel()
+		reply(in.answer(ctx, question))
+	})
+}
+
+func (in *Inspector) answer(ctx context.Context, question string) ([]byte, error) {
+	switch question {
+	case askVitals:
+		return json.Marshal(in.OwnVitals())
+	case askFacts:
+		facts, err := in.ownFacts(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(facts)
+	}
+	return nil, fmt.Errorf("unknown question %q", question)
+}
+
+// told is a member's answer, or the reason why there is none.
+type told[T any] struct {
+	// node has the addresses by which operators know the member.
+	node    *ring.Node
+	answer  *T
+	silence admin.Silence
+}
+
+// askAll asks all members at once, this node too, and returns their answers in the order of their addresses.
+func askAll[T any](ctx context.Context, in *Inspector, question string, patience time.Duration) []told[T] {
+	s := in.rep.state.Load()
+	all := make([]told[T], len(s.topology.Nodes()))
+	var asking sync.WaitGroup
+	for i, x := range s.topology.Nodes() {
+		t := &all[i]
+		if t.node = s.meta.Shown(x); !in.rep.alive(x) {
+			t.silence = admin.Down
+			continue
+		}
+		asking.Go(func() {
+			answer := new(T)
+			switch body, err := in.ask(ctx, x, question, patience); {
+			case messaging.IsUnserved(err):
+				t.silence = admin.EarlierVersion
+			case err != nil || json.Unmarshal(body, answer) != nil:
+				t.silence = admin.NoAnswer
+			default:
+				t.answer = answer
+			}
+		})
+	}
+	asking.Wait()
+	slices.SortStableFunc(all, func(a, b told[T]) int { return a.node.Internode.Compare(b.node.Internode) })
+	return all
+}
+
+func (in *Inspector) ask(ctx context.Context, x *ring.Node, question string, patience time.Duration) ([]byte, error) {
+	if x.ID == in.rep.self.ID {
+		return in.answer(ctx, question)
+	}
+	var answer []byte
+	ended := make(chan error, 1)
+	in.rep.net.Call(x.Internode, messaging.Message{Verb: messaging.Inspect, To: x.ID, Body: []byte(question), Timeout: patience}, func(b []byte, err error) {
+		answer = bytes.Clone(b)
+		ended <- err
+	})
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case err := <-ended:
+		return answer, err
+	}
+}

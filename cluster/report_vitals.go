@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/lists"
+)
+
+// Vitals returns the figures of all nodes.
+func (in *Inspector) Vitals(ctx context.Context) admin.ClusterVitals {
+	return admin.ClusterVitals{Nodes: lists.Map(askAll[admin.Vitals](ctx, in, askVitals, vitalsTime), func(t told[admin.Vitals]) admin.NodeVitals {
+		v := admin.NodeVitals{
+			Address: t.node.Internode.Addr().String(), HostID: uuidText(t.node.ID), Self: t.node.ID == in.rep.self.ID, Silence: t.silence, Vitals: t.answer,
+		}
+		if ahead, known := in.rep.clock.Offset(t.node.ID); v.Self || known && t.silence != admin.Down {
+			v.ClockAheadMS = new(ahead.Milliseconds())
+		}
+		return v
+	})}
+}
+
+// OwnVitals returns the figures of this node.
+func (in *Inspector) OwnVitals() admin.Vitals {
+	rep, now := in.rep, time.Now()
+	var memory runtime.MemStats
+	runtime.ReadMemStats(&memory)
+	v := admin.Vitals{
+		Version: in.above.Version, At: now.UnixMilli(), Started: rep.started.Unix(), Uptime: int64(now.Sub(rep.started).Seconds()), InMemory: in.above.InMemory,
+		Heap: int64(memory.HeapAlloc), Memtables: rep.engine.Stats().MemtableBytes, MemoryLimit: in.above.MemoryLimit,
+	}
+	if pool := rep.opts.Storage.Memory; pool != nil {
+		v.RequestMemory = pool.Used()
+	}
+	if !v.InMemory {
+		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir) // a disk that fails has no room
+	}
+	rep.hints.onHints(func(k *hint.Keeper) { v.Hints = lists.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes }) })
+	v.Compactions, _ = rep.tableOps.CompactionStats() // a node in memory has none
+
+	var read, written latency.Summary
+	times := &rep.proxy.times
+	for k := range kind(kinds) {
+		if s := times.kinds[k].Summary(now, times.counts[k].Load()); k == writes || k == casWrites {
+			written.Merge(&s)
+		} else {
+			read.Merge(&s)
+		}
+		f := &times.failed[k]
+		v.Timeouts, v.Unavailables, v.Failures = v.Timeouts+f.timeouts.Load(), v.Unavailables+f.unavailables.Load(), v.Failures+f.failures.Load()
+	}
+	v.Reads, v.Writes = summarize(&read), summarize(&written)
+	return v
+}
+
+func summarize(s *latency.Summary) admin.Requests {
+	return admin.Requests{Count: s.Count, P50: s.Quantile(0.5) / 1e6, P99: s.Quantile(0.99) / 1e6}
+}
