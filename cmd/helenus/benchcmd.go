@@ -64,6 +64,9 @@ func workloadCommand(workload string) *cobra.Command {
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s: %.0f op/s, mean %.0f us, p50 %d us, p99 %d us, p99.9 %d us, max %d us, %d operations, %d errors %s\n",
 				r.Workload, r.PerSecond, r.MeanUs, r.P50Us, r.P99Us, r.P999Us, r.MaxUs, r.Operations, r.Errors, r.FirstError)
+			if r.Failovers > 0 {
+				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d connections were lost, and went on at another node\n", r.Failovers)
+			}
 			if report != "" {
 				return r.WriteJSON(report)
 			}

@@ -43,8 +43,12 @@ type stream struct {
 // conn is one connection with a fixed number of streams. Requests of all streams are coalesced: whoever finds the writer idle
 // wakes it, and it writes all that has gathered.
 type conn struct {
+	addr    string
 	net     net.Conn
 	streams []*stream
+
+	replacing sync.Once // sets successor when the connection is lost
+	successor *conn
 
 	mu      sync.Mutex // guards out, waiting and err
 	out     []byte
@@ -61,7 +65,7 @@ func dial(ctx context.Context, addr string, streams int) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{net: nc, wake: make(chan struct{}, 1)}
+	c := &conn{addr: addr, net: nc, wake: make(chan struct{}, 1)}
 	for i := range streams {
 		c.streams = append(c.streams, &stream{c: c, id: int16(i), done: make(chan reply, 1)})
 	}
@@ -77,9 +81,12 @@ func dial(ctx context.Context, addr string, streams int) (*conn, error) {
 	return c, nil
 }
 
+// close ends the connection and its successors. No worker may be running.
 func (c *conn) close() {
-	c.fail(net.ErrClosed)
-	c.wg.Wait()
+	for ; c != nil; c = c.successor {
+		c.fail(net.ErrClosed)
+		c.wg.Wait()
+	}
 }
 
 // fail ends the connection; every stream in flight and every later request gets err.
@@ -226,9 +233,11 @@ func Execute(ctx context.Context, addr string, level cql.Consistency, statements
 
 // query runs a statement without values.
 func (s *stream) query(text string, level cql.Consistency) error {
-	body := wire.AppendLongString(nil, text)
-	body = wire.AppendShort(body, uint16(level))
-	return answerError(s.do(wire.OpQuery, append(body, 0)))
+	return answerError(s.do(wire.OpQuery, appendQuery(nil, text, level)))
+}
+
+func appendQuery(dst []byte, text string, level cql.Consistency) []byte {
+	return append(wire.AppendShort(wire.AppendLongString(dst, text), uint16(level)), 0)
 }
 
 // prepare returns the id of a statement.

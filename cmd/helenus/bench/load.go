@@ -74,6 +74,7 @@ type Report struct {
 	Operations  int64   `json:"operations"`
 	Rows        int64   `json:"rows,omitempty"` // returned to the workload query
 	Errors      int64   `json:"errors"`
+	Failovers   int64   `json:"failovers,omitempty"` // connections that were lost, and opened to another node
 	FirstError  string  `json:"first_error,omitempty"`
 	PerSecond   float64 `json:"operations_per_second"`
 	MeanUs      float64 `json:"mean_us"`
@@ -102,6 +103,8 @@ const (
 type load struct {
 	o            Options
 	conns        []*conn
+	nodes        []string // Options.Addr, and the other nodes of its cluster
+	failovers    atomic.Int64
 	write, read  []byte       // prepared ids
 	started      atomic.Int64 // operations given out, for the open loop's clock
 	ops, errs    atomic.Int64
@@ -132,6 +135,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := l.setup(); err != nil {
 		return nil, err
 	}
+	l.nodes = append([]string{o.Addr}, peersOf(l.conns[0].streams[0])...)
 	if o.Workload == "fill" {
 		start := time.Now()
 		err := l.fill(ctx, fillBatch(o.ValueBytes))
@@ -157,7 +161,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	r := &Report{
-		Filled: l.filled.Load(), Rows: l.rows.Load(), Workload: o.Workload, Workers: o.Workers, Connections: o.Connections, Seconds: took.Seconds(),
+		Failovers: l.failovers.Load(), Filled: l.filled.Load(), Rows: l.rows.Load(), Workload: o.Workload, Workers: o.Workers, Connections: o.Connections, Seconds: took.Seconds(),
 		Operations: l.ops.Load(), Errors: l.errs.Load(), PerSecond: float64(l.ops.Load()) / took.Seconds(), MeanUs: h.Mean(),
 		P50Us: h.ValueAtQuantile(50), P99Us: h.ValueAtQuantile(99), P999Us: h.ValueAtQuantile(99.9), MaxUs: h.Max(),
 	}
@@ -178,11 +182,18 @@ func (l *load) setup() error {
 		}
 	}
 	var err error
-	if l.write, err = s.prepare("INSERT INTO " + ks + ".data (pk, ck, v) VALUES (?, ?, ?)"); err != nil {
-		return err
-	}
-	l.read, err = s.prepare(cmp.Or(l.o.Statement, "SELECT pk, ck, v FROM "+ks+".data WHERE pk = ?"))
+	l.write, l.read, err = l.prepare(s)
 	return err
+}
+
+// prepare returns the ids of the load's statements.
+func (l *load) prepare(s *stream) (write, read []byte, err error) {
+	ks := l.o.Keyspace
+	if write, err = s.prepare("INSERT INTO " + ks + ".data (pk, ck, v) VALUES (?, ?, ?)"); err != nil {
+		return nil, nil, err
+	}
+	read, err = s.prepare(cmp.Or(l.o.Statement, "SELECT pk, ck, v FROM "+ks+".data WHERE pk = ?"))
+	return write, read, err
 }
 
 // fillBatch returns how many rows fit into a batch that Cassandra does not warn about.
@@ -283,7 +294,7 @@ func (w *worker) closed(ctx context.Context, s *stream, h *hdrhistogram.Histogra
 	var sum, n int64
 	for ctx.Err() == nil {
 		t := time.Now()
-		if err := w.one(s); err != nil {
+		if err := w.one(ctx, s); err != nil {
 			return err
 		}
 		us := max(time.Since(t).Microseconds(), lowestUs)
@@ -308,7 +319,7 @@ func (w *worker) open(ctx context.Context, s *stream, h *hdrhistogram.Histogram,
 		} else if ctx.Err() != nil {
 			return nil
 		}
-		if err := w.one(s); err != nil {
+		if err := w.one(ctx, s); err != nil {
 			return err
 		}
 		if err := h.RecordValue(min(max(time.Since(due).Microseconds(), lowestUs), highestUs)); err != nil {

@@ -1,8 +1,11 @@
 package bench
 
 import (
+	"cmp"
+	"context"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"math/rand/v2"
 	"strconv"
 
@@ -15,6 +18,7 @@ type worker struct {
 	l                 *load
 	rand              *rand.Rand
 	body, text, value []byte
+	moved             *stream // replaces the first stream after a failover
 }
 
 func (l *load) newWorker(n int) *worker {
@@ -121,13 +125,25 @@ func (w *worker) pages(s *stream) reply {
 	}
 }
 
-// one runs one operation of the workload.
-func (w *worker) one(s *stream) error {
-	var r reply
+// send makes the requests of one operation, and returns the last answer.
+func (w *worker) send(s *stream) reply {
 	if w.l.o.Workload == "query" {
-		r = w.pages(s)
-	} else {
-		r = s.do(w.next())
+		return w.pages(s)
+	}
+	return s.do(w.next())
+}
+
+// one runs one operation of the workload. If its connection is lost, the operation goes to another node.
+func (w *worker) one(ctx context.Context, s *stream) error {
+	s = cmp.Or(w.moved, s)
+	r := w.send(s)
+	for r.err != nil && !errors.Is(r.err, errUnexpected) && ctx.Err() == nil {
+		c := w.l.successor(ctx, s.c)
+		if c == nil {
+			break
+		}
+		s = c.streams[s.id]
+		w.moved, r = s, w.send(s)
 	}
 	if r.err != nil {
 		return r.err

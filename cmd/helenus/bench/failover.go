@@ -1,0 +1,53 @@
+package bench
+
+import (
+	"context"
+	"encoding/binary"
+	"net/netip"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// peersOf returns where the other nodes of a server's cluster serve clients. A server that does not tell has none.
+func peersOf(s *stream) (addresses []string) {
+	const text = "SELECT native_address, native_port FROM system.peers_v2"
+	r := s.do(wire.OpQuery, appendQuery(nil, text, cql.One))
+	if r.op != wire.OpResult {
+		return nil
+	}
+	result, err := wire.DecodeResult(r.body, cql.V4)
+	if err != nil || result.Columns != 2 {
+		return nil
+	}
+	for row, more := result.NextRow(nil); more; row, more = result.NextRow(row) {
+		if host, ok := netip.AddrFromSlice(row[0]); ok && len(row[1]) == 4 {
+			addresses = append(addresses, netip.AddrPortFrom(host, uint16(binary.BigEndian.Uint32(row[1]))).String())
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// successor returns the connection that replaces a lost one, as a driver would go to another node. All workers of the lost
+// connection get the same. It returns nil if no other node takes it.
+func (l *load) successor(ctx context.Context, lost *conn) *conn {
+	lost.replacing.Do(func() {
+		i := slices.Index(l.nodes, lost.addr)
+		for _, addr := range slices.Concat(l.nodes[i+1:], l.nodes[:i]) {
+			c, err := dial(ctx, addr, len(lost.streams))
+			if err != nil {
+				continue
+			}
+			if _, _, err := l.prepare(c.streams[0]); err != nil { // an id is a hash of the text, so it stays the same
+				c.close()
+				continue
+			}
+			lost.successor = c
+			l.failovers.Add(1)
+			return
+		}
+	})
+	return lost.successor
+}
