@@ -137,9 +137,17 @@ const loadEvery = time.Minute
 // gossipLoad periodically gossips this node's data size.
 func (gs *gossipService) gossipLoad() {
 	for ok := true; ok; ok = backoff.Sleep(gs.life, loadEvery) == nil {
-		if load, err := gs.load(); err == nil {
-			gs.peers.gossip.Set(gossip.Load, strconv.FormatInt(load, 10)+".0")
-		}
+		tellLoad(gs.core)
+	}
+}
+
+// tellLoad gossips the size of a node's data now.
+func tellLoad(n *core) {
+	if n.peers == nil {
+		return
+	}
+	if load, err := n.load(); err == nil {
+		n.peers.gossip.Set(gossip.Load, strconv.FormatInt(load, 10)+".0")
 	}
 }
 

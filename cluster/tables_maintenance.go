@@ -121,6 +121,7 @@ func (ops *tableOps) Flush(ctx context.Context, tables []*schema.Table) error {
 	if len(tables) == 0 {
 		return nil
 	}
+	defer tellLoad(ops.core) // whoever has flushed looks at nodetool status next
 	return unlessDropped(ops.engine.Flush(ctx, ids(tables)...))
 }
 

@@ -1,30 +1,38 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
 	"github.com/helenusdb/helenus/cmd/helenus/localring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// maxDemo is how many nodes a demo may have.
-const maxDemo = 9
+// maxDemo is how many nodes a demo may have, and demoReplicas how many of them hold a row.
+const (
+	maxDemo      = 9
+	demoReplicas = 3
+)
 
 // demoFlags are the options of `helenus demo`.
 type demoFlags struct {
@@ -39,7 +47,8 @@ func demoCommand() *cobra.Command {
 		Use:   "demo",
 		Short: "Run a cluster of several nodes in one process, with sample data, and make nodes fail",
 		Long: "Run a cluster of several nodes in one process, at 127.0.0.1, 127.0.0.2 and so on, with sample data. At its prompt nodes are\n" +
-			"killed and revived, and cut off from the others. It also takes CQL. It ends on Ctrl-C, and at the end of its input.",
+			"killed and revived, and cut off from the others. It also takes CQL. It ends on Ctrl-C, and at the end of its input.\n\n" +
+			"HELENUS_ variables set the settings of all nodes, as for start: HELENUS_CQL_DIALECT=6.0 helenus demo.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.nodes < 1 || f.nodes > maxDemo {
@@ -59,8 +68,10 @@ func demoCommand() *cobra.Command {
 
 // demo is a ring that people give commands to. It is used by one goroutine.
 type demo struct {
-	ring *localring.Ring
-	dir  string // "" for one in memory
+	ring    *localring.Ring
+	dir     string       // "" for one in memory
+	console *demoConsole // nil if it is off
+	login   client.Options
 }
 
 // checkDemoFolder refuses a folder that is neither empty nor that of an earlier demo.
@@ -86,6 +97,10 @@ func runDemo(ctx context.Context, f *demoFlags, in io.Reader, out io.Writer) (er
 	if err := checkDemoFolder(f.dataDir); err != nil {
 		return err
 	}
+	settings, err := readDemoSettings(out)
+	if err != nil {
+		return err
+	}
 	log := slog.New(slog.DiscardHandler)
 	if f.logFile != "" {
 		file, err := os.Create(f.logFile)
@@ -95,33 +110,66 @@ func runDemo(ctx context.Context, f *demoFlags, in io.Reader, out io.Writer) (er
 		defer file.Close()
 		log = slog.New(instance.NewLogHandler(file))
 	}
-	def := config.Default()
+	cfg := config.Default()
 	ring, err := localring.New(localring.Options{
-		Nodes: f.nodes, Dir: f.dataDir, Log: log, Native: def.NativePort, Internode: def.StoragePort, Admin: admin.DefaultPort,
-		Set: func(cfg *config.Config) error {
-			cfg.ClusterName = "Demo"
-			return nil
-		},
+		Version: version, Nodes: f.nodes, Dir: f.dataDir, Log: log, Native: cfg.NativePort, Internode: cfg.StoragePort, Admin: admin.DefaultPort, Set: settings.apply,
 	})
 	if err != nil {
 		return err
 	}
 	d := &demo{ring: ring, dir: f.dataDir}
 	defer func() { err = errors.Join(err, ring.Close()) }()
-	if err := ring.Start(ctx); err != nil {
+	if err := cmp.Or(settings.apply(cfg), ring.Start(ctx)); err != nil {
 		return err
 	}
-	if err := bench.Execute(ctx, ring.Nodes[0].Address().String(), cql.All, sampleData(f.nodes)...); err != nil {
+	if password, _ := cfg.Logins(); password {
+		d.login = client.Options{User: cmp.Or(cfg.Superuser.Name, "cassandra"), Password: cmp.Or(cfg.Superuser.Password, "cassandra")}
+	}
+	if err := d.fill(ctx); err != nil {
 		return fmt.Errorf("sample data: %w", err)
 	}
-	d.greet(out, time.Since(began))
+	if cfg.Console {
+		if d.console, err = openDemoConsole(log); err != nil {
+			return fmt.Errorf("console: %w", err)
+		}
+		defer d.console.close()
+		d.console.follow(ring.Nodes, nil)
+	}
+	d.greet(out, time.Since(began), settings)
 	return d.obey(ctx, in, out)
 }
 
-// sampleData returns the statements that make the sample data, with up to three copies.
+// fill writes the sample data.
+func (d *demo) fill(ctx context.Context) error {
+	c, err := client.Dial(ctx, d.ring.Nodes[0].Address().String(), d.login)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for _, text := range sampleData(len(d.ring.Nodes)) {
+		query := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: cql.All}}
+		if _, err := c.Do(wire.OpQuery, query.Append(nil, c.Version())); err != nil {
+			return fmt.Errorf("%s: %w", text, err)
+		}
+	}
+	return d.flush(ctx)
+}
+
+// flush makes the sample data count as the load of the nodes, and has the nodes tell each other.
+func (d *demo) flush(ctx context.Context) (err error) {
+	for _, x := range d.ring.Nodes {
+		err = errors.Join(err, x.Flush(ctx, "shop"))
+	}
+	return err
+}
+
+// sampleData returns the statements that make the sample data. They also make the keyspace of helenus bench, which by itself
+// would have one replica, and so would fail with any node.
 func sampleData(nodes int) []string {
+	replication := " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " + strconv.Itoa(min(nodes, demoReplicas)) + "}"
 	text := []string{
-		"CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " + strconv.Itoa(min(nodes, 3)) + "}",
+		"CREATE KEYSPACE IF NOT EXISTS bench" + replication,
+		"CREATE KEYSPACE IF NOT EXISTS shop" + replication,
 		"CREATE TABLE IF NOT EXISTS shop.items (category text, id int, name text, price decimal, PRIMARY KEY (category, id))",
 	}
 	for _, row := range []string{
@@ -135,11 +183,15 @@ func sampleData(nodes int) []string {
 }
 
 // greet says what was started and how to reach it.
-func (d *demo) greet(out io.Writer, took time.Duration) {
+func (d *demo) greet(out io.Writer, took time.Duration, settings demoSettings) {
 	first := d.ring.Nodes[0]
 	cqlsh := "helenus cqlsh " + first.Host()
 	if port := int(first.Address().Port()); port != config.Default().NativePort {
 		cqlsh += " " + strconv.Itoa(port)
+	}
+	login := "no login"
+	if d.login.User != "" {
+		cqlsh, login = cqlsh+" -u "+d.login.User, "role "+d.login.User
 	}
 	data := "in memory, gone when this ends"
 	if d.dir != "" {
@@ -150,7 +202,12 @@ func (d *demo) greet(out io.Writer, took time.Duration) {
 		fmt.Fprintf(out, "  node %d  CQL %-15s  helenus nodetool -h %s -p %d status\n", x.Number, x.Address(), x.Host(), x.AdminPort())
 	}
 	fmt.Fprintf(out, "Look:    SELECT * FROM shop.items;        (here, or in %s)\n", cqlsh)
-	fmt.Fprintf(out, "Console: %s        (in a browser: the ring, the schema, queries, the load)\n", first.ConsoleURL())
-	fmt.Fprintf(out, "Drivers: contact point %s, local data center %q, no login\n", first.Address(), first.Datacenter())
+	if d.console != nil {
+		fmt.Fprintf(out, "Console: %s        (in a browser: the ring, the schema, queries, the load)\n", d.console.url)
+	}
+	fmt.Fprintf(out, "Drivers: contact point %s, local data center %q, %s\n", first.Address(), first.Datacenter(), login)
+	if len(settings) > 0 {
+		fmt.Fprintf(out, "Set:     %s\n", strings.Join(slices.Sorted(maps.Keys(settings)), ", "))
+	}
 	fmt.Fprintf(out, "Try:     kill 2 | revive 2 | add | remove 1 | status | help        (Ctrl-C ends the demo)\n")
 }

@@ -3,14 +3,20 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // demoTalk is a demo that a test talks to.
@@ -43,8 +49,8 @@ func (d *demoTalk) say(command, want string) string {
 	}
 }
 
-// TestDemo kills, revives and cuts off nodes, and looks at it with a client. The demo ends with its input.
-func TestDemo(t *testing.T) {
+// startDemo runs a demo until the test ends. The demo must end with its input.
+func startDemo(t *testing.T, nodes int) *demoTalk {
 	in, commands := io.Pipe()
 	answers, out := io.Pipe()
 	d := &demoTalk{t: t, in: commands, lines: make(chan string, 100)}
@@ -56,10 +62,105 @@ func TestDemo(t *testing.T) {
 	}()
 	ended := make(chan error, 1)
 	go func() {
-		err := runDemo(context.Background(), &demoFlags{nodes: 3}, in, out)
+		err := runDemo(context.Background(), &demoFlags{nodes: nodes}, in, out)
 		ended <- err
 		out.CloseWithError(err)
 	}()
+	t.Cleanup(func() {
+		if err := errors.Join(commands.Close(), <-ended); err != nil {
+			t.Error(err)
+		}
+	})
+	return d
+}
+
+// awaitConsole repeats a call of the console until its answer satisfies a condition.
+func awaitConsole[T any](t *testing.T, url, call string, holds func(T) bool) {
+	t.Helper()
+	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+		var answer T
+		res, err := http.Post(url+"console/"+call, "application/json", strings.NewReader("{}"))
+		if err == nil {
+			err = errors.Join(json.NewDecoder(res.Body).Decode(&answer), res.Body.Close())
+		}
+		if err == nil && holds(answer) {
+			return
+		}
+		if time.Since(began) > time.Minute/2 { // the nodes gossip their loads each minute anyway
+			t.Fatalf("%s: %+v, %v", call, answer, err)
+		}
+	}
+}
+
+// TestDemoAsInReadme takes the steps of the README beside a load, and looks at the console after them.
+func TestDemoAsInReadme(t *testing.T) {
+	t.Setenv("HELENUS_READ_REQUEST_TIMEOUT", "20s")
+	t.Setenv("HELENUS_WRITE_REQUEST_TIMEOUT", "20s")
+	d := startDemo(t, 3)
+	first, console := strings.Fields(d.say("", "node 1"))[3], strings.Fields(d.say("", "Console:"))[1]
+	loaded := func(s admin.Status) bool {
+		return len(s.Members) == 3 && lists.All(s.Members, func(m admin.Member) bool { return m.Load > 0 })
+	}
+	awaitConsole(t, console, "cluster", loaded)
+
+	ctx, stop := context.WithCancel(t.Context())
+	var report *bench.Report
+	var load errgroup.Group
+	load.Go(func() (err error) {
+		report, err = bench.Run(ctx, bench.Options{Addr: first, Workload: "mixed", Rate: 200, Workers: 4, Consistency: cql.One, Duration: time.Hour})
+		return err
+	})
+	served := func(v struct{ Writes struct{ Count int } }) bool { return v.Writes.Count > 50 }
+	awaitConsole(t, console, "load", served)
+	d.say("kill 2", "Node 2 is dead.")
+	d.say("revive 2", "Node 2 is back")
+	d.say("add", "Node 4 is in the ring")
+	d.say("remove 1", "Node 1 has left")
+	awaitConsole(t, console, "cluster", loaded)
+	awaitConsole(t, console, "load", served) // by node 2
+	stop()
+	if err := load.Wait(); err != nil || report.Errors > 0 || report.Failovers == 0 {
+		t.Errorf("the load: %+v, %v", report, err)
+	}
+
+	d.say("kill 2", "Node 2 is dead.")
+	awaitConsole(t, console, "node", func(v struct{ Address string }) bool { return v.Address == "127.0.0.3" })
+	for path, want := range map[string]int{"console/node": http.StatusForbidden, "v1/drain": http.StatusNotFound} {
+		r, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, console+path, nil)
+		r.Host = "other.example"
+		r.Header.Set("Content-Type", "application/json")
+		if res, err := http.DefaultClient.Do(r); err != nil || res.Body.Close() != nil || res.StatusCode != want {
+			t.Errorf("%s under a foreign name: %v, %v", path, res, err)
+		}
+	}
+}
+
+func TestDemoTakesSettings(t *testing.T) {
+	for name, value := range map[string]string{
+		"HELENUS_MATERIALIZED_VIEWS_ENABLED": "true", "HELENUS_SUPERUSER_PASSWORD": "sesame", "HELENUS_SUPERUSER_NAME": "boss",
+		"HELENUS_RPC_ADDRESS": "127.0.0.77", "HELENUS_PORT": "1", "HELENUS_NONSENSE": "1", "CASSANDRA_NUM_TOKENS": "4",
+	} {
+		t.Setenv(name, value)
+	}
+	d := startDemo(t, 2)
+	for _, line := range []string{
+		"CASSANDRA_NUM_TOKENS has no effect", "Unknown environment variable HELENUS_NONSENSE", "HELENUS_PORT has no effect", "HELENUS_RPC_ADDRESS has no effect",
+		"node 1  CQL 127.0.0.1:", "role boss", "materialized_views_enabled, superuser_name, superuser_password",
+	} {
+		d.say("", line)
+	}
+	d.say("CREATE MATERIALIZED VIEW shop.by_id AS SELECT * FROM shop.items WHERE category IS NOT NULL AND id IS NOT NULL PRIMARY KEY (id, category);\n"+
+		"SELECT view_name FROM system_schema.views;", " by_id")
+
+	t.Setenv("HELENUS_CQL_DIALECT", "7")
+	if err := runDemo(t.Context(), &demoFlags{nodes: 1}, nil, io.Discard); err == nil || !strings.Contains(err.Error(), "HELENUS_CQL_DIALECT") {
+		t.Errorf("a wrong value: %v", err)
+	}
+}
+
+// TestDemo kills, revives and cuts off nodes, and looks at it with a client.
+func TestDemo(t *testing.T) {
+	d := startDemo(t, 3)
 	address := func(line string) string { return strings.Fields(line)[3] }
 	first, second := address(d.say("", "node 1")), address(d.say("", "node 2"))
 	page, err := http.Get(strings.Fields(d.say("", "Console:"))[1])
@@ -116,10 +217,4 @@ func TestDemo(t *testing.T) {
 	d.say("revive 1", "Node 1 is back")
 	d.say("DESCRIBE TABLES", "items")
 	d.say("revive 3", "takes the number of a node")
-	if err := commands.Close(); err != nil {
-		t.Error(err)
-	}
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
 }

@@ -36,7 +36,7 @@ const demoPatience = time.Minute
 func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 	host, port, _ := net.SplitHostPort(d.ring.Nodes[0].Address().String())
 	shell := cqlsh.Embedded{
-		Name: "demo", Connect: d.connect, Host: host, Port: port, Words: strings.Fields("ADD HEAL KILL PARTITION REMOVE REVIVE STATUS"),
+		Name: "demo", Connect: d.connect, Client: d.login, Host: host, Port: port, Words: strings.Fields("ADD HEAL KILL PARTITION REMOVE REVIVE STATUS"),
 		Command: func(ctx context.Context, line string) bool {
 			words := strings.Fields(strings.ToLower(strings.ReplaceAll(line, ";", " ")))
 			if len(words) == 0 || cqlsh.BeginsStatement(line) && !slices.Equal(words, []string{"help"}) {
@@ -45,6 +45,7 @@ func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 			ctx, cancel := context.WithTimeout(ctx, demoPatience)
 			defer cancel()
 			d.command(ctx, out, words)
+			d.console.follow(d.ring.Nodes, nil)
 			return true
 		},
 	}
@@ -137,7 +138,7 @@ func (d *demo) add(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "Node %d is in the ring after %.1f s, at %s.\n", x.Number, time.Since(begun).Seconds(), x.Address())
-	return nil
+	return d.flush(ctx)
 }
 
 // remove lets a node leave.
@@ -147,11 +148,12 @@ func (d *demo) remove(ctx context.Context, out io.Writer, x *localring.Node) err
 	}
 	begun := time.Now()
 	fmt.Fprintf(out, "Node %d gives its data to the others ...\n", x.Number)
+	d.console.follow(d.ring.Nodes, x)
 	if err := d.ring.Remove(ctx, x); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "Node %d has left after %.1f s.\n", x.Number, time.Since(begun).Seconds())
-	return nil
+	return d.flush(ctx)
 }
 
 // injectFault injects or heals the fault that a command names.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/script"
+	"github.com/helenusdb/helenus/cql/client"
 )
 
 // Embedded is a shell inside a program that has commands of its own.
@@ -16,6 +17,8 @@ type Embedded struct {
 	// Connect opens a connection, also after one was lost. Host and Port are what messages call the server.
 	Connect    func(context.Context) (net.Conn, error)
 	Host, Port string
+	// Client has the login, if the server needs one.
+	Client client.Options
 	// Name begins the prompt, which only a terminal shows.
 	Name string
 	// Command sees each line that begins a statement, and reports whether it has dealt with it. Ctrl-C ends its ctx.
@@ -26,7 +29,7 @@ type Embedded struct {
 
 // Run runs until ctx or the input ends, or the user quits. Errors of statements go to out too.
 func (e *Embedded) Run(ctx context.Context, in io.Reader, out io.Writer) error {
-	session, err := remote.Open(ctx, remote.Target{Host: e.Host, Port: e.Port, Connect: e.Connect, RequestTimeout: 15 * time.Second}, "")
+	session, err := remote.Open(ctx, remote.Target{Host: e.Host, Port: e.Port, Connect: e.Connect, Client: e.Client, RequestTimeout: 15 * time.Second}, "")
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -122,6 +123,16 @@ func (x *Node) killLocked() error {
 	x.peers.Cut()
 	x.clients.Cut()
 	return run.Kill()
+}
+
+// Flush writes the memtables of a keyspace to SSTables, which count as the node's load. It does nothing on a dead node.
+func (x *Node) Flush(ctx context.Context, keyspace string) (err error) {
+	x.with(func() {
+		if ks := x.run.Node.Schema().Keyspaces.At(keyspace); ks != nil {
+			err = x.run.Node.Flush(ctx, slices.Collect(ks.Tables.Values()))
+		}
+	})
+	return err
 }
 
 // CutOff cuts the node off from the other nodes, which are not told either. Its clients still reach it.

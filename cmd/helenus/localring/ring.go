@@ -22,6 +22,8 @@ import (
 
 // Options say what ring to make.
 type Options struct {
+	// Version is that of instance.Options.
+	Version string
 	// Nodes is how many there are at first, at 127.0.0.1, 127.0.0.2 and so on.
 	Nodes int
 	// Alone says that the ring will only ever have one node, which then starts faster.
@@ -103,7 +105,7 @@ func (r *Ring) grow(p ports) error {
 	x := &Node{
 		Number: number, cfg: cfg, ports: p, log: r.opts.Log,
 		options: instance.Options{
-			NewCluster: true, Memory: r.opts.Dir == "", AdminAddress: host, AdminPort: r.ports[operator], AdminGiven: true, NoAdmin: r.ports[operator] == 0,
+			Version: r.opts.Version, NewCluster: true, Memory: r.opts.Dir == "", AdminAddress: host, AdminPort: r.ports[operator], AdminGiven: true, NoAdmin: r.ports[operator] == 0,
 		},
 	}
 	if !r.opts.Alone {

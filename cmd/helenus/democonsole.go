@@ -1,0 +1,85 @@
+package main
+
+import (
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cmd/helenus/localring"
+)
+
+// demoConsolePort is the first port that a demo tries for its console.
+const demoConsolePort = 7200
+
+// demoConsole is an address that stays while nodes come and go. It passes the requests for the console on to one node. They
+// keep their Host and Origin, so that node judges them as if they had come directly.
+type demoConsole struct {
+	url     string
+	node    *localring.Node // used by the demo's goroutine
+	target  atomic.Pointer[url.URL]
+	server  *http.Server
+	toNodes http.Transport
+	serving sync.WaitGroup
+}
+
+func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
+	const tries = 1000
+	var l net.Listener
+	var err error
+	for port := demoConsolePort; l == nil && port < demoConsolePort+tries; port++ {
+		l, err = net.Listen("tcp", net.JoinHostPort(localring.Host(1), strconv.Itoa(port)))
+	}
+	if err != nil {
+		return nil, err
+	}
+	c := &demoConsole{url: "http://" + l.Addr().String() + "/"}
+	proxy := &httputil.ReverseProxy{
+		Transport: &c.toNodes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(c.target.Load())
+			r.Out.Host = r.In.Host
+		},
+		// The page takes a broken connection for a node that does not answer, and asks again.
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+	}
+	routes := http.NewServeMux()
+	routes.Handle("/{$}", proxy)
+	routes.Handle("/console/", proxy)
+	routes.Handle("GET /metrics", proxy) // the page names it
+	c.target.Store(new(url.URL))
+	c.server = &http.Server{Handler: routes, ReadHeaderTimeout: 10 * time.Second, ErrorLog: proxy.ErrorLog}
+	c.serving.Go(func() { c.server.Serve(l) })
+	return c, nil
+}
+
+// follow keeps the console on its node while that is well, because a node holds the page's session. Otherwise it takes the
+// first node that is well, or else any that runs. It avoids a node that is about to leave; nil means none.
+func (c *demoConsole) follow(nodes []*localring.Node, leaving *localring.Node) {
+	if c == nil {
+		return
+	}
+	if c.node != nil {
+		nodes = append([]*localring.Node{c.node}, nodes...)
+	}
+	for _, cutOff := range []bool{false, true} {
+		for _, x := range nodes {
+			if at, err := url.Parse(x.ConsoleURL()); err == nil && at.Host != "" && x != leaving && x.IsCutOff() == cutOff {
+				c.node = x
+				c.target.Store(at)
+				return
+			}
+		}
+	}
+}
+
+func (c *demoConsole) close() {
+	c.server.Close()
+	c.serving.Wait()
+	c.toNodes.CloseIdleConnections()
+}

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cmd/helenus/instance"
+)
+
+// chosenByDemo lists the settings that would make the nodes of a demo collide, or hide them from its prompt.
+var chosenByDemo = strings.Fields(`rpc_address rpc_interface broadcast_rpc_address native_transport_port native_transport_port_ssl start_native_transport
+	listen_address listen_interface broadcast_address storage_port seed_provider initial_token join_ring replace_address_first_boot stable_name
+	data_file_directories commitlog_directory hints_directory saved_caches_directory cdc_raw_directory client_encryption_options admin_encryption_options`)
+
+// demoSettings holds the HELENUS_ variables that count in a demo, by the names of their settings.
+type demoSettings map[string]string
+
+// readDemoSettings says which variables it takes, and warns of each that has no effect.
+func readDemoSettings(out io.Writer) (demoSettings, error) {
+	all, err := environment(new(pflag.FlagSet))
+	if err != nil {
+		return nil, err
+	}
+	taken, ofStart := demoSettings{}, nodeCommand(new(startFlags)).Flags()
+	idle := &variables{read: map[string]bool{}}
+	idle.finish()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		variable := envPrefix + strings.ToUpper(name)
+		block, _, _ := strings.Cut(name, ".")
+		if slices.Contains(chosenByDemo, block) || !config.Honoured(block) && ofStart.Lookup(strings.ReplaceAll(name, "_", "-")) != nil {
+			idle.warn(variable + " has no effect: the demo chooses that for each node")
+		} else if known, err := config.Default().Set(variable, name, all[name]); err != nil {
+			return nil, instance.ConfigError{Err: err}
+		} else if !known {
+			idle.warn(cmp.Or(config.Ignored(name), "Unknown environment variable "+variable))
+		} else {
+			taken[name] = all[name]
+		}
+	}
+	cfg := config.Default()
+	if err := cmp.Or(idle.err, taken.apply(cfg)); err != nil {
+		return nil, instance.ConfigError{Err: err}
+	}
+	for _, w := range slices.Concat(idle.warnings, cfg.Partly()) {
+		fmt.Fprintln(out, "warning:", w)
+	}
+	return taken, nil
+}
+
+// apply changes the settings of one node.
+func (s demoSettings) apply(cfg *config.Config) error {
+	cfg.ClusterName = "Demo"
+	for _, name := range slices.Sorted(maps.Keys(s)) {
+		if _, err := cfg.Set(envPrefix+strings.ToUpper(name), name, s[name]); err != nil {
+			return err
+		}
+	}
+	if err := cmp.Or(cfg.Check(), cfg.SettleLogins(), cfg.Locate("")); err != nil {
+		return err
+	}
+	if password, _ := cfg.Logins(); password {
+		cfg.AuthReplicas = cmp.Or(cfg.AuthReplicas, demoReplicas) // or a dead node could take the logins with it
+	}
+	return nil
+}
