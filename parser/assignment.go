@@ -37,13 +37,17 @@ func (c *cursor) assignment(a *ast.Assignment) (err error) {
 		return c.noViable()
 	}
 	c.Next()
-	a.Value, err = c.term()
+	a.Value, err = c.written()
 	return err
 }
 
 // assigned parses the right side of =.
 func (c *cursor) assigned(a *ast.Assignment) (err error) {
 	k, next := c.kind(), c.ahead(1)
+	if c.referenceFollows() && next != kindPlus && next != kindMinus && next != kindInteger {
+		a.Value, err = c.written()
+		return err
+	}
 	if k == kindEmptyName || isName(k) && next != kindLParen && next != kindDot {
 		return c.combined(a)
 	}

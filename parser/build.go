@@ -66,7 +66,7 @@ func (b *builder) selectStatement(s *selectStatement) *ast.Select {
 		AllowFiltering: s.Filtering, BypassCache: s.Bypass, Timeout: s.Timeout.value(),
 	}
 	if s.Hints != nil {
-		b.refuse(errIndexHints)
+		b.hints(out, s.Hints)
 	}
 	out.Where = s.Where.list
 	out.GroupBy = lists.Append(out.GroupBy, s.GroupBy, func(g selector) ast.Expr { return g.Expr })
@@ -160,17 +160,19 @@ func (b *builder) batch(s *batchStatement) *ast.Batch {
 	case "COUNTER":
 		out.Kind = cql.CounterBatch
 	}
-	for _, e := range s.Statements {
-		switch {
-		case e.Insert != nil:
-			out.Statements = append(out.Statements, b.insert(e.Insert))
-		case e.Update != nil:
-			out.Statements = append(out.Statements, b.update(e.Update))
-		default:
-			out.Statements = append(out.Statements, b.delete(e.Delete))
-		}
-	}
+	out.Statements = lists.Append(out.Statements, s.Statements, b.modification)
 	return out
+}
+
+// modification returns the tree of a write in a batch or a transaction.
+func (b *builder) modification(e batchEntry) ast.Statement {
+	switch {
+	case e.Insert != nil:
+		return b.insert(e.Insert)
+	case e.Update != nil:
+		return b.update(e.Update)
+	}
+	return b.delete(e.Delete)
 }
 
 // properties returns the properties, and records an error if one is given twice. Source:

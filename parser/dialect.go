@@ -6,7 +6,6 @@ import (
 	"github.com/alecthomas/participle/v2"
 	"github.com/alecthomas/participle/v2/lexer"
 
-	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -15,7 +14,7 @@ import (
 
 // addedWords holds the Values of the tokens for the words that the dialect adds. They stay names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
-	"#INCLUDED_INDEXES #EXCLUDED_INDEXES")
+	"#INCLUDED_INDEXES #EXCLUDED_INDEXES #TRANSACTION #LET #THEN #END #COMMIT")
 
 // addedWord returns the entry of addedWords for a name, or "".
 func addedWord(name string) string {
@@ -25,15 +24,6 @@ func addedWord(name string) string {
 		}
 	}
 	return ""
-}
-
-var (
-	errTransactions = cql.Invalidf("Transactions (BEGIN TRANSACTION) are not supported by Helenus. Use a conditional batch on one partition")
-	errIndexHints   = cql.Invalidf("Index hints (included_indexes, excluded_indexes) are not supported by Helenus")
-)
-
-func beginsTransaction(text string, toks []Token) bool {
-	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
 }
 
 // six matches nothing in the dialect 6.0, and fails in 5.0.
@@ -48,7 +38,10 @@ func (*six) Parse(lex *lexer.PeekingLexer) error {
 }
 
 // six reports whether the dialect is 6.0. It is false at the end of the text.
-func (c *cursor) six() bool { return c.Peek().Pos.Column == 1 }
+func (c *cursor) six() bool { return c.Peek().Pos.Column >= modeSix }
+
+// inTransaction reports whether the text is a transaction. It is false at the end of the text.
+func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransaction }
 
 // behindAny holds the keywords that can follow more rules in the dialect 6.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
@@ -56,7 +49,8 @@ var behindAny = kinds("LIKE IS NOT USING WITH")
 // among reports whether the next token is in set, or begins a clause of the dialect 6.0.
 func (c *cursor) among(set *kindSet) bool {
 	k := c.kind()
-	return set.has(k) || c.six() && (behindAny.has(k) || c.Peek().Value == "#CHECK" || c.Peek().Value == "#BYPASS")
+	return set.has(k) || c.six() && (behindAny.has(k) || c.Peek().Value == "#CHECK" || c.Peek().Value == "#BYPASS") ||
+		c.inTransaction() && (k >= kindEQ && k <= kindNEQ || c.Peek().Value == "#THEN")
 }
 
 // acceptWord consumes the next token if it is one of addedWords.

@@ -2,6 +2,7 @@ package parser
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
@@ -38,14 +39,39 @@ func (u *deleteUsing) tree() ast.Using {
 	return using(&all)
 }
 
-// indexHints are accepted in order to refuse them by name.
+// indexHints is WITH of SELECT.
 type indexHints struct {
 	Gate  six         `parser:"@@"`
 	Hints []indexHint `parser:"'WITH' @@ ( 'AND' @@ )*"`
 }
 
 type indexHint struct {
-	Names []ident `parser:"( '#INCLUDED_INDEXES' | '#EXCLUDED_INDEXES' ) '=' '{' ( @@ ( ( ',' | '.' ) @@ )* )? '}'"`
+	Kind  string        `parser:"@( '#INCLUDED_INDEXES' | '#EXCLUDED_INDEXES' )"`
+	Names []hintedIndex `parser:"'=' '{' ( @@ ( ',' @@ )* )? '}'"`
+}
+
+type hintedIndex struct {
+	First  ident  `parser:"@@"`
+	Second *ident `parser:"( '.' @@ )?"`
+}
+
+func (n hintedIndex) tree() ast.Name {
+	if n.Second == nil {
+		return ast.Name{Name: n.First.Name}
+	}
+	return ast.Name{Keyspace: n.First.Name, Name: n.Second.Name}
+}
+
+func (b *builder) hints(out *ast.Select, s *indexHints) {
+	into := map[string]*[]ast.Name{"#INCLUDED_INDEXES": &out.Included, "#EXCLUDED_INDEXES": &out.Excluded}
+	for _, h := range s.Hints {
+		if into[h.Kind] == nil {
+			b.refuse(syntaxError("Multiple definitions for property '" + strings.ToLower(h.Kind[1:]) + "'"))
+			return
+		}
+		*into[h.Kind] = lists.Append(nil, h.Names, hintedIndex.tree)
+		delete(into, h.Kind)
+	}
 }
 
 // notNull is NOT NULL in a column of CREATE TABLE.

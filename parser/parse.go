@@ -43,18 +43,19 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	if lexErr != nil && lexErr.class == boundError {
 		return nil, lexErr.answer(text)
 	}
-	six := d == cql.Dialect6
-	if six && beginsTransaction(text, toks) {
-		return nil, errTransactions
-	}
 	explaining := explainWords(text, toks)
 	toks = toks[explaining:]
-	tree, err := runGrammar(&stream{text: text, toks: toks, broken: lexErr != nil, six: six})
+	s, b := &stream{text: text, toks: toks, broken: lexErr != nil}, builder{}
+	if d == cql.Dialect6 {
+		if s.mode = modeSix; beginsTransaction(text, toks) {
+			s.mode = modeTransaction
+		}
+	}
+	statement, err := b.parse(s)
 	if err != nil {
 		return nil, answerTo(err, text, toks, lexErr)
 	}
-	b := builder{}
-	p := &Parsed{Statement: b.statement(tree.Statement, text, toks)}
+	p := &Parsed{Statement: statement}
 	if b.err != nil {
 		return nil, b.err
 	}
@@ -85,17 +86,28 @@ func explainWords(text string, toks []Token) (n int) {
 	return n
 }
 
-// runGrammar runs the grammar on the tokens. A text without tokens is an error too.
-func runGrammar(s *stream) (*root, error) {
+// parse runs the grammar on the tokens. A text without tokens is an error too.
+func (b *builder) parse(s *stream) (ast.Statement, error) {
+	toks := s.toks
 	peeking, err := lexer.Upgrade(s)
 	if err != nil {
 		return nil, err
 	}
-	tree, err := grammar().ParseFromLexer(peeking)
-	if err == nil && tree.Statement == nil {
-		err = (&cursor{PeekingLexer: peeking}).noViable()
+	if s.mode == modeTransaction {
+		tree, err := transactionGrammar().ParseFromLexer(peeking)
+		if err != nil {
+			return nil, err
+		}
+		return b.transaction(tree.Statement, s.text), nil
 	}
-	return tree, err
+	tree, err := grammar().ParseFromLexer(peeking)
+	switch {
+	case err != nil:
+		return nil, err
+	case tree.Statement == nil:
+		return nil, (&cursor{PeekingLexer: peeking}).noViable()
+	}
+	return b.statement(tree.Statement, s.text, toks), nil
 }
 
 // literals returns the values of the literal tokens.
@@ -135,7 +147,7 @@ func number(s ast.Statement) []string {
 // shaped reports whether the tree only depends on literals through their slots.
 func shaped(s ast.Statement) bool {
 	switch s.(type) {
-	case *ast.Select, *ast.Insert, *ast.Update, *ast.Delete, *ast.Batch, *ast.Use, *ast.Truncate, *ast.Describe:
+	case *ast.Select, *ast.Insert, *ast.Update, *ast.Delete, *ast.Batch, *ast.Transaction, *ast.Use, *ast.Truncate, *ast.Describe:
 	default:
 		return false
 	}

@@ -10,7 +10,7 @@ import (
 // keyword, the word in upper case, which no name or literal can equal.
 //
 // The token's Pos holds data for the hand-written rules: Offset is its position in the text, Line the slot of a
-// literal, Filename the original spelling of a keyword, and Column is 1 in the dialect 6.0.
+// literal, Filename the original spelling of a keyword, and Column the mode.
 type definition struct{}
 
 // Symbols implements lexer.Definition.
@@ -28,12 +28,18 @@ func (d definition) Lex(_ string, r io.Reader) (lexer.Lexer, error) {
 	return &stream{text: string(b), toks: toks}, err
 }
 
+// The modes of a text. 0 is the dialect 5.0.
+const (
+	modeSix = iota + 1
+	modeTransaction
+)
+
 // stream returns the tokens of text, followed by one of kind kindBroken if the lexer has stopped with an error.
 type stream struct {
 	text   string
 	toks   []Token
 	broken bool
-	six    bool
+	mode   int
 	slots  int
 }
 
@@ -49,11 +55,9 @@ func (s *stream) Next() (lexer.Token, error) {
 	t := s.toks[0]
 	s.toks = s.toks[1:]
 	out := lexer.Token{Type: lexer.TokenType(t.Kind), Value: s.text[t.Start:t.End], Pos: lexer.Position{Offset: int(t.Start)}}
-	if s.six {
-		out.Pos.Column = 1
-	}
+	out.Pos.Column = s.mode
 	switch {
-	case s.six && t.Kind == kindIdent:
+	case s.mode >= modeSix && t.Kind == kindIdent:
 		if word := addedWord(out.Value); word != "" {
 			out.Pos.Filename, out.Value = out.Value, word
 		}

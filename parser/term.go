@@ -37,7 +37,7 @@ func (l *termList) Parse(lex *lexer.PeekingLexer) (err error) {
 	if c.kind() != kindLParen {
 		return participle.NextMatch
 	}
-	l.items, err = c.tuple((*cursor).term)
+	l.items, err = c.tuple((*cursor).written)
 	return err
 }
 

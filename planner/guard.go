@@ -33,6 +33,10 @@ func (p *Plan) Guard(g *guardrail.Guard) error {
 		if slices.ContainsFunc(body.Statements, func(m *ModificationPlan) bool { return m.Timestamp != nil }) {
 			return g.Use(guardrail.UserTimestamps)
 		}
+	case *TransactionPlan:
+		if body.Select != nil {
+			return body.Select.Guard(g)
+		}
 	case *TruncatePlan:
 		if body.Table != nil {
 			return g.Use(guardrail.DropTable)

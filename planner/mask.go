@@ -13,11 +13,13 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// Masks says how a SELECT or a conditional write treats masked columns. It is immutable.
+// Masks says how a SELECT, a conditional write or a transaction treats the masked columns of a table. It is immutable.
 type Masks struct {
 	Table *schema.Table
 	// Tested names the masked columns that the statement compares with something. That needs SELECT_MASKED or UNMASK.
 	Tested []string
+	// Copied names the masked columns whose values a transaction writes elsewhere. That needs UNMASK.
+	Copied []string
 	// OfKey is a mask on the primary key, or nil. Paging states and warnings must then not tell a row's position.
 	OfKey   *schema.Mask
 	maskers map[schema.ColumnID]*masker

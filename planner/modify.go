@@ -56,6 +56,9 @@ func (m *ModificationPlan) Rows() bool {
 	return m.Verb == Delete && len(m.Static) == 0 && len(m.Regular) == 0
 }
 
+// Serial reports whether the replicas must agree on the statement: it has conditions, or its table is transactional.
+func (m *ModificationPlan) Serial() bool { return m.If.Any() || m.Table.Transactional() }
+
 // NeedsRead reports whether an operation depends on stored data.
 func (m *ModificationPlan) NeedsRead() bool {
 	needs := func(o Operation) bool { return o.NeedsRead() }
@@ -258,6 +261,9 @@ func (s *scope) insert(m *ModificationPlan, st *ast.Insert) error {
 		if err != nil {
 			return err
 		}
+		if r, ok := st.Values[i].(*ast.Reference); ok && c.IsPrimaryKey() {
+			return cql.Invalidf("Value reference %s cannot be used to insert PRIMARY KEY column %s", termText(r), c.Name)
+		}
 		if c.IsPrimaryKey() {
 			clustering = clustering || c.Kind == schema.Clustering
 			where = append(where, ast.Relation{Columns: []string{name}, Op: ast.EQ, Value: st.Values[i]})
@@ -315,7 +321,7 @@ func (s *scope) update(m *ModificationPlan, st *ast.Update) error {
 		if c.IsPrimaryKey() {
 			return cql.Invalidf("PRIMARY KEY part %s found in SET part", c.Name)
 		}
-		o, err := s.assignment(a, c, m.If.Any())
+		o, err := s.assignment(a, c, m.If.Any() || s.transaction != nil)
 		if err != nil {
 			return err
 		}

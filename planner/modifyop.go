@@ -56,8 +56,8 @@ func (o *Operation) NeedsRead() bool {
 	return false
 }
 
-// assignment prepares an assignment of SET. conditional says that the statement has an IF clause, and therefore reads
-// the row. Source: org.apache.cassandra.cql3.Operation.RawUpdate.
+// assignment prepares an assignment of SET. conditional says that the statement has an IF clause or is part of a
+// transaction, and therefore may read the row. Source: org.apache.cassandra.cql3.Operation.RawUpdate.
 func (s *scope) assignment(a *ast.Assignment, c *schema.Column, conditional bool) (Operation, error) {
 	switch {
 	case a.Key != nil:

@@ -21,6 +21,8 @@ func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 			out = m.needs(out)
 		}
 		return out, nil
+	case *TransactionPlan:
+		return body.needs(), nil
 	case *TruncatePlan:
 		ks, name, _ := s.qualify(st.(*ast.Truncate).Table)
 		return []auth.Need{{Permission: auth.Modify, On: auth.Table(ks, name)}}, nil

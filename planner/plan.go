@@ -6,6 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -17,7 +18,7 @@ import (
 // Kind is the kind of a plan.
 type Kind uint8
 
-// The kinds. KindOther covers DDL, USE, TRUNCATE and DESCRIBE.
+// The kinds. KindOther covers transactions, DDL, USE, TRUNCATE and DESCRIBE.
 const (
 	KindSelect Kind = iota
 	KindModification
@@ -25,8 +26,8 @@ const (
 	KindOther
 )
 
-// Body is the part of a plan that depends on the statement: *SelectPlan, *ModificationPlan, *BatchPlan, *SchemaPlan,
-// *UsePlan, *TruncatePlan, *DescribePlan or *AccessPlan.
+// Body is the part of a plan that depends on the statement: *SelectPlan, *ModificationPlan, *BatchPlan,
+// *TransactionPlan, *SchemaPlan, *UsePlan, *TruncatePlan, *DescribePlan or *AccessPlan.
 type Body interface{ planBody() }
 
 // Spec describes a bind marker or result column. Source: org.apache.cassandra.cql3.ColumnSpecification.
@@ -71,6 +72,17 @@ type Plan struct {
 	SchemaEpoch uint64
 }
 
+// InnerTables returns the tables of the statements in a batch or a transaction. A table may come several times.
+func (p *Plan) InnerTables() []*schema.Table {
+	switch body := p.Body.(type) {
+	case *BatchPlan:
+		return lists.Map(body.Statements, func(m *ModificationPlan) *schema.Table { return m.Table })
+	case *TransactionPlan:
+		return body.Tables
+	}
+	return nil
+}
+
 // PrepareEnv holds the properties of the node that preparation needs.
 type PrepareEnv struct {
 	// Partitioner determines the type and value of token(); nil means Murmur3.
@@ -98,6 +110,8 @@ func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers [
 	switch st := st.(type) {
 	case *ast.Select:
 		p, err = s.prepareSelect(st)
+	case *ast.Transaction:
+		p, err = s.prepareTransaction(st)
 	default:
 		p, err = s.prepareOther(st)
 	}
@@ -107,14 +121,16 @@ func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers [
 	if p.Needs, err = s.needs(st, p); err != nil {
 		return nil, err
 	}
-	p.Masks, p.Timeout, p.CallsUsers = s.masks, s.timeout, s.masks.callsUsers()
+	p.Masks, p.Timeout, p.CallsUsers = s.masks, s.timeout, p.CallsUsers || s.masks.callsUsers()
 	for _, f := range s.called {
 		p.Needs, p.CallsUsers = append(p.Needs, functionNeed(auth.Execute, f)), true
 	}
 	p.SchemaEpoch = snap.Epoch
 	p.ShapeSafe = s.shapeSafe
 	p.Markers = s.markers
-	p.PKIndexes = s.pkIndexes(p.Table)
+	if p.Table != nil {
+		p.PKIndexes = s.pkIndexes(p.Table)
+	}
 	if st, ok := st.(*ast.Select); ok && st.Explain {
 		p = s.explaining(p, st.Analyze)
 	}
@@ -136,6 +152,8 @@ type scope struct {
 	called  []*schema.Function
 	masks   *Masks
 	timeout Term
+	// transaction is nil unless the statement is one.
+	transaction *transactionScope
 	// shapeSafe becomes false if the plan depends on the text of a literal.
 	shapeSafe bool
 }
@@ -153,7 +171,7 @@ func (s *scope) bind(m *ast.Marker, receiver Spec) {
 // pkIndexes returns the indexes of the markers for the partition key of t, in key order, or nil. Source:
 // VariableSpecifications.getPartitionKeyBindVariableIndexes.
 func (s *scope) pkIndexes(t *schema.Table) []uint16 {
-	if t == nil || len(s.markers) < len(t.PartitionKey) {
+	if len(s.markers) < len(t.PartitionKey) {
 		return nil
 	}
 	at := make([]int, len(t.PartitionKey))
@@ -249,6 +267,10 @@ type Env struct {
 	Overdue func() error
 	// Unmask says that the client sees the stored values of masked columns.
 	Unmask bool
+	// Unmasked replaces Unmask in a transaction. It lists the tables for which Unmask holds.
+	Unmasked []*schema.Table
+	// Referenced holds what a transaction has read, in the order of TransactionPlan.Sources.
+	Referenced [][]byte
 	// Guard checks the guardrails; nil allows everything.
 	Guard *guardrail.Guard
 	// Memory pays for computed values; nil has no limit.

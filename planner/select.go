@@ -60,6 +60,10 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	}
 	s.table = t
 	s.beginMasks()
+	hints, err := s.indexHints(st)
+	if err != nil {
+		return nil, err
+	}
 	items := &selectables{s: s, items: st.Items}
 	statics, err := items.onlyStatics()
 	if err != nil {
@@ -70,8 +74,8 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 		return nil, err
 	}
 	p := &SelectPlan{JSON: st.JSON, Distinct: st.Distinct, Nearest: near, BypassCache: st.BypassCache}
-	p.Where, err = s.where(whereSelect, st.Where, whereOptions{onlyStatics: statics, allowFiltering: st.AllowFiltering, near: near})
-	if err != nil {
+	options := whereOptions{onlyStatics: statics, allowFiltering: st.AllowFiltering, near: near, table: hints.allowed(t)}
+	if p.Where, err = s.where(whereSelect, st.Where, options); err != nil {
 		return nil, err
 	}
 	if near != nil {
@@ -91,6 +95,9 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 			return nil, err
 		}
 	} else if err := s.checkSelect(p, st, orders); err != nil {
+		return nil, err
+	}
+	if err := s.applyHints(p, hints, st.Where, options); err != nil {
 		return nil, err
 	}
 	if p.PerPartitionLimit, err = s.limit(st.PerPartitionLimit, "[per_partition_limit]"); err != nil {

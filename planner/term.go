@@ -30,6 +30,8 @@ func (s *scope) term(e ast.Expr, recv Spec) (Term, error) {
 		return s.tupleLiteral(e, recv)
 	case *ast.UDT:
 		return s.udtLiteral(e, recv)
+	case *ast.Reference:
+		return s.referenceTerm(e, recv)
 	case *ast.Column:
 		return nil, cql.Invalidf("Ambiguous name %s: a column cannot be a value here", e.Name)
 	}

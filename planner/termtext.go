@@ -28,6 +28,8 @@ func appendTerm(b *strings.Builder, e ast.Expr) {
 		b.WriteByte('?')
 	case *ast.Column:
 		b.WriteString(types.QuoteIdent(e.Name))
+	case *ast.Reference:
+		b.WriteString(ast.Print(e))
 	case *ast.Call:
 		if e.Func.Keyspace != "" {
 			b.WriteString(types.QuoteIdent(e.Func.Keyspace) + ".")

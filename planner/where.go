@@ -31,11 +31,14 @@ type whereOptions struct {
 	onlyStatics    bool
 	allowFiltering bool
 	near           *Nearest // nil without ANN OF
+	// table, unless nil, is the statement's table with only the indexes that its hints allow.
+	table *schema.Table
 }
 
 // Restrictions is a prepared WHERE clause: it determines which partitions and rows to read, and how to filter them. It
 // is immutable. Source: org.apache.cassandra.cql3.restrictions.StatementRestrictions.
 type Restrictions struct {
+	// Table lacks the indexes that hints rule out.
 	Table *schema.Table
 	// KeyRange says that the partition key is not given, so partitions are determined by Range, not by AppendKeys.
 	KeyRange bool
@@ -60,6 +63,8 @@ type Restrictions struct {
 
 // where prepares a WHERE clause. It detects errors in Cassandra's order.
 func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) (*Restrictions, error) {
+	defer func(whole *schema.Table) { s.table = whole }(s.table)
+	s.table = cmp.Or(o.table, s.table)
 	t := s.table
 	r := &Restrictions{Table: t, partition: make([]*restriction, len(t.PartitionKey)), clustering: make([]*restriction, len(t.Clustering)), near: o.near != nil}
 	anyOrder := o.allowFiltering

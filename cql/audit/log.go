@@ -23,6 +23,8 @@ const (
 	Auth    = "AUTH"
 	Error   = "ERROR"
 	Prepare = "PREPARE"
+	// Transaction is from Cassandra 6.0.
+	Transaction = "TRANSACTION"
 )
 
 // Event is something that a client did. Operation must not contain a password.

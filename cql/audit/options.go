@@ -66,7 +66,7 @@ func (o Options) With(name, value string) (Options, error) {
 	case "included_categories", "excluded_categories":
 		value = strings.ToUpper(value)
 		for _, c := range split(value) {
-			err = cmp.Or(err, oneOf(c, Query, DML, DDL, DCL, Other, Auth, Error, Prepare))
+			err = cmp.Or(err, oneOf(c, Query, DML, DDL, DCL, Other, Auth, Error, Prepare, Transaction))
 		}
 	}
 	if err != nil {

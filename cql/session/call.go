@@ -110,6 +110,7 @@ func (k *call) drop() {
 	clear(k.parts)
 	k.queried, k.st, k.running, k.parts = "", nil, nil, k.parts[:0]
 	k.env.Values, k.env.Literals, k.opts.PagingState, k.opts.Cores, k.env.Calls = nil, nil, nil, nil, nil
+	k.env.Unmasked, k.env.Referenced = nil, nil
 	k.out = sink{}
 	if cap(k.key) > maxKept || cap(k.lits)+cap(k.values)+2*cap(k.batch.Items) > maxKept/boundBytes {
 		k.key, k.lits, k.texts, k.values, k.parts, k.batch = nil, nil, nil, nil, nil, wire.Batch{}

@@ -25,6 +25,8 @@ func eventOf(st ast.Statement, plan *planner.Plan, keyspace string) audit.Event 
 		return on(audit.DML, "DELETE", st.Table)
 	case *ast.Batch:
 		return audit.Event{Category: audit.DML, Type: "BATCH"}
+	case *ast.Transaction:
+		return audit.Event{Category: audit.Transaction, Type: "TRANSACTION"}
 	case *ast.Use:
 		return on(audit.Other, "USE_KEYSPACE", ast.Name{Keyspace: st.Keyspace})
 	case *ast.Describe:

@@ -20,7 +20,7 @@ const (
 )
 
 // heavy reports whether st may take too long for the requests that follow on its connection: a scan, a conditional
-// write, a schema change, a call of a user function, or a read that has returned many rows before.
+// write, a transaction, a schema change, a call of a user function, or a read that has returned many rows before.
 func (h *Handler) heavy(st *statement) bool {
 	if st.plan.CallsUsers || st.plan.Timeout != nil {
 		return true
@@ -30,7 +30,7 @@ func (h *Handler) heavy(st *statement) bool {
 		w := body.Where
 		return w.KeyRange || w.KeyIN() || w.Index != nil || len(body.Aggregates) > 0 || st.heavy.Load()
 	case *planner.ModificationPlan:
-		return body.If.Any()
+		return body.Serial()
 	case *planner.UsePlan:
 		return false
 	case *planner.DescribePlan:
@@ -108,6 +108,8 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 		return k.result(res, err)
 	case *planner.ModificationPlan, *planner.BatchPlan:
 		return k.result(k.write(ctx, body))
+	case *planner.TransactionPlan:
+		return k.result(k.transact(ctx, body))
 	case *planner.SchemaPlan:
 		return k.schemaChange(ctx, body)
 	case *planner.UsePlan:

@@ -32,18 +32,26 @@ func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 			return &cql.Error{Code: cql.CodeWriteTimeout, Message: lateText, Detail: &cql.WriteTimeout{Consistency: cl, BlockFor: 1, Type: kind}}
 		}}
 	}
+	read := func(limit time.Duration) server.Watch {
+		return server.Watch{Limit: lateAfter(limit), Late: func() error {
+			return &cql.Error{Code: cql.CodeReadTimeout, Message: lateText, Detail: &cql.ReadTimeout{Consistency: cl, BlockFor: 1}}
+		}}
+	}
 	switch b := p.Body.(type) {
 	case *planner.SelectPlan:
 		limit := t.Read
 		if b.Where != nil && b.Where.KeyRange {
 			limit = t.Range
 		}
-		return server.Watch{Limit: lateAfter(limit), Late: func() error {
-			return &cql.Error{Code: cql.CodeReadTimeout, Message: lateText, Detail: &cql.ReadTimeout{Consistency: cl, BlockFor: 1}}
-		}}
+		return read(limit)
+	case *planner.TransactionPlan:
+		if len(b.Writes) == 0 {
+			return read(t.CAS + t.Read)
+		}
+		return written(t.CAS+t.Read, cql.WriteCAS)
 	case *planner.ModificationPlan:
 		switch {
-		case b.If.Any():
+		case b.Serial():
 			return written(t.CAS+t.Read, cql.WriteCAS)
 		case b.Table.Counter:
 			return written(t.Counter, cql.WriteCounter)
@@ -75,9 +83,11 @@ func (k *call) overdue() error {
 				limit = t.Range
 			}
 		case *planner.ModificationPlan:
-			if b.If.Any() || b.Table.Counter {
+			if b.Serial() || b.Table.Counter {
 				limit = max(t.CAS+t.Read, t.Counter)
 			}
+		case *planner.TransactionPlan:
+			limit = t.CAS + t.Read
 		case *planner.SchemaPlan:
 			limit = t.Misc
 		}

@@ -132,15 +132,17 @@ func (k *call) retry(err error) bool {
 }
 
 // repeatable reports whether a request that was refused memory has had no effect. Writes are charged before anything is
-// sent, but a conditional one may have been proposed in an earlier round.
+// sent, but a conditional one or a transaction may have been proposed in an earlier round.
 func (k *call) repeatable() bool {
-	conditional := func(p *planner.ModificationPlan) bool { return p.If.Any() }
+	conditional := func(p *planner.ModificationPlan) bool { return p.Serial() }
 	effect := func(st *statement) bool {
 		switch body := st.plan.Body.(type) {
 		case *planner.SelectPlan, *planner.DescribePlan:
 			return false
 		case *planner.ModificationPlan:
 			return conditional(body)
+		case *planner.TransactionPlan:
+			return len(body.Writes) > 0
 		case *planner.BatchPlan:
 			return slices.ContainsFunc(body.Statements, conditional)
 		}

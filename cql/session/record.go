@@ -11,7 +11,6 @@ import (
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/parser"
-	"github.com/helenusdb/helenus/planner"
 )
 
 // Recording says how requests are recorded. The zero value records nothing.
@@ -93,11 +92,9 @@ func (k *call) auditSuccess(l *audit.Log) {
 		if k.r.Opcode == wire.OpPrepare {
 			e.Type, e.Category = "PREPARE_STATEMENT", audit.Prepare
 		}
-		if b, ok := k.st.plan.Body.(*planner.BatchPlan); ok {
-			for _, m := range b.Statements { // no keyspace may hide the writes to another
-				if e.Keyspace = m.Table.Keyspace; l.Covers(e.Keyspace) {
-					break
-				}
+		for _, t := range k.st.plan.InnerTables() { // no keyspace may hide the statements on another
+			if e.Keyspace = t.Keyspace; l.Covers(e.Keyspace) {
+				break
 			}
 		}
 		if part = l.Event(k.inKeyspace(l, e)); executed && e.Keyspace != "" {

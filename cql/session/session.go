@@ -138,7 +138,7 @@ func (h *Handler) SchemaChanged(snap *schema.Snapshot) {
 		return
 	}
 	if old == nil || altersTables(old, snap) {
-		h.prepared.retain(func(st *statement) bool { return !stale(st.plan.Table, snap) })
+		h.prepared.retain(func(st *statement) bool { return !st.stale(snap) })
 	}
 	h.plans.retain(func(st *statement) bool { return false })
 }
@@ -151,6 +151,15 @@ func altersTables(old, next *schema.Snapshot) bool {
 		}
 	}
 	return false
+}
+
+// stale reports whether the client must prepare s again. The columns of a transaction's result may come from any of
+// its tables.
+func (s *statement) stale(snap *schema.Snapshot) bool {
+	if p, ok := s.plan.Body.(*planner.TransactionPlan); ok {
+		return slices.ContainsFunc(p.Tables, func(t *schema.Table) bool { return stale(t, snap) })
+	}
+	return stale(s.plan.Table, snap)
 }
 
 // stale reports whether statements on t must be prepared again: the table was dropped or recreated, or its columns or
@@ -282,7 +291,7 @@ func (h *Handler) compile(snap *schema.Snapshot, keyspace, text string, tab *ram
 	}
 	p, err := parser.ParseIn(h.o.Dialect, text)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, h.withDialectAdvice(err, text)
 	}
 	env := h.env
 	env.Memory = tab
@@ -297,6 +306,16 @@ func (h *Handler) compile(snap *schema.Snapshot, keyspace, text string, tab *ram
 	st := newStatement(plan)
 	st.specBytes, st.event, st.qualified = specs, eventOf(p.Statement, plan, keyspace), isQualified(p.Statement)
 	return st, p, nil
+}
+
+// withDialectAdvice names cql_dialect in a syntax error, if the dialect 6.0 would parse the text.
+func (h *Handler) withDialectAdvice(err error, text string) error {
+	if e, _ := wire.AsError(err); h.o.Dialect != cql.Dialect6 && e.Code == cql.CodeSyntax {
+		if _, again := parser.ParseIn(cql.Dialect6, text); again == nil {
+			return cql.Syntaxf("%s. This statement needs cql_dialect: 6.0", e.Message)
+		}
+	}
+	return err
 }
 
 // prepare creates the plan of a prepared statement, which keeps its literals.
@@ -341,7 +360,7 @@ func (k *call) byID(id []byte) (*statement, error) {
 	// The plan of a schema change computes values when it runs, and charges the request that has made it.
 	_, once := st.plan.Body.(*planner.SchemaPlan)
 	if snap := h.o.Backend.Schema(); once || st.plan.SchemaEpoch != snap.Epoch {
-		if stale(st.plan.Table, snap) {
+		if st.stale(snap) {
 			h.prepared.remove(key)
 			return nil, cql.UnpreparedError(id)
 		}

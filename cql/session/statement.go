@@ -67,8 +67,11 @@ func (s *statement) ambiguous() bool {
 // weigh returns the approximate memory of s in bytes, given the lengths of its text and literals.
 func (s *statement) weigh(text, literals int) int {
 	n := 2*text + s.specBytes + columnBytes*(len(s.plan.Result)+len(s.plan.Markers)) + literalBytes*literals
-	if b, ok := s.plan.Body.(*planner.BatchPlan); ok {
+	switch b := s.plan.Body.(type) {
+	case *planner.BatchPlan:
 		n += statementBytes * len(b.Statements)
+	case *planner.TransactionPlan:
+		n += statementBytes*(2*len(b.Lets)+len(b.Writes)+1) + columnBytes*(len(b.Sources)+len(b.If))
 	}
 	return n
 }
@@ -108,6 +111,8 @@ func isQualified(st ast.Statement) bool {
 		return st.Table.Keyspace != ""
 	case *ast.Truncate:
 		return st.Table.Keyspace != ""
+	case *ast.Transaction:
+		return lists.All(st.Statements(), isQualified)
 	case *ast.Batch:
 		return len(st.Statements) > 0 && lists.All(st.Statements, isQualified)
 	}

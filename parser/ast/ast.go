@@ -162,6 +162,7 @@ const (
 	NotContains
 	NotContainsKey
 	Matches // the colon
+	IsNull  // only in transactions
 )
 
 // Relation is a relation of a WHERE clause.
@@ -281,6 +282,8 @@ type Select struct {
 	AllowFiltering    bool
 	BypassCache       bool
 	Timeout           Expr
+	// Included and Excluded are the index hints.
+	Included, Excluded []Name
 }
 
 // Property is an entry of WITH: a simple value (Text) or a map. Values keep the text as written, without quotes.

@@ -50,6 +50,16 @@ func (p *printer) checks(list []Check) {
 	})
 }
 
+// indexes writes an index hint, unless it is empty.
+func (c *clauses) indexes(hint string, names []Name) {
+	if len(names) > 0 {
+		c.next()
+		c.words(hint, " = {")
+		c.list(len(names), ", ", func(i int) { c.WriteString(names[i].String()) })
+		c.WriteByte('}')
+	}
+}
+
 // String returns the statement as CQL.
 func (s *CopyTable) String() string {
 	return printed(func(p *printer) {

@@ -203,6 +203,8 @@ func (p *printer) expr(e Expr) {
 	case *Negate:
 		p.WriteString("- ")
 		p.expr(e.Of)
+	case *Reference:
+		p.reference(e)
 	default:
 		p.constructor(e)
 	}
@@ -284,7 +286,7 @@ func (p *printer) enclosed(open string, items []Expr, closing string) {
 var operators = [...]string{
 	EQ: "=", LT: "<", LE: "<=", GT: ">", GE: ">=", NEQ: "!=", IN: "IN", Contains: "CONTAINS", ContainsKey: "CONTAINS KEY",
 	Matches: ":", Like: "LIKE", IsNotNull: "IS NOT NULL", Between: "BETWEEN", NotIN: "NOT IN", NotContains: "NOT CONTAINS",
-	NotContainsKey: "NOT CONTAINS KEY",
+	NotContainsKey: "NOT CONTAINS KEY", IsNull: "IS NULL",
 }
 
 // String returns the operator as CQL.
@@ -365,6 +367,11 @@ func (a *Assignment) String() string { return printed(func(p *printer) { p.assig
 // assignment writes an assignment of SET. c += v is written as c = c + v.
 func (p *printer) assignment(a *Assignment) {
 	p.place(a.Column, a.Key, a.Field)
+	if r, ok := a.Value.(*Reference); ok {
+		p.WriteString([...]string{AssignSet: " = ", AssignAdd: " += ", AssignSub: " -= "}[a.Op])
+		p.reference(r)
+		return
+	}
 	p.WriteString(" = ")
 	switch a.Op {
 	case AssignAdd, AssignSub:
@@ -455,6 +462,9 @@ func (s *Select) String() string {
 		p.when(s.AllowFiltering, " ALLOW FILTERING")
 		p.when(s.BypassCache, " BYPASS CACHE")
 		p.using(Using{Timeout: s.Timeout})
+		c := clauses{printer: p}
+		c.indexes("included_indexes", s.Included)
+		c.indexes("excluded_indexes", s.Excluded)
 	})
 }
 

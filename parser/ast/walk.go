@@ -24,6 +24,18 @@ func Walk(s Statement, f func(Expr)) {
 		for _, inner := range s.Statements {
 			Walk(inner, f)
 		}
+	case *Transaction:
+		w.expr(s.Timeout)
+		for _, r := range s.Returns {
+			w.expr(r)
+		}
+		for _, t := range s.If {
+			w.expr(t.Of)
+			w.expr(t.Value)
+		}
+		for _, inner := range s.Statements() {
+			Walk(inner, f)
+		}
 	case *Select:
 		for i := range s.Items {
 			w.expr(s.Items[i].Expr)
@@ -131,6 +143,8 @@ func (w walker) expr(e Expr) {
 		w.all(e.Values)
 	case *Field:
 		w.expr(e.Of)
+	case *Reference:
+		w.expr(e.Key)
 	case *Element:
 		w.expr(e.Of)
 		w.expr(e.Key)

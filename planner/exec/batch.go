@@ -78,6 +78,9 @@ func (m *Modifier) batch(
 	if slices.ContainsFunc(list, func(s batchStatement) bool { return s.plan.If.Any() }) {
 		return m.conditionalBatch(ctx, list, env, o, sink)
 	}
+	if slices.ContainsFunc(list, func(s batchStatement) bool { return s.plan.Table.Transactional() }) {
+		return m.batchTransaction(ctx, kind, list, timestamp, env, o)
+	}
 	st := m.states.Get().(*writeState)
 	defer m.release(st)
 	st.begin(ctx, env, o.Consistency, ts)

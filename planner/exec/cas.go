@@ -29,6 +29,8 @@ func (m *Modifier) conditional(
 // runCAS executes c and returns its result rows.
 func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink Sink) (Result, error) {
 	switch {
+	case c.table.Transactional() && o.Serial.IsSerial():
+		return m.conditionalTransaction(ctx, c, o, sink)
 	case !o.Serial.IsSerial():
 		return Result{}, cql.Invalidf("Invalid consistency for conditional update. Must be one of SERIAL or LOCAL_SERIAL")
 	case o.Consistency.IsSerial():
@@ -77,6 +79,8 @@ type boundCondition struct {
 type casStatement struct {
 	plan *planner.ModificationPlan
 	env  *planner.Env
+	// target is nil unless the statement has conditions or reads. It is evaluated once, because it may call now().
+	target *target
 }
 
 // casRequest is a conditional change of one partition, by a single statement or a batch. Source:
@@ -146,7 +150,7 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	if p.Where.ClusteringIN() {
 		return cql.Invalidf("IN on the clustering key columns is not supported with conditional %s", kind)
 	}
-	c.statements = append(c.statements, casStatement{p, env})
+	c.statements = append(c.statements, casStatement{plan: p, env: env})
 	c.masks = cmp.Or(c.masks, p.Masks)
 	c.updatesRows = c.updatesRows || p.UpdatesRows
 	c.updatesStatic = c.updatesStatic || len(p.Static) > 0
@@ -160,6 +164,7 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	if t.refusal != nil {
 		return t.refusal
 	}
+	c.statements[len(c.statements)-1].target = &t
 	if p.NeedsRead() {
 		c.reads = lists.Append(c.reads, t.clusterings, row.CloneValues)
 	}
@@ -262,13 +267,11 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	c.found = readRows{}
 	c.env.Guard.Rewind(c.warned)
 	st := c.st
-	ctx, level := st.ctx, st.level
-	st.end()
-	st.begin(ctx, c.env, level, ballot)
-	st.conditional = true
+	st.again(c.env, ballot)
+	st.transaction = c.table.Transactional()
 	for current.NextPartition() {
 		var err error
-		if c.found, err = st.keep(current); err != nil {
+		if c.found, err = st.keep(current, noLimit); err != nil {
 			return nil, false, err
 		}
 	}
@@ -281,7 +284,7 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	before := map[string]readRows{string(c.key): c.found}
 	for _, s := range c.statements {
 		st.env = s.env
-		if err := st.conditionalStatement(s.plan, before); err != nil {
+		if err := st.conditionalStatement(s, c.key, before); err != nil {
 			return nil, false, err
 		}
 	}
@@ -290,21 +293,23 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 
 // conditionalStatement adds the changes of a statement whose conditions are met. They get the ballot's timestamp,
 // whatever the statement specifies.
-func (st *writeState) conditionalStatement(p *planner.ModificationPlan, before map[string]readRows) error {
-	keys, err := st.partitionKeys(p)
-	if err != nil {
-		return err
+func (st *writeState) conditionalStatement(s casStatement, key []byte, before map[string]readRows) error {
+	p, t := s.plan, s.target
+	if t == nil {
+		t = &target{plan: p}
+		if err := st.target(t); err != nil {
+			return err
+		}
 	}
-	t := target{plan: p}
-	if err := st.target(&t); err != nil || t.none {
-		return err
+	if t.none {
+		return nil
 	}
 	st.params = writeParams{st: st, table: p.Table, now: st.env.Now, before: before}
 	if err := st.params.times(p, st.env, st.timestamp); err != nil {
 		return err
 	}
 	st.params.timestamp = st.timestamp
-	return st.change(p, keys[0], &t)
+	return st.change(p, key, t)
 }
 
 // holds tests all conditions on the rows found.

@@ -2,7 +2,6 @@ package exec
 
 import (
 	"bytes"
-	"encoding/binary"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
@@ -113,36 +112,18 @@ func (c *boundCondition) element(found *row.Row) ([]byte, error) {
 	case len(key) == 0 && !isMap:
 		return nil, cql.Invalidf("Invalid null value for list element access")
 	}
-	index := 0
-	if !isMap {
-		if index = int(int32(binary.BigEndian.Uint32(key))); index < 0 {
-			return nil, cql.Invalidf("Invalid negative list index %d", index)
-		}
+	if !isMap && types.Int32(key) < 0 {
+		return nil, cql.Invalidf("Invalid negative list index %d", types.Int32(key))
 	}
 	if found == nil {
 		return nil, nil
 	}
 	s := selecting{env: c.env}
 	v, err := s.column(&planner.Fetch{Column: c.Column, What: planner.FetchValue}, found)
-	if err != nil || v == nil {
+	if err != nil {
 		return nil, err
 	}
-	n, rest, err := types.Elements(v)
-	for i := 0; err == nil && i < n; i++ {
-		var k, e []byte
-		if isMap {
-			if k, rest, err = types.NextElement(rest); err != nil {
-				break
-			}
-		}
-		if e, rest, err = types.NextElement(rest); err != nil {
-			break
-		}
-		if isMap && c.Column.Type.Elems[0].Compare(k, key) == 0 || !isMap && i == index {
-			return e, nil
-		}
-	}
-	return nil, err
+	return planner.ElementAt(c.Column.Type, v, key)
 }
 
 // compare tests current op value.

@@ -38,8 +38,8 @@ type Options struct {
 
 // Sink receives the rows of a result while they are computed.
 type Sink interface {
-	// Begin is called once, before the first row. columns is the plan's Result or, if the plan does not know it,
-	// determined by the execution.
+	// Begin is called before the first row. columns is the plan's Result or, if the plan does not know it, determined
+	// by the execution. Each attempt of a transaction calls Begin again, which discards the rows so far.
 	Begin(columns []planner.Spec) error
 	// Row receives a row with one cell per column, nil for null. The cells are only valid during the call.
 	Row(cells [][]byte) error

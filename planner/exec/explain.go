@@ -26,6 +26,7 @@ type Router interface {
 // explanation stands between a statement and both its reader and its sink. It notes what passes.
 type explanation struct {
 	row.Iterator
+	of      *selecting
 	reader  Reader
 	analyze bool
 	notes   request.Notebook
@@ -43,7 +44,8 @@ func explain(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, o
 	e.add("plan", body.Explain())
 	whole.PageSize, whole.PagingState = 0, nil
 	begun := time.Now()
-	res, err := Select(ctx, e, body.Explained, env, &whole, e)
+	e.of = newSelecting(body.Explained, env, &whole, e)
+	res, err := e.of.finish(e.of.run(ctx, e))
 	if err != nil {
 		return res, err
 	}
@@ -116,6 +118,9 @@ func (e *explanation) addIndexes(rd *request.Read) {
 		} else {
 			note(&filtered, f.Column.Name)
 		}
+	}
+	for _, f := range e.of.ownFilters {
+		note(&filtered, f.Column.Name)
 	}
 	e.add("indexes", strings.Join(indexes, ", "))
 	e.add("filtering", strings.Join(filtered, ", "))

@@ -262,7 +262,7 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
 	for _, s := range c.statements {
 		c.st.env = s.env
-		if err := c.st.conditionalStatement(s.plan, nil); err != nil {
+		if err := c.st.conditionalStatement(s, c.key, nil); err != nil {
 			return err
 		}
 	}

@@ -46,6 +46,9 @@ func (m *Modifier) Modify(
 	if p.If.Any() {
 		return m.conditional(ctx, p, env, o, sink)
 	}
+	if p.Table.Transactional() {
+		return m.plainTransaction(ctx, p, env, o)
+	}
 	if p.JSON != nil {
 		bound, err := p.JSON.Bind(env)
 		if err != nil {
@@ -125,6 +128,8 @@ type writeState struct {
 	// conditional says that timestamp is a ballot's. elements then counts the new elements of lists.
 	conditional bool
 	elements    uint64
+	// transaction says that the writes are those of BEGIN TRANSACTION, or conditional ones on a transactional table.
+	transaction bool
 	params      writeParams
 	parts       []*partition // in the order of first use; elements beyond len are kept for reuse
 	ms          []request.Mutation
@@ -155,8 +160,16 @@ const (
 
 func (st *writeState) begin(ctx context.Context, env *planner.Env, cl cql.Consistency, timestamp int64) {
 	st.ctx, st.env, st.level, st.timestamp = ctx, env, cl, timestamp
-	st.conditional, st.elements = false, 0
+	st.conditional, st.transaction, st.elements = false, false, 0
 	st.built = env.Memory.Account().Tab()
+}
+
+// again drops the changes so far, and begins those of a ballot.
+func (st *writeState) again(env *planner.Env, ballot int64) {
+	ctx, level := st.ctx, st.level
+	st.end()
+	st.begin(ctx, env, level, ballot)
+	st.conditional = true
 }
 
 // The memory of a mutation besides its keys and values, in bytes. Those count byteCopies times: they are in the builder,

@@ -127,6 +127,15 @@ func (p *writeParams) deletion() row.Deletion {
 	return row.Deletion{Timestamp: p.timestamp, Local: p.deletedAt()}
 }
 
+// rowDeletion returns the deletion for rows, ranges and partitions. As in Cassandra 6.0, a transaction deletes only what
+// was there before, so it can replace a row.
+func (p *writeParams) rowDeletion() row.Deletion {
+	if p.st.transaction {
+		return p.overwrite()
+	}
+	return p.deletion()
+}
+
 // overwrite returns the deletion for replacing a whole collection, which deletes everything older than the statement.
 func (p *writeParams) overwrite() row.Deletion {
 	return row.Deletion{Timestamp: p.timestamp - 1, Local: p.deletedAt()}

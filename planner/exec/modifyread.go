@@ -36,10 +36,27 @@ func (st *writeState) readBefore(p *planner.ModificationPlan, keys [][]byte, t *
 	if len(keys) == 0 {
 		return nil
 	}
-	rd := &request.Read{Table: p.Table, Now: st.env.Now, Slices: rowSlices(p.Table, t.clusterings), Memory: st.env.Memory.Account()}
+	rd := readFor(p, t, st.env)
 	for _, k := range keys {
 		rd.Keys = append(rd.Keys, bytes.Clone(k))
 	}
+	it, err := st.w.Read(st.ctx, rd, st.level)
+	if err != nil {
+		return err
+	}
+	defer it.Close()
+	st.params.before = map[string]readRows{}
+	for it.NextPartition() {
+		if st.params.before[string(it.Key())], err = st.keep(it, noLimit); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(rd.Memory.Err(), it.Err())
+}
+
+// readFor returns a read, without keys, of the columns that a statement's operations need.
+func readFor(p *planner.ModificationPlan, t *target, env *planner.Env) *request.Read {
+	rd := &request.Read{Table: p.Table, Now: env.Now, Slices: rowSlices(p.Table, t.clusterings), Memory: env.Memory.Account()}
 	for _, list := range [][]planner.Operation{p.Static, p.Regular} {
 		for i := range list {
 			if o := &list[i]; o.NeedsRead() {
@@ -48,18 +65,8 @@ func (st *writeState) readBefore(p *planner.ModificationPlan, keys [][]byte, t *
 		}
 	}
 	slices.Sort(rd.Columns)
-	it, err := st.w.Read(st.ctx, rd, st.level)
-	if err != nil {
-		return err
-	}
-	defer it.Close()
-	st.params.before = map[string]readRows{}
-	for it.NextPartition() {
-		if st.params.before[string(it.Key())], err = st.keep(it); err != nil {
-			return err
-		}
-	}
-	return cmp.Or(rd.Memory.Err(), it.Err())
+	rd.Columns = slices.Compact(rd.Columns)
+	return rd
 }
 
 // rowSlices returns one slice per row. In a table without clustering columns, that is a slice of all rows.
@@ -75,8 +82,8 @@ func rowSlices(t *schema.Table, clusterings [][][]byte) []row.Slice {
 	return slices
 }
 
-// keep copies the rows of the iterator's current partition.
-func (st *writeState) keep(it row.Iterator) (kept readRows, err error) {
+// keep copies the static row and the first rows of the iterator's current partition.
+func (st *writeState) keep(it row.Iterator, limit int) (kept readRows, err error) {
 	if s := it.Static(); s != nil {
 		if kept.static, err = st.clone(s); err != nil {
 			return kept, err
@@ -86,7 +93,9 @@ func (st *writeState) keep(it row.Iterator) (kept readRows, err error) {
 		if r, err = st.clone(r); err != nil {
 			return kept, err
 		}
-		kept.rows = append(kept.rows, r)
+		if kept.rows = append(kept.rows, r); len(kept.rows) == limit {
+			break
+		}
 	}
 	return kept, nil
 }
@@ -210,7 +219,10 @@ func (p *writeParams) discard(o *planner.Operation, v []byte, b *request.Builder
 // compute adds v to an existing number or text. If there is none, it does nothing. Later operations of the statement
 // use the new value.
 func (p *writeParams) compute(o *planner.Operation, v []byte, b *request.Builder, key []byte, clustering [][]byte) error {
-	if v == nil {
+	switch {
+	case v == nil && p.st.transaction:
+		return nil
+	case v == nil:
 		return cql.Invalidf("Invalid null value for column %s", o.Column.Name)
 	}
 	cells := p.stored(o, key, clustering)

@@ -173,7 +173,7 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 	params.constraints = p.Constraints
 	if p.Rows() {
 		if t.all {
-			part.b.DeletePartition(params.deletion())
+			part.b.DeletePartition(params.rowDeletion())
 			return nil
 		}
 		for _, c := range t.clusterings {
@@ -181,11 +181,11 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 			if p.Table.Compact.IsDense() { // as in Cassandra, which matters for counters
 				params.cell(&planner.Operation{Column: p.Table.Regular[0]}, &part.b, nil, nil)
 			} else {
-				part.b.DeleteRow(params.deletion())
+				part.b.DeleteRow(params.rowDeletion())
 			}
 		}
 		for _, s := range t.slices {
-			part.b.DeleteRange(s, params.deletion())
+			part.b.DeleteRange(s, params.rowDeletion())
 		}
 		return params.refused
 	}

@@ -41,6 +41,8 @@ type selecting struct {
 	slices    []row.Slice
 	filters   []request.Filter
 	spans     []row.Span
+	// ownFilters are applied to the rows that the replicas return.
+	ownFilters []request.Filter
 
 	// resumed is the paging state of the previous page, nil for the first.
 	resumed *page
@@ -77,15 +79,25 @@ func Select(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, op
 	if p.Body.(*planner.SelectPlan).Explained != nil {
 		return explain(ctx, x, p, env, opts, sink)
 	}
+	s := newSelecting(p, env, opts, sink)
+	return s.finish(s.run(ctx, x))
+}
+
+// newSelecting begins an execution, which finish must end.
+func newSelecting(p *planner.Plan, env *planner.Env, opts *Options, sink Sink) *selecting {
 	s := selectPool.Get().(*selecting)
 	s.plan, s.table, s.env, s.opts, s.sink, s.columns = p.Body.(*planner.SelectPlan), p.Table, env, opts, sink, p.Result
 	s.fetched, s.kept = env.Memory.Account().Tab(), env.Memory.Account().Tab()
 	if p.Masks != nil && !env.Unmask {
 		s.keyMask = p.Masks.OfKey
 	}
-	res, err := s.run(ctx, x)
+	return s
+}
+
+// finish adds the warnings to a result, and releases s.
+func (s *selecting) finish(res Result, err error) (Result, error) {
 	res.PagingState = sealPage(res.PagingState, s.keyMask)
-	if refusal := env.Memory.Account().Err(); refusal != nil {
+	if refusal := s.env.Memory.Account().Err(); refusal != nil {
 		err = refusal
 	}
 	if notes := s.read.Notes.Take(); len(notes) > 0 && s.keyMask != nil { // they name tokens
@@ -129,6 +141,11 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	if err := s.env.Guard.Levels(guardrail.ReadLevels, cl); err != nil {
 		return res, err
 	}
+	if s.table.Transactional() {
+		if err := checkTransactionalRead(s.table, cl); err != nil {
+			return res, err
+		}
+	}
 	if s.opts.PagingState != nil {
 		if s.resumed, err = decodePage(openPage(s.opts.PagingState, s.keyMask), s.table); err != nil {
 			return res, err
@@ -162,7 +179,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		return res, cql.Invalidf("Cannot page queries with both ORDER BY and a IN restriction on the partition key; " +
 			"you must either remove the ORDER BY or the IN and sort client side, or disable paging for this query")
 	}
-	if cl.IsSerial() && len(s.read.Keys) > 1 && s.plan.Group == nil && s.pageSize >= s.limit {
+	if cl.IsSerial() && len(s.read.Keys) > 1 && s.plan.Group == nil && s.pageSize >= s.limit && !s.table.TakesTransactions() {
 		return res, cql.Invalidf("SERIAL/LOCAL_SERIAL consistency may only be requested for one partition at a time")
 	}
 	if s.resumed != nil && some {
@@ -183,7 +200,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 			return res, err
 		}
 	}
-	res.PagingState, err = s.rows(it)
+	res.PagingState, err = s.rows(s.filtered(it))
 	it.Close()
 	return res, err
 }
@@ -286,6 +303,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 		s.spans = rd.Spans
 	}
 	s.hints(rd)
+	if w.Table != s.table && w.Index == nil { // a replica would choose among all indexes
+		s.filterHere(func(f *request.Filter) bool { return f.IndexOf(s.table) != f.IndexOf(w.Table) })
+	}
 	if !rd.Narrow() {
 		rd.Notes = s.notes.Open()
 	}

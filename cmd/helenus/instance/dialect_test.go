@@ -30,8 +30,13 @@ func TestDefaultDialect(t *testing.T) {
 		}
 		later.run(b, text)
 	}
-	_, err := b.Query("BEGIN TRANSACTION SELECT * FROM ks.t WHERE k = 1; COMMIT TRANSACTION")
-	contains(t, err, "(BEGIN TRANSACTION) are not supported")
+	for _, text := range []string{
+		"CREATE TABLE ks.full_mode (k int PRIMARY KEY) WITH transactional_mode = 'full'", "SELECT * FROM ks.t WITH excluded_indexes = {}",
+		"BEGIN TRANSACTION SELECT * FROM ks.full_mode WHERE k = 1; COMMIT TRANSACTION",
+	} {
+		old.refused(a, text, cql.CodeSyntax, "needs cql_dialect: 6.0")
+		later.run(b, text)
+	}
 }
 
 // TestUsingTimeout lets statements end before the node's own timeouts: in a slow scan, and for want of a replica.

@@ -1,0 +1,266 @@
+package parser
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/alecthomas/participle/v2"
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/parser/ast"
+)
+
+func beginsTransaction(text string, toks []Token) bool {
+	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
+}
+
+// transactionRoot is the text of a transaction. Its field is optional for the same reason as that of root.
+type transactionRoot struct {
+	Statement *transactionStatement `parser:"( @@ ';'* )?"`
+}
+
+// transactionStatement is BEGIN TRANSACTION ... COMMIT TRANSACTION. APPLY may stand for COMMIT, because the cqlsh of
+// Cassandra 5.0 reads on from BEGIN until it finds that word. Source: Parser.g of 6.0, batchTxnStatement.
+type transactionStatement struct {
+	Timeout *durationValue   `parser:"'BEGIN' '#TRANSACTION' ( 'USING' '#TIMEOUT' @@ )?"`
+	Lets    []letClause      `parser:"@@*"`
+	Returns *references      `parser:"( @@ ';'"`
+	Select  *placedSelect    `parser:"| @@ ';' )?"`
+	If      *conditionalPart `parser:"( @@"`
+	Plain   *plainPart       `parser:"| @@ ) '#TRANSACTION'"`
+}
+
+var transactionGrammar = sync.OnceValue(func() *participle.Parser[transactionRoot] {
+	return participle.MustBuild[transactionRoot](participle.Lexer(definition{}), participle.UseLookahead(maxTokens+1))
+})
+
+type letClause struct {
+	Name  rowName      `parser:"'#LET' @@ '=' '('"`
+	Start offset       `parser:"@@"`
+	Items letSelectors `parser:"'SELECT' @@"`
+	Table tableName    `parser:"'FROM' @@"`
+	Where relations    `parser:"'WHERE' @@"`
+	Limit *intValue    `parser:"( 'LIMIT' @@ )? ')' ';'"`
+}
+
+type placedSelect struct {
+	Gate   hasFrom         `parser:"@@"`
+	Start  offset          `parser:"@@"`
+	Select selectStatement `parser:"@@"`
+}
+
+type placedWrite struct {
+	Start offset     `parser:"@@"`
+	Write batchEntry `parser:"@@"`
+}
+
+type conditionalPart struct {
+	Tests  []test        `parser:"'IF' @@ ( 'AND' @@ )* '#THEN'"`
+	Writes []placedWrite `parser:"( @@ ';' )* '#END' 'IF' ( '#COMMIT' | 'APPLY' )"`
+}
+
+type plainPart struct {
+	Writes []placedWrite `parser:"( @@ ';' )* ( '#COMMIT' | 'APPLY' )"`
+}
+
+// offset matches nothing, and notes where the next token is.
+type offset struct{ at int }
+
+// Parse implements participle.Parseable.
+func (o *offset) Parse(lex *lexer.PeekingLexer) error {
+	o.at = lex.Peek().Pos.Offset
+	return nil
+}
+
+// rowName is the name of a LET: no keyword, and without quotes.
+type rowName struct{ name string }
+
+// Parse implements participle.Parseable.
+func (n *rowName) Parse(lex *lexer.PeekingLexer) error {
+	c := cursor{PeekingLexer: lex}
+	if c.kind() != kindIdent {
+		return c.mismatch(kindIdent)
+	}
+	n.name = nameText(c.Next())
+	return nil
+}
+
+// letSelectors is * or selectors without aliases.
+type letSelectors struct{ items []ast.SelectItem }
+
+// Parse implements participle.Parseable.
+func (s *letSelectors) Parse(lex *lexer.PeekingLexer) error {
+	c := cursor{PeekingLexer: lex}
+	for more := !c.accept(kindStar); more; more = c.accept(kindComma) {
+		e, err := c.selector()
+		if err != nil {
+			return err
+		}
+		s.items = append(s.items, ast.SelectItem{Expr: e})
+	}
+	return nil
+}
+
+// hasFrom matches nothing, and fails unless FROM comes before the next semicolon.
+type hasFrom struct{}
+
+// Parse implements participle.Parseable.
+func (*hasFrom) Parse(lex *lexer.PeekingLexer) error {
+	if c := (cursor{PeekingLexer: lex}); !c.comesBefore(wordFrom, kindSemicolon) {
+		return participle.NextMatch
+	}
+	return nil
+}
+
+// references is a SELECT without FROM.
+type references struct{ list []*ast.Reference }
+
+// Parse implements participle.Parseable.
+func (r *references) Parse(lex *lexer.PeekingLexer) error {
+	c := cursor{PeekingLexer: lex}
+	if c.kind() != wordKind("SELECT") || c.comesBefore(wordFrom, kindSemicolon) {
+		return participle.NextMatch
+	}
+	c.Next()
+	for more := true; more; more = c.accept(kindComma) {
+		x, err := c.reference()
+		if err != nil {
+			return err
+		}
+		r.list = append(r.list, x)
+	}
+	return nil
+}
+
+// comesBefore reports whether a token of kind k comes before the next one of kind end.
+func (c *cursor) comesBefore(k, end Kind) bool {
+	defer c.LoadCheckpoint(c.MakeCheckpoint())
+	for c.kind() != k && c.kind() != end && c.kind() != kindEOF {
+		c.Next()
+	}
+	return c.kind() == k
+}
+
+// reference parses row [ "." column [ "." field | "[" term "]" ] ].
+func (c *cursor) reference() (r *ast.Reference, err error) {
+	if c.kind() != kindIdent {
+		return nil, c.noViable()
+	}
+	if r = (&ast.Reference{Row: nameText(c.Next())}); !c.accept(kindDot) {
+		return r, nil
+	}
+	if r.Column, err = c.name(); err == nil {
+		r.Key, r.Field, err = c.place()
+	}
+	return r, err
+}
+
+// referenceFollows reports whether the next name begins a reference, and not a call.
+func (c *cursor) referenceFollows() bool {
+	if !c.six() || c.kind() != kindIdent {
+		return false
+	}
+	if c.ahead(1) == kindDot {
+		return c.ahead(3) != kindLParen
+	}
+	return c.inTransaction() && c.ahead(1) != kindLParen
+}
+
+// written parses a value of INSERT or SET: a term or, in a transaction, a reference.
+func (c *cursor) written() (ast.Expr, error) {
+	switch {
+	case !c.referenceFollows():
+		return c.term()
+	case !c.inTransaction():
+		return nil, c.noViable()
+	}
+	return c.reference()
+}
+
+// test is a condition of a transaction.
+//
+//	test = reference ( comparison term | IS [ NOT ] NULL ) | term comparison reference
+type test struct{ ast.Test }
+
+// mirrored maps an operator to the one that holds with both sides exchanged.
+var mirrored = map[ast.Operator]ast.Operator{ast.EQ: ast.EQ, ast.NEQ: ast.NEQ, ast.LT: ast.GT, ast.LE: ast.GE, ast.GT: ast.LT, ast.GE: ast.LE}
+
+// Parse implements participle.Parseable.
+func (t *test) Parse(lex *lexer.PeekingLexer) (err error) {
+	c := cursor{PeekingLexer: lex}
+	if !c.referenceFollows() {
+		return t.parseMirrored(&c)
+	}
+	if t.Of, err = c.reference(); err != nil {
+		return err
+	}
+	if c.accept(wordKind("IS")) {
+		if t.Op = ast.IsNull; c.accept(wordNot) {
+			t.Op = ast.IsNotNull
+		}
+		return c.expect(wordNull)
+	}
+	if t.Op, err = c.comparison(); err != nil {
+		return err
+	}
+	if c.referenceFollows() {
+		return c.refuse("A condition must compare a reference with a value, not with another reference")
+	}
+	t.Value, err = c.term()
+	return err
+}
+
+func (t *test) parseMirrored(c *cursor) (err error) {
+	if t.Value, err = c.term(); err != nil {
+		return err
+	}
+	if t.Op, err = c.comparison(); err != nil {
+		return err
+	}
+	t.Op = mirrored[t.Op]
+	t.Of, err = c.reference()
+	return err
+}
+
+// transaction returns the tree of a transaction.
+func (b *builder) transaction(s *transactionStatement, text string) *ast.Transaction {
+	out, lines := &ast.Transaction{}, places{text: text, line: 1}
+	if s.Timeout != nil {
+		out.Timeout = s.Timeout.Expr
+	}
+	for _, l := range s.Lets {
+		read := &ast.Select{Items: l.Items.items, Table: l.Table.Name, Where: l.Where.list, Limit: intOrNil(l.Limit)}
+		out.Lets = append(out.Lets, ast.Let{Name: l.Name.name, Placed: placed(read, &lines, l.Start)})
+	}
+	if s.Returns != nil {
+		out.Returns = s.Returns.list
+	} else if s.Select != nil {
+		out.Select = new(placed(b.selectStatement(&s.Select.Select), &lines, s.Select.Start))
+	}
+	var writes []placedWrite
+	if s.If == nil {
+		writes = s.Plain.Writes
+	} else {
+		out.If, writes = lists.Map(s.If.Tests, func(t test) ast.Test { return t.Test }), s.If.Writes
+	}
+	for _, w := range writes {
+		out.Writes = append(out.Writes, placed(b.modification(w.Write), &lines, w.Start))
+	}
+	return out
+}
+
+// places finds the lines and columns of ascending offsets in one pass over a text.
+type places struct {
+	text             string
+	at, line, column int
+}
+
+func placed[S ast.Statement](s S, p *places, start offset) ast.Placed[S] {
+	line, column := position(p.text[p.at:], start.at-p.at)
+	if line == 1 {
+		column += p.column
+	}
+	p.at, p.line, p.column = start.at, p.line+line-1, column
+	return ast.Placed[S]{Statement: s, Line: p.line, Column: p.column + 1}
+}

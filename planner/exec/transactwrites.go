@@ -1,0 +1,340 @@
+package exec
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// transaction collects the reads and writes of statements on transactional tables, and computes their changes. Keys are
+// evaluated once, before it runs, because they may call now() or uuid().
+type transaction struct {
+	request.Transaction
+	m   *Modifier
+	st  *writeState
+	env *planner.Env
+	// kept describes the first of Reads, whose rows each attempt copies.
+	kept   []keptRead
+	writes []boundWrite
+}
+
+// keptRead is a read of one partition for a LET, or for operations that depend on stored values.
+type keptRead struct {
+	readRows
+	limit int
+}
+
+// boundWrite is a statement with the partitions and rows that it changes.
+type boundWrite struct {
+	target
+	env  *planner.Env
+	keys [][]byte
+	// reads has an index in kept for each key. It is nil if no operation reads.
+	reads []int
+}
+
+// readBytes is the memory for a read of a transaction, without its key.
+const readBytes = 512
+
+// newTransaction begins a transaction. The caller must release its writeState.
+func (m *Modifier) newTransaction(ctx context.Context, env *planner.Env, o *Options) *transaction {
+	t := &transaction{m: m, st: m.states.Get().(*writeState), env: env}
+	t.st.begin(ctx, env, o.Consistency, 0)
+	return t
+}
+
+// MigratingError refuses a transaction on a table whose keyspace is being migrated.
+func MigratingError(t *schema.Table) error {
+	return cql.Invalidf("Table %s.%s cannot take part in transactions while its keyspace is being migrated", t.Keyspace, t.Name)
+}
+
+// checkTransactional returns an error if a request cannot write to a transactional table.
+func checkTransactional(t *schema.Table, o *Options) error {
+	if o.Mirror != nil {
+		return MigratingError(t)
+	}
+	return checkTransactionalWrite(t, o.Consistency)
+}
+
+// refuseTimestamp returns an error for USING TIMESTAMP, unless its marker is unset. term may be nil.
+//
+// Deviation: Cassandra takes the timestamp, which can hide the writes of later transactions.
+func refuseTimestamp(term planner.Term, env *planner.Env, t *schema.Table) error {
+	if ts, err := timestampOf(term, env, row.NoTimestamp); err != nil || ts == row.NoTimestamp {
+		return err
+	}
+	return cql.Invalidf("Cannot provide custom timestamp for table %s.%s, whose %s orders all writes", t.Keyspace, t.Name, schema.ModeOption)
+}
+
+// plainTransaction executes a statement without conditions on a transactional table.
+func (m *Modifier) plainTransaction(ctx context.Context, p *planner.ModificationPlan, env *planner.Env, o *Options) (Result, error) {
+	if err := checkWriteLevel(p.Table, o.Consistency); err != nil {
+		return Result{}, err
+	}
+	t := m.newTransaction(ctx, env, o)
+	defer m.release(t.st)
+	if err := t.addWrite(p, env, o); err != nil {
+		return Result{}, err
+	}
+	return t.run(ctx, o.Consistency, func([]row.Iterator) error { return t.change() })
+}
+
+// batchTransaction executes a batch without conditions that has a transactional table.
+func (m *Modifier) batchTransaction(
+	ctx context.Context, kind cql.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
+) (Result, error) {
+	t := m.newTransaction(ctx, env, o)
+	defer m.release(t.st)
+	for _, s := range list {
+		if table := s.plan.Table; !table.Transactional() {
+			// Deviation: Cassandra writes both parts, but not as one.
+			return Result{}, cql.Invalidf("A batch cannot mix transactional tables with others, such as %s.%s", table.Keyspace, table.Name)
+		}
+		if err := t.addWrite(s.plan, s.env, o); err != nil {
+			return Result{}, err
+		}
+	}
+	if err := refuseTimestamp(timestamp, env, list[0].plan.Table); err != nil {
+		return Result{}, err
+	}
+	res, err := t.run(ctx, o.Consistency, func([]row.Iterator) error {
+		if err := t.change(); err != nil {
+			return err
+		}
+		warnings, err := m.checkSize(t.st, kind)
+		t.st.warnings = append(t.st.warnings, warnings...)
+		return err
+	})
+	m.sizes[kind].Add(int64(len(t.st.parts)))
+	return res, err
+}
+
+// conditionalTransaction executes a conditional statement or batch on a transactional table.
+func (m *Modifier) conditionalTransaction(ctx context.Context, c *casRequest, o *Options, sink Sink) (Result, error) {
+	err := cmp.Or(checkTransactional(c.table, o), checkTransactionalRead(c.table, o.Serial))
+	for _, s := range c.statements {
+		err = cmp.Or(err, refuseTimestamp(s.plan.Timestamp, s.env, c.table))
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	t := m.newTransaction(ctx, c.env, o)
+	defer m.release(t.st)
+	c.st, c.warned = t.st, c.env.Guard.Mark()
+	applied := false
+	t.Reads, t.Writes = []*request.Read{c.Read()}, []request.Partition{{Table: c.table, Key: c.key}}
+	t.Decide = func(rows []row.Iterator, timestamp int64) (ms []request.Mutation, err error) {
+		ms, applied, err = c.Decide(rows[0], timestamp)
+		return ms, err
+	}
+	if err = m.w.Transact(ctx, &t.Transaction, o.Consistency); err == nil {
+		err = c.answer(applied, sink)
+	}
+	return Result{Warnings: t.st.warnings}, err
+}
+
+// addWrite evaluates the keys of a statement, and adds the reads that its operations need.
+func (t *transaction) addWrite(p *planner.ModificationPlan, env *planner.Env, o *Options) (err error) {
+	if err := cmp.Or(checkTransactional(p.Table, o), refuseTimestamp(p.Timestamp, env, p.Table)); err != nil {
+		return err
+	}
+	if p.JSON != nil {
+		if env, err = p.JSON.Bind(env); err != nil {
+			return err
+		}
+	}
+	t.st.env = env
+	keys, err := t.st.partitionKeys(p)
+	if err != nil {
+		return err
+	}
+	w := boundWrite{target: target{plan: p}, env: env}
+	if err := t.st.target(&w.target); err != nil || w.none {
+		return err
+	}
+	if p.Row != nil && len(p.Table.Clustering) > 0 && len(w.clusterings) == 1 { // it is in memory that the next statement uses
+		w.clusterings = [][][]byte{slices.Clone(w.clusterings[0])}
+	}
+	var rd *request.Read
+	if p.NeedsRead() {
+		rd = readFor(p, &w.target, env)
+	}
+	for _, key := range keys {
+		if err := env.Memory.Take(readBytes + len(key)); err != nil {
+			return err
+		}
+		key = bytes.Clone(key)
+		w.keys, t.Writes = append(w.keys, key), append(t.Writes, request.Partition{Table: p.Table, Key: key})
+		if rd != nil {
+			w.reads = append(w.reads, t.keep(ofPartition(rd, key), noLimit))
+		}
+	}
+	t.writes = append(t.writes, w)
+	return w.refusal
+}
+
+// ofPartition returns a copy of a read for one key.
+func ofPartition(rd *request.Read, key []byte) *request.Read {
+	one := *rd
+	one.Keys = [][]byte{key}
+	return &one
+}
+
+// sharedReads is the number of reads among which keep looks for the same row.
+const sharedReads = 16
+
+// keep adds a read whose first rows are copied, and returns its index. If an earlier read is of the same single row, as
+// when a transfer tests a balance and then changes it, that read serves both.
+func (t *transaction) keep(rd *request.Read, limit int) int {
+	for i, old := range t.Reads[:min(len(t.Reads), sharedReads)] {
+		if sameRow(old, rd) {
+			if old.Columns == nil || rd.Columns == nil {
+				old.Columns = nil
+			} else if len(rd.Columns) > 0 {
+				old.Columns = slices.Concat(old.Columns, rd.Columns)
+				slices.Sort(old.Columns)
+				old.Columns = slices.Compact(old.Columns)
+			}
+			return i
+		}
+	}
+	t.Reads, t.kept = append(t.Reads, rd), append(t.kept, keptRead{limit: limit})
+	return len(t.kept) - 1
+}
+
+// sameRow reports whether two reads select the same single row. Reads of static columns are not shared, because those
+// decide whether a partition without that row is returned.
+func sameRow(a, b *request.Read) bool {
+	return a.Table == b.Table && bytes.Equal(a.Keys[0], b.Keys[0]) && a.ByName() && b.ByName() &&
+		(len(a.Table.Clustering) == 0 || !a.Table.HasStatics() && slices.EqualFunc(a.Slices[0].Start.Values, b.Slices[0].Start.Values, bytes.Equal))
+}
+
+// run executes the transaction. Each attempt fills kept and calls decide with the rows of the other reads.
+func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(others []row.Iterator) error) (Result, error) {
+	warned, charged := t.env.Guard.Mark(), t.env.Memory.Mark()
+	t.Decide = func(rows []row.Iterator, timestamp int64) (_ []request.Mutation, err error) {
+		t.env.Guard.Rewind(warned)
+		t.env.Memory.Rewind(charged)
+		t.st.again(t.env, timestamp)
+		t.st.transaction = t.Explicit
+		for i := range t.kept {
+			k, it := &t.kept[i], rows[i]
+			if k.readRows = (readRows{}); it.NextPartition() {
+				k.readRows, err = t.st.keep(it, k.limit)
+			}
+			if err := cmp.Or(err, t.env.Memory.Account().Err(), it.Err()); err != nil {
+				return nil, err
+			}
+		}
+		if err := cmp.Or(decide(rows[len(t.kept):]), t.env.Memory.Account().Err()); err != nil {
+			return nil, err
+		}
+		return t.st.mutations(), nil
+	}
+	var err error
+	if len(t.Reads)+len(t.Writes) == 0 { // an IN without values has left nothing to agree on
+		_, err = t.Decide(nil, 0)
+	} else {
+		err = t.m.w.Transact(ctx, &t.Transaction, cl)
+	}
+	return Result{Warnings: t.st.warnings}, err
+}
+
+// change adds the changes of all writes.
+func (t *transaction) change() error {
+	st := t.st
+	for i := range t.writes {
+		w := &t.writes[i]
+		st.env, st.params = w.env, writeParams{st: st, table: w.plan.Table, now: w.env.Now}
+		if err := st.params.times(w.plan, w.env, st.timestamp); err != nil {
+			return err
+		}
+		for j, key := range w.keys {
+			if w.reads != nil {
+				st.params.before = map[string]readRows{string(key): t.kept[w.reads[j]].readRows}
+			}
+			if err := st.change(w.plan, key, &w.target); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// writtenCell is a column in a row, or in the static row.
+type writtenCell struct {
+	partitionID
+	clustering string
+	column     schema.ColumnID
+}
+
+// cellWriter is the last statement that has changed a cell. extends says that it only adds elements to a list.
+type cellWriter struct {
+	write   *boundWrite
+	extends bool
+}
+
+// checkOverlap returns an error if two statements change the same column of a row. Their cells would have one
+// timestamp, and the greater value would win. Both may add to a list.
+func (t *transaction) checkOverlap() error {
+	if len(t.writes) < 2 {
+		return nil
+	}
+	uses := make(map[partitionID]int)
+	for _, p := range t.Writes {
+		uses[partitionID{p.Table.ID, string(p.Key)}]++
+	}
+	if len(uses) == len(t.Writes) {
+		return nil
+	}
+	defer t.env.Memory.Rewind(t.env.Memory.Mark())
+	writers := map[writtenCell]cellWriter{}
+	for i := range t.writes {
+		w := &t.writes[i]
+		rows := lists.Map(w.clusterings, func(c [][]byte) string { return string(row.AppendValues(nil, c)) })
+		for _, key := range w.keys {
+			at := partitionID{w.plan.Table.ID, string(key)}
+			if uses[at] < 2 {
+				continue
+			}
+			err := t.noteCells(writers, w, w.plan.Static, writtenCell{partitionID: at})
+			for j := 0; j < len(rows) && err == nil; j++ {
+				err = t.noteCells(writers, w, w.plan.Regular, writtenCell{partitionID: at, clustering: rows[j]})
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t *transaction) noteCells(writers map[writtenCell]cellWriter, w *boundWrite, list []planner.Operation, cell writtenCell) error {
+	for i := range list {
+		cell.column = list[i].Column.ID
+		now := cellWriter{w, list[i].Kind == planner.OpAppend || list[i].Kind == planner.OpPrepend}
+		was, found := writers[cell]
+		if found && was.write != w && !(was.extends && now.extends) {
+			return planner.ErrWrittenTwice
+		}
+		if found && !was.extends {
+			continue
+		}
+		if err := t.env.Memory.Take(2*cellBytes + len(cell.clustering)); err != nil {
+			return err
+		}
+		if found && was.write != w { // the first writer stays, so that a later operation of w still differs from it
+			now.write = was.write
+		}
+		writers[cell] = now
+	}
+	return nil
+}

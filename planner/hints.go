@@ -1,0 +1,106 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/parser/ast"
+)
+
+// indexHints holds the indexes that a SELECT must use, and those that it must not. Source:
+// org.apache.cassandra.db.filter.IndexHints of 6.0.
+type indexHints struct{ included, excluded []*schema.Index }
+
+var errIncluded = cql.Invalidf("It's not possible to use all the specified included indexes with this query.")
+
+func (s *scope) indexHints(st *ast.Select) (h indexHints, err error) {
+	if h.included, err = s.indexesNamed(st.Included); err != nil {
+		return h, err
+	}
+	if h.excluded, err = s.indexesNamed(st.Excluded); err != nil {
+		return h, err
+	}
+	if both := lists.Filter(h.included, func(x *schema.Index) bool { return slices.Contains(h.excluded, x) }); len(both) > 0 {
+		names := lists.Map(both, func(x *schema.Index) string { return x.Name })
+		slices.Sort(names)
+		return h, cql.Invalidf("Indexes cannot be both included and excluded: %s", strings.Join(names, ","))
+	}
+	return h, nil
+}
+
+func (s *scope) indexesNamed(names []ast.Name) (found []*schema.Index, err error) {
+	for _, n := range names {
+		switch x := s.table.Index(n.Name); {
+		case n.Keyspace != "" && n.Keyspace != s.table.Keyspace:
+			return nil, cql.Invalidf("Index %s is not in the same keyspace as the queried table.", n)
+		case x == nil:
+			return nil, cql.Invalidf("Table %s doesn't have an index named %s", s.table.Name, n.Name)
+		case !slices.Contains(found, x):
+			found = append(found, x)
+		}
+	}
+	return found, nil
+}
+
+// allowed returns t without the excluded indexes.
+func (h indexHints) allowed(t *schema.Table) *schema.Table {
+	if h.excluded == nil {
+		return t
+	}
+	return withIndexes(t, func(x *schema.Index) bool { return !slices.Contains(h.excluded, x) })
+}
+
+// withIndexes returns a copy of t with some of its indexes. It is only for planning.
+func withIndexes(t *schema.Table, keep func(*schema.Index) bool) *schema.Table {
+	copied := *t
+	copied.Indexes = lists.Filter(t.Indexes, keep)
+	return &copied
+}
+
+// applyHints makes a checked SELECT use the included indexes. A read uses either storage-attached indexes, any number of
+// them, or a single other index. So the restrictions are planned again without the indexes of the other kinds.
+func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o whereOptions) (err error) {
+	if h.included != nil {
+		first := h.included[0]
+		o.allowFiltering = true
+		o.table = withIndexes(o.table, func(x *schema.Index) bool { return x == first || x.Attached != nil && first.Attached != nil })
+		if p.Where, err = s.where(whereSelect, where, o); err != nil {
+			return errIncluded
+		}
+		for _, x := range h.included {
+			if !slices.Contains(o.table.Indexes, x) || !p.uses(x) {
+				return errIncluded
+			}
+		}
+	}
+	if p.Nearest == nil || o.table == s.table {
+		return nil
+	}
+	// The replicas choose the nearest rows, so they need the index of the vectors, and must apply every filter.
+	whole := *p.Where
+	whole.Table = s.table
+	for i := range whole.filters {
+		if f := &whole.filters[i]; whole.indexOf(f) != p.Where.indexOf(f) {
+			return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
+		}
+	}
+	if o.table.AttachedOn(p.Nearest.column, schema.TargetSimple) == nil {
+		return cql.Invalidf(filteringText)
+	}
+	return nil
+}
+
+// uses reports whether an index serves the statement. Within a partition, a classic index only has to fit a restriction.
+func (p *SelectPlan) uses(x *schema.Index) bool {
+	w := p.Where
+	switch {
+	case p.Nearest != nil && x.Column == p.Nearest.column:
+		return true
+	case x.IsClassic():
+		return w.Index == x || !w.KeyRange && (w.anySupporting(w.other) || w.anySupporting(w.clustering))
+	}
+	return slices.ContainsFunc(w.filters, func(f filterTerm) bool { return w.indexOf(&f) == x })
+}
