@@ -1,0 +1,120 @@
+--- Ordinary statements on transactional tables.
+CREATE KEYSPACE o_six_tx_plain WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+USE o_six_tx_plain;
+CREATE TABLE f (k int, c int, s int static, v int, l list<int>, PRIMARY KEY (k, c)) WITH transactional_mode = 'full';
+CREATE TABLE m LIKE f WITH transactional_mode = 'mixed_reads';
+CREATE TABLE o (k int PRIMARY KEY);
+INSERT INTO f (k, c, v, l) VALUES (1, 1, 1, [1, 2, 3]);
+INSERT INTO f JSON '{"k": 2, "c": 1, "v": 2}';
+UPDATE f SET v = 3, s = 3 WHERE k IN (3, 4) AND c IN (1, 2);
+UPDATE f SET l[1] = 9 WHERE k = 1 AND c = 1;
+UPDATE f SET l -= [1] WHERE k = 1 AND c = 1;
+UPDATE f SET l = [0] + l WHERE k = 1 AND c = 1;
+UPDATE f SET l += [4] WHERE k = 1 AND c = 1;
+DELETE l[2] FROM f WHERE k = 1 AND c = 1;
+UPDATE f SET l[7] = 9 WHERE k = 1 AND c = 1;
+UPDATE f SET v += 1 WHERE k = 1 AND c = 1;
+DELETE FROM f WHERE k = 3 AND c > 1;
+DELETE FROM f WHERE k IN ();
+SELECT * FROM f WHERE k IN (1, 2, 3, 4);
+INSERT INTO f (k, c, v) VALUES (1, 1, 5) IF NOT EXISTS;
+INSERT INTO f (k, c, v) VALUES (5, 1, 5) IF NOT EXISTS;
+UPDATE f SET v = 6 WHERE k = 5 AND c = 1 IF v = 4;
+UPDATE f SET v += 1 WHERE k = 5 AND c = 1 IF v = 5;
+UPDATE f SET s = 6 WHERE k = 5 IF s = null;
+DELETE FROM f WHERE k = 6 AND c = 1 IF EXISTS;
+BEGIN BATCH UPDATE f SET v = 7 WHERE k = 5 AND c = 1 IF v = 6; INSERT INTO f (k, c) VALUES (5, 2); APPLY BATCH;
+BEGIN BATCH UPDATE f SET v = 8 WHERE k = 5 AND c = 1 IF v = 6; INSERT INTO f (k, c) VALUES (5, 3); APPLY BATCH;
+BEGIN BATCH UPDATE f SET v = 8 WHERE k = 5 AND c = 1 IF v = 7; INSERT INTO f (k, c) VALUES (6, 3); APPLY BATCH;
+BEGIN BATCH INSERT INTO f (k, c) VALUES (6, 1); UPDATE f SET l[0] = 5 WHERE k = 1 AND c = 1; DELETE FROM f WHERE k = 4; APPLY BATCH;
+BEGIN UNLOGGED BATCH INSERT INTO f (k, c) VALUES (6, 2); DELETE FROM f WHERE k = 3; APPLY BATCH;
+SELECT * FROM f WHERE k IN (1, 5, 6);
+SELECT * FROM f WHERE k IN (3, 4);
+BEGIN BATCH INSERT INTO f (k, c) VALUES (6, 3); DELETE FROM f WHERE k = 6; APPLY BATCH;
+SELECT * FROM f WHERE k = 6;
+BEGIN BATCH INSERT INTO f (k, c) VALUES (6, 3) IF NOT EXISTS; DELETE FROM f WHERE k = 6; APPLY BATCH;
+SELECT * FROM f WHERE k = 6;
+INSERT INTO f (k, c) VALUES (6, 1);
+-- timestamp 5
+UPDATE f SET v = 55 WHERE k = 2 AND c = 1;
+SELECT v FROM f WHERE k = 2;
+INSERT INTO f (k, c, v) VALUES (7, 1, 1) USING TTL 1000;
+-- hide 99\d|1000
+SELECT ttl(v) FROM f WHERE k = 7;
+INSERT INTO f (k, c, v) VALUES (8, 1, 1) USING TIMESTAMP 9000000000000000;
+BEGIN TRANSACTION UPDATE f SET v = 2 WHERE k = 8 AND c = 1; COMMIT TRANSACTION;
+SELECT v FROM f WHERE k = 8;
+DELETE FROM f USING TIMESTAMP 5 WHERE k = 9;
+BEGIN BATCH USING TIMESTAMP 5 DELETE FROM f WHERE k = 9; APPLY BATCH;
+-- values unset
+UPDATE f USING TIMESTAMP ? SET v = 1 WHERE k = 9 AND c = 1;
+BEGIN BATCH INSERT INTO f (k, c) VALUES (10, 1); INSERT INTO o (k) VALUES (1); APPLY BATCH;
+SELECT count(*) FROM f WHERE k = 5;
+-- page 1
+SELECT c FROM f WHERE k = 5;
+-- consistency SERIAL
+SELECT c FROM f WHERE k IN (5, 6);
+TRUNCATE f;
+SELECT * FROM f;
+INSERT INTO m (k, c, v, l) VALUES (1, 1, 1, [1, 2, 3]);
+INSERT INTO m JSON '{"k": 2, "c": 1, "v": 2}';
+UPDATE m SET v = 3, s = 3 WHERE k IN (3, 4) AND c IN (1, 2);
+UPDATE m SET l[1] = 9 WHERE k = 1 AND c = 1;
+UPDATE m SET l -= [1] WHERE k = 1 AND c = 1;
+UPDATE m SET l = [0] + l WHERE k = 1 AND c = 1;
+UPDATE m SET l += [4] WHERE k = 1 AND c = 1;
+DELETE l[2] FROM m WHERE k = 1 AND c = 1;
+UPDATE m SET l[7] = 9 WHERE k = 1 AND c = 1;
+UPDATE m SET v += 1 WHERE k = 1 AND c = 1;
+DELETE FROM m WHERE k = 3 AND c > 1;
+DELETE FROM m WHERE k IN ();
+SELECT * FROM m WHERE k IN (1, 2, 3, 4);
+INSERT INTO m (k, c, v) VALUES (1, 1, 5) IF NOT EXISTS;
+INSERT INTO m (k, c, v) VALUES (5, 1, 5) IF NOT EXISTS;
+UPDATE m SET v = 6 WHERE k = 5 AND c = 1 IF v = 4;
+UPDATE m SET v += 1 WHERE k = 5 AND c = 1 IF v = 5;
+UPDATE m SET s = 6 WHERE k = 5 IF s = null;
+DELETE FROM m WHERE k = 6 AND c = 1 IF EXISTS;
+BEGIN BATCH UPDATE m SET v = 7 WHERE k = 5 AND c = 1 IF v = 6; INSERT INTO m (k, c) VALUES (5, 2); APPLY BATCH;
+BEGIN BATCH UPDATE m SET v = 8 WHERE k = 5 AND c = 1 IF v = 6; INSERT INTO m (k, c) VALUES (5, 3); APPLY BATCH;
+BEGIN BATCH UPDATE m SET v = 8 WHERE k = 5 AND c = 1 IF v = 7; INSERT INTO m (k, c) VALUES (6, 3); APPLY BATCH;
+BEGIN BATCH INSERT INTO m (k, c) VALUES (6, 1); UPDATE m SET l[0] = 5 WHERE k = 1 AND c = 1; DELETE FROM m WHERE k = 4; APPLY BATCH;
+BEGIN UNLOGGED BATCH INSERT INTO m (k, c) VALUES (6, 2); DELETE FROM m WHERE k = 3; APPLY BATCH;
+SELECT * FROM m WHERE k IN (1, 5, 6);
+SELECT * FROM m WHERE k IN (3, 4);
+BEGIN BATCH INSERT INTO m (k, c) VALUES (6, 3); DELETE FROM m WHERE k = 6; APPLY BATCH;
+SELECT * FROM m WHERE k = 6;
+BEGIN BATCH INSERT INTO m (k, c) VALUES (6, 3) IF NOT EXISTS; DELETE FROM m WHERE k = 6; APPLY BATCH;
+SELECT * FROM m WHERE k = 6;
+INSERT INTO m (k, c) VALUES (6, 1);
+-- timestamp 5
+UPDATE m SET v = 55 WHERE k = 2 AND c = 1;
+SELECT v FROM m WHERE k = 2;
+INSERT INTO m (k, c, v) VALUES (7, 1, 1) USING TTL 1000;
+-- hide 99\d|1000
+SELECT ttl(v) FROM m WHERE k = 7;
+INSERT INTO m (k, c, v) VALUES (8, 1, 1) USING TIMESTAMP 9000000000000000;
+BEGIN TRANSACTION UPDATE m SET v = 2 WHERE k = 8 AND c = 1; COMMIT TRANSACTION;
+SELECT v FROM m WHERE k = 8;
+DELETE FROM m USING TIMESTAMP 5 WHERE k = 9;
+BEGIN BATCH USING TIMESTAMP 5 DELETE FROM m WHERE k = 9; APPLY BATCH;
+-- values unset
+UPDATE m USING TIMESTAMP ? SET v = 1 WHERE k = 9 AND c = 1;
+BEGIN BATCH INSERT INTO m (k, c) VALUES (10, 1); INSERT INTO o (k) VALUES (1); APPLY BATCH;
+SELECT count(*) FROM m WHERE k = 5;
+-- page 1
+SELECT c FROM m WHERE k = 5;
+-- consistency SERIAL
+SELECT c FROM m WHERE k IN (5, 6);
+TRUNCATE m;
+SELECT * FROM m;
+-- batch logged
+-- values int:1
+INSERT INTO f (k, c) VALUES (?, 1);
+INSERT INTO m (k, c) VALUES (1, 1);
+-- end
+-- batch logged
+BEGIN TRANSACTION DELETE FROM f WHERE k = 1; COMMIT TRANSACTION;
+-- end
+SELECT * FROM f WHERE k = 1;
+SELECT * FROM m WHERE k = 1;
