@@ -52,8 +52,8 @@ func NewUUID(random [16]byte) [16]byte {
 	return random
 }
 
-// timeuuid assembles a version 1 UUID.
-func timeuuid(ticks int64, low uint64) (u [16]byte) {
+// TimeuuidAt returns the version 1 UUID with these TimeuuidTicks and these last eight bytes.
+func TimeuuidAt(ticks int64, low uint64) (u [16]byte) {
 	t := uint64(ticks) + gregorianOffset
 	binary.BigEndian.PutUint32(u[:], uint32(t))
 	binary.BigEndian.PutUint16(u[4:], uint16(t>>32))
@@ -64,10 +64,10 @@ func timeuuid(ticks int64, low uint64) (u [16]byte) {
 
 // MinTimeuuid returns the lowest timeuuid for a time in Unix milliseconds. Its low bytes are 0x80. Source:
 // org.apache.cassandra.utils.TimeUUID.minAtUnixMillis.
-func MinTimeuuid(ms int64) [16]byte { return timeuuid(ms*10000, 0x8080808080808080) }
+func MinTimeuuid(ms int64) [16]byte { return TimeuuidAt(ms*10000, 0x8080808080808080) }
 
 // MaxTimeuuid returns the greatest timeuuid for a time in Unix milliseconds. Its low bytes are 0x7f.
-func MaxTimeuuid(ms int64) [16]byte { return timeuuid(ms*10000+9999, 0x7f7f7f7f7f7f7f7f) }
+func MaxTimeuuid(ms int64) [16]byte { return TimeuuidAt(ms*10000+9999, 0x7f7f7f7f7f7f7f7f) }
 
 // TimeuuidTicks returns the time of a version 1 UUID of 16 bytes in units of 100 ns since 1970-01-01.
 func TimeuuidTicks(u []byte) int64 {

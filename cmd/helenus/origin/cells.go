@@ -2,7 +2,6 @@ package origin
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
@@ -65,11 +64,8 @@ const FirstPlace = 1262304000 * 10_000_000
 
 // ListID returns the id of a list element. place is its types.TimeuuidTicks, and salt tells it from an earlier element at that place.
 func ListID(place int64, salt uint64) []byte {
-	place += 0x01b21dd213814000 // from 1970 to 1582
-	id := binary.BigEndian.AppendUint32(make([]byte, 0, 16), uint32(place))
-	id = binary.BigEndian.AppendUint16(id, uint16(place>>32))
-	id = binary.BigEndian.AppendUint16(id, uint16(place>>48)|0x1000)
-	return binary.BigEndian.AppendUint64(id, salt>>2|1<<63)
+	id := types.TimeuuidAt(place, salt>>2|1<<63)
+	return id[:]
 }
 
 var errTimes = errors.New("the timestamps do not fit the value")
