@@ -62,7 +62,7 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 	if err != nil {
 		return nil, err
 	}
-	if !system.Stored(rd.Table) {
+	if system.Generated(rd.Table) {
 		if !rd.Table.Virtual {
 			if err := p.Sufficient(cl, px.self.DC, p.Sets()[0], func(*ring.Node) bool { return true }); err != nil {
 				return nil, err

@@ -228,3 +228,9 @@ func dropThrift(t *schema.Table) {
 func Stored(t *schema.Table) bool {
 	return !t.Virtual && t.Keyspace != "system" && t.Keyspace != "system_schema"
 }
+
+// Generated reports whether Tables answers the reads of a table. The engine answers those of system.batches, although
+// clients cannot write to it.
+func Generated(t *schema.Table) bool {
+	return !Stored(t) && (t.Keyspace != "system" || t.Name != "batches")
+}
