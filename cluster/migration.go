@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -104,6 +105,15 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 func refuseWhileMigrating(s *metadata.State, keyspace, what string) error {
 	if m := &s.Migration; m.Moves(keyspace) && m.Phase != metadata.Aborting {
 		return cql.Invalidf("Keyspace %s is being migrated, so %s must wait for helenus migrate finish", keyspace, what)
+	}
+	return nil
+}
+
+// refuseImport returns an error if a keyspace is being migrated. Imported rows would not reach the origin, and a
+// comparison would delete them here.
+func refuseImport(s *metadata.State, keyspace string) error {
+	if err := refuseWhileMigrating(s, keyspace, "an import or a restore"); err != nil {
+		return admin.Refused("%v", err)
 	}
 	return nil
 }

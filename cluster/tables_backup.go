@@ -22,6 +22,7 @@ func (ops *tableOps) Layout() admin.Layout {
 	l := admin.Layout{
 		Host: ops.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
 		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
+		Migrating: s.meta.Migration.Keyspaces,
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {
@@ -131,6 +132,9 @@ func (ops *tableOps) Stage(f admin.StagedFile, size int64, r io.Reader) error {
 func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state admin.RestoreState, err error) {
 	t, area, err := ops.restoreStaging(r.RestoreTarget)
 	if err != nil {
+		return state, err
+	}
+	if err := refuseImport(ops.metadata(), t.Keyspace); err != nil && r.Step != admin.RestoreTally && r.Step != admin.RestoreEnd {
 		return state, err
 	}
 	switch r.Step {

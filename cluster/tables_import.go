@@ -26,6 +26,9 @@ func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
 func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
+	if err := refuseImport(ops.metadata(), t.Keyspace); err != nil {
+		return r, err
+	}
 	if i.Refresh {
 		if r.Imported, err = ops.engine.Transfers().Refresh(ctx, t.ID); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)
@@ -143,6 +146,9 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 			continue
 		}
 		t := put.Table
+		if err := refuseImport(ops.metadata(), t.Keyspace); err != nil {
+			return err
+		}
 		tables = append(tables, t)
 		switch old := before.ByID.At(t.ID); {
 		case old != nil && (old.Keyspace != t.Keyspace || old.Name != t.Name):

@@ -200,5 +200,6 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 		return nil
 	}
 	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: e.applyMakingRoom, Flush: e.Flush}
+	to.Admit, to.LateExpiry = e.hooks.Load().admit, e.root.KeepsLateExpiry()
 	return archive.Restore(ctx, to, until, segments)
 }

@@ -22,12 +22,23 @@ type Hooks struct {
 	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
 	// durable first.
 	Bringing func(table *schema.Table)
+	// Admit returns an error if a table must not take the rows that an operator has left for a start: SSTables in its
+	// folder, and archived segments.
+	Admit func(table *schema.Table) error
 	// Losing is called before an SSTable of a table goes with rows that no other one has. After an error it stays.
 	Losing func(table *schema.Table, l Loss) error
 	// Replicated reports whether other nodes have all rows of a table, so that a start can do without a damaged SSTable.
 	Replicated func(table *schema.Table) bool
 	// FlushBeforeDiscard reports whether to flush a table before Discard.
 	FlushBeforeDiscard func(table *schema.Table, dropped bool) bool
+}
+
+// admit calls the Admit hook.
+func (h *Hooks) admit(t *schema.Table) error {
+	if h.Admit == nil {
+		return nil
+	}
+	return h.Admit(t)
 }
 
 // SetHooks replaces the hooks.

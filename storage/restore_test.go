@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"iter"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/storage/archive"
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -130,4 +132,69 @@ func named(names []string) iter.Seq2[string, error] {
 			}
 		}
 	}
+}
+
+// TestArchivedLateExpiry archives a write that expires in 2045. Neither a program nor a folder that would cut it short may take it.
+func TestArchivedLateExpiry(t *testing.T) {
+	const expiry = 2_380_000_000
+	table := kvTable("a")
+	for _, mode := range []format.Mode{format.Cassandra4, format.NoCompatibility} {
+		mem, cell, want := vfs.NewMem(), number(3, 1, 1), format.V1
+		if mode == format.NoCompatibility {
+			cell.TTL, cell.Local, want = 600_000_000, expiry, format.V7
+		}
+		var names []string
+		e, _ := mustOpen(t, "/d", Options{FS: mem, Compatibility: mode, Archive: func(_ context.Context, from, name string) error {
+			names = append(names, "/"+name)
+			return mem.Link(from, "/"+name)
+		}}, table)
+		mustApply(t, e, put(table, int32Value(1), [][]byte{int32Value(1)}, cell))
+		waitFor(t, func() bool { return e.archiver.CatchUp(t.Context(), true) })
+		if err := e.Close(); err != nil || len(names) == 0 {
+			t.Fatal(names, err)
+		}
+		for _, name := range names {
+			if got := segmentVersion(t, mem, name); got != want {
+				t.Errorf("the archive has format %d in the mode %v, want %d", got, mode, want)
+			}
+		}
+		// The first programs with format 7 take a live segment of that format for a torn one, and delete it.
+		live, _ := mem.List("/d/commitlog")
+		for _, name := range live {
+			if got := segmentVersion(t, mem, "/d/commitlog/"+name); got > format.V1 {
+				t.Errorf("%s has format %d", name, got)
+			}
+		}
+
+		to, _ := mustOpen(t, "/new", Options{FS: mem}, table)
+		_, err := to.Restore(t.Context(), math.MaxInt64, named(names))
+		if refused := err != nil && strings.Contains(err.Error(), "storage_compatibility_mode: NONE"); refused != (mode == format.NoCompatibility) {
+			t.Errorf("a restore of the mode %v into a folder of format 1: %v", mode, err)
+		}
+		to.Close()
+		to, _ = mustOpen(t, "/new", Options{FS: mem, Compatibility: format.NoCompatibility}, table)
+		if _, err := to.Restore(t.Context(), math.MaxInt64, named(names)); err != nil {
+			t.Fatal(err)
+		}
+		later := everythingOf(table)
+		if later.Now = expiry - 1; readAll(t, to, later) != 1 {
+			t.Errorf("the row of the mode %v is gone before 2045", mode)
+		}
+		to.Close()
+	}
+}
+
+// segmentVersion returns the version in the header of a segment, or 0 for anything else.
+func segmentVersion(t *testing.T, fsys vfs.FS, name string) format.Version {
+	if !strings.HasSuffix(name, ".log") {
+		return 0
+	}
+	b, err := vfs.ReadFile(fsys, name, 1<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(b) < 12 {
+		return 0
+	}
+	return format.Version(binary.LittleEndian.Uint32(b[8:]))
 }

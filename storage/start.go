@@ -60,7 +60,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 			e.bg.Go(e.publishChanges)
 		}
 		if e.opts.Archive != nil {
-			e.archiver = archive.New(e.log, e.bg, archive.Options{FS: e.opts.FS, Dir: e.logDir, Copy: e.opts.Archive, Archived: e.kick})
+			e.archiver = archive.New(e.log, e.bg, archive.Options{FS: e.opts.FS, Dir: e.logDir, Folder: e.opts.Folder, Copy: e.opts.Archive, Archived: e.kick})
 			e.bg.Go(e.archiver.Run)
 		}
 		e.bg.Go(e.runMaintenance)
@@ -79,7 +79,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 	if e.log == nil {
 		return stats, nil
 	}
-	e.transfers.Adopt(&stats.Adoption)
+	e.transfers.Adopt(&stats.Adoption, e.hooks.Load().admit)
 	for st := range e.tables.All().Values() {
 		e.indexer.Check(st)
 	}

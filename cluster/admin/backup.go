@@ -50,6 +50,8 @@ type Layout struct {
 	Spans map[string][]Span `json:"spans"`
 	// LateExpiry says that the node keeps expiry times after 2038.
 	LateExpiry bool `json:"late_expiry,omitempty"`
+	// Migrating lists the keyspaces of a live migration.
+	Migrating []string `json:"migrating,omitempty"`
 }
 
 // LayoutNode is a member of the ring.

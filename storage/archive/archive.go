@@ -64,8 +64,9 @@ type Archiver struct {
 
 // Options configure an Archiver.
 type Options struct {
-	FS  vfs.FS
-	Dir string // of the commit log
+	FS     vfs.FS
+	Dir    string         // of the commit log
+	Folder *format.Folder // of the data
 	// Copy archives a segment, given by its path and its file name. Archived is called after each success.
 	Copy     func(ctx context.Context, path, name string) error
 	Archived func()
@@ -119,7 +120,7 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 		}
 	}
 	for _, s := range a.log.Closed(a.last) {
-		err := a.opts.Copy(ctx, s.Path, path.Base(s.Path))
+		err := a.archive(ctx, s.Path)
 		if err == nil {
 			err = a.noteArchived(s.ID)
 		}
@@ -136,6 +137,29 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 		a.opts.Archived() // the segment may be deletable now
 	}
 	return true
+}
+
+// outgoingName is a folder in that of the commit log. It holds the copy of a segment while that is archived.
+const outgoingName = "archiving"
+
+// archive passes a segment on. From format.V7 on it passes a copy that names the version of the data folder, because
+// earlier programs would restore late expiry times and cut them short. The log's own segment cannot name the version:
+// the first programs with V7 would take it for a torn one, and delete it.
+func (a *Archiver) archive(ctx context.Context, segment string) error {
+	fsys, name, v := a.opts.FS, path.Base(segment), a.opts.Folder.Version()
+	if v < format.V7 {
+		return a.opts.Copy(ctx, segment, name)
+	}
+	dir := path.Join(a.opts.Dir, outgoingName)
+	outgoing := path.Join(dir, name)
+	err := vfs.InOrder(
+		func() error { return vfs.RemoveAll(fsys, dir) }, // what a crash has left may be linked into the archive
+		func() error { return fsys.MkdirAll(dir) },
+		func() error { return commitlog.CopyWithVersion(fsys, segment, outgoing, v) },
+		func() error { return a.opts.Copy(ctx, outgoing, name) },
+	)
+	a.bg.Report(vfs.RemoveAll(fsys, dir), "removal of the copy of an archived segment")
+	return err
 }
 
 // cut closes the current segment by a record without mutations in the next one.

@@ -27,6 +27,10 @@ type Target struct {
 	Table func(schema.UUID) *schema.Table // nil for an unknown table
 	Apply func(context.Context, []request.Mutation) error
 	Flush func(ctx context.Context, tables ...schema.UUID) error
+	// Admit returns an error if a table must not get rows now. The restore ends with that error.
+	Admit func(*schema.Table) error
+	// LateExpiry says that the engine keeps expiry times after 2038.
+	LateExpiry bool
 }
 
 // RestoreStats reports the results of a restore.
@@ -158,14 +162,24 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
 	}
 	keep := ms[:0]
 	for i := range ms {
-		switch m := &ms[i]; {
-		case m.Table == nil:
+		m := &ms[i]
+		if m.Table == nil {
 			r.stats.Unknown++
-		case latest(m) > r.until:
-			r.stats.Later++
-		default:
-			keep = append(keep, *m)
+			continue
 		}
+		timestamp, expiresLate := timesOf(m)
+		if timestamp > r.until {
+			r.stats.Later++
+			continue
+		}
+		if expiresLate && !r.to.LateExpiry {
+			return fmt.Errorf("a write to %s.%s expires after January 2038, and this node would cut it short: start with storage_compatibility_mode: NONE",
+				m.Table.Keyspace, m.Table.Name)
+		}
+		if err := r.to.Admit(m.Table); err != nil {
+			return err
+		}
+		keep = append(keep, *m)
 	}
 	if len(keep) == 0 {
 		return nil
@@ -174,9 +188,10 @@ func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
 	return r.to.Apply(ctx, keep)
 }
 
-// latest returns the greatest timestamp in a valid mutation.
-func latest(m *request.Mutation) int64 {
-	most := row.NoTimestamp
+// timesOf returns the greatest timestamp in a valid mutation, and whether a part of the mutation expires after 2038.
+func timesOf(m *request.Mutation) (most int64, expiresLate bool) {
+	most = row.NoTimestamp
+	late := func(expiry int64) bool { return expiry > row.LastExpiry && expiry != row.NoLocal }
 	var x row.Row
 	for c := m.Changes(); c.Next(); {
 		if !c.Row && !c.Static {
@@ -189,12 +204,13 @@ func latest(m *request.Mutation) int64 {
 		}
 		r.Body(&x)
 		most = max(most, x.Liveness.Timestamp, x.Deletion.Timestamp)
+		expiresLate = expiresLate || late(x.Liveness.Expiry)
 		for i := range x.Complex {
 			most = max(most, x.Complex[i].Timestamp)
 		}
 		for i := range x.Cells {
-			most = max(most, x.Cells[i].Timestamp)
+			most, expiresLate = max(most, x.Cells[i].Timestamp), expiresLate || late(x.Cells[i].Local)
 		}
 	}
-	return most
+	return most, expiresLate
 }

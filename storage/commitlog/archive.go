@@ -4,9 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"path"
 
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -94,6 +96,22 @@ func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegmen
 		s.Torn = significant(b[pos:])
 	}
 	return s, nil
+}
+
+// CopyWithVersion copies a closed segment, and gives the copy a format version. Programs that do not know the version
+// refuse the copy. The copy is synced, but its folder is not.
+func CopyWithVersion(fsys vfs.FS, from, to string, v format.Version) error {
+	b, err := vfs.ReadFile(fsys, from, maxArchived)
+	if err != nil {
+		return err
+	}
+	if len(b) >= segmentHeader { // a damaged header stays damaged, and a restore reports it
+		if _, ok := parseSegmentHeader(b, binary.LittleEndian.Uint64(b[16:])); ok {
+			binary.LittleEndian.PutUint32(b[8:], uint32(v))
+			binary.LittleEndian.PutUint32(b[40:], crc32.Checksum(b[:40], castagnoli))
+		}
+	}
+	return vfs.WriteFile(fsys, to, b)
 }
 
 // maxArchived limits the size of files that ReadSegment accepts, in bytes: positions in a segment are 32-bit numbers.

@@ -16,6 +16,8 @@
 // segment is written, the space after the last record is filled with zeros, so that a sync does not have to change
 // metadata. A finished segment is cut to its length.
 //
+// The log's own segments have version 1. A copy for an archive may have a later one: see CopyWithVersion.
+//
 // The next segment exists before it takes records, as an empty file with allocated disk space.
 //
 // # What a crash can leave
@@ -84,7 +86,10 @@ func appendSegmentHeader(dst []byte, id, firstSeq uint64, created int64) []byte 
 
 // parseSegmentHeader returns the first sequence number of segment id; ok is false if b does not begin with its header.
 func parseSegmentHeader(b []byte, id uint64) (firstSeq uint64, ok bool) {
-	if len(b) < segmentHeader || string(b[:8]) != segmentMagic || binary.LittleEndian.Uint32(b[8:]) != uint32(segmentVersion) ||
+	if len(b) < segmentHeader || string(b[:8]) != segmentMagic {
+		return 0, false
+	}
+	if v := format.Version(binary.LittleEndian.Uint32(b[8:])); v < segmentVersion || v > format.Newest ||
 		binary.LittleEndian.Uint64(b[16:]) != id || binary.LittleEndian.Uint32(b[40:]) != crc32.Checksum(b[:40], castagnoli) {
 		return 0, false
 	}

@@ -47,6 +47,10 @@ func (r *Root) Open(version *format.Folder) (err error) {
 	return err
 }
 
+// KnowsOwnSSTables reports whether the manifest lists the node's own SSTables at this start. It does not after the
+// manifest was deleted, or after a restore of the whole node.
+func (r *Root) KnowsOwnSSTables() bool { return !r.Restored && !r.ended.IsZero() }
+
 // KeepsLateExpiry reports whether new SSTables keep expiry times after 2038. Once true, it stays so in every mode.
 func (r *Root) KeepsLateExpiry() bool { return r.version.Version() >= format.V7 }
 

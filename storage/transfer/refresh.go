@@ -37,8 +37,8 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 }
 
 // Adopt imports the SSTables that were put into table folders before the start. It leaves those that cannot be imported
-// where they are.
-func (tr *Service) Adopt(stats *Adoption) {
+// where they are, and also those of a table for which admit returns an error.
+func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 	for st := range tr.tables.All().Values() {
 		if st.Tidy {
 			continue
@@ -50,6 +50,10 @@ func (tr *Service) Adopt(stats *Adoption) {
 		}
 		if err := st.CheckNames(); err != nil {
 			stats.Left = append(stats.Left, err)
+		}
+		if err := admit(st.Schema()); err != nil && len(fresh) > 0 && tr.root.KnowsOwnSSTables() {
+			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
+			continue
 		}
 		if t := st.Schema(); len(fresh) > 0 && !tr.root.Restored && tr.needsRewrite(t) {
 			stats.ToRefresh = append(stats.ToRefresh, t)

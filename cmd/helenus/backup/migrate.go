@@ -26,7 +26,7 @@ type MigrateOptions struct {
 // Migrate restores the folders of a Cassandra cluster, whose schema is s, as if they were a backup. Then it compares each
 // node's rows with them. After an error, the same call continues where this one ended.
 func Migrate(ctx context.Context, c *Cluster, from *cluster.ForeignCluster, s *schema.Snapshot, o MigrateOptions) error {
-	r := &restorer{RestoreOptions: o.RestoreOptions, cluster: c}
+	r := &restorer{RestoreOptions: o.RestoreOptions, cluster: c, readOnly: o.CompareOnly}
 	r.Merge, r.occupied = o.CompareOnly, "truncate or drop it. If an earlier call has copied everything, give --compare-only"
 	warnings, err := r.describe(from, s)
 	var changes []schema.Change

@@ -35,6 +35,7 @@ type restorer struct {
 	store   Store // nil if all SSTables are on this machine
 	// occupied is the advice for a table that has data.
 	occupied    string
+	readOnly    bool // nothing will be brought into the cluster
 	manifest    *Manifest
 	partitioner token.Partitioner
 	// saved is the schema of the backup, current that of the cluster.
@@ -82,6 +83,9 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 		return nil, err
 	}
 	for _, name := range r.Keyspaces {
+		if !r.readOnly && slices.Contains(r.cluster.layout().Migrating, name) {
+			return nil, fmt.Errorf("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
+		}
 		k := r.saved.Keyspaces.At(name)
 		if k == nil {
 			return nil, fmt.Errorf("the manifest has no schema of keyspace %s", name)
