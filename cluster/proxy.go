@@ -113,7 +113,7 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	if len(ms) == 0 {
 		return nil
 	}
-	t := px.times.time(writes, ms[0].Table, !px.HasPeers())
+	t := px.times.timeWrite(ms, !px.HasPeers())
 	defer func() { t.end(err) }()
 	c := px.coordinatorOf(ctx, "Determining replicas for mutation")
 	if px.HasPeers() {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -53,7 +55,12 @@ const (
 )
 
 // tableTimes holds one table's latencies of reads, scans and writes.
-type tableTimes [writes + 1]latency.Histogram
+type tableTimes struct {
+	kinds [writes + 1]latency.Histogram
+	// written counts the requests without a condition that have written to the table. A live migration out of this
+	// cluster needs the exact number.
+	written atomic.Int64
+}
 
 // timedShare says that one in this many local requests is timed. Timing all would cost about 5 %.
 const timedShare = 32
@@ -73,9 +80,22 @@ func (p *proxyTimes) time(k kind, t *schema.Table, alone bool) timing {
 	}
 	x := timing{begun: time.Now(), kind: &p.kinds[k], failed: &p.failed[k]}
 	if k <= writes {
-		x.table = &p.of(t.ID)[k]
+		x.table = &p.of(t.ID).kinds[k]
 	}
 	return x
+}
+
+// timeWrite starts timing a write, and counts it once for each of its tables. Source:
+// org.apache.cassandra.service.StorageProxy.updateCoordinatorWriteLatencyTableMetric.
+func (p *proxyTimes) timeWrite(ms []request.Mutation, alone bool) timing {
+	counted := make([]schema.UUID, 0, 4)
+	for i := range ms {
+		if id := ms[i].Table.ID; !slices.Contains(counted, id) {
+			counted = append(counted, id)
+			p.of(id).written.Add(1)
+		}
+	}
+	return p.time(writes, ms[0].Table, alone)
 }
 
 func (p *proxyTimes) of(table schema.UUID) *tableTimes {

@@ -107,13 +107,13 @@ func (s systemSource) Latencies() (out []system.TableLatencies) {
 		if v, ok := s.rep.proxy.times.tables.Load(t.ID); ok {
 			times = v.(*tableTimes)
 		}
-		read, write, scan := times[reads].Distribution(), times[writes].Distribution(), times[scans].Distribution()
+		read, write, scan := times.kinds[reads].Distribution(), times.kinds[writes].Distribution(), times.kinds[scans].Distribution()
 		l := system.TableLatencies{
 			Keyspace: t.Keyspace, Table: t.Name, LocalRead: row(local.Read, counts.ReadCount), LocalScan: row(local.Scan, counts.ScanCount), LocalWrite: row(local.Write, counts.WriteCount),
-			ProxyRead: row(read, read.Count), ProxyWrite: row(write, write.Count), ProxyScan: row(scan, scan.Count),
+			ProxyRead: row(read, read.Count), ProxyWrite: row(write, times.written.Load()), ProxyScan: row(scan, scan.Count),
 		}
 		if p := s.rep.state.Load().placements.Of(t.Keyspace); !s.rep.HasPeers() || p != nil && p.Strategy.Kind == ring.Local {
-			l.ProxyRead, l.ProxyScan, l.ProxyWrite = row(read, counts.ReadCount), row(scan, counts.ScanCount), row(write, counts.WriteCount)
+			l.ProxyRead, l.ProxyScan = row(read, counts.ReadCount), row(scan, counts.ScanCount)
 		}
 		out = append(out, l)
 	}
