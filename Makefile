@@ -18,7 +18,7 @@ KUBE      ?= .cache/kube/bin
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
 	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
 	TestRoundTripsOfMoves/48x1$$ TestRoundTripsOfMoves/48x256
-LONG_INTEGRATION := TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
+LONG_INTEGRATION := TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
 	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras
@@ -171,7 +171,7 @@ migrate: build ## four nodes of Cassandra, one of them stale, move into three of
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -tags outside ./ring -run TestMigrateLive -count=1 -timeout 30m -v
 
 migrate-live: build ## three running nodes of Cassandra ORIGIN (5.0.6) move into three of Helenus under load and crashes, MOVES (10) times (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run TestLive -count=1 -timeout 0 -v
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run 'TestLive|TestForeignWrites' -count=1 -timeout 0 -v
 
 bench-migrate: build ## a live migration's copy beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0

@@ -20,6 +20,8 @@ type MigrationStep struct {
 	Rate *int64 `json:"rate,omitempty"`
 	// Ignore adds addresses or roles of the origin's clients that need not move; "all" stands for every client.
 	Ignore []string `json:"ignore,omitempty"`
+	// IgnoreConditional is the operator's word that no other client writes to the keyspaces with a condition.
+	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
 	// Force lets finish go on without the origin.
 	Force bool `json:"force,omitempty"`
 }

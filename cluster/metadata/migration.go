@@ -44,6 +44,22 @@ type Migration struct {
 	Rate int64 `json:"rate,omitempty"`
 	// Ignored lists the addresses and roles of the origin's clients that need not move.
 	Ignored []string `json:"ignored,omitempty"`
+	// IgnoreConditional is the operator's word that no other client writes to the keyspaces with a condition.
+	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
+	// Census is what the origin had counted when a pass began.
+	Census *Census `json:"census,omitempty"`
+}
+
+// Census holds an origin's counts of writes, taken while this cluster sent none.
+type Census struct {
+	Pass uint64 `json:"pass"`
+	// Starts is a hash of the origin's nodes and the times of their starts. A node that starts counts from 0.
+	Starts uint64 `json:"starts"`
+	// Foreign holds the origin's count of plain writes less those of this cluster, by keyspace.table. Zeros are left out.
+	Foreign map[string]int64 `json:"foreign,omitempty"`
+	// Paxos counts the origin's writes to system.paxos, and Rounds the requests of this cluster that cause such writes.
+	Paxos  int64 `json:"paxos,omitempty"`
+	Rounds int64 `json:"rounds,omitempty"`
 }
 
 // CopyMark is the place at which a node's copy goes on.

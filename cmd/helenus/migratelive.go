@@ -86,6 +86,7 @@ func liveCommand(name, short, done string) *cobra.Command {
 	}
 	if !slices.Contains([]string{"check", "abort", "status"}, name) {
 		flags.StringSliceVar(&f.step.Ignore, "ignore-client", nil, "addresses or roles of the origin's clients that need not move, or all")
+		flags.BoolVar(&f.step.IgnoreConditional, "ignore-conditional", false, "confirm that no other client sends conditional writes for these keyspaces to the origin")
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.complete(cmd, args); err != nil {

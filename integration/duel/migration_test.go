@@ -81,7 +81,7 @@ func TestMirrored(t *testing.T) {
 		}
 	}
 	var scripts []*mirroredScript
-	mirror := []string{"mirror", origin, "--ignore-client", "all"}
+	mirror := []string{"mirror", origin, "--ignore-client", "127.0.0.1", "--ignore-conditional"}
 	for seed := range uint64(*mirroredSeeds) {
 		s := &mirroredScript{keyspace: fmt.Sprint("o_mirrored", seed), origin: oracle.NewRunner(origin)}
 		s.plain, s.target = oracle.NewRunner(nodes[0].Nodes[0].Address), oracle.NewRunner(nodes[2].Nodes[0].Address)

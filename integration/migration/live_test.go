@@ -129,7 +129,7 @@ func (m *move) repoint(clients ...int) {
 }
 
 func (m *move) mirror() {
-	migrate(m, m.target, "mirror", m.origin.Host(0), "--keyspace", "shop,"+few+","+many, "--ignore-client", observer)
+	migrate(m, m.target, "mirror", m.origin.Host(0), "--keyspace", "shop,"+few+","+many, "--ignore-client", observer, "--ignore-conditional")
 	m.repoint(0, 1)
 	m.goOn(m.T, 100)
 	refused(m, m.target, "still talk to the origin", "copy")

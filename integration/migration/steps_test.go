@@ -191,7 +191,7 @@ func TestGrowth(t *testing.T) {
 	run(t, here, "UPDATE shop.t SET a = 5 WHERE k = 3 AND c = 3 IF EXISTS", "DELETE FROM shop.t WHERE k = 4 AND c = 4 IF EXISTS")
 	nodetool(t, to, 1, "decommission", "--force")
 	must(t, to.Kill(1))
-	insist(t, to, "switch")
+	insist(t, to, "switch", "--ignore-conditional")
 	here = connect(t, to)
 	compare("after the switch")
 
@@ -201,4 +201,28 @@ func TestGrowth(t *testing.T) {
 	if b, _ := io.ReadAll(metrics.Body); !regexp.MustCompile(`(?m)^helenus_migration_phase\{.*phase="switched".*\} 1$`).Match(b) {
 		t.Errorf("the metrics have %q", regexp.MustCompile(`helenus_migration.*`).FindAll(b, -1))
 	}
+}
+
+// TestTransactionalTables checks that no table with transactions takes part in a migration.
+func TestTransactionalTables(t *testing.T) {
+	t.Parallel()
+	const dialect, mode = "HELENUS_CQL_DIALECT=6.0", " transactional_mode = 'full'"
+	from, to := newRing(t, 1, dialect), newRing(t, 1, dialect)
+	there, here := connect(t, from, observing), connect(t, to)
+	mirror := []string{"mirror", from.Host(0), "--ignore-client", observer}
+	run(t, there, keyspace("shop", 1), "CREATE TABLE shop.t (k int PRIMARY KEY) WITH comment = 'transactional_mode = ''full'''",
+		"CREATE TABLE shop.accounts (k int PRIMARY KEY) WITH"+mode)
+	refused(t, to, "shop.accounts: it has a transactional_mode at the origin", "check", from.Host(0))
+	run(t, there, "DROP TABLE shop.accounts")
+	migrate(t, to, "check", from.Host(0))
+	run(t, here, "ALTER TABLE shop.t WITH"+mode)
+	refused(t, to, "shop.t has a transactional_mode in this cluster", mirror...)
+	run(t, here, "DROP TABLE shop.t")
+	for _, step := range [][]string{mirror, {"copy"}, {"verify"}, {"switch"}} {
+		migrate(t, to, step...)
+		expectError(t, here, "is being migrated", "ALTER TABLE shop.t WITH"+mode)
+		expectError(t, here, "is being migrated", "CREATE TABLE shop.accounts (k int PRIMARY KEY) WITH"+mode)
+	}
+	migrate(t, to, "finish")
+	run(t, here, "ALTER TABLE shop.t WITH"+mode)
 }

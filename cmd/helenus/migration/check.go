@@ -158,6 +158,8 @@ func compareSchemas(ours, theirs *schema.Snapshot, keyspaces []string, whole boo
 			return fmt.Errorf("only one side has the table %s.%s", t.Keyspace, t.Name)
 		case a.ID != b.ID:
 			return fmt.Errorf("the table %s.%s was not made from the origin's", t.Keyspace, t.Name)
+		case a.Transactional():
+			return fmt.Errorf("the table %s.%s has a %s in this cluster, and transactions cannot be mirrored", t.Keyspace, t.Name, schema.ModeOption)
 		case a.Options.DefaultTTL != b.Options.DefaultTTL || !maps.EqualFunc(a.ByName, b.ByName, sameColumn):
 			return fmt.Errorf("the table %s.%s differs from the origin's", t.Keyspace, t.Name)
 		}
@@ -173,6 +175,9 @@ func sameColumn(a, b *schema.Column) bool {
 func (s *Service) checkTable(ctx context.Context, c *origin.Cluster, a *admin.MigrationStep, theirs *schema.Snapshot, t *schema.Table) error {
 	if t.Compact != 0 {
 		return errors.New("CQL hides parts of a compact table: DROP COMPACT STORAGE first, or move its folders by helenus migrate DIR")
+	}
+	if transactional, err := c.Transactional(ctx, t); err != nil || transactional {
+		return cmp.Or(err, fmt.Errorf("it has a %s at the origin, and transactions cannot be mirrored: set it to 'off' there first", schema.ModeOption))
 	}
 	state, _ := s.port.State()
 	strategy, err := ring.ParseStrategy(cmp.Or(state.Schema.Keyspaces.At(t.Keyspace), theirs.Keyspaces.At(t.Keyspace)).Replication)
@@ -220,7 +225,10 @@ func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schem
 	notes := []string{"Not exact: CQL hides whether INSERT or UPDATE has made a row. A copied row counts as inserted, and expires with its last cell."}
 	if !c.ExactExpiry() {
 		notes = append(notes, "Not exact: this version counts TTLs by its own clock, so expiries may differ by a second and by the error of the clocks.",
-			"This version cannot list its clients. When all have moved, give --ignore-client all.")
+			"This version can neither list its clients nor count their writes, which would be lost. "+
+				"When all have moved, close it to other clients, and confirm that by --ignore-client all.")
+	} else {
+		notes = append(notes, "The origin cannot tell whose conditional writes it runs. If your clients use them, the switch needs --ignore-conditional.")
 	}
 	if c.Major >= 5 && s.node.LatestExpiry() == row.LastExpiry {
 		notes = append(notes, "The copy stops at a row that expires after January 2038, unless all nodes have storage_compatibility_mode: NONE.")

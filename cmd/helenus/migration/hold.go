@@ -28,8 +28,12 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 		}
 		pause := restTime
 		if _, err = r.askAll(ctx, question{Ask: askVerified}); err == nil {
-			if held, err = r.hold(ctx, from, to); err == nil || r.record().Phase == to {
+			held, err = r.hold(ctx, from, func(ctx context.Context, m *metadata.Migration) error { return r.leavePhase(ctx, m, to) })
+			if err == nil || r.record().Phase == to {
 				return held, nil
+			}
+			if errors.Is(err, errForeign) {
+				break
 			}
 			pause = 2 * held // clients catch up
 		}
@@ -40,13 +44,14 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 	return 0, err
 }
 
-// hold makes one attempt.
-func (r *run) hold(ctx context.Context, from, to metadata.MigrationPhase) (time.Duration, error) {
+// hold runs work while the writes wait, and returns how long they did. work may change the record that it gets, also
+// when it fails. The entry that ends the hold has those changes, unless another entry has come meanwhile.
+func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func(context.Context, *metadata.Migration) error) (time.Duration, error) {
 	began, lasting := time.Now(), context.WithoutCancel(ctx)
 	ctx, cancel := context.WithTimeout(ctx, holdTime)
 	defer cancel()
 	m, err := r.update(ctx, r.record().ID, func(m *metadata.Migration) error {
-		if m.Phase != from || m.Held {
+		if m.Phase != phase || m.Held {
 			return errChanged
 		}
 		m.Held = true
@@ -55,15 +60,15 @@ func (r *run) hold(ctx context.Context, from, to metadata.MigrationPhase) (time.
 	if err != nil {
 		return time.Since(began), err
 	}
-	failed := r.drainAll(ctx, &m, to)
+	edited := m
+	failed := work(ctx, &edited)
 	// A node that has restarted or joined since its answer has changed the version.
 	_, err = r.update(lasting, m.ID, func(next *metadata.Migration) error {
 		if next.Version != m.Version {
 			return errChanged
 		}
-		if next.Held = false; failed == nil {
-			setPhase(next, to)
-		}
+		*next = edited
+		next.Held = false
 		return nil
 	})
 	return time.Since(began), cmp.Or(failed, err)
@@ -75,7 +80,23 @@ func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
 	}
 }
 
-func (r *run) drainAll(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
+// leavePhase is the work of a hold that changes the phase of m.
+func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
+	err := r.drainAll(ctx, m)
+	if err == nil && to != metadata.NotMigrating {
+		_, err = r.askAll(ctx, question{Ask: askClock, Version: m.Version})
+	}
+	if err == nil && reliesOnComparison(to) {
+		err = r.checkCensus(ctx, m)
+	}
+	if err == nil {
+		setPhase(m, to)
+	}
+	return err
+}
+
+// drainAll returns when no node writes or has an open key.
+func (r *run) drainAll(ctx context.Context, m *metadata.Migration) error {
 	if _, err := r.askAll(ctx, question{Ask: askQuiet, Version: m.Version}); err != nil {
 		return err
 	}
@@ -89,9 +110,6 @@ func (r *run) drainAll(ctx context.Context, m *metadata.Migration, to metadata.M
 		}
 	}
 	_, err := r.askAll(ctx, drain)
-	if err == nil && to != metadata.NotMigrating {
-		_, err = r.askAll(ctx, question{Ask: askClock, Version: m.Version})
-	}
 	return err
 }
 
@@ -104,6 +122,9 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	}
 	if !p.gate.awaitRequests(ctx) {
 		return errors.New("its writes take too long for a hold")
+	}
+	if q.Ask == askSent {
+		return nil
 	}
 	if err := p.checkSettled(); err != nil || q.Ask == askQuiet {
 		return err

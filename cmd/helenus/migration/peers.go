@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cmd/helenus/origin"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -37,6 +38,7 @@ const (
 	askQuiet    = "quiet"    // answer when your writes have ended
 	askDrain    = "drain"    // answer when your keys are closed
 	askClock    = "clock"    // answer when the other side's timestamps will be later than all so far
+	askSent     = "sent"     // answer when your writes have ended, with what you have sent to the origin
 )
 
 type answer struct {
@@ -44,6 +46,7 @@ type answer struct {
 	Node        admin.MigrationNode `json:"node,omitzero"`
 	Connections []netip.AddrPort    `json:"connections,omitempty"`
 	Login       admin.OriginLogin   `json:"login,omitzero"`
+	Sent        origin.Sent         `json:"sent,omitzero"`
 }
 
 // askTime is the longest wait for an answer.
@@ -128,6 +131,10 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 		return p.checkSettled()
 	case askQuiet, askDrain, askClock:
 		return p.answerInHold(ctx, q)
+	case askSent:
+		err := p.answerInHold(ctx, q)
+		a.Sent = p.origin.Sent()
+		return err
 	}
 	return fmt.Errorf("unknown question %q", q.Ask)
 }

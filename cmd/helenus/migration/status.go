@@ -69,7 +69,7 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 // otherClients describes the origin's clients that are neither nodes of this cluster nor ignored. They may write to
 // rows that were compared, so each one that is seen calls for a new pass.
 func (r *run) otherClients(ctx context.Context, m *metadata.Migration) ([]string, error) {
-	if slices.Contains(m.Ignored, "all") {
+	if ignoresAll(m) {
 		return nil, nil
 	}
 	clients, err := r.origin.Clients(ctx)

@@ -72,6 +72,7 @@ func configure(m *metadata.Migration, a *admin.MigrationStep) {
 		m.Rate = *a.Rate
 	}
 	m.Ignored, m.Held = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.Ignored, a.Ignore)))), false
+	m.IgnoreConditional = m.IgnoreConditional || a.IgnoreConditional
 }
 
 var errNone = errors.New("nothing is being migrated: begin with helenus migrate mirror")
@@ -95,7 +96,7 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 	if m.Phase == metadata.NotMigrating {
 		return nil, errNone
 	}
-	if a.Rate != nil || a.Ignore != nil {
+	if a.Rate != nil || a.Ignore != nil || a.IgnoreConditional {
 		var err error
 		if m, err = s.update(ctx, m.ID, func(m *metadata.Migration) error { configure(m, a); return nil }); err != nil {
 			return nil, err
@@ -115,7 +116,7 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 		if err != nil && a.Step == "finish" {
 			err = fmt.Errorf("%w. --force lets the origin go as it is", err)
 		}
-		return []string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, err
+		return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(&m, to)...), err
 	default:
 		if err := r.checkOrigin(ctx, &m); err != nil {
 			return nil, err

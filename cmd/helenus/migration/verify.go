@@ -25,7 +25,7 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 	}
 	// After its first answer each node opens the keys of its writes. After its second, no earlier write is on its way.
 	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record())) }) ||
-		backoff.Sleep(ctx, settleTime) != nil || !persist(ctx, &r.working, ready) {
+		!r.awaitCensus(ctx, state) || backoff.Sleep(ctx, settleTime) != nil || !persist(ctx, &r.working, ready) {
 		return
 	}
 	for piece := range sh.pieces() {

@@ -77,6 +77,15 @@ func (c *Cluster) Schema(ctx context.Context, keyspaces []string) (schema.Record
 	return all, nil
 }
 
+// Transactional reports whether a table has a transactional_mode. Only DESCRIBE shows that option.
+func (c *Cluster) Transactional(ctx context.Context, t *schema.Table) (bool, error) {
+	if c.Major < 5 {
+		return false, nil
+	}
+	rows, err := c.Records(ctx, "DESCRIBE TABLE "+tableName(t))
+	return len(rows) > 0 && strings.Contains(string(rows[0]["create_statement"]), "\n    AND "+schema.ModeOption+" = "), err
+}
+
 // Nodes returns the data center of each node, by its host id.
 func (c *Cluster) Nodes() map[schema.UUID]string {
 	out := map[schema.UUID]string{}
@@ -106,7 +115,8 @@ type Client struct {
 // Clients returns the connections of all nodes.
 func (c *Cluster) Clients(ctx context.Context) (out []Client, err error) {
 	if c.Major < 4 {
-		return nil, fmt.Errorf("version %s of the origin cannot list its clients: when all have moved, give --ignore-client all", c.Release)
+		return nil, fmt.Errorf("version %s of the origin can neither list its clients nor count their writes, which would be lost: "+
+			"close it to all other clients, and confirm that by --ignore-client all", c.Release)
 	}
 	rows, err := c.recordsOfAll(ctx, "SELECT address, port, connection_stage, username, driver_name FROM system_views.clients")
 	for _, r := range rows {

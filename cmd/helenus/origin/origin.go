@@ -40,6 +40,7 @@ type Cluster struct {
 	Release string
 	Major   int
 	tables  sync.Map // table id to *shape
+	sent    tally
 }
 
 // slack is how much longer than this node's time-outs the origin may take, so that its own errors come first.

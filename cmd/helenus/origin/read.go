@@ -95,6 +95,9 @@ func (r *reader) fetch(x *text, rows int, state []byte) (*page, error) {
 	if slices.ContainsFunc(r.rd.Table.AllColumns(), func(c *schema.Column) bool { return c.Type.Kind == types.Tuple }) {
 		q.NoSkipMetadata()
 	}
+	if r.level.IsSerial() {
+		r.c.sent.round()
+	}
 	p, err := readPage(q.IterContext(ctx))
 	return p, clientError(err, r.level, "")
 }

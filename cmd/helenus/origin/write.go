@@ -71,17 +71,27 @@ func (c *Cluster) Decide(ctx context.Context, w *exec.Mirrored) (columns []strin
 // send makes one request of some statements. gocql does not repeat it, because it is not marked as idempotent.
 func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statement, conditional bool) (*page, error) {
 	var texts []*text
+	var tables []*schema.Table // of the texts, each once
 	for _, s := range list {
+		before := len(texts)
 		texts = appendStatement(texts, s, !conditional)
+		if len(texts) > before && !slices.ContainsFunc(tables, func(t *schema.Table) bool { return t.ID == s.Table.ID }) {
+			tables = append(tables, s.Table)
+		}
 	}
 	level, serial := gocql.Consistency(w.Level), gocql.Consistency(cmp.Or(w.Serial, cql.Serial))
-	var it *gocql.Iter
-	switch {
-	case len(texts) == 0:
+	if len(texts) == 0 {
 		return &page{}, nil
-	case len(texts) == 1 && !w.Batch:
+	}
+	if conditional {
+		c.sent.round()
+	} else {
+		c.sent.begin()
+	}
+	var it *gocql.Iter
+	if len(texts) == 1 && !w.Batch {
 		it = c.query(texts[0], w.Level, w.Now).SerialConsistency(serial).NoSkipMetadata().IterContext(ctx)
-	default:
+	} else {
 		b := c.session.Batch(gocql.UnloggedBatch).Consistency(level).SerialConsistency(serial).WithNowInSeconds(int(w.Now))
 		if list[0].Table.Counter {
 			b.Type = gocql.CounterBatch
@@ -94,6 +104,9 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 		it = b.IterContext(ctx)
 	}
 	p, err := readPage(it)
+	if !conditional {
+		c.sent.end(tables, isCounted(list, err))
+	}
 	return p, clientError(err, w.Level, w.Kind)
 }
 

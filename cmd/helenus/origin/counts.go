@@ -1,0 +1,139 @@
+package origin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"sync"
+
+	"github.com/apache/cassandra-gocql-driver/v2"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/planner/exec"
+)
+
+// Counts are what the origin's nodes have counted since their starts, for all clients together.
+type Counts struct {
+	// Starts is a hash of the nodes and the times of their starts.
+	Starts uint64
+	// Writes counts the requests without a condition, by keyspace.table. A batch counts once for each of its tables.
+	Writes map[string]int64
+	// Paxos counts the writes to system.paxos. A conditional write to any table adds some.
+	Paxos int64
+}
+
+// Counts asks all nodes of an origin of version 4.0 or later.
+func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
+	var writes, paxos, starts []schema.Record
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		writes, err = c.recordsOfAll(ctx, "SELECT keyspace_name, table_name, count FROM system_views.coordinator_write_latency")
+		return err
+	})
+	g.Go(func() (err error) {
+		paxos, err = c.recordsOfAll(ctx, "SELECT count FROM system_views.local_write_latency WHERE keyspace_name = 'system' AND table_name = 'paxos'")
+		return err
+	})
+	err := g.Wait()
+	if err == nil { // last, so that it shows a start before any of the other answers
+		starts, err = c.recordsOfAll(ctx, "SELECT host_id, gossip_generation FROM system.local WHERE key = 'local'")
+	}
+	if err != nil {
+		return Counts{}, fmt.Errorf("read the origin's counts of writes: %w", err)
+	}
+	if len(paxos) != len(starts) || slices.ContainsFunc(slices.Concat(writes, paxos), func(r schema.Record) bool { return len(r["count"]) != 8 }) {
+		return Counts{}, errors.New("the origin does not count its writes: close it to all other clients, and confirm that by --ignore-client all")
+	}
+	out := Counts{Writes: map[string]int64{}}
+	for _, r := range writes {
+		out.Writes[string(r["keyspace_name"])+"."+string(r["table_name"])] += types.Int64(r["count"])
+	}
+	for _, r := range paxos {
+		out.Paxos += types.Int64(r["count"])
+	}
+	for _, r := range starts {
+		h := fnv.New64a()
+		_, _ = h.Write(slices.Concat(r["host_id"], r["gossip_generation"])) // a hash does not fail
+		out.Starts += h.Sum64()
+	}
+	return out, nil
+}
+
+// Sent is what one session has sent to the origin.
+type Sent struct {
+	// Begun and Ended count the writes without a condition.
+	Begun int64 `json:"begun"`
+	Ended int64 `json:"ended"`
+	// Writes holds those that are certainly in Counts.Writes, by keyspace.table.
+	Writes map[string]int64 `json:"writes,omitempty"`
+	// Rounds counts the conditional writes and SERIAL reads.
+	Rounds int64 `json:"rounds"`
+}
+
+// Sent returns what this session has sent so far.
+func (c *Cluster) Sent() Sent {
+	t := &c.sent
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := Sent{Begun: t.begun, Ended: t.ended, Rounds: t.rounds, Writes: map[string]int64{}}
+	for name, n := range t.writes {
+		out.Writes[name[0]+"."+name[1]] = n
+	}
+	return out
+}
+
+// tally keeps the numbers of Sent. It is safe for concurrent use.
+type tally struct {
+	mu                   sync.Mutex // guards the rest
+	begun, ended, rounds int64
+	writes               map[[2]string]int64 // by keyspace and table
+}
+
+func (t *tally) round() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.rounds++
+}
+
+func (t *tally) begin() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.begun++
+}
+
+func (t *tally) end(tables []*schema.Table, counted bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.ended++; !counted {
+		return
+	}
+	if t.writes == nil {
+		t.writes = map[[2]string]int64{}
+	}
+	for _, table := range tables {
+		t.writes[[2]string{table.Keyspace, table.Name}]++
+	}
+}
+
+// isCounted reports whether the origin has certainly counted a write that has ended with err. A wrong yes would hide a
+// write of another client, and a wrong no only costs a comparison. Source: org.apache.cassandra.service.StorageProxy.mutate,
+// which counts whatever its outcome is.
+func isCounted(list []exec.Statement, err error) bool {
+	answer, ok := errors.AsType[gocql.RequestError](err)
+	if !ok {
+		return err == nil
+	}
+	code := cql.ErrorCode(answer.Code())
+	return code == cql.CodeWriteTimeout || code == cql.CodeWriteFailure || code == cql.CodeUnavailable && !slices.ContainsFunc(list, readsFirst)
+}
+
+// readsFirst reports whether the origin reads the row before it writes. A failure of that read is not counted.
+func readsFirst(s exec.Statement) bool {
+	return namesPosition(s) || slices.ContainsFunc(s.Assignments, func(a exec.Assignment) bool { return a.Kind == planner.OpDiscardList || a.Kind == planner.OpCompute })
+}
