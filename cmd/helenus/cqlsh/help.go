@@ -19,6 +19,18 @@ var helpText string
 
 const cqlManual = "https://cassandra.apache.org/doc/latest/cassandra/developing/cql/"
 
+// transactionHelp is here because the manual of Cassandra 5.0 lacks it.
+const transactionHelp = `BEGIN TRANSACTION
+  LET x = (SELECT * FROM t WHERE k = 1);   reads one row; there may be several
+  SELECT x.n;                              returns values from before the writes
+  IF x.n >= 30 THEN                        may be left out, with END IF
+    UPDATE t SET n -= 30 WHERE k = 1;
+    UPDATE t SET n += 30 WHERE k = 2;
+  END IF
+COMMIT TRANSACTION;
+
+The server needs cql_dialect: 6.0, and each table WITH transactional_mode = 'full' or 'mixed_reads'.`
+
 func helpTopics() map[string]string {
 	topics := map[string]string{}
 	for _, topic := range strings.Split("\n"+helpText, "\n# ")[1:] {
@@ -35,7 +47,7 @@ func (sh *shell) help(_ context.Context, c call) error {
 	if c.Done() {
 		fmt.Fprint(sh.out, "\nDocumented shell commands:\n===========================\n")
 		display.Columns(sh.out, slices.Sorted(maps.Keys(topics)))
-		fmt.Fprintf(sh.out, "\nHELP COPY tells more of COPY. All else is CQL and ends with a semicolon:\n%s\n\n", cqlManual)
+		fmt.Fprintf(sh.out, "\nHELP COPY tells more of COPY, and HELP TRANSACTION of transactions. All else is CQL and ends with a semicolon:\n%s\n\n", cqlManual)
 	}
 	for !c.Done() {
 		name, ok := c.Take(script.Word)
@@ -45,6 +57,8 @@ func (sh *shell) help(_ context.Context, c call) error {
 		verb, _, _ := strings.Cut(name, "_") // as in CREATE_TABLE
 		if text, ok := topics[strings.ToUpper(name)]; ok {
 			fmt.Fprintf(sh.out, "\n%s\n\n", text)
+		} else if slices.Contains([]string{"TRANSACTION", "BEGIN_TRANSACTION", "COMMIT", "LET"}, strings.ToUpper(name)) {
+			fmt.Fprintf(sh.out, "\n%s\n\n", transactionHelp)
 		} else if slices.Contains(cqlVerbs, strings.ToUpper(verb)) {
 			fmt.Fprintf(sh.out, "\nCassandra's manual of CQL tells of %s: %s\n\n", strings.ToUpper(name), cqlManual)
 		} else {

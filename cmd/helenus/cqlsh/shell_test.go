@@ -10,6 +10,7 @@ import (
 	"math/big"
 	"net"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -194,4 +195,15 @@ func TestOtherServers(t *testing.T) {
 	}), 0, "Native protocol v4]")
 	u.expect(nil, append(listen(func(net.Conn) {}), "--connect-timeout=1"), exitNoStart, "Timed out creating connection (1 seconds)")
 	u.expect(nil, listen(func(c net.Conn) { io.WriteString(c, "HTTP/1.1 400 Bad Request\r\n\r\n") }), exitNoStart, "does not answer in the CQL protocol")
+}
+
+// TestTransaction runs one from a file, in which semicolons end its lines.
+func TestTransaction(t *testing.T) {
+	u := newUser(t, helenustest.Setting("cql_dialect", "6.0"))
+	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, n int) WITH transactional_mode = 'full'; "+
+		"INSERT INTO k.t (k, n) VALUES (1, 100); INSERT INTO k.t (k, n) VALUES (2, 0)", 0)
+	example, _, _ := strings.Cut(u.run("HELP TRANSACTION", 0), "The server needs")
+	example = regexp.MustCompile(`(?m)(;|THEN)  +.*$`).ReplaceAllString(example, "$1") // without its remarks
+	u.write("move.cql", "USE k;"+example+"SELECT n FROM t WHERE k = 2;")
+	u.run("SOURCE 'move.cql'", 0, "x.n", "100", " 30\n")
 }

@@ -29,7 +29,7 @@ type Completer struct {
 
 // Complete returns the word that before ends with, and what may replace it. after is the text behind the cursor.
 func (c *Completer) Complete(ctx context.Context, before, after string) (word string, choices []string) {
-	tokens := statementOf(script.Tokens(before))
+	tokens, transaction := statementOf(script.Tokens(before), len(before))
 	if n := len(tokens) - 1; n >= 0 && tokens[n].End == len(before) && tokens[n].Kind != script.Mark {
 		last := tokens[n]
 		if c.Files && last.Kind == script.String && last.Closer == "'" && slices.ContainsFunc([]string{"SOURCE", "CAPTURE", "COPY"}, tokens[0].Is) {
@@ -37,7 +37,7 @@ func (c *Completer) Complete(ctx context.Context, before, after string) (word st
 		}
 		word, tokens, before = last.Text, tokens[:n], before[:last.Start]
 	}
-	p := place{Completer: c, tokens: tokens, all: append(slices.Clip(tokens), script.Tokens(after)...)}
+	p := place{Completer: c, tokens: tokens, transaction: transaction, all: append(slices.Clip(tokens), script.Tokens(after)...)}
 	if len(tokens) > 0 {
 		p.text = before[tokens[0].Start:]
 	}
@@ -56,14 +56,24 @@ func (c *Completer) Complete(ctx context.Context, before, after string) (word st
 	return word, slices.Sorted(maps.Keys(found))
 }
 
-// statementOf returns the tokens of the last statement, which may be one in a batch.
-func statementOf(tokens []script.Token) []script.Token {
-	for i, t := range slices.Backward(tokens) {
-		if t.Is(";") || t.Is("BATCH") && tokens[0].Is("BEGIN") && !tokens[i-1].Is("APPLY") {
-			return tokens[i+1:]
+// statementOf returns the tokens of the last statement, which may be one in a batch or a transaction. end is the length of
+// the text.
+func statementOf(tokens []script.Token, end int) (last []script.Token, transaction bool) {
+	from := 0
+	for i, t := range tokens {
+		after := func(word string) bool { return i > 0 && tokens[i-1].Is(word) }
+		switch {
+		case t.End == end && t.Kind == script.Word: // it is being typed
+		case t.Is("TRANSACTION") && after("BEGIN"):
+			from, transaction = i+1, true
+		case t.Is("TRANSACTION") && (after("COMMIT") || after("APPLY")):
+			transaction = false
+		case t.Is(";"), t.Is("BATCH") && tokens[from].Is("BEGIN") && !after("APPLY"),
+			transaction && (t.Is("THEN") || t.Is("(") && after("=") && tokens[from].Is("LET")):
+			from = i + 1
 		}
 	}
-	return tokens
+	return tokens[from:], transaction
 }
 
 // place is where a word is wanted: behind tokens, whose text is text. all also has the tokens behind the cursor.
@@ -71,6 +81,7 @@ type place struct {
 	*Completer
 	tokens, all []script.Token
 	text        string
+	transaction bool // the statement is inside of one
 }
 
 // follows reports whether the last token is one of the words.

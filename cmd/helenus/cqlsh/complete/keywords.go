@@ -19,6 +19,10 @@ func (p *place) keywords(word string) []string {
 	}
 	listed, isCommand := p.Commands[strings.Join(words, " ")]
 	switch {
+	case p.transaction && (len(p.tokens) == 0 || p.begins("LET", "IF", "END", "COMMIT", "APPLY")):
+		listed = p.transactionKeywords()
+	case len(p.tokens) == 1 && p.follows("BEGIN"):
+		listed = []string{"BATCH", "COUNTER", "TRANSACTION", "UNLOGGED"}
 	case len(p.tokens) == 0:
 		listed = p.First
 	case isCommand:
@@ -28,6 +32,25 @@ func (p *place) keywords(word string) []string {
 		return p.accepted(slices.DeleteFunc(allKeywords(), unwanted))
 	}
 	return slices.DeleteFunc(slices.Clone(listed), unwanted)
+}
+
+// transactionKeywords returns the words of a transaction that are outside of its SELECTs and writes.
+func (p *place) transactionKeywords() []string {
+	switch {
+	case len(p.tokens) == 0:
+		return []string{"COMMIT", "DELETE", "END", "IF", "INSERT", "LET", "SELECT", "UPDATE"}
+	case p.follows("COMMIT", "APPLY"):
+		return []string{"TRANSACTION"}
+	case p.follows("END"):
+		return []string{"IF"}
+	case p.begins("END"):
+		return []string{"COMMIT"}
+	case p.begins("LET") || p.follows("IF", "AND", "."):
+		return nil
+	case p.follows("IS", "NOT"):
+		return []string{"NOT", "NULL"}
+	}
+	return []string{"AND", "IS", "THEN"}
 }
 
 func (p *place) copyKeywords() []string {

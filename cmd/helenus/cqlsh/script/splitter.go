@@ -52,6 +52,7 @@ type Splitter struct {
 
 	current    Statement // First is "" between statements; Text is not set
 	start, end int       // of its tokens in text
+	second     string    // its second token
 	last       [2]string // its last two tokens
 	closer     string    // what the last token lacks
 	openedIn   int       // the line of that token
@@ -92,7 +93,9 @@ func (s *Splitter) Add(line string, number int) error {
 			return err
 		}
 		if s.current.First == "" {
-			s.current, s.start = Statement{First: t.Text, Line: number}, base+t.Start
+			s.current, s.start, s.second = Statement{First: t.Text, Line: number}, base+t.Start, ""
+		} else if s.second == "" {
+			s.second = t.Text
 		}
 		s.end = base + t.End
 		if t.Text == ";" && !s.inBatch() {
@@ -110,8 +113,10 @@ func (s *Splitter) Add(line string, number int) error {
 	return nil
 }
 
+// inBatch reports whether the statement is a batch or a transaction that still lacks its last words.
 func (s *Splitter) inBatch() bool {
-	return strings.EqualFold(s.current.First, "BEGIN") && !strings.EqualFold(s.last[0], "APPLY")
+	committed := strings.EqualFold(s.last[0], "COMMIT") && strings.EqualFold(s.last[1], "TRANSACTION")
+	return strings.EqualFold(s.current.First, "BEGIN") && !strings.EqualFold(s.last[0], "APPLY") && !committed
 }
 
 func (s *Splitter) cut(suffix string) {
@@ -142,6 +147,9 @@ func (s *Splitter) Take() (statements []Statement) {
 func (s *Splitter) Unfinished() (line int, why string, open bool) {
 	switch s.closer {
 	case "":
+		if s.inBatch() && strings.EqualFold(s.second, "TRANSACTION") {
+			return s.current.Line, "the transaction has no COMMIT TRANSACTION", false
+		}
 		if s.inBatch() && s.last[1] == ";" {
 			return s.current.Line, "the batch has no APPLY BATCH", false
 		}
