@@ -59,6 +59,9 @@ func (p *SelectPlan) indexes() (names []string) {
 	if p.Nearest != nil {
 		names = append(names, p.Where.Table.AttachedOn(p.Nearest.column, schema.TargetSimple).Name)
 	}
+	if p.Where.Index != nil {
+		names = append(names, p.Where.Index.Name)
+	}
 	for i := range p.Where.filters {
 		if x := p.Where.indexOf(&p.Where.filters[i]); x != nil && !slices.Contains(names, x.Name) {
 			names = append(names, x.Name)

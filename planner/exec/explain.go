@@ -103,6 +103,9 @@ func (e *explanation) addIndexes(rd *request.Read) {
 	if n := rd.Nearest; n != nil {
 		note(&indexes, rd.Table.AttachedOn(n.Column, schema.TargetSimple).Name)
 	}
+	if rd.Index != nil { // its restriction is no filter if it is on a clustering column
+		note(&indexes, rd.Index.Name)
+	}
 	for i := range rd.Filter {
 		f := &rd.Filter[i]
 		x := f.IndexOf(rd.Table)
