@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/parser"
@@ -24,7 +25,7 @@ func snapshot(t testing.TB, texts ...string) *schema.Snapshot {
 		if err != nil {
 			t.Fatal(err)
 		}
-		plan, err := planner.Prepare(snap, "", p.Statement, p.Markers, planner.PrepareEnv{})
+		plan, err := planner.Prepare(snap, "", p.Statement, p.Markers, planner.PrepareEnv{Dialect: cql.Dialect6})
 		if err != nil {
 			t.Fatal(err)
 		}

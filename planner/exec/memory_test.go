@@ -316,6 +316,9 @@ type testNode struct {
 	m        *Modifier
 	keyspace string
 	now      int64
+	dialect  cql.Dialect
+	// prepareEnv, unless nil, completes the Env of a statement.
+	prepareEnv func(*planner.Env)
 }
 
 func newTestNode() *testNode {
@@ -329,7 +332,11 @@ type rowSink struct {
 	rows    [][][]byte
 }
 
-func (s *rowSink) Begin(columns []planner.Spec) error { s.columns = columns; return nil }
+func (s *rowSink) Begin(columns []planner.Spec) error {
+	s.columns, s.rows = columns, nil
+	return nil
+}
+
 func (s *rowSink) Row(cells [][]byte) error {
 	r := make([][]byte, len(cells))
 	for i, c := range cells {
@@ -342,15 +349,18 @@ func (s *rowSink) Row(cells [][]byte) error {
 // run parses, plans and executes one statement.
 func (n *testNode) run(text string, values []planner.Value, o Options) (*rowSink, *planner.Plan, Result, error) {
 	sink := &rowSink{}
-	parsed, err := parser.Parse(text)
+	parsed, err := parser.ParseIn(n.dialect, text)
 	if err != nil {
 		return nil, nil, Result{}, err
 	}
-	p, err := planner.Prepare(n.schema, n.keyspace, parsed.Statement, parsed.Markers, planner.PrepareEnv{})
+	p, err := planner.Prepare(n.schema, n.keyspace, parsed.Statement, parsed.Markers, planner.PrepareEnv{Dialect: n.dialect})
 	if err != nil {
 		return nil, nil, Result{}, err
 	}
 	env := &planner.Env{Values: values, Now: n.now, NowMillis: n.now * 1000, Version: cql.V5, Partitioner: token.Murmur3{}, Functions: n.functions()}
+	if n.prepareEnv != nil {
+		n.prepareEnv(env)
+	}
 	var res Result
 	switch body := p.Body.(type) {
 	case *planner.SelectPlan:
@@ -359,6 +369,8 @@ func (n *testNode) run(text string, values []planner.Value, o Options) (*rowSink
 		res, err = n.m.Modify(context.Background(), body, env, &o, sink)
 	case *planner.BatchPlan:
 		res, err = n.m.BatchText(context.Background(), body, env, &o, sink)
+	case *planner.TransactionPlan:
+		res, err = n.m.Transact(context.Background(), body, env, &o, sink)
 	case *planner.SchemaPlan:
 		_, err = n.ApplySchema(context.Background(), body.Change)
 	case *planner.UsePlan:

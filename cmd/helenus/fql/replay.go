@@ -38,7 +38,7 @@ type Options struct {
 // skips reports whether an entry is not replayed. The first page stands for a whole SELECT, because a paging state is
 // only valid on the cluster that made it. Statements about roles have lost their passwords.
 func (o *Options) skips(e *audit.Entry) bool {
-	wanted := e.Category == audit.Query || e.Category == audit.DML || e.Category == audit.DDL && o.DDL
+	wanted := e.Category == audit.Query || e.Category == audit.DML || e.Category == audit.Transaction || e.Category == audit.DDL && o.DDL
 	return !wanted || e.Params().PagingState != nil || o.Keyspace != "" && e.Keyspace != "" && e.Keyspace != o.Keyspace
 }
 
