@@ -19,10 +19,11 @@ code=0
 [ $# = 0 ] || exit $code
 
 # with SCRIPTS NAME SETTING..: the same with a Cassandra and a Helenus that have other settings of cassandra.yaml.
+# ONLY_CASSANDRA is one more line, which Helenus does not get.
 with() {
   local scripts=$1 name=$2 setting
   shift 2
-  JUDGE_YAML=$(printf '%s\n' "$@")
+  JUDGE_YAML=$(printf '%s\n' "$@" "${ONLY_CASSANDRA:-}")
   export JUDGE_YAML JUDGE_HOST=127.0.8.4
   oracle/cassandra clean
   address=$(oracle/cassandra start | tail -1)
@@ -47,7 +48,7 @@ with oracle/scripts/sasi 'SASI indexes' 'sasi_indexes_enabled: true'
 with oracle/scripts/masks 'masks' 'authenticator: PasswordAuthenticator' 'authorizer: CassandraAuthorizer' 'roles_validity: 0ms' \
   'permissions_validity: 0ms' 'credentials_validity: 0ms' 'materialized_views_enabled: true' 'user_defined_functions_enabled: true' \
   'dynamic_data_masking_enabled: true'
-JUDGE_VERSION=6.0-alpha2 HELENUS_CQL_DIALECT=6.0 with oracle/scripts/dialect6 'the dialect 6.0' 'materialized_views_enabled: true' \
+ONLY_CASSANDRA='accord: {enabled: true}' JUDGE_VERSION=6.0-alpha2 HELENUS_CQL_DIALECT=6.0 with oracle/scripts/dialect6 'the dialect 6.0' 'materialized_views_enabled: true' \
   'user_defined_functions_enabled: true'
 
 # The scripts that call nodetool have their settings in a file.
