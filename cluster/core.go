@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/crew"
 	"github.com/helenusdb/helenus/cql/invariant"
@@ -38,6 +39,8 @@ type core struct {
 	engine   *storage.Engine
 	coord    *coordinator.Coordinator
 	replica  *replica.Replica
+	runner   *transaction.Runner
+	modes    *transaction.Modes
 	gaps     *refill.Gaps // the rows that this node has lost
 	events   *tableevents.Log
 	settings *tuning.Store

@@ -45,7 +45,8 @@ type Node struct {
 	*sampling.Service
 	Inspector *Inspector
 
-	lock io.Closer // of the folder; nil in memory
+	transactions *transactionHost
+	lock         io.Closer // of the folder; nil in memory
 	// following is held while a state of the metadata is applied, and while the engine is put in place. It guards the rest.
 	following  sync.Mutex
 	listeners  []func(schema.Event)
@@ -79,6 +80,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.hintService = &hintService{core: c, reported: o.Handoff}
 	n.clientService = &clientService{core: c, gossiper: n.gossipService}
 	n.membership = &membership{core: c, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService, views: n.viewBuilder}
+	n.transactions = &transactionHost{core: c, schemas: n.schemaService, hints: n.hintService, members: n.membership}
 	n.refillService = newRefillService(c, n.membership)
 	n.repairService = &repairService{core: c, proxy: n.proxy}
 	n.clockService = &clockService{core: c, repairs: n.repairService}

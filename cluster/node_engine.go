@@ -71,6 +71,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
 		TruncatedOn: n.emptiedOn, CountOn: n.countOn, HasElders: n.clock.HasElders, Remade: n.remade, Alive: n.alive,
+		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions,
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // keep all view rows here, even for an imported keyspace that has no replica yet
@@ -96,6 +97,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	})
 	n.following.Lock()
 	n.engine, n.replica = engine, local
+	n.transactions.assemble()
 	n.data, n.filler = n.newMoverData(n.checkNoGaps), n.newFiller()
 	n.opened.Store(engine)
 	err = n.loadSystemTables()
@@ -111,7 +113,10 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if err != nil {
 		return err
 	}
+	n.following.Lock()
 	n.loaded.Store(true)
+	n.transactions.follow(nil)
+	n.following.Unlock()
 	n.lowerRepairs()
 	if n.peers != nil {
 		n.serve()

@@ -47,6 +47,7 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		return
 	}
 	n.noteGone(drops)
+	n.transactions.follow(old)
 	n.buildIndexes(old, next.Schema)
 	n.buildViews(next.Schema)
 	n.gossipSchema()

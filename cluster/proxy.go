@@ -70,6 +70,12 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 		}
 		return px.tables.Read(ctx, rd)
 	}
+	if rd.Table.Transactional() {
+		var it row.Iterator
+		if it, cl, err = px.readTransactional(ctx, rd, cl); it != nil || err != nil {
+			return it, err
+		}
+	}
 	k := reads
 	if rd.Keys == nil {
 		k = scans
@@ -94,7 +100,7 @@ func (px *proxy) Cold() bool { return px.engine.Cold() }
 // Split implements exec.Splitter, for scans that this node answers alone.
 func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 	p, err := px.placement(rd.Table)
-	if err != nil || !system.Stored(rd.Table) || !px.coord.IsLocal(p, rd, cl) {
+	if err != nil || !system.Stored(rd.Table) || !px.coord.IsLocal(p, rd, px.plainLevel(rd.Table, cl)) {
 		return nil
 	}
 	s := px.engine.Split(rd)
@@ -116,13 +122,11 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	t := px.times.timeWrite(ms, !px.HasPeers())
 	defer func() { t.end(err) }()
 	c := px.coordinatorOf(ctx, "Determining replicas for mutation")
-	if px.HasPeers() {
-		flying, err := px.admit(ctx, c, ms, cl, kind)
-		if err != nil {
-			return err
-		}
-		defer flying.Add(-1)
+	flying, err := px.admit(ctx, c, ms, cl, kind)
+	if err != nil {
+		return err
 	}
+	defer flying.Add(-1)
 	if kind == cql.WriteBatch && px.HasPeers() && severalPartitions(ms) {
 		return c.WriteLogged(ms, cl)
 	}
@@ -161,11 +165,19 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 }
 
 // admit is Coordinator.Admit on a node that follows the metadata. Any other would acknowledge writes to dropped tables.
-func (px *proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (*atomic.Int64, error) {
-	if err := px.meta.Stalled(); err != nil {
+func (px *proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (flying *atomic.Int64, _ error) {
+	if !px.HasPeers() {
+		flying = c.Depart()
+	} else if err := px.meta.Stalled(); err != nil {
 		return nil, stalledError("The write was refused", err)
+	} else if flying, err = c.Admit(ctx, ms, cl, kind); err != nil {
+		return nil, err
 	}
-	return c.Admit(ctx, ms, cl, kind)
+	if err := px.checkPlain(ms); err != nil {
+		flying.Add(-1)
+		return nil, err
+	}
+	return flying, nil
 }
 
 // severalPartitions reports whether the mutations span partitions, so that a failure could apply only some.
@@ -190,13 +202,11 @@ func (px *proxy) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consist
 	}
 	t := px.times.time(casWrites, rd.Table, !px.HasPeers())
 	defer func() { t.end(err) }()
-	if px.HasPeers() {
-		flying, err := px.admit(ctx, px.coord, []request.Mutation{{Table: rd.Table}}, serial, cql.WriteCAS)
-		if err != nil {
-			return false, err
-		}
-		defer flying.Add(-1)
+	flying, err := px.admit(ctx, px.coord, []request.Mutation{{Table: rd.Table}}, serial, cql.WriteCAS)
+	if err != nil {
+		return false, err
 	}
+	defer flying.Add(-1)
 	w := coordinator.Conditional{Placement: p, Read: rd, Serial: serial, Commit: commit}
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		return c.Decide(row.LiveFilter(it, rd.Table, rd.Now), ballot)

@@ -88,6 +88,14 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("metadata_epoch", "Changes of schema and ring that the node knows.", int64(rep.state.Load().epoch))
 	m.Own("memtable_limit_bytes", "Memory for all memtables.", engine.MemtableSpace)
 	m.Own("read_repairs_total", "Reads whose replicas differed.", rep.coord.Repairs())
+
+	counts := &rep.runner.Counts
+	m.Own("transactions_committed_total", "Transactions that have committed, reads included.", counts.Committed.Load())
+	m.Own("transactions_failed_total", "Transactions that had no effect, because of an error.", counts.Failed.Load())
+	m.Own("transactions_unknown_total", "Transactions whose clients were not told the result.", counts.Unknown.Load())
+	m.Own("transaction_retries_total", "Further ballots that transactions have needed.", counts.Retries.Load())
+	m.Own("transactions_rescued_total", "Transactions that a later ballot than their own has committed.", counts.Rescued.Load())
+	m.Own("transaction_marks", "Partitions in which this node has voted for a transaction that is not over.", int64(rep.replica.Voter().Marks()))
 }
 
 // peerMetrics adds the members of the ring. A node is named with its port only if that is not this node's.

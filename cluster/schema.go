@@ -42,6 +42,20 @@ type schemaService struct {
 // change commits first. On return the change is visible on this node and, unless a warning says otherwise, on all nodes
 // that are up.
 func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
+	var changing *schema.Table
+	res, err := ss.propose(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
+		res, err := make(s, env)
+		changing = changingTable(s, res.Change)
+		return res, err
+	})
+	if err == nil && changing != nil {
+		res.Warnings = append(res.Warnings, ss.awaitMode(ctx, changing)...)
+	}
+	return res, err
+}
+
+// propose is ApplySchema without the wait for a table's transactional mode.
+func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	moving := false
@@ -58,6 +72,17 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 		}
 		if err := cmp.Or(schema.CheckStorable(old.snapshot, res.Change), checkChangeWhileMigrating(old.meta, res.Events)); err != nil {
 			return schema.Result{}, err
+		}
+		if ss.hasTransactions() {
+			if err := ss.checkClosing(old.meta, res.Change); err != nil {
+				return schema.Result{}, err
+			}
+			if tables := ss.modes.ToClose(old.snapshot, res.Events); tables != nil {
+				if err := ss.turnOff(ctx, tables); err != nil {
+					return schema.Result{}, err
+				}
+				continue
+			}
 		}
 		step, err := ss.meta.StepTo(ctx, format.Version(schema.FormatOf(res.Change)))
 		if err != nil {
@@ -91,12 +116,18 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 		case o.Refused != "":
 			return schema.Result{}, cql.Serverf("%s", o.Refused)
 		}
-		up := func(a netip.AddrPort) bool { return slices.Contains(ss.livePeers(), a) }
-		if late := ss.meta.Await(o.Epoch, ss.livePeers(), ss.coord.Timeouts().Misc, up); len(late) > 0 {
-			res.Warnings = append(res.Warnings, fmt.Sprintf("The schema change is made, but was not seen by %v yet", late))
-		}
+		res.Warnings = append(res.Warnings, ss.awaitPeers(o.Epoch)...)
 		return res, ss.awaitIndexes(ctx)
 	}
+}
+
+// awaitPeers waits until the nodes that are up have an epoch, or returns a warning.
+func (ss *schemaService) awaitPeers(epoch uint64) (warnings []string) {
+	up := func(a netip.AddrPort) bool { return slices.Contains(ss.livePeers(), a) }
+	if late := ss.meta.Await(epoch, ss.livePeers(), ss.coord.Timeouts().Misc, up); len(late) > 0 {
+		return []string{fmt.Sprintf("The schema change is made, but was not seen by %v yet", late)}
+	}
+	return nil
 }
 
 // stalledError refuses a request because the metadata log cannot be written. Drivers then try another node.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -89,6 +90,17 @@ func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err erro
 	return out, nil
 }
 
+// HoldTransactions implements admin.Archiver.
+func (ops *tableOps) HoldTransactions(ctx context.Context, h admin.Hold) error {
+	switch {
+	case !ops.hasTransactions(): // other nodes may not know the order
+		return nil
+	case h.Seconds == 0:
+		return ops.replica.Voter().Release(ctx, ops.coord, h.ID)
+	}
+	return ops.replica.Voter().Hold(ctx, ops.coord, h.ID, time.Duration(h.Seconds)*time.Second)
+}
+
 // OpenSnapshotFile implements admin.Archiver.
 func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int64, error) {
 	f, err := ops.engine.Snapshots().OpenFile(a.Keyspace, a.Table, a.TableID, a.Tag, a.Name)
@@ -144,6 +156,7 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 		state.Staged, state.Imported, err = area.Begin()
 	case admin.RestoreImport:
 		err = area.Import(ctx, func() error { return ops.views.refillViews(ctx, t) })
+		ops.replica.Voter().Distrust()
 	case admin.RestoreEnd:
 		err = area.End()
 	case admin.RestoreTally:

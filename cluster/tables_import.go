@@ -91,6 +91,7 @@ func (ops *tableOps) refreshAtStart(t *schema.Table) {
 }
 
 func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning string, err error) {
+	ops.replica.Voter().Distrust()
 	err = errors.Join(ops.dropForeign(ctx, t), ops.views.refillViews(ctx, t))
 	return ops.imports.now(t), err
 }

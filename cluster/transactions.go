@@ -2,34 +2,132 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
 	"sync"
+	"time"
 
-	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/transaction"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/row"
 )
 
-var transacting sync.Mutex
+// transactionHost connects package transaction to the node.
+type transactionHost struct {
+	*core
+	schemas *schemaService
+	hints   *hintService
+	members *membership
+	ticking sync.Once
+}
 
-// Transact implements exec.Writer.
-func (px *proxy) Transact(ctx context.Context, t *request.Transaction, cl cql.Consistency) error {
-	if px.HasPeers() {
-		return cql.Invalidf("Transactions need a cluster of one node")
+// voterOptions returns the options that a replica does not have itself.
+func (h *transactionHost) voterOptions() transaction.Options {
+	return transaction.Options{
+		Clock: timers{}, Epoch: func() uint64 { return h.state.Load().epoch }, Fence: h.members.fence, Keep: time.Minute, Land: h.land,
+		Spawn: func(f func()) {
+			if h.life.Err() == nil { // timers outlive the engine
+				h.crew.Go(f)
+			}
+		},
+		Nodes: func() []*ring.Node {
+			s := h.metadata()
+			return lists.Filter(s.Topology.Nodes(), func(x *ring.Node) bool { return !s.IsLost(x.ID) })
+		},
 	}
-	transacting.Lock()
-	defer transacting.Unlock()
-	rows := make([]row.Iterator, len(t.Reads))
-	for i, rd := range t.Reads {
-		it, err := px.replica.Read(ctx, rd)
-		if err != nil {
-			return px.coord.ReadError(err, cl)
+}
+
+// assemble makes the runner and the changer of modes, once the node has a replica and a coordinator.
+func (h *transactionHost) assemble() {
+	h.runner = transaction.NewRunner(h.replica.Voter())
+	h.modes = &transaction.Modes{
+		Voter: h.replica.Voter(), Coordinator: h.coord, Repair: h.repair, Log: h.opts.Log,
+		Go: func(f func(context.Context)) { h.background.Go(func() { f(h.life) }) },
+		Change: func(ctx context.Context, f func(*schema.Snapshot) (schema.Result, error)) error {
+			_, err := h.schemas.propose(ctx, func(s *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return f(s) })
+			return err
+		},
+	}
+}
+
+// hasTransactions reports whether the cluster has ever had a transactional table.
+func (n *core) hasTransactions() bool { return n.metadata().Format >= format.V8 }
+
+// follow passes a new schema on. old is nil at the start.
+func (h *transactionHost) follow(old *schema.Snapshot) {
+	if !h.hasTransactions() || !h.loaded.Load() {
+		return
+	}
+	h.modes.Follow(old, h.Schema())
+	h.ticking.Do(func() { h.background.Go(h.tick) })
+}
+
+func (h *transactionHost) tick() {
+	var told time.Time
+	for backoff.Sleep(h.life, transaction.TickEvery) == nil && !h.drained.Load() {
+		if err := h.runner.Tick(h.life, h.coord); err != nil && time.Since(told) > time.Minute {
+			told = time.Now()
+			h.opts.Log.Warn("Cannot look for unfinished transactions", slog.Any("reason", err))
 		}
-		defer it.Close()
-		rows[i] = row.LiveFilter(it, rd.Table, rd.Now)
 	}
-	ms, err := t.Decide(rows, px.clock.Timestamp())
-	if err != nil || len(ms) == 0 {
+}
+
+// land implements transaction.Options.Land.
+func (h *transactionHost) land(table schema.UUID) error {
+	ctx, cancel := context.WithTimeout(h.life, h.coord.Timeouts().Misc)
+	defer cancel()
+	if err := h.coord.Land(ctx); err != nil || !h.HasPeers() {
 		return err
 	}
-	return px.replica.Apply(ms)
+	kept := false
+	err := h.replica.Batches(0, func(b coordinator.KeptBatch) {
+		ms, _ := request.DecodeMutations(b.Record, h.Schema().ByID.At) // the replay drops a malformed batch
+		kept = kept || slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table != nil && m.Table.ID == table })
+	})
+	switch {
+	case err != nil:
+		return err
+	case kept:
+		return errors.New("a logged batch for the table is not replayed yet")
+	case len(h.hints.pendingByHost()) > 0:
+		h.hints.deliverHints()
+		return errors.New("hints are not delivered yet")
+	}
+	return nil
+}
+
+// repair implements transaction.Modes.Repair.
+func (h *transactionHost) repair(ctx context.Context, t *schema.Table) error {
+	before, whole := h.metadata(), token.Union(h.opts.Partitioner, token.Range{})
+	if len(before.Moves) > 0 {
+		return metadata.ErrMoving
+	}
+	sweep := &coordinator.Sweep{Window: h.opts.sweepWindow()}
+	for _, r := range whole {
+		for _, x := range h.nodes() {
+			if err := h.replica.FinishRounds(ctx, h.coord, x, t, r); err != nil {
+				return fmt.Errorf("finish the conditional writes: %w", err)
+			}
+		}
+		sweep.Parts = append(sweep.Parts, coordinator.Part{Table: t, Range: r})
+	}
+	if !h.HasPeers() {
+		return nil
+	}
+	if err := h.coord.Sweep(ctx, sweep); err != nil {
+		return err
+	}
+	if h.movedSince(before) {
+		return metadata.ErrMoving
+	}
+	return nil
 }

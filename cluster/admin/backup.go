@@ -17,6 +17,8 @@ type Archiver interface {
 	Layout() Layout
 	// SnapshotSSTables lists the SSTables of all tables with a snapshot of this tag, except those of views.
 	SnapshotSSTables(tag string) ([]SSTable, error)
+	// HoldTransactions returns when the cluster has no transaction under way, and keeps it so until the hold ends.
+	HoldTransactions(ctx context.Context, h Hold) error
 	// OpenSnapshotFile returns a file of a snapshot and its size.
 	OpenSnapshotFile(f SnapshotFile) (io.ReadCloser, int64, error)
 	// CreateMissing makes a change that creates a keyspace, type, table or view, unless the name exists.
@@ -30,6 +32,7 @@ type Archiver interface {
 var (
 	LayoutVerb           = query("layout", 0, reading(Archiver.Layout))
 	SnapshotSSTablesVerb = query("snapshotsstables", 0, snapshotSSTables)
+	HoldTransactionsVerb = command("holdtransactions", lasting, holdTransactions)
 	CreateMissingVerb    = command("createmissing", lasting, createMissing)
 	RestoreVerb          = query("restore", logged|lasting, restore)
 )
@@ -83,6 +86,16 @@ type SSTable struct {
 type Tag struct {
 	Tag string `json:"tag"`
 }
+
+// Hold names a time in which transactional tables take no writes.
+type Hold struct {
+	ID uint64 `json:"id,string"`
+	// Seconds is the longest that the hold lasts. 0 ends it, which fails if it has ended before.
+	Seconds int `json:"seconds,omitempty"`
+}
+
+// MaxHoldSeconds bounds a Hold.
+const MaxHoldSeconds = 80
 
 // SSTables is the answer to snapshotsstables.
 type SSTables struct {
@@ -164,6 +177,13 @@ func HashSpans(spans []Span) string {
 func snapshotSSTables(_ context.Context, n Archiver, a Tag) (SSTables, error) {
 	list, err := n.SnapshotSSTables(a.Tag)
 	return SSTables{list}, err
+}
+
+func holdTransactions(ctx context.Context, n Archiver, h Hold) error {
+	if h.ID == 0 || h.Seconds < 0 || h.Seconds > MaxHoldSeconds {
+		return Argument("a hold needs an id, and lasts at most %d seconds", MaxHoldSeconds)
+	}
+	return n.HoldTransactions(ctx, h)
 }
 
 func createMissing(ctx context.Context, n Archiver, a SchemaChange) error {

@@ -95,7 +95,7 @@ func (c *Coordinator) casAlone(ctx context.Context, w *Conditional, replicas []*
 	if undecided != nil {
 		return false, undecided
 	}
-	return applied, c.localFailure(cmp.Or(err, c.current(w.Placement.Epoch)), w.Commit, cql.WriteCAS)
+	return applied, c.WriteError(cmp.Or(err, c.current(w.Placement.Epoch)), w.Commit, cql.WriteCAS)
 }
 
 // StartCAS is CAS for callers that cannot wait.

@@ -223,6 +223,12 @@ func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	return own
 }
 
+// Network returns the coordinator's way to other nodes, which records messages if the request is traced.
+func (c *Coordinator) Network() Network { return c.net }
+
+// Hints returns the keeper of the writes that nodes have missed.
+func (c *Coordinator) Hints() Hints { return c.hints }
+
 // Repairs returns how many reads have found that replicas do not agree.
 func (c *Coordinator) Repairs() int64 { return c.repairs.Load() }
 

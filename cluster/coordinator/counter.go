@@ -36,7 +36,7 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 	}
 	if c.onlyLocal(p, ms) {
 		_, err := c.count(p, ms)
-		done(c.localFailure(err, cl, cql.WriteCounter))
+		done(c.WriteError(err, cl, cql.WriteCounter))
 		return
 	}
 	groups := byPartition(ms)
@@ -111,7 +111,7 @@ func (c *Coordinator) lacksShard(m request.Mutation) bool {
 func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, timeout time.Duration, done func(error)) {
 	led, err := c.count(p, ms)
 	if err != nil {
-		done(c.localFailure(err, cl, cql.WriteCounter))
+		done(c.WriteError(err, cl, cql.WriteCounter))
 		return
 	}
 	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, c.made(), done)

@@ -90,7 +90,7 @@ type vote struct {
 
 // ask sends a step to the voters. It calls next when a majority has agreed or can no longer agree.
 func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
-	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: r.electorate.ID, Change: change}
+	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
 	body := q.Append(nil)
 	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), left: 1, next: next}
 	if v == messaging.PaxosRead {
@@ -186,9 +186,13 @@ func (r *round) begin() {
 		r.fail(r.timeout(0))
 		return
 	}
+	if t := r.c.table(r.rd.Table.ID); t != nil && t.Transactional() != r.rd.Table.Transactional() {
+		r.fail(request.ErrModeChanged)
+		return
+	}
 	flying := r.c.Depart()
 	defer flying.Add(-1)
-	if r.reading && r.c.stopsWrites([]request.Mutation{{Table: r.rd.Table}}) { // it could carry a change to a replica that has truncated
+	if r.reading && r.c.StopsWrites(r.rd.Table.ID) { // it could carry a change to a replica that has truncated
 		r.c.clock.AfterFunc(firstBackoff, r.begin)
 		return
 	}

@@ -56,7 +56,7 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 	var deadline time.Time
 	for {
 		flying := c.Depart()
-		if !c.truncations.begun.Load() || !c.stopsWrites(ms) {
+		if !slices.ContainsFunc(ms, func(m request.Mutation) bool { return c.StopsWrites(m.Table.ID) }) {
 			return flying, nil
 		}
 		if flying.Add(-1); deadline.IsZero() {
@@ -68,14 +68,16 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 	}
 }
 
-func (c *Coordinator) stopsWrites(ms []request.Mutation) bool {
+// StopsWrites reports whether a truncation keeps the writes of a table out. A caller that writes otherwise must have called Depart before.
+func (c *Coordinator) StopsWrites(table schema.UUID) bool {
 	t := &c.truncations
+	if !t.begun.Load() {
+		return false
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.ContainsFunc(ms, func(m request.Mutation) bool {
-		x := t.tables[m.Table.ID]
-		return x != nil && len(x.open) > 0 && c.clock.Now().Sub(x.begun) < maxWriteStop
-	})
+	x := t.tables[table]
+	return x != nil && len(x.open) > 0 && c.clock.Now().Sub(x.begun) < maxWriteStop
 }
 
 // BeginTruncation stops writes, read repairs, repairs and replays of some tables until EndTruncation or the timeout of TRUNCATE. It
@@ -85,6 +87,12 @@ func (c *Coordinator) BeginTruncation(ctx context.Context, tables []schema.UUID,
 	now := c.clock.Now()
 	t.each(tables, func(x *truncated) { x.open[at], x.begun = now.Add(c.timeouts.Load().Truncate), now })
 	t.begun.Store(true)
+	return c.Land(ctx)
+}
+
+// Land returns when the writes that have departed so far have ended.
+func (c *Coordinator) Land(ctx context.Context) error {
+	t := &c.truncations
 	t.landing.Lock()
 	defer t.landing.Unlock()
 	for range t.flying {

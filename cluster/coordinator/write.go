@@ -72,11 +72,11 @@ func (c *Coordinator) onlyLocal(p *ring.Placement, ms []request.Mutation) bool {
 
 // writeLocal is the fast path for a write with no remote replica: no goroutine, timer or allocation.
 func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
-	return c.localFailure(c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }), cl, t)
+	return c.WriteError(c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }), cl, t)
 }
 
-// localFailure converts an error of the local replica to a WriteFailure. Client-facing errors pass through.
-func (c *Coordinator) localFailure(err error, cl cql.Consistency, t cql.WriteType) error {
+// WriteError converts an error of the local replica to a WriteFailure. Client-facing errors pass through.
+func (c *Coordinator) WriteError(err error, cl cql.Consistency, t cql.WriteType) error {
 	if err == nil {
 		return nil
 	}

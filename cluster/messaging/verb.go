@@ -57,6 +57,13 @@ const (
 	// Migration asks for a node's part in a live migration: cmd/helenus/migration.
 	Migration Verb = 80
 
+	// Transactions: cluster/transaction.
+	TransactionPrepare Verb = 90 // a promise, or only a look at the state, with reads
+	TransactionAccept  Verb = 91
+	TransactionCommit  Verb = 92
+	TransactionFinish  Verb = 93 // the transaction is applied, or its coordinator has given up
+	TransactionOrder   Verb = 94 // about all transactions of a node
+
 	// Inspect asks how a node is, for nodetool checkup and vitals: cluster.Inspector.
 	Inspect Verb = 100
 )

@@ -71,6 +71,12 @@ var traits = [...]trait{
 	Survey:  {name: "_SURVEY", lane: Small},
 
 	Migration: {name: "_MIGRATION", lane: Urgent},
+
+	TransactionPrepare: {name: "_TRANSACTION_PREPARE", lane: Small},
+	TransactionAccept:  {name: "_TRANSACTION_ACCEPT", lane: Small},
+	TransactionCommit:  {name: "_TRANSACTION_COMMIT", lane: Small},
+	TransactionFinish:  {name: "_TRANSACTION_FINISH", lane: Small, late: true},
+	TransactionOrder:   {name: "_TRANSACTION_ORDER", lane: Small},
 }
 
 // trait returns the verb's row of the table.

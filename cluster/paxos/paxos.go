@@ -115,6 +115,15 @@ type Request struct {
 	Read func() ([]byte, error)
 }
 
+// ElectorateOf returns Request.Electorate for a table's voters. An acceptor that knows the table to be transactional thus refuses
+// the proposers that do not.
+func ElectorateOf(t *schema.Table, voters uint64) uint64 {
+	if t.Transactional() {
+		return ^voters
+	}
+	return voters
+}
+
 // Repeated marks the Commit of a change that an acceptor has reported as committed, however long ago.
 const Repeated = 1
 

@@ -127,6 +127,9 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	if len(x.Clustering[0]) != len(schema.UUID{}) {
 		return false
 	}
+	if isVote, obsolete := r.voter.Obsolete(x); isVote {
+		return obsolete
+	}
 	id := schema.UUID(x.Clustering[0])
 	s, stored := r.acceptor.stateOf(x)
 	last, now := max(s.Promised.Time, s.Committed.Time), r.opts.Now()

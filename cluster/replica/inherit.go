@@ -27,18 +27,26 @@ func (r *Replica) InheritAsIs(ctx context.Context, c *coordinator.Coordinator, f
 }
 
 func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges, kind byte) error {
+	if err := r.inheritVotes(ctx, c, from, keyspace, ranges, kind); err != nil {
+		return err
+	}
 	truncated := c.TruncationGuard()
 	return r.paxosOf(ctx, c, from, ranges, kind, func(t *schema.Table, key []byte, s *paxos.State) error {
 		if t.Keyspace != keyspace {
 			return nil
 		}
-		r.replaying.RLock()
-		defer r.replaying.RUnlock()
-		if truncated(t.ID) {
-			return errTruncated
-		}
-		return r.acceptor.merge(t, key, s)
+		return r.unlessTruncated(truncated, t, func() error { return r.acceptor.merge(t, key, s) })
 	})
+}
+
+// unlessTruncated stores state that was read from another node, unless a truncation has come between.
+func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Table, store func() error) error {
+	r.replaying.RLock()
+	defer r.replaying.RUnlock()
+	if truncated(t.ID) {
+		return errTruncated
+	}
+	return store()
 }
 
 // InheritBallots makes this node refuse the ballots that another one would refuse in some ranges of a keyspace. It takes no

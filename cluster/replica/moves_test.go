@@ -50,14 +50,14 @@ type changing struct {
 	returned func(*member)
 }
 
-func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
+// newChanging starts the cluster that a seed draws.
+func newChanging(r *testRing, seed uint64, seen map[string]int) *changing {
 	copies := 1 + int(seed%3)
 	c := &changing{
-		testRing: emptyRing(t, seed, testTable(1, types.TInt)), dcs: []string{"dc1", "dc2"}[:1+seed/3%2], tokens: []int{1, 3, 16}[seed/6%3],
+		testRing: r, dcs: []string{"dc1", "dc2"}[:1+seed/3%2], tokens: []int{1, 3, 16}[seed/6%3],
 		seen: seen, leastCopies: 1,
 	}
-	defer c.close()
-	w, random := c.world, c.world.Rand()
+	random := c.world.Rand()
 	if c.mortal = copies > 1 && random.IntN(2) == 0; c.mortal {
 		c.leastCopies = 2
 	}
@@ -66,8 +66,28 @@ func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
 		c.deletions.Options.GCGraceSeconds = 2
 	}
 	c.found(copies)
+	return c
+}
+
+func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
+	c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)), seed, seen)
+	defer c.close()
 	load := c.load(&got)
 	history := c.compete([][]byte{intBytes(0), intBytes(1), intBytes(2), intBytes(3), intBytes(4), intBytes(5)}, &got)
+	if !c.change() {
+		return got
+	}
+	load.check()
+	if err := history.Check(30 * time.Second); err != nil {
+		t.Error(err)
+	}
+	got.trace = c.world.Trace()
+	return got
+}
+
+// change lets operators and faults work for the time competing, and reports whether the ring then comes to rest.
+func (c *changing) change() bool {
+	w, random := c.world, c.world.Rand()
 	for at := 2 * time.Second; at < competing*3/4; at += time.Duration(random.IntN(4000)) * time.Millisecond {
 		w.After(at, c.operate)
 	}
@@ -77,15 +97,10 @@ func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
 	c.rough, w.Faults.Drop, c.streamDelay = false, 0, time.Millisecond
 	c.run(longestFault)
 	if !c.until(5*time.Minute, c.atRest) {
-		t.Errorf("stuck: %+v", c.newest.Motion)
-		return got
+		c.t.Errorf("stuck: %+v", c.newest.Motion)
+		return false
 	}
-	load.check()
-	if err := history.Check(30 * time.Second); err != nil {
-		t.Error(err)
-	}
-	got.trace = w.Trace()
-	return got
+	return true
 }
 
 func (c *changing) until(limit time.Duration, done func() bool) bool {

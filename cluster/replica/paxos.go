@@ -196,8 +196,10 @@ func (a *acceptor) elects(q *paxos.Request) bool {
 	// While data move, proposers may be on either side. The fence refuses those that are too far behind.
 	for p := a.r.opts.Placement(t); p != nil; p = p.Other() {
 		replicas, dc := p.Replicas(a.r.opts.Token(q.Key)), a.r.opts.DC
-		if q.Electorate == ring.Elect(replicas, cql.Serial, dc).ID || q.Electorate == ring.Elect(replicas, cql.LocalSerial, dc).ID {
-			return true
+		for _, serial := range [...]cql.Consistency{cql.Serial, cql.LocalSerial} {
+			if q.Electorate == paxos.ElectorateOf(t, ring.Elect(replicas, serial, dc).ID) {
+				return true
+			}
 		}
 	}
 	return false

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -56,6 +57,10 @@ type Options struct {
 	FailWrites string
 	// Gaps says which rows this node has lost. It may be nil.
 	Gaps *refill.Gaps
+	// Transactions has the options of the voter that are not among these. HasTransactions reports whether the cluster has
+	// ever had a transactional table. Nil means never.
+	Transactions    transaction.Options
+	HasTransactions func() bool
 	// NewID returns a unique version 1 UUID. Send delivers view updates, encoded by request.EncodeMutations, to another
 	// replica; view is one of their views. Alive reports whether a node is up. A single node needs none of them.
 	NewID func() schema.UUID
@@ -68,6 +73,7 @@ type Replica struct {
 	engine   *storage.Engine
 	opts     Options
 	acceptor *acceptor
+	voter    *transaction.Voter
 	batches  *schema.Table // system.batches
 	// replaying is held shared from the look at TruncatedAt until the write that it has allowed.
 	replaying sync.RWMutex
@@ -95,6 +101,7 @@ func New(o Options) *Replica {
 	}
 	r := &Replica{engine: o.Engine, opts: o, batches: o.Table(schema.TableID("system", "batches"))}
 	r.acceptor = newAcceptor(r, o.Table(schema.TableID("system", "paxos")))
+	r.voter = newVoter(r)
 	if o.Send != nil {
 		o.Engine.SetViewRouter(r.routeViews)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/simulator"
 	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -36,20 +37,26 @@ import (
 
 // testRing is a simulated cluster whose nodes have a coordinator, a replica and a storage engine.
 type testRing struct {
-	t          testing.TB
-	world      *simulator.World
-	table      *schema.Table // of registers
-	counters   *schema.Table
-	viewed     *schema.Table // has a materialized view
-	byID       map[schema.UUID]*schema.Table
-	placement  *ring.Placement
-	nodes      []*node
-	deletions  *schema.Table // its rows come and go
-	hintless   bool          // nodes keep no hints
-	elders     bool          // coordinators take the others for an earlier version
+	t         testing.TB
+	world     *simulator.World
+	table     *schema.Table // of registers
+	counters  *schema.Table
+	viewed    *schema.Table // has a materialized view
+	byID      map[schema.UUID]*schema.Table
+	placement *ring.Placement
+	nodes     []*node
+	deletions *schema.Table // its rows come and go
+	// lists are transactional tables, or nil. With them the commit log is not synced unless a vote asks for it.
+	lists []*schema.Table
+	// keep is transaction.Options.Keep.
+	keep       time.Duration
+	hintless   bool // nodes keep no hints
+	elders     bool // coordinators take the others for an earlier version
 	tombstones reading.TombstoneLimits
 	// sent, unless nil, is told of each request of a coordinator.
 	sent func(to netip.AddrPort, m messaging.Message)
+	// stops, unless nil, may keep a request of a coordinator from being sent. Calling send delivers it after all.
+	stops func(from *node, to netip.AddrPort, m messaging.Message, send func()) bool
 }
 
 // node is a simulated node. It persists across restarts.
@@ -60,6 +67,7 @@ type node struct {
 	engine  *storage.Engine
 	coord   *coordinator.Coordinator
 	replica *Replica
+	runner  *transaction.Runner
 	// member is nil in a ring that does not change.
 	member     *member
 	purgeLimit func(*schema.Table) (int64, bool)
@@ -152,10 +160,15 @@ func (r *testRing) close() {
 // start starts or restarts the node.
 func (n *node) start() {
 	n.compactedAt.Store(n.host.Now().Unix())
+	sync := storage.SyncBatch
+	if n.ring.lists != nil {
+		sync = storage.SyncPeriodic
+	}
 	e, err := storage.Open("data", storage.Options{
-		Tombstones: n.ring.tombstones, FS: n.host.FS(), Sync: storage.SyncBatch, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
+		Tombstones: n.ring.tombstones, FS: n.host.FS(), Sync: sync, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
 		Compaction: storage.CompactionOptions{
-			Now: func() time.Time { return time.Unix(n.compactedAt.Load(), 0) }, PurgeLimit: n.purgeLimit, Paused: n.member != nil, Throughput: -1, Concurrent: 1,
+			Now: func() time.Time { return time.Unix(n.compactedAt.Load(), 0) }, PurgeLimit: n.purgeLimit, Paused: n.member != nil || n.ring.lists != nil, Throughput: -1, Concurrent: 1,
+			Obsolete: n.obsoleteVotes,
 		},
 	})
 	if err == nil {
@@ -177,6 +190,7 @@ func (n *node) start() {
 	}
 	r := New(Options{
 		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.ring.tableOf, Placement: placement, DC: n.self.DC,
+		Transactions: n.voterOptions(), HasTransactions: func() bool { return n.ring.lists != nil },
 		NewID: newID, Alive: n.Alive, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
 			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
 			n.host.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
@@ -213,6 +227,7 @@ func (n *node) start() {
 		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, HasElders: func() bool { return n.ring.elders },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
+	n.startRunner()
 	var replay func()
 	replay = func() {
 		if err := n.coord.ReplayBatches(); err != nil {
@@ -276,7 +291,7 @@ var (
 
 func (r *testRing) tables() map[schema.UUID]*schema.Table {
 	all := map[schema.UUID]*schema.Table{}
-	for _, t := range []*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable} {
+	for _, t := range append([]*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable}, r.lists...) {
 		all[t.ID] = t
 	}
 	return all
@@ -480,5 +495,7 @@ func (n *node) Call(to netip.AddrPort, m messaging.Message, done func([]byte, er
 	if n.ring.sent != nil {
 		n.ring.sent(to, m)
 	}
-	n.host.Call(to, m, done)
+	if n.ring.stops == nil || !n.ring.stops(n, to, m, func() { n.host.Call(to, m, done) }) {
+		n.host.Call(to, m, done)
+	}
 }

@@ -64,6 +64,7 @@ func (r *Replica) Serve(p Peers) {
 			})
 		})
 	}
+	r.serveVotes(p)
 	p.Net.Handle(messaging.Write, r.serveWrite(p))
 	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p))
 	handle(messaging.Hint, r.takeElderHint)

@@ -62,7 +62,7 @@ type farRing struct {
 }
 
 func newFarRing(t *testing.T, nodes, tokens int) farRing {
-	r := emptyRing(t, 1, farTable()).withNodes(nodes, tokens, 3)
+	r := emptyRing(t, 1, farTable()).withLists(time.Hour).withNodes(nodes, tokens, 3)
 	r.world.Faults = simulator.Faults{MinDelay: roundTrip / 2}
 	f := farRing{r, r.nodes[0]}
 	for _, n := range r.nodes {
@@ -108,7 +108,10 @@ type cost struct{ trips, requests, nodes int }
 // measure runs a statement, and then lets the ring come to rest.
 func (f farRing) measure(run func()) (c cost) {
 	got, begun, ended := map[netip.AddrPort]int{}, f.world.Now(), false
-	f.sent = func(to netip.AddrPort, _ messaging.Message) {
+	f.sent = func(to netip.AddrPort, m messaging.Message) {
+		if m.Verb == messaging.TransactionOrder { // of a timer, not of the statement
+			return
+		}
 		got[to]++
 		c.requests, c.nodes = max(c.requests, got[to]), len(got)
 	}
@@ -168,6 +171,14 @@ func (f farRing) sets(k int, holds bool, commit cql.Consistency) func() {
 	})
 }
 
+// transacts returns a transaction that reads some lists and appends to some.
+func (f farRing) transacts(reads, appends []int) func() {
+	return f.succeeds(func() error {
+		t, _ := (&listLoad{testRing: f.testRing}).transaction(reads, appends, nil)
+		return f.first.runner.Run(context.Background(), f.first.coord, t, cql.Quorum)
+	})
+}
+
 func keysOf(list ...int) (keys [][]byte) {
 	for _, k := range list {
 		keys = append(keys, intBytes(k))
@@ -196,7 +207,11 @@ func (f farRing) statements() []statement {
 	one, two := []request.Mutation{f.rowOf(t, 1, 1, 1)}, []request.Mutation{f.rowOf(t, 1, 1, 1), f.rowOf(t, 2, 2, 1)}
 	increment := []request.Mutation{incrementOf(f.counters, 1)}
 	attached := request.Read{Table: t, Filter: where(attachedColumn), RowLimit: page}
-	const selects, modifies = "SelectPlan", "ModificationPlan"
+	const selects, modifies, transacts = "SelectPlan", "ModificationPlan", "TransactionPlan"
+	looks := 2
+	if len(f.nodes) == 3 { // each replica reads all partitions in one moment
+		looks = 1
+	}
 	return []statement{
 		{"read", selects, cost{1, 1, 2}, f.selects(request.Read{Table: t, Keys: keysOf(1)}, cql.Quorum, 1, 1)},
 		{"scan of 7 rows", selects, cost{1, 1, 0}, f.selects(request.Read{Table: f.deletions, RowLimit: page}, cql.Quorum, 7, 7)},
@@ -219,6 +234,11 @@ func (f farRing) statements() []statement {
 		{"condition fails", modifies, cost{1, 2, 3}, f.sets(1, false, cql.Quorum)},
 		{"condition fails again", modifies, cost{1, 2, 3}, f.sets(1, false, cql.Quorum)},
 		{"read at SERIAL", selects, cost{1, 1, 3}, f.selects(request.Read{Table: t, Keys: keysOf(1)}, cql.Serial, 1, 1)},
+		{"transaction in one partition", transacts, cost{3, 4, 3}, f.transacts([]int{0}, []int{0})},
+		{"transaction in two partitions", transacts, cost{3, 4, 6}, f.transacts([]int{0, 1}, []int{0, 1})},
+		{"transaction that reads 10 partitions and writes 10 others", transacts, cost{3, 4, 0}, f.transacts(hundred[:10], hundred[10:20])},
+		{"transaction that reads one partition", transacts, cost{1, 1, 3}, f.transacts([]int{0}, nil)},
+		{"transaction that reads 20 partitions", transacts, cost{looks, looks, 0}, f.transacts(hundred[:20], nil)},
 		{"SAI where replicas differ", selects, cost{2, 21, 0}, func() {
 			t.Options.ReadRepair = "NONE"
 			for k := 3; k < farRows; k += farValues {

@@ -42,7 +42,7 @@ var floors = map[string]string{
 	"cql/audit":               "cql cql/wire",
 	"cql/certs":               "cql/textfile",
 	"cql/server":              "cql cql/crew cql/socket cql/wire",
-	"cql/session":             "cql cql/audit cql/guardrail cql/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner planner/access planner/exec planner/function",
+	"cql/session":             "cql cql/audit cql/guardrail cql/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner planner/access planner/exec planner/function storage/request",
 	"parser/ast":              "cql",
 	"parser":                  "cql parser/ast",
 	"planner/java/syntax":     "",
@@ -100,7 +100,8 @@ var floors = map[string]string{
 	"cluster/paxos":           "cql/schema",
 	"cluster/simulator":       "cluster/messaging storage/vfs",
 	"cluster/refill":          "cluster/coordinator cluster/ring cql/schema cql/token storage storage/request storage/vfs",
-	"cluster/replica":         "cluster/coordinator cluster/hint cluster/messaging cluster/paxos cluster/refill cluster/ring cql cql/schema cql/token storage storage/answer storage/request storage/row storage/sstable storage/reading",
+	"cluster/transaction":     "cluster/coordinator cluster/messaging cluster/paxos cluster/refill cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
+	"cluster/replica":         "cluster/coordinator cluster/hint cluster/messaging cluster/paxos cluster/refill cluster/ring cluster/transaction cql cql/schema cql/token storage storage/answer storage/request storage/row storage/sstable storage/reading",
 	"cluster/coordinator":     "cql cql/latency cql/schema cql/token cluster/messaging cluster/paxos cluster/ring storage/answer storage/merge storage/request storage/row",
 	"cluster/upkeep":          "cluster/ring cql/schema cql/token",
 	"cluster/stream":          "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
@@ -113,7 +114,7 @@ var floors = map[string]string{
 	"cluster/tracing":         "cluster/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/tableevents":     "cluster/clock cluster/coordinator cluster/replica cluster/ring cluster/upkeep cql/schema cql/token storage storage/answer storage/request storage/row",
 	"cluster": "cluster/checkup cluster/clock cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
-		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/upkeep " +
+		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/transaction cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs storage/archive storage/folder storage/manifest storage/offline storage/snapshot storage/table storage/transfer",
 	"cmd/helenus":           "cluster cluster/admin cluster/metadata cmd/helenus/backup cmd/helenus/bench cmd/helenus/config cmd/helenus/cqlsh cmd/helenus/faults cmd/helenus/fql cmd/helenus/instance cmd/helenus/loader cmd/helenus/localring cmd/helenus/management cmd/helenus/migration cmd/helenus/nodetool cmd/helenus/progressbar cql cql/auth cql/certs cql/client cql/schema cql/textfile cql/token cql/wire parser planner storage/disks storage/format storage/request storage/sstable storage/vfs storage/manifest storage/offline",

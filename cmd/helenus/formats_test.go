@@ -35,6 +35,7 @@ CREATE TABLE f.people (id int PRIMARY KEY, town text, born int)
 CREATE TABLE f.dense (k int, a int, b int, v text, PRIMARY KEY (k, a, b)) WITH COMPACT STORAGE
 CREATE TABLE f.static (k int PRIMARY KEY, v text) WITH COMPACT STORAGE
 CREATE TABLE f.guarded (k int PRIMARY KEY, v text MASKED WITH mask_inner(1, 1), n int CHECK n > 0)
+CREATE TABLE f.accounts (k int PRIMARY KEY, n int) WITH transactional_mode = 'full'
 COMMENT ON COLUMN f.guarded.v IS 'a secret'
 CREATE INDEX ON f.people (town)
 CREATE INDEX ON f.people (born) USING 'sai'
@@ -48,6 +49,7 @@ EACH INSERT INTO f.static (k, v) VALUES (%[1]d, 'v%[2]d')
 EACH UPDATE f.counts SET n = n + %[1]d WHERE k = %[2]d
 EACH INSERT INTO f.people (id, town, born) VALUES (%[1]d, 't%[2]d', 19%02[1]d)
 EACH INSERT INTO f.late (k, v) VALUES (%[1]d, %[2]d) USING TTL 630720000
+EACH BEGIN TRANSACTION UPDATE f.accounts SET n = %[1]d WHERE k = %[1]d; UPDATE f.accounts SET n = %[1]d WHERE k = 10%[2]d; COMMIT TRANSACTION
 UPDATE f.kinds USING TIMESTAMP 100 SET st = 'static' WHERE k = 1
 DELETE FROM f.kinds USING TIMESTAMP 100 WHERE k = 2 AND c > 10 AND c < 15
 !flush
@@ -76,6 +78,7 @@ var laterReads = map[string]format.Version{
 	"SELECT * FROM f.dense": format.V4, "SELECT * FROM f.static": format.V4, "SELECT * FROM system_schema.column_masks": format.V4, "DESCRIBE TABLE f.guarded": format.V4,
 	"SELECT c FROM f.kinds WHERE t LIKE '%xt 1%'": format.V5, "SELECT c FROM f.kinds WHERE t : '12'": format.V5,
 	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5, "SELECT * FROM g.moved": format.V6, "SELECT * FROM f.late": format.V7,
+	"SELECT * FROM f.accounts": format.V8, "SELECT * FROM f.accounts WHERE k IN (1, 39, 100, 101, 102, 103)": format.V8,
 }
 
 func readsOf(v format.Version) []string {
@@ -161,6 +164,7 @@ func recordFormat(t *testing.T, binary string) {
 		case s == "GUEST": // another node takes over its share, and gives it back: since format 2
 			admin := spareport.Number(t)
 			guest := start(t, begin(admin, data+"2", spareport.Number(t)))
+			r.query("BEGIN TRANSACTION UPDATE f.accounts SET n = 1 WHERE k IN (1, 2, 3, 4, 5, 6); COMMIT TRANSACTION") // leaves votes: since format 8
 			if out, err := exec.Command(binary, "nodetool", "-p", admin, "decommission").CombinedOutput(); err != nil {
 				t.Fatalf("decommission: %v, %s", err, out)
 			}

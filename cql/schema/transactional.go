@@ -80,8 +80,21 @@ func FinishModeChange(s *Snapshot, id UUID, mode TransactionalMode) (Result, err
 	if old == nil || !old.Options.Transactions.Changing || old.Options.Transactions.Mode != mode {
 		return noOp()
 	}
+	return withTransactions(old, Transactions{Mode: mode})
+}
+
+// BeginModeChange is an ALTER TABLE of the mode alone. It does nothing if the table is gone or has that mode.
+func BeginModeChange(s *Snapshot, id UUID, mode TransactionalMode) (Result, error) {
+	old := s.ByID.At(id)
+	if old == nil || old.Options.Transactions.Mode == mode {
+		return noOp()
+	}
+	return withTransactions(old, old.Options.Transactions.toward(mode))
+}
+
+func withTransactions(old *Table, x Transactions) (Result, error) {
 	t := old.clone()
-	t.Options.Transactions = Transactions{Mode: mode}
+	t.Options.Transactions = x
 	t.Finish()
 	return done(&PutTable{t}, event("UPDATED", "TABLE", t.Keyspace, t.Name))
 }

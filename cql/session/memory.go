@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/storage/request"
 )
 
 const (
@@ -104,6 +105,14 @@ func (k *call) patience() time.Duration {
 // retry waits for the memory that a request was refused and starts it again. It reports whether it does; it then
 // finishes the request too.
 func (k *call) retry(err error) bool {
+	if errors.Is(err, request.ErrModeChanged) && time.Since(k.r.Arrived) < k.patience() { // the next plan fits the table
+		k.out.reset(k)
+		k.r.DropAnswer()
+		k.env.Guard.Rewind(0)
+		k.st, k.parts = nil, k.parts[:0]
+		k.serve()
+		return true
+	}
 	if e, ok := errors.AsType[*cql.Error](err); !ok || e.Code != cql.CodeOverloaded || !k.r.Account().Refused() || !k.repeatable() ||
 		time.Since(k.r.Arrived) > k.patience() || k.c.c.PrefersRefusal() {
 		return false

@@ -1,9 +1,13 @@
 package request
 
 import (
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
 )
+
+// ErrModeChanged is returned, without any effect, when a table has got or lost its transactional mode since a statement was planned.
+var ErrModeChanged = &cql.Error{Code: cql.CodeOverloaded, Message: "The table's transactional_mode has just changed. Send the statement again"}
 
 // Partition names a partition.
 type Partition struct {

@@ -96,6 +96,11 @@ func (c *Cluster) keepsLateExpiry() bool {
 	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.LateExpiry })
 }
 
+// hasAll reports whether no node of the ring was left out.
+func (c *Cluster) hasAll() bool {
+	return !slices.ContainsFunc(c.layout().Nodes, func(x admin.LayoutNode) bool { return c.node(x.Host) == nil })
+}
+
 func (c *Cluster) node(host schema.UUID) *node {
 	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.Host == host }); i >= 0 {
 		return c.nodes[i]

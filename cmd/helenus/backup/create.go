@@ -79,15 +79,15 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (*Manifest, err
 	if err := c.agree(ctx); err != nil {
 		return nil, err
 	}
-	for range snapshotTries {
+	for try := range snapshotTries {
 		m, err := plan(c, o)
 		if err != nil {
 			return nil, err
 		}
-		err = c.snapshot(ctx, m)
+		err = c.betweenTransactions(ctx, m, try, o.Report, func() error { return c.snapshot(ctx, m) })
 		if lost := c.agree(ctx); lost != nil {
 			err = cmp.Or(err, lost)
-		} else if c.layout().Epoch != m.Epoch {
+		} else if c.layout().Epoch != m.Epoch || errors.Is(err, errNotHeld) && try < snapshotTries-1 {
 			err = nil
 		} else if err == nil {
 			if err = putJSON(ctx, s, m.key(startedFile), m); err == nil {
@@ -117,7 +117,7 @@ func plan(c *Cluster, o *Options) (*Manifest, error) {
 	for _, n := range c.nodes {
 		m.Spans[n.Host] = n.Spans
 	}
-	if !slices.ContainsFunc(l.Nodes, func(x admin.LayoutNode) bool { return c.node(x.Host) == nil }) {
+	if c.hasAll() {
 		return m, nil
 	}
 	for _, name := range m.Keyspaces {

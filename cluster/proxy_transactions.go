@@ -1,0 +1,75 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/transaction"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Transact implements exec.Writer.
+func (px *proxy) Transact(ctx context.Context, t *request.Transaction, cl cql.Consistency) (err error) {
+	var timed timing
+	switch {
+	case len(t.Writes) > 0:
+		if err := px.meta.Stalled(); err != nil && px.HasPeers() {
+			return stalledError("The write was refused", err)
+		}
+		timed = px.times.time(casWrites, t.Writes[0].Table, !px.HasPeers())
+	case len(t.Reads) > 0:
+		timed = px.times.time(casReads, t.Reads[0].Table, !px.HasPeers())
+	}
+	defer func() { timed.end(err) }()
+	return px.runner.Run(ctx, px.coordinatorOf(ctx, "Running a transaction"), t, cl)
+}
+
+// readTransactional reads a transactional table. It returns no iterator if the read is a plain one, at the level that it returns.
+func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, cql.Consistency, error) {
+	plain := px.plainLevel(rd.Table, cl)
+	if rd.Keys == nil || rd.Table.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial() {
+		return nil, plain, nil
+	}
+	t, rows := transaction.Reading(rd)
+	indexed := rd.Index != nil || rd.Nearest != nil || slices.ContainsFunc(rd.Filter, func(f request.Filter) bool { return f.IndexOf(rd.Table) != nil })
+	if indexed { // the transaction only waits for those before it
+		t, rows = transaction.Reading(&request.Read{Table: rd.Table, Keys: rd.Keys, Slices: []row.Slice{}, Now: rd.Now})
+	}
+	err := px.Transact(ctx, t, cl)
+	if err == nil && !indexed {
+		return rows, cl, nil
+	}
+	if rows.Close(); errors.Is(err, request.ErrModeChanged) {
+		return nil, cl, nil
+	}
+	return nil, plain, err
+}
+
+// plainLevel returns the level of a read that is no transaction. A quorum has all transactions that were acknowledged.
+func (px *proxy) plainLevel(t *schema.Table, cl cql.Consistency) cql.Consistency {
+	switch {
+	case !t.Transactional() || cl == cql.All || t.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial():
+		return cl
+	case px.HasPeers():
+		return cql.Quorum
+	}
+	return cql.One
+}
+
+// checkPlain refuses a write that was planned before its table got a mode. The caller must have called Coordinator.Depart, because
+// the change of the mode waits for that.
+func (px *proxy) checkPlain(ms []request.Mutation) error {
+	if !px.hasTransactions() {
+		return nil
+	}
+	for i := range ms {
+		if t := px.Schema().ByID.At(ms[i].Table.ID); t != nil && t.Transactional() {
+			return request.ErrModeChanged
+		}
+	}
+	return nil
+}

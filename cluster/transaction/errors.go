@@ -1,0 +1,81 @@
+package transaction
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+var (
+	errTooManyPartitions = cql.Invalidf("A transaction, or a statement on a transactional table, may use at most %d partitions", MaxPartitions)
+	errDropped           = cql.Invalidf("A table of the transaction was dropped")
+)
+
+// The reasons to wait. A client reads the last one when its time is over.
+var (
+	errClosing    = errors.New("the transactional_mode of a table is being changed")
+	errTruncating = errors.New("a table is being truncated")
+	errLater      = errors.New("a backup or a change of the cluster holds transactions back")
+	errBehind     = errors.New("this node has not heard of the newest schema")
+	errContended  = errors.New("other transactions have kept its partitions busy")
+	errSilent     = errors.New("too few replicas have answered")
+)
+
+func tooLarge(size int) error {
+	return cql.Invalidf("A transaction, or a statement on a transactional table, may write at most %d bytes, and this one has %d", MaxBytes, size)
+}
+
+func notOpen(t *schema.Table) error {
+	return cql.Invalidf("Table %s.%s takes no transactions while its %s is being changed. That needs all nodes to be up", t.Keyspace, t.Name, schema.ModeOption)
+}
+
+// notCommitted is the error of a request that has had no effect. Before protocol v5 a write time-out would mean "unknown". So
+// only a plain write gets one, because its client expects no other.
+func notCommitted(plainWrite bool, reason error) error {
+	e := &cql.Error{
+		Code: cql.CodeReadTimeout, Message: fmt.Sprintf("The transaction timed out and was not committed: %v", reason),
+		Detail: &cql.ReadTimeout{Consistency: cql.Serial, BlockFor: 1},
+	}
+	if plainWrite {
+		e.Code, e.Detail = cql.CodeWriteTimeout, &cql.WriteTimeout{Consistency: cql.Serial, BlockFor: 1, Type: cql.WriteCAS, Conditional: true}
+	}
+	return e
+}
+
+// unknown is the error of a transaction that another node may yet commit.
+func unknown(reason error) error {
+	return &cql.Error{
+		Code: cql.CodeCASUnknown, Message: fmt.Sprintf("The result of the transaction is unknown: %v", reason),
+		Detail: &cql.CASUnknown{Consistency: cql.Serial, BlockFor: 1},
+	}
+}
+
+// notApplied is the error of a committed transaction whose writes have not reached their level.
+func notApplied(cl cql.Consistency) error {
+	return &cql.Error{
+		Code: cql.CodeWriteTimeout, Message: "The transaction is committed, but too few replicas have applied it yet",
+		Detail: &cql.WriteTimeout{Consistency: cl, BlockFor: 1, Type: cql.WriteSimple, Conditional: true},
+	}
+}
+
+// of returns the count for a request's result.
+func (c *Counts) of(err error) *atomic.Int64 {
+	e, ok := errors.AsType[*cql.Error](err)
+	if !ok && err == nil {
+		return &c.Committed
+	}
+	if ok {
+		switch d := e.Detail.(type) {
+		case *cql.CASUnknown, *cql.WriteFailure:
+			return &c.Unknown
+		case *cql.WriteTimeout:
+			if d.Type == cql.WriteSimple {
+				return &c.Committed
+			}
+		}
+	}
+	return &c.Failed
+}

@@ -1,0 +1,198 @@
+package transaction
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/paxos"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// site is a partition with its replicas.
+type site struct {
+	part
+	of        *schema.Table
+	placement *ring.Placement
+	// readers have the rows. While data move, more nodes vote, and a step needs two majorities.
+	readers, voters []*ring.Node
+	quotas          []ring.Quota
+}
+
+// locate returns the sites of the partitions whose tables exist.
+func (v *Voter) locate(places []place) []site {
+	sites := make([]site, 0, len(places))
+	for _, p := range places {
+		t := v.Table(p.table)
+		if t == nil {
+			continue
+		}
+		if x := v.Placement(t); x != nil {
+			at := v.Token([]byte(p.key))
+			e := ring.Elect(x.Replicas(at), cql.Serial, "")
+			quotas := append(x.OtherQuotas(cql.Serial, "", at), ring.Quota{Need: e.Majority, Among: e.Voters})
+			sites = append(sites, site{part{place: p, electorate: e.ID}, t, x, e.Voters, x.Writers(at), quotas})
+		}
+	}
+	return sites
+}
+
+// poll is one step, sent to the voters of some sites. Each node gets one request.
+type poll struct {
+	sites []site
+	calls []*call
+	// patient makes the poll wait for all voters.
+	patient bool
+	// hasty ends the poll at the first refusal. The voters that are left may be silent.
+	hasty bool
+	then  func(*poll) // nil once it was called
+}
+
+// call is the request to one node.
+type call struct {
+	node  *ring.Node
+	sites []int
+	ended bool
+	reply *reply
+	err   error
+}
+
+func (c *call) agreed() bool { return c.reply != nil && c.reply.verdict == agreed }
+
+func newPoll(sites []site, then func(*poll)) *poll {
+	p := &poll{sites: sites, then: then}
+	for i := range sites {
+		for _, n := range sites[i].voters {
+			c := lists.Find(p.calls, func(c *call) bool { return c.node.ID == n.ID })
+			if c == nil {
+				c = &call{node: n}
+				p.calls = append(p.calls, c)
+			}
+			c.sites = append(c.sites, i)
+		}
+	}
+	return p
+}
+
+// stepFor adds a node's parts to a step. Only a prepare has reads, and only for the nodes that have the rows.
+func (p *poll) stepFor(c *call, verb messaging.Verb, s step) *step {
+	s.parts = make([]part, len(c.sites))
+	for j, i := range c.sites {
+		x := p.sites[i].part
+		if verb != messaging.TransactionPrepare || !ring.Has(p.sites[i].readers, c.node.ID) {
+			x.reads = nil
+		}
+		if s.mark == nil {
+			x.change = nil
+		}
+		s.parts[j] = x
+	}
+	return &s
+}
+
+// reaches reports whether the calls that count are a majority in each site.
+func (p *poll) reaches(counts func(*call) bool) bool {
+	for i := range p.sites {
+		for _, q := range p.sites[i].quotas {
+			if lists.Count(p.calls, func(c *call) bool { return counts(c) && ring.Has(q.Among, c.node.ID) }) < q.Need {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (p *poll) met() bool { return p.reaches((*call).agreed) }
+
+// judge calls then once the result is known.
+func (p *poll) judge() {
+	switch {
+	case p.then == nil:
+		return
+	case p.patient && !lists.All(p.calls, func(c *call) bool { return c.ended }):
+		return
+	case p.met():
+	case p.hasty && slices.ContainsFunc(p.calls, func(c *call) bool { return c.reply != nil && !c.agreed() }):
+	case p.reaches(func(c *call) bool { return !c.ended || c.agreed() }):
+		return
+	}
+	then := p.then
+	p.then = nil
+	then(p)
+}
+
+// votes returns the votes for a site.
+func (p *poll) votes(site int) iter.Seq2[*ring.Node, *vote] {
+	return func(yield func(*ring.Node, *vote) bool) {
+		for _, c := range p.calls {
+			if j := slices.Index(c.sites, site); j >= 0 && c.agreed() && j < len(c.reply.votes) && !yield(c.node, &c.reply.votes[j]) {
+				return
+			}
+		}
+	}
+}
+
+// top returns the highest ballot that was accepted in a site, and its mark unless a voter knows that it is over.
+func (p *poll) top(site int) (b paxos.Ballot, m *mark) {
+	for _, v := range p.votes(site) {
+		if v.accepted.Time > b.Time || v.accepted.Time == b.Time && v.mark == nil {
+			b, m = v.accepted, v.mark
+		}
+	}
+	return b, m
+}
+
+// level reports whether all voters of a site knew, when they read, that its last ballot is over. Only then do their rows
+// have all that was committed: a voter may have answered before a transaction that another one reports as over.
+func (p *poll) level(site int) bool {
+	b, _ := p.top(site)
+	for _, v := range p.votes(site) {
+		if v.accepted.Time != b.Time || v.mark != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// quiet reports whether all sites are level and no later ballot was promised. No mark can then hide on a minority.
+func (p *poll) quiet() bool {
+	for i := range p.sites {
+		for _, v := range p.votes(i) {
+			if v.promised.Time > v.accepted.Time {
+				return false
+			}
+		}
+		if !p.level(i) {
+			return false
+		}
+	}
+	return true
+}
+
+// simultaneous reports whether each voter has read all sites, and so in one moment.
+func (p *poll) simultaneous() bool {
+	return lists.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.sites) == len(p.sites) })
+}
+
+// answer returns the answer to a read if the voters have sent the same one with their votes, or nil.
+func (p *poll) answer(rd *request.Read) (same []byte) {
+	i := slices.IndexFunc(p.sites, func(s site) bool { return slices.Contains(s.reads, rd) })
+	if !p.level(i) {
+		return nil
+	}
+	j := slices.Index(p.sites[i].reads, rd)
+	for n, v := range p.votes(i) {
+		if !ring.Has(p.sites[i].readers, n.ID) {
+			continue
+		}
+		if j >= len(v.answers) || len(v.answers[j]) == 0 || same != nil && !slices.Equal(same, v.answers[j]) {
+			return nil
+		}
+		same = v.answers[j]
+	}
+	return same
+}

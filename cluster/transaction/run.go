@@ -1,0 +1,308 @@
+package transaction
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/paxos"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// run carries one request through its ballots: it keeps the time, sends the steps, and ends. attempt.go and settle.go decide
+// which steps follow. All of that happens inside post, one event at a time.
+type run struct {
+	*Runner
+	c   *coordinator.Coordinator
+	ctx context.Context //nolint:containedctx // of the request
+	// request is nil if the run only settles what it finds in places.
+	request *request.Transaction
+	reads   []*request.Read
+	places  []place
+	level   cql.Consistency
+	done    func(error) // nil once it was called
+
+	progress
+	events events
+}
+
+// progress is what changes while a run goes on.
+type progress struct {
+	owner, ballot paxos.Ballot
+	// seen is the time that the next ballot must exceed.
+	seen int64
+	// epoch is that of the metadata by which the sites of the ballot were located.
+	epoch uint64
+	// proposed is the run's own transaction while it may be accepted somewhere. committed says that it is chosen.
+	proposed  *proposal
+	committed bool
+	// applied says that all replicas have taken the last commit.
+	applied bool
+	overdue bool
+	// reason says why the run has last waited.
+	reason error
+	pauses backoff.Pause
+	// queued lists the nodes at which the run may have turns.
+	queued []*ring.Node
+	// flying counts the run as a write, which a TRUNCATE waits for. It is nil between ballots.
+	flying *atomic.Int64
+	stop   func() // stops the timer
+}
+
+// events is a queue of functions that run one after the other, on the goroutines that post them.
+type events struct {
+	mu    sync.Mutex // guards the rest
+	queue []func()
+	busy  bool
+}
+
+func (r *Runner) newRun(ctx context.Context, c *coordinator.Coordinator, places []place, done func(error)) *run {
+	x := &run{Runner: r, c: c, ctx: ctx, places: places, done: done}
+	x.owner = paxos.Ballot{Time: r.voter.Micros(), Node: r.newOwner()}
+	x.seen = max(x.owner.Time-1, r.voter.horizon.Load().Bar)
+	x.reason, x.pauses = errSilent, backoff.Pause{First: 2 * time.Millisecond, Most: 100 * time.Millisecond}
+	return x
+}
+
+// post runs an event, unless the run has ended.
+func (x *run) post(f func()) {
+	e := &x.events
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.queue = append(e.queue, f); e.busy {
+		return
+	}
+	for e.busy = true; len(e.queue) > 0; {
+		f, e.queue = e.queue[0], e.queue[1:]
+		e.mu.Unlock()
+		if x.done != nil {
+			f()
+		}
+		e.mu.Lock()
+	}
+	e.busy = false
+}
+
+func (x *run) after(d time.Duration, f func()) (stop func()) {
+	return x.voter.Clock.AfterFunc(d, func() { x.post(f) })
+}
+
+// start begins the run. A transaction that is proposed when the time is over gets more time, to learn its result.
+func (x *run) start() {
+	x.post(func() {
+		limits := x.c.Timeouts()
+		x.stop = x.after(limits.CAS, func() {
+			if x.overdue = true; x.proposed == nil {
+				x.giveUp()
+				return
+			}
+			x.stop = x.after(limits.Write, x.giveUp)
+		})
+		if x.request != nil && len(x.request.Writes) == 0 {
+			x.look()
+			return
+		}
+		x.resume()
+	})
+}
+
+// resume goes on with a new ballot.
+func (x *run) resume() {
+	switch {
+	case x.proposed != nil:
+		x.settle(x.proposed.mark)
+	case x.overdue:
+		x.giveUp()
+	default:
+		x.attempt()
+	}
+}
+
+func (x *run) giveUp() {
+	switch {
+	case x.committed:
+		x.end(notApplied(x.level))
+	case x.proposed != nil:
+		x.end(unknown(x.reason))
+	default:
+		x.end(notCommitted(x.request != nil && !x.request.Explicit && len(x.request.Writes) > 0, x.reason))
+	}
+}
+
+func (x *run) end(err error) {
+	x.leave()
+	x.stop()
+	done := x.done
+	x.done = nil
+	done(err)
+}
+
+// leave gives the turns back, and lets a TRUNCATE go ahead.
+func (x *run) leave() {
+	for _, n := range x.queued {
+		x.send(n, messaging.TransactionFinish, &step{owner: x.owner, last: true}, nil)
+	}
+	x.queued = nil
+	x.land()
+}
+
+func (x *run) land() {
+	if x.flying != nil {
+		x.flying.Add(-1)
+		x.flying = nil
+	}
+}
+
+// pause resumes later, because an obstacle needs time to go away.
+func (x *run) pause(reason error) {
+	x.reason = reason
+	x.leave()
+	x.after(x.pauses.Next(), x.resume)
+}
+
+// locate returns the sites of some partitions, or false after it has paused the run.
+func (x *run) locate(places []place) ([]site, bool) {
+	x.land()
+	x.flying, x.epoch = x.c.Depart(), x.voter.Epoch()
+	if slices.ContainsFunc(places, func(p place) bool { return x.c.StopsWrites(p.table) }) {
+		x.pause(errTruncating)
+		return nil, false
+	}
+	return x.voter.locate(places), true
+}
+
+// prepare asks for promises under a new ballot. The ballot is as low as it can be, so that it does not beat those that wait behind it.
+func (x *run) prepare(sites []site, then func(*poll)) {
+	if !x.ballot.IsZero() {
+		x.Counts.Retries.Add(1)
+	}
+	x.seen++
+	x.ballot = paxos.Ballot{Time: x.seen, Node: x.owner.Node}
+	p := newPoll(sites, x.orRetry(then))
+	p.hasty = true
+	for _, c := range p.calls {
+		if !ring.Has(x.queued, c.node.ID) {
+			x.queued = append(x.queued, c.node)
+		}
+	}
+	x.ask(p, messaging.TransactionPrepare, step{ballot: x.ballot})
+}
+
+// orRetry returns a function that calls then if a poll has its majorities, and otherwise resumes.
+func (x *run) orRetry(then func(*poll)) func(*poll) {
+	return func(p *poll) {
+		if p.met() {
+			then(p)
+			return
+		}
+		var obstacle error
+		contended := false
+		for _, c := range p.calls {
+			switch {
+			case c.err != nil:
+				obstacle = cmp.Or(obstacle, fmt.Errorf("node %v: %w", c.node.Internode, c.err))
+			case c.reply != nil && c.reply.verdict == later:
+				obstacle = errLater
+			case c.reply != nil && c.reply.verdict == beaten:
+				x.seen, contended = max(x.seen, c.reply.beat), true
+			}
+		}
+		switch {
+		case x.seen >= lastTimestamp && x.proposed == nil:
+			x.end(errFarFuture)
+		case contended && !errors.Is(obstacle, errLater):
+			x.reason = errContended
+			x.resume()
+		default:
+			x.pause(cmp.Or(obstacle, errSilent))
+		}
+	}
+}
+
+// ask sends a step to the voters of a poll. A poll without a function asks for no replies.
+func (x *run) ask(p *poll, verb messaging.Verb, s step) {
+	s.owner = x.owner
+	for _, c := range p.calls {
+		own := p.stepFor(c, verb, s)
+		if s.last {
+			x.queued = slices.DeleteFunc(x.queued, func(n *ring.Node) bool { return n.ID == c.node.ID })
+		}
+		if p.then == nil {
+			x.send(c.node, verb, own, nil)
+			continue
+		}
+		hint := x.hinter(verb, c.node, own)
+		x.send(c.node, verb, own, func(r *reply, err error) {
+			if err != nil {
+				hint()
+			}
+			x.post(func() {
+				c.ended, c.reply, c.err = true, r, err
+				p.judge()
+			})
+		})
+	}
+	p.judge()
+}
+
+// hinter returns a function that keeps the changes of a commit for a replica that has missed it.
+func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
+	if verb != messaging.TransactionCommit || n.ID == x.voter.Self {
+		return func() {}
+	}
+	made := time.UnixMicro(x.voter.Count())
+	return func() {
+		for _, p := range s.parts {
+			if len(p.change) > 0 {
+				x.c.Hints().Keep(n, p.change, made)
+			}
+		}
+	}
+}
+
+// send sends a step to one node. done may be nil.
+func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply, error)) {
+	timeout, flying := x.c.Timeouts().Write, x.flying
+	ended := func(*reply, error) {}
+	if done != nil {
+		flying.Add(1)
+		ended = func(r *reply, err error) {
+			done(r, err)
+			flying.Add(-1)
+		}
+	}
+	if n.ID == x.voter.Self {
+		x.voter.take(verb, s, x.epoch, x.voter.Clock.Now().Add(timeout), ended)
+		return
+	}
+	if !x.c.Network().Alive(n) {
+		ended(nil, messaging.ErrUnreachable)
+		return
+	}
+	m := messaging.Message{Verb: verb, To: n.ID, Body: s.encode(), Timeout: timeout, Epoch: x.epoch}
+	if done == nil {
+		x.c.Network().Call(n.Internode, m, nil)
+		return
+	}
+	x.c.Network().Call(n.Internode, m, func(b []byte, err error) {
+		if err != nil {
+			ended(nil, err)
+			return
+		}
+		r, err := decodeReply(b)
+		if err != nil {
+			r = nil
+		}
+		ended(r, err)
+	})
+}

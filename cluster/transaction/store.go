@@ -1,0 +1,211 @@
+package transaction
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"hash/crc32"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// store keeps a voter's states in system.paxos, so that the rules for damage and for lost rows cover them. A state has a row
+// beside that of the partition's conditional writes. The row has one cell.
+type store struct {
+	*Options
+	table        *schema.Table
+	cell, legacy schema.ColumnID // legacy is a column that only rows of conditional writes have
+	// used says that the table may have states. Until then a single node stores none.
+	used    atomic.Bool
+	horizon atomic.Pointer[horizon]
+	// locks make the state and the rows of a partition those of one moment. A lock is held until its change is synced, so
+	// nobody relies on a vote that a power cut would take back.
+	locks [1024]sync.Mutex
+	marks marks
+
+	raising sync.Mutex // orders the changes of horizon
+}
+
+// horizon holds two times, in microseconds, that only go up.
+type horizon struct {
+	// Bar is the last ballot that the voter refuses in all partitions.
+	Bar int64
+	// Settled is a ballot up to which all transactions of the cluster are over.
+	Settled int64
+}
+
+// horizonPlace has the row of the horizon, as a state with these two ballots.
+var horizonPlace = place{key: "horizon"}
+
+func newStore(o *Options) *store {
+	s := &store{Options: o, table: o.Table(schema.TableID("system", "paxos"))}
+	s.cell, s.legacy = s.table.ByName["proposal"].ID, s.table.ByName["in_progress_ballot"].ID
+	s.horizon.Store(&horizon{})
+	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
+		// Damage leaves a gap in the table, and the other nodes' horizon comes with their states.
+		if h, _, err := s.read(horizonPlace); err == nil {
+			s.horizon.Store(&horizon{Bar: h.promised.Time, Settled: h.accepted.Time})
+		}
+	}
+	return s
+}
+
+// rowID turns the id of a table into the clustering of its states, and back.
+func rowID(id schema.UUID) schema.UUID {
+	for i := 8; i < len(id); i++ {
+		id[i] ^= 0xff
+	}
+	return id
+}
+
+// lock locks some partitions.
+func (s *store) lock(places []place) (unlock func()) {
+	stripes := lists.Map(places, func(p place) uint32 {
+		return (crc32.ChecksumIEEE([]byte(p.key)) + uint32(p.table[3])) % uint32(len(s.locks))
+	})
+	slices.Sort(stripes)
+	stripes = slices.Compact(stripes)
+	for _, i := range stripes {
+		s.locks[i].Lock()
+	}
+	return func() {
+		for _, i := range stripes {
+			s.locks[i].Unlock()
+		}
+	}
+}
+
+// pass returns when all that held a lock before the call have given it back.
+func (s *store) pass() {
+	for i := range s.locks {
+		func() {
+			s.locks[i].Lock()
+			defer s.locks[i].Unlock()
+		}()
+	}
+}
+
+// entry is the state of a locked partition.
+type entry struct {
+	place
+	state
+	version int64 // the timestamp of its row
+}
+
+// load returns the states of locked partitions.
+func (s *store) load(places []place) ([]entry, error) {
+	entries := make([]entry, len(places))
+	for i, p := range places {
+		x, version, err := s.read(p)
+		if err != nil {
+			return nil, err
+		}
+		x.expire(s.horizon.Load().Settled)
+		x.dropTruncated(s.TruncatedAt(p.table))
+		entries[i] = entry{p, x, version}
+	}
+	return entries, nil
+}
+
+// dropTruncated takes the change out of a mark from before a truncation. The mark still counts for the other partitions.
+func (s *state) dropTruncated(atMillis int64) {
+	if s.mark != nil && s.markedAt/1000 <= atMillis {
+		s.mark.change = nil
+	}
+}
+
+func (s *store) read(p place) (x state, version int64, err error) {
+	id := rowID(p.table)
+	at := row.Bound{Values: [][]byte{id[:]}, Inclusive: true}
+	it, err := s.Engine.Read(context.Background(), &request.Read{
+		Table: s.table, Keys: [][]byte{[]byte(p.key)}, Slices: []row.Slice{{Start: at, End: at}}, Now: s.Now().Unix(),
+	})
+	if err != nil {
+		return x, 0, err
+	}
+	defer it.Close()
+	if it.NextPartition() {
+		if c := s.cellOf(it.NextRow()); c != nil {
+			version = c.Timestamp
+			x, err = decodeState(bytes.Clone(c.Value))
+		}
+	}
+	return x, version, cmp.Or(it.Err(), err)
+}
+
+// cellOf returns the cell with the state, or nil if the row is not that of a state.
+func (s *store) cellOf(r *row.Row) *row.Cell {
+	if r == nil || r.Cell(s.legacy) != nil || len(r.Clustering[0]) != len(schema.UUID{}) {
+		return nil
+	}
+	return r.Cell(s.cell)
+}
+
+// appendRows appends the mutations that store some states.
+func (s *store) appendRows(ms []request.Mutation, entries []entry) []request.Mutation {
+	for i := range entries {
+		e := &entries[i]
+		key, id := []byte(e.key), rowID(e.table)
+		var b request.Builder
+		b.Reset(s.table, key, s.Token(key))
+		b.Row([][]byte{id[:]})
+		b.Cell(row.Cell{Column: s.cell, Value: appendState(make([]byte, 0, 256), &e.state), Timestamp: max(e.version+1, s.Count()), Local: row.NoLocal})
+		ms = append(ms, b.Mutation())
+	}
+	return ms
+}
+
+// save puts states into memory and the log, in one record with ms.
+func (s *store) save(entries []entry, ms []request.Mutation) error {
+	s.used.Store(true)
+	if _, err := s.Apply(s.appendRows(ms, entries)); err != nil {
+		return err
+	}
+	s.marks.note(entries, s.Clock.Now())
+	return nil
+}
+
+// saveSynced is save that returns when the record would survive a power cut.
+func (s *store) saveSynced(entries []entry, ms []request.Mutation) error {
+	if err := s.save(entries, ms); err != nil {
+		return err
+	}
+	return s.Engine.Sync()
+}
+
+// raise makes a higher horizon durable, and then lets it count.
+func (s *store) raise(to horizon) error {
+	s.raising.Lock()
+	defer s.raising.Unlock()
+	old := *s.horizon.Load()
+	h := horizon{Bar: max(old.Bar, to.Bar, to.Settled), Settled: max(old.Settled, to.Settled)}
+	if h == old {
+		return nil
+	}
+	e := entry{place: horizonPlace}
+	_, e.version, _ = s.read(horizonPlace) // a damaged row is overwritten as well as may be
+	e.promised.Time, e.accepted.Time = h.Bar, h.Settled
+	if err := s.saveSynced([]entry{e}, nil); err != nil {
+		return err
+	}
+	s.horizon.Store(&h)
+	return nil
+}
+
+// Obsolete reports whether a row of system.paxos holds a state, and whether that state says no more than the horizon.
+func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
+	c := s.cellOf(x)
+	if c == nil {
+		return false, false
+	}
+	st, err := decodeState(c.Value)
+	settled := s.horizon.Load().Settled
+	recent := len(st.rescued) > 0 && st.rescued[len(st.rescued)-1].Time > settled
+	return true, err == nil && rowID(schema.UUID(x.Clustering[0])) != horizonPlace.table && st.promised.Time <= settled && !recent
+}

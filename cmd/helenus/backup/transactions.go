@@ -1,0 +1,53 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+var errNotHeld = errors.New("transactions could not be held for the snapshot")
+
+// betweenTransactions calls snapshot while no transaction is under way, so that the backup has all of each or nothing. Each try
+// allows twice the time of the one before.
+func (c *Cluster) betweenTransactions(ctx context.Context, m *Manifest, try int, report *Report, snapshot func() error) error {
+	s, err := decodeSchema(m.Schema)
+	if err != nil {
+		return err
+	}
+	needed := false
+	for _, t := range s.ByID.All() {
+		needed = needed || t.Transactional() && slices.Contains(m.Keyspaces, t.Keyspace)
+	}
+	if needed && !c.hasAll() {
+		report.warnOnce("a node is down, so the backup may hold parts of the transactions that are under way")
+	}
+	if !needed || !c.hasAll() {
+		return snapshot()
+	}
+	for _, name := range m.Keyspaces { // leaves little to flush during the hold
+		if err := c.each(func(_ int, n *node) error { return n.Call(ctx, admin.FlushVerb.Name, admin.Names{Keyspace: name}, nil) }); err != nil {
+			return err
+		}
+	}
+	id := rand.Uint64() | 1
+	hold := func(ctx context.Context, seconds int) error {
+		if err := c.nodes[0].Call(ctx, admin.HoldTransactionsVerb.Name, admin.Hold{ID: id, Seconds: seconds}, nil); err != nil {
+			return fmt.Errorf("%w: %w", errNotHeld, err)
+		}
+		return nil
+	}
+	if err = hold(ctx, admin.MaxHoldSeconds>>(snapshotTries-1-try)); err == nil {
+		err = snapshot()
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime)
+	defer cancel()
+	if released := hold(ctx, 0); err == nil {
+		return released
+	}
+	return err
+}
