@@ -123,7 +123,7 @@ var floors = map[string]string{
 	".":                     "cmd/helenus/config cmd/helenus/instance storage/vfs",
 	"helenustest":           "cmd/helenus/config cmd/helenus/instance cmd/helenus/localring",
 	"cmd/helenus/localring": "cluster/cable cmd/helenus/config cmd/helenus/instance storage/vfs",
-	"cmd/helenus/console":   "cluster/admin cluster/metrics cmd/helenus/cqlsh/complete cmd/helenus/cqlsh/remote cql cql/client cql/latency cql/session cql/types cql/wire",
+	"cmd/helenus/console":   "cluster/admin cluster/metrics cmd/helenus/cqlsh/complete cmd/helenus/cqlsh/remote cmd/helenus/cqlsh/script cql cql/client cql/session cql/types cql/wire",
 	"cmd/helenus/config":    "cql cql/audit cql/auth cql/guardrail cql/schema cql/textfile",
 	"cmd/helenus/nodetool":  "cluster/admin cmd/helenus/progressbar cql cql/audit cql/certs cql/guardrail cql/textfile cql/types",
 	"cmd/helenus/backup":    "cluster cluster/admin cluster/ring cluster/system cmd/helenus/nodetool cmd/helenus/progressbar cql/schema cql/token storage/merge storage/row storage/sstable storage/vfs storage/folder",

@@ -40,7 +40,8 @@ const (
 
 // Options connect a Console to its node.
 type Options struct {
-	Node Node
+	Node      Node
+	Inspector Inspector
 	// Memory is charged for the console's copies of statements and answers.
 	Memory *ram.Pool
 	// Reach returns an error if the visitor could not connect to the CQL port now.
@@ -84,7 +85,11 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 	case "cluster":
 		return with(ctx, k.body, k.cluster)
 	case "load":
-		return k.load()
+		return k.load(), nil
+	case "vitals":
+		return k.opts.Inspector.Vitals(ctx), nil
+	case "checkup":
+		return k.checkup(ctx)
 	case "sizes":
 		return with(ctx, k.body, k.sizes)
 	case "login":
@@ -116,7 +121,7 @@ func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A)
 // ServeCall implements admin.Console.
 func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visitor) {
 	k := &call{Console: c, visitor: v, key: r.Header.Get("Console-Session"), account: new(ram.Ledger).Open(c.opts.Memory)}
-	defer k.account.Close()
+	defer func() { k.account.Close() }() // a query may replace it
 	defer c.calls.Add(-1)
 	var result any
 	err := error(&refusal{http.StatusServiceUnavailable, admin.KindFailed, "too many calls of the console at a time"})

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/complete"
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/remote"
+	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/script"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/lists"
@@ -21,6 +23,8 @@ import (
 
 const (
 	maxPageRows = 5000
+	// maxPageBytes bounds the values of a page that has several rows, because a browser is slow to take more.
+	maxPageBytes = 2 << 20
 	// cellBytes is the memory of a cell beside its texts.
 	cellBytes = 96
 	// maxCompleted bounds the text around the cursor, because it is parsed again for each keyword.
@@ -43,6 +47,8 @@ type page struct {
 	Warnings []string `json:"warnings,omitempty"`
 	TraceID  string   `json:"trace,omitempty"`
 	Keyspace string   `json:"keyspace"` // in use
+	// PageRows is the size that the page was read with. It is less than was asked for if the rows are wide.
+	PageRows int32 `json:"page_rows"`
 }
 
 type column struct {
@@ -50,32 +56,65 @@ type column struct {
 	Type string `json:"type"`
 }
 
-func (k *call) query(ctx context.Context, a statement) (p page, err error) {
+// query reads a page again with fewer rows while it is too large. It does that only for statements that change nothing.
+func (k *call) query(ctx context.Context, a statement) (page, error) {
+	for repeatable := onlyReads(a.Text); ; {
+		res, p, err := k.execute(ctx, a)
+		rows := int64(len(res.Rows))
+		bytes := lists.Sum(res.Rows, func(row [][]byte) int64 { return lists.Sum(row, func(v []byte) int64 { return int64(len(v)) }) })
+		if err == nil && repeatable && bytes > maxPageBytes && rows > 1 && rows <= int64(a.Rows) {
+			a.Rows = int32(max(rows*maxPageBytes/bytes, 1))
+		} else {
+			if err == nil {
+				err = p.fill(&res, k.account)
+			}
+			if !repeatable || !lacksMemory(err) || a.Rows == 1 {
+				return p, err
+			}
+			a.Rows = max(a.Rows/4, 1)
+		}
+		k.account.Close()
+		k.account = new(ram.Ledger).Open(k.opts.Memory)
+		if err := k.account.Take(copies * len(k.body)); err != nil {
+			return page{}, err
+		}
+	}
+}
+
+func onlyReads(text string) bool {
+	first := script.Tokens(text[:min(len(text), maxCompleted)])
+	return len(first) > 0 && slices.ContainsFunc([]string{"SELECT", "DESC", "DESCRIBE"}, first[0].Is)
+}
+
+// lacksMemory reports whether the server or the console was refused memory for a request. The protocol has no code for that.
+func lacksMemory(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && strings.Contains(e.Message, "memory_limit leaves for requests")
+}
+
+// execute sends a statement once. The page lacks what fill adds.
+func (k *call) execute(ctx context.Context, a statement) (res client.Result, p page, err error) {
 	level, ok := cql.ParseConsistency(cmp.Or(a.Consistency, "ONE"))
 	if !ok {
-		return p, badArguments("there is no such consistency level")
+		return res, p, badArguments("there is no such consistency level")
 	}
 	if a.Rows < 1 || a.Rows > maxPageRows {
-		return p, badArguments("a page has 1 to %d rows", maxPageRows)
+		return res, p, badArguments("a page has 1 to %d rows", maxPageRows)
 	}
 	var flags wire.Flags
 	if a.Trace {
 		flags = wire.FlagTracing
 	}
-	var res client.Result
+	p.PageRows = a.Rows
 	err = k.inSession(ctx, func(s *remote.Session) (err error) {
 		res, err = s.Execute(ctx, a.Text, wire.QueryParams{Consistency: level, PageSize: a.Rows, PagingState: a.Page}, flags)
 		p.Keyspace = s.Keyspace()
 		return err
 	})
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || errors.Is(err, net.ErrClosed) {
-		return p, fmt.Errorf("the CQL server has closed the connection, so the statement may or may not have run: %w", err)
+		return res, p, fmt.Errorf("the CQL server has closed the connection, so the statement may or may not have run: %w", err)
 	}
-	if err != nil {
-		return p, err
-	}
-	err = p.fill(&res, k.account)
-	return p, err
+	return res, p, err
 }
 
 func (p *page) fill(res *client.Result, account ram.Account) error {
@@ -129,8 +168,11 @@ func (k *call) complete(ctx context.Context, a cursor) (choices []string, err er
 	described := strings.Fields("AGGREGATE CLUSTER FUNCTION INDEX KEYSPACE KEYSPACES MATERIALIZED SCHEMA TABLE TABLES TYPE")
 	err = k.inSession(ctx, func(s *remote.Session) error {
 		c := complete.Completer{
-			Session: s, First: strings.Fields("ALTER APPLY BEGIN CREATE DELETE DESCRIBE DROP EXPLAIN GRANT INSERT LIST REVOKE SELECT TRUNCATE UPDATE USE"),
-			Commands: map[string][]string{"DESC": described, "DESCRIBE": described},
+			Session: s, First: strings.Fields("ALTER APPLY BEGIN CONSISTENCY CREATE DELETE DESCRIBE DROP EXPLAIN GRANT INSERT LIST REVOKE SELECT TRACING TRUNCATE UPDATE USE"),
+			Commands: map[string][]string{
+				"DESC": described, "DESCRIBE": described, "TRACING": {"ON", "OFF"},
+				"CONSISTENCY": strings.Fields("ALL ANY EACH_QUORUM LOCAL_ONE LOCAL_QUORUM LOCAL_SERIAL ONE QUORUM SERIAL THREE TWO"),
+			},
 		}
 		_, choices = c.Complete(ctx, a.Before, a.After)
 		return nil

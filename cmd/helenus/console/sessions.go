@@ -218,11 +218,11 @@ func (k *call) isSuperuser(ctx context.Context, l *login) bool {
 	return k.opts.Superuser == nil || k.opts.Superuser(ctx, l.role, l.from)
 }
 
-// needSuperuser guards what shows keys and values of all tables, whatever their permissions and masks.
+// needSuperuser guards the checklist, and what shows keys and values of all tables, whatever their permissions and masks.
 func (k *call) needSuperuser(ctx context.Context) error {
 	l, err := k.session()
 	if err == nil && !k.isSuperuser(ctx, l) {
-		return &refusal{http.StatusOK, admin.KindRefused, "only a superuser sees the keys and statements of others"}
+		return &refusal{http.StatusOK, admin.KindRefused, "only a superuser sees the checklist, and the keys and statements of others"}
 	}
 	return err
 }

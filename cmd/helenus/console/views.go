@@ -8,7 +8,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metrics"
-	"github.com/helenusdb/helenus/cql/latency"
 )
 
 // Node is what the console asks of a node. Only Sample shows keys, and nothing changes the node.
@@ -18,10 +17,15 @@ type Node interface {
 	DescribeCluster() admin.Cluster
 	NetStats() admin.NetStats
 	Repairs() []admin.RepairSession
-	Info() (admin.Info, error)
-	CompactionStats() (admin.CompactionStats, error)
 	Metrics() *metrics.Node
 	Sample(ctx context.Context, s admin.Sampling) (admin.Samples, error)
+}
+
+// Inspector tells how this node and the others are.
+type Inspector interface {
+	OwnVitals() admin.Vitals
+	Vitals(context.Context) admin.ClusterVitals
+	Checkup(context.Context) admin.Checkup
 }
 
 const (
@@ -57,6 +61,16 @@ func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterVie
 	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, n.Repairs(), k.opts.Migration()}, err
 }
 
+// checkup needs a superuser's login where nodetool does. Without logins it needs no session, so that a visit sends no statement.
+func (k *call) checkup(ctx context.Context) (admin.Checkup, error) {
+	if k.opts.Superuser != nil {
+		if err := k.needSuperuser(ctx); err != nil {
+			return admin.Checkup{}, err
+		}
+	}
+	return k.opts.Inspector.Checkup(ctx), nil
+}
+
 // tableSize is what a table takes on this node, in bytes.
 type tableSize struct {
 	Keyspace string `json:"keyspace"`
@@ -82,64 +96,22 @@ func (k *call) sizes(_ context.Context, a admin.KeyspaceArguments) ([]tableSize,
 	return out, nil
 }
 
-// loadView is the node at one moment. Counts are totals since its start, and the page makes rates of them.
+// loadView is this node at one moment, with the tables that have the largest partitions.
 type loadView struct {
-	At      int64 `json:"at"`      // milliseconds since 1970
-	Started int64 `json:"started"` // seconds since 1970
-
-	Reads        requests `json:"reads"`
-	Writes       requests `json:"writes"`
-	Timeouts     int64    `json:"timeouts"`
-	Unavailables int64    `json:"unavailables"`
-	Failures     int64    `json:"failures"`
-
-	Heap          int64 `json:"heap"`
-	Memtables     int64 `json:"memtables"`
-	RequestMemory int64 `json:"request_memory"`
-
-	Compactions admin.CompactionStats `json:"compactions"`
-	Large       []tableSize           `json:"large"`
+	admin.Vitals
+	Large []tableSize `json:"large"`
 }
 
-// requests has a count, and the latencies of the last minutes in milliseconds: 0 if none was measured.
-type requests struct {
-	Count int64   `json:"count"`
-	P50   float64 `json:"p50"`
-	P99   float64 `json:"p99"`
-}
-
-func summarize(s *latency.Summary) requests {
-	return requests{s.Count, s.Quantile(0.5) / 1e6, s.Quantile(0.99) / 1e6}
-}
-
-func (k *call) load() (loadView, error) {
-	info, err := k.opts.Node.Info()
-	if err != nil {
-		return loadView{}, err
-	}
-	m := k.opts.Node.Metrics()
-	v := loadView{At: time.Now().UnixMilli(), Started: info.Generation, Heap: info.HeapUsed, RequestMemory: k.opts.Memory.Used(), Large: []tableSize{}}
-	v.Compactions, _ = k.opts.Node.CompactionStats() // a node in memory has none
-	var reads, writes latency.Summary
-	for i := range m.Requests {
-		r := &m.Requests[i]
-		if r.Kind == "Write" || r.Kind == "CASWrite" {
-			writes.Merge(&r.Latency)
-		} else {
-			reads.Merge(&r.Latency)
-		}
-		v.Timeouts, v.Unavailables, v.Failures = v.Timeouts+r.Timeouts, v.Unavailables+r.Unavailables, v.Failures+r.Failures
-	}
-	v.Reads, v.Writes = summarize(&reads), summarize(&writes)
-	for i := range m.Tables {
-		size := sizeOf(&m.Tables[i])
-		if v.Memtables += size.Memtable; size.Largest > 0 {
+func (k *call) load() loadView {
+	v, tables := loadView{k.opts.Inspector.OwnVitals(), []tableSize{}}, k.opts.Node.Metrics().Tables
+	for i := range tables {
+		if size := sizeOf(&tables[i]); size.Largest > 0 {
 			v.Large = append(v.Large, size)
 		}
 	}
 	slices.SortStableFunc(v.Large, func(a, b tableSize) int { return cmp.Compare(b.Largest, a.Largest) })
 	v.Large = v.Large[:min(len(v.Large), listed)]
-	return v, nil
+	return v
 }
 
 type slowRead struct {

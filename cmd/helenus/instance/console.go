@@ -19,7 +19,7 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 	if port.onlyTLS = t.certs != nil && !t.certs.optional && t.tlsPort == 0; port.onlyTLS {
 		port.onlyCertificates = cfg.ClientEncryption.RequireClientAuth == "true"
 	}
-	o := console.Options{Node: node, Memory: t.memory, Connect: t.connect, SlowReads: t.sessions.SlowReads, Migration: t.migration.Progress}
+	o := console.Options{Node: node, Inspector: node.Inspector, Memory: t.memory, Connect: t.connect, SlowReads: t.sessions.SlowReads, Migration: t.migration.Progress}
 	o.Reach = func(v admin.Visitor) error {
 		if !t.Running() {
 			return errNoCQL

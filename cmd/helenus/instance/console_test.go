@@ -70,7 +70,7 @@ func TestConsoleIsAClient(t *testing.T) {
 	s.run(boss, createKeyspace, createTable, createAlice, "GRANT SELECT ON ks.t TO alice")
 	b := s.openTab(nil)
 	contains(t, b.call("cluster", arguments{}), `"up":true`)
-	for _, name := range []string{"query", "complete", "slow", "hot"} {
+	for _, name := range []string{"query", "complete", "slow", "hot", "checkup"} {
 		contains(t, b.call(name, arguments{"text": localKey, "rows": 1}), noLogin)
 	}
 	contains(t, b.login("mallory"), "password are incorrect")
@@ -81,6 +81,7 @@ func TestConsoleIsAClient(t *testing.T) {
 	contains(t, b.query("SELECT * FROM ks.t WHERE v = 'x' ALLOW FILTERING"), "Guardrail allow_filtering violated")
 	contains(t, b.call("slow", nil), "only a superuser")
 	contains(t, b.call("hot", nil), "only a superuser")
+	contains(t, b.call("checkup", nil), "only a superuser")
 	contains(t, s.tool(0, "clientstats --all"), "alice", "Helenus console")
 	s.tool(0, "disableauditlog")
 	files, _ := filepath.Glob(filepath.Join(logs, "*.log"))
@@ -103,6 +104,7 @@ func TestConsoleIsAClient(t *testing.T) {
 	s.run(boss, "CREATE ROLE bob WITH LOGIN = true AND SUPERUSER = true AND PASSWORD = 'bob'")
 	b.login("bob")
 	contains(t, b.call("slow", nil), "200 [")
+	contains(t, b.call("checkup", nil), `"name":"logins"`)
 	s.run(boss, "ALTER ROLE bob WITH SUPERUSER = false")
 	contains(t, b.call("slow", nil), "only a superuser")
 }
@@ -162,6 +164,36 @@ func TestConsoleBadInput(t *testing.T) {
 	}
 	contains(t, b.query(localKey), answered)
 	eventually(t, "the memory to come back", func() bool { return strings.Contains(b.call("load", nil), `"request_memory":0,`) })
+}
+
+func TestConsolePagesOfWideRows(t *testing.T) {
+	s := startSite(t, 1, "memory_limit: 128MiB\n")
+	b, c := s.openTab(nil), s.login("")
+	b.login("")
+	s.run(c, createKeyspace, createTable)
+	const rows = 110
+	for k := range rows {
+		s.run(c, fmt.Sprintf("INSERT INTO ks.t (k, v) VALUES (%d, '%s')", k, strings.Repeat("x", 100_000)))
+	}
+	// The first size needs too much memory, and the second only too many bytes.
+	for _, size := range []int{100, 30} {
+		var next []byte
+		seen := 0
+		for first := true; first || next != nil; first = false {
+			var p struct {
+				Rows [][]any
+				Next []byte
+			}
+			answer := b.call("query", arguments{"text": "/* wide */ select * FROM ks.t", "rows": size, "page": next})
+			check(t, json.Unmarshal([]byte(strings.TrimPrefix(answer, "200 ")), &p))
+			if seen, next = seen+len(p.Rows), p.Next; len(p.Rows) > 21 || first && len(p.Rows) < 5 {
+				t.Fatalf("a page of %d rows: %.200s", len(p.Rows), answer)
+			}
+		}
+		if seen != rows {
+			t.Errorf("%d rows in pages of at most %d", seen, size)
+		}
+	}
 }
 
 func TestConsoleOff(t *testing.T) {

@@ -77,7 +77,7 @@ export type Cell = null | string | [text: string, json: string];
 
 export interface Column { name: string; type: string }
 
-export interface Page { columns: Column[]; rows: Cell[][]; next?: string; warnings?: string[]; trace?: string; keyspace: string }
+export interface Page { columns: Column[]; rows: Cell[][]; next?: string; warnings?: string[]; trace?: string; keyspace: string; page_rows: number }
 
 export interface Statement { text: string; rows: number; consistency?: string; page?: string; trace?: boolean }
 
@@ -91,16 +91,20 @@ export function query(statement: Statement, signal?: AbortSignal): Promise<Page>
   return inSession<Page>("query", statement, signal);
 }
 
+/** queryWhole returns all rows of a statement as one page. */
+export async function queryWhole(statement: Omit<Statement, "rows">, signal?: AbortSignal): Promise<Page> {
+  const whole = await query({ ...statement, rows: maxPageRows }, signal);
+  while (whole.next) {
+    const { rows, next } = await query({ ...statement, rows: whole.page_rows, page: whole.next, trace: false }, signal);
+    whole.rows.push(...rows);
+    whole.next = next;
+  }
+  return whole;
+}
+
 /** lookUp returns all rows of a statement as texts. */
 export async function lookUp(text: string): Promise<string[][]> {
-  const rows: string[][] = [];
-  let page: string | undefined;
-  do {
-    const answer = await query({ text, rows: maxPageRows, page });
-    rows.push(...answer.rows.map((row) => row.map(textOf)));
-    page = answer.next;
-  } while (page);
-  return rows;
+  return (await queryWhole({ text })).rows.map((row) => row.map(textOf));
 }
 
 /** Size is what a table takes on this node, in bytes. */

@@ -1,9 +1,13 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { call } from "./api";
-import { bytes, count, number } from "./format";
-import { Card, colour, pollTime, Problem, Progress, useAnswer } from "./parts";
+import { isSystem } from "./catalog";
+import { Checklist } from "./checklist";
+import { colourOf, keepColours } from "./colours";
+import { bytes, count, duration, number } from "./format";
+import { Card, pollTime, Problem, Progress, useAnswer } from "./parts";
 import { type Owner, Ring, type Token } from "./ring";
+import type { NodeVitals } from "./vitals";
 
 interface Member extends Owner { port: number; data_center: string; rack: string; state: string; load: number; tokens: number; owns: number }
 
@@ -26,17 +30,30 @@ interface Cluster {
 
 const sorted = (names: string[]): string[] => [...new Set(names)].sort();
 
-function NodeBox({ node, self, effective }: { node: Member; self: boolean; effective: boolean }): VNode {
+/** clockOf says how a node's clock compares with that of the node that serves the page. */
+function clockOf(ahead: number): VNode {
+  const seconds = Math.abs(ahead) / 1000;
+  return seconds <= 1 ? <>in step</> : <span class="bad">{duration(seconds)} {ahead > 0 ? "ahead" : "behind"}</span>;
+}
+
+function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
   const state = node.state.toLowerCase();
+  const vitals = node.up ? told?.vitals : undefined;
+  const figures = {
+    Owns: `${(node.owns * 100).toFixed(1)}%`,
+    Load: node.load >= 0 && bytes(node.load),
+    Tokens: `${node.tokens}`,
+    Version: told?.silence === "earlier version" ? "earlier" : vitals?.version,
+    Uptime: vitals && duration(vitals.uptime),
+    Clock: node.up && told?.clock_ahead_ms !== undefined && clockOf(told.clock_ahead_ms),
+    "Free disk": vitals && (vitals.in_memory ? "in memory" : bytes(vitals.disk_free)),
+    "Hints held": vitals && (vitals.hints ? <span class="busy">{bytes(vitals.hints)}</span> : "none"),
+  };
   return (
-    <li class={`node ${colour(node.index)}`}>
-      <h4>{node.address}{self && <span class="faint"> this node</span>}</h4>
+    <li class={`node ${colourOf(node.host_id)}`}>
+      <h4>{node.address}{told?.self && <span class="faint"> this node</span>}</h4>
       <span class={`state ${!node.up ? "bad" : state === "normal" ? "good" : "busy"}`}>{node.up ? "up" : "down"}, {state}</span>
-      <dl>
-        <div><dt>Owns</dt><dd>{effective ? `${(node.owns * 100).toFixed(1)}%` : "?"}</dd></div>
-        <div><dt>Load</dt><dd>{node.load < 0 ? "?" : bytes(node.load)}</dd></div>
-        <div><dt>Tokens</dt><dd>{node.tokens}</dd></div>
-      </dl>
+      <dl>{Object.entries(figures).map(([name, value]) => <div><dt>{name}</dt><dd>{value || <span class="faint">–</span>}</dd></div>)}</dl>
       <code class="faint">{node.host_id}</code>
     </li>
   );
@@ -73,17 +90,30 @@ function LiveMigration({ of }: { of: Migration }): VNode {
   );
 }
 
-export function ClusterView({ self }: { self: string }): VNode {
-  const [keyspace, setKeyspace] = useState("");
-  const { value: cluster, error } = useAnswer(() => call<Cluster>("cluster", { keyspace }), [keyspace], pollTime);
-  if (!cluster) return <Problem text={error} />;
-  const nodes = cluster.nodes.map((n, index) => ({ ...n, index }));
+const replicated = (cluster: Cluster): string[] => sorted(cluster.keyspaces.filter((k) => k.class !== "LocalStrategy").map((k) => k.keyspace));
+
+/** readCluster gives the ownership of the first keyspace of users if the keyspaces differ in it, or if the chosen one is gone. */
+async function readCluster(keyspace: string): Promise<{ cluster: Cluster; keyspace: string }> {
+  let cluster = await call<Cluster>("cluster", { keyspace });
+  if (!cluster.ownership_effective) {
+    keyspace = replicated(cluster).find((k) => !isSystem(k)) ?? "";
+    cluster = await call<Cluster>("cluster", { keyspace });
+  }
+  keepColours(cluster.nodes);
+  return { cluster, keyspace };
+}
+
+export function ClusterView({ vitals }: { vitals: NodeVitals[] }): VNode {
+  const [chosen, setChosen] = useState("");
+  const { value, error } = useAnswer(() => readCluster(chosen), [chosen], pollTime);
+  if (!value) return <Problem text={error} />;
+  const { cluster, cluster: { nodes }, keyspace } = value;
   const chooser = (
     <label>
       Ownership of{" "}
-      <select value={keyspace} onChange={(e) => setKeyspace(e.currentTarget.value)}>
-        <option value="">{keyspace || cluster.ownership_effective ? "all keyspaces" : "choose a keyspace"}</option>
-        {sorted(cluster.keyspaces.filter((k) => k.class !== "LocalStrategy").map((k) => k.keyspace)).map((k) => <option>{k}</option>)}
+      <select value={replicated(cluster).includes(chosen) ? chosen : keyspace} onChange={(e) => setChosen(e.currentTarget.value)}>
+        {(chosen || !keyspace) && <option value="">all keyspaces</option>}
+        {replicated(cluster).map((k) => <option>{k}</option>)}
       </select>
     </label>
   );
@@ -96,14 +126,14 @@ export function ClusterView({ self }: { self: string }): VNode {
       {sorted(nodes.map((n) => n.data_center)).map((dc, i) => {
         const here = nodes.filter((n) => n.data_center === dc);
         return (
-          <Card title={`Data center ${dc}`} same={`nodetool status ${keyspace}`.trim()} tools={i === 0 && chooser}>
+          <Card title={`Data center ${dc}`} same={[`nodetool status ${keyspace}`.trim(), "nodetool vitals"]} tools={i === 0 && chooser}>
             <div class="center">
               <Ring owners={here} tokens={cluster.ring ?? []} partitioner={cluster.partitioner} />
               <div class="racks">
                 {sorted(here.map((n) => n.rack)).map((rack) => (
-                  <section class="rack">
+                  <section class="rack" style={{ "--nodes": here.filter((n) => n.rack === rack).length }}>
                     <h3>Rack {rack}</h3>
-                    <ul>{here.filter((n) => n.rack === rack).map((n) => <NodeBox node={n} self={n.address === self} effective={cluster.ownership_effective} />)}</ul>
+                    <ul>{here.filter((n) => n.rack === rack).map((n) => <NodeBox node={n} told={vitals.find((v) => v.host_id === n.host_id)} />)}</ul>
                   </section>
                 ))}
               </div>
@@ -111,6 +141,7 @@ export function ClusterView({ self }: { self: string }): VNode {
           </Card>
         );
       })}
+      <Checklist ring={nodes.map((n) => `${n.host_id} ${n.up} ${n.state}`).join()} />
       <div class="pair">
         <Moves cluster={cluster} />
         <Card title="Repairs" same="nodetool repair_admin list">

@@ -11,10 +11,10 @@ export const grammar = {
   name: quoted,
   number: /\b(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|0x[\da-f]*|\d+(?:\.\d+)?(?:e[+-]?\d+)?|true|false|null|nan|infinity)\b/i,
   keyword: new RegExp(`\\b(?:${(
-    "add aggregate all allow alter analyze and ann apply as asc batch begin between by called clustering contains create custom delete desc describe distinct " +
-    "drop exists explain filtering from function grant group if in index input insert into is json key keyspace keyspaces language like limit login masked " +
+    "add aggregate all allow alter analyze and ann apply as asc batch begin between by called clustering commit consistency contains create custom delete desc describe distinct " +
+    "drop end exists explain filtering from function grant group if in index input insert into is json key keyspace keyspaces language let like limit login masked " +
     "materialized modify not of on or order partition password per permissions primary rename replace returns revoke role roles schema select set static " +
-    "superuser table tables to token truncate ttl type unlogged update use using values view where with"
+    "superuser table tables then to token tracing transaction truncate ttl type unlogged update use using values view where with"
   ).replaceAll(" ", "|")})\\b`, "i"),
   type: /\b(?:ascii|bigint|blob|boolean|counter|date|decimal|double|duration|float|frozen|inet|int|list|map|smallint|text|time(?:stamp|uuid)?|tinyint|tuple|uuid|varchar|varint|vector)\b/i,
 };
@@ -31,23 +31,42 @@ export function* tokens(text: string): Generator<Piece> {
   }
 }
 
-/** statements cuts a text at the semicolons outside of batches. The pieces lack them. */
+/** isCommand reports whether a statement is one of the commands of cqlsh that the page takes. */
+export const isCommand = (statement: string): boolean => /^(?:consistency|tracing)\b/i.test(statement);
+
+/** statements cuts a text at the semicolons outside of batches and transactions. The pieces lack them. A command also ends with its line. */
 export function statements(text: string): Piece[] {
   const spans: Span[] = [];
   let open: Span | undefined;
-  let inBatch = false;
+  let block: "batch" | "transaction" | undefined;
+  let command = false;
+  let last = "";
   for (const t of tokens(text)) {
-    if (t.text === ";" && !inBatch) {
+    const word = t.text.toLowerCase();
+    if (open && command && text.slice(open.end, t.start).includes("\n")) open = undefined;
+    if (word === ";" && !block) {
       open = undefined;
     } else if (open) {
       open.end = t.end;
-      inBatch &&= !/^apply$/i.test(t.text);
+      if (word === "transaction" && last === "begin") block = "transaction";
+      else if (block === "batch" ? word === "apply" : word === "transaction" && (last === "commit" || last === "apply")) block = undefined;
     } else {
       spans.push((open = { start: t.start, end: t.end }));
-      inBatch = /^begin$/i.test(t.text);
+      block = word === "begin" ? "batch" : undefined;
+      command = isCommand(word);
     }
+    last = word;
   }
   return spans.map((s) => ({ ...s, text: text.slice(s.start, s.end) }));
+}
+
+/** statementAt returns the statement around a place or on its line. On an empty line, that is the statement before it. */
+export function statementAt(text: string, at: number): Piece | undefined {
+  const all = statements(text);
+  const after = all.find((s) => s.start > at);
+  const before = all.filter((s) => s.start <= at).at(-1);
+  const oneLine = (from: number, to: number): boolean => !text.slice(from, to).includes("\n");
+  return before && (oneLine(before.end, at) || !after || !oneLine(at, after.start)) ? before : after;
 }
 
 /** placeOf returns the part of a statement that an error is about. That is all of it if the message does not tell. */
@@ -69,6 +88,8 @@ const reserved = new Set((
   "infinity insert into is keyspace limit materialized modify nan norecursive not null of on or order primary rename revoke schema select set table to " +
   "token truncate unlogged update use using view where with"
 ).split(" "));
+
+export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 /** ident quotes a name where CQL needs that. */
 export function ident(name: string): string {

@@ -6,12 +6,14 @@ import { languages, tokenizeText } from "prism-code-editor/prism";
 import "prism-code-editor/layout.css";
 import "prism-code-editor/autocomplete.css";
 import { inSession } from "./api";
-import { grammar, type Span, statements, tokens } from "./cql";
+import { grammar, type Span, statementAt, statements, tokens } from "./cql";
 
 languages.cql = grammar;
 
 /** The node completes so many characters on each side of the cursor. */
 const maxCompleted = 1300;
+/** In a longer text, finding the statement at the cursor would slow down each key. */
+const maxShaded = 50_000;
 
 /** Code shows CQL in the editor's colours. */
 export function Code({ text }: { text: string }): VNode {
@@ -45,21 +47,25 @@ function completions(): CompletionSource {
   };
 }
 
-export function openEditor(container: HTMLElement): PrismEditor {
+export function openEditor(container: HTMLElement, value: string): PrismEditor {
   registerCompletions(["cql"], { sources: [completions()] });
   const filter = (typed: string, option: string): [number, number[]] | undefined =>
     option.toLowerCase().startsWith(typed.toLowerCase()) ? [0, [0, typed.length]] : undefined;
-  const editor = createEditor(container, { language: "cql", value: "", wordWrap: true }, cursorPosition(), autoComplete({ filter }));
+  const editor = createEditor(container, { language: "cql", value, wordWrap: true }, cursorPosition(), autoComplete({ filter }));
   editor.textarea.ariaLabel = "Statements";
   editor.textarea.placeholder = "SELECT * FROM system.local;";
-  editor.on("update", () => underline(editor));
+  editor.on("update", () => mark(editor, "wrong"));
+  editor.on("selectionChange", ([start, end], text) => {
+    const several = start === end && text.length <= maxShaded && statements(text).length > 1;
+    mark(editor, "current", several ? statementAt(text, start) : undefined);
+  });
   return editor;
 }
 
-/** underline marks a part of the editor's text as wrong, or none. */
-export function underline(editor: PrismEditor, span?: Span): void {
+/** mark shows a part of the editor's text as wrong, or as the statement at the cursor. Without a span it removes that mark. */
+export function mark(editor: PrismEditor, as: "wrong" | "current", span?: Span): void {
   if (!("highlights" in CSS)) return;
-  CSS.highlights.delete("wrong");
+  CSS.highlights.delete(as);
   if (!span) return;
   const range = new Range();
   let at = 0;
@@ -70,5 +76,5 @@ export function underline(editor: PrismEditor, span?: Span): void {
       if (at < span.end && span.end <= at + node.length) range.setEnd(node, span.end - at);
     }
   }
-  CSS.highlights.set("wrong", new Highlight(range));
+  CSS.highlights.set(as, new Highlight(range));
 }

@@ -12,6 +12,12 @@ export function count(n: number, noun: string): string {
   return `${number(n)} ${noun}${n === 1 ? "" : "s"}`;
 }
 
+/** duration names a number of seconds in its largest fitting unit. */
+export function duration(seconds: number): string {
+  const [unit, length] = ([["days", 86_400], ["h", 3600], ["min", 60]] as const).find(([, length]) => seconds >= 2 * length) ?? ["s", 1];
+  return `${Math.floor(seconds / length)} ${unit}`;
+}
+
 export function clock(ms: number): string {
   return new Date(ms).toLocaleTimeString("en-GB");
 }

@@ -1,64 +1,51 @@
 import type { VNode } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { access, call, inSession, type Size } from "./api";
 import { bytes, clock, cut, messageOf, number } from "./format";
 import { type Answer, Card, pollTime, Problem, Progress, Table, useAnswer } from "./parts";
 import { Plot } from "./plot";
-
-interface Requests { count: number; p50: number; p99: number }
-
-/** Load is loadView of views.go. */
-interface Load {
-  at: number;
-  started: number;
-  reads: Requests;
-  writes: Requests;
-  timeouts: number;
-  unavailables: number;
-  failures: number;
-  heap: number;
-  memtables: number;
-  request_memory: number;
-  compactions: {
-    pending_tasks: Record<string, number> | null;
-    compactions_completed: number;
-    active_compactions: { compaction_type: string; keyspace: string; table: string; completed: number; total: number; unit: string }[] | null;
-  };
-  large: Size[];
-}
+import type { Moment, Vitals } from "./vitals";
 
 type Samples = Record<"READS" | "WRITES" | "WRITE_SIZE", { table: string; value: string; count: number }[]>;
 
-/** The plots reach back so many milliseconds. */
-const keptTime = 10 * 60_000;
+type Figure = (v: Vitals) => number;
 
-function Plots({ past }: { past: Load[] }): VNode {
-  const times = past.map((l) => l.at / 1000);
-  const rate = (total: (l: Load) => number): (number | null)[] => past.map((l, i) => {
-    const last = past[i - 1];
-    return last?.started === l.started ? ((total(l) - total(last)) * 1000) / (l.at - last.at) : null;
+const sum = (numbers: number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+/** Plots draws the nodes of the moments together. one names the node if they hold only a chosen one. */
+function Plots({ past, one }: { past: Moment[]; one?: string }): VNode {
+  const times = past.map((m) => m.at / 1000);
+  const told = past.map((m) => m.nodes.flatMap((n) => n.vitals ?? []));
+  const line = (of: (all: Vitals[]) => number | null): (number | null)[] => told.map((all) => (all.length ? of(all) : null));
+  // Each node has a rate of its own, so that one that comes or goes makes no jump.
+  const rate = (total: Figure): (number | null)[] => past.map((m, i) => {
+    const rates = m.nodes.flatMap(({ host_id, vitals: now }) => {
+      const last = past[i - 1]?.nodes.find((n) => n.host_id === host_id)?.vitals;
+      return now && last?.started === now.started && last.at < now.at ? ((total(now) - total(last)) * 1000) / (now.at - last.at) : [];
+    });
+    return rates.length ? sum(rates) : null;
   });
-  const latency = (pick: (l: Load) => number): (number | null)[] => past.map((l) => pick(l) || null);
-  const mebibytes = (pick: (l: Load) => number): number[] => past.map((l) => pick(l) / 2 ** 20);
-  const scrape = `curl ${location.origin}/metrics`;
+  const slowest = (figure: Figure): (number | null)[] => line((all) => Math.max(...all.map(figure)) || null);
+  const fullest = (figure: Figure): (number | null)[] => line((all) => figure(all.reduce((a, b) => (b.heap / b.memory_limit > a.heap / a.memory_limit ? b : a))) / 2 ** 20);
+  const total = (figure: Figure): (number | null)[] => line((all) => sum(all.map(figure)));
   const ms = (n: number): string => `${number(n)} ms`;
   return (
     <div class="plots">
-      <Plot title="Requests a second" same={scrape} times={times} show={number}
-        lines={{ Reads: rate((l) => l.reads.count), Writes: rate((l) => l.writes.count) }} />
-      <Plot title="Read latency" same="nodetool proxyhistograms" times={times} show={ms}
-        lines={{ Median: latency((l) => l.reads.p50), "99th percentile": latency((l) => l.reads.p99) }} />
-      <Plot title="Write latency" same="nodetool proxyhistograms" times={times} show={ms}
-        lines={{ Median: latency((l) => l.writes.p50), "99th percentile": latency((l) => l.writes.p99) }} />
-      <Plot title="Errors a second" same={scrape} times={times} show={number}
-        lines={{ Timeouts: rate((l) => l.timeouts), Unavailable: rate((l) => l.unavailables), Failures: rate((l) => l.failures) }} />
-      <Plot title="Memory" same="nodetool info" times={times} show={(n) => `${number(n)} MiB`}
-        lines={{ Heap: mebibytes((l) => l.heap), Memtables: mebibytes((l) => l.memtables), Requests: mebibytes((l) => l.request_memory) }} />
-      <Plot title="Compactions" same="nodetool compactionstats" times={times} show={number}
+      <Plot title="Requests a second" of={one ?? "all nodes"} times={times} show={number}
+        lines={{ Reads: rate((v) => v.reads.count), Writes: rate((v) => v.writes.count) }} />
+      <Plot title="Read latency" of={one ?? "slowest node"} times={times} show={ms}
+        lines={{ Median: slowest((v) => v.reads.p50), "99th percentile": slowest((v) => v.reads.p99) }} />
+      <Plot title="Write latency" of={one ?? "slowest node"} times={times} show={ms}
+        lines={{ Median: slowest((v) => v.writes.p50), "99th percentile": slowest((v) => v.writes.p99) }} />
+      <Plot title="Errors a second" of={one ?? "all nodes"} times={times} show={number}
+        lines={{ Timeouts: rate((v) => v.timeouts), Unavailable: rate((v) => v.unavailables), Failures: rate((v) => v.failures) }} />
+      <Plot title="Memory" of={one ?? "fullest node"} times={times} show={(n) => `${number(n)} MiB`} limit="Limit"
+        lines={{ Heap: fullest((v) => v.heap), Memtables: fullest((v) => v.memtables), Requests: fullest((v) => v.request_memory), Limit: fullest((v) => v.memory_limit) }} />
+      <Plot title="Compactions" of={one ?? "all nodes"} times={times} show={number}
         lines={{
-          Running: past.map((l) => l.compactions.active_compactions?.length ?? 0),
-          Pending: past.map((l) => Object.values(l.compactions.pending_tasks ?? {}).reduce((a, b) => a + b, 0)),
-          "Ended a second": rate((l) => l.compactions.compactions_completed),
+          Running: total((v) => v.compactions.active_compactions?.length ?? 0),
+          Pending: total((v) => sum(Object.values(v.compactions.pending_tasks ?? {}))),
+          "Ended a second": rate((v) => v.compactions.compactions_completed),
         }} />
     </div>
   );
@@ -102,38 +89,54 @@ function HotPartitions(): VNode {
   );
 }
 
-/** LoadView collects figures as long as the page is open, because the node keeps no history. */
-export function LoadView({ shown }: { shown: boolean }): VNode | null {
-  const kept = useRef<Load[]>([]);
-  const { value: past, error } = useAnswer(async () => {
-    const now = await call<Load>("load");
-    return (kept.current = [...kept.current.filter((l) => l.at < now.at && l.at > now.at - keptTime), now]);
-  }, [], pollTime);
-  const now = past?.at(-1);
-  if (!shown) return null;
-  if (!past || !now) return <Problem text={error} />;
-  const active = now.compactions.active_compactions ?? [];
+function LargePartitions(): VNode {
+  const { value, error } = useAnswer(() => call<{ large: Size[] }>("load"), [], pollTime);
+  return (
+    <Card title="Large partitions" same="nodetool tablestats -s compacted_partition_maximum_bytes">
+      <Problem text={error} />
+      {value && <Table heads={["Table", "#Largest partition"]} none="No table has been flushed yet." rows={value.large.map((s) => [`${s.keyspace}.${s.table}`, bytes(s.largest)])} />}
+    </Card>
+  );
+}
+
+export function LoadView({ past, error }: { past: Moment[]; error?: string }): VNode {
+  const [chosen, setChosen] = useState("");
+  const all = past.at(-1)?.nodes;
+  if (!all) return <Problem text={error} />;
+  const one = all.length === 1 ? all[0] : all.find((n) => n.host_id === chosen);
+  const shown = one ? [one] : all;
+  const active = shown.flatMap((n) => n.vitals?.compactions.active_compactions?.map((c) => ({ ...c, address: n.address })) ?? []);
   const superuser = !access.logins || access.session?.superuser;
   return (
     <div class="stack">
       <Problem text={error} />
-      <Plots past={past} />
+      <div class="tools heading">
+        <label>
+          Load of{" "}
+          <select value={one?.host_id ?? ""} onChange={(e) => setChosen(e.currentTarget.value)}>
+            {all.length > 1 && <option value="">the whole cluster</option>}
+            {all.map((n) => <option value={n.host_id}>node {n.address}</option>)}
+          </select>
+        </label>
+        {shown.filter((n) => n.silence).map((n) => <span class="busy" role="status">No figures of {n.address}: {n.silence}</span>)}
+        <footer class="faint hint">Same as <code>nodetool vitals</code></footer>
+      </div>
+      <Plots past={one ? past.map((m) => ({ ...m, nodes: m.nodes.filter((n) => n.host_id === one.host_id) })) : past} one={one?.address} />
       {active.length > 0 && (
         <Card title="Running compactions" same="nodetool compactionstats">
           {active.map((c) => (
-            <Progress label={`${c.compaction_type} of ${c.keyspace}.${c.table}`} done={c.completed} total={c.total}
+            <Progress label={`${c.compaction_type} of ${c.keyspace}.${c.table} on ${c.address}`} done={c.completed} total={c.total}
               detail={c.unit === "bytes" ? `${bytes(c.completed)} of ${bytes(c.total)}` : `${number(c.completed)} of ${number(c.total)} ${c.unit}`} />
           ))}
         </Card>
       )}
+      <h2 class="heading">Only on node {all.find((n) => n.self)?.address}, which serves this page</h2>
       {superuser && <HotPartitions />}
       <div class="pair">
         {superuser ? <SlowQueries /> : (
           <Card title="Hot partitions and slow queries"><p class="faint">They show keys and values, so they need a superuser's login.</p></Card>
         )}
-        <Card title="Large partitions" same="nodetool tablestats -s compacted_partition_maximum_bytes">
-          <Table heads={["Table", "#Largest partition"]} none="No table has been flushed yet." rows={now.large.map((s) => [`${s.keyspace}.${s.table}`, bytes(s.largest)])} />
-        </Card>
+        <LargePartitions />
       </div>
     </div>
   );

@@ -1,14 +1,15 @@
 import { render, type VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { access, call, logOut, Refusal } from "./api";
 import { ClusterView } from "./cluster";
 import { messageOf } from "./format";
 import { LoadView } from "./load";
 import { LoginForm, TokenForm } from "./login";
 import { pollTime, Problem } from "./parts";
-import { QueryView } from "./query";
+import { type Handed, QueryView } from "./query";
 import { SchemaView } from "./schema";
 import "./style.css";
+import { useVitals } from "./vitals";
 
 interface Node { cluster: string; address: string; logins: boolean }
 
@@ -24,21 +25,30 @@ function Console({ node }: { node: Node }): VNode {
   useEffect(() => void (document.title = `${view} · ${node.cluster} · Helenus`), [view]);
   const role = node.logins ? access.session?.role : undefined;
   const locked = node.logins && !role;
-  // Query and Load stay while they are hidden: one has its text, and the other collects its figures.
+  const { value: past = [], error } = useVitals();
+  const vitals = past.at(-1)?.nodes ?? [];
+  const [handed, setHanded] = useState<Handed>();
+  const openInQuery = (text: string): void => {
+    setHanded({ text });
+    location.hash = "query";
+  };
+  // These views are not drawn again for new vitals. Query stays while it is hidden, so that it keeps its result.
+  const schema = useMemo(() => <SchemaView openInQuery={openInQuery} />, []);
+  const query = useMemo(() => <QueryView shown={view === "Query"} handed={handed} />, [view, handed]);
   return (
     <>
       <header class="top">
         <h1><img src="console/icon.svg" alt="" />Helenus</h1>
         <nav>{views.map((v) => <a href={`#${v.toLowerCase()}`} aria-current={v === view ? "page" : undefined}>{v}</a>)}</nav>
-        <p class="where faint">{node.cluster} · {node.address}</p>
+        <p class="where faint">{node.cluster} · {vitals.find((n) => n.self)?.address ?? node.address}</p>
         {role && <button onClick={() => void logOut()}>Log out {role}</button>}
       </header>
       <main>
-        {view === "Cluster" && <ClusterView self={node.address} />}
+        {view === "Cluster" && <ClusterView vitals={vitals} />}
         {locked && (view === "Schema" || view === "Query") && <LoginForm />}
-        {!locked && view === "Schema" && <SchemaView />}
-        {!locked && <QueryView shown={view === "Query"} />}
-        <LoadView shown={view === "Load"} />
+        {!locked && view === "Schema" && schema}
+        {!locked && query}
+        {view === "Load" && <LoadView past={past} error={error} />}
       </main>
     </>
   );

@@ -33,15 +33,20 @@ export function Problem({ text }: { text?: string }): VNode | null {
   return text ? <p class="problem" role="alert">{cut(text, 2000)}</p> : null;
 }
 
-/** Card is a part of a view. same is the CQL or nodetool line that tells the same. */
-export function Card({ title, same, tools, children }: { title: string; same?: string; tools?: ComponentChildren; children?: ComponentChildren }): VNode {
+/** Card is a part of a view. same has the CQL or nodetool lines that tell the same. */
+export function Card({ title, same, tools, children }: { title: string; same?: string | string[]; tools?: ComponentChildren; children?: ComponentChildren }): VNode {
   return (
     <section class="card" aria-label={title}>
       <header><h2>{title}</h2>{tools}</header>
       {children}
-      {same && <footer>Same as <code>{same}</code></footer>}
+      {same && <footer>Same as {[same].flat().map((line, i) => <>{i > 0 && " and "}<code>{line}</code></>)}</footer>}
     </section>
   );
+}
+
+/** Key marks a column with its role in the table, such as "partition key". */
+export function Key({ role }: { role: string }): VNode {
+  return <mark class={role.split(" ")[0]}>{role}</mark>;
 }
 
 export function Progress({ label, done, total, detail }: { label: string; done: number; total: number; detail: string }): VNode {
@@ -66,7 +71,7 @@ export function Table({ heads, rows, none }: { heads: string[]; rows: ComponentC
   );
 }
 
-/** colour returns the class that gives the n-th node or line its colour. */
+/** colour returns the class with the n-th colour. */
 export function colour(n: number): string {
   return `colour${n % 8}`;
 }

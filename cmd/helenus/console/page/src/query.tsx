@@ -2,52 +2,32 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { PrismEditor } from "prism-code-editor";
 import { insertText } from "prism-code-editor/utils";
-import { type Page, query, Refusal, type Statement } from "./api";
-import { placeOf, statements } from "./cql";
-import { openEditor, underline } from "./editor";
+import { query, textOf } from "./api";
+import { tokens } from "./cql";
+import { Code, openEditor } from "./editor";
 import { count, cut, messageOf, number } from "./format";
-import { history, remember } from "./history";
+import { draft, history, keepDraft } from "./history";
 import { Card, Problem } from "./parts";
 import { Rows } from "./rows";
+import { levels, type Mode, type Order, type Outcome, type Result, run } from "./run";
 import { save } from "./save";
 import { Trace } from "./trace";
+import { Tree } from "./tree";
 
-const pageRows = 100;
-const levels = "ONE TWO THREE QUORUM ALL LOCAL_ONE LOCAL_QUORUM EACH_QUORUM SERIAL LOCAL_SERIAL ANY".split(" ");
-
-/** Result is the answer to the last statement of a run. warnings are those of all its statements. */
-interface Result { statement: Statement; pages: Page[]; shown: number; ran: number; took: number; warnings: string[] }
+/** Handed is a statement that another view hands over, to be added to the editor and run. */
+export interface Handed { text: string }
 
 /** Work is something that the button Stop can end. */
 type Work = (signal: AbortSignal) => Promise<void>;
 
-/** runAll runs the editor's selection, or all of its text, until a statement fails. That one is marked. */
-async function runAll(editor: PrismEditor, prefix: string, how: Omit<Statement, "text">, signal: AbortSignal, done: (r: Result) => void): Promise<void> {
-  const { value } = editor;
-  const [start, end] = editor.getSelection();
-  const [offset, text] = start < end ? [start, value.slice(start, end)] : [0, value];
-  const pieces = statements(text);
-  if (pieces.length === 0) throw new Error("There is no statement to run.");
-  remember(text);
-  underline(editor);
-  const warnings = new Set<string>();
-  const began = performance.now();
-  for (const [i, piece] of pieces.entries()) {
-    const added = /^explain\b/i.test(piece.text) ? "" : prefix;
-    const statement = { ...how, text: added + piece.text };
-    try {
-      const page = await query(statement, signal);
-      page.warnings?.forEach((w) => warnings.add(w));
-      done({ statement, pages: [page], shown: 0, ran: i + 1, took: performance.now() - began, warnings: [...warnings] });
-    } catch (e) {
-      if (!(e instanceof Refusal && e.kind === "statement")) throw e;
-      const place = placeOf(statement.text, e.message);
-      const inEditor = (at: number): number => offset + piece.start + Math.max(at - added.length, 0);
-      if (editor.value === value) underline(editor, { start: inEditor(place.start), end: inEditor(place.end) });
-      const lines = value.slice(0, inEditor(place.start)).split("\n");
-      throw new Error(`Line ${lines.length}, column ${lines.at(-1)!.length + 1}: ${e.message.replace(/^line \d+:-?\d+ /, "")}`, { cause: e });
-    }
+/** append puts a statement behind the editor's text unless that ends with it. It selects the statement, so that an unfinished one before it does not run. */
+function append(editor: PrismEditor, statement: string): void {
+  if (!editor.value.endsWith(statement)) {
+    const last = [...tokens(editor.value)].at(-1);
+    if (last && last.text !== ";") insertText(editor, ";", last.end);
+    insertText(editor, (editor.value && !editor.value.endsWith("\n") ? "\n" : "") + statement, editor.value.length);
   }
+  editor.textarea.setSelectionRange(editor.value.length - statement.length, editor.value.length);
 }
 
 function ResultCard({ result, setResult, start }: { result: Result; setResult: (r: Result) => void; start: (work: Work) => void }): VNode {
@@ -55,9 +35,10 @@ function ResultCard({ result, setResult, start }: { result: Result; setResult: (
   const page = pages[shown]!;
   const before = pages.slice(0, shown).reduce((sum, p) => sum + p.rows.length, 0);
   const paged = pages[0]!.next !== undefined;
+  const described = /^desc/i.test(statement.text) && page.columns.at(-1)?.name === "create_statement";
   const turn = (to: number): void => start(async (signal) => {
     if (to < 0 || (to === pages.length && !page.next)) return;
-    const more = to < pages.length ? [] : [await query({ ...statement, page: page.next }, signal)];
+    const more = to < pages.length ? [] : [await query({ ...statement, rows: page.page_rows, page: page.next }, signal)];
     setResult({ ...result, pages: [...pages, ...more], shown: to });
   });
   let summary = page.columns.length ? count(page.rows.length, "row") : "Done";
@@ -77,25 +58,23 @@ function ResultCard({ result, setResult, start }: { result: Result; setResult: (
     <>
       <Card title="Result" tools={tools} same={`CONSISTENCY ${statement.consistency}; ${statement.trace ? "TRACING ON; " : ""}${cut(statement.text, 200)};`}>
         {(shown ? page.warnings : result.warnings)?.map((w) => <p class="warning">{cut(w, 2000)}</p>)}
-        {page.columns.length > 0 && <Rows page={page} />}
+        {described ? <Code text={page.rows.map((row) => textOf(row.at(-1))).join("\n\n")} /> : page.columns.length > 0 && <Rows page={page} />}
       </Card>
       {page.trace && <Trace key={page.trace} id={page.trace} />}
     </>
   );
 }
 
-export function QueryView({ shown }: { shown: boolean }): VNode {
+export function QueryView({ shown, handed }: { shown: boolean; handed?: Handed }): VNode {
   const container = useRef<HTMLDivElement>(null);
   const editor = useRef<PrismEditor>(null);
-  const [consistency, setConsistency] = useState("ONE");
-  const [trace, setTrace] = useState(false);
+  const taken = useRef(handed);
+  const [mode, setMode] = useState<Mode>({ consistency: "ONE", trace: false });
   const [keyspace, setKeyspace] = useState("");
-  const [result, setResult] = useState<Result>();
+  const [{ result, note }, setAnswer] = useState<Pick<Outcome, "result" | "note">>({});
+  const [changes, setChanges] = useState(0);
   const [error, setError] = useState<string>();
   const [running, setRunning] = useState<AbortController>();
-  useEffect(() => {
-    if (shown) (editor.current ??= openEditor(container.current!)).textarea.focus();
-  }, [shown]);
 
   const start = (work: Work): void => {
     if (running) return;
@@ -104,41 +83,63 @@ export function QueryView({ shown }: { shown: boolean }): VNode {
     setError(undefined);
     work(control.signal).catch((e) => setError(messageOf(e))).finally(() => setRunning(undefined));
   };
-  const run = (prefix: string): void => start(async (signal) => {
-    let last: Result | undefined;
-    setResult(undefined);
-    await runAll(editor.current!, prefix, { consistency, trace, rows: pageRows }, signal, (r) => setKeyspace((last = r).pages[0]!.keyspace)).finally(() => setResult(last));
+  const runNow = (order: Order): void => start((signal) => {
+    const outcome: Outcome = { mode: { ...mode } };
+    setAnswer({});
+    return run(editor.current!, order, outcome, signal).finally(() => {
+      setAnswer(outcome);
+      if (outcome.mode.consistency !== mode.consistency || outcome.mode.trace !== mode.trace) setMode(outcome.mode);
+      setKeyspace(outcome.keyspace ?? keyspace);
+      if (outcome.changedSchema) setChanges((n) => n + 1);
+    });
   });
+  useEffect(() => {
+    if (!shown) return;
+    if (!editor.current) (editor.current = openEditor(container.current!, draft())).on("update", keepDraft);
+    editor.current.textarea.focus();
+    if (!handed || handed === taken.current) return;
+    append(editor.current, (taken.current = handed).text);
+    runNow({});
+    editor.current.textarea.selectionStart = editor.current.value.length;
+  }, [shown, handed]);
   const onKey = (e: KeyboardEvent): void => {
-    if (e.key !== "Enter" || !(e.ctrlKey || e.metaKey)) return;
+    if (e.key !== "Enter" || !(e.ctrlKey || e.metaKey || e.altKey)) return;
     e.preventDefault();
     e.stopPropagation();
     editor.current?.textarea.blur(); // closes the list of completions
     editor.current?.textarea.focus();
-    run(e.shiftKey ? "EXPLAIN " : "");
+    runNow({ all: e.altKey, prefix: e.shiftKey ? "EXPLAIN " : "" });
   };
   const past = shown ? history() : [];
   return (
-    <div class="stack" hidden={!shown}>
-      <div class="card" onKeyDownCapture={onKey}>
-        <div ref={container} class="editor" />
-        <div class="tools">
-          <button class="primary" title="Ctrl+Enter" aria-disabled={!!running} onClick={() => run("")}>Run</button>
-          <button title="Ctrl+Shift+Enter" aria-disabled={!!running} onClick={() => run("EXPLAIN ")}>Explain</button>
-          <label>Consistency <select value={consistency} onChange={(e) => setConsistency(e.currentTarget.value)}>{levels.map((l) => <option>{l}</option>)}</select></label>
-          <label><input type="checkbox" checked={trace} onChange={(e) => setTrace(e.currentTarget.checked)} /> Trace</label>
-          {running && <button onClick={() => running.abort()}>Stop</button>}
-          <span class="faint hint">{keyspace && `Keyspace ${keyspace} · `}Ctrl+Enter runs · Ctrl+Space completes</span>
+    <div class="workbench" hidden={!shown}>
+      <div class="stack">
+        <div class="card" onKeyDownCapture={onKey}>
+          <div ref={container} class="editor" />
+          <div class="tools">
+            <button class="primary" title="The selection, or all statements: Alt+Enter" aria-disabled={!!running} onClick={() => runNow({ all: true })}>Run</button>
+            <button title="Ctrl+Enter" aria-disabled={!!running} onClick={() => runNow({})}>Run at cursor</button>
+            <button title="Ctrl+Shift+Enter" aria-disabled={!!running} onClick={() => runNow({ prefix: "EXPLAIN " })}>Explain</button>
+            <label>
+              Consistency{" "}
+              <select value={mode.consistency} onChange={(e) => setMode({ ...mode, consistency: e.currentTarget.value })}>{levels.map((l) => <option>{l}</option>)}</select>
+            </label>
+            <label><input type="checkbox" checked={mode.trace} onChange={(e) => setMode({ ...mode, trace: e.currentTarget.checked })} /> Trace</label>
+            {running && <button onClick={() => running.abort()}>Stop</button>}
+            <span class="faint hint">{keyspace && `Keyspace ${keyspace} · `}Ctrl+Enter runs at cursor · Ctrl+Space completes</span>
+          </div>
+          <Problem text={error} />
+          {note && <p class="note faint" role="status">{note}</p>}
         </div>
-        <Problem text={error} />
+        {result && <ResultCard result={result} setResult={(result) => setAnswer({ result })} start={start} />}
+        {past.length > 0 && (
+          <details class="card history">
+            <summary>History</summary>
+            {past.map((text) => <button onClick={() => insertText(editor.current!, text, 0, editor.current!.value.length)}>{cut(text, 300)}</button>)}
+          </details>
+        )}
       </div>
-      {result && <ResultCard result={result} setResult={setResult} start={start} />}
-      {past.length > 0 && (
-        <details class="card history">
-          <summary>History</summary>
-          {past.map((text) => <button onClick={() => insertText(editor.current!, text, 0, editor.current!.value.length)}>{cut(text, 300)}</button>)}
-        </details>
-      )}
+      {shown && <Tree changes={changes} insert={(name) => insertText(editor.current!, name)} />}
     </div>
   );
 }

@@ -1,10 +1,10 @@
 import type { VNode } from "preact";
-import { colour } from "./parts";
+import { colourOf } from "./colours";
 
 export interface Token { token: string; host_id: string }
 
-/** Owner is a node in the picture. Its index gives its colour. */
-export interface Owner { host_id: string; address: string; up: boolean; index: number }
+/** Owner is a node in the picture. */
+export interface Owner { host_id: string; address: string; up: boolean }
 
 /** turnOf returns where a token is on the ring, from 0 to 1. It is undefined where tokens have no bounds. */
 function turnOf(token: string, partitioner: string): number | undefined {
@@ -27,7 +27,7 @@ export function Ring({ owners, tokens, partitioner }: { owners: Owner[]; tokens:
   const up = owners.filter((o) => o.up).length;
   return (
     <svg class="ring" viewBox="-100 -100 200 200" role="img" aria-label={`The ring: ${here.length} tokens, ${up} of ${owners.length} nodes up`}>
-      {owners.map((o) => <path class={`${colour(o.index)} ${o.up ? "" : "down"}`} d={paths.get(o.host_id)}><title>{o.address}</title></path>)}
+      {owners.map((o) => <path class={`${colourOf(o.host_id)} ${o.up ? "" : "down"}`} d={paths.get(o.host_id)}><title>{o.address}</title></path>)}
       <text y="2" class="large">{up} of {owners.length}</text>
       <text y="22">{owners.length === 1 ? "node" : "nodes"} up</text>
     </svg>

@@ -2,9 +2,11 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Page, textOf } from "./api";
 import { cut, number } from "./format";
+import { Key } from "./parts";
 
-/** A cell shows so many characters. The rest is a click away. */
+/** A cell shows so many characters, and a brief one fewer, on one line. The rest is a click away. */
 const shownLength = 200;
+const briefLength = 40;
 
 const numeric = /^(?:(?:big|small|tiny|var)?int|counter|decimal|double|float)$/;
 
@@ -21,14 +23,22 @@ function WholeValue({ name, text, close }: { name: string; text: string; close: 
   );
 }
 
-export function Rows({ page }: { page: Page }): VNode {
+/** Rows shows a page. keys holds the role of each column of the primary key. */
+export function Rows({ page, brief, keys }: { page: Page; brief?: boolean; keys?: Map<string, string> }): VNode {
+  const length = brief ? briefLength : shownLength;
   const [whole, setWhole] = useState<{ name: string; text: string }>();
   const kinds = page.columns.map((c) => (numeric.test(c.type) ? "number" : undefined));
   return (
     <>
-      <div class="rows" tabIndex={0} role="region" aria-label="Rows">
+      <div class={brief ? "rows brief" : "rows"} tabIndex={0} role="region" aria-label="Rows">
         <table>
-          <thead><tr>{page.columns.map((c, i) => <th class={kinds[i]}><span>{cut(c.name, shownLength)}</span><small>{cut(c.type, shownLength)}</small></th>)}</tr></thead>
+          <thead>
+            <tr>
+              {page.columns.map((c, i) => (
+                <th class={kinds[i]}><span>{cut(c.name, length)}</span><small>{cut(c.type, length)}{keys?.has(c.name) && <> <Key role={keys.get(c.name)!} /></>}</small></th>
+              ))}
+            </tr>
+          </thead>
           <tbody>
             {page.rows.map((row) => (
               <tr>
@@ -36,8 +46,8 @@ export function Rows({ page }: { page: Page }): VNode {
                   const text = textOf(cell);
                   return (
                     <td class={kinds[i]}>
-                      {cell === null ? <i>null</i> : <span>{cut(text, shownLength)}</span>}
-                      {text.length > shownLength && (
+                      {cell === null ? <i>null</i> : <span>{cut(text, length)}</span>}
+                      {text.length > length && (
                         <button class="link" onClick={() => setWhole({ name: page.columns[i]!.name, text })}>All {number(text.length)} characters</button>
                       )}
                     </td>

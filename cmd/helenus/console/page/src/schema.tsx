@@ -1,43 +1,16 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { call, lookUp, query, type Size } from "./api";
-import { ident } from "./cql";
+import { hasRows, isSystem, type Item, listColumns, listItems, pathOf, type TableColumn } from "./catalog";
 import { Code } from "./editor";
 import { bytes, count, cut } from "./format";
-import { Card, Problem, Table, useAnswer } from "./parts";
+import { Card, Key, Problem, Table, useAnswer } from "./parts";
 import { Rows } from "./rows";
-
-/** Item is something in the schema. Its id is what follows DESCRIBE. */
-interface Item { kind: string; keyspace: string; name: string; id: string }
-
-const sources = [
-  ["keyspace", "keyspace_name", "system_schema.keyspaces"],
-  ["keyspace", "keyspace_name", "system_virtual_schema.keyspaces"],
-  ["table", "table_name", "system_schema.tables"],
-  ["table", "table_name", "system_virtual_schema.tables"],
-  ["materialized view", "view_name", "system_schema.views"],
-  ["index", "index_name", "system_schema.indexes"],
-  ["type", "type_name", "system_schema.types"],
-  ["function", "function_name", "system_schema.functions"],
-  ["aggregate", "aggregate_name", "system_schema.aggregates"],
-] as const;
 
 const firstRows = 20;
 const largestTables = 20;
 
-const isSystem = (keyspace: string): boolean => /^system(?:_(?:auth|distributed|schema|traces|views|virtual_schema))?$/.test(keyspace);
-const pathOf = (keyspace: string, name: string): string => `${ident(keyspace)}.${ident(name)}`;
-
-async function listItems(): Promise<Item[]> {
-  const items = new Map<string, Item>(); // functions may share a name
-  for (const [kind, column, table] of sources) {
-    for (const [keyspace = "", name = ""] of await lookUp(`SELECT keyspace_name, ${column} FROM ${table}`)) {
-      const id = `${kind.toUpperCase()} ${kind === "keyspace" ? ident(name) : pathOf(keyspace, name)}`;
-      items.set(id, { kind, keyspace, name, id });
-    }
-  }
-  return [...items.values()].sort((a, b) => Number(isSystem(a.keyspace)) - Number(isSystem(b.keyspace)) || a.keyspace.localeCompare(b.keyspace));
-}
+type OpenInQuery = (statement: string) => void;
 
 function Sizes({ item }: { item: Item }): VNode {
   const whole = item.kind === "keyspace";
@@ -57,35 +30,57 @@ function Sizes({ item }: { item: Item }): VNode {
   );
 }
 
-function FirstRows({ item }: { item: Item }): VNode {
-  const text = `SELECT * FROM ${pathOf(item.keyspace, item.name)} LIMIT ${firstRows};`;
+function FirstRows({ item, columns }: { item: Item; columns?: TableColumn[] }): VNode {
+  const text = `SELECT * FROM ${pathOf(item)} LIMIT ${firstRows};`;
   const { value: page, error } = useAnswer(() => query({ text, rows: firstRows }), []);
   return (
     <Card title="First rows" same={text}>
       <Problem text={error} />
-      {page && <Rows page={page} />}
+      {page && <Rows page={page} brief keys={new Map(columns?.filter((c) => c.role).map((c) => [c.name, c.role]))} />}
       {page?.rows.length === 0 && <p class="faint">There are no rows.</p>}
     </Card>
   );
 }
 
-function Details({ item }: { item: Item }): VNode {
+function Definition({ item }: { item: Item }): VNode {
   const text = `DESCRIBE ${item.kind === "keyspace" ? "ONLY " : ""}${item.id};`;
   const { value, error } = useAnswer(() => lookUp(text), []);
-  const hasRows = item.kind === "table" || item.kind === "materialized view";
+  return (
+    <Card title={`CQL of ${item.kind} ${cut(item.name, 100)}`} same={cut(text, 300)}>
+      <Problem text={error} />
+      {value && <div class="definition" tabIndex={0}><Code text={value.map((row) => row.at(-1)).join("\n\n")} /></div>}
+    </Card>
+  );
+}
+
+function TableDetails({ item, openInQuery }: { item: Item; openInQuery: OpenInQuery }): VNode {
+  const { value: columns, error } = useAnswer(() => listColumns(item), []);
   return (
     <div class="stack">
-      {hasRows && <><FirstRows item={item} /><Sizes item={item} /></>}
-      <Card title={`CQL of ${item.kind} ${cut(item.name, 100)}`} same={cut(text, 300)}>
-        <Problem text={error} />
-        {value && <Code text={value.map((row) => row.at(-1)).join("\n\n")} />}
-      </Card>
-      {item.kind === "keyspace" && <Sizes item={item} />}
+      <div class="pair table">
+        <Card title={`Columns of ${cut(item.name, 100)}`} tools={<button class="primary" onClick={() => openInQuery(`SELECT * FROM ${pathOf(item)};`)}>Open in Query</button>}>
+          <Problem text={error} />
+          {columns && (
+            <div class="definition" tabIndex={0}>
+              <Table heads={["Name", "Type", "Role"]} none="The table is gone."
+                rows={columns.map((c) => [<code>{cut(c.name, 100)}</code>, <code class="faint">{cut(c.type, 100)}</code>, c.role && <Key role={c.role} />])} />
+            </div>
+          )}
+        </Card>
+        <Definition item={item} />
+      </div>
+      <FirstRows item={item} columns={columns} />
+      <Sizes item={item} />
     </div>
   );
 }
 
-export function SchemaView(): VNode {
+function Details({ item, openInQuery }: { item: Item; openInQuery: OpenInQuery }): VNode {
+  if (hasRows(item)) return <TableDetails item={item} openInQuery={openInQuery} />;
+  return <div class="stack"><Definition item={item} />{item.kind === "keyspace" && <Sizes item={item} />}</div>;
+}
+
+export function SchemaView({ openInQuery }: { openInQuery: OpenInQuery }): VNode {
   const { value: items, error } = useAnswer(listItems, []);
   const [filter, setFilter] = useState("");
   const [withSystem, setWithSystem] = useState<boolean>();
@@ -116,7 +111,7 @@ export function SchemaView(): VNode {
         </select>
         <label><input type="checkbox" checked={system} onChange={(e) => setWithSystem(e.currentTarget.checked)} /> System keyspaces</label>
       </div>
-      {shown ? <Details key={shown.id} item={shown} /> : !item && <p class="faint">No name matches the filter.</p>}
+      {shown ? <Details key={shown.id} item={shown} openInQuery={openInQuery} /> : !item && <p class="faint">No name matches the filter.</p>}
     </div>
   );
 }

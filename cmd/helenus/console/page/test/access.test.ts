@@ -73,6 +73,13 @@ test("markup, quotes, formulas and a million characters stay text", async () => 
   await page.keyboard.press("Control+Space");
   await page.getByRole("option", { name: quoted(markup) }).waitFor();
   await staysText();
+  await page.keyboard.press("Escape");
+  await page.locator(".tree summary", { hasText: /^odd$/ }).click();
+  await page.locator(".tree").getByRole("button", { name: `=${markup}` }).waitFor();
+  await staysText();
+  await run(page, "DESCRIBE TABLE ks.odd");
+  await card(page, "Result").getByText(literal(markup)).waitFor();
+  await staysText();
 
   await show(page, "Schema");
   await page.getByRole("button", { name: "All 1,000,000 characters" }).waitFor();
@@ -99,13 +106,18 @@ test("a role sees what it may, and no more", async () => {
   await eventually(async () => assert.deepEqual(await cells(card(page, "First rows")), [["ann", "****56"]]));
   await show(page, "Load");
   await page.getByText("they need a superuser's login").waitFor();
+  await show(page, "Cluster");
+  await card(page, "Checklist for production").getByText("need a superuser's login").waitFor();
 
   await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: "Log out clerk" }).click()]);
   await logIn(page, "cassandra");
   await page.getByLabel("Statements").waitFor();
   assert.equal(await page.getByText("History").count(), 0);
+  assert.equal(await page.getByLabel("Statements").inputValue(), "");
   await run(page, "SELECT * FROM ks.people");
   assert.deepEqual(await cells(card(page, "Result")), [["ann", "123456"]]);
+  await show(page, "Cluster");
+  await card(page, "Checklist for production").getByText("The role cassandra still has the password").waitFor();
   await page.close();
 });
 

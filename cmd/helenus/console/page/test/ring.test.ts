@@ -1,8 +1,9 @@
 // Each view against a ring of three under load. The tests share the ring, and run in order.
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import type { Page } from "playwright-core";
-import { card, cells, eventually, run, saved, show, Site } from "./site";
+import type { Locator, Page, Response } from "playwright-core";
+import type { NodeVitals } from "../src/vitals";
+import { card, cells, eventually, marked, run, saved, show, Site } from "./site";
 
 let site: Site;
 let page: Page;
@@ -33,13 +34,17 @@ before(async () => {
 afterEach(() => assert.deepEqual(site.errors.splice(0), []));
 after(() => site.close());
 
+const box = (n: number): Locator => page.locator(".node", { hasText: site.host(n) });
+const figure = (n: number, name: string): Promise<string> => box(n).locator("dl > div", { hasText: name }).locator("dd").innerText();
+const colourOf = async (of: Locator): Promise<string> => /colour\d/.exec((await of.getAttribute("class"))!)![0];
+
 /** sameRing waits until the page shows the nodes as nodetool status does, in the given states. */
 function sameRing(states: string): Promise<void> {
   return eventually(async () => {
     const status = await site.nodetool(1, "status shop");
     const told = [...status.matchAll(/^([UD][NJ]) +(\S+) +(\?|\S+ \S+) +(\d+) +(\S+) +(\S+) +(\S+)/gm)].map((m) => m.slice(1));
     const shown = await page.locator(".node").evaluateAll((nodes) => nodes.map((node) => {
-      const [title = "", state = "", owns, load, tokens, id] = [...node.querySelectorAll("h4, .state, dd, code")].map((e) => e.textContent);
+      const [title = "", state = "", owns, load, tokens, id] = [...node.querySelectorAll("h4, .state, dl > :nth-child(-n + 3) dd, code")].map((e) => e.textContent);
       const letters = state.split(", ").map((word) => word[0]).join("").toUpperCase();
       return [letters, title.split(" ")[0]!, load, tokens, owns, id, node.closest(".rack")!.querySelector("h3")!.textContent.replace("Rack ", "")];
     }));
@@ -60,8 +65,8 @@ test("the schema has the CQL, the rows and the sizes that cqlsh and nodetool tel
   assert.equal(rows.length, 20);
   await eventually(async () => assert.deepEqual(await cells(card(page, "First rows")), rows));
   const stats = await site.nodetool(1, "tablestats -H shop.items");
-  const figure = (name: string): string | undefined => new RegExp(`Table: items\\n[^]*?${name}: (.*)`).exec(stats)?.[1];
-  await eventually(async () => assert.deepEqual((await cells(card(page, "Size on this node")))[0]?.slice(0, 3), ["items", figure("Space used \\(live\\)"), figure("SSTable count")]));
+  const stat = (name: string): string | undefined => new RegExp(`Table: items\\n[^]*?${name}: (.*)`).exec(stats)?.[1];
+  await eventually(async () => assert.deepEqual((await cells(card(page, "Size on this node")))[0]?.slice(0, 3), ["items", stat("Space used \\(live\\)"), stat("SSTable count")]));
 });
 
 test("a result comes in pages, and is saved whole", async () => {
@@ -79,13 +84,12 @@ test("a result comes in pages, and is saved whole", async () => {
 });
 
 test("an error is marked at its place, and ends the run", async () => {
-  const marked = (): Promise<string> => page.evaluate(() => [...CSS.highlights.get("wrong")!].map((range) => (range as Range).toString()).join());
   await run(page, "USE shop;\nSELECT * FROM items\n  WHER id = 1; DROP TABLE items;");
   assert.match(await page.getByRole("alert").innerText(), /^Line 3, column 3: no viable alternative at input 'WHER'/);
-  assert.equal(await marked(), "WHER");
+  assert.equal(await marked(page, "wrong"), "WHER");
   await run(page, "SELECT id, colour FROM items");
   assert.match(await page.getByRole("alert").innerText(), /^Line 1, column 12: Undefined column name colour/);
-  assert.equal(await marked(), "colour");
+  assert.equal(await marked(page, "wrong"), "colour");
 });
 
 test("EXPLAIN and a trace tell what cqlsh tells", async () => {
@@ -94,11 +98,15 @@ test("EXPLAIN and a trace tell what cqlsh tells", async () => {
   assert.deepEqual(await cells(card(page, "Result")), await site.select("EXPLAIN SELECT * FROM shop.items WHERE name = 'n7'"));
   await page.getByLabel("Consistency").selectOption("ALL");
   await page.getByLabel("Trace").check();
-  await run(page, "SELECT * FROM shop.items WHERE kind = 'tools' LIMIT 1");
+  await run(page, "SELECT * FROM shop.items WHERE kind IN ('a', 'b', 'tools') LIMIT 1");
   await page.locator(".timeline").waitFor();
   assert.deepEqual((await page.locator(".lane b").allTextContents()).sort(), [1, 2, 3].map((n) => site.host(n)));
   const events = await site.select(await card(page, "Trace").locator("footer code").innerText());
-  assert.deepEqual(await page.locator(".step > :first-child").allTextContents(), events.map(([, source, , activity]) => `${source} ${activity}`));
+  const steps = events.map(([, source, , activity]) => `${source} ${activity}`);
+  assert.deepEqual(await page.locator(".step > :first-child").allTextContents(), [...steps.slice(0, 8), ...steps.slice(-4)]);
+  await page.getByRole("button", { name: `Show ${steps.length - 12} more steps` }).click();
+  assert.deepEqual(await page.locator(".step > :first-child").allTextContents(), steps);
+  for (const n of [1, 2, 3]) assert.equal(await colourOf(page.locator(".lane", { hasText: site.host(n) })), `colour${n - 1}`);
   await page.getByRole("checkbox", { name: "Trace" }).uncheck();
 });
 
@@ -128,7 +136,7 @@ test("the keyboard alone reaches each view, completes, runs and recalls", async 
   assert.deepEqual(await page.locator(".editor .token.keyword").allTextContents(), ["SELECT", "FROM", "where", "LIMIT"]);
   await keys("Control+Enter");
   await page.getByText("2 rows").waitFor();
-  await keys("Control+a", "Delete", ...Array<string>(8).fill("Tab"), "Enter", "Tab", "Enter");
+  await keys("Control+a", "Delete", ...Array<string>(9).fill("Tab"), "Enter", "Tab", "Enter");
   assert.equal(await page.getByLabel("Statements").inputValue(), text);
   await keys("Shift+Tab", "Enter");
   await card(page, "Memory").waitFor();
@@ -138,13 +146,30 @@ test("the keyboard alone reaches each view, completes, runs and recalls", async 
 test("the load shows its requests, its slow queries and its partitions", async () => {
   await show(page, "Load");
   const figures = async (title: string): Promise<number[]> => (await card(page, title).locator("dd").allTextContents()).map((t) => parseFloat(t.replace(",", "")));
-  await eventually(async () => {
-    const [reads = 0, writes = 0] = await figures("Requests a second");
-    assert.ok(Math.abs(reads + writes - 200) < 30 && reads > 60 && writes > 60, `${reads} reads and ${writes} writes of 200 requests`);
-    for (const title of ["Read latency", "Write latency", "Memory"]) assert.ok((await figures(title)).slice(0, 2).every((n) => n > 0), title);
+  // The page must show the rates between the last two answers that it got, however busy the machine is.
+  const answers: NodeVitals[][] = [];
+  const record = (r: Response): void => void (r.url().endsWith("/vitals") && r.json().then((a: { nodes: NodeVitals[] }) => answers.push(a.nodes), () => {}));
+  page.on("response", record);
+  const sameWrites = (nodes: number[]): Promise<void> => eventually(async () => {
+    const [last, now] = [answers.at(-2)!, answers.at(-1)!];
+    const rates = nodes.map((n) => [last[n - 1]!.vitals!, now[n - 1]!.vitals!] as const).map(([a, b]) => ((b.writes.count - a.writes.count) * 1000) / (b.at - a.at));
+    const [, shown = 0] = await figures("Requests a second");
+    assert.ok(rates.every((r) => r > 0) && Math.abs(shown - rates.reduce((a, b) => a + b)) <= 0.5, `${shown} writes of ${rates.join()}`);
   });
+  const second = site.background(bench("write", "--rate=20", "--duration=5m", `--addr=${site.host(2)}:${site.ports.cql}`));
+  await sameWrites([1, 2]);
+  await card(page, "Requests a second").getByText("all nodes").waitFor();
+  for (const title of ["Read latency", "Write latency", "Memory"]) assert.ok((await figures(title)).slice(0, 2).every((n) => n > 0), title);
+  assert.equal(await card(page, "Memory").locator(".limit").innerText(), "Limit\n1,024 MiB");
+  await page.getByLabel("Load of").selectOption(`node ${site.host(2)}`);
+  await sameWrites([2]);
+  await card(page, "Requests a second").getByText(site.host(2)).waitFor();
+  await page.getByRole("heading", { name: `Only on node ${site.host(1)}` }).waitFor();
+  second.kill();
+  page.off("response", record);
   const stats = await site.nodetool(1, "tablestats -H shop.items");
   const largest = /Table: items\n[^]*?partition maximum bytes: (\d+)/.exec(stats)?.[1];
+  await card(page, "Large partitions").getByText("shop.items").waitFor();
   assert.deepEqual((await cells(card(page, "Large partitions"))).find((row) => row[0] === "shop.items"), ["shop.items", `${Number((Number(largest) / 1024).toFixed(2))} KiB`]);
   const sample = page.getByRole("button", { name: "Sample for" });
   await eventually(async () => {
@@ -164,8 +189,34 @@ test("each nodetool line that a view names runs", async () => {
     const lines = page.locator("footer code", { hasText: /^nodetool / });
     await card(page, title).waitFor();
     assert.notEqual(await lines.count(), 0);
-    for (const line of new Set(await lines.allTextContents())) await site.nodetool(1, line.replace("nodetool ", ""));
+    for (const line of new Set(await lines.allTextContents())) await (line.endsWith("checkup") ? site.checkup() : site.nodetool(1, line.replace("nodetool ", "")));
   }
+});
+
+test("the cluster shows the vitals of each node, and the findings of nodetool checkup", async () => {
+  await show(page, "Cluster");
+  await eventually(async () => {
+    for (const n of [1, 2, 3]) {
+      const shown = await Promise.all(["Version", "Uptime", "Clock", "Free disk"].map((name) => figure(n, name)));
+      assert.match(shown.join(), /^\d+\.\d+\.\d+,\d+ (s|min),in step,[\d.]+ [MGT]iB$/);
+    }
+  });
+  const list = card(page, "Checklist for production");
+  await list.locator("summary", { hasText: "system_auth" }).click();
+  const told = await site.checkup();
+  const shown = [await list.locator("summary", { hasText: "no login" }).locator("span").innerText(), await list.locator("[open] code").innerText()];
+  assert.ok(shown.every((text) => told.includes(text)) && shown[1]!.startsWith("ALTER KEYSPACE system_auth"), shown.join());
+});
+
+test("the ownership is that of a keyspace when the keyspaces differ", async () => {
+  await site.cqlsh("CREATE KEYSPACE alone WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};");
+  await eventually(async () => {
+    assert.equal(await page.getByLabel("Ownership of").inputValue(), "alone");
+    assert.deepEqual(await Promise.all([1, 2, 3].map((n) => figure(n, "Owns"))), (await site.nodetool(1, "status alone")).match(/[\d.]+%/g));
+  });
+  await page.getByLabel("Ownership of").selectOption("alone");
+  await site.cqlsh("DROP KEYSPACE alone;");
+  await eventually(async () => assert.deepEqual([await page.getByLabel("Ownership of").inputValue(), await figure(1, "Owns")], ["bench", "100.0%"]));
 });
 
 test("the cluster follows a node that joins while another is killed", async () => {
@@ -188,11 +239,14 @@ test("the cluster follows a node that joins while another is killed", async () =
   });
   assert.match(await card(page, "Waits").locator("p code").innerText(), /^nodetool removenode [\da-f-]{36}$/);
   assert.equal(await page.locator(".ring path.down title").textContent(), site.host(3));
+  await card(page, "Checklist for production").getByText(`Node ${site.host(3)} is down.`).waitFor();
+  await eventually(async () => assert.match(`${await figure(1, "Hints held")} ${await figure(3, "Uptime")}`, /^[\d.]+ \w+ –$/));
 
   await show(page, "Query");
   await run(page, "SELECT * FROM shop.items");
   assert.match(await page.getByRole("alert").innerText(), /Cannot achieve consistency level ALL/);
   await show(page, "Load");
+  await page.getByText(`No figures of ${site.host(3)}: down`).waitFor();
   await eventually(async () => {
     await assert.rejects(site.cqlsh("CONSISTENCY ALL; SELECT * FROM shop.items WHERE kind = 'tools';"));
     assert.ok(Number(await card(page, "Errors a second").locator("dd").nth(1).innerText()) > 0);
@@ -216,4 +270,15 @@ test("a repair shows its progress", async () => {
   while (!seen) await site.nodetool(1, "repair --full bench");
   await bar;
   await page.getByText("This node leads no repair now.").waitFor();
+});
+
+test("a node keeps its colour when an earlier one leaves, also after a reload", async () => {
+  const colours = (): Promise<string[]> => Promise.all([1, 3, 4].map((n) => colourOf(box(n))));
+  const before = await colours();
+  assert.equal(new Set(before).size, 3);
+  await site.nodetool(2, "decommission");
+  await box(2).waitFor({ state: "detached" });
+  assert.deepEqual(await colours(), before);
+  await page.reload();
+  assert.deepEqual(await colours(), before);
 });

@@ -101,6 +101,11 @@ export class Site {
     return output(["nodetool", "-h", this.host(n), "-p", `${this.ports.admin}`, ...command.split(" ")]);
   }
 
+  /** checkup returns what nodetool checkup prints. The nodes of a test are unsafe, so its exit code must say that. */
+  checkup(): Promise<string> {
+    return this.nodetool(1, "checkup").then(assert.fail, (e: { code: number; stdout: string }) => (assert.equal(e.code, 3), e.stdout));
+  }
+
   migrate(...args: string[]): Promise<string> {
     return output(["migrate", ...args, `--host=${this.host(1)}:${this.ports.admin}`]);
   }
@@ -149,12 +154,17 @@ export function show(page: Page, view: string): Promise<void> {
   return page.getByRole("link", { name: view }).click();
 }
 
+/** marked returns the part of the editor's text that has a mark. */
+export function marked(page: Page, as: string): Promise<string> {
+  return page.evaluate((as) => [...(CSS.highlights.get(as) ?? [])].map((range) => (range as Range).toString()).join(), as);
+}
+
 /** run runs a text in the editor, and waits for its result or its error. */
 export async function run(page: Page, text: string, button = "Run"): Promise<void> {
   await page.getByLabel("Statements").fill(text);
   await page.getByRole("button", { name: button, exact: true }).click();
   await page.getByRole("button", { name: "Stop" }).waitFor({ state: "detached" });
-  await card(page, "Result").or(page.getByRole("alert")).first().waitFor();
+  await card(page, "Result").or(page.getByRole("alert")).or(page.locator(".note")).first().waitFor();
 }
 
 export async function saved(page: Page, button: string): Promise<string> {
