@@ -162,7 +162,7 @@ func (e *Engine) assemble() {
 	})
 	e.transfers = transfer.New(e.root, e.tables, transfer.Host{
 		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, MemoryBytes: e.MemoryBytes,
-		Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize,
+		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize,
 	})
 	e.views = viewHost{e.tables, e.reader, o.Partitioner.Token, e.route, e.applyDerived}
 	links := compaction.NewLimiter(int64(o.Tuning.Get(tuning.SnapshotLinks)))

@@ -73,7 +73,7 @@ func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, 
 		return err
 	}
 	x.SetBuilt()
-	e.bg.Report(e.tables.KeepBuilt(ctx, st, []*index.Index{x}), "flush of an index") // without this the next start builds it again
+	e.bg.Report(e.tables.KeepBuilt(ctx, st), "flush of an index") // without this the next start builds it again
 	return nil
 }
 
@@ -127,6 +127,14 @@ func (e *Engine) buildIndexes() {
 			}
 		}
 	})
+}
+
+// rebuildIndexes builds the classic indexes of a store again in the background. Meanwhile reads by them scan all rows.
+func (e *Engine) rebuildIndexes(st *table.Store) {
+	e.change.Lock()
+	defer e.change.Unlock()
+	st.BeginRebuild()
+	e.buildIndexes()
 }
 
 // changeIndexes completes a change of a store's indexes from old: it frees dropped ones, marks new ones on an empty

@@ -6,6 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
@@ -109,6 +110,9 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 // openTables opens the live SSTables of all stores and deletes the files of dead ones. There are no concurrent reads or
 // writes. emptied says that the operator has emptied the commit log.
 func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) error {
+	if err := e.voidReplacedIndexes(); err != nil {
+		return err
+	}
 	known := map[schema.UUID]bool{}
 	for st := range e.tables.All().Values() {
 		list := st.Current().IndexStores()
@@ -138,10 +142,22 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 	return e.manifest.Commit(nil) // from now on, files with the names of removed SSTables belong to the operator
 }
 
+// voidReplacedIndexes records that the classic indexes of tables with replaced SSTables are not built. It comes before
+// other edits of the manifest, because a later start sees only the files that are newer than the last edit.
+func (e *Engine) voidReplacedIndexes() error {
+	var void []*index.Index
+	for st := range e.tables.All().Values() {
+		if list := st.Current().Indexes; len(list) > 0 && st.HasReplacedFiles() {
+			void = append(void, list...)
+		}
+	}
+	return e.tables.NoteBuilt(void, false)
+}
+
 // recallIndexes marks the indexes that lack entries as not built, and deletes the files of dropped indexes.
 func (e *Engine) recallIndexes(st *table.Store, list []*table.Store) error {
 	v := st.Current()
-	whole := !st.Touched
+	whole := true
 	var dirs []string
 	for _, s := range list {
 		dirs = append(dirs, s.Dir)

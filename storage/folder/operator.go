@@ -50,6 +50,9 @@ func (f *Folder) CheckNames() error {
 	return nil
 }
 
+// HasReplacedFiles returns what Recover will set Touched to, and changes nothing.
+func (f *Folder) HasReplacedFiles() bool { return f.isTouched(f.root.Manifest.Entry(f.ID).Live) }
+
 // isTouched reports whether files of live SSTables changed after the node stopped, so an operator has replaced them
 // with others of the same names. Then indexes and caches of the old ones are void. A false positive costs little.
 func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {

@@ -106,7 +106,7 @@ func (s *classicRead) clean() {
 
 // cleanEntry removes a stale entry unless its row has the value again.
 func (s *classicRead) cleanEntry(v *table.State, e index.Entry, clustering [][]byte) {
-	// Data outside the active memtable cannot change, unless that memtable has been frozen by now.
+	// Data outside the active memtable cannot change, unless the state has been replaced by now.
 	var old *row.Row
 	if !v.OnlyMemory() {
 		r := request.Read{Table: s.read.Table, Keys: [][]byte{e.Key}, Now: s.read.Now, Slices: []row.Slice{}}
@@ -127,7 +127,7 @@ func (s *classicRead) cleanEntry(v *table.State, e index.Entry, clustering [][]b
 	}
 	s.reader.tables.BeginWrite()
 	defer s.reader.tables.EndWrite()
-	if s.store.Current().Mem != v.Mem {
+	if s.store.Current() != v {
 		return
 	}
 	v.Mem.Visit(e.Token, e.Key, len(e.Clustering) == 0, clustering, func(r *row.Row) {

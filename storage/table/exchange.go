@@ -46,7 +46,8 @@ func (ts *Set) Open(st *Store, meant bool, found *folder.Findings, unopenable fu
 // Exchange removes some live SSTables, named as by Descriptor.String, and adds others, in one durable edit. If one to
 // remove is not live (ErrNotLive), or after any other error, nothing has changed and the files to add still belong to
 // the caller. Removed files are deleted when their last reader has finished. void lists SSTables in the folder that are
-// not live: the same edit marks their files for deletion.
+// not live: the same edit marks their files for deletion. SSTables that replace none come from elsewhere, so the edit
+// also marks the classic indexes as not built: call it within Adopt.
 func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, void []sstable.Descriptor) error {
 	files := make([]*File, 0, len(added))
 	defer func() {
@@ -87,7 +88,16 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	for _, a := range added {
 		ed = ed.Add(st.ID, a)
 	}
+	adopted := len(removed) == 0 && len(added) > 0
+	if adopted {
+		for _, s := range st.Current().IndexStores() {
+			ed = ed.Built(s.ID, false)
+		}
+	}
 	ts.root.Commit(ed)
+	if adopted { // waits for reads that remove index entries, which the new rows may need
+		ts.gate.Lock()
+	}
 	var old []*File
 	st.swap(func(v *State) {
 		var next []SSTable
@@ -102,6 +112,9 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 		next = lists.Append(next, files, func(f *File) SSTable { return sstableOf(f, v.Layout.Table) })
 		v.SSTables = sorted(next)
 	})
+	if adopted {
+		ts.gate.Unlock()
+	}
 	ts.checkLive(st)
 	ts.tellLateExpiry(files, old)
 	for _, f := range old {

@@ -2,8 +2,10 @@ package table
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -44,8 +46,10 @@ func (st *Store) BeginRebuild() {
 	})
 }
 
-// EndRebuild says that the classic indexes are built again.
-func (st *Store) EndRebuild() { st.swap(func(v *State) { v.Rebuilding = false }) }
+// EndRebuild says that the classic indexes are built again. It does nothing if another rebuild has begun.
+func (st *Store) EndRebuild() {
+	st.swap(func(v *State) { v.Rebuilding = v.Rebuilding && !lists.All(v.Indexes, (*index.Index).Built) })
+}
 
 // emptyIndexes returns new, empty replacements of indexes. They count as built.
 func emptyIndexes(list []*index.Index, t *schema.Table) []*index.Index {
@@ -80,15 +84,36 @@ func StoreOf(x *index.Index) *Store {
 	return nil
 }
 
-// KeepBuilt durably records that indexes of a store are built, after flushing their entries.
-func (ts *Set) KeepBuilt(ctx context.Context, st *Store, list []*index.Index) error {
-	if ts.manifest == nil || len(list) == 0 {
+// KeepBuilt flushes the entries of a store's classic indexes, and durably records which indexes are built. During Adopt
+// it only flushes, because the entries of the new SSTables may be missing.
+func (ts *Set) KeepBuilt(ctx context.Context, st *Store) error {
+	complete := st.adopting.TryRLock()
+	if complete {
+		defer st.adopting.RUnlock()
+	}
+	return ts.keepBuilt(ctx, st, complete)
+}
+
+// keepBuilt implements KeepBuilt. complete says that no SSTable waits for its entries.
+func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
+	all := st.Current().Indexes
+	if ts.manifest == nil || len(all) == 0 {
 		return nil
 	}
-	if err := ts.Flush(ctx, []*Store{st}); err != nil {
+	built := lists.Filter(all, (*index.Index).Built)
+	if err := ts.Flush(ctx, []*Store{st}); err != nil || !complete {
 		return err
 	}
-	return ts.NoteBuilt(list, true)
+	var err error
+	for _, x := range built {
+		s := StoreOf(x)
+		s.publishing.Lock()
+		if !s.gone.Load() { // a new index of the same name has the same id
+			err = errors.Join(err, ts.manifest.Commit(manifest.Edit(nil).Built(s.ID, true)))
+		}
+		s.publishing.Unlock()
+	}
+	return err
 }
 
 // NoteBuilt records in the manifest whether indexes are built.

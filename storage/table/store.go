@@ -1,6 +1,7 @@
 package table
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"math"
@@ -45,7 +46,8 @@ type Store struct {
 	rows         *RowCache // nil for none
 	truncations  atomic.Int64
 	// adopting is held while SSTables from elsewhere become live and are indexed. It comes before all other locks.
-	adopting sync.Mutex
+	// KeepBuilt shares it.
+	adopting sync.RWMutex
 }
 
 // NewStore returns an empty store for a table. Replace puts it into the set.
@@ -89,11 +91,15 @@ func (st *Store) Listed() bool { return !st.unlisted.Load() }
 // SetListed sets the result of Listed.
 func (st *Store) SetListed(listed bool) { st.unlisted.Store(!listed) }
 
-// Adopt runs f, which makes SSTables from elsewhere live and indexes them. One such f runs at a time.
-func (st *Store) Adopt(f func() error) error {
+// Adopt runs f, which makes SSTables from elsewhere live and indexes them. One such f runs at a time. If it succeeds, the
+// classic indexes that are built by then are recorded as built again.
+func (st *Store) Adopt(ctx context.Context, f func() error) error {
 	st.adopting.Lock()
 	defer st.adopting.Unlock()
-	return f()
+	if err := f(); err != nil {
+		return err
+	}
+	return st.set.keepBuilt(ctx, st, true)
 }
 
 // WriteBuffers holds the memory that Apply uses again and again.

@@ -5,13 +5,11 @@ package transfer
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/folder"
-	"github.com/helenusdb/helenus/storage/index"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -28,6 +26,8 @@ type Host struct {
 	Bringing func(*schema.Table) error
 	// UnlessTruncated runs f while no truncation can begin, unless the store has had more than the given truncations.
 	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
+	// RebuildIndexes stops the use of a store's classic indexes until they are built again.
+	RebuildIndexes func(*table.Store)
 	// MemoryBytes returns how much the memtables will need of the disk.
 	MemoryBytes func() int64
 
@@ -77,23 +77,15 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 		defer r.Close()
 		readers = append(readers, r)
 	}
-	return st.Adopt(func() error {
-		// If the engine stops before the new index entries are on disk, the next start must build them again.
-		indexes := slices.DeleteFunc(slices.Clone(st.Current().Indexes), func(x *index.Index) bool { return !x.Built() })
-		err := tr.tables.NoteBuilt(indexes, false)
-		if err == nil {
-			err = publish()
-		}
-		if err != nil {
+	return st.Adopt(ctx, func() error {
+		if err := publish(); err != nil {
 			return errors.Join(err, st.RemoveUnused(added))
 		}
-		if err := tr.indexTables(ctx, st, readers); err != nil {
-			return err
+		err := tr.indexTables(ctx, st, readers)
+		if err != nil { // the rows are live, and some have no entries
+			tr.host.RebuildIndexes(st)
 		}
-		if len(indexes) == 0 && len(st.Current().Indexes) > 0 { // a running build may have missed these SSTables
-			return tr.tables.Flush(ctx, []*table.Store{st})
-		}
-		return tr.tables.KeepBuilt(ctx, st, indexes)
+		return err
 	})
 }
 
