@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -98,6 +100,51 @@ func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source
 func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	err := p.n.replica.Batches(age, func(coordinator.KeptBatch) { found = errors.New("it has logged batches to complete") })
 	return cmp.Or(err, found)
+}
+
+// Reverted reports whether this start has found files of the node lost, or replaced by others that may be older.
+func (p MigrationPort) Reverted() bool { return p.n.reverted }
+
+// BarImports lets no import or restore into some keyspaces begin for a time, and fails if one is running. It replaces
+// the bar before it.
+func (p MigrationPort) BarImports(keyspaces []string, d time.Duration) error {
+	g := &p.n.importGate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if i := slices.IndexFunc(keyspaces, func(name string) bool { return slices.Contains(g.running, name) }); i >= 0 {
+		return fmt.Errorf("an import or a restore is running in %s, and the migration would undo it", keyspaces[i])
+	}
+	g.barred, g.until = keyspaces, time.Now().Add(d)
+	return nil
+}
+
+// importGate keeps imports and the beginning of a migration apart.
+type importGate struct {
+	mu      sync.Mutex // guards the rest
+	running []string   // the keyspace of each import
+	barred  []string
+	until   time.Time // the end of the bar
+}
+
+// beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise no migration of it begins
+// until the caller calls end.
+func (n *core) beginImport(keyspace string) (end func(), err error) {
+	g := &n.importGate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if err := refuseImport(n.metadata(), keyspace); err != nil {
+		return nil, err
+	}
+	if left := time.Until(g.until); left > 0 && slices.Contains(g.barred, keyspace) {
+		return nil, admin.Refused("Keyspace %s is about to be migrated. If helenus migrate mirror has failed, try again in %v", keyspace, left.Round(time.Second))
+	}
+	g.running = append(g.running, keyspace)
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		i := slices.Index(g.running, keyspace)
+		g.running = slices.Delete(g.running, i, i+1)
+	}, nil
 }
 
 // refuseWhileMigrating returns an error if a keyspace is being migrated. TRUNCATE and changes of tables have no

@@ -60,6 +60,8 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		return errors.Join(err, engine.Close())
 	}
 	n.logReplay(&stats)
+	n.reverted = o.Restored || o.DiskLost || stats.LogLost || len(stats.Replaced) > 0 ||
+		slices.ContainsFunc(slices.Concat(stats.Taken, stats.ToRefresh), func(t *schema.Table) bool { return n.metadata().Migration.Moves(t.Keyspace) })
 	if stats.Records > 0 {
 		n.opts.Log.Info("Replayed the commit log", slog.Int("segments", stats.Segments), slog.Int("mutations", stats.Mutations),
 			slog.Int("flushed", stats.Truncated), slog.Int("unknown_table", stats.Unknown), slog.Int("torn_bytes", stats.TornBytes),

@@ -146,8 +146,12 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 	if err != nil {
 		return state, err
 	}
-	if err := refuseImport(ops.metadata(), t.Keyspace); err != nil && r.Step != admin.RestoreTally && r.Step != admin.RestoreEnd {
-		return state, err
+	if r.Step != admin.RestoreTally && r.Step != admin.RestoreEnd {
+		end, err := ops.beginImport(t.Keyspace)
+		if err != nil {
+			return state, err
+		}
+		defer end()
 	}
 	switch r.Step {
 	case admin.RestoreLook:

@@ -26,9 +26,11 @@ func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.
 
 // Import implements admin.Maintainer. An error in one directory does not stop the others.
 func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table) (r admin.ImportResult, err error) {
-	if err := refuseImport(ops.metadata(), t.Keyspace); err != nil {
+	end, err := ops.beginImport(t.Keyspace)
+	if err != nil {
 		return r, err
 	}
+	defer end()
 	if i.Refresh {
 		if r.Imported, err = ops.engine.Transfers().Refresh(ctx, t.ID); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)

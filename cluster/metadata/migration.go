@@ -21,6 +21,15 @@ const (
 	Aborting     MigrationPhase = "aborting"
 )
 
+// MigrationSide names one of the two clusters of a migration.
+type MigrationSide string
+
+// The sides.
+const (
+	ThisSide   MigrationSide = "here"
+	OriginSide MigrationSide = "origin"
+)
+
 // Migration is what the nodes agree on while keyspaces move in from another cluster, the origin. Backups hold it, so it
 // has no secret.
 type Migration struct {
@@ -48,6 +57,8 @@ type Migration struct {
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
 	// Census is what the origin had counted when a pass began.
 	Census *Census `json:"census,omitempty"`
+	// Lacking is the side that may lack acknowledged writes to lists or counters. It is set only in Deciding.
+	Lacking MigrationSide `json:"lacking,omitempty"`
 }
 
 // Census holds an origin's counts of writes, taken while this cluster sent none.
@@ -60,6 +71,8 @@ type Census struct {
 	// Paxos counts the origin's writes to system.paxos, and Rounds the requests of this cluster that cause such writes.
 	Paxos  int64 `json:"paxos,omitempty"`
 	Rounds int64 `json:"rounds,omitempty"`
+	// Truncated is the time of the origin's last truncation of a moving table, in Unix milliseconds.
+	Truncated int64 `json:"truncated,omitempty"`
 }
 
 // CopyMark is the place at which a node's copy goes on.

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,10 @@ func TestForeignWrites(t *testing.T) {
 	}
 	caught("switch", "other writes to counted.t", writing("UPDATE counted.t SET v = 2, l = l + [2] WHERE k = 1"))
 	caught("switch", "other writes to counted.n", writing("UPDATE counted.n SET n = n + 2 WHERE k = 1"))
+	caught("switch", "truncated", func() {
+		run(t, here, "INSERT INTO counted.u (k) VALUES (1)")
+		run(t, there, "TRUNCATE counted.u", "TRUNCATE counted.n")
+	})
 	caught("switch", "conditional write", writing("UPDATE counted.t SET v = 3 WHERE k = 1 IF v = 2"))
 	caught("switch", "restarted", func() {
 		origin.crash(t, 2, func() {})
@@ -42,23 +47,25 @@ func TestForeignWrites(t *testing.T) {
 
 	// Our own writes, those to other keyspaces, and reads call for no comparison.
 	ownWrites(t, here)
-	run(t, there, "INSERT INTO stays.t (k) VALUES (1)", "SELECT * FROM counted.t")
+	run(t, there, "INSERT INTO stays.t (k) VALUES (1)", "TRUNCATE stays.t", "SELECT * FROM counted.t")
 	migrate(t, to, "switch")
 	equal("after the switch")
 
-	// The way back stays open after a foreign write. The origin cannot tell our conditional writes from those of others.
+	// A foreign change of a list comes over by the way back. The origin cannot tell our conditional writes from those of others.
 	run(t, there, "UPDATE counted.t SET l = l + [4] WHERE k = 1")
+	refused(t, to, "helenus migrate back", "finish")
+	migrate(t, to, "verify")
 	migrate(t, to, "back")
-	refused(t, to, "other writes to counted.t", "switch")
 	migrate(t, to, "verify")
 	run(t, here, "UPDATE counted.t SET v = 4 WHERE k = 1 IF v = 3")
 	refused(t, to, "give --ignore-conditional", "switch")
 	migrate(t, to, "switch", "--ignore-conditional")
-	equal("after the second switch")
-
-	caught("finish", "other writes to counted.t", writing("UPDATE counted.t SET v = 5 WHERE k = 1"))
 	migrate(t, to, "finish")
 	equal("at the end")
+	var list []int
+	if must(t, here.Query("SELECT l FROM counted.t WHERE k = 1").Scan(&list)); !slices.Equal(list, []int{2, 4}) {
+		t.Errorf("the list is %v, want [2 4]", list)
+	}
 }
 
 // ownWrites sends writes of each shape that the origin counts differently. Some fail.

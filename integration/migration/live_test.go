@@ -60,7 +60,7 @@ func TestLive(t *testing.T) {
 			m.verify()
 			m.switchBothWays()
 			m.pause(func() {
-				m.turn("finish")
+				m.finish()
 				m.expectEqual("at the end")
 				m.judge(t, m.there)
 			})
@@ -175,6 +175,19 @@ func (m *move) turn(step string) {
 	_, err := fmt.Sscanf(insist(m, m.target, step), "Writes were held for %d ms", &held)
 	must(m, err)
 	m.longestHold = max(m.longestHold, held)
+}
+
+// finish goes back first if it must. On a busy machine an answer of the origin can get lost, and that write counts as foreign.
+func (m *move) finish() {
+	eventually(m, func() error {
+		out, err := m.target.Migrate(0, "finish")
+		if strings.Contains(out, "run helenus migrate back") {
+			m.Log(out)
+			m.turn("back")
+			m.turn("switch")
+		}
+		return err
+	})
 }
 
 func (m *move) switchBothWays() {

@@ -39,6 +39,7 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 		held, err := r.hold(ctx, state.Migration.Phase, func(ctx context.Context, m *metadata.Migration) error {
 			census, err := r.takeCensus(ctx, m)
 			if err == nil {
+				noteTruncation(m, census)
 				m.Census = census
 			}
 			return err
@@ -76,13 +77,24 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 		if n := counts.Writes[name] - lists.Sum(after, func(a answer) int64 { return a.Sent.Writes[name] }); n != 0 {
 			c.Foreign[name] = n
 		}
+		c.Truncated = max(c.Truncated, counts.Truncated[t.ID])
 	}
 	return c, nil
 }
 
-// checkCensus returns an error unless all writes at the origin since the pass began were this cluster's. m must hold
-// the writes. If another pass can help, it raises that of m.
-func (r *run) checkCensus(ctx context.Context, m *metadata.Migration) error {
+// noteTruncation reports whether the origin has truncated a table between the census of m and now. After the switch, only
+// this cluster has the rows then.
+func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
+	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
+	if truncated && m.Phase == metadata.Deciding {
+		m.Lacking = metadata.OriginSide
+	}
+	return truncated
+}
+
+// checkCensus returns an error if entering a phase could lose what other clients have done at the origin since the pass
+// began, or what they have truncated there. m must hold the writes. If another pass can help, it raises that of m.
+func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if ignoresAll(m) {
 		return nil
 	}
@@ -90,9 +102,21 @@ func (r *run) checkCensus(ctx context.Context, m *metadata.Migration) error {
 	if err != nil {
 		return err
 	}
-	if why := doubtOf(m.Census, now, m.IgnoreConditional); why != "" {
+	again := func(why string) error {
 		m.Pass++
 		return fmt.Errorf("%w: %s. All rows are compared again: wait for helenus migrate verify, and repeat this step", errForeign, why)
+	}
+	if noteTruncation(m, now) {
+		return again("a table has been truncated there")
+	}
+	if !reliesOnComparison(to) {
+		return nil
+	}
+	if why := doubtOf(m.Census, now, m.IgnoreConditional); why != "" {
+		if r.fallBehind(m) {
+			return fmt.Errorf("%s, so %w", why, errBehind)
+		}
+		return again(why)
 	}
 	if now.Paxos != m.Census.Paxos && !m.IgnoreConditional {
 		return fmt.Errorf("%w: the origin cannot tell the conditional writes of this cluster from those of other clients. "+

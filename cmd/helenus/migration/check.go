@@ -191,11 +191,15 @@ func (s *Service) checkTable(ctx context.Context, c *origin.Cluster, a *admin.Mi
 	if err := checkMasks(ctx, c, a.Login.User, t); err != nil {
 		return err
 	}
-	ours := state.Schema.Table(t.Keyspace, t.Name)
-	if ours == nil {
-		return nil
+	if ours := state.Schema.Table(t.Keyspace, t.Name); ours != nil {
+		return s.checkEmpty(ctx, ours)
 	}
-	source, err := s.port.Stored(ctx, &request.Read{Table: ours, Range: wholeRing, RowLimit: 1, Now: s.now()})
+	return nil
+}
+
+// checkEmpty returns an error if a table of this cluster has rows or tombstones.
+func (s *Service) checkEmpty(ctx context.Context, t *schema.Table) error {
+	source, err := s.port.Stored(ctx, &request.Read{Table: t, Range: wholeRing, RowLimit: 1, Now: s.now()})
 	if err != nil {
 		return err
 	}
@@ -222,7 +226,10 @@ func checkMasks(ctx context.Context, c *origin.Cluster, user string, t *schema.T
 
 // limits returns what will not be exactly as at the origin.
 func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schema.Table) ([]string, error) {
-	notes := []string{"Not exact: CQL hides whether INSERT or UPDATE has made a row. A copied row counts as inserted, and expires with its last cell."}
+	notes := []string{
+		"Not exact: CQL hides whether INSERT or UPDATE has made a row. A copied row counts as inserted, and expires with its last cell.",
+		"Not seen: SSTables that are loaded or imported at the origin from verify on. Their rows are lost, unless you run mirror again before the switch.",
+	}
 	if !c.ExactExpiry() {
 		notes = append(notes, "Not exact: this version counts TTLs by its own clock, so expiries may differ by a second and by the error of the clocks.",
 			"This version can neither list its clients nor count their writes, which would be lost. "+

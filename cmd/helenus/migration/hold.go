@@ -32,7 +32,7 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 			if err == nil || r.record().Phase == to {
 				return held, nil
 			}
-			if errors.Is(err, errForeign) {
+			if errors.Is(err, errForeign) || errors.Is(err, errBehind) {
 				break
 			}
 			pause = 2 * held // clients catch up
@@ -75,19 +75,25 @@ func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func
 }
 
 func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
-	if m.Phase = to; to == metadata.NotMigrating {
+	if m.Lacking == metadata.ThisSide { // passes have left some tables out
+		m.Pass++
+	}
+	if m.Phase, m.Lacking = to, ""; to == metadata.NotMigrating {
 		*m = metadata.Migration{}
 	}
 }
 
 // leavePhase is the work of a hold that changes the phase of m.
 func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
+	if m.Lacking == metadata.ThisSide && reliesOnComparison(to) {
+		return errBehind
+	}
 	err := r.drainAll(ctx, m)
 	if err == nil && to != metadata.NotMigrating {
 		_, err = r.askAll(ctx, question{Ask: askClock, Version: m.Version})
 	}
-	if err == nil && reliesOnComparison(to) {
-		err = r.checkCensus(ctx, m)
+	if err == nil {
+		err = r.checkCensus(ctx, m, to)
 	}
 	if err == nil {
 		setPhase(m, to)

@@ -39,6 +39,9 @@ func (r *run) mendKey(ctx context.Context, k *openKey) (uint64, error) {
 	if !compares(record) {
 		return 0, errChanged
 	}
+	if isSpared(record, k.table) {
+		return 0, nil
+	}
 	m := &mender{passage: passage{r, record.Phase != metadata.Deciding}, sc: k.scope, now: r.now()}
 	var err error
 	if m.judge, err = r.judgeOf(ctx, k.table); err != nil {

@@ -25,11 +25,14 @@ type question struct {
 	ID     schema.UUID       `json:"id,omitzero"`
 	Login  admin.OriginLogin `json:"login,omitzero"`
 	Origin []string          `json:"origin,omitempty"`
+	// Keyspaces are those of askBar.
+	Keyspaces []string `json:"keyspaces,omitempty"`
 }
 
 // The questions. An error is a no.
 const (
 	askReach    = "reach"    // can you connect to the origin; if so, remember the login
+	askBar      = "bar"      // is no import running; if so, begin none in these keyspaces for barTime
 	askLogin    = "login"    // tell me the login
 	askStatus   = "status"   // how far have you come
 	askServing  = "serving"  // do you mirror writes
@@ -110,6 +113,8 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 			s.logins.offered.Store(&savedLogin{q.ID, q.Login})
 		}
 		return err
+	case askBar:
+		return s.port.BarImports(q.Keyspaces, barTime)
 	case askLogin:
 		a.Login, err = s.logins.find(q.ID)
 		return err

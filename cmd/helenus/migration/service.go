@@ -43,6 +43,8 @@ type Service struct {
 	current  atomic.Pointer[run]
 	starting trouble
 	gate     gate
+	// reverted says that the start may have put older files in place, and that no entry says so yet. It belongs to Run.
+	reverted bool
 }
 
 // run is this node's state in one migration. None of it survives a restart.
@@ -74,6 +76,7 @@ func (t *trouble) get() error {
 // New returns a Service that answers other nodes. It does nothing else before Run.
 func New(o Options) *Service {
 	s := &Service{o: o, node: o.Node, port: o.Node.MigrationPort(), logins: logins{fs: o.FS, dir: o.Dir}}
+	s.reverted = s.port.Reverted()
 	s.port.Serve(s.serve)
 	return s
 }
@@ -162,6 +165,10 @@ func (s *Service) Run(ctx context.Context) {
 
 // takePart does this node's work in a migration.
 func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
+	if s.reverted && !persist(ctx, &s.starting, func() error { return s.announceBehind(ctx, m.ID) }) {
+		return
+	}
+	s.reverted = false
 	r := &run{Service: s, open: openKeys{limit: s.o.MaxOpenBytes, wake: make(chan struct{}, 1)}}
 	if !persist(ctx, &s.starting, func() error {
 		login, err := s.login(ctx, m.Login)

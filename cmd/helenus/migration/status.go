@@ -57,6 +57,9 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 	for _, mark := range m.Copied {
 		st.KeyOnly += mark.KeyOnly
 	}
+	if m.Lacking == metadata.ThisSide {
+		st.Problems = append(st.Problems, "This cluster is behind: "+errBehind.Error())
+	}
 	if r := s.current.Load(); r != nil {
 		var err error
 		if st.Clients, err = r.otherClients(ctx, m); err != nil {
@@ -93,6 +96,11 @@ func (r *run) otherClients(ctx context.Context, m *metadata.Migration) ([]string
 	}
 	if len(others) > 0 && compares(m) {
 		r.doubts.Add(1)
+		if trial := *r.record(); r.fallBehind(&trial) {
+			if err := r.announceBehind(ctx, m.ID); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return slices.Sorted(maps.Keys(others)), nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -52,18 +53,50 @@ func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []st
 	if _, err := s.askAll(ctx, question{Ask: askReach, ID: login, Login: a.Login, Origin: a.Origin}); err != nil {
 		return nil, fmt.Errorf("each node must be up, run this version and reach the origin: %w", err)
 	}
-	if _, err := s.update(ctx, was.ID, func(m *metadata.Migration) error {
-		if m.Phase == metadata.NotMigrating {
-			*m = metadata.Migration{ID: login, Phase: metadata.Mirroring, Keyspaces: keyspaces, Rate: defaultRate}
-		}
-		m.Origin, m.Login, m.Pass = a.Origin, login, m.Pass+1
-		configure(m, a)
-		return nil
+	if err := s.whileEmpty(ctx, keyspaces, func(ctx context.Context) error {
+		_, err := s.update(ctx, was.ID, func(m *metadata.Migration) error {
+			if m.Phase == metadata.NotMigrating {
+				*m = metadata.Migration{ID: login, Phase: metadata.Mirroring, Keyspaces: keyspaces, Rate: defaultRate}
+			}
+			m.Origin, m.Login, m.Pass = a.Origin, login, m.Pass+1
+			configure(m, a)
+			return nil
+		})
+		return err
 	}); err != nil {
 		return nil, err
 	}
 	_, err = s.askAll(ctx, question{Ask: askServing})
 	return notes, err
+}
+
+// barTime is how long a node bars imports if the node that begins a mirror does not lift that.
+const barTime = 5 * time.Minute
+
+// whileEmpty calls commit once the keyspaces are empty here and no import can fill them. A comparison would delete its rows.
+func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit func(context.Context) error) error {
+	if len(keyspaces) == 0 {
+		return commit(ctx)
+	}
+	lasting := context.WithoutCancel(ctx)
+	lift := func() { _, _ = s.askAll(lasting, question{Ask: askBar}) } // a node that misses it waits for barTime
+	ctx, cancel := context.WithTimeout(ctx, barTime/2)
+	defer cancel()
+	if _, err := s.askAll(ctx, question{Ask: askBar, Keyspaces: keyspaces}); err != nil {
+		lift()
+		return err
+	}
+	for _, t := range tablesOf(s.node.Schema(), keyspaces) {
+		if err := s.checkEmpty(ctx, t); err != nil {
+			lift()
+			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
+		}
+	}
+	if err := commit(ctx); err != nil {
+		return err // the entry may still come
+	}
+	lift()
+	return nil
 }
 
 // configure takes over the options that every step may have.

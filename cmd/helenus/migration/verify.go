@@ -48,6 +48,9 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 // compare goes through the rows of a read on both sides. A row that differs may just be written, so it is read again
 // before it is mended. reached is set for a pass, which is throttled.
 func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
+	if isSpared(r.record(), rd.Table) {
+		return nil
+	}
 	j, err := r.judgeOf(ctx, rd.Table)
 	if err != nil {
 		return err

@@ -26,6 +26,8 @@ type Counts struct {
 	Writes map[string]int64
 	// Paxos counts the writes to system.paxos. A conditional write to any table adds some.
 	Paxos int64
+	// Truncated holds the time of each table's last truncation, in Unix milliseconds.
+	Truncated map[schema.UUID]int64
 }
 
 // Counts asks all nodes of an origin of version 4.0 or later.
@@ -42,7 +44,7 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 	})
 	err := g.Wait()
 	if err == nil { // last, so that it shows a start before any of the other answers
-		starts, err = c.recordsOfAll(ctx, "SELECT host_id, gossip_generation FROM system.local WHERE key = 'local'")
+		starts, err = c.recordsOfAll(ctx, "SELECT host_id, gossip_generation, truncated_at FROM system.local WHERE key = 'local'")
 	}
 	if err != nil {
 		return Counts{}, fmt.Errorf("read the origin's counts of writes: %w", err)
@@ -50,7 +52,7 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 	if len(paxos) != len(starts) || slices.ContainsFunc(slices.Concat(writes, paxos), func(r schema.Record) bool { return len(r["count"]) != 8 }) {
 		return Counts{}, errors.New("the origin does not count its writes: close it to all other clients, and confirm that by --ignore-client all")
 	}
-	out := Counts{Writes: map[string]int64{}}
+	out := Counts{Writes: map[string]int64{}, Truncated: map[schema.UUID]int64{}}
 	for _, r := range writes {
 		out.Writes[string(r["keyspace_name"])+"."+string(r["table_name"])] += types.Int64(r["count"])
 	}
@@ -61,8 +63,28 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 		h := fnv.New64a()
 		_, _ = h.Write(slices.Concat(r["host_id"], r["gossip_generation"])) // a hash does not fail
 		out.Starts += h.Sum64()
+		if err := addTruncations(out.Truncated, r["truncated_at"]); err != nil {
+			return Counts{}, err
+		}
 	}
 	return out, nil
+}
+
+// addTruncations raises the times of tables to those in a value of system.local.truncated_at. Each of its blobs has a
+// position in the commit log (12 bytes) and a time. Source: org.apache.cassandra.db.SystemKeyspace.truncationAsMapEntry.
+func addTruncations(times map[schema.UUID]int64, value []byte) error {
+	const count, entry = 4, 4 + 16 + 4 + 20 // bytes
+	if len(value) == 0 {
+		return nil
+	}
+	if len(value) < count || len(value) != count+entry*int(types.Int32(value[:count])) {
+		return errors.New("the origin's system.local.truncated_at has an unknown form")
+	}
+	for e := range slices.Chunk(value[count:], entry) {
+		id := schema.UUID(e[4:20])
+		times[id] = max(times[id], types.Int64(e[entry-8:]))
+	}
+	return nil
 }
 
 // Sent is what one session has sent to the origin.
