@@ -13,7 +13,7 @@ import (
 
 // newCompleter returns a completer that knows the shell's commands, and more first words.
 func (sh *shell) newCompleter(more []string) *complete.Completer {
-	commands, onOff := slices.Collect(maps.Keys(helpTopics())), []string{"ON", "OFF"}
+	commands, onOff := slices.Collect(maps.Keys(helpTopics(helpText))), []string{"ON", "OFF"}
 	described := strings.Fields("AGGREGATE AGGREGATES CLUSTER FULL FUNCTION FUNCTIONS INDEX KEYSPACE KEYSPACES MATERIALIZED ONLY SCHEMA TABLE TABLES TYPE TYPES")
 	return &complete.Completer{
 		Session: sh.session,
@@ -23,7 +23,8 @@ func (sh *shell) newCompleter(more []string) *complete.Completer {
 			"CONSISTENCY": strings.Fields("ALL ANY EACH_QUORUM LOCAL_ONE LOCAL_QUORUM LOCAL_SERIAL ONE QUORUM SERIAL THREE TWO"),
 			"SERIAL":      {"CONSISTENCY"}, "SERIAL CONSISTENCY": {"LOCAL_SERIAL", "SERIAL"},
 			"EXPAND": onOff, "PAGING": onOff, "TRACING": onOff, "CAPTURE": {"OFF"},
-			"SHOW": {"HOST", "REPLICAS", "SESSION", "VERSION"}, "HELP": commands, "DESC": described, "DESCRIBE": described,
+			"SHOW": {"HOST", "REPLICAS", "SESSION", "VERSION"}, "DESC": described, "DESCRIBE": described,
+			"HELP": slices.AppendSeq(slices.Clone(commands), maps.Keys(helpTopics(cqlHelpText))),
 		},
 		CopyOptions: map[string][]string{
 			"FROM": slices.Concat(csvcopy.CommonOptions, csvcopy.FromOptions), "TO": slices.Concat(csvcopy.CommonOptions, csvcopy.ToOptions),

@@ -1,6 +1,7 @@
 package cqlsh
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -17,37 +18,33 @@ import (
 //go:embed help.txt
 var helpText string
 
+// cqlHelpText has the same format. Its topics are the statements that the manual of Cassandra 5.0 lacks.
+//
+//go:embed helpcql.txt
+var cqlHelpText string
+
 const cqlManual = "https://cassandra.apache.org/doc/latest/cassandra/developing/cql/"
 
-// transactionHelp is here because the manual of Cassandra 5.0 lacks it.
-const transactionHelp = `BEGIN TRANSACTION
-  LET x = (SELECT * FROM t WHERE k = 1);   reads one row; there may be several
-  SELECT x.n;                              returns values from before the writes
-  IF x.n >= 30 THEN                        may be left out, with END IF
-    UPDATE t SET n -= 30 WHERE k = 1;
-    UPDATE t SET n += 30 WHERE k = 2;
-  END IF
-COMMIT TRANSACTION;
-
-The server needs cql_dialect: 6.0, and each table WITH transactional_mode = 'full' or 'mixed_reads'.`
-
-func helpTopics() map[string]string {
+// helpTopics returns the text of each topic by each of its names.
+func helpTopics(file string) map[string]string {
 	topics := map[string]string{}
-	for _, topic := range strings.Split("\n"+helpText, "\n# ")[1:] {
+	for _, topic := range strings.Split("\n"+file, "\n# ")[1:] {
 		names, text, _ := strings.Cut(topic, "\n")
 		for name := range strings.FieldsSeq(names) {
-			topics[name] = strings.TrimSpace(text)
+			topics[name] = strings.Trim(text, "\n")
 		}
 	}
 	return topics
 }
 
 func (sh *shell) help(_ context.Context, c call) error {
-	topics := helpTopics()
+	commands, statements := helpTopics(helpText), helpTopics(cqlHelpText)
 	if c.Done() {
 		fmt.Fprint(sh.out, "\nDocumented shell commands:\n===========================\n")
-		display.Columns(sh.out, slices.Sorted(maps.Keys(topics)))
-		fmt.Fprintf(sh.out, "\nHELP COPY tells more of COPY, and HELP TRANSACTION of transactions. All else is CQL and ends with a semicolon:\n%s\n\n", cqlManual)
+		display.Columns(sh.out, slices.Sorted(maps.Keys(commands)))
+		fmt.Fprint(sh.out, "\nCQL beyond Cassandra 5.0:\n=========================\n")
+		display.Columns(sh.out, slices.Sorted(maps.Keys(statements)))
+		fmt.Fprintf(sh.out, "\nHELP COPY tells more of COPY, and so on. Cassandra's manual has the rest of CQL:\n%s\n\n", cqlManual)
 	}
 	for !c.Done() {
 		name, ok := c.Take(script.Word)
@@ -55,12 +52,10 @@ func (sh *shell) help(_ context.Context, c call) error {
 			return errImproper
 		}
 		verb, _, _ := strings.Cut(name, "_") // as in CREATE_TABLE
-		if text, ok := topics[strings.ToUpper(name)]; ok {
+		if text := cmp.Or(commands[strings.ToUpper(name)], statements[strings.ToUpper(name)]); text != "" {
 			fmt.Fprintf(sh.out, "\n%s\n\n", text)
-		} else if slices.Contains([]string{"TRANSACTION", "BEGIN_TRANSACTION", "COMMIT", "LET"}, strings.ToUpper(name)) {
-			fmt.Fprintf(sh.out, "\n%s\n\n", transactionHelp)
 		} else if slices.Contains(cqlVerbs, strings.ToUpper(verb)) {
-			fmt.Fprintf(sh.out, "\nCassandra's manual of CQL tells of %s: %s\n\n", strings.ToUpper(name), cqlManual)
+			fmt.Fprintf(sh.out, "\nCassandra's manual of CQL tells of %s: %s\nHELP lists what Helenus adds.\n\n", strings.ToUpper(name), cqlManual)
 		} else {
 			sh.report(fmt.Errorf("*** No help on %s", name))
 		}

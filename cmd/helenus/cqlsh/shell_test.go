@@ -203,7 +203,37 @@ func TestTransaction(t *testing.T) {
 	u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, n int) WITH transactional_mode = 'full'; "+
 		"INSERT INTO k.t (k, n) VALUES (1, 100); INSERT INTO k.t (k, n) VALUES (2, 0)", 0)
 	example, _, _ := strings.Cut(u.run("HELP TRANSACTION", 0), "The server needs")
-	example = regexp.MustCompile(`(?m)(;|THEN)  +.*$`).ReplaceAllString(example, "$1") // without its remarks
 	u.write("move.cql", "USE k;"+example+"SELECT n FROM t WHERE k = 2;")
 	u.run("SOURCE 'move.cql'", 0, "x.n", "100", " 30\n")
+}
+
+// TestHelpExamples runs the indented lines of each topic about CQL. Those that name cql_dialect must need it.
+func TestHelpExamples(t *testing.T) {
+	file, err := os.ReadFile("helpcql.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	topics := regexp.MustCompile(`(?m)^# (\w+)`).FindAllSubmatch(file, -1)
+	if len(topics) == 0 {
+		t.Fatal("no topics")
+	}
+	for _, dialect := range []string{"5.0", "6.0"} {
+		u := newUser(t, helenustest.Setting("cql_dialect", dialect))
+		u.run(keyspace+"CREATE TABLE k.t (k int PRIMARY KEY, n int, name text, tags set<text>); CREATE INDEX by_name ON k.t (name) USING 'sai'", 0)
+		for _, topic := range topics {
+			name := string(topic[1])
+			u.run("HELP", 0, "beyond Cassandra 5.0", name)
+			text := u.run("HELP "+strings.ToLower(name), 0)
+			example, _, _ := strings.Cut(text, "\n\n")
+			switch {
+			case dialect == "5.0" && strings.Contains(text, "cql_dialect"):
+				u.run("USE k;"+example, 2, "needs cql_dialect")
+			case name != "TRANSACTION": // TestTransaction has its table
+				u.run("USE k;"+example, 0)
+			}
+		}
+		if dialect == "6.0" {
+			u.run("COMMENT ON COLUMN k.t.n IS NULL; SELECT * FROM system_views.schema_comments", 0, "(0 rows)")
+		}
+	}
 }
