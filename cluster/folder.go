@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
@@ -118,14 +119,16 @@ func firstNames(names []string) string {
 }
 
 // cassandraTable is the name of a table's folder in a data directory of Cassandra.
-var cassandraTable = regexp.MustCompile(`^[a-z_]+-[0-9a-f]{32}$`)
+var cassandraTable = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z_]+-[0-9a-f]{32}$`)
+})
 
 // foreignData returns the Cassandra data directory at or below dir, or "" if there is none.
 func foreignData(fsys vfs.FS, dir string) string {
 	for _, data := range []string{dir, path.Join(dir, "data")} {
 		for _, keyspace := range []string{"system", "system_schema"} {
 			tables, err := fsys.List(path.Join(data, keyspace))
-			if err == nil && slices.ContainsFunc(tables, cassandraTable.MatchString) {
+			if err == nil && slices.ContainsFunc(tables, cassandraTable().MatchString) {
 				return data
 			}
 		}

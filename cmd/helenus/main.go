@@ -38,8 +38,11 @@ func run(args []string) int {
 	root.SetVersionTemplate(versionLine())
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err), cmd} })
-	root.AddCommand(startCommand(), cassandraCommand(), demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
-	root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
+	root.AddCommand(startCommand(), cassandraCommand())
+	if len(args) == 0 || args[0] != "start" && args[0] != "cassandra" { // the flags of the other verbs would add a millisecond to a start
+		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
+		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
+	}
 	arrange(root)
 	root.SetArgs(folderNamedAsStep(longPassword(args)))
 	cmd, err := root.ExecuteC()

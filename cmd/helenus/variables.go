@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 )
@@ -80,13 +81,15 @@ func (v *variables) unread() (names []string) {
 }
 
 // notSettings matches the variables that Cassandra's scripts and image set, and those that Kubernetes sets for services.
-var notSettings = regexp.MustCompile(`^(CONF|HOME|INCLUDE|VERSION|LOG_DIR|(.*_)?(SERVICE_(HOST|PORT.*)|PORT_\d+_(TCP|UDP).*))$`)
+var notSettings = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(CONF|HOME|INCLUDE|VERSION|LOG_DIR|(.*_)?(SERVICE_(HOST|PORT.*)|PORT_\d+_(TCP|UDP).*))$`)
+})
 
 // finish names the variables without effect.
 func (v *variables) finish() {
 	for _, name := range v.unread() {
 		value := os.Getenv(containerPrefix + name)
-		if notSettings.MatchString(name) || strings.HasPrefix(value, "tcp://") {
+		if notSettings().MatchString(name) || strings.HasPrefix(value, "tcp://") {
 			continue
 		}
 		setting, text := strings.ToLower(name), containerPrefix+name+" has no effect"

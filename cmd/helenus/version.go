@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"runtime/debug"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -37,7 +38,9 @@ func versionLine() string {
 }
 
 // pseudoVersion is what Go calls a commit without a tag: v0.0.0-20261220112545-0abfd7e14bd7.
-var pseudoVersion = regexp.MustCompile(`^v.*[-.]\d{14}-([0-9a-f]{12})(\+.*)?$`)
+var pseudoVersion = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^v.*[-.]\d{14}-([0-9a-f]{12})(\+.*)?$`)
+})
 
 // commitOf returns the first 12 digits of the binary's commit. After `go install` of a tag the commit is unknown, so it
 // returns the tag.
@@ -54,7 +57,7 @@ func commitOf(info *debug.BuildInfo) string {
 	if revision != "" {
 		return revision + changed
 	}
-	if m := pseudoVersion.FindStringSubmatch(info.Main.Version); m != nil {
+	if m := pseudoVersion().FindStringSubmatch(info.Main.Version); m != nil {
 		return m[1]
 	}
 	if info.Main.Version == "(devel)" {

@@ -3,6 +3,7 @@ package lexicon
 import (
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/blevesearch/snowballstem"
 	"github.com/blevesearch/snowballstem/danish"
@@ -41,7 +42,7 @@ func Stem(language, word string) string {
 		marked = strings.ReplaceAll(word, "ё", "е")
 	case "fr":
 		if strings.ContainsAny(word, "ëï") {
-			end := len(word) - len(frenchVerbEnding.FindString(word))
+			end := len(word) - len(frenchVerbEnding().FindString(word))
 			marked = markDiaeresis.Replace(word[:end]) + word[end:]
 		}
 	}
@@ -59,5 +60,7 @@ func Stem(language, word string) string {
 var (
 	markDiaeresis    = strings.NewReplacer("ë", "He", "ï", "Hi")
 	unmarkDiaeresis  = strings.NewReplacer("He", "ë", "Hi", "ï", "H", "")
-	frenchVerbEnding = regexp.MustCompile(`ï(e|es|ments?|s|t|r|ra|rai|raient|rais|rait|ras|rent|rez|riez|rions|rons|ront|ssaient|ssais|ssait|ssante?s?|sse|ssent|sses|ssez|ssiez|ssions|ssons)?$`)
+	frenchVerbEnding = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`ï(e|es|ments?|s|t|r|ra|rai|raient|rais|rait|ras|rent|rez|riez|rions|rons|ront|ssaient|ssais|ssait|ssante?s?|sse|ssent|sses|ssez|ssiez|ssions|ssons)?$`)
+	})
 )

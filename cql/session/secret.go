@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -14,7 +15,9 @@ import (
 const obscured = "Syntax Exception. Obscured for security reasons."
 
 // beforeRoleText matches a statement about a role up to its first string.
-var beforeRoleText = regexp.MustCompile(`(?i)\b(create|alter)\s+(role|user)\b[^'$]*['$]`)
+var beforeRoleText = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\b(create|alter)\s+(role|user)\b[^'$]*['$]`)
+})
 
 // tracedText returns a statement for a trace, which every role can read. If it may name a table with masks, it loses
 // its values, and so does the rest of the trace.
@@ -76,7 +79,7 @@ func cutAtPassword(text string) string {
 	if i >= 0 {
 		return text[:i+len(password)] + " *******"
 	}
-	if at := beforeRoleText.FindStringIndex(text); at != nil {
+	if at := beforeRoleText().FindStringIndex(text); at != nil {
 		return text[:at[1]-1] + "*******"
 	}
 	return text

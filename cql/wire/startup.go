@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql"
 )
@@ -33,7 +34,9 @@ const (
 const maxStartupOptions = 32
 
 // cassandraVersion matches a version text. Source: org.apache.cassandra.utils.CassandraVersion.
-var cassandraVersion = regexp.MustCompile(`^(\d+)\.\d+(\.\w+(\.\w+)?)?(-[-.\w]+)?([.+][.\w]+)?$`)
+var cassandraVersion = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\d+)\.\d+(\.\w+(\.\w+)?)?(-[-.\w]+)?([.+][.\w]+)?$`)
+})
 
 // DecodeStartup decodes the body of a STARTUP and makes the same checks as Cassandra, in the same order and with the
 // same texts. If it returns an error, Options is nil if the body is malformed, and otherwise still has the client's
@@ -57,7 +60,7 @@ func DecodeStartup(body []byte, v cql.Version) (Startup, error) {
 	if !ok {
 		return s, cql.Protocolf("Missing value CQL_VERSION in STARTUP message")
 	}
-	m := cassandraVersion.FindStringSubmatch(cqlVersion)
+	m := cassandraVersion().FindStringSubmatch(cqlVersion)
 	if m == nil {
 		return s, cql.Protocolf("Invalid version value: %s", cqlVersion)
 	}

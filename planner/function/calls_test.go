@@ -62,7 +62,7 @@ func typed(t *types.Type) Arg {
 // exact returns the function with a name and exactly these argument types.
 func exact(t *testing.T, name string, args []*types.Type) *Function {
 	t.Helper()
-	for _, f := range natives[name] {
+	for _, f := range natives()[name] {
 		same := len(f.Args) == len(args)
 		for i := range f.Args {
 			same = same && f.Args[i].Equal(args[i])

@@ -19,8 +19,8 @@ var fuzzEnv = &Env{
 // allFunctions returns the functions with fixed types and one for each factory, in a fixed order.
 func allFunctions() []*Function {
 	var all []*Function
-	for _, name := range slices.Sorted(maps.Keys(natives)) {
-		all = append(all, natives[name]...)
+	for _, name := range slices.Sorted(maps.Keys(natives())) {
+		all = append(all, natives()[name]...)
 	}
 	samples := list(types.TInt, types.TText, types.ListOf(types.TInt, true), types.SetOf(types.TDecimal, true),
 		types.MapOf(types.TText, types.TInt, true), types.VectorOf(types.TFloat, 2), types.TDuration)
@@ -100,7 +100,7 @@ func BenchmarkCall(b *testing.B) {
 		{"to_date", list(types.TTimestamp), [][]byte{{0, 0, 1, 0, 0, 0, 0, 0}}},
 		{"cast_as_text", list(types.TInt), [][]byte{{0, 0, 0, 1}}},
 	} {
-		for _, f := range natives[v.name] {
+		for _, f := range natives()[v.name] {
 			if slices.EqualFunc(f.Args, v.args, (*types.Type).Equal) {
 				b.Run(f.Name+"/"+v.args[0].String(), func(b *testing.B) {
 					b.ReportAllocs()

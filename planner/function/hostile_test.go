@@ -38,7 +38,7 @@ func TestHostileDecimals(t *testing.T) {
 		}
 		t.Errorf("%s takes %v", what, d)
 	}
-	for _, functions := range natives {
+	for _, functions := range natives() {
 		for _, f := range functions {
 			switch {
 			case f.IsAggregate() && len(f.Args) == 1 && f.Args[0].Kind == types.Decimal:
@@ -86,7 +86,7 @@ func TestHostileFloor(t *testing.T) {
 		{Months: math.MaxInt32, Days: math.MaxInt32, Nanos: math.MaxInt64 / 1e6 * 1e6}, {Nanos: 1e6},
 	}
 	start := time.Now()
-	for _, f := range natives["floor"] {
+	for _, f := range natives()["floor"] {
 		if len(f.Args) != 3 || f.Args[0].Kind != types.Timestamp {
 			continue
 		}

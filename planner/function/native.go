@@ -1,12 +1,15 @@
 package function
 
-import "maps"
+import (
+	"maps"
+	"sync"
 
-import "github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/types"
+)
 
 // natives holds the functions with fixed types by name, in both spellings. factories holds the others.
 var (
-	natives   = nativeFunctions()
+	natives   = sync.OnceValue(nativeFunctions)
 	factories = nativeFactories()
 )
 

@@ -56,7 +56,7 @@ func CastName(t *types.Type) string { return "cast_as_" + t.Kind.String() }
 func Resolve(ks, name string, args []Arg, receiver *types.Type, users ...*Function) (*Function, error) {
 	var candidates []*Function
 	if ks == "" || ks == "system" {
-		candidates = natives[name]
+		candidates = natives()[name]
 		if f := factories[name]; f != nil {
 			created, err := f.create(name, args, receiver)
 			if err != nil {

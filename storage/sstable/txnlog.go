@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -19,11 +20,15 @@ const maxTransactionLog = 64 << 20
 
 // transactionLogName matches the name of a transaction log: nb_txn_compaction_<uuid>.log, or
 // bti-da_txn_compaction_<uuid>.log. The pattern is Cassandra's.
-var transactionLogName = regexp.MustCompile(`^((?:[a-z]+-)?.{2}_)?txn_(.*)_(.*)\.log$`)
+var transactionLogName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^((?:[a-z]+-)?.{2}_)?txn_(.*)_(.*)\.log$`)
+})
 
 // transactionRecord matches a line: the kind of record, the prefix of the SSTable's files, their modification time, and
 // their number.
-var transactionRecord = regexp.MustCompile(`^(ADD|REMOVE|COMMIT|ABORT):\[([^,]*),(\d+),(\d+)\]\[(\d+)\]$`)
+var transactionRecord = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(ADD|REMOVE|COMMIT|ABORT):\[([^,]*),(\d+),(\d+)\]\[(\d+)\]$`)
+})
 
 // Void returns the tables that Cassandra's transaction logs in a folder mark as obsolete: new tables of transactions
 // that were not committed, and old tables that a committed one replaced. It does not change the logs. A damaged log is
@@ -35,7 +40,7 @@ func Void(fsys vfs.FS, dir string) (map[Descriptor]bool, error) {
 	}
 	void := map[Descriptor]bool{}
 	for _, name := range names {
-		if !transactionLogName.MatchString(name) {
+		if !transactionLogName().MatchString(name) {
 			continue
 		}
 		text, err := readTransactionLog(fsys, path.Join(dir, name))
@@ -110,7 +115,7 @@ func parseTransactionLog(name, text string) (added, removed []string, committed 
 }
 
 func parseTransactionRecord(line string) (kind, prefix string, err error) {
-	m := transactionRecord.FindStringSubmatch(line)
+	m := transactionRecord().FindStringSubmatch(line)
 	if m == nil {
 		return "", "", fmt.Errorf("%q is not a record", line)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -39,11 +40,13 @@ func parseYAML(path string, text []byte) (top *yaml.Node, err error) {
 }
 
 // yamlError parses an error message of the YAML library.
-var yamlError = regexp.MustCompile(`^yaml: (?:line (\d+): )?((?s:.*))$`)
+var yamlError = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^yaml: (?:line (\d+): )?((?s:.*))$`)
+})
 
 // syntaxError names the line of an error of the YAML library, and the cause if it is a common one.
 func syntaxError(path string, text []byte, err error) error {
-	parts := yamlError.FindStringSubmatch(err.Error())
+	parts := yamlError().FindStringSubmatch(err.Error())
 	if parts == nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}

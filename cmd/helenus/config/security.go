@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -26,8 +27,10 @@ var securityOptions = []string{
 }
 
 var (
-	securityClass = regexp.MustCompile(`(?i)(password|mutualtls|fallback|cassandra\w*)(authenticator|authorizer)$`)
-	notLetter     = regexp.MustCompile(`[^a-z]+`)
+	securityClass = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)(password|mutualtls|fallback|cassandra\w*)(authenticator|authorizer)$`)
+	})
+	notLetter = regexp.MustCompile(`[^a-z]+`)
 )
 
 // letters returns a name without case and separators.
@@ -55,7 +58,7 @@ func CheckUnknown(name, value string) error {
 			return fmt.Errorf("unknown setting %q; did you mean %q? The node would run without it, so it does not start", name, s)
 		}
 	}
-	if securityClass.MatchString(value) {
+	if securityClass().MatchString(value) {
 		return fmt.Errorf("%s stands under %q, where it has no effect; %s", value, name, refused)
 	}
 	return nil

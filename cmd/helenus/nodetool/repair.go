@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -114,7 +115,9 @@ var repairAdminOptions = []option{
 	{names: []string{"-et", "--end-token"}, value: "end_token", help: "Refused"},
 }
 
-var uuidShape = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+var uuidShape = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+})
 
 // repairAdmin lists the repairs that the node leads, or cancels one. Source: org.apache.cassandra.tools.nodetool.RepairAdmin.
 func repairAdmin(ctx context.Context, c *call) error {
@@ -128,7 +131,7 @@ func repairAdmin(ctx context.Context, c *call) error {
 		return wrongUse("Found unexpected parameters: [%s]", strings.Join(c.params, ", "))
 	}
 	switch {
-	case what == "cancel" && c.has("-s") && !uuidShape.MatchString(c.value("-s")):
+	case what == "cancel" && c.has("-s") && !uuidShape().MatchString(c.value("-s")):
 		return wrongUse("Invalid UUID string: %s", c.value("-s"))
 	case c.has("-a"):
 		return errors.New("repair_admin list --all is not supported: system_distributed.parent_repair_history has the repairs that have ended")

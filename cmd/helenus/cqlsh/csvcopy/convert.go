@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/helenusdb/helenus/cmd/helenus/cqlsh/display"
 	"github.com/helenusdb/helenus/cql/types"
@@ -54,7 +55,7 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 		} else if !strings.Contains(s[1:], "-") {
 			return nil, errors.New("a date is written as YYYY-MM-DD")
 		} else if len(s) != len("YYYY-MM-DD") || s[0] == '+' || s[8] == ' ' {
-			if found := looseDate.FindStringSubmatch(s); found != nil {
+			if found := looseDate().FindStringSubmatch(s); found != nil {
 				s = fmt.Sprintf("%s-%02s-%02s", found[1], found[2], strings.TrimSpace(found[3]))
 			}
 		}
@@ -80,7 +81,7 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 		if len(s) == len("HH:MM:SS.nnnnnnnnn") && isDigit(s[0]) && s[8] == '.' { // as COPY TO writes it
 			break
 		}
-		if found := looseTime.FindStringSubmatch(s); found != nil {
+		if found := looseTime().FindStringSubmatch(s); found != nil {
 			s = fmt.Sprintf("%02s:%02s:%02s.%s", found[1], found[2], found[3], (found[4] + "000000000")[:9])
 		} else if strings.Contains(s, ":") {
 			return nil, errors.New("a time is written as HH:MM:SS, with up to nine digits after a point")
@@ -92,8 +93,12 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 
 // The dates and times of day that cqlsh reads.
 var (
-	looseDate = regexp.MustCompile(`^\+?(\d{4})-(\d\d?)-([ \d]?\d)$`)
-	looseTime = regexp.MustCompile(`^(\d\d?):(\d\d?):(\d\d?)(?:\.(\d{0,9}))?$`)
+	looseDate = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\+?(\d{4})-(\d\d?)-([ \d]?\d)$`)
+	})
+	looseTime = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d\d?):(\d\d?):(\d\d?)(?:\.(\d{0,9}))?$`)
+	})
 )
 
 // appendUUID reads 32 hex digits. As in Python, hyphens may be anywhere, and braces or the prefix of a URN around them.

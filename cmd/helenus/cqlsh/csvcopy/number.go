@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/helenusdb/helenus/cql/types"
@@ -92,7 +93,9 @@ func asciiDigits(s string) string {
 }
 
 // pointedThousands matches a number whose point may be a thousands separator.
-var pointedThousands = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}\.\d{3}$`)
+var pointedThousands = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[-+]?[1-9]\d{0,2}\.\d{3}$`)
+})
 
 // plainNumber removes the thousands separators, and makes the decimal one a point.
 func (c converter) plainNumber(s string) (string, error) {
@@ -103,7 +106,7 @@ func (c converter) plainNumber(s string) (string, error) {
 		}
 		whole = strings.ReplaceAll(whole, c.ThousandsSep, "")
 	}
-	if strings.Contains(whole, ".") && (found || !c.inCompound && pointedThousands.MatchString(s)) {
+	if strings.Contains(whole, ".") && (found || !c.inCompound && pointedThousands().MatchString(s)) {
 		return "", fmt.Errorf("it has a point, but DECIMALSEP is '%s'", c.DecimalSep)
 	}
 	if found {

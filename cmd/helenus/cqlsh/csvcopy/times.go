@@ -138,13 +138,15 @@ func paddedDate(s string) (date string, ok bool) {
 	if len(s) >= 10 && s[4] == '-' && s[7] == '-' && isDigit(s[9]) {
 		return s[:10], true
 	}
-	found := shortDate.FindStringSubmatch(s)
+	found := shortDate().FindStringSubmatch(s)
 	if found == nil {
 		return "", false
 	}
 	return fmt.Sprintf("%s-%02s-%02s", found[1], found[2], found[3]), true
 }
 
-var shortDate = regexp.MustCompile(`^(\d{4})-(\d\d?)-(\d\d?)`)
+var shortDate = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\d{4})-(\d\d?)-(\d\d?)`)
+})
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
