@@ -16,8 +16,9 @@ const settingsIntro = "# Configuration\n\n" +
 	"What is set more than once is taken from the first of: flags, `HELENUS_` variables, the `CASSANDRA_` variables of Cassandra's\n" +
 	"container image, the file.\n\n" +
 	"A stock cassandra.yaml of 2.2 to 5.0 starts a node. The start names each [setting without effect](#settings-without-effect);\n" +
-	"`--strict-config` refuses names that Cassandra does not know either. Where the default is empty, the text says what the node does.\n\n" +
-	"`system_views.settings` shows the values in force, also after a change by nodetool. For a setting without effect it shows Cassandra's\n" +
+	"`--strict-config` refuses names that Cassandra does not know either. Former names still work, with a plain number in their unit;\n" +
+	"`kb` and `mb` are KiB and MiB.\n\n" +
+	"`system_views.settings` shows the values in force, also after [`nodetool setsetting`](operations.md#settings). For a setting without effect it shows Cassandra's\n" +
 	"default. As in Cassandra 5.0, the table cannot be written.\n\n"
 
 func settingsCommand() *cobra.Command {

@@ -95,7 +95,10 @@ func (s Setting) Category() string {
 // LogsOnly reports whether the setting is checked when SSTables are written, and not for statements.
 func (s Setting) LogsOnly() bool { return s.Rule == PartitionSize || s.Rule == PartitionTombstones }
 
-// Help describes the setting in a sentence.
+// IsThreshold reports whether the setting is one of a rule's two limits. The one that warns comes first in Settings.
+func (s Setting) IsThreshold() bool { return s.Category() == "thresholds" }
+
+// Help describes the setting in a sentence. For a threshold it only names what is limited.
 func (s Setting) Help() string {
 	help := rules[s.Rule].help
 	switch {
@@ -106,13 +109,11 @@ func (s Setting) Help() string {
 	case s.kind == list:
 		return help + [...]string{warn: " that cause a warning.", fail: " that are refused.", ignore: " that are dropped with a warning."}[s.level]
 	case s.LogsOnly():
-		return [...]string{warn: "Log a warning if ", fail: "Log an error if "}[s.level] + help + " is above this."
+		return help + "; only logged"
+	case s.Rule == MinReplication:
+		return help + ", from below"
 	}
-	help = [...]string{warn: "Warn if ", fail: "Refuse if "}[s.level] + help
-	if s.Rule == MinReplication {
-		return help + " is below this."
-	}
-	return help + " is above this."
+	return help
 }
 
 // Default returns Cassandra's defaults.

@@ -2,12 +2,14 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/lists"
 )
 
 // guardrailSettings returns the settings of the guardrails.
@@ -75,12 +77,29 @@ func (c *Config) idleGuardrails() (warnings []string) {
 	return warnings
 }
 
-// describeGuardrails returns their section in the format of described.txt.
+// describeGuardrails returns their section, without the thresholds, in the format of described.txt.
 func describeGuardrails() string {
 	var b strings.Builder
 	b.WriteString("\n# Guardrails\n")
 	for _, g := range guardrail.Settings {
-		fmt.Fprintf(&b, "%s: %s\n", g.Name, g.Help())
+		if !g.IsThreshold() {
+			fmt.Fprintf(&b, "%s: %s\n", g.Name, g.Help())
+		}
 	}
 	return b.String()
+}
+
+// writeThresholds ends that section with a row for each pair of thresholds.
+func writeThresholds(page *strings.Builder, def *Config) {
+	page.WriteString("\nThese thresholds are off unless defaults are shown.\n\n| Warns above | Refuses above | Limits |\n|---|---|---|\n")
+	off := func(value string) bool { return value == "" || value == "-1" }
+	for pair := range slices.Chunk(lists.Filter(guardrail.Settings, guardrail.Setting.IsThreshold), 2) {
+		warn, _ := find(pair[0].Name)
+		fail, _ := find(pair[1].Name)
+		text := strings.ToUpper(pair[0].Help()[:1]) + strings.TrimSuffix(pair[0].Help()[1:], ",") + "."
+		if w, f := warn.current(def), fail.current(def); !off(w) || !off(f) {
+			text += fmt.Sprintf(" Defaults: `%s`, `%s`.", w, f)
+		}
+		fmt.Fprintf(page, "| `%s` | `%s` | %s%s%s |\n", warn.name, fail.name, text, formerly(warn), formerly(fail))
+	}
 }

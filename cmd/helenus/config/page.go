@@ -30,20 +30,25 @@ func WritePage(w io.Writer) error {
 		if s == nil {
 			return fmt.Errorf("a description of %q, which is not a setting", name)
 		}
-		if s.old != "" {
-			text += fmt.Sprintf(" Old name: `%s`", s.old)
-			if s.unit != "" {
-				text += ", in " + s.unit
-			}
-			text += "."
-		}
 		value := s.current(def)
 		if value != "" {
 			value = "`" + value + "`"
 		}
-		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, value, text)
+		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, value, text+formerly(s))
 	}
+	writeThresholds(&page, def)
 	writeIgnored(&page)
 	_, err := io.WriteString(w, strings.TrimPrefix(page.String(), "\n"))
 	return err
+}
+
+// formerly names the setting's old name, with its unit unless the name ends in that.
+func formerly(s *setting) string {
+	switch {
+	case s.old == "":
+		return ""
+	case s.unit == "" || strings.Contains(s.old, "_in_"):
+		return fmt.Sprintf(" Formerly `%s`.", s.old)
+	}
+	return fmt.Sprintf(" Formerly `%s`, in %s.", s.old, s.unit)
 }
