@@ -28,7 +28,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -47,7 +47,7 @@ cluster: build ## a cluster of three nodes at 127.0.0.1 to 127.0.0.3, a process 
 
 test: build ## the tests of every package, in a few minutes; only Go is needed
 	@$(MAKE) --no-print-directory -k -j2 test-module test-integration
-	@echo "not run here: the long runs of make test-long, and cqlsh and the Python, Java, Node.js and Rust drivers of make clients"
+	@echo "not run here: the long runs of make test-long, and cqlsh and the Python, Java, Node.js and Rust drivers of make clients and make tutorial"
 
 test-module:
 	@SIMULATOR_SEEDS=3 $(GO) test -tags invariants -timeout 25m -p 3 -parallel 4 -skip $(call any-of,$(LONG)) ./...
@@ -143,6 +143,9 @@ clients: build ## seven real clients against Helenus, as a table client x protoc
 clients-ring: build ## the same against three nodes, of which one is killed and started again in the middle of each run
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh -ring
 
+tutorial: build ## docs/tutorial.md as it is printed, in all four languages; make test runs its Go (needs Linux, Python 3, Java, Maven and Node.js)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) TUTORIAL=whole $(GO) test ./pages -run 'TestPages/tutorial' -count=1 -timeout 30m -v
+
 cqlsh: build ## one script through helenus cqlsh and the real cqlsh, against Helenus and Cassandra; records it anew (needs Python 3, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh
 
@@ -208,10 +211,15 @@ lint: ## go vet, staticcheck, formatting
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
 
-pylint: ## ruff and mypy for the Python of the benchmarks (needs Python 3)
+pylint: ## ruff and mypy for the Python of the benchmarks and the tutorial (needs Python 3)
 	test -x .cache/pylint/bin/mypy || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy; }
-	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench
-	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench
+	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/tutorial
+	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/tutorial
+
+jslint: $(PAGE)/node_modules ## the console's type checker and eslint on the JavaScript of the tutorial (needs Node.js)
+	test -d .cache/jslint/node_modules/cassandra-driver || npm install -s --prefix .cache/jslint --ignore-scripts --no-audit --no-fund cassandra-driver@4.10.0 @eslint/js@10.0.1 @types/node@20
+	cp integration/tutorial/*.mjs .cache/jslint
+	cd .cache/jslint && PATH="$(CURDIR)/$(PAGE)/node_modules/.bin:$$PATH" && tsc --checkJs --strict --noEmit --skipLibCheck --module nodenext --types node notes.mjs && eslint notes.mjs
 
 console: $(PAGE)/node_modules ## build the web console's page, which is committed so that Go alone builds the program (needs Node.js)
 	cd $(PAGE) && npm run -s build

@@ -37,7 +37,12 @@ var (
 	command = regexp.MustCompile(`^ {4}((?:HELENUS_\w+=\S+ )*(?:helenus|nodetool|cqlsh>?|export|\(umask|make|go|docker|helm|kubectl|ccm|medusa|curl) .*)`)
 	starts  = regexp.MustCompile(`^(\w+=\S+ )*helenus start`)
 	comment = regexp.MustCompile(` +# .*`)
+	example = regexp.MustCompile(`(?m)^ *(CREATE|SELECT|EXPLAIN) .*;$`)
+	ready   = regexp.MustCompile(`Startup complete`)
+	refused = regexp.MustCompile(`helenus: .*\n`)
 )
+
+const pollPeriod = 10 * time.Millisecond
 
 // TestPages runs each page in a network of its own, because the pages use the default ports.
 func TestPages(t *testing.T) {
@@ -46,6 +51,10 @@ func TestPages(t *testing.T) {
 		return
 	}
 	program, err := start.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,10 +72,13 @@ func TestPages(t *testing.T) {
 				}
 			}
 			var out bytes.Buffer
-			cmd := exec.Command(os.Args[0], "-test.run=^TestPages$", "-test.v", "-test.timeout=4m")
-			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH")}, &out, &out
+			cmd := exec.Command(self, "-test.run=^TestPages$", "-test.v", "-test.timeout=15m")
+			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root()}, &out, &out
+			if cmd.Dir = t.TempDir(); filepath.Base(page) == "tutorial.md" {
+				cmd.Env = append(cmd.Env, prepareTutorial(t, page, cmd.Dir)...)
+			}
 			cmd.SysProcAttr = &syscall.SysProcAttr{
-				Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWPID, // its processes end with it
+				Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID, // its processes end with it
 				UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 			}
 			if err := cmd.Start(); err != nil {
@@ -91,17 +103,26 @@ type reader struct {
 }
 
 func runPage(t *testing.T, page string) {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := readFile(t, page)
 	if err := loopbackUp(); err != nil {
 		t.Skip("this machine gives no network in a namespace:", err)
 	}
-	t.Chdir(t.TempDir())
 	r := &reader{T: t}
 	defer r.stop()
-	for i, part := range strings.Split(string(text), "```") {
+	r.run(`mkdir "$HOME"/.cassandra && cat > "$HOME"/.cassandra/cqlshrc`, "[connection]\ntimeout = 60\nrequest_timeout = 60\n") // for busy machines
+	switch filepath.Base(page) {
+	case "tutorial.md":
+		r.tutorial(text)
+		return
+	case "indexes.md":
+		r.start("HELENUS_CQL_DIALECT=6.0 helenus start")
+		if out := r.run("cqlsh", shop+"USE shop;"+strings.Join(example.FindAllString(text, -1), "")); !strings.Contains(out, "indexes used") {
+			r.Errorf("the examples give:\n%s", out)
+		}
+	case "troubleshooting.md":
+		defer r.troubles(text)
+	}
+	for i, part := range strings.Split(text, "```") {
 		if i%2 == 1 {
 			r.dialog(part)
 			continue
@@ -110,6 +131,15 @@ func runPage(t *testing.T, page string) {
 			r.block(block)
 		}
 	}
+}
+
+func readFile(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
 
 func loopbackUp() error {
@@ -223,6 +253,18 @@ func (r *reader) run(line, input string) string {
 
 // start returns when the node of a command is ready.
 func (r *reader) start(line string) {
+	r.await(line, ready)
+	if _, file, ok := strings.Cut(line, "--ready-file "); ok {
+		for range time.Tick(pollPeriod) {
+			if _, err := os.Stat(strings.Fields(file)[0]); err == nil {
+				return
+			}
+		}
+	}
+}
+
+// await starts a node, and returns when it has said what is wanted.
+func (r *reader) await(line string, want *regexp.Regexp) {
 	log, err := os.CreateTemp(".", "log")
 	if err != nil {
 		r.Fatal(err)
@@ -234,24 +276,30 @@ func (r *reader) start(line string) {
 		r.Fatal(err)
 	}
 	r.nodes = append(r.nodes, cmd)
-	for ; ; time.Sleep(20 * time.Millisecond) {
-		switch said, err := os.ReadFile(log.Name()); {
-		case err != nil || bytes.Contains(said, []byte("helenus: ")):
-			r.Fatalf("%s: %v\n%s", line, err, said)
-		case bytes.Contains(said, []byte("Startup complete")):
+	for range time.Tick(pollPeriod) {
+		switch said := readFile(r.T, log.Name()); {
+		case want.MatchString(said):
 			return
+		case refused.MatchString(said) || ready.MatchString(said):
+			r.Fatalf("%s did not say %q:\n%s", line, want, said)
 		}
 	}
 }
 
-// stop ends the nodes and removes their data.
-func (r *reader) stop() {
+// halt ends the nodes with a signal.
+func (r *reader) halt(with os.Signal) {
 	for _, cmd := range r.nodes {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Signal(with) // it may have ended
 		_ = cmd.Wait()
 	}
+	r.nodes = nil
+}
+
+// stop ends the nodes and removes their data.
+func (r *reader) stop() {
+	r.halt(os.Kill)
 	if err := os.RemoveAll("helenus-data"); err != nil {
 		r.Error(err)
 	}
-	r.nodes, r.filled, r.exports = nil, false, ""
+	r.filled, r.exports = false, ""
 }

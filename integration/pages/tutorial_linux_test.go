@@ -1,0 +1,138 @@
+package pages
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/integration/start"
+)
+
+var (
+	// fenced is a block of the tutorial: a file below its link, or commands with their output.
+	fenced = regexp.MustCompile("(?s)(?:\\[([\\w.]+)\\]\\(([^)]+)\\):\n\n)?```(\\w*)\n(.*?)```")
+	// fetches are the commands that set a language up. Most need a registry, which the page's network does not reach.
+	fetches = regexp.MustCompile(`^(go mod|python3 -m venv|venv/bin/pip|mvn|npm) `)
+	// beyondGo are the programs that only make tutorial runs.
+	beyondGo = regexp.MustCompile(`^(venv/bin/python|java|node) `)
+	// noHardware is what the Java driver says in a network that has only loopback.
+	noHardware = regexp.MustCompile(`.*MacAddressUtil.*\n.*usable hardware address.*\n`)
+)
+
+// whole is set by make tutorial.
+var whole = os.Getenv("TUTORIAL") == "whole"
+
+// step is a file of the tutorial with its text, or a command with its output.
+type step struct{ file, link, command, text string }
+
+func steps(t *testing.T, page string) (all []step) {
+	for _, m := range fenced.FindAllStringSubmatch(page, -1) {
+		switch {
+		case m[1] != "":
+			all = append(all, step{file: m[1], link: m[2], text: m[4]})
+		case m[3] == "console":
+			for _, part := range strings.Split("\n"+m[4], "\n$ ")[1:] {
+				command, output, _ := strings.Cut(part, "\n")
+				all = append(all, step{command: command, text: output})
+			}
+		default:
+			t.Errorf("this block is neither a file nor commands:\n%s", m[0])
+		}
+	}
+	return all
+}
+
+func TestTutorialShowsItsFiles(t *testing.T) {
+	docs, folder := filepath.Join(start.Root(), "docs"), filepath.Join(start.Root(), "integration", "tutorial")
+	shown := []string{"eslint.config.mjs"}
+	for _, s := range steps(t, readFile(t, docs, "tutorial.md")) {
+		if s.file == "" {
+			continue
+		}
+		shown = append(shown, s.file)
+		if filepath.Join(docs, s.link) != filepath.Join(folder, s.file) || s.text != readFile(t, folder, s.file) {
+			t.Errorf("the tutorial does not show and link integration/tutorial/%s as it is", s.file)
+		}
+	}
+	files, err := os.ReadDir(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		if !f.IsDir() && !slices.Contains(shown, f.Name()) {
+			t.Errorf("the tutorial lacks %s", f.Name())
+		}
+	}
+}
+
+// prepareTutorial sets the languages up in dir, and returns the variables that their programs need. The Go module takes
+// Helenus from this repository. For make test it has the requirements of this module, so that nothing is fetched or compiled anew.
+func prepareTutorial(t *testing.T, page, dir string) []string {
+	run := func(line string) string {
+		cmd := exec.Command("sh", "-c", line)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "ROOT="+start.Root())
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", line, err, out)
+		}
+		return strings.TrimSpace(string(out))
+	}
+	var files []string
+	for _, s := range steps(t, readFile(t, page)) {
+		switch {
+		case s.file != "":
+			s.write(t, dir)
+			files = append(files, s.file)
+		case strings.HasPrefix(s.command, "go mod init"):
+			run(s.command)
+			if !whole {
+				run(`cp "$ROOT"/integration/go.mod "$ROOT"/integration/go.sum . && go mod edit -module notes`)
+			}
+			run(`go mod edit -require github.com/helenusdb/helenus@v0.0.0 -replace github.com/helenusdb/helenus="$ROOT"`)
+		case whole && fetches.MatchString(s.command):
+			run(s.command)
+		}
+	}
+	run("rm " + strings.Join(files, " ")) // the reader gets each at its step
+	env := []string{"GOPROXY=off", "TUTORIAL=" + os.Getenv("TUTORIAL")}
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "GOTOOLCHAIN", "CGO_ENABLED"} {
+		env = append(env, name+"="+run("go env "+name))
+	}
+	return env
+}
+
+func (s step) write(t *testing.T, dir string) {
+	if err := os.WriteFile(filepath.Join(dir, s.file), []byte(s.text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// tutorial runs the commands, and compares their output with the page. There "..." stands for any text.
+func (r *reader) tutorial(page string) {
+	for _, s := range steps(r.T, page) {
+		switch {
+		case s.file != "":
+			s.write(r.T, ".")
+		case !whole && (beyondGo.MatchString(s.command) || fetches.MatchString(s.command) && !strings.HasPrefix(s.command, "go mod init")):
+			r.Log("left to make tutorial:", s.command)
+		case fetches.MatchString(s.command): // prepareTutorial has run it
+		case starts.MatchString(s.command):
+			r.start(s.command)
+		default:
+			r.Log(s.command)
+			want := regexp.MustCompile("^" + wording(strings.TrimSpace(s.text)).String() + "$")
+			if out := noHardware.ReplaceAllString(r.run(s.command, ""), ""); !want.MatchString(strings.TrimSpace(out)) {
+				r.Errorf("%s says:\n%s\nThe page says:\n%s", s.command, out, s.text)
+			}
+		}
+	}
+}
+
+// wording matches a text in which "..." stands for anything.
+func wording(text string) *regexp.Regexp {
+	return regexp.MustCompile("(?s:" + strings.NewReplacer(` \.\.\. `, ".*", `\.\.\.`, ".*").Replace(regexp.QuoteMeta(text)) + ")")
+}
