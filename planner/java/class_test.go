@@ -16,14 +16,20 @@ func TestLibraryPage(t *testing.T) {
 	const page, head = "../../docs/functions.md", "| Class | Members |\n|---|---|\n"
 	loadLibrary()
 	var rows, exceptions []string
+	alike := map[string][]string{} // classes by their members
 	for _, c := range classes {
 		name := "`" + strings.NewReplacer("java.lang.", "", driver, "types.", "org.apache.cassandra.cql3.functions.", "").Replace(c.name) + "`"
 		members := slices.Concat(slices.Sorted(maps.Keys(c.methods)), slices.Sorted(maps.Keys(c.fields)))
 		if c.extends(cThrowable) && c != cThrowable {
 			exceptions = append(exceptions, name)
 		} else if members != nil {
-			rows = append(rows, "| "+name+" | "+strings.Join(members, ", ")+" |\n")
+			list := strings.Join(members, ", ")
+			alike[list] = append(alike[list], name)
 		}
+	}
+	for members, names := range alike {
+		slices.Sort(names)
+		rows = append(rows, "| "+strings.Join(names, ", ")+" | "+members+" |\n")
 	}
 	slices.Sort(rows)
 	slices.Sort(exceptions)
