@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -319,6 +320,17 @@ func (b *block) endLocked(a *answer.Answer, err error) func() {
 		b.stop()
 	}
 	return func() { done(a, err) }
+}
+
+// StartReadAmong is StartRead at QUORUM for replicas that may differ. It asks only the responsive ones, if they are enough.
+func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd *request.Read, responsive []*ring.Node, done func(*answer.Answer, error)) {
+	replicas := p.Replicas(c.token(rd.Keys[0]))
+	responds := func(n *ring.Node) bool { return c.alive(n) && ring.Has(responsive, n.ID) }
+	if p.Sufficient(cql.Quorum, "", replicas, responds) != nil {
+		c.StartRead(ctx, p, rd, cql.Quorum, done)
+		return
+	}
+	c.startDoubted(ctx, p, rd, lists.Filter(replicas, responds), cql.Quorum, done)
 }
 
 // StartRead reads the first block of one partition asynchronously and calls done with the merged answer.

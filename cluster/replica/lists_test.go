@@ -258,16 +258,21 @@ func (l *listLoad) pass(d time.Duration) {
 	}
 }
 
-// check ends the history with a read of all lists, and judges it. It returns that read. No mark may be left.
-func (l *listLoad) check(by *node, count int) []serial.Read {
+// check judges a history of the first lists.
+func (l *listLoad) check(by *node, count int) {
+	all := make([]int, count)
+	for i := range all {
+		all[i] = i
+	}
+	l.judge(by, all)
+}
+
+// judge ends the history with a read of all its lists, and judges it. It returns that read. No mark may be left.
+func (l *listLoad) judge(by *node, all []int) []serial.Read {
 	for _, n := range l.nodes {
 		if n.host.Up() && !n.away && (n.member == nil || !n.member.left) && n.replica.Voter().Marks() > 0 {
 			l.t.Errorf("%v has %d marks at rest", n.host.Addr(), n.replica.Voter().Marks())
 		}
-	}
-	all := make([]int, count)
-	for i := range all {
-		all[i] = i
 	}
 	last := l.do(by, all, nil)
 	if last.Outcome != serial.Committed {

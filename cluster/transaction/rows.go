@@ -1,7 +1,7 @@
 package transaction
 
 import (
-	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -60,6 +60,10 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 // fetch gets the rows that did not come with the votes by ordinary reads at a quorum, which repair the replicas.
 func (x *run) fetch(p *poll, then func([]*answer.Answer)) {
 	answers, left := make([]*answer.Answer, len(x.reads)), len(x.reads)+1
+	var voters []*ring.Node
+	for _, c := range lists.Filter(p.calls, (*call).agreed) {
+		voters = append(voters, c.node)
+	}
 	var failed error
 	end := func(err error) {
 		if err != nil {
@@ -78,14 +82,14 @@ func (x *run) fetch(p *poll, then func([]*answer.Answer)) {
 		if answers[i] = sameAnswer(p, rd); answers[i] != nil {
 			end(nil)
 		} else {
-			x.fetchRest(rd, &answers[i], end)
+			x.fetchRest(rd, voters, &answers[i], end)
 		}
 	}
 	end(nil)
 }
 
 // fetchRest adds blocks to an answer until it suffices.
-func (x *run) fetchRest(rd *request.Read, all **answer.Answer, done func(error)) {
+func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
 	next := *rd
 	if len(rd.Filter) > 0 {
 		next.RowLimit, next.PartitionLimit, next.Distinct = 0, 0, false
@@ -98,7 +102,7 @@ func (x *run) fetchRest(rd *request.Read, all **answer.Answer, done func(error))
 		done(errDropped)
 		return
 	}
-	x.c.StartRead(x.ctx, placement, &next, cql.Quorum, func(a *answer.Answer, err error) {
+	x.c.StartReadAmong(x.ctx, placement, &next, voters, func(a *answer.Answer, err error) {
 		x.post(func() {
 			switch {
 			case err != nil:
@@ -116,7 +120,7 @@ func (x *run) fetchRest(rd *request.Read, all **answer.Answer, done func(error))
 				done(nil)
 				return
 			}
-			x.fetchRest(rd, all, done)
+			x.fetchRest(rd, voters, all, done)
 		})
 	})
 }

@@ -17,13 +17,14 @@ import (
 type backup struct {
 	name   string
 	tables map[*history]*history
+	ledger ledger
 }
 
 // save runs a command that saves all tables while the load waits.
-func (w *week) save(command func(name string)) *backup {
+func (w *week) save(command func(name string) ledger) *backup {
 	b := &backup{name: fmt.Sprint("step", w.step()), tables: map[*history]*history{}}
 	w.load.hold(func() {
-		command(b.name)
+		b.ledger = command(b.name)
 		for _, h := range w.tables.all() {
 			b.tables[h] = h.save()
 		}
@@ -32,10 +33,12 @@ func (w *week) save(command func(name string)) *backup {
 }
 
 func (w *week) snapshotOn(nodes ...*node) *backup {
-	return w.save(func(tag string) {
+	return w.save(func(tag string) ledger {
+		w.auditBank()
 		for _, n := range nodes {
 			n.tool("snapshot", admin.SnapshotArguments{Tag: tag})
 		}
+		return w.load.bank.now()
 	})
 }
 
@@ -51,6 +54,12 @@ func (w *week) snapshot() {
 				w.importSnapshot(n, h.name, b.name)
 			}
 			h.restore(b.tables[h])
+		}
+		if b.ledger.open && w.closeBank("TRUNCATE week.accounts") {
+			for _, n := range w.members {
+				w.importSnapshot(n, "accounts", b.name)
+			}
+			w.load.bank.restore(b.ledger)
 		}
 	})
 }
@@ -98,6 +107,7 @@ func (w *week) rewind() {
 			h.empty(w.step(), true)
 			h.restore(saved)
 		}
+		w.load.bank.restore(b.ledger)
 		for _, n := range w.members {
 			w.launch(n, seeds(w.members[0])...)
 		}
@@ -129,8 +139,9 @@ func (w *week) store() string { return filepath.Join(w.dir, "backup") }
 
 func (w *week) backUp() {
 	must(os.RemoveAll(w.store()))
-	w.backedUp = w.save(func(name string) {
-		w.command("backup", w.store(), "--name", name, "--keyspace", keyspace, "--host", w.anyNode().address)
+	w.backedUp = w.save(func(name string) ledger {
+		through := w.anyNode().address
+		return w.duringTransfers(func() { w.command("backup", w.store(), "--name", name, "--keyspace", keyspace, "--host", through) })
 	})
 }
 
@@ -147,5 +158,6 @@ func (w *week) restore() {
 		for h, saved := range w.backedUp.tables {
 			h.restore(saved)
 		}
+		w.load.bank.restore(w.backedUp.ledger)
 	})
 }

@@ -24,6 +24,7 @@ func (w *week) check() {
 	if keys := t.locks.keys(); len(keys) > 0 {
 		w.checkLocks([]int{pick(w.rand, keys)})
 	}
+	w.auditBank()
 	w.checkWrites()
 	w.watch()
 }

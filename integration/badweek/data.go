@@ -25,7 +25,12 @@ func (w *week) someTables() []*history {
 	return []*history{pick(w.rand, w.tables.all())}
 }
 
-func (w *week) truncate() { w.load.hold(func() { w.empty(w.someTables()) }) }
+func (w *week) truncate() {
+	w.load.hold(func() {
+		w.empty(w.someTables())
+		w.closeBank("TRUNCATE week.accounts")
+	})
+}
 
 func (w *week) empty(tables []*history) {
 	for _, h := range tables {
@@ -46,11 +51,13 @@ func (w *week) recreate() {
 			h.empty(w.step(), true)
 		}
 		w.checkSchema()
+		w.closeBank("DROP TABLE IF EXISTS week.accounts")
 	})
 }
 
 func (w *week) dropKeyspace() {
 	w.define("DROP KEYSPACE IF EXISTS week")
+	w.load.bank.close()
 	for _, h := range w.tables.all() {
 		h.empty(w.step(), true)
 	}

@@ -28,6 +28,7 @@ type load struct {
 	addresses atomic.Pointer[[]string]
 	level     atomic.Uint32
 	step      atomic.Int32
+	bank      bank
 	// skewed says that some clock is or was wrong.
 	skewed atomic.Bool
 
@@ -76,7 +77,8 @@ func (l *load) operate() {
 	t := l.tables
 	operations := []func(address string) (*fault, error){
 		l.writePlain, l.writePlain, l.writePlain, l.deletePartition, l.writeBatch, l.writeViewed, l.writeViewed,
-		l.writeLock, l.writeLock, l.writeLock, l.increment, l.increment,
+		l.writeLock, l.writeLock, l.writeLock, l.increment, l.increment, l.transfer, l.transfer, l.transfer,
+		func(a string) (*fault, error) { return l.bank.audit(l.session, a, l.consistency()) },
 		func(a string) (*fault, error) { return lookUp(l.session, a, l.consistency(), t.plain, l.used(t.plain)) },
 		func(a string) (*fault, error) {
 			h := pick(l.rand, t.all())

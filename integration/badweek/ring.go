@@ -58,6 +58,7 @@ func (w *week) join() {
 func (w *week) joinBare() {
 	w.makeRoom()
 	w.load.hold(func() {
+		w.auditBank()
 		w.repairAll(true)
 		first := w.members[0]
 		w.ready(w.launchNew(firstDC, "HELENUS_AUTO_BOOTSTRAP=false"))
@@ -162,6 +163,7 @@ func (w *week) replace() {
 func (w *week) disaster() {
 	w.replicate(firstDC, 3)
 	w.load.hold(func() {
+		w.auditBank()
 		w.repairAll(true)
 		w.awaitView()
 		w.tables.locks.leavePaxos(w.tables.locks.keys()...)

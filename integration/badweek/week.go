@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 )
@@ -30,6 +31,8 @@ type week struct {
 	copies map[string]int
 	// wounded says that a node may have lost rows since the last full repair, so no other node must lose any.
 	wounded bool
+	// downgrades says that a later step starts the older version.
+	downgrades bool
 	// folders are older copies of the nodes' folders, and backedUp is what the last backup holds.
 	folders  map[*node]string
 	backedUp *backup
@@ -82,7 +85,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 			if ctx.Err() != nil {
 				return
 			}
-			res.steps = i + 1
+			res.steps, w.downgrades = i+1, slices.ContainsFunc(p[i+1:], func(s step) bool { return s.kind.name == "downgrade" })
 			w.take(i+1, s)
 			if i == 0 {
 				application.Go(func() { w.load.run(r.pace, stop) })
@@ -138,7 +141,7 @@ func newWeek(f *fleet, seed uint64) *week {
 	commitSync, autoSnapshot := pick(r, []string{periodic, periodic, "batch", "group"}), r.IntN(3) == 0
 	f.env = []string{
 		"GOMAXPROCS=1", "GOGC=300", "TZ=UTC", "HELENUS_MEMORY_LIMIT=256MiB", "HELENUS_COMMITLOG_SEGMENT_SIZE=1MiB", "HELENUS_NUM_TOKENS=2",
-		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", fmt.Sprint("HELENUS_AUTO_SNAPSHOT=", autoSnapshot),
+		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", "HELENUS_CQL_DIALECT=6.0", fmt.Sprint("HELENUS_AUTO_SNAPSHOT=", autoSnapshot),
 		"HELENUS_COMMITLOG_SYNC=" + commitSync,
 		fmt.Sprint("HELENUS_HINTED_HANDOFF_ENABLED=", r.IntN(3) > 0),
 		fmt.Sprint("HELENUS_AUTO_REPAIR=", t.grace == longGrace), // with a short grace it would never rest
@@ -176,6 +179,7 @@ func (w *week) take(number int, s step) {
 	}
 	s.kind.run(w)
 	w.settle()
+	w.openBank()
 	w.note("  check")
 	w.load.burst(10)
 	w.check()

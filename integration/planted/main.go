@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -209,7 +210,7 @@ type trial struct {
 }
 
 func trials(root, dir string, seeds int) (all []trial) {
-	for _, b := range bugs {
+	for _, b := range slices.Concat(bugs, transactionBugs) {
 		all = append(all, trial{b.name, b.edits(), func() (string, string, error) { return b.plant(root, dir, seeds) }})
 	}
 	for _, m := range mends {
