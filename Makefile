@@ -18,7 +18,7 @@ KUBE      ?= .cache/kube/bin
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
 	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
 	TestRoundTripsOfMoves/48x1$$ TestRoundTripsOfMoves/48x256
-LONG_INTEGRATION := TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
+LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
 	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras
@@ -28,7 +28,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -86,6 +86,9 @@ bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, a
 
 bench-far: build ## rings of five with a delay between the nodes, beside Cassandra: round trips and processor time of each kind of statement
 	cd integration && $(GO) run ./bench -far 5 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-transactions: build ## transfers between accounts on one node and on three, beside Cassandra 6.0-alpha2 (needs Java and Maven)
+	cd integration && for nodes in 1 3; do $(GO) run ./bench -transfers $$nodes $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done
 
 bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and the speed of a stream
 	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)

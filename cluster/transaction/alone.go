@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -59,7 +60,10 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	if err := checkWrites(t, places, ms); err != nil {
 		return true, err
 	}
-	return true, c.WriteError(v.applyAlone(entries, ms, timestamp), cl, cql.WriteCAS)
+	if err = v.applyAlone(entries, ms, timestamp); errors.Is(err, storage.ErrUnknownTable) {
+		return true, errDropped
+	}
+	return true, c.WriteError(err, cl, cql.WriteCAS)
 }
 
 func (v *Voter) isAlone(t *schema.Table) bool {
@@ -108,6 +112,9 @@ func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *r
 	defer func() { closeAll(rows) }()
 	for _, rd := range t.Reads {
 		it, err := v.Replica.Read(ctx, rd)
+		if errors.Is(err, storage.ErrUnknownTable) {
+			return nil, errDropped
+		}
 		if err != nil {
 			return nil, c.ReadError(err, cl)
 		}

@@ -1,13 +1,29 @@
 package transaction
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
+
+// unfiltered returns a read of all that the filters of rd have to see. Filters can only be applied to merged rows.
+func unfiltered(rd *request.Read) *request.Read {
+	if len(rd.Filter) == 0 {
+		return rd
+	}
+	all := *rd
+	if all.Filter, all.RowLimit, all.PartitionLimit, all.Distinct = nil, 0, 0, false; rd.Columns != nil {
+		all.Columns = lists.Append(slices.Clone(rd.Columns), rd.Filter, func(f request.Filter) schema.ColumnID { return f.Column.ID })
+		slices.Sort(all.Columns)
+	}
+	return &all
+}
 
 // sameAnswers returns the answers that came with the votes, or nil unless they are all that the request needs.
 func (x *run) sameAnswers(p *poll) []*answer.Answer {
@@ -54,7 +70,7 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 	}
 	live := lists.Count(p.Items, func(u row.Unfiltered) bool { return u.Row != nil && u.Row.IsLive(rd.Now) })
 	reached := func(limit int) bool { return limit > 0 && live >= limit }
-	return len(rd.Filter) == 0 && (reached(rd.RowLimit) || reached(rd.PartitionLimit) || rd.Distinct && live > 0)
+	return reached(rd.RowLimit) || reached(rd.PartitionLimit) || rd.Distinct && live > 0
 }
 
 // fetch gets the rows that did not come with the votes by ordinary reads at a quorum, which repair the replicas.
@@ -91,9 +107,6 @@ func (x *run) fetch(p *poll, then func([]*answer.Answer)) {
 // fetchRest adds blocks to an answer until it suffices.
 func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
 	next := *rd
-	if len(rd.Filter) > 0 {
-		next.RowLimit, next.PartitionLimit, next.Distinct = 0, 0, false
-	}
 	if *all != nil {
 		next.After = &request.Position{Key: rd.Keys[0], Clustering: (*all).Partitions[0].Last()}
 	}
@@ -129,7 +142,7 @@ func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answ
 func (x *run) decide(answers []*answer.Answer, timestamp int64) ([]request.Mutation, error) {
 	defer release(answers)
 	rows := make([]row.Iterator, len(answers))
-	for i, rd := range x.reads {
+	for i, rd := range x.wanted {
 		it := row.LiveFilter(request.Resuming(merge.Rows(x.ctx, row.NewLayout(rd.Table), answers[i].Source()), rd), rd.Table, rd.Now)
 		if rows[i] = it; len(rd.Filter) > 0 {
 			rows[i] = request.Matching(it, rd, rd.Filter)

@@ -27,10 +27,11 @@ type run struct {
 	ctx context.Context //nolint:containedctx // of the request
 	// request is nil if the run only settles what it finds in places.
 	request *request.Transaction
-	reads   []*request.Read
-	places  []place
-	level   cql.Consistency
-	done    func(error) // nil once it was called
+	// wanted are the reads of the request, and reads what the voters are asked for them.
+	wanted, reads []*request.Read
+	places        []place
+	level         cql.Consistency
+	done          func(error) // nil once it was called
 
 	progress
 	events events

@@ -121,7 +121,7 @@ func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *reque
 			tell(err)
 			return
 		}
-		x.reads = append(x.reads, own)
+		x.wanted, x.reads = append(x.wanted, own), append(x.reads, unfiltered(own))
 	}
 	x.start()
 }

@@ -76,7 +76,7 @@ func runFar(bin, dir string) error {
 		}
 		t := &target{name: []string{"helenus", "before", "cassandra"}[i], stop: func() {}}
 		targets = append(targets, t)
-		if err := t.launchFar(&d, 40+2*i, program, dir); err != nil {
+		if err := t.launchFar(&d, *far, 40+2*i, program, dir, ""); err != nil {
 			return fmt.Errorf("%s: %w", t.name, err)
 		}
 		if err := t.fillFar(); err != nil {
@@ -91,9 +91,9 @@ func runFar(bin, dir string) error {
 }
 
 // launchFar starts the nodes at 127.0.net.x, and their relays in the next net.
-func (t *target) launchFar(d *distance, net int, program, dir string) error {
+func (t *target) launchFar(d *distance, nodes, net int, program, dir, yaml string) error {
 	seed := fmt.Sprintf("127.0.%d.1", net+1)
-	for i := 1; i <= *far; i++ {
+	for i := 1; i <= nodes; i++ {
 		host, relay := fmt.Sprintf("127.0.%d.%d", net, i), fmt.Sprintf("127.0.%d.%d", net+1, i)
 		if err := d.relay(relay+":7000", host+":7000"); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (t *target) launchFar(d *distance, net int, program, dir string) error {
 		if program == "cassandra" {
 			start = farCassandra
 		}
-		n, err := start(program, dir, host, seed, "broadcast_address: "+relay+"\n")
+		n, err := start(program, dir, host, seed, yaml+"broadcast_address: "+relay+"\n")
 		if err != nil {
 			return err
 		}

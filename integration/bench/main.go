@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -far, -burst and -cores select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -far, -transfers, -burst and -cores select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -41,6 +41,7 @@ var (
 	ring    = flag.Bool("ring", false, "measure clusters of three nodes")
 	grow    = flag.Int("grow", 0, "measure adding a fourth node to three that each hold so many MiB")
 	far     = flag.Int("far", 0, "measure rings of so many nodes with a delay between them")
+	bank    = flag.Int("transfers", 0, "measure transactions on so many nodes, beside Cassandra 6.0")
 	value   = flag.Int("value", 100, "bytes of a value")
 	scans   = flag.Bool("scans", false, "measure reads of many rows")
 	only    = flag.String("only", "", "the names of the loads, shapes, scans or indexes to measure, with commas between")
@@ -91,7 +92,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *burst+*grow+*far > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -120,6 +121,8 @@ func run(bin string) error {
 	switch {
 	case *far > 0:
 		return runFar(bin, dir)
+	case *bank > 0:
+		return runTransfers(bin, dir, *bank)
 	case *ring:
 		return runRings(bin, dir)
 	case *sizes != "":
