@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/serial"
+	"github.com/helenusdb/helenus/cluster/simulator"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -312,23 +313,21 @@ func TestHistories(t *testing.T) {
 // TestTransactionsDieAtEachMessage kills a coordinator when a step has reached some voters, for each step and each set of voters.
 // Other transactions follow, each with majorities of its own.
 func TestTransactionsDieAtEachMessage(t *testing.T) {
-	many(t, 1, func(t *testing.T, seed uint64) tally {
-		s := newStage(t, seed, int(seed%2))
-		random, voters := s.world.Rand(), slices.Concat(s.as, s.bs)
-		for _, verb := range []messaging.Verb{prepares, accepts, commits, finishes} {
-			for set := range 1 << len(voters) {
-				s.hold(s.p, verb, lists.Filter(voters, func(n *node) bool { return set>>slices.Index(voters, n)&1 == 1 })...)
-				s.begin(s.p, s.both(), s.both())
-				s.kill(s.p)
+	seed, _ := simulator.Seeds(1)
+	s := newStage(t, seed, int(seed%2))
+	random, voters := s.world.Rand(), slices.Concat(s.as, s.bs)
+	for _, verb := range []messaging.Verb{prepares, accepts, commits, finishes} {
+		for set := range 1 << len(voters) {
+			s.hold(s.p, verb, lists.Filter(voters, func(n *node) bool { return set>>slices.Index(voters, n)&1 == 1 })...)
+			s.begin(s.p, s.both(), s.both())
+			s.kill(s.p)
+			s.pass(afterLease)
+			for _, reads := range [][]int{{s.both()[random.IntN(2)]}, s.both()} {
+				s.without([]*node{s.as[random.IntN(3)], s.bs[random.IntN(3)]}, reads, reads[:random.IntN(2)])
 				s.pass(afterLease)
-				for _, reads := range [][]int{{s.both()[random.IntN(2)]}, s.both()} {
-					s.without([]*node{s.as[random.IntN(3)], s.bs[random.IntN(3)]}, reads, reads[:random.IntN(2)])
-					s.pass(afterLease)
-				}
 			}
 		}
-		s.pass(4 * time.Second)
-		s.judge(s.q, s.both())
-		return s.got
-	})
+	}
+	s.pass(4 * time.Second)
+	s.judge(s.q, s.both())
 }
