@@ -176,7 +176,8 @@ var histories = map[string]func(*stage){
 		h := s.hold(s.p, accepts, s.bs[1:]...)
 		paused := s.begin(s.p, nil, s.both())
 		s.pass(afterLease)
-		s.without(s.bs[2:], nil, []int{s.a})
+		s.hold(s.q, prepares, s.bs[2])
+		s.without(nil, nil, []int{s.a})
 		s.deliver(h)
 		s.ends(2, 1)
 		s.told(paused, serial.Committed)
@@ -231,6 +232,15 @@ var histories = map[string]func(*stage){
 		s.deliver(h)
 		s.ends(1, 1)
 		s.told(first, serial.Committed)
+	},
+	"what it has read changes before it reaches what it writes": func(s *stage) {
+		h := s.hold(s.p, prepares, s.bs...)
+		s.begin(s.p, []int{s.a}, []int{s.b})
+		s.pass(afterLease)
+		s.without(nil, nil, []int{s.a})
+		s.without(nil, []int{s.b}, nil)
+		s.deliver(h)
+		s.ends(1, 1)
 	},
 	"a transaction passes between the two halves of a read": func(s *stage) {
 		h := s.hold(s.p, prepares, s.bs...)

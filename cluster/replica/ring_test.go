@@ -57,6 +57,8 @@ type testRing struct {
 	sent func(to netip.AddrPort, m messaging.Message)
 	// stops, unless nil, may keep a request of a coordinator from being sent. Calling send delivers it after all.
 	stops func(from *node, to netip.AddrPort, m messaging.Message, send func()) bool
+	// refuses, unless nil, may fail a request of a coordinator.
+	refuses func(messaging.Verb) bool
 }
 
 // node is a simulated node. It persists across restarts.
@@ -494,6 +496,12 @@ func (n *node) read(x *register, got *tally) {
 func (n *node) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
 	if n.ring.sent != nil {
 		n.ring.sent(to, m)
+	}
+	if n.ring.refuses != nil && n.ring.refuses(m.Verb) {
+		if done != nil {
+			n.host.AfterFunc(time.Millisecond, func() { done(nil, messaging.ErrUnreachable) })
+		}
+		return
 	}
 	if n.ring.stops == nil || !n.ring.stops(n, to, m, func() { n.host.Call(to, m, done) }) {
 		n.host.Call(to, m, done)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cluster/simulator"
 	"github.com/helenusdb/helenus/cql/types"
@@ -122,7 +123,23 @@ func TestTransactionsContend(t *testing.T) {
 	})
 }
 
-// TestTransactionsInMoves is TestMoves with transactions for a load.
+// leaveHalfDone starts transactions on two lists each, of which many commits are lost. Until refuses is reset, nobody can settle them.
+// It returns the number of lists.
+func (l *listLoad) leaveHalfDone(transactions int) int {
+	random, end := l.world.Rand(), l.world.Now().Add(50*time.Millisecond)
+	l.hintless, l.refuses = true, func(verb messaging.Verb) bool {
+		if l.world.Now().After(end) {
+			return slices.Contains([]messaging.Verb{prepares, accepts, commits, finishes}, verb)
+		}
+		return verb == accepts && random.IntN(4) == 0 || verb == commits && random.IntN(4) > 0
+	}
+	for i := range transactions {
+		l.start(l.nodes[i%len(l.nodes)], nil, []int{i, transactions + i}, nil, nil)
+	}
+	return 2 * transactions
+}
+
+// TestTransactionsInMoves is TestMoves with transactions for a load. With even seeds the moves find transactions half done.
 func TestTransactionsInMoves(t *testing.T) {
 	many(t, 6, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) {
@@ -130,12 +147,17 @@ func TestTransactionsInMoves(t *testing.T) {
 			defer c.close()
 			c.returned = func(*member) {}
 			l, random := &listLoad{testRing: c.testRing}, c.world.Rand()
-			const count = 12
-			l.spread(competing, 100*time.Millisecond, count)
+			count := 12
+			if seed%2 == 0 {
+				count = l.leaveHalfDone(20)
+			} else {
+				l.spread(competing, 100*time.Millisecond, count)
+			}
 			for range 4 {
 				c.world.After(time.Duration(random.Int64N(int64(competing))), func() { c.nodes[random.IntN(len(c.nodes))].purgeVotes() })
 			}
 			if c.change() {
+				c.refuses = nil
 				c.run(10 * time.Second)
 				l.check(c.members[slices.IndexFunc(c.members, func(m *member) bool { return m.host.Up() && !m.away && !m.left })].node, count)
 				got = l.got
