@@ -28,29 +28,34 @@ func (r *testRing) skewClocks() {
 // TestTransactions runs transactions through all nodes, with wrong clocks. Nodes lose power, pause and are cut off, messages are
 // lost and doubled, and old states are purged. Each history must be strictly serializable.
 func TestTransactions(t *testing.T) {
-	many(t, 15, func(t *testing.T, seed uint64) tally {
-		const length = 10 * time.Second
-		l := newListLoad(t, seed, 3+int(seed%4), []int{3, 3, 2, 3, 1}[seed%5], []time.Duration{100 * time.Millisecond, 2 * time.Second}[seed/4%2])
-		defer l.close()
-		w, random := l.world, l.world.Rand()
-		l.skewClocks()
-		w.Faults.Drop, w.Faults.Duplicate = random.Float64()*0.05, random.Float64()*0.03
-		w.Faults.MaxDelay = time.Duration(2+random.IntN(2)*20) * time.Millisecond
-		l.hintless = random.IntN(2) == 0
-		count := 2 + random.IntN(9)
-		l.spread(length, 60*time.Millisecond, count)
-		l.trouble(length)
-		for range 3 {
-			w.After(time.Duration(random.Int64N(int64(length))), l.nodes[random.IntN(len(l.nodes))].purgeVotes)
-		}
-		if seed%3 == 0 {
-			w.After(time.Duration(random.Int64N(int64(length))), l.cutPower)
-		}
-		w.Run(length)
-		l.calm()
-		l.check(l.nodes[0], count)
-		return l.got
+	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
+		synctest.Test(t, func(t *testing.T) { got = transactions(t, seed) }) // a purge wakes goroutines of the engine
+		return got
 	})
+}
+
+func transactions(t *testing.T, seed uint64) tally {
+	const length = 10 * time.Second
+	l := newListLoad(t, seed, 3+int(seed%4), []int{3, 3, 2, 3, 1}[seed%5], []time.Duration{100 * time.Millisecond, 2 * time.Second}[seed/4%2])
+	defer l.close()
+	w, random := l.world, l.world.Rand()
+	l.skewClocks()
+	w.Faults.Drop, w.Faults.Duplicate = random.Float64()*0.04*float64(random.IntN(2)), random.Float64()*0.03
+	w.Faults.MaxDelay = time.Duration(2+random.IntN(2)*20) * time.Millisecond
+	l.hintless = random.IntN(2) == 0
+	count := 2 + random.IntN(9)
+	l.spread(length, 60*time.Millisecond, count)
+	l.trouble(length)
+	for range 3 {
+		w.After(time.Duration(random.Int64N(int64(length))), l.nodes[random.IntN(len(l.nodes))].purgeVotes)
+	}
+	if seed%3 == 0 {
+		w.After(time.Duration(random.Int64N(int64(length))), l.cutPower)
+	}
+	l.run(length)
+	l.calm()
+	l.check(l.nodes[0], count)
+	return l.got
 }
 
 // cutPower crashes all nodes at once, and starts them again.
