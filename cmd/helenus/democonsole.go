@@ -51,7 +51,7 @@ func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
 	routes := http.NewServeMux()
 	routes.Handle("/{$}", proxy)
 	routes.Handle("/console/", proxy)
-	routes.Handle("GET /metrics", proxy) // the page names it
+	routes.Handle("GET /metrics", proxy)
 	c.target.Store(new(url.URL))
 	c.server = &http.Server{Handler: routes, ReadHeaderTimeout: 10 * time.Second, ErrorLog: proxy.ErrorLog}
 	c.serving.Go(func() { c.server.Serve(l) })

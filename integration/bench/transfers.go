@@ -14,10 +14,12 @@ import (
 const (
 	accounts     = 10_000
 	transferText = "BEGIN TRANSACTION LET a = (SELECT n FROM bank.accounts WHERE k = ?); IF a.n > 0 THEN " +
-		"UPDATE bank.accounts SET n -= 1 WHERE k = ?; UPDATE bank.accounts SET n += 1 WHERE k = ?; END IF COMMIT TRANSACTION"
+		"UPDATE bank.accounts SET n -= 1 WHERE k = ?; UPDATE bank.accounts SET n += 1 WHERE k = ?; END IF " + commitText
 	balancesText = "BEGIN TRANSACTION LET a = (SELECT n FROM bank.accounts WHERE k = ?); LET b = (SELECT n FROM bank.accounts WHERE k = ?); " +
-		"SELECT a.n, b.n; COMMIT TRANSACTION"
-	opening = 1_000_000
+		"SELECT a.n, b.n; " + commitText
+	// commitText ends in a comment, because gocql prepares a BEGIN only if its last word is "batch".
+	commitText = "COMMIT TRANSACTION -- batch\n"
+	opening    = 1_000_000
 )
 
 // runTransfers measures transactions beside Cassandra 6.0, on so many nodes, each of which is a replica.
@@ -38,6 +40,9 @@ func runTransfers(bin, dir string, nodes int) error {
 		}
 		if err := t.openBank(nodes); err != nil {
 			return err
+		}
+		if err := t.transfer(accounts); err != nil {
+			return fmt.Errorf("%s: %w", t.name, err)
 		}
 	}
 	if !*skip { // errors do not count: cold nodes time out
