@@ -88,7 +88,7 @@ bench-far: build ## rings of five with a delay between the nodes, beside Cassand
 	cd integration && $(GO) run ./bench -far 5 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-transactions: build ## transfers between accounts on one node and on three, beside Cassandra 6.0-alpha2 (needs Java and Maven)
-	cd integration && for nodes in 1 3; do $(GO) run ./bench -transfers $$nodes $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done
+	cd integration && for nodes in 1 3; do $(GO) run ./bench -transfers $$nodes -seconds 5 -warmup $$((30 + 30 * nodes)) $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done
 
 bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and the speed of a stream
 	cd integration && $(GO) run ./bench -grow 2048 $(CURDIR)/$(BIN)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -105,23 +106,55 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 // Reverted reports whether this start has found files of the node lost, or replaced by others that may be older.
 func (p MigrationPort) Reverted() bool { return p.n.reverted }
 
-// BarImports lets no import or restore into some keyspaces begin for a time, and fails if one is running. It replaces
-// the bar before it.
-func (p MigrationPort) BarImports(keyspaces []string, d time.Duration) error {
-	g := &p.n.importGate
+// Bar lets no write, import or restore into some keyspaces begin for a time. It waits for the writes that are running, and
+// fails if an import is. It replaces the bar before it.
+func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
+	if err := p.n.importGate.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
+		return err
+	}
+	return p.n.coord.Land(ctx)
+}
+
+func (g *importGate) bar(keyspaces []string, d time.Duration) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if i := slices.IndexFunc(keyspaces, func(name string) bool { return slices.Contains(g.running, name) }); i >= 0 {
 		return fmt.Errorf("an import or a restore is running in %s, and the migration would undo it", keyspaces[i])
 	}
 	g.barred, g.until = keyspaces, time.Now().Add(d)
+	g.bars.Store(len(keyspaces) > 0)
 	return nil
 }
 
-// importGate keeps imports and the beginning of a migration apart.
+// checkLocked returns an error if a keyspace is barred.
+func (g *importGate) checkLocked(keyspace string) error {
+	if left := time.Until(g.until); left > 0 && slices.Contains(g.barred, keyspace) {
+		return fmt.Errorf("%s is about to be migrated. If helenus migrate mirror has failed, try again in %v", keyspace, left.Round(time.Second))
+	}
+	return nil
+}
+
+// checkUnbarred refuses a write that the mirror would not see. The caller must have called Coordinator.Depart.
+func (n *core) checkUnbarred(ms []request.Mutation) error {
+	g := &n.importGate
+	if !g.bars.Load() {
+		return nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for i := range ms {
+		if err := g.checkLocked(ms[i].Table.Keyspace); err != nil && !n.metadata().Migration.Moves(ms[i].Table.Keyspace) {
+			return cql.Invalidf("Keyspace %v", err)
+		}
+	}
+	return nil
+}
+
+// importGate keeps imports and writes apart from the beginning of a migration.
 type importGate struct {
-	mu      sync.Mutex // guards the rest
-	running []string   // the keyspace of each import
+	bars    atomic.Bool // spares writes the lock
+	mu      sync.Mutex  // guards the rest
+	running []string    // the keyspace of each import
 	barred  []string
 	until   time.Time // the end of the bar
 }
@@ -135,8 +168,8 @@ func (n *core) beginImport(keyspace string) (end func(), err error) {
 	if err := refuseImport(n.metadata(), keyspace); err != nil {
 		return nil, err
 	}
-	if left := time.Until(g.until); left > 0 && slices.Contains(g.barred, keyspace) {
-		return nil, admin.Refused("Keyspace %s is about to be migrated. If helenus migrate mirror has failed, try again in %v", keyspace, left.Round(time.Second))
+	if err := g.checkLocked(keyspace); err != nil {
+		return nil, admin.Refused("Keyspace %v", err)
 	}
 	g.running = append(g.running, keyspace)
 	return func() {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -173,7 +174,7 @@ func (px *proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []req
 	} else if flying, err = c.Admit(ctx, ms, cl, kind); err != nil {
 		return nil, err
 	}
-	if err := px.checkPlain(ms); err != nil {
+	if err := cmp.Or(px.checkPlain(ms), px.checkUnbarred(ms)); err != nil {
 		flying.Add(-1)
 		return nil, err
 	}

@@ -32,7 +32,7 @@ type question struct {
 // The questions. An error is a no.
 const (
 	askReach    = "reach"    // can you connect to the origin; if so, remember the login
-	askBar      = "bar"      // is no import running; if so, begin none in these keyspaces for barTime
+	askBar      = "bar"      // is no import running; if so, begin none and take no write in these keyspaces for barTime
 	askLogin    = "login"    // tell me the login
 	askStatus   = "status"   // how far have you come
 	askServing  = "serving"  // do you mirror writes
@@ -114,7 +114,7 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 		}
 		return err
 	case askBar:
-		return s.port.BarImports(q.Keyspaces, barTime)
+		return s.port.Bar(ctx, q.Keyspaces, barTime)
 	case askLogin:
 		a.Login, err = s.logins.find(q.ID)
 		return err

@@ -70,10 +70,10 @@ func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []st
 	return notes, err
 }
 
-// barTime is how long a node bars imports if the node that begins a mirror does not lift that.
+// barTime is how long a node bars imports and writes if the node that begins a mirror does not lift that.
 const barTime = 5 * time.Minute
 
-// whileEmpty calls commit once the keyspaces are empty here and no import can fill them. A comparison would delete its rows.
+// whileEmpty calls commit once the keyspaces are empty here and no import or write can fill them. A comparison would delete its rows.
 func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit func(context.Context) error) error {
 	if len(keyspaces) == 0 {
 		return commit(ctx)
