@@ -250,6 +250,17 @@ var histories = map[string]func(*stage){
 		s.ends(1, 1)
 		s.told(read, serial.Committed)
 	},
+	"a late answer to the first look has what the second one finds": func(s *stage) {
+		late, half := s.hold(s.p, prepares, s.as[2]), s.hold(s.p, prepares, s.bs...)
+		read := s.begin(s.p, s.both(), nil)
+		s.without(nil, nil, s.both())
+		second := s.hold(s.p, prepares, s.as[:2]...)
+		s.deliver(half)
+		s.deliver(late)
+		s.deliver(second)
+		s.ends(1, 1)
+		s.told(read, serial.Committed)
+	},
 	"a transaction passes between the two halves of a failed condition": func(s *stage) {
 		for _, list := range [][]*node{s.as, s.bs} { // replicas that differ make it read after the promises
 			s.hold(s.q, commits, list[0])

@@ -248,8 +248,10 @@ func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 				hint()
 			}
 			x.post(func() {
-				c.ended, c.reply, c.err = true, r, err
-				p.judge()
+				if p.then != nil { // a poll that is judged keeps the votes that were judged
+					c.ended, c.reply, c.err = true, r, err
+					p.judge()
+				}
 			})
 		})
 	}
