@@ -85,6 +85,8 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 		for _, s := range all {
 			settled = min(settled, s.Oldest-1)
 		}
-		v.command(c, nodes, order{Raise: horizon{Settled: settled}}, func([]status, error) { done() })
+		// A fast clock bars ballots that are still in use. Their coordinators get time to ask what has become of them.
+		v.Clock.AfterFunc(v.Keep, func() { v.command(c, nodes, order{Raise: horizon{Settled: settled}}, func([]status, error) {}) })
+		done()
 	})
 }
