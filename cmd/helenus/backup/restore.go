@@ -84,7 +84,7 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 	}
 	for _, name := range r.Keyspaces {
 		if !r.readOnly && slices.Contains(r.cluster.layout().Migrating, name) {
-			return nil, fmt.Errorf("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
+			return nil, admin.Refused("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
 		}
 		k := r.saved.Keyspaces.At(name)
 		if k == nil {
