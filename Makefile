@@ -55,10 +55,11 @@ test-module:
 test-integration:
 	@cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -skip $(call any-of,$(LONG_INTEGRATION)) ./...
 
+# The package ring takes longest, so it starts first.
 test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, and the tests that take long
 	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m $(SIMULATED) || code=1; \
 	$(GO) test -tags invariants -timeout 25m -run $(call any-of,$(LONG)) ./... || code=1; \
-	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./...) || code=1; \
+	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./ring ./...) || code=1; \
 	exit $$code
 
 golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository

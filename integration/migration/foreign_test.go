@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +25,16 @@ func TestForeignWrites(t *testing.T) {
 		t.Helper()
 		ownWrites(t, here)
 		foreign()
-		refused(t, to, why, step)
+		eventually(t, func() error { // after a restart of the origin, the step fails until all nodes reach it again
+			out, err := to.Migrate(0, step)
+			if err == nil {
+				t.Fatalf("%s was not refused with %q", step, why)
+			}
+			if !strings.Contains(out, why) {
+				return errors.New(out)
+			}
+			return nil
+		})
 		migrate(t, to, "verify")
 	}
 	writing := func(text string) func() { return func() { run(t, there, text) } }
@@ -40,10 +50,7 @@ func TestForeignWrites(t *testing.T) {
 		run(t, there, "TRUNCATE counted.u", "TRUNCATE counted.n")
 	})
 	caught("switch", "conditional write", writing("UPDATE counted.t SET v = 3 WHERE k = 1 IF v = 2"))
-	caught("switch", "restarted", func() {
-		origin.crash(t, 2, func() {})
-		awaitStatus(t, to, `"problems"`, false) // the first node reaches it again
-	})
+	caught("switch", "restarted", func() { origin.crash(t, 2, func() {}) })
 
 	// Our own writes, those to other keyspaces, and reads call for no comparison.
 	ownWrites(t, here)
