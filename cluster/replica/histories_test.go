@@ -290,6 +290,19 @@ var histories = map[string]func(*stage){
 		s.deliver(prepare)
 		s.ends(2, 0)
 	},
+	"one voter refuses, and the one that could outvote it is silent": func(s *stage) {
+		s.hold(s.q, 0, s.as[2])
+		h := s.hold(s.q, accepts, s.as[0])
+		refused := s.begin(s.q, nil, []int{s.a})
+		s.pass(afterLease)
+		s.hold(s.p, prepares, s.as[1:]...)
+		s.begin(s.p, nil, []int{s.a})
+		s.kill(s.p)
+		s.deliver(h)
+		s.pass(10 * moment)
+		s.told(refused, serial.Committed)
+		s.ends(1, 0)
+	},
 	"the power fails after the promises": func(s *stage) {
 		low := s.hold(s.p, accepts, s.nodes...)
 		s.begin(s.p, []int{s.a}, []int{s.a})

@@ -63,6 +63,8 @@ type call struct {
 
 func (c *call) agreed() bool { return c.reply != nil && c.reply.verdict == agreed }
 
+func (c *call) refused() bool { return c.reply != nil && c.reply.verdict != agreed }
+
 func newPoll(sites []site, then func(*poll)) *poll {
 	p := &poll{sites: sites, then: then}
 	for i := range sites {
@@ -116,7 +118,7 @@ func (p *poll) judge() {
 	case p.patient && !lists.All(p.calls, func(c *call) bool { return c.ended }):
 		return
 	case p.met():
-	case p.hasty && slices.ContainsFunc(p.calls, func(c *call) bool { return c.reply != nil && !c.agreed() }):
+	case p.hasty && slices.ContainsFunc(p.calls, (*call).refused):
 	case p.reaches(func(c *call) bool { return !c.ended || c.agreed() }):
 		return
 	}

@@ -182,7 +182,7 @@ func (x *run) locate(places []place) ([]site, bool) {
 	return x.voter.locate(places), true
 }
 
-// prepare asks for promises under a new ballot. The ballot is as low as it can be, so that it does not beat those that wait behind it.
+// prepare asks for promises under a new ballot. The ballot is as low as it can be, so that it does not beat the requests that wait for their turn.
 func (x *run) prepare(sites []site, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)
@@ -230,6 +230,9 @@ func (x *run) orRetry(then func(*poll)) func(*poll) {
 	}
 }
 
+// patienceAfterRefusal is how long a poll waits for voters that could outvote a refusal. A silent voter would take all of the run's time.
+const patienceAfterRefusal = 100 * time.Millisecond
+
 // ask sends a step to the voters of a poll. A poll without a function asks for no replies.
 func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 	s.owner = x.owner
@@ -248,9 +251,15 @@ func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 				hint()
 			}
 			x.post(func() {
-				if p.then != nil { // a poll that is judged keeps the votes that were judged
-					c.ended, c.reply, c.err = true, r, err
-					p.judge()
+				if p.then == nil { // a poll that is judged keeps the votes that were judged
+					return
+				}
+				c.ended, c.reply, c.err = true, r, err
+				if p.judge(); p.then != nil && c.refused() {
+					x.after(patienceAfterRefusal, func() {
+						p.hasty = true
+						p.judge()
+					})
 				}
 			})
 		})

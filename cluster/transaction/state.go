@@ -17,7 +17,7 @@ type place struct {
 type mark struct {
 	// id is the ballot that first proposed the transaction, and its time is the timestamp of all writes.
 	id paxos.Ballot
-	// epoch is that of the coordinator's metadata. A node that is behind it may not know all tables yet.
+	// epoch is that of the coordinator's metadata. A node with an older epoch may not know all tables yet.
 	epoch uint64
 	// places lists all partitions that the transaction reads or writes.
 	places []place
