@@ -40,13 +40,7 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
 	}
 	again := *rd
-	if again.Columns != nil { // the filtered columns must be read too
-		again.Columns = slices.Clone(again.Columns)
-		for i := range terms {
-			again.Columns = append(again.Columns, terms[i].Column.ID)
-		}
-		slices.Sort(again.Columns)
-	}
+	again.Columns = rd.ColumnsWith(terms)
 	if loose.Columns = again.Columns; len(loose.Filter) < len(rd.Filter) && loose.RowLimit > 0 {
 		loose.RowLimit = max(loose.RowLimit, verifyRows) // the other filters drop candidates
 	}

@@ -1,11 +1,8 @@
 package transaction
 
 import (
-	"slices"
-
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -18,10 +15,7 @@ func unfiltered(rd *request.Read) *request.Read {
 		return rd
 	}
 	all := *rd
-	if all.Filter, all.RowLimit, all.PartitionLimit, all.Distinct = nil, 0, 0, false; rd.Columns != nil {
-		all.Columns = lists.Append(slices.Clone(rd.Columns), rd.Filter, func(f request.Filter) schema.ColumnID { return f.Column.ID })
-		slices.Sort(all.Columns)
-	}
+	all.Columns, all.Filter, all.RowLimit, all.PartitionLimit, all.Distinct = rd.ColumnsWith(rd.Filter), nil, 0, 0, false
 	return &all
 }
 

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -190,4 +191,14 @@ type Filter struct {
 // which an empty key has.
 func Between(r token.Range) KeyRange {
 	return KeyRange{Start: KeyBound{Token: r.Start, Open: r.Start == token.Token{}}, End: KeyBound{Token: r.End, Inclusive: true}}
+}
+
+// ColumnsWith returns the read's columns and those that some filters need. It returns nil if the read takes all columns.
+func (r *Read) ColumnsWith(filters []Filter) []schema.ColumnID {
+	if r.Columns == nil {
+		return nil
+	}
+	all := lists.Append(slices.Clone(r.Columns), filters, func(f Filter) schema.ColumnID { return f.Column.ID })
+	slices.Sort(all)
+	return all
 }
