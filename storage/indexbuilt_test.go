@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/transfer"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -122,6 +123,22 @@ func (c askedContext) Err() error {
 }
 
 var errInterrupted = errors.New("interrupted")
+
+// TestOverwrittenWithOldTime replaces an SSTable by another of its name, as cp -p does: the manifest stays the newer file.
+func TestOverwrittenWithOldTime(t *testing.T) {
+	r := newInterrupted(t)
+	r.replaceFiles()
+	name := path.Join("/d", manifest.Name)
+	errorsOf(t, errors.Join(copyWhole(r.fs, name, name+".new"), r.fs.Rename(name+".new", name)))
+	if stats := r.reopen(); len(stats.Overwritten) != 2 {
+		t.Errorf("the start finds %v overwritten, want two SSTables", stats.Overwritten)
+	}
+	r.has("overwritten files", wasThen)
+	errorsOf(t, r.e.Close())
+	if stats := r.reopen(); len(stats.Overwritten) > 0 {
+		t.Errorf("a later start finds %v overwritten", stats.Overwritten)
+	}
+}
 
 func TestStopDuringRebuild(t *testing.T) {
 	r := newInterrupted(t)

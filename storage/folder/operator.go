@@ -3,6 +3,7 @@ package folder
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"maps"
 	"path"
@@ -53,9 +54,44 @@ func (f *Folder) CheckNames() error {
 // HasReplacedFiles returns what Recover will set Touched to, and changes nothing.
 func (f *Folder) HasReplacedFiles() bool { return f.isTouched(f.root.Manifest.Entry(f.ID).Live) }
 
-// isTouched reports whether files of live SSTables changed after the node stopped, so an operator has replaced them
-// with others of the same names. Then indexes and caches of the old ones are void. A false positive costs little.
+// isTouched reports whether an operator has replaced live SSTables with others of the same names. Then indexes and caches
+// of the old ones are void. A false positive costs little.
 func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
+	return f.hasNewer(live) || len(f.overwritten(live)) > 0
+}
+
+// overwritten returns the live SSTables that no longer have their digest, each with its new one. Times cannot show a copy that
+// has kept them.
+func (f *Folder) overwritten(live map[sstable.Descriptor]manifest.Written) (found []manifest.Written) {
+	for d, w := range live {
+		if w.Digest == 0 {
+			continue
+		}
+		if now := f.digestOf(d); now != 0 && now != w.Digest {
+			w.Digest = now
+			found = append(found, w)
+		}
+	}
+	return found
+}
+
+// digestOf returns a number for the content of an SSTable, or 0 if the disk fails.
+func (f *Folder) digestOf(d sstable.Descriptor) int64 {
+	digest, err := sstable.ReadDigest(f.root.FS, f.Dir, d)
+	if err != nil {
+		return 0
+	}
+	return 1<<32 | int64(crc32.ChecksumIEEE(digest))
+}
+
+// Enlist extends an edit by a new live SSTable, with its digest.
+func (f *Folder) Enlist(ed manifest.Edit, w manifest.Written) manifest.Edit {
+	w.Digest = f.digestOf(w.Descriptor)
+	return ed.Add(f.ID, w)
+}
+
+// hasNewer reports whether files of live SSTables changed after the node stopped. Earlier versions have noted no digests.
+func (f *Folder) hasNewer(live map[sstable.Descriptor]manifest.Written) bool {
 	for d := range live {
 		info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 		if err == nil && info.ModTime.After(f.root.ended) {

@@ -20,6 +20,8 @@ type Findings struct {
 	Removed int
 	// Replaced names the live SSTables that were dropped because others had been put in their place.
 	Replaced []string
+	// Overwritten names the live SSTables whose files have another content now.
+	Overwritten []string
 }
 
 // Recover cleans the folder of t at a start, and returns its live SSTables. With meant it gives up those that are missing.
@@ -33,8 +35,15 @@ func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[ssta
 		return nil, err
 	}
 	f.made.Store(true)
-	f.Touched = f.isTouched(live)
-	return live, nil
+	var ed manifest.Edit
+	for _, w := range f.overwritten(live) {
+		ed = ed.Add(f.ID, w)
+		stats.Overwritten = append(stats.Overwritten, path.Join(f.Dir, w.Descriptor.String()))
+	}
+	if f.Touched = ed != nil || f.hasNewer(live); ed != nil {
+		err = f.root.Manifest.Commit(ed)
+	}
+	return live, err
 }
 
 // CheckEdits returns an error if the folder looks as if the manifest had lost the edit of a compaction: a live SSTable is

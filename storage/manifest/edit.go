@@ -12,6 +12,8 @@ type Written struct {
 	Descriptor sstable.Descriptor
 	Level      int
 	RepairedAt int64 // Unix milliseconds; 0 if not repaired
+	// Digest stands for the content of its data file. With 0 a live SSTable keeps the one that it has, which may be none.
+	Digest int64
 }
 
 // The operations of an edit, each a kind byte and its fields. Integers of fixed size are little-endian; a descriptor is
@@ -43,8 +45,18 @@ func (e Edit) Flushed(table schema.UUID, seq uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opFlushed), table[:]...), seq)
 }
 
+// An opAdd with one of these levels only carries a number to the operation after it, in place of the repair time. Earlier versions
+// know no other way to say that.
+const (
+	retiring  = -1 // the time of the data file, for an opRemove
+	digesting = -2 // the digest, for an opAdd
+)
+
 // Add makes an SSTable live, or gives a live one a new level and repair time.
 func (e Edit) Add(table schema.UUID, w Written) Edit {
+	if w.Digest != 0 {
+		e = e.Add(table, Written{Descriptor: w.Descriptor, Level: digesting, RepairedAt: w.Digest})
+	}
 	e = AppendText(append(append(e, opAdd), table[:]...), w.Descriptor.String())
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32(e, uint32(w.Level)), uint64(w.RepairedAt))
 }
@@ -54,13 +66,9 @@ func (e Edit) Remove(table schema.UUID, d sstable.Descriptor) Edit {
 	return AppendText(append(append(e, opRemove), table[:]...), d.String())
 }
 
-// retiring is the level of an opAdd that only carries a file's time to the opRemove after it. Earlier versions know no
-// other way to say that.
-const retiring = -1
-
 // Retire is Remove, and remembers when the SSTable's data were last written, in Unix nanoseconds.
 func (e Edit) Retire(table schema.UUID, d sstable.Descriptor, modified int64) Edit {
-	return e.Add(table, Written{d, retiring, modified}).Remove(table, d)
+	return e.Add(table, Written{Descriptor: d, Level: retiring, RepairedAt: modified}).Remove(table, d)
 }
 
 // Begun says that the files of a new SSTable are being written.

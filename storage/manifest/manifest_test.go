@@ -79,7 +79,7 @@ func TestManifest(t *testing.T) {
 				case 2:
 					e = e.Released(r.Uint64N(1000))
 				case 3, 4, 5:
-					e = e.Add(id, Written{d, r.IntN(5), r.Int64N(100)})
+					e = e.Add(id, Written{d, r.IntN(5), r.Int64N(100), r.Int64N(3)})
 				case 6:
 					e = e.Remove(id, d)
 				case 7:
@@ -168,7 +168,7 @@ func TestManifestRewritten(t *testing.T) {
 // FuzzManifest checks that an edit is either refused or readable again unchanged.
 func FuzzManifest(f *testing.F) {
 	id := schema.UUID{7}
-	f.Add([]byte(Edit(nil).Add(id, Written{tableNumber(3), 1, 2}).Remove(id, tableNumber(2)).Flushed(id, 9).Truncated(id, 4).Released(3)))
+	f.Add([]byte(Edit(nil).Add(id, Written{tableNumber(3), 1, 2, 3}).Remove(id, tableNumber(2)).Flushed(id, 9).Truncated(id, 4).Released(3)))
 	f.Add([]byte(Edit(nil).Generation(id, 3).Forget(id, tableNumber(1)).Reached(8).dropped(id)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		a := state{tables: map[schema.UUID]*Entry{}}

@@ -131,7 +131,11 @@ func (t *Entry) apply(kind byte, r *row.Reader) error {
 		level := int32(binary.LittleEndian.Uint32(r.B))
 		r.B = r.B[4:]
 		delete(t.Dead, d)
-		t.Live[d] = Written{d, int(level), r.Int64()}
+		w := Written{d, int(level), r.Int64(), t.Live[d].Digest}
+		if level == digesting {
+			w.Digest = w.RepairedAt
+		}
+		t.Live[d] = w
 	default:
 		return fmt.Errorf("operation %d: %w", kind, commitlog.ErrCorrupt)
 	}

@@ -109,11 +109,12 @@ func (o *Folder) commit(ed manifest.Edit) error {
 // Exchange replaces SSTables and deletes their files. An added one that is live gets the new level and repair time.
 func (o *Folder) Exchange(added []manifest.Written, removed ...sstable.Descriptor) error {
 	var ed manifest.Edit
+	f := o.root.Folder(o.Table.ID, o.Dir, false)
 	for _, w := range added {
-		ed = ed.Add(o.Table.ID, w)
+		ed = f.Enlist(ed, w)
 	}
 	for _, d := range removed {
-		ed = o.root.Folder(o.Table.ID, o.Dir, false).Retire(ed, d)
+		ed = f.Retire(ed, d)
 	}
 	if err := o.commit(ed); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // First returns the lowest key with its token. The key is nil for an empty table. The caller must not change it.
@@ -49,10 +50,19 @@ func (r *Reader) Size() (int64, error) {
 	return total, nil
 }
 
+// ReadDigest returns the checksum that the writer has noted for the data file, or nil if that is missing or unusable.
+func ReadDigest(fsys vfs.FS, dir string, d Descriptor) ([]byte, error) {
+	digest, err := readSmall(fsys, dir, d.File(CompDigest), 64)
+	if isMissing(err) || errors.Is(err, ErrCorrupt) {
+		return nil, nil
+	}
+	return digest, err
+}
+
 // Identity returns a text that differs for SSTables with other content, whatever their names and levels.
 func (r *Reader) Identity() (string, error) {
-	digest, err := readSmall(r.fs, r.dir, r.desc.File(CompDigest), 64)
-	if err != nil && !isMissing(err) && !errors.Is(err, ErrCorrupt) {
+	digest, err := ReadDigest(r.fs, r.dir, r.desc)
+	if err != nil {
 		return "", err
 	}
 	s := &r.stats.Stats

@@ -59,7 +59,9 @@ func (s Compactable) Relabel(tables []compaction.Output) error {
 }
 
 func writtenBy(tables []compaction.Output) []manifest.Written {
-	return lists.Map(tables, func(t compaction.Output) manifest.Written { return manifest.Written(t) })
+	return lists.Map(tables, func(t compaction.Output) manifest.Written {
+		return manifest.Written{Descriptor: t.Descriptor, Level: t.Level, RepairedAt: t.RepairedAt}
+	})
 }
 
 // Acquire implements compaction.Store.

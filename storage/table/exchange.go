@@ -55,12 +55,13 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 			f.unref()
 		}
 	}()
+	var enlisted manifest.Edit
 	for _, a := range added {
 		f, err := ts.openTable(st, a)
 		if err != nil {
 			return err
 		}
-		files = append(files, f)
+		files, enlisted = append(files, f), st.Enlist(enlisted, a)
 		ts.opts.Opened(f, hasGraphs(st, removed))
 	}
 	if err := ts.saveTTL(st); err != nil {
@@ -85,9 +86,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	for _, d := range void {
 		ed = ed.Remove(st.ID, d)
 	}
-	for _, a := range added {
-		ed = ed.Add(st.ID, a)
-	}
+	ed = append(ed, enlisted...)
 	adopted := len(removed) == 0 && len(added) > 0
 	if adopted {
 		for _, s := range st.Current().IndexStores() {

@@ -146,7 +146,7 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 	ed := manifest.Edit(nil).Flushed(st.ID, m.upTo)
 	for _, f := range files {
 		if f != nil && !f.store.gone.Load() {
-			ed = ed.Add(f.store.ID, manifest.Written{Descriptor: f.Descriptor()})
+			ed = f.store.Enlist(ed, manifest.Written{Descriptor: f.Descriptor()})
 		}
 	}
 	if err := ts.manifest.Commit(ed); err != nil {
