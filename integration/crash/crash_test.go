@@ -61,7 +61,7 @@ func TestKill(t *testing.T) {
 		s := connect(t, n.Address)
 		check(t, s, ledgers, round)
 		load(t, n, s, ledgers, time.Duration(100+r.IntN(500))*time.Millisecond)
-		s.Close()
+		start.CloseSession(s)
 	}
 	n, err := start.In(dir)
 	if err != nil {
@@ -69,7 +69,7 @@ func TestKill(t *testing.T) {
 	}
 	s := connect(t, n.Address)
 	check(t, s, ledgers, rounds)
-	s.Close()
+	start.CloseSession(s)
 	if err := n.Stop(); err != nil {
 		t.Fatal(err)
 	}

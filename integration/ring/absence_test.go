@@ -34,7 +34,7 @@ func TestAbsence(t *testing.T) {
 	length := time.Duration(number(t, "RING_ABSENCE", 3)) * time.Second
 	r := newRing(t)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE away WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE away.t (k int, c int, v int, PRIMARY KEY (k, c))")
 	if err := r.Kill(2); err != nil {
@@ -68,7 +68,7 @@ func TestAbsence(t *testing.T) {
 	}
 	back := time.Now()
 	alone := one(t, r, 2)
-	defer alone.Close()
+	defer start.CloseSession(alone)
 	wrong := ""
 	for missing := true; missing; time.Sleep(200 * time.Millisecond) {
 		if wrong = differs(alone, values); wrong == "" {

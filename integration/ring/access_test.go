@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestSecretNodeByNode gives a running cluster a secret in two rounds of restarts. Then a node with the secret joins and
@@ -17,7 +19,7 @@ func TestSecretNodeByNode(t *testing.T) {
 	}
 	r := ringOfSize(t, 2)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}", "CREATE TABLE ks.t (k int PRIMARY KEY)")
 	written := 0
 	for _, optional := range []string{"true", "false"} {

@@ -106,7 +106,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	t.Setenv("HELENUS_AUTO_REPAIR", "false")
 	r, store := ringOfSize(t, 3), t.TempDir()
 	s := awaitLogin(t, r, 0)
-	defer s.Close()
+	defer start.CloseSession(s)
 	queries := fillShop(t, r, s)
 
 	var acknowledged [3]atomic.Int64
@@ -144,7 +144,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	check := func(t *testing.T, r *start.Ring) {
 		for i := range r.Nodes {
 			s := login(t, r, i, "cassandra", "cassandra")
-			defer s.Close()
+			defer start.CloseSession(s)
 			// The tombstones must hide older writes that come later.
 			exec(t, s, "INSERT INTO shop.t (k, c) VALUES (1, 9) USING TIMESTAMP 5", "INSERT INTO shop.t (k, c) VALUES (2, 9) USING TIMESTAMP 5")
 			got := contents(t, s, queries...)
@@ -170,7 +170,7 @@ func TestBackupUnderLoad(t *testing.T) {
 				t.Errorf("node %d has %v of %v acknowledged writes: %v", i+1, early, before, err)
 			}
 		}
-		login(t, r, 0, "clerk", "secret").Close()
+		start.CloseSession(login(t, r, 0, "clerk", "secret"))
 	}
 	t.Run("one node", func(t *testing.T) {
 		r := ringOfSize(t, 1, "--dc", "east")
@@ -247,7 +247,7 @@ func TestBackupToS3(t *testing.T) {
 	const store = "s3://bucket/some/prefix"
 	from, to := ringOfSize(t, 1), ringOfSize(t, 2)
 	s := connect(t, from)
-	defer s.Close()
+	defer start.CloseSession(s)
 	fillBlobs(t, from, s, 18)
 	want := contents(t, s, "SELECT * FROM ks.t")
 	interrupted := func(verb string, r *start.Ring, meanwhile func()) {
@@ -269,7 +269,7 @@ func TestBackupToS3(t *testing.T) {
 	helenus(t, 0, "intact: 3 SSTables", "backup", "verify", store)
 	restored := func() []string {
 		s := connect(t, to)
-		defer s.Close()
+		defer start.CloseSession(s)
 		return contents(t, s, "SELECT * FROM ks.t")
 	}
 	interrupted("restore", to, func() {
@@ -294,7 +294,7 @@ func TestBackupDamage(t *testing.T) {
 	data, store := t.TempDir(), t.TempDir()
 	r := ringOfSize(t, 1, "--data-dir", data)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	fillBlobs(t, r, s, 1)
 	flip := func(dir, pattern string) {
 		names, _ := filepath.Glob(filepath.Join(dir, pattern))

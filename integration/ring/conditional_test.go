@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestContention lets clients raise one value with conditional updates and batches, through all three nodes, with
@@ -17,7 +19,7 @@ func TestContention(t *testing.T) {
 	var sessions []*gocql.Session
 	for i := range r.Nodes {
 		s := login(t, r, i, "", "")
-		defer s.Close()
+		defer start.CloseSession(s)
 		sessions = append(sessions, s)
 	}
 	for copies := 1; copies <= 3; copies++ {

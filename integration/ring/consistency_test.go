@@ -101,7 +101,7 @@ func newField(t *testing.T, name string, situations []*situation) *field {
 	})
 	f := &field{Ring: r, last: map[string]int{}}
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	for _, h := range s.GetHosts() {
 		node := int(h.ConnectAddress().To4()[3])
 		for _, text := range h.Tokens() {

@@ -205,7 +205,7 @@ func TestEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close()
+	defer start.CloseSession(s)
 	askAll(t, s, 3)
 	endPython := runPython(t, &python, "events.py", r.Host(0), "9042")
 	third, fourth := r.Host(2), r.Host(3)

@@ -55,7 +55,7 @@ func copies(t *testing.T, r *start.Ring, writer, seq int) string {
 		case !errors.Is(err, gocql.ErrNotFound):
 			t.Error(err)
 		}
-		s.Close()
+		start.CloseSession(s)
 	}
 	return out
 }
@@ -66,7 +66,7 @@ func TestKills(t *testing.T) {
 	kills := number(t, "RING_KILLS", 3)
 	r := newRing(t)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE kill WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE kill.log (worker int, page int, seq int, v int, PRIMARY KEY ((worker, page), seq))")
 	seed := uint64(time.Now().UnixNano())

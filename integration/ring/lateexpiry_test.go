@@ -38,7 +38,7 @@ func runThrough(r *start.Ring, i int, statements ...string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close()
+	defer start.CloseSession(s)
 	for _, text := range statements {
 		if err := s.Query(text).Exec(); err != nil {
 			return fmt.Errorf("%s: %w", text, err)
@@ -188,7 +188,7 @@ func TestLateExpiryIsKept(t *testing.T) {
 			return nil
 		})
 	}
-	s.Close()
+	start.CloseSession(s)
 	helenus(t, 0, "complete", "backup", store, "--host", r.Admin(0))
 	must(t, r.Nodes[0].Stop())
 	helenus(t, 0, "no partition lost", "sstable", "scrub", "--data-dir", data, "late", "t")

@@ -36,7 +36,7 @@ func (e *elastic) finds(i int, keyspace string, cl gocql.Consistency) {
 	e.t.Helper()
 	e.await(i, "status", `(?m)^UN `, 3)
 	s := one(e.t, e.Ring, i)
-	defer s.Close()
+	defer start.CloseSession(s)
 	for k := range machineRows {
 		e.must(s.Query("SELECT k FROM "+keyspace+".t WHERE k = ?", k).Consistency(cl).Scan(new(int)))
 	}
@@ -73,7 +73,7 @@ func TestOtherAddresses(t *testing.T) {
 		e.finds(i, "m1", gocql.All)
 	}
 	s := one(t, e.Ring, 3)
-	defer s.Close()
+	defer start.CloseSession(s)
 	e.must(s.Query("CREATE TABLE m1.more (k int PRIMARY KEY)").Exec())
 }
 
@@ -95,7 +95,7 @@ func TestOtherFolders(t *testing.T) {
 	e.refuses(twin, "is running at "+e.Host(2))
 
 	s := one(t, e.Ring, 1)
-	defer s.Close()
+	defer start.CloseSession(s)
 	e.must(s.Query("CREATE KEYSPACE later WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}").Exec())
 	e.must(s.Query("CREATE TABLE later.t (k int PRIMARY KEY)").Exec())
 	for k := range machineRows {

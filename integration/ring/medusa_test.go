@@ -132,7 +132,7 @@ func (s *site) each(line string) {
 func (s *site) with(f func(*gocql.Session)) {
 	s.t.Helper()
 	session := awaitLogin(s.t, s.Ring, 0)
-	defer session.Close()
+	defer start.CloseSession(session)
 	f(session)
 }
 

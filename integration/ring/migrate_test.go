@@ -87,7 +87,7 @@ func TestMigrate(t *testing.T) {
 	migrate(1, `(?s)do not cover the ring: those of 127.0.14.1, 127.0.14.2, 127.0.14.3 are missing.*shop has no replica for.*differs`, "--compare-only", dirs[3])
 	migrate(0, `(?s)those of 127.0.14.4 are missing.*shop lacks a replica for`, "--compare-only", "--keyspace", "shop", dirs[0], dirs[1], dirs[2])
 	s := awaitLogin(t, r, 0)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "UPDATE shop.late SET v = 3 WHERE k = 2")
 	migrate(1, `differs from the folders:\nshop.late on node .*\nshop.late on node .*\nIf`, append(dirs, "--compare-only")...)
 }
@@ -106,7 +106,7 @@ func TestImportOfOneNode(t *testing.T) {
 
 	r := ringOfSize(t, 1)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE shop.late (k int PRIMARY KEY, v int)")
 	nodetool(t, r, 0, "import", "--copy-data", "shop", "late", glob(dirs[late] + "/shop/late-*")[0])
 	nodetool(t, r, 0, "upgradesstables", "shop", "late")

@@ -66,7 +66,7 @@ func (c cassandras) session() *gocql.Session {
 	for began := time.Now(); ; time.Sleep(time.Second) {
 		s, err := config.CreateSession()
 		if err == nil {
-			c.t.Cleanup(s.Close)
+			c.t.Cleanup(func() { start.CloseSession(s) })
 			return s
 		}
 		if time.Since(began) > 2*time.Minute {
@@ -118,7 +118,7 @@ func (c cassandras) fill() answers {
 	}
 	queries = append(queries, "SELECT * FROM shop.purged", "SELECT * FROM shop.unseen", "SELECT * FROM shop.late")
 	a := answers{queries, contents(t, s, queries...)}
-	s.Close()
+	start.CloseSession(s)
 	for i := range 3 {
 		c.retire(i)
 	}

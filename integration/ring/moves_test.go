@@ -68,7 +68,7 @@ func newElastic(t *testing.T, nodes, tokens int) *elastic {
 		}
 	})
 	e.s = connect(t, r)
-	t.Cleanup(e.s.Close)
+	t.Cleanup(func() { start.CloseSession(e.s) })
 	return e
 }
 
@@ -362,7 +362,7 @@ func TestWatchMoves(t *testing.T) {
 	}))
 	events.expect(t, "a client", "NEW_NODE "+e.Host(2), "UP "+e.Host(2))
 	s, bytes := one(t, e.Ring, 2), 0
-	defer s.Close()
+	defer start.CloseSession(s)
 	if err := s.Query("SELECT sum(bytes_received) FROM system_views.streaming").Scan(&bytes); err != nil || bytes < 100_000 {
 		t.Errorf("system_views.streaming has %d bytes: %v", bytes, err)
 	}

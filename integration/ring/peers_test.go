@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestPeers compares each node's topology tables with testdata/peers.txt, recorded from three Cassandra 5.0.6 nodes.
@@ -25,7 +27,7 @@ func TestPeers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close()
+		defer start.CloseSession(s)
 		it := s.Query("SELECT * FROM system." + table).Iter()
 		for row := map[string]any{}; it.MapScan(row); row = map[string]any{} {
 			if table == "local" {

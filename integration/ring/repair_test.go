@@ -16,7 +16,7 @@ const repairRows = 1000
 func TestRepair(t *testing.T) {
 	r := newRing(t)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE mended WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE mended.t (k int, c int, v text, PRIMARY KEY (k, c)) WITH read_repair = 'NONE' AND speculative_retry = 'NEVER'",
 		"CREATE TABLE mended.other (k int PRIMARY KEY, v text)")
@@ -78,7 +78,7 @@ func TestRepair(t *testing.T) {
 func countAlone(t *testing.T, r *start.Ring, i int) (n int) {
 	t.Helper()
 	s := one(t, r, i)
-	defer s.Close()
+	defer start.CloseSession(s)
 	for k := range 20 {
 		it := s.Query("SELECT c, v FROM mended.t WHERE k = ?", k).Iter()
 		var c int

@@ -32,7 +32,7 @@ func TestRollingRestart(t *testing.T) {
 	rounds := number(t, "RING_RESTARTS", 2)
 	r := newRing(t)
 	s := hasty(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE rolling WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE rolling.t (k int PRIMARY KEY, v int)", "CREATE TABLE rolling.python (k int PRIMARY KEY, v int)")
 	var python record

@@ -49,7 +49,7 @@ func hintLaterWrites(t *testing.T, r *start.Ring, keeper, absent int) {
 	config.Authenticator = gocql.PasswordAuthenticator{Username: "cassandra", Password: "cassandra"}
 	s, err := config.CreateSession()
 	must(t, err)
-	defer s.Close()
+	defer start.CloseSession(s)
 	must(t, r.Kill(absent))
 	for k := range 8 {
 		must(t, s.Query("DELETE FROM shop.t WHERE k = ?", k).Exec())
@@ -68,7 +68,7 @@ func expectContents(t *testing.T, r *start.Ring, when string, want, queries []st
 	t.Helper()
 	for i := range r.Nodes {
 		s := awaitLogin(t, r, i)
-		defer s.Close()
+		defer start.CloseSession(s)
 		for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
 			var got []string
 			var err error
@@ -134,7 +134,7 @@ func TestRestoreOfWholeNodes(t *testing.T) {
 	saved = append(saved, saveSnapshot(t, r, 2, "s"))
 	want := contents(t, s, queries...)
 	spoilShop(t, s)
-	s.Close()
+	start.CloseSession(s)
 	hintLaterWrites(t, r, 1, 0)
 	must(t, r.Kill(2))
 	var wg sync.WaitGroup
@@ -158,7 +158,7 @@ func TestRestoreOfWholeNodes(t *testing.T) {
 	exec(t, s, "ALTER TABLE shop.between ADD v int", "INSERT INTO shop.between (k, v) VALUES (1, 1)", "INSERT INTO shop.between (k, v) VALUES (2, 2)",
 		"DELETE FROM shop.t WHERE k = 8", "UPDATE shop.hits SET n = n + 3 WHERE k = 2")
 	want = contents(t, s, queries...)
-	s.Close()
+	start.CloseSession(s)
 	must(t, r.Kill(1))
 	putSnapshot(t, r, 1, saved[1], true)
 	must(t, r.Restart(1))
@@ -174,7 +174,7 @@ func TestMemberLosesFiles(t *testing.T) {
 	old, err := os.ReadFile(log)
 	must(t, err)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	fill := func(keyspace string, copies int) {
 		exec(t, s, fmt.Sprintf("CREATE KEYSPACE %s WITH replication = {'class': 'SimpleStrategy', 'replication_factor': %d}", keyspace, copies),
 			"CREATE TABLE "+keyspace+".t (k int PRIMARY KEY)")
@@ -192,7 +192,7 @@ func TestMemberLosesFiles(t *testing.T) {
 		config.HostFilter, config.Consistency = gocql.WhiteListHostFilter(r.Host(2)), gocql.One
 		own, err := config.CreateSession()
 		must(t, err)
-		defer own.Close()
+		defer start.CloseSession(own)
 		var count int
 		if must(t, persist(func() error { return own.Query("SELECT count(*) FROM " + keyspace + ".t").Scan(&count) })); count != 60 {
 			t.Fatalf("%s has %d rows, want 60", keyspace, count)

@@ -25,11 +25,11 @@ func TestRoles(t *testing.T) {
 		}
 	})
 	admin := awaitLogin(t, r, 0)
-	defer admin.Close()
+	defer start.CloseSession(admin)
 	exec(t, admin, "CREATE KEYSPACE roles WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE roles.t (k int PRIMARY KEY)", "CREATE ROLE r WITH LOGIN = true AND PASSWORD = 'one'")
 	s := login(t, r, 1, "r", "one")
-	defer s.Close()
+	defer start.CloseSession(s)
 	becomes := func(allowed bool) {
 		t.Helper()
 		var refused gocql.RequestError
@@ -48,7 +48,7 @@ func TestRoles(t *testing.T) {
 	}
 	becomes(false)
 	other := login(t, r, 2, "cassandra", "cassandra")
-	defer other.Close()
+	defer start.CloseSession(other)
 	exec(t, other, "GRANT SELECT ON roles.t TO r")
 	becomes(true)
 	exec(t, admin, "REVOKE SELECT ON roles.t FROM r", "ALTER ROLE r WITH PASSWORD = 'two'")
@@ -56,11 +56,11 @@ func TestRoles(t *testing.T) {
 	if _, err := session(r, 2, "r", "one"); err == nil || !strings.Contains(err.Error(), "incorrect") {
 		t.Errorf("the old password: %v", err)
 	}
-	login(t, r, 2, "r", "two").Close()
+	start.CloseSession(login(t, r, 2, "r", "two"))
 	if err := errors.Join(r.Kill(0), r.Restart(0)); err != nil {
 		t.Fatal(err)
 	}
-	login(t, r, 0, "r", "two").Close()
+	start.CloseSession(login(t, r, 0, "r", "two"))
 }
 
 // session opens a session of a role with one node alone.

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestSchemaChanges has clients of all three nodes create tables and add columns to one, RING_DDL times (150) in all, while nodes are killed and
@@ -14,7 +16,7 @@ func TestSchemaChanges(t *testing.T) {
 	changes := number(t, "RING_DDL", 150)
 	r := newRing(t)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE ddl WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}", "CREATE TABLE ddl.t (k int PRIMARY KEY)")
 	type thing struct{ table, column string }
 	var mu sync.Mutex
@@ -65,7 +67,7 @@ func TestSchemaChanges(t *testing.T) {
 	begun := time.Now()
 	for i := range 3 {
 		alone := one(t, r, i)
-		defer alone.Close()
+		defer start.CloseSession(alone)
 		missing := len(made)
 		for ; missing > 0 && time.Since(begun) < 10*time.Second; time.Sleep(50 * time.Millisecond) {
 			missing = len(made)
@@ -86,7 +88,7 @@ func TestSchemaChanges(t *testing.T) {
 	versions := map[string]bool{}
 	for i := range 3 {
 		alone := one(t, r, i)
-		defer alone.Close()
+		defer start.CloseSession(alone)
 		var v string
 		if err := alone.Query("SELECT schema_version FROM system.local").Scan(&v); err != nil {
 			t.Fatal(err)

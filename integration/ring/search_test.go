@@ -25,7 +25,7 @@ type found struct {
 func TestSearch(t *testing.T) {
 	r := newRing(t)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE search WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 1}",
 		"CREATE TABLE search.t (k int PRIMARY KEY, n int, w text, v vector<float, 8>)",
 		"CREATE INDEX ON search.t (n) USING 'sai'", "CREATE INDEX ON search.t (v) USING 'sai'",

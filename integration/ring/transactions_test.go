@@ -95,7 +95,7 @@ func TestSerializable(t *testing.T) {
 	s := connect(t, r)
 	exec(t, s, "CREATE KEYSPACE lists WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}",
 		"CREATE TABLE lists.t0 (k int PRIMARY KEY, l list<int>) WITH transactional_mode = 'full'", "CREATE TABLE lists.t1 LIKE lists.t0")
-	s.Close()
+	start.CloseSession(s)
 
 	a := &appender{begun: time.Now()}
 	var clients sync.WaitGroup

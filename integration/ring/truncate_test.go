@@ -3,13 +3,15 @@ package ring
 import (
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestTruncateBeforeHints truncates a table while hints for it are pending. The hints must not bring old rows back.
 func TestTruncateBeforeHints(t *testing.T) {
 	r := newRing(t)
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE tr WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE tr.t (k int PRIMARY KEY)", "CREATE TABLE tr.u (k int PRIMARY KEY)")
 	if err := r.Kill(2); err != nil {
@@ -38,7 +40,7 @@ func TestTruncateBeforeHints(t *testing.T) {
 		t.Fatal(err)
 	}
 	alone := one(t, r, 2)
-	defer alone.Close()
+	defer start.CloseSession(alone)
 	count := func(table string) (n int) {
 		if err := alone.Query("SELECT count(*) FROM tr." + table).Scan(&n); err != nil {
 			t.Fatal(err)

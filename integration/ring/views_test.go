@@ -27,7 +27,7 @@ func TestViews(t *testing.T) {
 		}
 	}()
 	s := connect(t, r)
-	defer s.Close()
+	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE mv WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE mv.t (k int, c int, v int, w int, PRIMARY KEY (k, c))",
 		"INSERT INTO mv.t (k, c, v) VALUES (1000, 1, 1)",
@@ -81,7 +81,7 @@ func TestViews(t *testing.T) {
 		default:
 			for i := range r.Nodes {
 				alone := one(t, r, i)
-				defer alone.Close()
+				defer start.CloseSession(alone)
 				if n := 0; alone.Query("SELECT count(*) FROM system.built_views WHERE keyspace_name = 'mv'").Scan(&n) != nil || n != 1 {
 					t.Errorf("node %d shows %d views that are built", i+1, n)
 				}

@@ -98,8 +98,8 @@ func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
 	return &gocql.SslOptions{Config: config, EnableHostVerification: true}, nil
 }
 
-// Close ends the session.
-func (c *Cluster) Close() { c.session.Close() }
+// Close ends the session. It does not wait, because the Close of gocql 2.1 never returns if it meets a reconnection.
+func (c *Cluster) Close() { go c.session.Close() }
 
 // ExactExpiry reports whether the origin counts TTLs from a time that the request names.
 func (c *Cluster) ExactExpiry() bool { return c.Major >= 4 }
