@@ -50,7 +50,6 @@ type core struct {
 	// gaveBallots has the ids of the nodes that have answered fetchBallots.
 	gaveBallots sync.Map
 	importGate  importGate
-	reverted    bool // see MigrationPort.Reverted
 
 	opened atomic.Pointer[storage.Engine] // the engine, for callers that may run before the node is open
 	loaded atomic.Bool                    // the node has read its own tables, and caught up with the drops that it has missed

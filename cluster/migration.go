@@ -103,9 +103,6 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	return cmp.Or(err, found)
 }
 
-// Reverted reports whether this start has found files of the node lost, or replaced by others that may be older.
-func (p MigrationPort) Reverted() bool { return p.n.reverted }
-
 // Bar lets no write, import or restore into some keyspaces begin for a time. It waits for the writes that are running, and
 // fails if an import is. It replaces the bar before it.
 func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {

@@ -60,8 +60,6 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		return errors.Join(err, engine.Close())
 	}
 	n.logReplay(&stats)
-	n.reverted = o.Restored || o.DiskLost || stats.LogLost || len(stats.Replaced) > 0 ||
-		slices.ContainsFunc(slices.Concat(stats.Taken, stats.ToRefresh), func(t *schema.Table) bool { return n.metadata().Migration.Moves(t.Keyspace) })
 	if stats.Records > 0 {
 		n.opts.Log.Info("Replayed the commit log", slog.Int("segments", stats.Segments), slog.Int("mutations", stats.Mutations),
 			slog.Int("flushed", stats.Truncated), slog.Int("unknown_table", stats.Unknown), slog.Int("torn_bytes", stats.TornBytes),
@@ -195,7 +193,7 @@ func (n *Node) logReplay(stats *storage.Stats) {
 	for _, name := range stats.Waiting {
 		log.Warn("Data of a table that the schema lacks are kept until the schema has it. If it was dropped, delete them", slog.String("path", name))
 	}
-	for _, gone := range stats.Replaced {
+	for _, gone := range slices.Concat(stats.Replaced, stats.Overwritten) {
 		log.Warn("An SSTable was removed or replaced while the node was stopped", slog.String("files", gone))
 	}
 	for _, t := range slices.CompactFunc(slices.Clone(stats.Taken), func(a, b *schema.Table) bool { return a.ID == b.ID }) {

@@ -22,6 +22,8 @@ type MigrationStep struct {
 	Ignore []string `json:"ignore,omitempty"`
 	// IgnoreConditional is the operator's word that no other client writes to the keyspaces with a condition.
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
+	// Keep is helenus or origin: the side whose lists and counters stay where they differ after the switch.
+	Keep string `json:"keep,omitempty"`
 	// Force lets finish go on without the origin.
 	Force bool `json:"force,omitempty"`
 }

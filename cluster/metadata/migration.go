@@ -26,7 +26,7 @@ type MigrationSide string
 
 // The sides.
 const (
-	ThisSide   MigrationSide = "here"
+	ThisSide   MigrationSide = "helenus"
 	OriginSide MigrationSide = "origin"
 )
 
@@ -57,8 +57,10 @@ type Migration struct {
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
 	// Census is what the origin had counted when a pass began.
 	Census *Census `json:"census,omitempty"`
-	// Lacking is the side that may lack acknowledged writes to lists or counters. It is set only in Deciding.
-	Lacking MigrationSide `json:"lacking,omitempty"`
+	// Keep is the side whose lists and counters the operator has chosen for the rows in which they differ after the switch.
+	Keep MigrationSide `json:"keep,omitempty"`
+	// Emptied says that the origin has truncated a table since the switch.
+	Emptied bool `json:"emptied,omitempty"`
 }
 
 // Census holds an origin's counts of writes, taken while this cluster sent none.

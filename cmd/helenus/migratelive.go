@@ -88,6 +88,9 @@ func liveCommand(name, short, done string) *cobra.Command {
 		flags.StringSliceVar(&f.step.Ignore, "ignore-client", nil, "addresses or roles of the origin's clients that need not move, or all")
 		flags.BoolVar(&f.step.IgnoreConditional, "ignore-conditional", false, "confirm that no other client sends conditional writes for these keyspaces to the origin")
 	}
+	if slices.Contains([]string{"verify", "switch", "back", "finish"}, name) {
+		flags.StringVar(&f.step.Keep, "keep", "", "the side whose lists and counters stay where they differ after the switch: helenus, or origin with back")
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.complete(cmd, args); err != nil {
 			return usageError{err, cmd}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/migration"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
 	"github.com/helenusdb/helenus/cql/backoff"
@@ -52,6 +53,9 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer) error {
 		}
 		var done, total int64
 		for _, n := range st.Nodes {
+			if n.Done == 1 && migration.IsDispute(n.Problem) {
+				return errors.New(nodetool.Printable(n.Problem))
+			}
 			done, total = done+n.Rows, total+int64(float64(n.Rows)/max(n.Done, 1e-6))
 		}
 		bar.Set(done, total)

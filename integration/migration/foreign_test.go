@@ -60,9 +60,8 @@ func TestForeignWrites(t *testing.T) {
 
 	// A foreign change of a list comes over by the way back. The origin cannot tell our conditional writes from those of others.
 	run(t, there, "UPDATE counted.t SET l = l + [4] WHERE k = 1")
-	refused(t, to, "helenus migrate back", "finish")
-	migrate(t, to, "verify")
-	migrate(t, to, "back")
+	disputed(t, to, "finish")
+	insist(t, to, "back", "--keep", "origin")
 	migrate(t, to, "verify")
 	run(t, here, "UPDATE counted.t SET v = 4 WHERE k = 1 IF v = 3")
 	refused(t, to, "give --ignore-conditional", "switch")

@@ -60,7 +60,7 @@ func TestLive(t *testing.T) {
 			m.verify()
 			m.switchBothWays()
 			m.pause(func() {
-				m.finish()
+				m.turn("finish", "--keep", "helenus")
 				m.expectEqual("at the end")
 				m.judge(t, m.there)
 			})
@@ -122,7 +122,7 @@ func (m *move) repoint(clients ...int) {
 	for _, i := range clients {
 		s := connect(m, m.target)
 		m.pause(func() {
-			m.sessions[i].Close()
+			start.CloseSession(m.sessions[i])
 			m.sessions[i] = s
 		})
 	}
@@ -162,7 +162,7 @@ func (m *move) verify() {
 	eventually(m, func() error { return m.enter(s, int(m.ids.Add(1))) })
 	awaitStatus(m, m.target, `"clients":.*127.0.0.1`, true)
 	refused(m, m.target, "still talk to the origin", "switch")
-	s.Close()
+	start.CloseSession(s)
 	migrate(m, m.target, "verify")
 
 	m.scribble(m.here, few, gocql.Two)
@@ -170,24 +170,11 @@ func (m *move) verify() {
 }
 
 // turn takes a step that holds the writes.
-func (m *move) turn(step string) {
+func (m *move) turn(step ...string) {
 	var held int
-	_, err := fmt.Sscanf(insist(m, m.target, step), "Writes were held for %d ms", &held)
+	_, err := fmt.Sscanf(insist(m, m.target, step...), "Writes were held for %d ms", &held)
 	must(m, err)
 	m.longestHold = max(m.longestHold, held)
-}
-
-// finish goes back first if it must. On a busy machine an answer of the origin can get lost, and that write counts as foreign.
-func (m *move) finish() {
-	eventually(m, func() error {
-		out, err := m.target.Migrate(0, "finish")
-		if strings.Contains(out, "run helenus migrate back") {
-			m.Log(out)
-			m.turn("back")
-			m.turn("switch")
-		}
-		return err
-	})
 }
 
 func (m *move) switchBothWays() {
@@ -208,14 +195,15 @@ func (m *move) switchBothWays() {
 		}
 	}
 	m.pause(func() {
+		insist(m, m.target, "verify", "--keep", "helenus")
 		awaitStatus(m, m.target, `"open_keys":[1-9]`, false)
 		m.expectEqual("after the switch")
 	})
 	m.writeLate(m.here, -2)
 	m.scribble(m.here, many, gocql.Two) // the crash loses these keys on one node
 	m.crash()
-	migrate(m, m.target, "verify")
-	m.turn("back")
+	insist(m, m.target, "verify", "--keep", "helenus")
+	m.turn("back", "--keep", "helenus")
 	m.goOn(m.T, 200)
 	m.turn("switch")
 	m.scribble(m.here, many, gocql.Two)

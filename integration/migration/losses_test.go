@@ -4,8 +4,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
@@ -56,15 +58,31 @@ func expectAdded(t *testing.T, where string, s *gocql.Session, want int) {
 	}
 }
 
+// disputed repeats a step until it is refused for a list or a counter that differs. It must not succeed.
+func disputed(t *testing.T, r *start.Ring, step string) {
+	t.Helper()
+	eventually(t, func() error {
+		out, err := r.Migrate(0, step)
+		if err == nil {
+			t.Fatalf("%s was not refused:\n%s", step, out)
+		}
+		if !strings.Contains(out, "has another list or counter at the origin") {
+			return errors.New(out)
+		}
+		return nil
+	})
+}
+
 // goBack follows the advice of a finish that is refused because only the origin has some writes.
 func (m *smallMove) goBack(t *testing.T, want int) {
 	t.Helper()
-	insist(t, m.to, "verify")
-	awaitStatus(t, m.to, `"open_keys":[1-9]`, false)
+	disputed(t, m.to, "finish")
+	awaitStatus(t, m.to, "another list or counter", true)
+	refused(t, m.to, "another list or counter", "verify")
+	refused(t, m.to, "another list or counter", "back")
 	expectAdded(t, "at the origin", m.there, want)
-	awaitStatus(t, m.to, "helenus migrate back", true)
-	refused(t, m.to, "helenus migrate back", "finish")
-	for _, step := range []string{"back", "verify", "switch", "finish"} {
+	insist(t, m.to, "back", "--keep", "origin")
+	for _, step := range []string{"verify", "switch", "finish"} {
 		migrate(t, m.to, step)
 	}
 	expectAdded(t, "at the end", m.here, want)
@@ -80,6 +98,10 @@ func TestAfterSwitch(t *testing.T) {
 		"restored node":    func(t *testing.T) { restoreFolders(t, "*") },
 		"no manifest":      func(t *testing.T) { restoreFolders(t, "golden") },
 		"truncated origin": truncatedOrigin,
+		"unlisted client":  unlistedClient,
+		"power cut":        powerCut,
+		"wrong choices":    wrongChoices,
+		"reconnection":     finishInReconnection,
 	} {
 		wg.Go(func() { t.Run(name, test) })
 	}
@@ -101,14 +123,73 @@ func foreignCell(t *testing.T) {
 	expectEqual(t, "at the end", there, connect(t, to), "SELECT * FROM shop.t")
 }
 
-// lateClient lets a listed client change a list and a counter at the origin after the switch.
+// lateClient lets a listed client change a list and a counter at the origin after the switch. That ends the operator's choice.
 func lateClient(t *testing.T) {
 	m := switched(t)
+	migrate(t, m.to, "verify", "--keep", "helenus")
 	late := connect(t, m.from)
 	add(t, late)
 	awaitStatus(t, m.to, `"clients":.*127.0.0.1`, true)
-	late.Close()
+	start.CloseSession(late)
 	m.goBack(t, 2)
+}
+
+// unlistedClient changes a list and a counter at the origin, where only the counts show it. A write here then opens the key of the
+// list, and a restart loses the counts.
+func unlistedClient(t *testing.T) {
+	m := switched(t)
+	add(t, m.there)
+	add(t, m.here)
+	awaitStatus(t, m.to, "another list or counter", true)
+	m.restart(t, func() {})
+	m.goBack(t, 3)
+}
+
+// restart kills the node here, and starts it again.
+func (m *smallMove) restart(t *testing.T, meanwhile func()) {
+	must(t, m.to.Kill(0))
+	meanwhile()
+	must(t, m.to.Restart(0))
+	m.here = connect(t, m.to)
+}
+
+// powerCut takes the last writes out of the commit log, so that the start sees nothing wrong. The operator's choice must not outlast that.
+func powerCut(t *testing.T) {
+	m := switched(t)
+	migrate(t, m.to, "verify", "--keep", "helenus")
+	data, before := m.to.Dir(0)+"/data", t.TempDir()
+	must(t, m.to.Pause(0))
+	must(t, errors.Join(os.CopyFS(before, os.DirFS(data)), m.to.Resume(0)))
+	add(t, m.here)
+	m.restart(t, func() { must(t, errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(before)))) })
+	m.restart(t, func() {})
+	m.goBack(t, 2)
+}
+
+// wrongChoices gives --keep where it would do nothing, or lose rows.
+func wrongChoices(t *testing.T) {
+	m := switched(t)
+	refused(t, m.to, "must be helenus or origin", "back", "--keep", "both")
+	refused(t, m.to, "only helenus migrate back", "finish", "--keep", "origin")
+	migrate(t, m.to, "back")
+	refused(t, m.to, "no use before the switch", "verify", "--keep", "helenus")
+}
+
+// finishInReconnection lets the origin go while gocql waits for it. The node must still end its part, and delete the login.
+func finishInReconnection(t *testing.T) {
+	m := switched(t)
+	must(t, m.from.Kill(0))
+	time.Sleep(5 * time.Second) // gocql's heartbeat notices, and then tries each second
+	must(t, errors.Join(m.from.Restart(0), m.from.Pause(0)))
+	time.Sleep(1500 * time.Millisecond)
+	migrate(t, m.to, "finish", "--force")
+	must(t, m.from.Resume(0))
+	eventually(t, func() error {
+		if _, err := os.Stat(m.to.Dir(0) + "/data/origin.login"); err == nil {
+			return errors.New("the node still has the login")
+		}
+		return nil
+	})
 }
 
 // restoreFolders puts a snapshot in place of the files of some keyspaces. Only the origin has the writes since. Unless
@@ -117,7 +198,6 @@ func restoreFolders(t *testing.T, folders string) {
 	m := switched(t)
 	nodetool(t, m.to, 0, "snapshot", "-t", "old")
 	add(t, m.here)
-	m.here.Close() // gocql's Close can hang while it reconnects
 	nodetool(t, m.to, 0, "drain")
 	must(t, m.to.Kill(0))
 	data := m.to.Dir(0) + "/data"
@@ -143,12 +223,13 @@ func restoreFolders(t *testing.T, folders string) {
 func truncatedOrigin(t *testing.T) {
 	m := switched(t)
 	run(t, m.there, "TRUNCATE golden.t")
-	refused(t, m.to, "truncated", "back")
+	refused(t, m.to, "truncated", "back", "--keep", "origin")
+	refused(t, m.to, "would lose its rows", "back", "--keep", "origin")
 	late := connect(t, m.from)
 	run(t, late, "TRUNCATE golden.n")
 	awaitStatus(t, m.to, `"clients":.*127.0.0.1`, true)
-	late.Close()
-	insist(t, m.to, "verify")
-	insist(t, m.to, "back")
+	start.CloseSession(late)
+	disputed(t, m.to, "back")
+	insist(t, m.to, "back", "--keep", "helenus")
 	expectAdded(t, "after going back", m.here, 1)
 }

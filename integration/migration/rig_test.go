@@ -123,7 +123,7 @@ func connect(t testing.TB, r *start.Ring, options ...func(*gocql.ClusterConfig))
 		s, err = c.CreateSession()
 		return err
 	})
-	t.Cleanup(s.Close)
+	t.Cleanup(func() { start.CloseSession(s) })
 	return s
 }
 

@@ -87,7 +87,7 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
 	if truncated && m.Phase == metadata.Deciding {
-		m.Lacking = metadata.OriginSide
+		m.Emptied = true
 	}
 	return truncated
 }
@@ -103,7 +103,7 @@ func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadat
 		return err
 	}
 	again := func(why string) error {
-		m.Pass++
+		m.Pass, m.Keep = m.Pass+1, ""
 		return fmt.Errorf("%w: %s. All rows are compared again: wait for helenus migrate verify, and repeat this step", errForeign, why)
 	}
 	if noteTruncation(m, now) {
@@ -113,9 +113,6 @@ func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadat
 		return nil
 	}
 	if why := doubtOf(m.Census, now, m.IgnoreConditional); why != "" {
-		if r.fallBehind(m) {
-			return fmt.Errorf("%s, so %w", why, errBehind)
-		}
 		return again(why)
 	}
 	if now.Paxos != m.Census.Paxos && !m.IgnoreConditional {

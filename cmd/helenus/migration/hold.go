@@ -32,12 +32,9 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 			if err == nil || r.record().Phase == to {
 				return held, nil
 			}
-			if errors.Is(err, errForeign) || errors.Is(err, errBehind) {
-				break
-			}
 			pause = 2 * held // clients catch up
 		}
-		if r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
+		if errors.Is(err, errForeign) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
 			break
 		}
 	}
@@ -75,18 +72,19 @@ func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func
 }
 
 func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
-	if m.Lacking == metadata.ThisSide { // passes have left some tables out
-		m.Pass++
+	if to != metadata.Deciding {
+		forgetChoice(m)
 	}
-	if m.Phase, m.Lacking = to, ""; to == metadata.NotMigrating {
+	if m.Phase, m.Emptied = to, false; to == metadata.NotMigrating {
 		*m = metadata.Migration{}
 	}
 }
 
 // leavePhase is the work of a hold that changes the phase of m.
 func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
-	if m.Lacking == metadata.ThisSide && reliesOnComparison(to) {
-		return errBehind
+	if m.Keep == metadata.OriginSide && (reliesOnComparison(to) || m.Emptied) {
+		forgetChoice(m)
+		return fmt.Errorf("%w, which --keep origin has left as they are. All rows are compared again", errForeign)
 	}
 	err := r.drainAll(ctx, m)
 	if err == nil && to != metadata.NotMigrating {
@@ -138,6 +136,9 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	p.open.draining.Add(1)
 	defer p.open.draining.Add(-1)
 	for !p.open.empty() {
+		if _, _, err := p.open.state(p.isChosen()); errors.Is(err, errDisputed) {
+			return err
+		}
 		wake.Up(p.open.wake)
 		if backoff.Sleep(ctx, 2*time.Millisecond) != nil {
 			return errors.New("it has too many open keys for a hold: try again with fewer conditional, counter and list writes")
@@ -179,7 +180,7 @@ func (r *run) checkSettled() error {
 	if !r.isVerified() {
 		return errors.New("it has not compared all its rows: wait for helenus migrate verify")
 	}
-	_, due, err := r.open.state()
+	_, due, err := r.open.state(r.isChosen())
 	if err == nil && time.Now().Before(due) {
 		err = fmt.Errorf("a write has failed, and may still arrive within %v: try again", time.Until(due).Round(restTime))
 	}

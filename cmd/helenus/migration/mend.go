@@ -32,15 +32,12 @@ func (r *run) judgeOf(ctx context.Context, t *schema.Table) (judge, error) {
 	return judge{unstamped, r.origin.ExactExpiry()}, err
 }
 
-// mendKey mends an open key. It returns 0 if the key can close, and else a hash of what differs.
+// mendKey mends an open key. It returns 0 if the key can close, and else a hash of what differs, also with errDisputed.
 func (r *run) mendKey(ctx context.Context, k *openKey) (uint64, error) {
 	// The side that decides changes only while no key is open and no pass runs.
 	record := r.record()
 	if !compares(record) {
 		return 0, errChanged
-	}
-	if isSpared(record, k.table) {
-		return 0, nil
 	}
 	m := &mender{passage: passage{r, record.Phase != metadata.Deciding}, sc: k.scope, now: r.now()}
 	var err error
@@ -69,6 +66,15 @@ func (r *run) mendKey(ctx context.Context, k *openKey) (uint64, error) {
 		// After the switch a write may be on its way to the origin, which would count or append it twice.
 		safe := m.originDecides || r.open.draining.Load() > 0 || found == k.last && !record.Held
 		if mended || !safe {
+			return found, nil
+		}
+		if keep := r.record().Keep; keep != metadata.ThisSide && m.disputes(ours, theirs) {
+			switch {
+			case keep == metadata.OriginSide:
+				return 0, nil
+			case r.open.draining.Load() > 0 || k.same >= disputedAfter:
+				return found, errDisputed
+			}
 			return found, nil
 		}
 		if err = m.readTombstones(ctx); err == nil && m.originDecides {

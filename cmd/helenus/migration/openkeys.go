@@ -22,6 +22,8 @@ const (
 	replayTime = 10 * time.Second
 	// restTime is the pause between two mends of a key, which spares the origin the reads of each write to a hot row.
 	restTime = 200 * time.Millisecond
+	// longestRest is the pause that the looks at a disputed row grow to.
+	longestRest = time.Minute
 	// keyBytes is the memory of an open key besides its values.
 	keyBytes = 320
 	// A key is stuck after stuckAfter mends that have changed nothing.
@@ -85,7 +87,9 @@ func (o *openKeys) add(sc scope, why reason) bool {
 		k = &openKey{scope: sc, rested: time.Now().Add(restTime)}
 		o.keys[id], o.bytes = k, o.bytes+sizeOf(id)
 	}
-	k.again, k.same = true, 0
+	if k.again, k.same = true, 0; errors.Is(k.err, errDisputed) {
+		k.err, k.rested = nil, time.Now().Add(restTime)
+	}
 	k.merge(why)
 	return true
 }
@@ -114,13 +118,13 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	return true
 }
 
-// due returns the keys that can be mended now, and marks them as busy.
-func (o *openKeys) due(held bool) (out []*openKey) {
+// due returns the keys that can be mended now, and marks them as busy. chosen says that disputes can be ended.
+func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
 	for _, k := range o.keys {
-		if !k.busy && !now.Before(k.due) && (held || !now.Before(k.rested)) {
+		if !k.busy && !now.Before(k.due) && (held || !now.Before(k.rested) || chosen && errors.Is(k.err, errDisputed)) {
 			k.busy, out = true, append(out, k)
 		}
 	}
@@ -141,6 +145,9 @@ func (o *openKeys) mend(k *openKey, f func(openKey) (uint64, error)) {
 	defer o.mu.Unlock()
 	k.busy, k.err, k.rested = false, err, time.Now().Add(restTime)
 	switch {
+	case errors.Is(err, errDisputed): // it may last for weeks
+		k.same++
+		k.rested = k.rested.Add(min(time.Duration(k.same)*time.Second, longestRest))
 	case err != nil:
 		k.merge(reason{was.serial, max(was.settle, settleTime)})
 	case found == 0 && !k.again:
@@ -156,16 +163,23 @@ func (o *openKeys) mend(k *openKey, f func(openKey) (uint64, error)) {
 }
 
 // state returns the number of keys, when the last of them can be compared, and what keeps one of them open.
-func (o *openKeys) state() (n int64, due time.Time, err error) {
+func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, k := range o.keys {
 		if k.due.After(due) {
 			due = k.due
 		}
-		if err == nil && k.err != nil {
+		switch {
+		case errors.Is(err, errDisputed):
+		case errors.Is(k.err, errDisputed):
+			if !chosen {
+				err = fmt.Errorf("%v %w", k.scope, k.err)
+			}
+		case err != nil:
+		case k.err != nil:
 			err = fmt.Errorf("compare %v: %w", k.scope, k.err)
-		} else if err == nil && k.same >= stuckAfter {
+		case k.same >= stuckAfter:
 			err = fmt.Errorf("%v differs after each mend: write or delete the row through this cluster", k.scope)
 		}
 	}
@@ -202,7 +216,7 @@ func (r *run) closeKeys(ctx context.Context) {
 		if r.open.empty() || r.checkHints() != nil {
 			continue
 		}
-		for _, k := range r.open.due(r.record().Held) {
+		for _, k := range r.open.due(r.record().Held, r.isChosen()) {
 			g.Go(func() error {
 				r.open.mend(k, func(k openKey) (uint64, error) { return r.mendKey(ctx, &k) })
 				return nil

@@ -18,18 +18,19 @@ func TestKeyStaysOpen(t *testing.T) {
 		if !o.add(sc, reason{cql.LocalSerial, settleTime}) || o.add(scope{table: sc.table, key: []byte{2}}, reason{}) {
 			t.Fatal("there is room for exactly one key")
 		}
-		if o.due(true) != nil {
+		if o.due(true, false) != nil {
 			t.Fatal("the key is compared while its write may be on its way")
 		}
 		for i, mend := range []func() (uint64, error){
 			func() (uint64, error) { return 0, errors.New("down") },
 			func() (uint64, error) { return 7, nil },
+			func() (uint64, error) { return 7, errDisputed },
 			func() (uint64, error) { o.add(sc, reason{}); return 0, nil },
 			func() (uint64, error) { return 0, nil },
 		} {
 			time.Sleep(settleTime)
-			due := o.due(true)
-			if len(due) != 1 || o.due(true) != nil {
+			due := o.due(true, false)
+			if len(due) != 1 || o.due(true, false) != nil {
 				t.Fatalf("before mend %d, %d keys are due, or one is handed out twice", i, len(due))
 			}
 			o.mend(due[0], func(k openKey) (uint64, error) {

@@ -43,8 +43,6 @@ type Service struct {
 	current  atomic.Pointer[run]
 	starting trouble
 	gate     gate
-	// reverted says that the start may have put older files in place, and that no entry says so yet. It belongs to Run.
-	reverted bool
 }
 
 // run is this node's state in one migration. None of it survives a restart.
@@ -76,7 +74,6 @@ func (t *trouble) get() error {
 // New returns a Service that answers other nodes. It does nothing else before Run.
 func New(o Options) *Service {
 	s := &Service{o: o, node: o.Node, port: o.Node.MigrationPort(), logins: logins{fs: o.FS, dir: o.Dir}}
-	s.reverted = s.port.Reverted()
 	s.port.Serve(s.serve)
 	return s
 }
@@ -165,10 +162,9 @@ func (s *Service) Run(ctx context.Context) {
 
 // takePart does this node's work in a migration.
 func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
-	if s.reverted && !persist(ctx, &s.starting, func() error { return s.announceBehind(ctx, m.ID) }) {
+	if !persist(ctx, &s.starting, func() error { return s.stopOverwriting(ctx) }) { // the node may have lost writes
 		return
 	}
-	s.reverted = false
 	r := &run{Service: s, open: openKeys{limit: s.o.MaxOpenBytes, wake: make(chan struct{}, 1)}}
 	if !persist(ctx, &s.starting, func() error {
 		login, err := s.login(ctx, m.Login)
@@ -196,7 +192,7 @@ func (s *Service) connect(hosts []string, login admin.OriginLogin) (*origin.Clus
 	})
 }
 
-// newPass makes all nodes compare their ranges again. It ends a switch that is under way.
+// newPass makes all nodes compare their ranges again. It ends a switch that is under way, and the choice of a side.
 func (r *run) newPass(ctx context.Context, id schema.UUID) error {
 	doubts := r.doubts.Load()
 	_, err := r.update(ctx, id, func(m *metadata.Migration) error {
@@ -204,7 +200,7 @@ func (r *run) newPass(ctx context.Context, id schema.UUID) error {
 		if now := ringHash(state); m.Ring != now {
 			m.Ring, m.Copied = now, nil
 		}
-		m.Pass, m.Held = m.Pass+1, false
+		m.Pass, m.Held, m.Keep = m.Pass+1, false, ""
 		return nil
 	})
 	if err == nil {

@@ -28,7 +28,7 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 		} else if compares(m) && r.isVerified() {
 			n.Done, n.SecondsLeft = 1, 0
 		}
-		if n.OpenKeys, _, err = r.open.state(); n.OpenKeys > 0 {
+		if n.OpenKeys, _, err = r.open.state(r.isChosen()); n.OpenKeys > 0 {
 			err = cmp.Or(err, s.checkHints())
 		}
 		if err = cmp.Or(r.working.get(), err); !state.AtRest() {
@@ -56,9 +56,6 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 	slices.SortFunc(st.Nodes, func(a, b admin.MigrationNode) int { return cmp.Compare(a.Address, b.Address) })
 	for _, mark := range m.Copied {
 		st.KeyOnly += mark.KeyOnly
-	}
-	if m.Lacking == metadata.ThisSide {
-		st.Problems = append(st.Problems, "This cluster is behind: "+errBehind.Error())
 	}
 	if r := s.current.Load(); r != nil {
 		var err error
@@ -96,10 +93,8 @@ func (r *run) otherClients(ctx context.Context, m *metadata.Migration) ([]string
 	}
 	if len(others) > 0 && compares(m) {
 		r.doubts.Add(1)
-		if trial := *r.record(); r.fallBehind(&trial) {
-			if err := r.announceBehind(ctx, m.ID); err != nil {
-				return nil, err
-			}
+		if err := r.stopOverwriting(ctx); err != nil {
+			return nil, err
 		}
 	}
 	return slices.Sorted(maps.Keys(others)), nil

@@ -129,9 +129,12 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 	if m.Phase == metadata.NotMigrating {
 		return nil, errNone
 	}
-	if a.Rate != nil || a.Ignore != nil || a.IgnoreConditional {
+	if a.Rate != nil || a.Ignore != nil || a.IgnoreConditional || a.Keep != "" {
 		var err error
-		if m, err = s.update(ctx, m.ID, func(m *metadata.Migration) error { configure(m, a); return nil }); err != nil {
+		if m, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
+			configure(m, a)
+			return choose(m, a.Step, metadata.MigrationSide(a.Keep))
+		}); err != nil {
 			return nil, err
 		}
 	}

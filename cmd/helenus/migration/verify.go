@@ -48,9 +48,6 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 // compare goes through the rows of a read on both sides. A row that differs may just be written, so it is read again
 // before it is mended. reached is set for a pass, which is throttled.
 func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
-	if isSpared(r.record(), rd.Table) {
-		return nil
-	}
 	j, err := r.judgeOf(ctx, rd.Table)
 	if err != nil {
 		return err
@@ -81,10 +78,10 @@ func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *re
 		if order != 0 || !j.equal(first.at, ours.row, theirs.row) {
 			k := &openKey{scope: first.at.clone()}
 			mends.Go(func() error {
-				if found, err := r.mendKey(ctx, k); err != nil {
-					r.reopen(k.scope, reason{settle: settleTime})
-				} else if found != 0 {
+				if found, err := r.mendKey(ctx, k); found != 0 {
 					r.reopen(k.scope, reason{})
+				} else if err != nil {
+					r.reopen(k.scope, reason{settle: settleTime})
 				}
 				return nil
 			})
