@@ -48,8 +48,8 @@ type core struct {
 	lastRan  time.Time // as far as the folder tells
 	uuids    *clock.UUIDs
 	// gaveBallots has the ids of the nodes that have answered fetchBallots.
-	gaveBallots sync.Map
-	importGate  importGate
+	gaveBallots  sync.Map
+	migrationBar migrationBar
 
 	opened atomic.Pointer[storage.Engine] // the engine, for callers that may run before the node is open
 	loaded atomic.Bool                    // the node has read its own tables, and caught up with the drops that it has missed

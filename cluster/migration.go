@@ -106,13 +106,13 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 // Bar lets no write, import or restore into some keyspaces begin for a time. It waits for the writes that are running, and
 // fails if an import is. It replaces the bar before it.
 func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
-	if err := p.n.importGate.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
+	if err := p.n.migrationBar.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
 		return err
 	}
 	return p.n.coord.Land(ctx)
 }
 
-func (g *importGate) bar(keyspaces []string, d time.Duration) error {
+func (g *migrationBar) bar(keyspaces []string, d time.Duration) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if i := slices.IndexFunc(keyspaces, func(name string) bool { return slices.Contains(g.running, name) }); i >= 0 {
@@ -124,7 +124,7 @@ func (g *importGate) bar(keyspaces []string, d time.Duration) error {
 }
 
 // checkLocked returns an error if a keyspace is barred.
-func (g *importGate) checkLocked(keyspace string) error {
+func (g *migrationBar) checkLocked(keyspace string) error {
 	if left := time.Until(g.until); left > 0 && slices.Contains(g.barred, keyspace) {
 		return fmt.Errorf("%s is about to be migrated. If helenus migrate mirror has failed, try again in %v", keyspace, left.Round(time.Second))
 	}
@@ -133,12 +133,15 @@ func (g *importGate) checkLocked(keyspace string) error {
 
 // checkUnbarred refuses a write that the mirror would not see. The caller must have called Coordinator.Depart.
 func (n *core) checkUnbarred(ms []request.Mutation) error {
-	g := &n.importGate
+	g := &n.migrationBar
 	if !g.bars.Load() {
 		return nil
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if time.Now().After(g.until) { // nobody has lifted it
+		g.bars.Store(false)
+	}
 	for i := range ms {
 		if err := g.checkLocked(ms[i].Table.Keyspace); err != nil && !n.metadata().Migration.Moves(ms[i].Table.Keyspace) {
 			return cql.Invalidf("Keyspace %v", err)
@@ -147,8 +150,8 @@ func (n *core) checkUnbarred(ms []request.Mutation) error {
 	return nil
 }
 
-// importGate keeps imports and writes apart from the beginning of a migration.
-type importGate struct {
+// migrationBar keeps imports and writes apart from the beginning of a migration.
+type migrationBar struct {
 	bars    atomic.Bool // spares writes the lock
 	mu      sync.Mutex  // guards the rest
 	running []string    // the keyspace of each import
@@ -159,7 +162,7 @@ type importGate struct {
 // beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise no migration of it begins
 // until the caller calls end.
 func (n *core) beginImport(keyspace string) (end func(), err error) {
-	g := &n.importGate
+	g := &n.migrationBar
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := refuseImport(n.metadata(), keyspace); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 )
@@ -26,21 +27,24 @@ var indexedTable = []string{
 	"CREATE CUSTOM INDEX name ON ks.t (name) USING 'org.apache.cassandra.index.sasi.SASIIndex' WITH OPTIONS = {'mode': 'CONTAINS'}",
 }
 
-// pages returns the rows of all pages, each as format makes it.
-func pages[T any](s *site, c *client.Conn, level cql.Consistency, size int32, text string, format func([][]byte) T) (list []T) {
-	s.t.Helper()
+// pagesOf returns the rows of all pages of a statement.
+func pagesOf(c *client.Conn, level cql.Consistency, size int32, text string) (rows [][][]byte, err error) {
 	for p := (wire.QueryParams{Consistency: level, PageSize: size}); ; {
 		res, err := c.Do(wire.OpQuery, (&wire.Query{Text: []byte(text), QueryParams: p}).Append(nil, c.Version()))
-		if err != nil {
-			s.t.Fatalf("%s: %v", text, err)
-		}
-		for _, r := range res.Rows {
-			list = append(list, format(r))
-		}
-		if p.PagingState = res.PagingState; p.PagingState == nil {
-			return list
+		if rows, p.PagingState = append(rows, res.Rows...), res.PagingState; err != nil || p.PagingState == nil {
+			return rows, err
 		}
 	}
+}
+
+// pages is pagesOf for a statement that must succeed, with each row as format makes it.
+func pages[T any](s *site, c *client.Conn, level cql.Consistency, size int32, text string, format func([][]byte) T) []T {
+	s.t.Helper()
+	rows, err := pagesOf(c, level, size, text)
+	if err != nil {
+		s.t.Fatalf("%s: %v", text, err)
+	}
+	return lists.Append(nil, rows, format)
 }
 
 // pagedInts returns the first column of all pages.

@@ -20,7 +20,6 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/cql/wire"
 )
 
 // patient keeps a busy machine from failing transactions.
@@ -39,25 +38,8 @@ func aloneAndInRing(t *testing.T, settings string, test func(s *site, c *client.
 	}
 }
 
-// pagesOf returns all rows of a statement at QUORUM, read in pages of some size.
-func pagesOf(c *client.Conn, text string, size int32) (rows [][][]byte, err error) {
-	const withPageSize, withPagingState = 0x04, 0x08
-	for state := []byte(nil); ; {
-		body := wire.AppendShort(wire.AppendLongString(nil, text), uint16(cql.Quorum))
-		if state == nil {
-			body = wire.AppendInt(append(body, withPageSize), size)
-		} else {
-			body = wire.AppendLongString(wire.AppendInt(append(body, withPageSize|withPagingState), size), string(state))
-		}
-		res, err := c.Do(wire.OpQuery, body)
-		if rows, state = append(rows, res.Rows...), res.PagingState; err != nil || state == nil {
-			return rows, err
-		}
-	}
-}
-
 func atQuorum(c *client.Conn, format string, args ...any) ([][][]byte, error) {
-	return pagesOf(c, fmt.Sprintf(format, args...), 5000)
+	return pagesOf(c, cql.Quorum, 5000, fmt.Sprintf(format, args...))
 }
 
 // TestModesAnswerAlike gives a table of each mode the same random writes, and compares random reads with random pages.
@@ -87,7 +69,7 @@ func TestModesAnswerAlike(t *testing.T) {
 			var plain string
 			size := []int32{1, 2, 5, 100}[random.IntN(4)]
 			for _, mode := range modes {
-				rows, err := pagesOf(c, strings.ReplaceAll(text, "@", "ks."+mode+"_"), size)
+				rows, err := pagesOf(c, cql.Quorum, size, strings.ReplaceAll(text, "@", "ks."+mode+"_"))
 				if got := fmt.Sprint(rows, err != nil); mode == "off" {
 					plain = got
 				} else if got != plain {

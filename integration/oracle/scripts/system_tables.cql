@@ -77,4 +77,4 @@ CREATE TABLE o_system_tables.t (k int PRIMARY KEY);
 -- mask uuid
 SELECT * FROM system_schema.tables WHERE keyspace_name = 'o_system_tables' AND table_name = 't';
 SELECT * FROM system_schema.columns WHERE keyspace_name = 'o_system_tables' AND table_name = 't';
-SELECT username, connection_stage, protocol_version FROM system_views.clients LIMIT 1;
+SELECT username, connection_stage, protocol_version FROM system_views.clients WHERE protocol_version = 5 LIMIT 1 ALLOW FILTERING;
