@@ -28,7 +28,7 @@ func connect(t testing.TB, addresses ...string) *gocql.Session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.Close)
+	t.Cleanup(func() { start.CloseSession(s) })
 	return s
 }
 
@@ -86,7 +86,7 @@ func TestCloseUnderLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	wg.Wait()
-	s.Close()
+	start.CloseSession(s)
 	if db, err = helenus.Open(t.Context(), helenus.Options{Dir: dir}); err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +165,7 @@ func TestAllKilled(t *testing.T) {
 	if err := write(s, 1, gocql.All); err != nil {
 		t.Fatal(err)
 	}
-	s.Close()
+	start.CloseSession(s)
 	for i := range 3 {
 		ring.Node(i).Kill()
 	}
@@ -197,7 +197,7 @@ func TestCommand(t *testing.T) {
 		}
 		s := connect(t, db.Address())
 		use(s)
-		s.Close()
+		start.CloseSession(s)
 		if err := db.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -216,7 +216,7 @@ func TestCommand(t *testing.T) {
 	if err := errors.Join(read(s, 1, gocql.One), write(s, 2, gocql.One)); err != nil {
 		t.Error(err)
 	}
-	s.Close()
+	start.CloseSession(s)
 	if err := n.Stop(); err != nil {
 		t.Fatal(err)
 	}
@@ -270,7 +270,7 @@ func TestCutOff(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close()
+	defer start.CloseSession(s)
 	prepare(t, s, 3)
 	ring.Node(0).CutOff()
 	if err := write(s, 1, gocql.Quorum); err == nil {
@@ -346,7 +346,7 @@ func TestLogin(t *testing.T) {
 	c := gocql.NewCluster(db.Address())
 	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	if s, err := c.CreateSession(); err == nil {
-		s.Close()
+		start.CloseSession(s)
 		t.Error("a client without a login is let in")
 	}
 	c.Authenticator = gocql.PasswordAuthenticator{Username: "cassandra", Password: "cassandra"}
@@ -354,5 +354,5 @@ func TestLogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Close()
+	start.CloseSession(s)
 }

@@ -33,6 +33,7 @@ var transactionBugs = []bug{
 	{"transaction: a rescue is not recorded", transaction + "voter.go", "entries[i].rescue(s.mark.id)", "_ = i", replica, histories},
 	{"transaction: one look is enough for several partitions", transaction + "attempt.go", "case first.simultaneous():", "case first != nil:", replica, histories},
 	{"transaction: a late answer changes what the first look has found", transaction + "run.go", "if p.then == nil { // a poll", "if p == nil { // a poll", replica, histories},
+	{"transaction: a refused poll waits for a silent voter", transaction + "run.go", "p.then != nil && c.refused()", "false", replica, histories},
 	{"transaction: equal answers count although a voter is behind", transaction + "poll.go", "if !p.level(i) {\n\t\treturn nil", "if i < 0 {\n\t\treturn nil", replica, histories},
 	{"transaction: a failed condition is not validated", transaction + "attempt.go", "case certain:", "case certain || err == nil:", replica, histories},
 	{"transaction: a promise is not synced", transaction + "voter.go", "if err := v.saveSynced(entries, nil); err != nil {", "if err := v.save(entries, nil); err != nil {", replica, histories},

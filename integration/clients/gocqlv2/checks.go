@@ -16,6 +16,7 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 	"github.com/helenusdb/helenus/integration/clients/check"
+	"github.com/helenusdb/helenus/integration/start"
 	"gopkg.in/inf.v0"
 )
 
@@ -46,7 +47,7 @@ func Run(want check.Want) []check.Result {
 	if c.session != nil {
 		_ = c.exec("DROP KEYSPACE IF EXISTS " + c.ks)
 		_ = c.exec("DROP KEYSPACE IF EXISTS " + c.ks + "_many")
-		c.session.Close()
+		start.CloseSession(c.session)
 	}
 	return results
 }
@@ -477,7 +478,7 @@ func (c *client) event() error {
 	if err != nil {
 		return err
 	}
-	defer other.Close()
+	defer start.CloseSession(other)
 	if err := other.Query("CREATE TABLE IF NOT EXISTS " + c.ks + ".noticed (k int PRIMARY KEY)").Exec(); err != nil {
 		return err
 	}
