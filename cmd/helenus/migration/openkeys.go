@@ -146,7 +146,7 @@ func (o *openKeys) mend(k *openKey, f func(openKey) (uint64, error)) {
 	k.busy, k.err, k.rested = false, err, time.Now().Add(restTime)
 	switch {
 	case errors.Is(err, errDisputed): // it may last for weeks
-		k.same++
+		k.last, k.same = found, max(k.same+1, disputedAfter)
 		k.rested = k.rested.Add(min(time.Duration(k.same)*time.Second, longestRest))
 	case err != nil:
 		k.merge(reason{was.serial, max(was.settle, settleTime)})
