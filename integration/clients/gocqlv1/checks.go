@@ -14,6 +14,7 @@ import (
 
 	"github.com/gocql/gocql"
 	"github.com/helenusdb/helenus/integration/clients/check"
+	"github.com/helenusdb/helenus/integration/start"
 	"gopkg.in/inf.v0"
 )
 
@@ -44,7 +45,7 @@ func Run(want check.Want) []check.Result {
 	if c.session != nil {
 		_ = c.exec("DROP KEYSPACE IF EXISTS " + c.ks)
 		_ = c.exec("DROP KEYSPACE IF EXISTS " + c.ks + "_many")
-		c.session.Close()
+		start.CloseSession(c.session)
 	}
 	return results
 }
@@ -475,7 +476,7 @@ func (c *client) event() error {
 	if err != nil {
 		return err
 	}
-	defer other.Close()
+	defer start.CloseSession(other)
 	if err := other.Query("CREATE TABLE IF NOT EXISTS " + c.ks + ".noticed (k int PRIMARY KEY)").Exec(); err != nil {
 		return err
 	}
