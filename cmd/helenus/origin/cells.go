@@ -39,7 +39,7 @@ func (c *Cluster) shapeOf(ctx context.Context, t *schema.Table) (*shape, error) 
 			continue
 		}
 		// Only the later patches of older versions know the times of frozen collections.
-		_, err := c.session.StatementMetadata(ctx, "SELECT writetime("+nameOf(col)+") FROM "+tableName(t), "")
+		_, err := c.session().StatementMetadata(ctx, "SELECT writetime("+nameOf(col)+") FROM "+tableName(t), "")
 		if _, refused := errors.AsType[*gocql.RequestErrInvalid](err); refused || col.Type.IsMultiCell() {
 			s.unstamped[col.ID] = true
 		} else if err != nil {

@@ -26,7 +26,7 @@ func (c *Cluster) Records(ctx context.Context, statement string, values ...any) 
 func (c *Cluster) recordsAt(ctx context.Context, host, statement string, values ...any) (out []schema.Record, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.o.Timeouts().Range)
 	defer cancel()
-	p, err := readPage(c.session.Query(statement, values...).SetHostID(host).Consistency(gocql.One).PageSize(0).NoSkipMetadata().IterContext(ctx))
+	p, err := readPage(c.session().Query(statement, values...).SetHostID(host).Consistency(gocql.One).PageSize(0).NoSkipMetadata().IterContext(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", statement, err)
 	}
@@ -44,7 +44,7 @@ func (c *Cluster) recordsAt(ctx context.Context, host, statement string, values 
 
 // recordsOfAll returns the rows of a statement from every node.
 func (c *Cluster) recordsOfAll(ctx context.Context, statement string) ([]schema.Record, error) {
-	hosts := c.session.GetHosts()
+	hosts := c.session().GetHosts()
 	all := make([][]schema.Record, len(hosts))
 	var g errgroup.Group
 	for i, h := range hosts {
@@ -89,7 +89,7 @@ func (c *Cluster) Transactional(ctx context.Context, t *schema.Table) (bool, err
 // Nodes returns the data center of each node, by its host id.
 func (c *Cluster) Nodes() map[schema.UUID]string {
 	out := map[schema.UUID]string{}
-	for _, h := range c.session.GetHosts() {
+	for _, h := range c.session().GetHosts() {
 		id, _ := types.ParseUUID(h.HostID()) // gocql has printed it
 		out[id] = h.DataCenter()
 	}

@@ -6,11 +6,13 @@ package origin
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/cassandra-gocql-driver/v2"
@@ -35,7 +37,8 @@ type Options struct {
 // Cluster is a session with an origin. It is safe for concurrent use.
 type Cluster struct {
 	o       Options
-	session *gocql.Session
+	current atomic.Pointer[gocql.Session]
+	stop    context.CancelFunc // ends keep
 	// Release is the oldest version among the origin's nodes, and Major its first number.
 	Release string
 	Major   int
@@ -49,7 +52,7 @@ const slack = time.Second
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
-	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = time.Minute, 5*time.Second, time.Second
+	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest, 5*time.Second, time.Second
 	config.DefaultTimestamp, config.WriteCoalesceWaitTime, config.Dialer = false, 0, o.Dialer
 	config.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	if l := o.Login; l.User != "" {
@@ -62,19 +65,23 @@ func Connect(o Options) (*Cluster, error) {
 	c := &Cluster{o: o}
 	// All origins speak v4. From 4.0 on they speak v5, in which a request names its time, so that expiries are exact.
 	for config.ProtoVersion = 4; ; config.ProtoVersion++ {
-		config.PoolConfig.HostSelectionPolicy = gocql.TokenAwareHostPolicy(gocql.DCAwareRoundRobinPolicy(o.DC))
-		if c.session, err = config.CreateSession(); err != nil {
+		s, err := c.open(*config)
+		if err != nil {
 			return nil, fmt.Errorf("connect to the origin: %w", err)
 		}
-		for _, h := range c.session.GetHosts() {
+		for _, h := range s.GetHosts() {
 			if v := h.Version(); c.Major == 0 || v.Major < c.Major {
 				c.Major, c.Release = v.Major, fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
 			}
 		}
 		if config.ProtoVersion == 5 || !c.ExactExpiry() {
+			ctx, stop := context.WithCancel(context.Background())
+			c.stop = stop
+			c.current.Store(s)
+			go c.keep(ctx, *config)
 			return c, nil
 		}
-		c.Close()
+		go s.Close()
 	}
 }
 
@@ -98,8 +105,8 @@ func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
 	return &gocql.SslOptions{Config: config, EnableHostVerification: true}, nil
 }
 
-// Close ends the session. It does not wait, because the Close of gocql 2.1 never returns if it meets a reconnection.
-func (c *Cluster) Close() { go c.session.Close() }
+// Close ends the session. It does not wait.
+func (c *Cluster) Close() { c.stop() }
 
 // ExactExpiry reports whether the origin counts TTLs from a time that the request names.
 func (c *Cluster) ExactExpiry() bool { return c.Major >= 4 }

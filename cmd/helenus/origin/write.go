@@ -92,7 +92,7 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 	if len(texts) == 1 && !w.Batch {
 		it = c.query(texts[0], w.Level, w.Now).SerialConsistency(serial).NoSkipMetadata().IterContext(ctx)
 	} else {
-		b := c.session.Batch(gocql.UnloggedBatch).Consistency(level).SerialConsistency(serial).WithNowInSeconds(int(w.Now))
+		b := c.session().Batch(gocql.UnloggedBatch).Consistency(level).SerialConsistency(serial).WithNowInSeconds(int(w.Now))
 		if list[0].Table.Counter {
 			b.Type = gocql.CounterBatch
 		} else if w.Kind == cql.WriteBatch {
@@ -111,7 +111,7 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 }
 
 func (c *Cluster) query(x *text, cl cql.Consistency, now int64) *gocql.Query {
-	return c.session.Query(string(x.b), x.values...).Consistency(gocql.Consistency(cl)).WithNowInSeconds(int(now))
+	return c.session().Query(string(x.b), x.values...).Consistency(gocql.Consistency(cl)).WithNowInSeconds(int(now))
 }
 
 // appendStatement appends the CQL of a statement. stamped says that the text sets the timestamp.
