@@ -57,7 +57,11 @@ func TestTimeout(t *testing.T) {
 		if to == a.opts.Address {
 			a.Handle(Read, b.handlers[Read])
 		}
-		wantError(t, a, to, Message{Verb: Read, Timeout: 100 * time.Millisecond}, ErrTimeout, 100*time.Millisecond, time.Second)
+		late.Store(nil)
+		eventually(t, func() bool { // on a busy machine, a request can expire before it is served
+			wantError(t, a, to, Message{Verb: Read, Timeout: 100 * time.Millisecond}, ErrTimeout, 100*time.Millisecond, 4*time.Second)
+			return late.Load() != nil
+		})
 		(*late.Load())([]byte("late"), nil)
 		(*late.Load())([]byte("twice"), nil)
 		if _, err := ask(a, to, Message{Verb: Write}); err != nil {

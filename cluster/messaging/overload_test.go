@@ -137,36 +137,37 @@ func TestRepliesNotRead(t *testing.T) {
 	eventually(t, func() bool { return b.send.used.Load() == 0 && len(b.connections()) == 0 })
 }
 
-// TestPausedReceiver checks that requests which expired in socket buffers are dropped.
+// TestPausedReceiver checks that requests which expired in socket buffers are dropped. A receiver that loses its processor
+// in the middle of a read cannot tell that the data was waiting, and serves it. So one pause of many must drop them all.
 func TestPausedReceiver(t *testing.T) {
-	var served atomic.Int32
+	const requests, timeout = 10, 100 * time.Millisecond
+	var served atomic.Int64
 	paused, resume := make(chan struct{}), make(chan struct{})
 	b := node(t, nil, func(m *Messenger) {
-		m.Handle(Read, func(_ *Request, reply func([]byte, error)) {
-			served.Add(1)
-			reply(nil, nil)
-		})
-		m.Handle(Truncate, func(*Request, func([]byte, error)) {})
-		m.Handle(Hint, func(*Request, func([]byte, error)) { close(paused); <-resume }) // block to imitate a paused machine; real handlers must not
+		m.Handle(Read, func(*Request, func([]byte, error)) { served.Add(1) })
+		m.Handle(Hint, func(*Request, func([]byte, error)) { paused <- struct{}{}; <-resume }) // block to imitate a paused machine; real handlers must not
 	})
 	a := node(t, nil, nil)
-	if _, err := ask(a, b.opts.Address, Message{Verb: Read}); err != nil {
-		t.Fatal(err)
+	// settle returns the number of dropped requests, once the receiver has read all that were sent.
+	settle := func() int64 {
+		if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
+			t.Fatal(err)
+		}
+		return b.Peers()[0].Inbound[Small].Expired.Count
 	}
-	a.Call(b.opts.Address, Message{Verb: Hint, Timeout: time.Second}, nil)
-	<-paused
-	for range 10 {
-		a.Call(b.opts.Address, Message{Verb: Read, Timeout: 100 * time.Millisecond}, func([]byte, error) {})
-	}
-	time.Sleep(300 * time.Millisecond)
-	close(resume)
-	if _, err := ask(a, b.opts.Address, Message{Verb: Read}); err != nil {
-		t.Fatal(err)
-	}
-	if n := served.Load(); n != 2 {
-		t.Errorf("%d were served, want 2", n)
-	}
-	if s := b.Peers()[0].Inbound[Small]; s.Expired.Count != 10 {
-		t.Errorf("%+v", s)
-	}
+	eventually(t, func() bool {
+		dropped := settle()
+		served.Store(0)
+		a.Call(b.opts.Address, Message{Verb: Hint, Timeout: time.Minute}, nil)
+		<-paused
+		var calls sync.WaitGroup
+		for range requests {
+			calls.Add(1)
+			a.Call(b.opts.Address, Message{Verb: Read, Timeout: timeout}, func([]byte, error) { calls.Done() })
+		}
+		calls.Wait()
+		time.Sleep(timeout) // the receiver's estimate of their age may be low
+		resume <- struct{}{}
+		return settle()-dropped == requests && served.Load() == 0
+	})
 }

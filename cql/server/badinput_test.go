@@ -8,12 +8,15 @@ import (
 	"io"
 	"math"
 	"net"
+	"net/netip"
 	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/cable"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 )
@@ -220,15 +223,19 @@ func TestTooBig(t *testing.T) {
 
 // TestSlowFrame checks that an incomplete message only uses memory for the bytes received, and that the connection is
 // closed after a timeout.
-func TestSlowFrame(t *testing.T) {
-	s, addr := start(t, Options{Limits: Limits{FrameTimeout: 200 * time.Millisecond}})
+func TestSlowFrame(t *testing.T) { synctest.Test(t, slowFrame) }
+
+func slowFrame(t *testing.T) {
+	l := cable.NewPipes(netip.AddrPort{})
+	s := startOn(t, l, Options{Limits: Limits{FrameTimeout: 200 * time.Millisecond}})
 	for _, v := range []cql.Version{cql.V4, cql.V5} {
-		c := connect(t, addr, v, wire.NoCompression)
+		c := connectByPipe(t, l, v)
 		if v == cql.V5 {
 			c.raw(wire.AppendSegment(nil, head(5, wire.OpQuery, 0, 1, 16<<20), false, false))
 		} else {
 			c.raw(head(4, wire.OpQuery, 0, 1, 16<<20-9))
 		}
+		synctest.Wait()
 		if n := s.Stats().Bytes; n > 1<<16 {
 			t.Errorf("%d bytes are counted for a header", n)
 		}
@@ -246,7 +253,7 @@ func TestSlowFrame(t *testing.T) {
 			t.Errorf("the connection lived %v", d)
 		}
 	}
-	c := connect(t, addr, cql.V4, wire.NoCompression) // one that arrives steadily can take longer
+	c := connectByPipe(t, l, cql.V4) // one that arrives steadily can take longer
 	body := queryBody(cql.V4, strings.Repeat("x", 1<<20))
 	c.raw(head(4, wire.OpQuery, 0, 1, len(body)))
 	for part := range chunks(body, 64<<10) {

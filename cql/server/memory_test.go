@@ -78,6 +78,16 @@ func TestLargeProgress(t *testing.T) {
 	}
 }
 
+// connectByPipe is connect for a test that runs in fake time.
+func connectByPipe(t *testing.T, l *cable.Pipes, v cql.Version) *client {
+	t.Helper()
+	nc, err := l.Connect(t.Context(), netip.AddrPort{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newClient(t, nc, v).ready(wire.NoCompression)
+}
+
 // TestLargeQueue checks that the time which a message waits for memory behind others does not count against it.
 func TestLargeQueue(t *testing.T) { synctest.Test(t, largeQueue) }
 
@@ -90,11 +100,7 @@ func largeQueue(t *testing.T) {
 	m := append(head(byte(cql.V4), wire.OpQuery, 0, 1, len(body)), body...)
 	var wg sync.WaitGroup
 	for range clients {
-		nc, err := l.Connect(t.Context(), netip.AddrPort{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		c := newClient(t, nc, cql.V4).ready(wire.NoCompression)
+		c := connectByPipe(t, l, cql.V4)
 		wg.Go(func() {
 			c.raw(m[:len(m)-1])
 			time.Sleep(pause)

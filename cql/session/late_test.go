@@ -55,7 +55,7 @@ func (deadNode) Timestamp(now int64) int64 { return now }
 
 // connect serves h and opens a connection to it.
 func connect(t *testing.T, h *Handler, maxBytes int64) (s *server.Server, send func(int, message.Message), receive func() (int, message.Message)) {
-	s = server.New(server.Options{Handler: h, Limits: server.Limits{HandshakeTimeout: 100 * time.Millisecond, MaxBytes: maxBytes}})
+	s = server.New(server.Options{Handler: h, Limits: server.Limits{MaxBytes: maxBytes}})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
