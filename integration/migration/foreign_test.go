@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -25,16 +24,7 @@ func TestForeignWrites(t *testing.T) {
 		t.Helper()
 		ownWrites(t, here)
 		foreign()
-		eventually(t, func() error { // after a restart of the origin, the step fails until all nodes reach it again
-			out, err := to.Migrate(0, step)
-			if err == nil {
-				t.Fatalf("%s was not refused with %q", step, why)
-			}
-			if !strings.Contains(out, why) {
-				return errors.New(out)
-			}
-			return nil
-		})
+		awaitRefusal(t, to, why, step)
 		migrate(t, to, "verify")
 	}
 	writing := func(text string) func() { return func() { run(t, there, text) } }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -61,16 +60,7 @@ func expectAdded(t *testing.T, where string, s *gocql.Session, want int) {
 // disputed repeats a step until it is refused for a list or a counter that differs. It must not succeed.
 func disputed(t *testing.T, r *start.Ring, step string) {
 	t.Helper()
-	eventually(t, func() error {
-		out, err := r.Migrate(0, step)
-		if err == nil {
-			t.Fatalf("%s was not refused:\n%s", step, out)
-		}
-		if !strings.Contains(out, "has another list or counter at the origin") {
-			return errors.New(out)
-		}
-		return nil
-	})
+	awaitRefusal(t, r, "has another list or counter at the origin", step)
 }
 
 // goBack follows the advice of a finish that is refused because only the origin has some writes.

@@ -1,7 +1,9 @@
 package migration
 
 import (
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -79,9 +81,16 @@ func (o originRing) judge(t testing.TB, i int, verb string) string {
 	if cassandra != "5.0.6" {
 		cmd.Env = append(cmd.Env, "JUDGE_VERSION="+cassandra)
 	}
-	if modern {
-		cmd.Env = append(cmd.Env, "JUDGE_YAML=storage_compatibility_mode: NONE")
+	// Nodes that start within seconds may not have heard of each other, and would then allocate the same tokens.
+	random, tokens := rand.New(rand.NewPCG(uint64(i), 0)), make([]string, 16)
+	for j := range tokens {
+		tokens[j] = fmt.Sprint(int64(random.Uint64()))
 	}
+	yaml := "initial_token: " + strings.Join(tokens, ",")
+	if modern {
+		yaml += "\nstorage_compatibility_mode: NONE"
+	}
+	cmd.Env = append(cmd.Env, "JUDGE_YAML="+yaml)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("cassandra %s: %v\n%s", verb, err, out)
@@ -162,6 +171,21 @@ func refused(t testing.TB, r *start.Ring, why string, args ...string) {
 	if out, err := r.Migrate(0, args...); err == nil || !strings.Contains(out, why) {
 		t.Fatalf("helenus migrate %v was not refused with %q:\n%s", args, why, out)
 	}
+}
+
+// awaitRefusal is refused for a step that may first fail for another reason, as after a restart of the origin.
+func awaitRefusal(t testing.TB, r *start.Ring, why, step string) {
+	t.Helper()
+	eventually(t, func() error {
+		out, err := r.Migrate(0, step)
+		if err == nil {
+			t.Fatalf("%s was not refused with %q:\n%s", step, why, out)
+		}
+		if !strings.Contains(out, why) {
+			return errors.New(out)
+		}
+		return nil
+	})
 }
 
 // awaitStatus waits until the status does or does not match a pattern.
