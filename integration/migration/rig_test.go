@@ -77,7 +77,8 @@ func newOrigin(t testing.TB) originRing {
 func (o originRing) judge(t testing.TB, i int, verb string) string {
 	t.Helper()
 	cmd := exec.Command(filepath.Join(start.Root(), "integration", "oracle", "cassandra"), verb)
-	cmd.Env = append(os.Environ(), "JUDGE_HOST="+o.Host(i), "JUDGE_SEED="+o.Host(0))
+	// A node gives up if its seed does not answer within the ring delay. The script's second is too short for a busy machine.
+	cmd.Env = append(os.Environ(), "JUDGE_HOST="+o.Host(i), "JUDGE_SEED="+o.Host(0), "JUDGE_FLAGS=-Dcassandra.ring_delay_ms=5000")
 	if cassandra != "5.0.6" {
 		cmd.Env = append(cmd.Env, "JUDGE_VERSION="+cassandra)
 	}
