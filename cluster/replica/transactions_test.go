@@ -169,5 +169,5 @@ func TestTransactionsInMoves(t *testing.T) {
 			}
 		})
 		return got
-	})
+	}, 1647) // the runs that settle marks once kept each other from ending
 }

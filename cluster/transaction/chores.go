@@ -3,6 +3,7 @@ package transaction
 import (
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,15 +18,43 @@ const (
 	abandoned = 2 * time.Second
 	// maxSettling bounds the marks that a voter settles at a time.
 	maxSettling = 32
+	// settlingTimeouts is the time that a voter has for settling a mark, in timeouts of a request. Runs take turns by age, so the
+	// oldest must have time left after its wait.
+	settlingTimeouts = 5
 )
 
 // chores is the state of what a Runner does by itself.
 type chores struct {
-	settling atomic.Int32
+	mu sync.Mutex // guards settling
+	// settling has the partitions for which a run is under way. A second run would only contend with it.
+	settling map[place]bool
+
 	// tries makes the marks take turns, because some may wait for a node that is down.
 	tries    int
 	sweeping atomic.Bool
 	swept    time.Time
+}
+
+// claim returns the partitions for which a run may begin. Each must be released.
+func (c *chores) claim(old []marked) (claimed []place) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.settling == nil {
+		c.settling = map[place]bool{}
+	}
+	for i := 0; i < len(old) && len(c.settling) < maxSettling; i++ {
+		c.tries++
+		if p := old[c.tries%len(old)].place; !c.settling[p] {
+			c.settling[p], claimed = true, append(claimed, p)
+		}
+	}
+	return claimed
+}
+
+func (c *chores) release(p place) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.settling, p)
 }
 
 // Tick settles the marks that their coordinators have left, and raises the horizon. It may block. One call runs at a time.
@@ -41,10 +70,8 @@ func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	}
 	now := v.Clock.Now()
 	old := lists.Filter(all, func(m marked) bool { return now.Sub(m.since) >= abandoned })
-	for range min(len(old), maxSettling-int(r.chores.settling.Load())) {
-		r.chores.tries++
-		r.chores.settling.Add(1)
-		r.settleLeft(ctx, c, old[r.chores.tries%len(old)].place)
+	for _, p := range r.chores.claim(old) {
+		r.settleLeft(ctx, c, p)
 	}
 	if now.Sub(r.chores.swept) >= v.Keep && r.chores.sweeping.CompareAndSwap(false, true) {
 		r.chores.swept = now
@@ -54,7 +81,7 @@ func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 }
 
 func (r *Runner) settleLeft(ctx context.Context, c *coordinator.Coordinator, p place) {
-	v, done := r.voter, func(error) { r.chores.settling.Add(-1) } // the next Tick tries again
+	v, done := r.voter, func(error) { r.chores.release(p) } // the next Tick tries again
 	if len(v.locate([]place{p})) > 0 {
 		r.newRun(ctx, c, []place{p}, done).start()
 		return

@@ -102,6 +102,9 @@ func (x *run) after(d time.Duration, f func()) (stop func()) {
 func (x *run) start() {
 	x.post(func() {
 		limits := x.c.Timeouts()
+		if x.request == nil {
+			limits.CAS *= settlingTimeouts
+		}
 		x.stop = x.after(limits.CAS, func() {
 			if x.overdue = true; x.proposed == nil {
 				x.giveUp()
