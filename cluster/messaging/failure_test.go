@@ -59,7 +59,7 @@ func TestTimeout(t *testing.T) {
 		}
 		late.Store(nil)
 		eventually(t, func() bool { // on a busy machine, a request can expire before it is served
-			wantError(t, a, to, Message{Verb: Read, Timeout: 100 * time.Millisecond}, ErrTimeout, 100*time.Millisecond, 4*time.Second)
+			wantError(t, a, to, Message{Verb: Read, Timeout: 100 * time.Millisecond}, ErrTimeout, 100*time.Millisecond, time.Second)
 			return late.Load() != nil
 		})
 		(*late.Load())([]byte("late"), nil)
