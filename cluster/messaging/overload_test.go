@@ -119,20 +119,27 @@ func TestSlowHandler(t *testing.T) {
 
 // TestRepliesNotRead checks that unread replies are bounded, and released when the peer disconnects.
 func TestRepliesNotRead(t *testing.T) {
+	// The test sends the replies. The connection stops reading when it cannot write, so a handler may never fill the queue.
+	open := make(chan func([]byte, error), 10000)
 	b := node(t, func(o *setup) { o.Limits = Limits{Send: 100 << 10, SendPeer: 300 << 10, SendAll: 300 << 10} }, func(m *Messenger) {
-		m.Handle(Read, func(r *Request, reply func([]byte, error)) { go reply(r.Body, nil) })
+		m.Handle(Read, func(_ *Request, reply func([]byte, error)) { open <- reply })
 	})
 	c := intruder(t, b, "127.0.0.1:9")
 	go func() {
 		for id := uint64(1); id < 10000; id++ {
 			e := &encoder{open: -1}
-			e.message(&header{verb: Read, answer: true, id: id, size: 10 << 10, budget: time.Minute}, make([]byte, 10<<10))
+			e.message(&header{verb: Read, answer: true, id: id, budget: time.Minute}, nil)
 			if _, err := c.Write(e.bytes()); err != nil {
 				return
 			}
 		}
 	}()
-	eventually(t, func() bool { return b.send.used.Load() > 250<<10 })
+	eventually(t, func() bool {
+		for range min(len(open), 40) {
+			(<-open)(make([]byte, 10<<10), nil)
+		}
+		return b.send.used.Load() > 250<<10
+	})
 	c.Close()
 	eventually(t, func() bool { return b.send.used.Load() == 0 && len(b.connections()) == 0 })
 }
