@@ -26,12 +26,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-var farRows = flag.Int("far-rows", 20_000, "the rows of TestFarRepair and TestFarJoin")
+var farRows = flag.Int("far-rows", 20_000, "the rows of TestFarRepair, TestFarJoin and BenchmarkFarSchedule")
 
 // farCluster is a cluster of the data centers dc0 and dc1 with a farLink between them, and the keyspace k.
 type farCluster struct {
 	farLink
-	t      *testing.T
+	t      testing.TB
 	nodes  []*Node
 	tables []*schema.Table
 	// tune, unless nil, changes the options of each new node.
@@ -39,7 +39,7 @@ type farCluster struct {
 }
 
 // openFar opens nodes in some data centers. The keyspace has some copies in each of the two.
-func openFar(t *testing.T, sides []byte, copies, tables int) *farCluster {
+func openFar(t testing.TB, sides []byte, copies, tables int) *farCluster {
 	c := newFar(t)
 	for _, side := range sides {
 		c.add(side)
@@ -49,7 +49,7 @@ func openFar(t *testing.T, sides []byte, copies, tables int) *farCluster {
 }
 
 // newFar returns a cluster without nodes.
-func newFar(t *testing.T) *farCluster {
+func newFar(t testing.TB) *farCluster {
 	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*cable.Pipes{}}, t: t}
 	t.Cleanup(func() {
 		var closing sync.WaitGroup
@@ -61,7 +61,9 @@ func newFar(t *testing.T) *farCluster {
 			})
 		}
 		closing.Wait()
-		time.Sleep(time.Minute) // for what is still on the link
+		if _, inBubble := t.(*testing.T); inBubble {
+			time.Sleep(time.Minute) // for what is still on the link
+		}
 	})
 	return c
 }

@@ -2,12 +2,15 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/token"
 )
 
 // BenchmarkBesideSchedule measures how scheduled repairs affect clients. Three in-process nodes serve 1,000 writes and
@@ -68,4 +71,51 @@ func BenchmarkBesideSchedule(b *testing.B) {
 		slices.Sort(took[i])
 		b.ReportMetric(float64(took[i][len(took[i])*99/100].Microseconds()), name)
 	}
+}
+
+// BenchmarkFarSchedule measures the rows a second that scheduled repairs compare, with their rests. The replicas are equal,
+// and the link between the data centers has its delay on the real clock. First one node repairs its ranges, then all do at once.
+func BenchmarkFarSchedule(b *testing.B) {
+	c := openFar(b, []byte{0, 0, 1, 1, 1}, 2, 20)
+	c.fill(c.nodes, *farRows)
+	for _, n := range c.nodes {
+		c.must(n.engine.Flush(b.Context()))
+	}
+	for _, nodes := range [][]*Node{c.nodes[:1], c.nodes} {
+		b.Run(fmt.Sprint("nodes=", len(nodes)), func(b *testing.B) {
+			rows, ranges, parts := 0, 0, map[*Node][]upkeep.Part{}
+			for _, n := range nodes {
+				for p := range n.ownedRepairRanges() {
+					if p.Keyspace == "k" {
+						rows, ranges, parts[n] = rows+farRowsIn(p.Range), ranges+1, append(parts[n], p)
+					}
+				}
+			}
+			for b.Loop() {
+				var all sync.WaitGroup
+				for n, owned := range parts {
+					all.Go(func() {
+						for _, p := range owned {
+							if err := n.repairPart(b.Context(), p, false); err != nil {
+								b.Error(err)
+							}
+						}
+					})
+				}
+				all.Wait()
+			}
+			b.ReportMetric(float64(rows*b.N)/b.Elapsed().Seconds(), "rows/s")
+			b.ReportMetric(float64(rows)/float64(ranges), "rows/range")
+		})
+	}
+}
+
+// farRowsIn counts the rows of a filled farCluster that lie in a range.
+func farRowsIn(r token.Range) (rows int) {
+	for k := range *farRows {
+		if r.Contains(token.Murmur3{}.Token(keyOf(k))) {
+			rows++
+		}
+	}
+	return rows
 }
