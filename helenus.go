@@ -129,7 +129,7 @@ func (o *Options) settings() (*config.Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		cfg.DataDir = filepath.ToSlash(dir)
+		cfg.DataDir = dir
 	}
 	cfg.NativePort = 0
 	if o.Address != "" {

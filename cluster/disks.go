@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/wake"
@@ -39,6 +38,8 @@ const (
 type DiskOptions struct {
 	More                     []string
 	DiskPolicy, CommitPolicy Policy
+	// Probe has the start try what it needs from the file system of each folder.
+	Probe bool
 }
 
 // Halt is a failure after which the node has to stop serving. With Die, the process has to end.
@@ -51,6 +52,7 @@ type Halt struct {
 type dataDisks struct {
 	*disks.Set
 	opts    *Options
+	plain   vfs.FS // without the reserve, the watch and the merged directories
 	reserve *reserve.FS
 	lost    chan struct{} // capacity 1: SSTables may have gone with a directory
 	halts   chan Halt     // gets at most one without Die and one with it
@@ -72,7 +74,7 @@ func (n *core) Healthy() error {
 
 // watchDisks replaces the file system of the options by one that spreads SSTables and reports failures, as far as needed.
 func watchDisks(o *Options) *dataDisks {
-	d := &dataDisks{opts: o, lost: make(chan struct{}, 1), halts: make(chan Halt, 2)}
+	d := &dataDisks{opts: o, plain: o.FS, lost: make(chan struct{}, 1), halts: make(chan Halt, 2)}
 	if d.reserve = reserve.New(o.FS, o.Dir); o.Dir != "" {
 		o.FS = d.reserve
 		d.reserve.Lend(standingShare)
@@ -80,6 +82,9 @@ func watchDisks(o *Options) *dataDisks {
 	policy := o.Disks.DiskPolicy
 	if o.Dir != "" && slices.Contains([]Policy{Stop, StopParanoid, Die, BestEffort}, policy) {
 		o.FS = &vfs.Watched{FS: o.FS, Failed: d.diskFailed}
+	}
+	if o.Dir != "" {
+		o.FS = vfs.Copying{FS: o.FS}
 	}
 	if d.Set = disks.New(o.FS, append([]string{o.Dir}, o.Disks.More...)...); len(o.Disks.More) > 0 {
 		o.FS = d.Set
@@ -146,10 +151,7 @@ func (d *dataDisks) halt(setting string, p Policy, err error) {
 
 // isDiskFailure tells a broken disk from a full one, a missing file and a limit of the process.
 func isDiskFailure(op vfs.Op, err error) bool {
-	const damagedFileSystem = syscall.Errno(117) // EUCLEAN of Linux
-	errno, _ := errors.AsType[syscall.Errno](err)
-	return slices.Contains([]syscall.Errno{syscall.EIO, syscall.EROFS, syscall.ENXIO, syscall.ENODEV, syscall.ESTALE, damagedFileSystem}, errno) ||
-		(op == vfs.OpCreate || op == vfs.OpMkdir) && errors.Is(err, fs.ErrPermission)
+	return vfs.IsBroken(err) || (op == vfs.OpCreate || op == vfs.OpMkdir) && errors.Is(err, fs.ErrPermission)
 }
 
 func (d *dataDisks) diskFailed(op vfs.Op, name string, err error) {
@@ -197,7 +199,7 @@ func (d *dataDisks) inspect() error {
 		return err
 	}
 	for _, dir := range listed {
-		i := slices.Index(o.Disks.More, dir)
+		i := slices.IndexFunc(o.Disks.More, func(given string) bool { return vfs.Same(d.plain, given, dir) })
 		if i < 0 {
 			return fmt.Errorf("the node has SSTables in %s, which is not among data_file_directories. If they were moved, delete %s", dir, path.Join(o.Dir, disks.ListName))
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -85,7 +84,7 @@ func (o *Options) inspect(r *nodeRestore) error {
 		if r != nil && b.setting == "data_file_directories" && !exists(o.FS, path.Join(b.dir, format.Name)) {
 			continue // a new disk with its part of the snapshot
 		}
-		if err := b.inspect(o.FS, log, mark != nil, o.home()); err != nil {
+		if err := b.inspect(o.FS, log, mark != nil, o.Dir); err != nil {
 			return err
 		}
 	}
@@ -148,19 +147,12 @@ type externalFolder struct {
 // the former owner is gone.
 const homeName = "helenus.home"
 
-// home returns the content of that file.
-func (o *Options) home() string {
-	dir, err := filepath.Abs(o.Dir)
-	if err != nil {
-		dir = o.Dir
-	}
-	return dir + "\n"
-}
-
 // hasHome reports whether the folder was last used with a data folder.
 func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
-	text, err := vfs.ReadFile(fsys, path.Join(b.dir, homeName), int64(len(home)))
-	return err == nil && string(text) == home
+	const maxPath = 64 << 10
+	text, err := vfs.ReadFile(fsys, path.Join(b.dir, homeName), maxPath)
+	was, whole := strings.CutSuffix(string(text), "\n")
+	return err == nil && whole && vfs.Same(fsys, was, home)
 }
 
 // externalFolders returns the folders that were given separately.
@@ -181,7 +173,7 @@ func (o *Options) externalFolders() []externalFolder {
 		list = append(list, externalFolder{"hints_directory", o.Peers.Hints.Dir, regexp.MustCompile(`^[0-9a-f-]{36}-[0-9]+\.hints$`), true})
 	}
 	return slices.DeleteFunc(list, func(b externalFolder) bool {
-		return b.dir == "" || strings.HasPrefix(path.Clean(b.dir)+"/", path.Clean(o.Dir)+"/")
+		return b.dir == "" || vfs.Contains(o.FS, o.Dir, b.dir)
 	})
 }
 
@@ -233,10 +225,13 @@ func (n *Node) markExternalFolders() error {
 				return fmt.Errorf("%s: %w", b.setting, err)
 			}
 		}
-		if home := n.opts.home(); !b.hasHome(n.opts.FS, home) {
-			if err := vfs.WriteFile(n.opts.FS, path.Join(b.dir, homeName), []byte(home)); err != nil {
+		if !b.hasHome(n.opts.FS, n.opts.Dir) {
+			if err := vfs.WriteFile(n.opts.FS, path.Join(b.dir, homeName), []byte(n.opts.Dir+"\n")); err != nil {
 				return fmt.Errorf("%s: %w", b.setting, err)
 			}
+		}
+		if err := n.disks.probe(b.dir, b.setting == "data_file_directories"); err != nil {
+			return fmt.Errorf("%s: %w", b.setting, err)
 		}
 	}
 	return nil
@@ -271,7 +266,10 @@ func (n *Node) takeFolder() error {
 			return err
 		}
 	}
-	if n.folder, err = format.Open(o.FS, o.Dir); err == nil {
+	if err = n.disks.probe(o.Dir, true); err == nil {
+		n.folder, err = format.Open(o.FS, o.Dir)
+	}
+	if err == nil {
 		err = n.beginRestore(restored)
 	}
 	if err != nil {

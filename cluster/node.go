@@ -110,6 +110,9 @@ const (
 // refuses a foreign one without changing it. A new node waits for its cluster until ctx ends.
 func Open(ctx context.Context, o Options) (*Node, error) {
 	o.Timeouts, o.TokensForRF = o.Timeouts.WithDefaults(), cmp.Or(o.TokensForRF, 3)
+	if err := o.ResolvePaths(); err != nil {
+		return nil, err
+	}
 	random := newRandom()
 	n := newNode(o, random)
 	if o.Dir != "" {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"path"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
@@ -76,7 +77,11 @@ func (ops *tableOps) compactRanges(c *admin.Compact, t *schema.Table) ([]token.R
 func (ops *tableOps) compactFiles(ctx context.Context, m *compaction.Manager, files []string) error {
 	chosen := map[schema.UUID][]string{}
 	for _, name := range files {
-		d, _, err := sstable.ParseFile(path.Base(name))
+		dir, file := filepath.Split(name)
+		d, _, err := sstable.ParseFile(file)
+		if err == nil && dir != "" {
+			dir, err = ops.opts.FS.Abs(dir)
+		}
 		if err != nil {
 			return admin.Argument("%s: %v", name, err)
 		}
@@ -87,7 +92,7 @@ func (ops *tableOps) compactFiles(ctx context.Context, m *compaction.Manager, fi
 				continue
 			}
 			for _, f := range live.Files {
-				if f.Descriptor() == d && (path.Dir(name) == "." || path.Clean(f.Dir()) == path.Dir(ops.disks.Logical(name))) {
+				if f.Descriptor() == d && (dir == "" || disks.IsFolder(ops.opts.FS, f.Dir(), dir)) {
 					chosen[t.ID] = append(chosen[t.ID], d.String())
 					found = true
 				}

@@ -49,10 +49,14 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 	var notes []string
 	for _, dir := range i.Directories {
 		count := 0
-		left, err := leftOutOf(ops.opts.FS, ops.disks.Logical(dir))
+		var left []string
+		from, err := ops.disks.importSource(dir)
+		if err == nil {
+			left, err = leftOutOf(ops.opts.FS, from)
+		}
 		if err == nil {
 			notes = append(notes, left...)
-			count, err = ops.engine.Transfers().ImportFolder(ctx, t.ID, ops.disks.Logical(dir), o)
+			count, err = ops.engine.Transfers().ImportFolder(ctx, t.ID, from, o)
 		}
 		if errors.Is(err, transfer.ErrForeign) {
 			err = fmt.Errorf("%w. helenus sstable load sends them to their replicas; with --no-tokens this node takes only its own", err)

@@ -79,9 +79,7 @@ func (ops *tableOps) DataPaths(t *schema.Table) []string {
 	}
 	dirs := ops.disks.Places(dir)
 	for i, dir := range dirs {
-		if abs, err := filepath.Abs(dir); err == nil {
-			dirs[i] = abs
-		}
+		dirs[i] = filepath.FromSlash(dir)
 	}
 	return dirs
 }

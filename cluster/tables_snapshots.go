@@ -19,7 +19,9 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/snapshot"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // SnapshotOptions say which snapshots and backups a node makes by itself.
@@ -64,7 +66,15 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 			if dropped {
 				tag = fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), t.Name)
 			}
-			return e.Snapshots().TakeFiles(context.Background(), tag, options, t, files)
+			err := e.Snapshots().TakeFiles(context.Background(), tag, options, t, files)
+			if !dropped && vfs.IsFull(err) {
+				return fmt.Errorf("the automatic snapshot has no room: %w. To do without it: ALTER TABLE %s.%s WITH allow_auto_snapshot = false", err, t.Keyspace, t.Name)
+			}
+			return err
+		}
+		h.SaveDropped = func(name, dir string, sstables []sstable.Descriptor) error {
+			options := ops.snapshotOptions(o.AutoTTL)
+			return e.Snapshots().TakeDropped(fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), name), options, dir, sstables)
 		}
 	}
 	return h

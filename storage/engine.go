@@ -116,6 +116,9 @@ func Open(dir string, opts Options) (*Engine, error) {
 	if err := opts.validate(); err != nil {
 		return nil, err
 	}
+	if dir != "" {
+		dir = path.Clean(dir) // as are the names that path.Join derives from it
+	}
 	e := &Engine{opts: opts, dir: dir, bg: background.New(opts.Log), wakeCleaner: make(chan struct{}, 1)}
 	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, Mode: opts.Compatibility, Background: e.bg}
 	e.throttle = writeThrottle{bg: e.bg, space: opts.MemtableSpace, wake: make(chan struct{}, 1)}

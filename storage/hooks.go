@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -17,8 +18,10 @@ type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
 	Flushed func(table *schema.Table, f *table.File)
 	// Discard is called before a truncation or drop discards a table's data. The files stay during the call. Memtables
-	// were flushed before if FlushBeforeDiscard returned true. Truncate fails if Discard does.
+	// were flushed before if FlushBeforeDiscard returned true. If Discard fails, so does Truncate, and a drop keeps the files.
 	Discard func(table *schema.Table, files []*table.File, dropped bool) error
+	// SaveDropped is called by Replay before it deletes the files of a dropped table that Discard has not seen.
+	SaveDropped folder.Saver
 	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
 	// durable first.
 	Bringing func(table *schema.Table)
@@ -54,18 +57,14 @@ func (e *Engine) flushedHook(f *table.File) {
 // discardTimeout limits the flush before Discard.
 const discardTimeout = time.Minute
 
-// beforeDiscard calls the hooks that precede the loss of the stores' data. A lack of room is only logged, because
+// beforeDiscard calls the hooks that precede the loss of the stores' data. A flush that lacks room is only logged, because
 // discarding data is the way to make room.
 func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error) {
 	h := e.hooks.Load()
 	if e.log == nil || h.Discard == nil {
 		return nil
 	}
-	note := func(err error, doing string, t *schema.Table) {
-		if e.bg.Report(err, doing+" of "+t.Keyspace+"."+t.Name); !vfs.IsFull(err) {
-			failed = errors.Join(failed, err)
-		}
-	}
+	report := func(err error, doing string, t *schema.Table) { e.bg.Report(err, doing+" of "+t.Keyspace+"."+t.Name) }
 	flushed := slices.DeleteFunc(slices.Clone(list), func(st *table.Store) bool {
 		return h.FlushBeforeDiscard == nil || !h.FlushBeforeDiscard(st.Schema(), dropped)
 	})
@@ -76,13 +75,24 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 		if vfs.IsFull(err) { // that attempt may have begun before the caller lent the table its reserve
 			err = e.tables.Flush(ctx, []*table.Store{st})
 		}
-		note(err, "flush for the snapshot", st.Schema())
+		if report(err, "flush for the snapshot", st.Schema()); !vfs.IsFull(err) {
+			failed = errors.Join(failed, err)
+		}
 		cancel()
 	}
 	for _, st := range list {
 		v := st.Acquire()
-		note(h.Discard(st.Schema(), v.Files(), dropped), "snapshot", st.Schema())
+		err := h.Discard(st.Schema(), v.Files(), dropped)
+		if err != nil && dropped {
+			e.root.WarnKept(st.Dir, err)
+			for _, f := range v.Files() {
+				f.Keep()
+			}
+		} else {
+			report(err, "snapshot", st.Schema())
+		}
 		v.Release()
+		failed = errors.Join(failed, err)
 	}
 	return failed
 }

@@ -136,7 +136,8 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 		return err
 	}
 	waits := func(id schema.UUID, dir string) { e.waiting[id], stats.Waiting = true, append(stats.Waiting, dir) }
-	if err := e.root.SortOutUnknown(known, func(id schema.UUID) bool { return e.isDropped(id, s) }, waits, &stats.Findings); err != nil {
+	dropped := func(id schema.UUID) bool { return e.isDropped(id, s) }
+	if err := e.root.SortOutUnknown(known, dropped, e.hooks.Load().SaveDropped, waits, &stats.Findings); err != nil {
 		return err
 	}
 	return e.manifest.Commit(nil) // from now on, files with the names of removed SSTables belong to the operator

@@ -80,7 +80,7 @@ var floors = map[string]string{
 	"storage/table/tabletest": "cql/schema cql/token cql/types storage/background storage/folder storage/manifest storage/request storage/row storage/table storage/vfs",
 	"storage/indexing":        "cql/schema cql/token storage/attached storage/background storage/compaction storage/request storage/row storage/sstable storage/table",
 	"storage/reading":         "cql cql/guardrail cql/latency cql/schema cql/token storage/answer storage/attached storage/compaction storage/index storage/indexing storage/manifest storage/merge storage/request storage/row storage/rowcache storage/sampler storage/sstable storage/table",
-	"storage/transfer":        "cql/schema cql/token storage/commitlog storage/folder storage/index storage/manifest storage/request storage/row storage/sstable storage/table storage/vfs",
+	"storage/transfer":        "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/index storage/manifest storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/snapshot":        "cql/schema cql/token cql/types storage/commitlog storage/compaction storage/folder storage/manifest storage/memtable storage/merge storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/savedcache":      "cql/schema storage/cache storage/commitlog storage/folder storage/manifest storage/reading storage/request storage/row storage/rowcache storage/sstable storage/table storage/vfs",
 	"storage/offline":         "cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row storage/snapshot storage/sstable storage/table storage/vfs",

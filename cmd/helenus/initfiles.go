@@ -51,7 +51,7 @@ func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ..
 	if _, err := os.Stat(i.mark); err == nil {
 		return i, nil
 	}
-	fresh, err := cluster.Vacant(vfs.OS{}, filepath.ToSlash(cfg.DataDir))
+	fresh, err := cluster.Vacant(vfs.OS{}, vfs.Slashed(cfg.DataDir))
 	if err != nil || !fresh {
 		return nil, nil //nolint:nilerr // the node itself reports what is wrong with the folder
 	}
@@ -61,7 +61,7 @@ func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ..
 	if err := os.WriteFile(i.mark, nil, 0o600); err != nil {
 		return nil, err
 	}
-	return i, vfs.OS{}.SyncDir(filepath.ToSlash(cfg.DataDir))
+	return i, vfs.OS{}.SyncDir(vfs.Slashed(cfg.DataDir))
 }
 
 // list adds the init files of a folder, with a prefix before their names. A subfolder counts if Kubernetes has mounted

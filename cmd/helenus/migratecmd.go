@@ -97,7 +97,7 @@ func absolute(dirs []string) (out []string, err error) {
 		if dir, err = filepath.Abs(dir); err != nil {
 			return nil, err
 		}
-		out = append(out, filepath.ToSlash(dir))
+		out = append(out, vfs.Slashed(dir))
 	}
 	return out, nil
 }

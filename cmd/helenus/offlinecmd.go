@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/offline"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // toolRun is a run of a tool on a table of a stopped node.
@@ -74,7 +76,11 @@ func offlineCommand(verb, short string, run func(context.Context, *toolRun) erro
 
 // with locks the node's folder and opens the table while run takes.
 func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
-	fsys, dir := ownersFS(cfg.DataDir), filepath.ToSlash(cfg.DataDir)
+	fsys := vfs.Copying{FS: ownersFS(cfg.DataDir)}
+	dir, err := fsys.Abs(cfg.DataDir)
+	if err != nil {
+		return err
+	}
 	log, err := cluster.OpenMetadataLog(fsys, dir)
 	if err != nil {
 		return err
@@ -105,7 +111,7 @@ func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []strin
 	for _, name := range files {
 		d, _, _ := sstable.ParseFile(filepath.Base(name))
 		i := slices.IndexFunc(live, func(w manifest.Written) bool { return w.Descriptor == d })
-		if folder, _ := filepath.Abs(filepath.Dir(name)); i < 0 || filepath.Base(folder) != filepath.Base(o.Dir) {
+		if folder, _ := fsys.Abs(filepath.Dir(name)); i < 0 || path.Base(folder) != path.Base(o.Dir) && !disks.IsFolder(o.disks, o.Dir, folder) {
 			return fmt.Errorf("%s is no live SSTable of %s.%s", name, keyspace, table)
 		}
 		if !slices.Contains(o.chosen, live[i]) {

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // serveOrRejoin runs a node until ctx ends. If the cluster has removed that node, a new one joins from an empty folder.
@@ -23,8 +24,18 @@ func serveOrRejoin(ctx context.Context, cfg *config.Config, f *startFlags, log *
 	if err := serve(ctx, cfg, f, log); !errors.Is(err, metadata.ErrRemoved) {
 		return err
 	}
-	aside := filepath.Clean(cfg.DataDir) + ".removed-" + time.Now().UTC().Format("20060102T150405Z")
-	if err := os.Rename(cfg.DataDir, aside); err != nil {
+	dir, err := vfs.OS{}.Abs(cfg.DataDir)
+	if err == nil { // the new folder belongs on the disk to which a link leads
+		dir, err = filepath.EvalSymlinks(dir)
+	}
+	aside := dir + ".removed-" + time.Now().UTC().Format("20060102T150405Z")
+	if err == nil {
+		err = os.Rename(dir, aside)
+	}
+	if err == nil {
+		err = os.Mkdir(dir, 0o700)
+	}
+	if err != nil {
 		return fmt.Errorf("the cluster has removed this node, and its folder cannot be set aside: %w", err)
 	}
 	log.Warn("The cluster has removed this node, so it joins as a new one. Delete its old folder to get the room back", slog.String("folder", aside))

@@ -159,20 +159,20 @@ func findTables(args []string) ([]tableFile, error) {
 			if err != nil {
 				return out, fmt.Errorf("%s: %w", arg, err)
 			}
-			out = append(out, tableFile{filepath.ToSlash(filepath.Dir(arg)), desc})
+			out = append(out, tableFile{vfs.Slashed(filepath.Dir(arg)), desc})
 			continue
 		}
-		if err := sstable.CheckNames(vfs.OS{}, filepath.ToSlash(arg)); err != nil {
+		if err := sstable.CheckNames(vfs.OS{}, vfs.Slashed(arg)); err != nil {
 			return out, err
 		}
-		descs, err := sstable.List(vfs.OS{}, filepath.ToSlash(arg))
+		descs, err := sstable.List(vfs.OS{}, vfs.Slashed(arg))
 		if err != nil {
 			return out, fmt.Errorf("%s: %w", arg, err)
 		}
 		if len(descs) == 0 {
 			return out, fmt.Errorf("%s: there are no tables in this folder", arg)
 		}
-		out = lists.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{filepath.ToSlash(arg), d} })
+		out = lists.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{vfs.Slashed(arg), d} })
 	}
 	return out, nil
 }

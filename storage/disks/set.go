@@ -85,6 +85,15 @@ func (s *Set) Places(name string) []string {
 	return []string{name}
 }
 
+// IsFolder reports whether name is the folder of a table, in any spelling, and in any directory if fsys is a Set.
+func IsFolder(fsys vfs.FS, tableDir, name string) bool {
+	s, ok := fsys.(*Set)
+	if !ok {
+		return vfs.Same(fsys, tableDir, name)
+	}
+	return slices.ContainsFunc(s.Places(tableDir), func(place string) bool { return vfs.Same(s.FS, place, name) })
+}
+
 // Logical returns the name in the first directory for a real path.
 func (s *Set) Logical(name string) string {
 	if i := s.Of(name); i > 0 {

@@ -43,10 +43,9 @@ func (f *Folder) Make() error {
 	if err := fsys.MkdirAll(f.Dir); err != nil {
 		return err
 	}
-	var above []string
-	for d := f.Dir; d != f.root.Dir; {
-		d = path.Dir(d)
-		above = append(above, d)
+	above := []string{path.Dir(f.Dir), path.Dir(path.Dir(f.Dir))} // the keyspace's folder and the root
+	if f.OfIndex {
+		above = append(above, f.root.Dir) // an index lies one level deeper
 	}
 	if err := vfs.SyncDirs(fsys, above...); err != nil {
 		return err

@@ -56,6 +56,9 @@ func CheckName(tag string) error {
 	if tag == "" || tag == "." || tag == ".." || len(tag) > 255 || strings.ContainsAny(tag, "/\\\x00") {
 		return fmt.Errorf("snapshot name %q cannot be used as a folder name", tag)
 	}
+	if err := vfs.CheckName(tag); err != nil {
+		return fmt.Errorf("snapshot name %q cannot be used as a folder name: %w", tag, err)
+	}
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -88,7 +89,7 @@ func RemoveEmpty(fsys vfs.FS, dirs ...string) {
 	}
 }
 
-// keptFolders are the node's own, which a keyspace of that name shares.
+// keptFolders are the node's own, which a keyspace of that name shares, in any case if the disk ignores that.
 var keptFolders = []string{"cdc_raw", "commitlog", "hints", "saved_caches"}
 
 // RemoveDropped removes the folders of dropped tables, and then those of their keyspaces, if they are empty.
@@ -96,7 +97,7 @@ func RemoveDropped(fsys vfs.FS, dirs ...string) {
 	RemoveEmpty(fsys, dirs...)
 	var keyspaces []string
 	for _, dir := range dirs {
-		if parent := path.Dir(dir); !slices.Contains(keptFolders, path.Base(parent)) {
+		if parent := path.Dir(dir); !slices.Contains(keptFolders, strings.ToLower(path.Base(parent))) {
 			keyspaces = append(keyspaces, parent)
 		}
 	}

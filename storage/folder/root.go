@@ -94,9 +94,9 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	return ed, err
 }
 
-// SortOutUnknown deletes the files of dropped tables and indexes. It tells waits of the other tables
-// that are not known and have SSTables, which wait for their schema.
-func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, waits func(id schema.UUID, dir string), stats *Findings) error {
+// SortOutUnknown deletes the files of dropped tables and indexes, after save has had those of tables, unless it is nil. It tells
+// waits of the other tables that are not known and have SSTables, which wait for their schema.
+func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, save Saver, waits func(id schema.UUID, dir string), stats *Findings) error {
 	unknown := map[schema.UUID]bool{} // value: true if it has files
 	for _, id := range r.Manifest.Tables() {
 		if !known[id] {
@@ -108,7 +108,7 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 		return nil
 	}
 	fsys, waiting := r.FS, map[schema.UUID]bool{}
-	err := EachTableDir(fsys, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
+	err := EachTableDir(fsys, r.Dir, func(_, table string, id schema.UUID, dir string) error {
 		if !unknown[id] {
 			return nil
 		}
@@ -116,6 +116,11 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 			return err
 		}
 		if dropped(id) {
+			if save != nil {
+				if err := r.saveDropped(table, dir, r.Manifest.Entry(id), save); err != nil {
+					return err
+				}
+			}
 			return removeAllSSTables(fsys, dir)
 		}
 		here, err := r.Folder(id, dir, false).sweep(stats)

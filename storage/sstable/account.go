@@ -13,12 +13,16 @@ import (
 func CheckNames(fsys vfs.FS, dir string) error {
 	names, err := fsys.List(dir)
 	for _, name := range names {
-		if _, component, _ := ParseFile(name); component != CompData && strings.HasSuffix(name, "-"+CompData) && !vfs.IsClutter(name) {
+		if _, component, _ := ParseFile(name); component != CompData && strings.HasSuffix(name, "-"+CompData) && !vfs.IsClutter(name) &&
+			!strings.HasPrefix(name, KeptPrefix) {
 			return fmt.Errorf("%s has no name of Cassandra 3.0 or later: run nodetool upgradesstables there first, or move the file away", path.Join(dir, name))
 		}
 	}
 	return err
 }
+
+// KeptPrefix begins the names of the files that a DROP has left, because it could make no snapshot. They are no SSTables any more.
+const KeptPrefix = "dropped."
 
 // VoidReason tells a user why a table that Void returns is left out.
 const VoidReason = "a transaction log says that it is unfinished, or that a compaction has replaced it"

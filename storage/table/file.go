@@ -31,6 +31,8 @@ type File struct {
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.
 	drop atomic.Pointer[func(*File)]
+	// kept says that the files are renamed instead of deleted.
+	kept atomic.Bool
 	// known caches what compaction needs to know about the table.
 	known atomic.Pointer[compaction.Table]
 	// filterFalse and filterTrue count the Bloom filter's false and true positives.
@@ -65,6 +67,9 @@ func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
 	st.ttl.noteFile(f)
 	return f, nil
 }
+
+// Keep has the files renamed instead of deleted once the SSTable is no longer live: see folder.KeepSSTables.
+func (f *File) Keep() { f.kept.Store(true) }
 
 // Reader returns the open table.
 func (f *File) Reader() *sstable.Reader { return f.reader }

@@ -84,11 +84,20 @@ func (ts *Set) DeleteObsolete() bool {
 // deleteIn deletes some SSTables of one folder.
 func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 	tables := make([]sstable.Descriptor, len(files))
+	var kept []sstable.Descriptor
 	for i, f := range files {
-		tables[i] = f.Descriptor()
+		if tables[i] = f.Descriptor(); f.kept.Load() {
+			kept = append(kept, tables[i])
+		}
 		invariant.Check(!o.manifest.IsLive(f.store.ID, tables[i]) && f.refs.Load() == 0, "%s/%v is about to be deleted, but is live or read", dir, tables[i])
 	}
-	err := folder.RemoveSSTables(o.fs, dir, tables...)
+	var err error
+	if len(kept) > 0 {
+		err = folder.KeepSSTables(o.fs, dir, kept...)
+	}
+	if err == nil {
+		err = folder.RemoveSSTables(o.fs, dir, tables...)
+	}
 	if o.bg.Report(err, "removal"); err != nil {
 		return err
 	}

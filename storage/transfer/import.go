@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -61,7 +62,7 @@ func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string,
 	if st == nil {
 		return 0, table.ErrUnknownTable
 	}
-	if path.Clean(dir) == path.Clean(st.Dir) {
+	if disks.IsFolder(fsys, st.Dir, dir) {
 		return 0, fmt.Errorf("%s is the table's own folder: use nodetool refresh to import files from there", dir)
 	}
 	found, err := folder.FindSSTables(fsys, dir)
@@ -71,7 +72,24 @@ func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string,
 	if err != nil || len(found) == 0 {
 		return 0, err
 	}
+	if !o.Copy {
+		if other := tr.ownerOf(dir); other != nil {
+			return 0, fmt.Errorf("%s holds the live SSTables of %s.%s, which the import would delete: give --copy-data", dir, other.Keyspace, other.Name)
+		}
+	}
 	return tr.take(ctx, st, dir, found, o)
+}
+
+// ownerOf returns the table that keeps its own SSTables, or those of an index, in a folder. It is nil for any other folder.
+func (tr *Service) ownerOf(dir string) *schema.Table {
+	for st := range tr.tables.All().Values() {
+		for _, s := range append(st.Current().IndexStores(), st) {
+			if s.Dir != "" && disks.IsFolder(tr.root.FS, s.Dir, dir) {
+				return st.Schema()
+			}
+		}
+	}
+	return nil
 }
 
 // withoutLive drops those tables of a folder whose content is already live.

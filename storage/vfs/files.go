@@ -16,7 +16,7 @@ var clutter = []string{
 
 // IsClutter reports whether a name in a folder says nothing about who uses that folder. Such files are left alone.
 func IsClutter(name string) bool {
-	return slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash")
+	return slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash") || strings.HasPrefix(name, probeName)
 }
 
 // WriteFile writes and syncs a file, but not its folder.

@@ -4,6 +4,7 @@ package vfs
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -21,6 +22,8 @@ func (OS) Lock(name string) (io.Closer, error) {
 		_ = f.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			err = ErrLocked
+		} else if isAny(err, errors.ErrUnsupported, unix.ENOLCK) {
+			err = fmt.Errorf("the file system cannot lock files, so nothing would keep a second node out: %w", err)
 		}
 		return nil, &fs.PathError{Op: "lock", Path: name, Err: err}
 	}

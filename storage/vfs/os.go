@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -12,6 +13,11 @@ import (
 
 // OS is the file system of the operating system.
 type OS struct{}
+
+// isAny reports whether an error is one of some codes.
+func isAny(err error, codes ...error) bool {
+	return slices.ContainsFunc(codes, func(code error) bool { return errors.Is(err, code) })
+}
 
 // osFile is a File of the operating system.
 type osFile struct{ *os.File }
@@ -38,24 +44,24 @@ func (OS) Open(name string) (File, error) {
 }
 
 // Remove implements FS.
-func (OS) Remove(name string) error { return os.Remove(name) }
+func (OS) Remove(name string) error { return os.Remove(native(name)) }
 
 // Rename implements FS.
-func (OS) Rename(from, to string) error { return rename(from, to) }
+func (OS) Rename(from, to string) error { return rename(native(from), native(to)) }
 
 // Link implements FS.
-func (OS) Link(from, to string) error { return os.Link(from, to) }
+func (OS) Link(from, to string) error { return os.Link(native(from), native(to)) }
 
 // RemoveDir implements FS.
-func (OS) RemoveDir(dir string) error { return removeDir(dir) }
+func (OS) RemoveDir(dir string) error { return removeDir(native(dir)) }
 
 // Stat implements FS.
 func (OS) Stat(name string) (Info, error) {
-	st, err := os.Stat(name)
+	st, err := os.Stat(native(name))
 	if err != nil {
 		return Info{}, err
 	}
-	info := Info{Dir: st.IsDir(), ModTime: st.ModTime()}
+	info := Info{Dir: st.IsDir(), ModTime: st.ModTime(), identity: st}
 	if !info.Dir {
 		info.Size = st.Size()
 	}
@@ -63,11 +69,11 @@ func (OS) Stat(name string) (Info, error) {
 }
 
 // MkdirAll implements FS.
-func (OS) MkdirAll(dir string) error { return os.MkdirAll(dir, 0o700) }
+func (OS) MkdirAll(dir string) error { return os.MkdirAll(native(dir), 0o700) }
 
 // List implements FS.
 func (OS) List(dir string) ([]string, error) {
-	entries, err := os.ReadDir(dir)
+	entries, err := os.ReadDir(native(dir))
 	names := lists.Map(entries, os.DirEntry.Name)
 	return names, err
 }

@@ -11,6 +11,26 @@ import (
 // IsFull reports whether an error means that the disk or the user's quota is full.
 func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
+// IsBroken reports whether an error means that the disk, its file system or the way to it has failed.
+func IsBroken(err error) bool {
+	const damagedFileSystem = syscall.Errno(117) // EUCLEAN of Linux
+	return isAny(err, syscall.EIO, syscall.EROFS, syscall.ENXIO, syscall.ENODEV, syscall.ESTALE, damagedFileSystem)
+}
+
+// isUnsupported reports whether an error means that the file system lacks an operation. Linux answers EPERM to a link on FAT,
+// and EMLINK where a file can have only one name.
+func isUnsupported(err error) bool {
+	return isAny(err, errors.ErrUnsupported, syscall.EPERM, syscall.EMLINK)
+}
+
+// CheckName returns an error if the system cannot give a file this name. Unix takes any name without a slash.
+func CheckName(string) error { return nil }
+
+// native returns a name as the system takes it.
+func native(name string) string { return name }
+
+func withoutDevicePrefix(name string) string { return name }
+
 // openFile is os.OpenFile without its attempt to have the file polled, which takes four more system calls.
 func openFile(name string, flag int) (*os.File, error) {
 	for {

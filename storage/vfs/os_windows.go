@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"golang.org/x/sys/windows"
@@ -15,17 +14,26 @@ import (
 // shareAll lets a file be renamed and removed while it is open. Package os does not allow that.
 const shareAll = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE | windows.FILE_SHARE_DELETE
 
-func isAny(err error, codes ...error) bool {
-	return slices.ContainsFunc(codes, func(code error) bool { return errors.Is(err, code) })
-}
-
 // IsFull reports whether an error means that the disk or the user's quota is full.
 func IsFull(err error) bool {
 	return isAny(err, windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED, syscall.ENOSPC)
 }
 
+// IsBroken reports whether an error means that the disk, its file system or the way to it has failed.
+func IsBroken(err error) bool {
+	return isAny(err, windows.ERROR_CRC, windows.ERROR_IO_DEVICE, windows.ERROR_READ_FAULT, windows.ERROR_WRITE_FAULT, windows.ERROR_GEN_FAILURE,
+		windows.ERROR_SECTOR_NOT_FOUND, windows.ERROR_WRITE_PROTECT, windows.ERROR_NOT_READY, windows.ERROR_DEV_NOT_EXIST, windows.ERROR_NO_SUCH_DEVICE,
+		windows.ERROR_DEVICE_NOT_CONNECTED, windows.ERROR_DEVICE_HARDWARE_ERROR, windows.ERROR_FILE_CORRUPT, windows.ERROR_DISK_CORRUPT,
+		windows.ERROR_DISK_OPERATION_FAILED, windows.ERROR_NETNAME_DELETED, windows.ERROR_UNEXP_NET_ERR, syscall.EIO, syscall.EROFS)
+}
+
+// isUnsupported reports whether an error means that the file system lacks an operation. NTFS gives a file at most 1,024 names.
+func isUnsupported(err error) bool {
+	return isAny(err, errors.ErrUnsupported, windows.ERROR_INVALID_FUNCTION, windows.ERROR_TOO_MANY_LINKS, syscall.EPERM)
+}
+
 func createFile(name string, access, share, disposition, attributes uint32) (*os.File, error) {
-	wide, err := windows.UTF16PtrFromString(name)
+	wide, err := windows.UTF16PtrFromString(native(name))
 	var h windows.Handle
 	if err == nil {
 		h, err = windows.CreateFile(wide, access, share, nil, disposition, attributes, 0)

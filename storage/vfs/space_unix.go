@@ -14,7 +14,21 @@ func (OS) Space(dir string) (free, total int64, err error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
+	// A file system that makes inodes as it needs them, such as Btrfs, reports none at all. Some shared folders report a
+	// made-up count with none free, so only an attempt can tell.
+	if st.Files > 0 && st.Ffree <= 0 && lacksInodes(dir) {
+		st.Bavail = 0
+	}
 	return max(int64(st.Bavail), 0) * blockSize(&st), int64(st.Blocks) * blockSize(&st), nil
+}
+
+// lacksInodes reports whether the file system refuses a new file in a folder as full.
+func lacksInodes(dir string) bool {
+	f, err := os.CreateTemp(dir, probeName)
+	if err == nil {
+		_, _ = f.Close(), os.Remove(f.Name()) // what is left counts as clutter
+	}
+	return IsFull(err)
 }
 
 // removeDir removes an empty folder. Unlike os.Remove it does not remove files.

@@ -18,6 +18,8 @@ var ErrLocked = errors.New("another process holds the lock")
 // FS is a file system. Names are slash-separated paths. Errors are those of package os, so a missing file satisfies
 // errors.Is(err, fs.ErrNotExist). Methods are safe for concurrent use.
 type FS interface {
+	// Abs returns the absolute and clean form of a name that a user has spelt. It does not resolve symbolic links.
+	Abs(name string) (string, error)
 	// Create creates an empty file for reading and writing, or truncates an existing one.
 	Create(name string) (File, error)
 	// Open opens an existing file for reading and writing.
@@ -37,7 +39,8 @@ type FS interface {
 	List(dir string) ([]string, error)
 	// Stat describes a file or folder.
 	Stat(name string) (Info, error)
-	// Space returns the bytes available to this process, and the total bytes, of the volume with a folder.
+	// Space returns the bytes available to this process, and the total bytes, of the volume with a folder. A volume
+	// without free inodes has no bytes available.
 	Space(dir string) (free, total int64, err error)
 	// SyncDir makes created, renamed and removed names in a folder durable.
 	SyncDir(dir string) error
@@ -71,6 +74,8 @@ type Info struct {
 	Dir     bool
 	Size    int64 // in bytes; 0 for a folder
 	ModTime time.Time
+
+	identity fs.FileInfo // for Same; nil if the file system gives a file only one path
 }
 
 // RemoveAll removes a folder with its content. A missing folder is not an error.

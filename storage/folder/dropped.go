@@ -1,0 +1,93 @@
+package folder
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// A node cannot refuse a DROP that its cluster has decided. If the automatic snapshot fails, the files are renamed
+// instead of deleted, which needs neither room nor an inode. Under the new names nothing reads or removes them, not even
+// a new table with the same id.
+
+// KeepSSTables renames the files of some SSTables of a folder, so that they outlast the removal of their table.
+func KeepSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
+	names, err := fsys.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if of, _, err := sstable.ParseFile(name); err != nil || !slices.Contains(tables, of) {
+			continue
+		}
+		if err := fsys.Rename(path.Join(dir, name), path.Join(dir, sstable.KeptPrefix+name)); err != nil {
+			return err
+		}
+	}
+	return fsys.SyncDir(dir)
+}
+
+// Saver makes the automatic snapshot of the SSTables in the folder of a table whose definition is gone.
+type Saver func(table, dir string, sstables []sstable.Descriptor) error
+
+// saveDropped makes up for the automatic snapshot of a table that was dropped while the node was down, or just before a
+// crash. t is the manifest's entry for that table.
+func (r *Root) saveDropped(table, dir string, t manifest.Entry, save Saver) error {
+	names, err := r.FS.List(dir)
+	if err != nil {
+		return err
+	}
+	var tables []sstable.Descriptor
+	for d := range t.Live {
+		if slices.Contains(names, d.File(sstable.CompData)) {
+			tables = append(tables, d)
+		}
+	}
+	if len(t.Live) == 0 { // the last run had begun to remove the files
+		if slices.ContainsFunc(names, func(n string) bool { return strings.HasPrefix(n, sstable.KeptPrefix) }) {
+			return KeepSSTables(r.FS, dir, slices.Collect(maps.Keys(t.Dead))...)
+		}
+		if saved, err := hasSnapshotOfDrop(r.FS, dir); saved || err != nil {
+			return err
+		}
+		for d := range t.Dead {
+			if slices.Contains(names, d.File(sstable.CompTOC)) { // which a removal deletes first
+				tables = append(tables, d)
+			}
+		}
+	}
+	if len(tables) == 0 {
+		return nil
+	}
+	slices.SortFunc(tables, func(a, b sstable.Descriptor) int { return strings.Compare(a.String(), b.String()) })
+	if err := save(table, dir, tables); err != nil {
+		r.WarnKept(dir, err)
+		return KeepSSTables(r.FS, dir, tables...)
+	}
+	return nil
+}
+
+func hasSnapshotOfDrop(fsys vfs.FS, dir string) (bool, error) {
+	tags, err := fsys.List(path.Join(dir, SnapshotsDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return slices.ContainsFunc(tags, func(tag string) bool { return strings.HasPrefix(tag, "dropped-") }), err
+}
+
+// WarnKept tells the operator that the files of a dropped table stay in its folder, and why.
+func (r *Root) WarnKept(dir string, reason error) {
+	r.Background.Log.Error("The automatic snapshot of a dropped table has failed, so its SSTables stay on the disk as "+sstable.KeptPrefix+
+		"*. Delete them to get the room back", slog.String("folder", dir), slog.Any("reason", reason))
+}

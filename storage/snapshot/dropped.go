@@ -1,0 +1,43 @@
+package snapshot
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// TakeDropped makes a snapshot of SSTables that are not open, in the folder of a table whose definition is gone. So the
+// snapshot has no schema.cql.
+func (sn *Keeper) TakeDropped(tag string, o Options, tableDir string, tables []sstable.Descriptor) error {
+	fsys, dir := sn.Root.FS, path.Join(tableDir, folder.SnapshotsDir, tag)
+	m := Manifest{Created: new(o.Now.UTC().Truncate(time.Millisecond))}
+	if !o.Expires.IsZero() {
+		m.Expires = new(o.Expires.UTC().Truncate(time.Millisecond))
+	}
+	names, err := fsys.List(tableDir)
+	if err == nil {
+		err = fsys.MkdirAll(dir)
+	}
+	for _, name := range names {
+		if d, component, notSSTable := sstable.ParseFile(name); err == nil && notSSTable == nil && slices.Contains(tables, d) {
+			if err = fsys.Link(path.Join(tableDir, name), path.Join(dir, name)); component == sstable.CompData {
+				m.Files = append(m.Files, name)
+			}
+		}
+	}
+	if err == nil {
+		err = m.Write(fsys, dir)
+	}
+	if err == nil {
+		err = vfs.SyncDirs(fsys, dir, path.Dir(dir), tableDir)
+	}
+	if err != nil {
+		return errors.Join(err, vfs.RemoveAll(fsys, dir))
+	}
+	return nil
+}

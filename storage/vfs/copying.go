@@ -1,0 +1,92 @@
+package vfs
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+)
+
+// Copying is an FS whose Link copies the file if the file system has no hard links, as on exFAT and many shared folders.
+// The copy is durable and appears whole or not at all, but it does not follow later writes to the original.
+type Copying struct{ FS }
+
+// copySuffix ends the name of a copy until it is complete. After a crash, such a file goes with the SSTable or the
+// snapshot whose name it has.
+const copySuffix = ".copy"
+
+// Link implements FS.
+func (c Copying) Link(from, to string) error {
+	if err := c.FS.Link(from, to); !isUnsupported(err) {
+		return err
+	}
+	if _, err := c.Stat(to); err == nil {
+		return &fs.PathError{Op: "link", Path: to, Err: fs.ErrExist}
+	}
+	err := copyFile(c.FS, from, to+copySuffix)
+	if err == nil {
+		err = c.Rename(to+copySuffix, to)
+	}
+	if err != nil {
+		_ = c.Remove(to + copySuffix) // it only takes room
+	}
+	return err
+}
+
+// copyFile writes and syncs a copy of a file, but does not sync its folder.
+func copyFile(fsys FS, from, to string) error {
+	in, err := fsys.Open(from)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }() // only read
+	size, err := in.Size()
+	if err != nil {
+		return err
+	}
+	out, err := fsys.Create(to)
+	if err != nil {
+		return err
+	}
+	const maxBuffer = 1 << 20
+	if _, err = io.CopyBuffer(io.NewOffsetWriter(out, 0), io.NewSectionReader(in, 0, size), make([]byte, min(size+1, maxBuffer))); err == nil {
+		err = out.Sync()
+	}
+	return errors.Join(err, out.Close())
+}
+
+// probeName begins the names of the files that Probe makes. They count as clutter, because a crash may leave them.
+const probeName = ".helenus-probe"
+
+// Probe tries the operations in a folder that some file systems lack. It reports whether there are hard links, and returns
+// an error if an operation is missing that has no substitute. A full or failing disk is no such error: the node has
+// other ways to deal with those.
+func Probe(fsys FS, dir string) (links bool, err error) {
+	first, second, third := path.Join(dir, probeName+"-1"), path.Join(dir, probeName+"-2"), path.Join(dir, probeName+"-3")
+	defer func() {
+		for _, name := range []string{first, second, third} {
+			_ = fsys.Remove(name) // what is left counts as clutter
+		}
+	}()
+	open, err := fsys.Create(first)
+	if err != nil {
+		return true, nil //nolint:nilerr // the first real write reports this failure
+	}
+	defer func() { _ = open.Close() }() // it has no content
+	if f, err := fsys.Create(second); err != nil || f.Close() != nil {
+		return true, nil //nolint:nilerr // as above
+	}
+	links = !isUnsupported(fsys.Link(second, third))
+	for _, try := range []struct {
+		what string
+		do   func() error
+	}{
+		{"set the length of a file", func() error { return open.Truncate(1) }},
+		{"replace an open file by renaming another", func() error { return fsys.Rename(second, first) }},
+	} {
+		if err := try.do(); isUnsupported(err) {
+			return links, &fs.PathError{Op: "the file system cannot " + try.what + " in", Path: dir, Err: err}
+		}
+	}
+	return links, nil
+}

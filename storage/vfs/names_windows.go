@@ -1,0 +1,62 @@
+package vfs
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+)
+
+// devicePrefix makes Windows take a path literally: it then neither shortens it nor looks for the names of devices.
+const (
+	devicePrefix = `\\?\`
+	sharePrefix  = devicePrefix + `UNC\`
+)
+
+// withoutDevicePrefix returns the ordinary form of a path, which may also have slashes.
+func withoutDevicePrefix(name string) string {
+	if rest, ok := strings.CutPrefix(name, sharePrefix); ok {
+		return `\\` + rest
+	}
+	if rest, ok := strings.CutPrefix(name, devicePrefix); ok && len(rest) > 1 && rest[1] == ':' {
+		return rest
+	}
+	return name
+}
+
+// native returns a name as the system takes it. A keyspace may be named like a device, such as con or nul, and a folder of
+// that name can only be reached with the prefix. So can a path beyond 260 characters, on older systems.
+func native(name string) string {
+	const maxOrdinary = 247 // leaves room for a file's short name
+	if strings.HasPrefix(name, devicePrefix) || !filepath.IsAbs(name) {
+		return name
+	}
+	literal := len(name) > maxOrdinary
+	for part := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '/' || r == '\\' }) {
+		literal = literal || isDevice(part)
+	}
+	if !literal {
+		return name
+	}
+	name = filepath.Clean(name)
+	if rest, ok := strings.CutPrefix(name, `\\`); ok {
+		return sharePrefix + rest
+	}
+	return devicePrefix + name
+}
+
+// isDevice reports whether Windows takes an element of a path for a device, whatever its extension is.
+func isDevice(name string) bool {
+	name, _, _ = strings.Cut(name, ".")
+	if len(name) == 4 && name[3] >= '0' && name[3] <= '9' {
+		return strings.EqualFold(name[:3], "com") || strings.EqualFold(name[:3], "lpt")
+	}
+	return len(name) == 3 && strings.Contains(" con prn aux nul ", " "+strings.ToLower(name)+" ")
+}
+
+// CheckName returns an error if the system cannot give a file this name.
+func CheckName(name string) error {
+	if strings.ContainsAny(name, `<>:"|?*`) || strings.HasSuffix(name, ".") || strings.HasSuffix(name, " ") {
+		return errors.New(`Windows allows none of <>:"|?* in it, and no last dot or blank`) //nolint:staticcheck // a proper name
+	}
+	return nil
+}

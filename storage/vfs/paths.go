@@ -1,0 +1,93 @@
+package vfs
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+)
+
+// Slashed returns a path of the operating system as an FS takes it. The name of a Windows share keeps its backslashes,
+// because package path would shorten two leading slashes to one, and so turn the share into a folder of the current drive.
+func Slashed(name string) string {
+	name = withoutDevicePrefix(name)
+	volume := filepath.VolumeName(name)
+	return volume + filepath.ToSlash(name[len(volume):])
+}
+
+// Abs implements FS.
+func (OS) Abs(name string) (string, error) {
+	name = withoutDevicePrefix(filepath.Clean(name))
+	if name == ".." || strings.HasPrefix(name, ".."+string(filepath.Separator)) {
+		// The system goes up from the real working folder. $PWD may lead there through a symbolic link.
+		if here, err := os.Getwd(); err != nil {
+			return "", err
+		} else if here, err = filepath.EvalSymlinks(here); err == nil {
+			name = filepath.Join(here, name)
+		}
+	}
+	name, err := filepath.Abs(name)
+	return Slashed(name), err
+}
+
+// Abs implements FS. A file system in memory has no working folder, so relative names stay relative.
+func (*Mem) Abs(name string) (string, error) { return path.Clean(name), nil }
+
+// Same reports whether two names lead to one file or folder. Unless the names are equal it asks the file system, because
+// symbolic links, mounts and ignored case give a file many names.
+func Same(fsys FS, a, b string) bool {
+	if path.Clean(a) == path.Clean(b) {
+		return true
+	}
+	x, err := fsys.Stat(a)
+	return err == nil && leadsTo(fsys, b, x)
+}
+
+// leadsTo reports whether a name leads to the file that info describes.
+func leadsTo(fsys FS, name string, info Info) bool {
+	if info.identity == nil {
+		return false
+	}
+	other, err := fsys.Stat(name)
+	return err == nil && os.SameFile(info.identity, other.identity)
+}
+
+// Contains reports whether name is the folder dir or lies below it, however the two are spelt. Neither has to exist yet.
+func Contains(fsys FS, dir, name string) bool {
+	dir, name = path.Clean(dir), path.Clean(name)
+	if hasFolderPrefix(name, dir) {
+		return true
+	}
+	for _, base := range Lineage(dir) {
+		info, err := fsys.Stat(base)
+		if err != nil {
+			continue
+		}
+		missing := strings.TrimPrefix(dir, base) // the part of dir that does not exist yet
+		for _, above := range Lineage(name) {
+			if leadsTo(fsys, above, info) && hasFolderPrefix(path.Join("/", strings.TrimPrefix(name, above)), path.Join("/", missing)) {
+				return true
+			}
+		}
+		break
+	}
+	return false
+}
+
+func hasFolderPrefix(name, dir string) bool {
+	return strings.HasPrefix(name+"/", strings.TrimSuffix(dir, "/")+"/")
+}
+
+// Lineage returns the clean form of a name, followed by the folders above it, nearest first. A relative name ends
+// with its first element.
+func Lineage(name string) []string {
+	all := []string{path.Clean(name)}
+	for {
+		last := all[len(all)-1]
+		above := path.Dir(last)
+		if above == "." || len(above) >= len(last) {
+			return all
+		}
+		all = append(all, above)
+	}
+}
