@@ -36,8 +36,8 @@ type options struct {
 	settings map[string]string
 }
 
-// Nodes makes a cluster of n nodes, up to 9, at 127.0.0.1, 127.0.0.2 and so on. On macOS these addresses have to be made first:
-// sudo ifconfig lo0 alias 127.0.0.2 up.
+// Nodes makes a cluster of n nodes, up to 9, at 127.0.0.1, 127.0.0.2 and so on. On a machine without these
+// addresses, such as a Mac, all nodes are at 127.0.0.1, each with a port of its own.
 func Nodes(n int) Option { return func(o *options) { o.nodes = n } }
 
 // Setting sets a cassandra.yaml setting on all nodes, as in Setting("authenticator", "PasswordAuthenticator").

@@ -43,3 +43,17 @@ func Number(t testing.TB) string {
 	defer func() { _ = l.Close() }()
 	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 }
+
+// HasAddresses reports whether the machine has loopback addresses besides 127.0.0.1. A Mac has none.
+func HasAddresses() bool {
+	l, err := net.Listen("tcp", "127.0.0.2:0")
+	return err == nil && l.Close() == nil
+}
+
+// NeedAddresses skips a test that tells nodes or clients apart by their addresses, if the machine has only one.
+func NeedAddresses(t testing.TB) {
+	t.Helper()
+	if !HasAddresses() {
+		t.Skip("this machine has no loopback address but 127.0.0.1")
+	}
+}

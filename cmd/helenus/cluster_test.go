@@ -2,9 +2,11 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"net"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,15 +23,24 @@ func threeNodes(t *testing.T) (cmd *exec.Cmd, port string, out *bytes.Buffer) {
 		t.Fatal(err)
 	}
 	node := command(t)
-	cmd, port, out = exec.Command("/bin/sh", script, node.Path), spareport.Number(t), new(bytes.Buffer)
+	// On a machine with one address, the nodes also take the two ports after each of these.
+	three := func() string {
+		defer func() { _, _ = spareport.Number(t), spareport.Number(t) }()
+		return spareport.Number(t)
+	}
+	cmd, port, out = exec.Command("/bin/sh", script, node.Path), three(), new(bytes.Buffer)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = node.Dir, out, out
-	cmd.Env = append(node.Env, "HELENUS_PORT="+port, "HELENUS_INTERNODE_PORT="+spareport.Number(t), "HELENUS_ADMIN_PORT="+spareport.Number(t))
+	cmd.Env = append(node.Env, "HELENUS_PORT="+port, "HELENUS_INTERNODE_PORT="+three(), "HELENUS_ADMIN_PORT="+three())
 	return cmd, port, out
 }
 
 // TestThreeNodes checks that the processes of make cluster label their logs, and end together.
 func TestThreeNodes(t *testing.T) {
 	cmd, port, out := threeNodes(t)
+	addresses := []string{"127.0.0.1:" + port, "127.0.0.2:" + port, "127.0.0.3:" + port}
+	if first, _ := strconv.Atoi(port); !spareport.HasAddresses() {
+		addresses[1], addresses[2] = fmt.Sprint("127.0.0.1:", first+1), fmt.Sprint("127.0.0.1:", first+2)
+	}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -37,8 +48,8 @@ func TestThreeNodes(t *testing.T) {
 	defer late.Stop()
 	for began := time.Now(); time.Since(began) < 40*time.Second; time.Sleep(50 * time.Millisecond) {
 		ready := 0
-		for _, host := range []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"} {
-			if c, err := net.Dial("tcp", net.JoinHostPort(host, port)); err == nil {
+		for _, address := range addresses {
+			if c, err := net.Dial("tcp", address); err == nil {
 				_ = c.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
 				if _, err = c.Read(make([]byte, 1)); err != nil && !strings.Contains(err.Error(), "reset") && !strings.Contains(err.Error(), "EOF") {
 					ready++
@@ -66,10 +77,11 @@ func TestThreeNodes(t *testing.T) {
 
 // TestThreeNodesTakenPort checks that make cluster fails when one node has no port.
 func TestThreeNodesTakenPort(t *testing.T) {
+	spareport.NeedAddresses(t)
 	cmd, port, out := threeNodes(t)
 	l, err := net.Listen("tcp", "127.0.0.2:"+port)
 	if err != nil {
-		t.Skip("127.0.0.2 is not an address of this machine")
+		t.Fatal(err)
 	}
 	defer l.Close()
 	if err := cmd.Start(); err != nil {

@@ -46,7 +46,8 @@ func demoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Run a cluster of several nodes in one process, with sample data, and make nodes fail",
-		Long: "Run a cluster of several nodes in one process, at 127.0.0.1, 127.0.0.2 and so on, with sample data. At its prompt nodes are\n" +
+		Long: "Run a cluster of several nodes in one process, at 127.0.0.1, 127.0.0.2 and so on, with sample data. On a machine without\n" +
+			"these addresses, such as a Mac, each node has its own ports at 127.0.0.1. At the prompt nodes are\n" +
 			"killed and revived, and cut off from the others. It also takes CQL. It ends on Ctrl-C, and at the end of its input.\n\n" +
 			"HELENUS_ variables set the settings of all nodes, as for start: HELENUS_CQL_DIALECT=6.0 helenus demo.",
 		Args: cobra.NoArgs,

@@ -94,6 +94,7 @@ func TestInitFilesInSubfolders(t *testing.T) {
 
 // TestStatefulSetByHand loses a folder, shrinks, and grows onto the old folder. system_auth must follow the ring.
 func TestStatefulSetByHand(t *testing.T) {
+	spareport.NeedAddresses(t)
 	t.Parallel()
 	dir, peer, admin, native := t.TempDir(), spareport.Number(t), spareport.Number(t), spareport.Number(t)
 	pod := func(i int) *node {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -45,6 +46,7 @@ var phases = []string{"alone", "beside abuse"}
 // runs in a process of its own at the lowest priority, and at a rate that leaves the machine some idle time. The ratio
 // fails the test only when ABUSE_STRICT is set and the machine was not busy with other things.
 func TestCampaign(t *testing.T) {
+	spareport.NeedAddresses(t)
 	frames := setting(t, "ABUSE_FRAMES", 20_000)
 	seed := setting(t, "ABUSE_SEED", uint64(time.Now().UnixNano())%1_000_000)
 	rate := setting(t, "ABUSE_RATE", abuseRate)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -68,6 +69,7 @@ func options(n int) (pairs []string) {
 // TestSilentConnections checks that the server keeps only a limited number of connections without a STARTUP, the newest
 // ones, and that many of them from one address do not keep out clients from other addresses.
 func TestSilentConnections(t *testing.T) {
+	spareport.NeedAddresses(t)
 	const kept = 1024
 	n := own(t, 100)
 	var peers []*peer

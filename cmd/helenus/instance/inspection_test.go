@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/localring"
 )
@@ -71,6 +72,7 @@ func TestCheckupOfDefaults(t *testing.T) {
 
 // TestCheckupFollowsMends runs the commands that the findings name. The nodes are in memory, so the check disk stays unsafe.
 func TestCheckupFollowsMends(t *testing.T) {
+	spareport.NeedAddresses(t)
 	const secret = "0123456789abcdef0123456789abcdef"
 	file := filepath.Join(t.TempDir(), "secret")
 	check(t, os.WriteFile(file, []byte(secret), 0o600))
@@ -126,6 +128,7 @@ func TestCheckupCountsRepairsByHand(t *testing.T) {
 
 // TestSharedSettings holds that the checklist compares settings that exist, and sees when one is not at its default.
 func TestSharedSettings(t *testing.T) {
+	spareport.NeedAddresses(t)
 	for _, name := range checkup.SharedSettings() {
 		if standard := config.Spelling(name, ""); !config.Honoured(name) || config.Spelling(name, standard) != standard {
 			t.Errorf("%s, by default %q", name, standard)

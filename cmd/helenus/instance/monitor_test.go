@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -74,6 +75,7 @@ func TestMetrics(t *testing.T) {
 }
 
 func TestMetricsOfFailures(t *testing.T) {
+	spareport.NeedAddresses(t)
 	s := startSite(t, 2, "tombstone_warn_threshold: 1")
 	c := s.login("")
 	s.run(c, createKeyspace, createTable)

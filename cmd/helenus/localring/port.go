@@ -50,7 +50,24 @@ func takePort(host string, number int) (*port, error) {
 	return p, nil
 }
 
-func (p *port) number() int { return p.l.Addr().(*net.TCPAddr).Port }
+// number returns 0 for a port that the node does not have.
+func (p *port) number() int {
+	if p == nil {
+		return 0
+	}
+	return p.l.Addr().(*net.TCPAddr).Port
+}
+
+func (p *port) host() string { return p.l.Addr().(*net.TCPAddr).IP.String() }
+
+// IsMissing reports whether this machine lacks a loopback address. macOS has only 127.0.0.1, unless root adds more.
+func IsMissing(host string) bool {
+	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+	if err == nil {
+		_ = l.Close() // it has served its purpose
+	}
+	return instance.IsForeignAddress(err)
+}
 
 // listen lets connections in until the listener is closed. There is one at a time.
 func (p *port) listen() net.Listener {
@@ -112,11 +129,7 @@ func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
 		if number != 0 {
 			try += i
 		}
-		ports, err := takeAt(hosts, try)
-		switch {
-		case instance.IsForeignAddress(err):
-			return nil, fmt.Errorf("%w: each node needs an address. On macOS: sudo ifconfig lo0 alias 127.0.0.2 up, and so on", err)
-		case err == nil, exact:
+		if ports, err := takeAt(hosts, try); err == nil || exact || instance.IsForeignAddress(err) {
 			return ports, err
 		}
 	}

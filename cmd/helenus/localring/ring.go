@@ -1,4 +1,5 @@
-// Package localring is a cluster whose nodes are in this process, each at an address of its own. They can be killed and revived, cut off and
+// Package localring is a cluster whose nodes are in this process, each at an address of its own, or at ports of its own
+// if the machine has only 127.0.0.1. They can be killed and revived, cut off and
 // slowed down: for helenus demo and for tests. Its nouns are the Ring and the Node.
 //
 // Floor: above instance.
@@ -8,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -24,14 +26,15 @@ import (
 type Options struct {
 	// Version is that of instance.Options.
 	Version string
-	// Nodes is how many there are at first, at 127.0.0.1, 127.0.0.2 and so on.
+	// Nodes is how many there are at first, at 127.0.0.1, 127.0.0.2 and so on. Where those addresses are missing, as on
+	// macOS, all nodes are at 127.0.0.1.
 	Nodes int
 	// Alone says that the ring will only ever have one node, which then starts faster.
 	Alone bool
 	// Dir has a folder for each node; "" keeps all in memory.
 	Dir string
-	// Native, Internode and Admin are the first ports to try; all nodes use the same ones. 0 means any port, but for
-	// Admin it means no endpoint. A ring on disk uses exactly Internode, because the nodes have stored it.
+	// Native, Internode and Admin are the first ports to try; nodes with addresses of their own use the same ones. 0 means any port, but for
+	// Admin it means no endpoint. A ring on disk uses exactly Internode, or one more for each node at a shared address, because the nodes have stored it.
 	Native, Internode, Admin int
 	// Set changes the settings of a node; nil leaves them.
 	Set func(*config.Config) error
@@ -42,10 +45,11 @@ type Options struct {
 
 // Ring is an in-process cluster. Its methods are not safe for concurrent use, but those of its nodes are.
 type Ring struct {
-	Nodes []*Node
-	opts  Options
-	last  int        // the number that was given last
-	ports [kinds]int // their numbers, 0 for none
+	Nodes  []*Node
+	opts   Options
+	last   int        // the number that was given last
+	ports  [kinds]int // the first node's, 0 for none
+	shared bool       // all nodes are at the first address
 }
 
 // Host returns the address of a node by its number, which counts from 1.
@@ -57,6 +61,9 @@ func New(o Options) (*Ring, error) {
 	hosts := make([]string, o.Nodes)
 	for i := range hosts {
 		hosts[i] = Host(i + 1)
+	}
+	if r.shared = slices.ContainsFunc(hosts, IsMissing); r.shared {
+		hosts = hosts[:1]
 	}
 	ports := make([]ports, len(hosts))
 	for kind, first := range []int{native: o.Native, internode: o.Internode, operator: o.Admin} {
@@ -73,13 +80,44 @@ func New(o Options) (*Ring, error) {
 			ports[i][kind] = p
 		}
 	}
-	for i := range hosts {
-		if err := r.grow(ports[i]); err != nil {
+	for number := len(hosts) + 1; number <= o.Nodes; number++ {
+		more, err := r.takeFor(number)
+		if ports = append(ports, more); err != nil {
+			closeAll(ports)
+			return nil, err
+		}
+	}
+	for _, p := range ports {
+		if err := r.grow(p); err != nil {
 			closeAll(ports)
 			return nil, err
 		}
 	}
 	return r, nil
+}
+
+// takeFor binds the ports of a node after the first. At an address of its own it gets the first node's numbers. At the
+// shared address it gets the next free ones. The caller closes the ports, also after an error.
+func (r *Ring) takeFor(node int) (taken ports, err error) {
+	shared := r.shared || IsMissing(Host(node))
+	for kind, wanted := range []int{native: r.opts.Native, internode: r.opts.Internode, operator: r.opts.Admin} {
+		host, number, exact := Host(node), r.ports[kind], true
+		if number == 0 {
+			continue
+		}
+		if shared {
+			host, number, exact = Host(1), number+node-1, kind == internode && r.opts.Dir != ""
+			if wanted == 0 {
+				number = 0
+			}
+		}
+		one, err := takePorts([]string{host}, number, exact)
+		if err != nil {
+			return taken, err
+		}
+		taken[kind] = one[0]
+	}
+	return taken, nil
 }
 
 func closeAll(all []ports) {
@@ -91,21 +129,22 @@ func closeAll(all []ports) {
 // grow adds a node that does not run yet.
 func (r *Ring) grow(p ports) error {
 	number := r.last + 1
-	host := Host(number)
+	host := p[native].host()
 	cfg := config.Default()
 	cfg.RPCAddress, cfg.ListenAddress = host, host
-	cfg.NativePort = r.ports[native]
+	cfg.NativePort = p[native].number()
 	if !r.opts.Alone {
-		cfg.StoragePort = r.ports[internode]
-		cfg.Seeds = []string{host}
+		cfg.StoragePort = p[internode].number()
+		seed := cfg
 		if len(r.Nodes) > 0 {
-			cfg.Seeds = []string{r.Nodes[0].Host()}
+			seed = r.Nodes[0].cfg
 		}
+		cfg.Seeds = []string{net.JoinHostPort(seed.ListenAddress, strconv.Itoa(seed.StoragePort))}
 	}
 	x := &Node{
 		Number: number, cfg: cfg, ports: p, log: r.opts.Log,
 		options: instance.Options{
-			Version: r.opts.Version, NewCluster: true, Memory: r.opts.Dir == "", AdminAddress: host, AdminPort: r.ports[operator], AdminGiven: true, NoAdmin: r.ports[operator] == 0,
+			Version: r.opts.Version, NewCluster: true, Memory: r.opts.Dir == "", AdminAddress: host, AdminPort: p[operator].number(), AdminGiven: true, NoAdmin: r.ports[operator] == 0,
 		},
 	}
 	if !r.opts.Alone {
@@ -179,7 +218,7 @@ func (r *Ring) Reached(x *Node) (others []*Node) {
 	}
 	for _, m := range s.Members {
 		for _, other := range r.Nodes {
-			if m.Up && other != x && m.Address == other.Host() {
+			if m.Up && other != x && m.Address == other.Host() && m.Port == other.cfg.StoragePort {
 				others = append(others, other)
 			}
 		}
@@ -189,19 +228,11 @@ func (r *Ring) Reached(x *Node) (others []*Node) {
 
 // Add starts one more node, which takes over its share of the data.
 func (r *Ring) Add(ctx context.Context) (*Node, error) {
-	host := Host(r.last + 1)
-	var taken ports
-	for kind, number := range r.ports {
-		if number == 0 {
-			continue
-		}
-		var err error
-		if taken[kind], err = takePort(host, number); err != nil {
-			taken.close()
-			return nil, err
-		}
+	taken, err := r.takeFor(r.last + 1)
+	if err == nil {
+		err = r.grow(taken)
 	}
-	if err := r.grow(taken); err != nil {
+	if err != nil {
 		taken.close()
 		return nil, err
 	}
