@@ -65,18 +65,19 @@ func (w *week) snapshot() {
 }
 
 func (w *week) importSnapshot(n *node, table, tag string) {
-	dirs, err := filepath.Glob(filepath.Join(n.dir, keyspace, table+"-*", "snapshots", tag))
+	dirs, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, table+"-*", "snapshots", tag))
 	if must(err); len(dirs) != 1 {
 		panic(faultf(wrong, "%v has %d snapshots %s of %s", n, len(dirs), tag, table))
 	}
-	options := admin.Import{Directories: dirs, Copy: true}
+	options := admin.Import{Directories: []string{w.spell(dirs[0])}, Copy: true}
 	await("nodetool import", func() error {
 		var r admin.ImportResult
 		err := n.call("import", admin.ImportArguments{Keyspace: keyspace, Table: table, Import: options}, &r)
 		if len(r.Failed) > 0 {
 			// After a join without data, a node has rows that are no longer its own.
-			options.NoTokens = options.NoTokens || strings.Contains(r.Failed[dirs[0]], "--no-tokens")
-			return errors.New(r.Failed[dirs[0]])
+			reason := r.Failed[options.Directories[0]]
+			options.NoTokens = options.NoTokens || strings.Contains(reason, "--no-tokens")
+			return errors.New(reason)
 		}
 		return err
 	})
@@ -137,11 +138,20 @@ func (w *week) putSnapshot(n *node, tag string) {
 
 func (w *week) store() string { return filepath.Join(w.dir, "backup") }
 
+// backUp replaces the last backup, which is restored first unless a step has done that.
 func (w *week) backUp() {
+	if w.unrestored {
+		w.restore()
+		w.check()
+		w.openBank()
+	}
 	must(os.RemoveAll(w.store()))
+	w.unrestored = true
 	w.backedUp = w.save(func(name string) ledger {
 		through := w.anyNode().address
-		return w.duringTransfers(func() { w.command("backup", w.store(), "--name", name, "--keyspace", keyspace, "--host", through) })
+		return w.duringTransfers(func() {
+			w.command("backup", w.spell(w.store()), "--name", name, "--keyspace", keyspace, "--host", through)
+		})
 	})
 }
 
@@ -154,7 +164,8 @@ func (w *week) restore() {
 	w.load.hold(func() {
 		w.dropKeyspace()
 		w.define("CREATE KEYSPACE IF NOT EXISTS week WITH " + w.replicationOption())
-		w.command("restore", w.store(), "--host", w.anyNode().address)
+		w.command("restore", w.spell(w.store()), "--host", w.anyNode().address)
+		w.unrestored = false
 		for h, saved := range w.backedUp.tables {
 			h.restore(saved)
 		}

@@ -28,6 +28,8 @@ type trouble struct {
 
 func (w *week) fullDisk() { (&trouble{week: w, disk: faults.Full}).run() }
 
+func (w *week) noInodes() { (&trouble{week: w, disk: faults.NoInodes}).run() }
+
 // failingDisk fails all files or those of one kind. A failed commit log stops the node, which would hide the other kinds.
 func (w *week) failingDisk() {
 	only := pick(w.rand, []string{"", "", "metadata", "metadata", "manifest", ".db"})
@@ -63,6 +65,8 @@ func (t *trouble) run() {
 		work := []func() func(){t.createTable, t.createTable, t.truncateTable, t.dropTable, t.restartVictim, t.joinBeside}
 		if t.disk == faults.Full {
 			work = append(work, t.truncateTable, t.truncateTable)
+		} else if t.disk == faults.NoInodes {
+			work = append(work, t.dropTable, t.dropTable, t.dropTable)
 		}
 		afterwards := pick(t.rand, work)()
 		t.heal()
@@ -72,7 +76,9 @@ func (t *trouble) run() {
 }
 
 // stopsNodes reports whether the commit log fails, for which commit_failure_policy stops a node.
-func (t *trouble) stopsNodes() bool { return t.disk != faults.Full && t.stall == 0 && t.only == "" }
+func (t *trouble) stopsNodes() bool {
+	return t.disk != faults.Full && t.disk != faults.NoInodes && t.stall == 0 && t.only == ""
+}
 
 func (t *trouble) heal() {
 	time.Sleep(t.stall - time.Since(t.began))
@@ -138,19 +144,26 @@ func (t *trouble) truncateTable() (afterwards func()) {
 	if t.disk == faults.Full {
 		n := t.victims[0]
 		sstables := func(folder string) int {
-			names, err := filepath.Glob(filepath.Join(n.dir, keyspace, h.name+"-*", folder, "*-Data.db"))
+			names, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, h.name+"-*", folder, "*-Data.db"))
 			must(err)
 			return len(names)
 		}
 		const saved = "snapshots/truncated-*"
-		live, before := sstables(""), sstables(saved)
+		live, before, refused := sstables(""), sstables(saved), false
 		t.mustRead(func() (*fault, error) {
 			err := t.try("TRUNCATE week." + h.name)
+			// Without hard links the snapshot is a copy, which the reserve may be too small for.
+			if refused = t.system.NoLinks && err != nil && strings.Contains(err.Error(), "allow_auto_snapshot = false"); refused {
+				return nil, nil
+			}
 			if hasCode(err, cql.CodeTruncate, cql.CodeServer, cql.CodeOverloaded) {
 				return faultf(wrong, "on a full disk: %v", err), nil
 			}
 			return nil, err
 		})
+		if refused {
+			return func() { t.empty([]*history{h}) }
+		}
 		if t.autoSnapshot && live > 0 && h.hasRows() && sstables(saved) == before {
 			panic(faultf(lost, "%v has truncated %s on a full disk without a snapshot", n, h.name))
 		}
@@ -164,16 +177,40 @@ func (t *trouble) truncateTable() (afterwards func()) {
 // dropTable and clearsnapshot must work on a full disk.
 func (t *trouble) dropTable() (afterwards func()) {
 	h := pick(t.rand, t.tables.all())
+	checkSaved := t.expectSaved(t.victims[0], h)
 	if t.dropped = h; t.disk == faults.Full {
 		t.define(t.tables.drop(h)...)
+		checkSaved()
 		t.victims[0].tool("clearsnapshot", admin.ClearArguments{All: true})
 	} else {
 		_ = t.try(t.tables.drop(h)[0])
 	}
 	return func() {
 		t.define(append(t.tables.drop(h), t.tables.create(h)...)...)
+		if t.disk != faults.Full {
+			checkSaved()
+		}
 		h.empty(t.step(), true)
 		t.checkSchema()
+	}
+}
+
+// expectSaved returns a check that a node still has the SSTables of a table after its DROP, as auto_snapshot promises: in a
+// snapshot, or renamed if that could not be made. It checks nothing unless each node has every row.
+func (t *trouble) expectSaved(n *node, h *history) (check func()) {
+	live, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, h.name+"-*", "*-Data.db"))
+	if must(err); !t.autoSnapshot || len(live) == 0 || !h.hasRows() || len(t.members) > t.copies[firstDC] {
+		return func() {}
+	}
+	return func() {
+		await("the SSTables of a dropped table are saved", func() error {
+			for _, pattern := range []string{"snapshots/dropped-*/*-Data.db", "dropped.*-Data.db"} {
+				if found, _ := filepath.Glob(filepath.Join(filepath.Dir(live[0]), pattern)); len(found) > 0 {
+					return nil
+				}
+			}
+			return faultf(lost, "%v has dropped %s without a snapshot", n, h.name)
+		})
 	}
 }
 

@@ -11,10 +11,12 @@ import (
 // This file has the steps that remove and repair rows.
 
 func (w *week) createKeyspace() {
-	w.define("CREATE KEYSPACE IF NOT EXISTS week WITH " + w.replicationOption())
-	for _, h := range w.tables.all() {
-		w.define(w.tables.create(h)...)
-	}
+	w.besideNamesake(func() {
+		w.define("CREATE KEYSPACE IF NOT EXISTS week WITH " + w.replicationOption())
+		for _, h := range w.tables.all() {
+			w.define(w.tables.create(h)...)
+		}
+	})
 }
 
 // someTables returns one table or all.
@@ -157,4 +159,8 @@ func (w *week) closeWeek() {
 	w.checkSchema()
 	w.repairAll(true)
 	w.checkLocks(w.tables.locks.keys())
+	if w.unrestored {
+		w.check()
+		w.restore()
+	}
 }

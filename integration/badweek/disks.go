@@ -154,7 +154,7 @@ func (w *week) damage() {
 	check := w.expectRefill(n)
 	n.tool("flush", admin.Names{Keyspace: keyspace})
 	w.end(n, syscall.SIGTERM)
-	files, err := filepath.Glob(filepath.Join(n.dir, keyspace, "*", "*-Data.db"))
+	files, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, "*", "*-Data.db"))
 	must(err)
 	if len(files) > 0 {
 		name := pick(w.rand, files)
@@ -192,7 +192,7 @@ func (w *week) damageIndex() {
 	if w.chance(3) {
 		w.bringDown(n)
 	}
-	files, err := filepath.Glob(filepath.Join(n.dir, keyspace, "plain-*", "*-Attached.db"))
+	files, err := filepath.Glob(filepath.Join(n.dir, keyspaceFolder, "plain-*", "*-Attached.db"))
 	must(err)
 	for _, name := range files {
 		if err := w.spoil(name); !errors.Is(err, fs.ErrNotExist) { // a compaction may remove it

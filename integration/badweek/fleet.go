@@ -19,6 +19,7 @@ type programs struct{ current, old string }
 
 // fleet is the machines of one week, in a block of loopback addresses of their own.
 type fleet struct {
+	surroundings
 	programs programs
 	dir      string
 	env      []string
@@ -65,6 +66,7 @@ func (f *fleet) newAddress() string {
 func (f *fleet) newNode(dc, address string) *node {
 	name := fmt.Sprint("n", len(f.made)+1)
 	n := &node{name: name, dir: filepath.Join(f.dir, name), dc: dc, address: address}
+	n.machine.System = f.system
 	f.made = append(f.made, n)
 	return n
 }
@@ -105,7 +107,8 @@ func seeds(nodes ...*node) []string {
 
 // launch starts a node without waiting. Words with "=" are variables, the others are flags.
 func (f *fleet) launch(n *node, words ...string) {
-	program, env, flags := f.programs.current, slices.Clone(f.env), []string{}
+	flags, env := f.folderWords(n)
+	program, env := f.programs.current, append(env, f.env...)
 	if n.old {
 		program = f.programs.old
 	}

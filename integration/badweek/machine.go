@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/faults"
@@ -72,7 +73,7 @@ func (n *node) cutPower(seed uint64) (changed []string) {
 	n.destroy()
 	must(a.Apply())
 	for name, left := range a.Left {
-		if name = name[len(n.dir):]; left == nil {
+		if _, name, _ = strings.Cut(name, "/"+n.name+"/"); left == nil {
 			name += " is gone"
 		}
 		changed = append(changed, name)

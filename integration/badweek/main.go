@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -49,6 +50,11 @@ func main() {
 	var err error
 	if c.programs.current == "" {
 		c.programs.current, err = buildProgram()
+	}
+	for _, name := range []*string{&c.programs.current, &c.programs.old, &c.dir} { // the nodes have another working folder
+		if *name != "" && err == nil {
+			*name, err = filepath.Abs(*name)
+		}
 	}
 	switch {
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -44,13 +45,13 @@ func (n *node) launch(program string, env, flags []string) {
 	must(err)
 	defer out.Close()
 	cmd := exec.Command(program, append([]string{
-		"start", "--data-dir", n.dir, "--dc", n.dc, "--ready-file", n.dir + ".ready",
+		"start", "--dc", n.dc, "--ready-file", n.dir + ".ready",
 		"--listen-address", n.address, "--internode-address", n.address, "--admin-address", n.address,
 	}, flags...)...)
 	fmt.Fprintf(out, "==== %s %s\n", time.Now().UTC().Format(clock), cmd)
 	info, err := out.Stat()
 	must(err)
-	cmd.Stdout, cmd.Stderr, cmd.Env, cmd.SysProcAttr = out, out, env, endWithParent()
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env, cmd.SysProcAttr = filepath.Dir(n.dir), out, out, env, endWithParent()
 	n.wires.close()
 	wires, started := connect(cmd, n.machine)
 	defer started()

@@ -63,6 +63,7 @@ var kinds = []kind{
 	{"latecomer", 1, spare, (*week).latecomer},
 
 	{"fulldisk", 5, calm | sound, (*week).fullDisk},
+	{"noinodes", 2, calm | sound, (*week).noInodes},
 	{"baddisk", 3, calm | sound, (*week).failingDisk},
 	{"stall", 2, calm | sound, (*week).stallingDisk},
 	{"powercut", 5, calm | sound, (*week).powerCut},

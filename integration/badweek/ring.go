@@ -173,7 +173,7 @@ func (w *week) disaster() {
 		}
 		survivor := w.anyNode()
 		w.end(survivor, syscall.SIGTERM)
-		w.command("metadata", "recover", "--yes", "--data-dir", survivor.dir)
+		w.command("metadata", "recover", "--yes", "--data-dir", w.spell(survivor.dir))
 		w.start(survivor)
 		for _, n := range dead {
 			w.settle()
@@ -189,7 +189,7 @@ func (w *week) command(args ...string) {
 	w.note("  helenus %v", args)
 	await("helenus "+args[0], func() error {
 		cmd := exec.Command(w.programs.current, args...)
-		cmd.SysProcAttr = endWithParent()
+		cmd.Dir, cmd.SysProcAttr = w.dir, endWithParent()
 		timer := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
 		defer timer.Stop()
 		if out, err := cmd.CombinedOutput(); err != nil {

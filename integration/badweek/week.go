@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -36,7 +37,13 @@ type week struct {
 	// folders are older copies of the nodes' folders, and backedUp is what the last backup holds.
 	folders  map[*node]string
 	backedUp *backup
-	comments int
+	// unrestored says that the last backup is still to be tried.
+	unrestored bool
+	comments   int
+
+	// crowded says that other operators take steps beside those of the plan, and colleagues waits for them.
+	crowded    bool
+	colleagues sync.WaitGroup
 }
 
 // result is the outcome of a week.
@@ -62,7 +69,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	if p.needsOld() && r.programs.old == "" {
 		return result{fault: faultf(harness, "these steps need -old")}
 	}
-	dir, err := os.MkdirTemp(r.dir, "badweek-")
+	dir, err := os.MkdirTemp(r.dir, "bad week-")
 	if err != nil {
 		return result{fault: faultf(harness, "%v", err)}
 	}
@@ -74,8 +81,8 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	note := func(format string, args ...any) {
 		fmt.Fprintln(diary, time.Now().UTC().Format(clock), fmt.Sprintf(format, args...))
 	}
-	w := newWeek(&fleet{programs: r.programs, dir: dir, note: note}, p[0].seed)
-	if err := w.claimBlock(); err != nil {
+	w := newWeek(&fleet{surroundings: drawSurroundings(p[0].seed, p.needsOld()), programs: r.programs, dir: dir, note: note}, p[0].seed)
+	if err := cmp.Or(w.makeLink(), w.claimBlock()); err != nil {
 		return result{fault: faultf(harness, "%v", err)}
 	}
 	var application sync.WaitGroup
@@ -107,6 +114,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	}
 	w.close()
 	application.Wait()
+	w.colleagues.Wait()
 	w.session.close()
 	w.load.session.close()
 	if res.tally, res.dir = w.load.tally, dir; res.fault == nil {
@@ -146,7 +154,7 @@ func newWeek(f *fleet, seed uint64) *week {
 		fmt.Sprint("HELENUS_HINTED_HANDOFF_ENABLED=", r.IntN(3) > 0),
 		fmt.Sprint("HELENUS_AUTO_REPAIR=", t.grace == longGrace), // with a short grace it would never rest
 	}
-	f.note("%v, gc_grace_seconds %d, read_repair %s", f.env, t.grace, t.readRepair)
+	f.note("%v, gc_grace_seconds %d, read_repair %s, file system %+v", f.env, t.grace, t.readRepair, f.system)
 	l := &load{tables: t, note: f.note, rand: r, session: session{}, fresh: map[*history]int{}}
 	f.launched = func(addresses []string) { l.addresses.Store(&addresses) }
 	f.watch = func() {
@@ -156,7 +164,7 @@ func newWeek(f *fleet, seed uint64) *week {
 	}
 	return &week{
 		fleet: f, tables: t, load: l, session: session{}, commitSync: commitSync, autoSnapshot: autoSnapshot,
-		copies: map[string]int{firstDC: 3}, folders: map[*node]string{},
+		copies: map[string]int{firstDC: 3}, folders: map[*node]string{}, crowded: seed%2 == 1,
 	}
 }
 
@@ -177,8 +185,10 @@ func (w *week) take(number int, s step) {
 	if s.kind.needs&sound != 0 && w.wounded {
 		w.repairAll(true)
 	}
+	finish := w.beside(s)
 	s.kind.run(w)
 	w.settle()
+	finish()
 	w.openBank()
 	w.note("  check")
 	w.load.burst(10)

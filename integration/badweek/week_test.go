@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // The weeks of make test.
@@ -11,6 +13,7 @@ const firstSeed, weeks, steps = 20, 6, 15
 
 // TestWeeks runs a few seeds. make badweek runs hundreds, and with an older version.
 func TestWeeks(t *testing.T) {
+	spareport.NeedAddresses(t)
 	program, err := buildProgram()
 	if err != nil {
 		t.Fatal(err)

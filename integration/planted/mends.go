@@ -24,6 +24,14 @@ type mend struct {
 const log = "cluster/metadata/"
 
 var mends = []mend{
+	{"week: a flush looks for the data folder by its spelling", "flush", "alone:1 restart:1 flush:1 restart:2 flush:1", []edit{
+		{"cluster/paths.go", "\tif o.Dir == \"\" {\n\t\treturn nil", "\tif o != nil {\n\t\treturn nil"},
+		{"storage/engine.go", "dir = path.Clean(dir) //", "_ = dir //"},
+		{"storage/folder/folder.go", "\tif f.OfIndex {\n\t\tabove =", "\tfor d := f.Dir; d != f.root.Dir; {\n\t\td = path.Dir(d)\n\t}\n\tif f.OfIndex {\n\t\tabove ="},
+	}},
+	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "", []edit{
+		{"storage/hooks.go", "\t\t\t\tf.Keep()", "\t\t\t\t_ = f"},
+	}},
 	{"week: a node is known by its address", "swap", "ring:566 swap:251", []edit{
 		{"cluster/messaging/outbox.go", "return o.to == c.host || o.to == [16]byte{}", "return true"},
 		{log + "machine.go", "m.view, m.viewed = m.state.at(m.roll.found), m.state", "m.view, m.viewed = m.state, m.state"},

@@ -18,7 +18,12 @@ const block = 4096
 const opSync = "sync"
 
 // Disk wraps the file system of the operating system. Syncs do not reach the real disk, whose power stays on.
-func (m *Machine) Disk(real vfs.FS) vfs.FS { return &disk{real, m} }
+func (m *Machine) Disk(real vfs.FS) vfs.FS {
+	if m.system.IgnoresCase {
+		return anyCase{&disk{real, m}}
+	}
+	return &disk{real, m}
+}
 
 type disk struct {
 	vfs.FS
@@ -37,6 +42,17 @@ func (m *Machine) take(bytes int64) error {
 	return nil
 }
 
+// takeInode takes what a new file or folder needs, or gives it back if count is -1.
+func (m *Machine) takeInode(count int) error {
+	if m.condition == NoInodes {
+		if count > m.inodes {
+			return syscall.ENOSPC
+		}
+		m.inodes -= count
+	}
+	return m.take(int64(count) * block)
+}
+
 // usage returns the bytes that the content of a file takes, and how many names the file has.
 func usage(info fs.FileInfo, err error) (bytes int64, names int) {
 	if err != nil {
@@ -52,7 +68,7 @@ func (m *Machine) unlink(name string, do func() error) error {
 	if err := do(); err != nil || names != 1 {
 		return err
 	}
-	return m.take(-bytes - block)
+	return errors.Join(m.take(-bytes), m.takeInode(-1))
 }
 
 func (d *disk) Create(name string) (f vfs.File, err error) {
@@ -68,7 +84,7 @@ func (d *disk) Create(name string) (f vfs.File, err error) {
 			}
 			return f.(*file).truncate(0)
 		}
-		if err := d.m.take(block); err != nil {
+		if err := d.m.takeInode(1); err != nil {
 			return err
 		}
 		created, err := d.FS.Create(name)
@@ -119,6 +135,9 @@ func (d *disk) Rename(from, to string) error {
 
 func (d *disk) Link(from, to string) error {
 	return d.m.change("link", to, func() error {
+		if d.m.system.NoLinks {
+			return syscall.EPERM
+		}
 		return d.m.unsynced.move(from, to, true, func() error { return d.FS.Link(from, to) })
 	})
 }
@@ -128,7 +147,7 @@ func (d *disk) MkdirAll(dir string) error {
 		return nil
 	}
 	return d.m.change("mkdir", dir, func() error {
-		if err := d.m.take(block); err != nil {
+		if err := d.m.takeInode(1); err != nil {
 			return err
 		}
 		return d.FS.MkdirAll(dir)
@@ -141,7 +160,7 @@ func (d *disk) RemoveDir(dir string) error {
 			return err
 		}
 		delete(d.m.unsynced.folders, path.Clean(dir))
-		return d.m.take(-block)
+		return d.m.takeInode(-1)
 	})
 }
 
@@ -168,6 +187,8 @@ func (d *disk) Space(dir string) (free, total int64, err error) {
 	defer d.m.mu.Unlock()
 	if d.m.condition == Full {
 		free = d.m.room
+	} else if d.m.condition == NoInodes && d.m.inodes == 0 {
+		free = 0
 	}
 	return free, total, err
 }

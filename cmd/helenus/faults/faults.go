@@ -23,17 +23,23 @@ const (
 	Sound Condition = ""
 	// Full leaves no free block at first. Deleting and shortening files makes room.
 	Full Condition = "full"
+	// NoInodes leaves no inode for a new file or folder at first. Deleting those gives their inodes back.
+	NoInodes Condition = "no inodes"
 	// FailingWrites fails all changes with EIO, and FailingSyncs only syncs. What a failed sync should have written
 	// stays readable, but no later sync saves it from a power cut.
 	FailingWrites Condition = "failing writes"
 	FailingSyncs  Condition = "failing syncs"
 )
 
+// FileSystem says what the file system lacks. It is taken from the first order alone.
+type FileSystem struct{ IgnoresCase, NoLinks bool }
+
 // Order is the state of the machine from now on.
 type Order struct {
 	// Clock is how far the wall clock is ahead of the true time.
-	Clock time.Duration
-	Disk  Condition
+	Clock  time.Duration
+	Disk   Condition
+	System FileSystem
 	// Only limits failing writes and syncs to the files with this text in their names.
 	Only string
 	// Stall is how long changes and syncs wait, from now.

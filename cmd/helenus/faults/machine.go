@@ -18,13 +18,15 @@ import (
 
 // Machine is a wall clock and a disk that obey orders. It is safe for concurrent use.
 type Machine struct {
-	ahead atomic.Int64 // a time.Duration
+	ahead  atomic.Int64 // a time.Duration
+	system FileSystem
 
 	// mu is held during each change of the disk, and guards all below.
 	mu        sync.Mutex
 	condition Condition
 	only      string
 	room      int64 // the free bytes of a full disk
+	inodes    int   // the free inodes of a disk that has run out of them
 	stalled   time.Time
 	fuse      int
 	dead      bool // the fuse has blown or the power is cut
@@ -41,7 +43,7 @@ func FromEnvironment() (*Machine, error) {
 	if err := json.Unmarshal([]byte(text), &first); err != nil {
 		return nil, fmt.Errorf("%s: %w", Variable, err)
 	}
-	m := new(Machine)
+	m := &Machine{system: first.System}
 	if _, err := m.Obey(first); err != nil {
 		return nil, err
 	}
@@ -77,7 +79,7 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.condition != o.Disk {
-		m.condition, m.room = o.Disk, 0
+		m.condition, m.room, m.inodes = o.Disk, 0, 0
 	}
 	m.only, m.stalled, m.fuse = o.Only, time.Now().Add(o.Stall), o.Fuse
 	if o.Cut != 0 {

@@ -1,0 +1,44 @@
+//go:build unix
+
+package faults
+
+import (
+	"io"
+	"os"
+	"path"
+	"strings"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// anyCase is a file system that keeps the case of names but ignores it, as those of macOS and Windows do.
+type anyCase struct{ vfs.FS }
+
+// spelt returns a name as the real disk has it. The elements that do not exist yet stay as they are.
+func spelt(name string) string {
+	name = path.Clean(name)
+	if _, err := os.Lstat(name); err == nil || path.Dir(name) == name {
+		return name
+	}
+	dir, base := spelt(path.Dir(name)), path.Base(name)
+	entries, _ := os.ReadDir(dir) // a missing folder has no other spelling to offer
+	for _, e := range entries {
+		if strings.EqualFold(e.Name(), base) {
+			base = e.Name()
+		}
+	}
+	return path.Join(dir, base)
+}
+
+func (c anyCase) Create(name string) (vfs.File, error)   { return c.FS.Create(spelt(name)) }
+func (c anyCase) Open(name string) (vfs.File, error)     { return c.FS.Open(spelt(name)) }
+func (c anyCase) Remove(name string) error               { return c.FS.Remove(spelt(name)) }
+func (c anyCase) Rename(from, to string) error           { return c.FS.Rename(spelt(from), spelt(to)) }
+func (c anyCase) Link(from, to string) error             { return c.FS.Link(spelt(from), spelt(to)) }
+func (c anyCase) MkdirAll(dir string) error              { return c.FS.MkdirAll(spelt(dir)) }
+func (c anyCase) RemoveDir(dir string) error             { return c.FS.RemoveDir(spelt(dir)) }
+func (c anyCase) List(dir string) ([]string, error)      { return c.FS.List(spelt(dir)) }
+func (c anyCase) Stat(name string) (vfs.Info, error)     { return c.FS.Stat(spelt(name)) }
+func (c anyCase) Space(dir string) (int64, int64, error) { return c.FS.Space(spelt(dir)) }
+func (c anyCase) SyncDir(dir string) error               { return c.FS.SyncDir(spelt(dir)) }
+func (c anyCase) Lock(name string) (io.Closer, error)    { return c.FS.Lock(spelt(name)) }
