@@ -28,7 +28,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -61,6 +61,12 @@ test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, an
 	$(GO) test -tags invariants -timeout 25m -run $(call any-of,$(LONG)) ./... || code=1; \
 	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./ring ./...) || code=1; \
 	exit $$code
+
+test-one-address: ## make test as on a Mac: without root, and with no address but 127.0.0.1 (needs Linux and ip)
+	./integration/oneaddress.sh $(MAKE) --no-print-directory test
+
+platforms: ## a user's day and the tests of storage, for Windows under Wine and for arm64 under qemu (needs Linux, wine, binutils-mingw-w64 and qemu-user)
+	@code=0; for system in windows arm64; do ./integration/platforms/run.sh $$system $(call any-of,$(LONG)) || code=1; done; exit $$code
 
 golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository
 	@test -d ../shared/golden-sstables || { echo "../shared/golden-sstables is missing"; exit 1; }
