@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"math"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
@@ -31,6 +32,11 @@ var gossipVerbs = map[messaging.Verb]bool{
 	messaging.Shutdown: true,
 }
 
+// monitoredVerbs are reported also if no such message has come, because monitoring scripts look for their lines.
+var monitoredVerbs = []messaging.Verb{
+	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.CounterLead, messaging.Hint, messaging.BatchStore, messaging.BatchRemove,
+}
+
 // PoolStats implements admin.Meter. Helenus has no thread pools, so it reports its work under the names of Cassandra's
 // pools.
 func (rep *reporter) PoolStats() admin.PoolStats {
@@ -55,6 +61,11 @@ func (rep *reporter) PoolStats() admin.PoolStats {
 				gossip.Completed += v.Received
 			}
 			s.Verbs = append(s.Verbs, verbWait(&v))
+		}
+	}
+	for _, verb := range monitoredVerbs {
+		if name := verb.String(); !slices.ContainsFunc(s.Verbs, func(w admin.VerbWait) bool { return w.Verb == name }) {
+			s.Verbs = append(s.Verbs, admin.VerbWait{Verb: name})
 		}
 	}
 	compaction := admin.Pool{Name: "CompactionExecutor"}

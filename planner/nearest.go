@@ -48,7 +48,7 @@ func (n *Nearest) checkIndex(t *schema.Table) error {
 // check rejects clauses that cannot be combined with a vector search. Source: SelectStatement, StatementRestrictions.
 func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 	switch w := p.Where; {
-	case w.partitionFilters() || slices.ContainsFunc(w.besideNearest(), w.lacksIndex):
+	case w.partitionFilters() && !w.searchesPartitionKey() || slices.ContainsFunc(w.besideNearest(), w.lacksIndex):
 		return cql.Invalidf("ANN ordering by vector requires all restricted column(s) to be indexed")
 	case w.KeyIN():
 		return cql.Invalidf("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported")
@@ -72,6 +72,12 @@ func (r *Restrictions) besideNearest() []*restriction {
 		list = append(list, r.clustering...)
 	}
 	return slices.DeleteFunc(list, func(x *restriction) bool { return x == nil })
+}
+
+// searchesPartitionKey reports whether storage-attached indexes serve all restrictions of the partition key. Cassandra
+// refuses those beside a vector search, and Helenus answers them.
+func (r *Restrictions) searchesPartitionKey() bool {
+	return !slices.ContainsFunc(r.partition, func(x *restriction) bool { return x != nil && r.attachedTo(x) == nil })
 }
 
 // lacksIndex reports whether a column of x has no index of any kind.

@@ -95,11 +95,30 @@ func (v *variables) inImage() {
 		if setting, ok := strings.CutPrefix(name, "CFG_YAML_"); ok {
 			v.read[name] = true
 			v.set(name, strings.ToLower(setting), os.Getenv(containerPrefix+name))
+		} else if key, ok := strings.CutPrefix(name, "CFG_COMMITLOG_"); ok {
+			v.read[name] = true
+			if err := v.cfg.Archiving.Set(strings.ToLower(key), os.Getenv(containerPrefix+name)); err != nil {
+				v.fail(name, err)
+			}
 		}
 	}
-	for _, name := range []string{"MOUNTED_CONF_DIR", "JMX_PORT_NUMBER", "IGNORE_INITDB_SCRIPTS", "HOST"} { // see imageDefaults
+	for _, name := range []string{"MOUNTED_CONF_DIR", "JMX_PORT_NUMBER", "IGNORE_INITDB_SCRIPTS", "HOST", "CFG_ENV_JMX_PORT"} { // see imageDefaults
 		v.read[name] = true
 	}
+	for _, name := range bitnamiOptions {
+		v.read[name] = true
+	}
+}
+
+// bitnamiOptions are the variables with options for the JVM that Bitnami's image writes into cassandra-env.sh.
+var bitnamiOptions = []string{"CFG_ENV_JVM_OPTS", "CFG_ENV_JVM_EXTRA_OPTS"}
+
+// bitnamiProperties returns the system properties in those variables.
+func bitnamiProperties() (out []string) {
+	for _, name := range bitnamiOptions {
+		out = append(out, optionProperties(containerPrefix+name)...)
+	}
+	return out
 }
 
 // ownHost returns CASSANDRA_HOST if other containers can reach this one by it, and otherwise "auto".

@@ -56,7 +56,11 @@ func cassandraCommand() *cobra.Command {
 		if *pidFile != "" {
 			f.pidFile = *pidFile
 		}
-		defined := append(extraProperties(), *properties...)
+		defined := extraProperties()
+		if f.image {
+			defined = append(defined, bitnamiProperties()...)
+		}
+		defined = append(defined, *properties...)
 		if f.image && isManaged() {
 			defined = append(fileProperties(os.Getenv(containerPrefix+"CONF")), defined...)
 		}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // entryFlag tells the command cassandra that the image's entry point calls it.
@@ -76,7 +77,7 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	}
 	const dataDir = containerPrefix + "DATA_DIR"
 	if held, _ := os.ReadDir(filepath.Join(root, cassandraHome, "data")); len(held) > 0 { // a node must not come back empty
-		if other := cmp.Or(set[dataDir], os.Getenv(dataDir)); other != "" && filepath.Clean(other) != cassandraHome {
+		if other := cmp.Or(set[dataDir], os.Getenv(dataDir)); other != "" && !vfs.Same(vfs.OS{}, other, cassandraHome) {
 			log.Warn(other + " is not used, because " + cassandraHome + " has data")
 			set[dataDir] = ""
 			delete(set, containerPrefix+"ENDPOINT_SNITCH")
@@ -91,7 +92,7 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 func imageDefaults(root string) map[string]string {
 	d := map[string]string{
 		"CASSANDRA_RPC_ADDRESS": "0.0.0.0", "CASSANDRA_LISTEN_ADDRESS": ownHost(), "CASSANDRA_LOG_DIR": cassandraLogs,
-		"HELENUS_INSECURE": "true", "HELENUS_ADMIN_PORT": os.Getenv(containerPrefix + "JMX_PORT_NUMBER"),
+		"HELENUS_INSECURE": "true", "HELENUS_ADMIN_PORT": cmp.Or(os.Getenv(containerPrefix+"JMX_PORT_NUMBER"), os.Getenv(containerPrefix+"CFG_ENV_JMX_PORT")),
 	}
 	if !isYes(os.Getenv(containerPrefix + "IGNORE_INITDB_SCRIPTS")) {
 		d["HELENUS_INIT_DIR"] = "/docker-entrypoint-initdb.d"

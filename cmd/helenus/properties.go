@@ -99,7 +99,7 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
 		case name == "cassandra-pidfile":
 			f.pidFile = value
 		case name == "cassandra.initial_token":
-			f.KeepTokens = slices.Contains(optionProperties("JVM_OPTS"), p) // earlier versions ignored it there, and chose tokens
+			f.KeepTokens = slices.Contains(append(optionProperties("JVM_OPTS"), bitnamiProperties()...), p) // earlier versions ignored it there, and chose tokens
 			count := strconv.Itoa(1 + strings.Count(value, ","))
 			f.properties = append(f.properties, property{name, "num_tokens", count}, property{name, setting, value})
 		case isSetting:

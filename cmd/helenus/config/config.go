@@ -30,6 +30,7 @@ type Config struct {
 	Partitioner               string
 	ListenAddress             string // address for other nodes
 	BroadcastAddress          string // "" means ListenAddress
+	ListenOnBroadcast         bool   // other nodes are accepted at BroadcastAddress too
 	RPCAddress                string // address for clients
 	BroadcastRPCAddress       string // "" means RPCAddress
 	ListenInterface           netInterface

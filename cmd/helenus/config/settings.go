@@ -60,6 +60,7 @@ var settings = slices.Concat([]setting{
 	choice("partitioner", func(c *Config) *string { return &c.Partitioner }, "org.apache.cassandra.dht.",
 		"Murmur3Partitioner", "RandomPartitioner", "ByteOrderedPartitioner"),
 	text("broadcast_address", func(c *Config) *string { return &c.BroadcastAddress }),
+	truth("listen_on_broadcast_address", func(c *Config) *bool { return &c.ListenOnBroadcast }),
 	text("broadcast_rpc_address", func(c *Config) *string { return &c.BroadcastRPCAddress }),
 	number("native_transport_port", func(c *Config) *int { return &c.NativePort }),
 	number("storage_port", func(c *Config) *int { return &c.StoragePort }),
@@ -274,10 +275,12 @@ func number(name string, at func(*Config) *int) setting {
 func choice(name string, at func(*Config) *string, prefix string, words ...string) setting {
 	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
 		w := strings.TrimPrefix(v.Value, prefix)
-		if !slices.Contains(words, w) {
+		// A word counts in any case. The name of a class, which has a prefix, does not.
+		i := slices.IndexFunc(words, func(word string) bool { return word == w || prefix == "" && strings.EqualFold(word, w) })
+		if i < 0 {
 			return fmt.Errorf("expected one of %s, not %q", strings.Join(words, ", "), v.Value)
 		}
-		*at(c) = prefix + w
+		*at(c) = prefix + words[i]
 		return nil
 	}, value: func(c *Config) string { return strings.TrimPrefix(*at(c), prefix) }}
 }

@@ -34,6 +34,8 @@ func TestCSVAsPeopleSaveIt(t *testing.T) {
 	}
 	u.write("in.csv", "1,x,1\n")
 	u.run("COPY k.t (k, more, c) FROM 'in.csv' WITH SKIPCOLS = 'more' AND TTL = 3600", 0, "with columns [k, c]", "1 rows imported")
+	u.write("in.csv", "5,1,\"a\" ,\"b\" \n")
+	u.run("COPY k.t (k, c, a, b) FROM 'in.csv'; SELECT toJson(a), toJson(b) FROM k.t WHERE k = 5", 0, `"a "`, `"b "`)
 	for saved, cause := range map[string]string{
 		strings.Replace(semicolons, "k;", "key;", 1): "Is DELIMITER = ';' missing?",
 		strings.ReplaceAll(text, "é", "\xe9"):        "ENCODING = 'cp1252',  given up without retries (line 2 of in.csv)",

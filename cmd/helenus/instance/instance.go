@@ -217,6 +217,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 			return err
 		}
 	}
+	warnOfStemming(r.Node.Schema(), r.log)
 	life, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	r.tasks.Go(func() { r.obeyHalts(life) })

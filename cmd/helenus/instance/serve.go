@@ -101,15 +101,22 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	}
 	if o.Dir != "" {
 		o.Disks = cluster.DiskOptions{More: cfg.MoreDataDirs, DiskPolicy: cluster.Policy(cfg.DiskPolicy), CommitPolicy: cluster.Policy(cfg.CommitPolicy)}
+		o.Disks.Probe = f.FS == nil
 	}
 	if c := cfg.CDC; c.Enabled && o.Dir == "" {
 		log.Warn("cdc_enabled has no effect: a node in memory captures no changes")
 	} else if c.Enabled {
 		o.Storage.CDC = &cdc.Options{Dir: c.Dir, Space: c.Bytes, Overwrite: !c.BlockWrites}
 	}
+	if err := o.ResolvePaths(); err != nil {
+		return nil, ConfigError{err}
+	}
 	if len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "" || isMember(o) {
 		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
 			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String()) // an invalid one counts as open
+			if cfg.ListenOnBroadcast && at.Addr().IsLoopback() {
+				at = known
+			}
 			warnIfOpen(cfg, at.Addr(), log)
 			b.boundPeers(o.Peers)
 		}
@@ -179,7 +186,15 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 		return nil, ConfigError{err}
 	}
 	p.Listener, err = f.listen(at.String(), "internode-port", "internode-address")
-	return p, err
+	if err != nil || !cfg.ListenOnBroadcast || at.Addr() == own.Addr() || at.Addr().IsUnspecified() {
+		return p, err
+	}
+	second, err := f.listen(own.String(), "internode-port", "internode-address")
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("listen_on_broadcast_address: %w", err), p.Listener.Close())
+	}
+	p.Listener = listenOnBoth(p.Listener, second)
+	return p, nil
 }
 
 // hintOptions converts the hint settings. "No throttle" is 0 in the settings and negative in the options.

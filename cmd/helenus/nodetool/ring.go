@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,10 +23,13 @@ func (c *call) address(host string, port int) string {
 	return host
 }
 
-// load formats a node's load.
+// load formats a node's load. A Cassandra node never has less than a KiB, so monitors do not know the unit "bytes" here.
 func load(bytes int64) string {
 	if bytes == admin.UnknownLoad {
 		return "?"
+	}
+	if bytes < 1<<10 {
+		return strconv.FormatFloat(math.Round(float64(bytes)/(1<<10)*100)/100, 'f', -1, 64) + " KiB"
 	}
 	return size(bytes)
 }

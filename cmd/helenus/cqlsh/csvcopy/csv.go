@@ -151,6 +151,9 @@ func (r *recordReader) readQuoted(rest string) (record, error) {
 			if field.Reset(); r.spaced {
 				cut(" ")
 			}
+		case closed && (rest[0] == ' ' || rest[0] == '\t'): // as in cqlsh, blanks after a closing quote belong to the value
+			field.WriteByte(rest[0])
+			rest = rest[1:]
 		case closed:
 			rec.problem, closed = errors.New("Text follows a closing quote"+r.escapeAdvice(raw.String())), false
 		case r.escape != r.quote && cut(r.escape):
