@@ -187,6 +187,10 @@ func (n *Node) logReplay(stats *storage.Stats) {
 	if stats.Removed > 0 {
 		log.Info("Removed SSTables that were obsolete or unfinished when the node stopped", slog.Int("sstables", stats.Removed))
 	}
+	if len(stats.Doubtful) > 0 {
+		log.Info("Some of those were complete. If you have copied them back with their old file times, copy them again and run nodetool refresh",
+			slog.Any("sstables", stats.Doubtful))
+	}
 	if stats.LogLost {
 		log.Warn("The commit log was emptied although the node was not drained: the writes that it had not flushed are lost here")
 	}

@@ -56,7 +56,7 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 	if !rf.engine.HasFiles() {
 		return nil
 	}
-	tag := fmt.Sprintf("refilled-%d-%s", time.Now().UnixMilli(), t.Name)
+	tag := fmt.Sprintf("refilled-%d-%s", rf.engine.Snapshots().Stamp(time.Now()), t.Name)
 	rf.opts.Log.Warn("This node has rows that the other replicas have deleted and purged. It removes them, and keeps a snapshot",
 		slog.String("table", t.Keyspace+"."+t.Name), slog.String("snapshot", tag))
 	return rf.engine.Snapshots().Take(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -68,10 +69,11 @@ func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) (out []a
 }
 
 // SnapshotSSTables implements admin.Archiver.
-func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err error) {
-	all, err := ops.engine.Snapshots().List()
+func (ops *tableOps) SnapshotSSTables(tag string) (admin.SSTables, error) {
+	out := admin.SSTables{Tables: []admin.TableContent{}}
+	all, err := ops.engine.Snapshots().Tagged(tag)
 	if err != nil {
-		return nil, err
+		return out, err
 	}
 	for _, s := range all {
 		if t := ops.Schema().ByID.At(s.ID); s.Tag != tag || t != nil && t.View != nil {
@@ -79,16 +81,22 @@ func (ops *tableOps) SnapshotSSTables(tag string) (out []admin.SSTable, err erro
 		}
 		list, err := ops.engine.Snapshots().SSTables(&s)
 		if err != nil {
-			return nil, err
+			return out, admin.Failed("snapshot %s of %s.%s is no longer whole: %v", tag, s.Keyspace, s.Table, err)
 		}
+		content := admin.TableContent{TableID: s.ID}
 		for _, x := range list {
-			out = append(out, admin.SSTable{
+			content.SSTables = append(content.SSTables, x.Descriptor.String())
+			out.SSTables = append(out.SSTables, admin.SSTable{
 				Keyspace: s.Keyspace, Table: s.Table, TableID: s.ID, Name: x.Descriptor.String(), Fingerprint: x.Fingerprint, Sizes: x.Sizes,
 			})
 		}
+		out.Tables = append(out.Tables, content)
 	}
 	return out, nil
 }
+
+// HoldSnapshot implements admin.Archiver.
+func (ops *tableOps) HoldSnapshot(tag string, d time.Duration) { ops.engine.Snapshots().Hold(tag, d) }
 
 // HoldTransactions implements admin.Archiver.
 func (ops *tableOps) HoldTransactions(ctx context.Context, h admin.Hold) error {
@@ -104,6 +112,9 @@ func (ops *tableOps) HoldTransactions(ctx context.Context, h admin.Hold) error {
 // OpenSnapshotFile implements admin.Archiver.
 func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int64, error) {
 	f, err := ops.engine.Snapshots().OpenFile(a.Keyspace, a.Table, a.TableID, a.Tag, a.Name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, 0, admin.Failed("snapshot %s of %s.%s has been cleared or has expired, so its backup cannot be continued: make a new one", a.Tag, a.Keyspace, a.Table)
+	}
 	if err != nil {
 		return nil, 0, err
 	}
@@ -157,12 +168,12 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 	case admin.RestoreLook:
 		state.Occupied = ops.engine.Holds(t.ID) && !area.Begun()
 	case admin.RestoreBegin:
-		state.Staged, state.Imported, err = area.Begin()
+		state.Staged, state.Imported, err = area.Begin(ctx)
 	case admin.RestoreImport:
 		err = area.Import(ctx, func() error { return ops.views.refillViews(ctx, t) })
 		ops.replica.Voter().Distrust()
 	case admin.RestoreEnd:
-		err = area.End()
+		err = area.End(ctx)
 	case admin.RestoreTally:
 		var all row.Tally
 		all, err = ops.tally(ctx, t, r.Now, max(r.Latest, row.LastExpiry))

@@ -118,7 +118,7 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 		return err
 	}
 	if r.Kind == "scrub" && !r.NoSnapshot {
-		tag := fmt.Sprintf("pre-scrub-%d", time.Now().UnixMilli())
+		tag := fmt.Sprintf("pre-scrub-%d", ops.engine.Snapshots().Stamp(time.Now()))
 		if err := ops.Snapshot(ctx, tag, false, 0, tables); err != nil {
 			return err
 		}

@@ -117,7 +117,7 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	if found {
 		log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
 		if o := ops.opts.Snapshots; o.Auto {
-			tag := fmt.Sprintf("imported-%d-%s", time.Now().UnixMilli(), t.Name)
+			tag := fmt.Sprintf("imported-%d-%s", ops.engine.Snapshots().Stamp(time.Now()), t.Name)
 			log, err = log.With(slog.String("snapshot", tag)), ops.engine.Snapshots().Take(ctx, tag, ops.snapshotOptions(o.AutoTTL), t.ID)
 		}
 		if err == nil {

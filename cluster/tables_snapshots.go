@@ -37,7 +37,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 	o := ops.opts.Snapshots
 	h := storage.Hooks{Bringing: func(t *schema.Table) { // mark the views as unbuilt first, so that they are rebuilt even after a crash
 		for _, v := range t.Views {
-			ops.views.noteView(e, v.ID, false)
+			ops.views.voidView(e, v.ID)
 		}
 		if err := ops.events.Note(tableevents.Imported, ops.events.Mark(), t.ID); err != nil {
 			ops.opts.Log.Warn("Cannot record an import", slog.Any("reason", err))
@@ -62,9 +62,10 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 				return nil
 			}
 			options := ops.snapshotOptions(o.AutoTTL)
-			tag := fmt.Sprintf("truncated-%d-%s", options.Now.UnixMilli(), t.Name)
+			stamp := e.Snapshots().Stamp(options.Now)
+			tag := fmt.Sprintf("truncated-%d-%s", stamp, t.Name)
 			if dropped {
-				tag = fmt.Sprintf("dropped-%d-%s", options.Now.UnixMilli(), t.Name)
+				tag = fmt.Sprintf("dropped-%d-%s", stamp, t.Name)
 			}
 			err := e.Snapshots().TakeFiles(context.Background(), tag, options, t, files)
 			if !dropped && vfs.IsFull(err) {
@@ -110,7 +111,7 @@ func (ops *tableOps) ListSnapshots() ([]admin.Snapshot, error) {
 
 // adminSnapshot converts a snapshot to its admin form.
 func adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
-	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size}
+	out := admin.Snapshot{Tag: s.Tag, Keyspace: s.Keyspace, Table: s.Table, True: s.Freed, Tables: s.TablesFreed, Size: s.Size, Held: s.Held}
 	if !s.Created.IsZero() {
 		out.Created = s.Created.UnixMilli()
 	}
@@ -122,9 +123,14 @@ func adminSnapshot(s *snapshot.Snapshot) admin.Snapshot {
 
 // ClearSnapshots implements admin.Snapshotter.
 func (ops *tableOps) ClearSnapshots(f func(*admin.Snapshot) bool) error {
+	held := map[string]bool{}
 	return ops.engine.Snapshots().Clear(func(s *snapshot.Snapshot) bool {
-		a := adminSnapshot(s)
-		return f(&a)
+		picked := f(new(adminSnapshot(s)))
+		if picked && s.Held && !held[s.Tag] {
+			held[s.Tag] = true
+			ops.opts.Log.Info("A snapshot is not cleared, because a backup is copying it", slog.String("snapshot", s.Tag))
+		}
+		return picked
 	})
 }
 

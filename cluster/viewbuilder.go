@@ -29,7 +29,12 @@ type viewBuilder struct {
 	// running counts the builds that read their base table now, or wait for their turn to.
 	running atomic.Int32
 
-	mu   sync.Mutex             // guards the maps
+	// noting is held while the record of a view is written. It guards voided, which counts how often a view's record
+	// was taken back, so that a build which began before does not count.
+	noting sync.Mutex
+	voided map[schema.UUID]int
+
+	mu   sync.Mutex             // guards the other maps
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
@@ -37,7 +42,7 @@ type viewBuilder struct {
 }
 
 func newViewBuilder(n *core, px *proxy) *viewBuilder {
-	vb := &viewBuilder{core: n, proxy: px}
+	vb := &viewBuilder{core: n, proxy: px, voided: map[schema.UUID]int{}}
 	vb.slots.resize(n.settings.Get(tuning.ViewBuilders))
 	n.settings.Watch(tuning.ViewBuilders, vb.slots.resize)
 	return vb
@@ -78,6 +83,32 @@ func (vb *viewBuilder) noteView(e *storage.Engine, id schema.UUID, built bool) {
 	}
 	if _, err := e.Apply([]request.Mutation{b.Mutation()}); err != nil {
 		vb.opts.Log.Error("Cannot record which materialized views are built", slog.Any("reason", err))
+	}
+}
+
+// voidView records that a view lacks rows, whatever the builds find that have begun.
+func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
+	vb.noting.Lock()
+	defer vb.noting.Unlock()
+	vb.voided[id]++
+	vb.noteView(e, id, false)
+}
+
+// complete calls build, and records that the view is built. It calls build again if the view was voided meanwhile.
+func (vb *viewBuilder) complete(id schema.UUID, build func() error) error {
+	vb.noting.Lock()
+	defer vb.noting.Unlock()
+	for {
+		voided := vb.voided[id]
+		vb.noting.Unlock()
+		err := build()
+		if vb.noting.Lock(); err != nil {
+			return err
+		}
+		if vb.voided[id] == voided {
+			vb.noteView(vb.engine, id, true)
+			return nil
+		}
 	}
 }
 
@@ -128,8 +159,9 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 	log := vb.opts.Log.With(slog.String("view", t.Keyspace+"."+t.Name))
 	vb.opts.Log.Info("Starting build of view(" + t.Keyspace + "." + t.Name + ")")
 	vb.writeBuildStatus(ctx, statusKey(t), "STARTED")
-	for err, told := vb.fillView(ctx, t), false; err != nil; err = vb.fillView(ctx, t) {
-		if ctx.Err() == nil && !told {
+	fill := func() error { return vb.fillView(ctx, t) }
+	for err, told := vb.complete(t.ID, fill), false; err != nil; err = vb.complete(t.ID, fill) {
+		if ctx.Err() == nil && !told && unlessDropped(err) != nil {
 			told = true
 			log.Error("Cannot build the materialized view: the node tries again until it succeeds", slog.Any("reason", err))
 		}
@@ -137,7 +169,6 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 			return
 		}
 	}
-	vb.noteView(vb.engine, t.ID, true)
 	vb.mu.Lock()
 	if _, known := vb.done[t.ID]; known {
 		vb.done[t.ID] = true
@@ -187,13 +218,13 @@ func (vb *viewBuilder) writeBuildStatus(ctx context.Context, key []byte, status 
 	}
 }
 
-// refillViews rebuilds a table's materialized views after an import, whose rows bypass the write path.
+// refillViews rebuilds a table's materialized views after an import, whose rows bypass the write path. It takes the views that
+// the table has now, because one may have been created and built during the import.
 func (vb *viewBuilder) refillViews(ctx context.Context, t *schema.Table) error {
-	for _, v := range t.Views {
-		if err := vb.engine.BuildView(ctx, v.ID); err != nil {
+	for _, id := range vb.withViews(t.ID)[1:] {
+		if err := vb.complete(id, func() error { return vb.engine.BuildView(ctx, id) }); unlessDropped(err) != nil {
 			return err
 		}
-		vb.noteView(vb.engine, v.ID, true)
 	}
 	return nil
 }
@@ -229,15 +260,14 @@ func (vb *viewBuilder) renewViews(t *schema.Table) error {
 		views = []*schema.Table{t}
 	}
 	for _, v := range views {
-		vb.noteView(vb.engine, v.ID, false) // the truncation syncs this record, so a start finishes the build
+		vb.voidView(vb.engine, v.ID) // the truncation syncs this record, so a start finishes the build
 		err := vb.engine.Truncate(v.ID, nil)
 		if err == nil {
-			err = vb.engine.BuildView(vb.life, v.ID)
+			err = vb.complete(v.ID, func() error { return vb.engine.BuildView(vb.life, v.ID) })
 		}
 		if unlessDropped(err) != nil {
 			return fmt.Errorf("the materialized view %s.%s is not built again: drop and create it: %w", v.Keyspace, v.Name, err)
 		}
-		vb.noteView(vb.engine, v.ID, true)
 	}
 	return nil
 }

@@ -164,13 +164,13 @@ func (e *Engine) assemble() {
 		PurgeLimit: o.Compaction.PurgeLimit, Horizon: o.Compaction.Horizon,
 	})
 	e.transfers = transfer.New(e.root, e.tables, transfer.Host{
-		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, MemoryBytes: e.MemoryBytes,
+		Apply: e.Apply, SyncLog: e.syncLog, Flush: e.Flush, Bringing: e.bringing, UnlessTruncated: e.unlessTruncated, Steady: e.steady, MemoryBytes: e.MemoryBytes,
 		RebuildIndexes: e.rebuildIndexes, Partitioner: o.Partitioner, ColumnIndexSize: o.ColumnIndexSize,
 	})
 	e.views = viewHost{e.tables, e.reader, o.Partitioner.Token, e.route, e.applyDerived}
 	links := compaction.NewLimiter(int64(o.Tuning.Get(tuning.SnapshotLinks)))
 	o.Tuning.Watch(tuning.SnapshotLinks, func(rate int) { links.SetRate(int64(rate)) })
-	e.snapshots = &snapshot.Keeper{Root: e.root, Tables: e.tables, Partitioner: o.Partitioner, Links: links, Flush: e.Flush, Dropped: e.runs.Lacks}
+	e.snapshots = &snapshot.Keeper{Root: e.root, Tables: e.tables, Partitioner: o.Partitioner, Links: links, Flush: e.Flush}
 	e.saver = &savedcache.Saver{Options: o.SavedCaches, Root: e.root, Tables: e.tables, Reader: e.reader, Tuning: o.Tuning, Keys: e.cache, Rows: e.rows}
 }
 

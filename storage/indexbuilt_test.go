@@ -185,12 +185,7 @@ func TestImportCanceledWhileIndexing(t *testing.T) {
 func TestTruncationDuringImport(t *testing.T) {
 	r := newInterrupted(t)
 	errorsOf(t, r.e.Truncate(r.table.ID, nil))
-	r.on(vfs.OpOpen, r.dir+"/nb-", func() error {
-		if r.liveCount() > 0 {
-			return nil
-		}
-		return r.e.Truncate(r.table.ID, nil)
-	})
+	r.on(vfs.OpOpen, r.dir+"/nb-", sync.OnceValue(func() error { return r.e.Truncate(r.table.ID, nil) }))
 	var crashed *vfs.Mem
 	errorsOf(t, r.importing(t.Context(), r.from, sync.OnceFunc(func() { crashed = r.crash() })))
 	r.goOnFrom(crashed)

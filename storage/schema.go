@@ -114,5 +114,5 @@ func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	if e.log != nil && e.log.Failed() { // nothing is written with s, and the next start must still carry out its drops
 		return
 	}
-	e.bg.Report(e.runs.Begin(run, e.before.Tables), "record of the schema's epoch")
+	e.bg.Report(e.runs.Begin(run), "record of the schema's epoch")
 }

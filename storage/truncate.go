@@ -6,7 +6,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -83,8 +82,10 @@ func (e *Engine) discard(list []*table.Store) {
 	e.bg.Report(e.tables.Empty(list, true), "drop of a table")
 	if e.dir != "" {
 		e.tables.DeleteObsolete()
-		dirs := lists.Map(list, func(st *table.Store) string { return st.Dir })
-		folder.RemoveDropped(e.opts.FS, dirs...)
+		for _, st := range list {
+			e.transfers.Abandon(st)
+		}
+		e.root.RemoveDropped(lists.Map(list, func(st *table.Store) string { return st.Dir })...)
 	}
 }
 

@@ -66,6 +66,19 @@ func (e *Engine) lockBases(ms []request.Mutation) (unlock func()) {
 	return lockInOrder(e.bases[:], stripes)
 }
 
+// steady implements transfer.Host.Steady.
+func (e *Engine) steady(st *table.Store, f func() error) error {
+	e.change.Lock()
+	defer e.change.Unlock()
+	if len(st.Schema().Views) > 0 {
+		for i := range e.bases {
+			e.bases[i].Lock()
+			defer e.bases[i].Unlock()
+		}
+	}
+	return f()
+}
+
 // applyDerived implements viewHost.apply.
 func (e *Engine) applyDerived(updates []request.Mutation, then []func()) error {
 	_, _, err := e.apply(updates, viewCheck{})

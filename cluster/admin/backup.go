@@ -15,8 +15,10 @@ import (
 // Archiver is what helenus backup and helenus restore need of a node.
 type Archiver interface {
 	Layout() Layout
-	// SnapshotSSTables lists the SSTables of all tables with a snapshot of this tag, except those of views.
-	SnapshotSSTables(tag string) ([]SSTable, error)
+	// SnapshotSSTables says what each table had when its snapshot with this tag was taken. It leaves out views.
+	SnapshotSSTables(tag string) (SSTables, error)
+	// HoldSnapshot keeps the snapshots with a tag from being cleared for a while; 0 ends that.
+	HoldSnapshot(tag string, d time.Duration)
 	// HoldTransactions returns when the cluster has no transaction under way, and keeps it so until the hold ends.
 	HoldTransactions(ctx context.Context, h Hold) error
 	// OpenSnapshotFile returns a file of a snapshot and its size.
@@ -32,6 +34,7 @@ type Archiver interface {
 var (
 	LayoutVerb           = query("layout", 0, reading(Archiver.Layout))
 	SnapshotSSTablesVerb = query("snapshotsstables", 0, snapshotSSTables)
+	HoldSnapshotVerb     = query("holdsnapshot", 0, holdSnapshot)
 	HoldTransactionsVerb = command("holdtransactions", lasting, holdTransactions)
 	CreateMissingVerb    = command("createmissing", lasting, createMissing)
 	RestoreVerb          = query("restore", logged|lasting, restore)
@@ -94,12 +97,26 @@ type Hold struct {
 	Seconds int `json:"seconds,omitempty"`
 }
 
-// MaxHoldSeconds bounds a Hold.
+// MaxHoldSeconds bounds a Hold and a SnapshotHold.
 const MaxHoldSeconds = 80
 
 // SSTables is the answer to snapshotsstables.
 type SSTables struct {
 	SSTables []SSTable `json:"sstables"`
+	// Tables has each table with such a snapshot, also an empty one. It is nil in the answer of an earlier version.
+	Tables []TableContent `json:"tables"`
+}
+
+// TableContent names the SSTables that a table had on one node at the moment of a snapshot.
+type TableContent struct {
+	TableID  schema.UUID `json:"table_id"`
+	SSTables []string    `json:"sstables,omitempty"`
+}
+
+// SnapshotHold is the arguments of holdsnapshot.
+type SnapshotHold struct {
+	Tag     string `json:"tag"`
+	Seconds int    `json:"seconds,omitempty"`
 }
 
 // SnapshotFile names a file of a snapshot.
@@ -175,8 +192,15 @@ func HashSpans(spans []Span) string {
 }
 
 func snapshotSSTables(_ context.Context, n Archiver, a Tag) (SSTables, error) {
-	list, err := n.SnapshotSSTables(a.Tag)
-	return SSTables{list}, err
+	return n.SnapshotSSTables(a.Tag)
+}
+
+func holdSnapshot(_ context.Context, n Archiver, h SnapshotHold) (Nothing, error) {
+	if h.Tag == "" || h.Seconds < 0 || h.Seconds > MaxHoldSeconds {
+		return Nothing{}, Argument("a hold needs a tag, and lasts at most %d seconds", MaxHoldSeconds)
+	}
+	n.HoldSnapshot(h.Tag, time.Duration(h.Seconds)*time.Second)
+	return Nothing{}, nil
 }
 
 func holdTransactions(ctx context.Context, n Archiver, h Hold) error {

@@ -16,7 +16,7 @@ type Snapshotter interface {
 	Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error
 	// ListSnapshots lists all snapshots, including those of dropped tables.
 	ListSnapshots() ([]Snapshot, error)
-	// ClearSnapshots removes the snapshots that f picks.
+	// ClearSnapshots removes the snapshots that f picks, except those that are held.
 	ClearSnapshots(f func(*Snapshot) bool) error
 }
 
@@ -39,6 +39,8 @@ type Snapshot struct {
 	Size    int64 `json:"size_on_disk"`
 	Created int64 `json:"creation_time"`
 	Expires int64 `json:"expiration_time"` // 0: never
+	// Held says that a backup is copying the snapshot, so that it cannot be cleared.
+	Held bool `json:"held,omitempty"`
 }
 
 // SnapshotArguments are the arguments of snapshot: all keyspaces, some, one table of one (Table), or a list of keyspace.table (List).
@@ -145,8 +147,15 @@ func clearSnapshot(_ context.Context, n Snapshotter, a ClearArguments) error {
 	case a.Tag != "" && a.All:
 		return Argument("Specify only one of snapshot name or --all")
 	}
-	return n.ClearSnapshots(func(s *Snapshot) bool {
-		return (a.All || s.Tag == a.Tag) && (len(a.Keyspaces) == 0 || slices.Contains(a.Keyspaces, s.Keyspace)) &&
+	held := false
+	err := n.ClearSnapshots(func(s *Snapshot) bool {
+		picked := (a.All || s.Tag == a.Tag) && (len(a.Keyspaces) == 0 || slices.Contains(a.Keyspaces, s.Keyspace)) &&
 			(a.OlderThan == 0 || s.Created < a.OlderThan)
+		held = held || picked && s.Held
+		return picked
 	})
+	if err == nil && held && !a.All {
+		return Refused("Snapshot %s is being copied by helenus backup. It can be cleared a minute after that has stopped", a.Tag)
+	}
+	return err
 }

@@ -52,20 +52,25 @@ func Apply(s *Snapshot, c Change) (*Snapshot, error) {
 func (s *Snapshot) Changes() []Change {
 	var all []Change
 	for _, name := range s.KeyspaceNames() {
-		k := s.Keyspaces.At(name)
-		if !k.agreed() {
-			continue
-		}
-		all = append(all, &PutKeyspace{k.Name, k.DurableWrites, k.Replication})
-		if isReplicatedSystem(name) {
-			continue
-		}
-		all = lists.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
-		all = lists.Append(all, k.SortedTables(), func(t *Table) Change { return &PutTable{t} })
-		all = lists.Append(all, k.FunctionsInOrder(), func(f *Function) Change { return &PutFunction{f} })
-		all = lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
+		all = append(all, s.ChangesOf(name)...)
 	}
 	return all
+}
+
+// ChangesOf returns the part of Changes that creates one keyspace.
+func (s *Snapshot) ChangesOf(keyspace string) []Change {
+	k := s.Keyspaces.At(keyspace)
+	if k == nil || !k.agreed() {
+		return nil
+	}
+	all := []Change{&PutKeyspace{k.Name, k.DurableWrites, k.Replication}}
+	if isReplicatedSystem(keyspace) {
+		return all
+	}
+	all = lists.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
+	all = lists.Append(all, k.SortedTables(), func(t *Table) Change { return &PutTable{t} })
+	all = lists.Append(all, k.FunctionsInOrder(), func(f *Function) Change { return &PutFunction{f} })
+	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
 // Restore applies changes to base, the schema of a new node, and returns the result with the given epoch.

@@ -66,13 +66,35 @@ func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
 // Reserve returns like with an unused generation number. It skips numbers whose files a user has put into the folder.
 func (f *Folder) Reserve(like sstable.Descriptor) sstable.Descriptor {
 	for {
-		like.ID = strconv.FormatUint(f.root.Manifest.NextGeneration(f.ID), 10)
+		like.ID = strconv.FormatUint(f.nextGeneration(), 10)
 		if _, err := f.root.FS.Stat(path.Join(f.Dir, like.File(sstable.CompData))); err != nil {
 			break
 		}
 	}
 	f.root.Background.Report(f.root.Manifest.Commit(manifest.Edit(nil).Begun(f.ID, like)), "manifest") // otherwise a start would take its files for a user's
 	return like
+}
+
+func (f *Folder) nextGeneration() uint64 {
+	if !f.OfIndex {
+		return f.root.Manifest.NextGeneration(f.ID)
+	}
+	n := &f.root.indexNumber
+	n.Lock()
+	defer n.Unlock()
+	f.root.Manifest.ReserveUpTo(f.ID, n.highest)
+	n.highest = f.root.Manifest.NextGeneration(f.ID)
+	return n.highest
+}
+
+// noteGeneration keeps new SSTables from taking the number of one that a start has found in the folder.
+func (f *Folder) noteGeneration(generation uint64) {
+	if f.root.Manifest.ReserveUpTo(f.ID, generation); f.OfIndex {
+		n := &f.root.indexNumber
+		n.Lock()
+		defer n.Unlock()
+		n.highest = max(n.highest, generation)
+	}
 }
 
 // Abandon releases the name of an SSTable whose files were removed. If their removal may not be durable, the next start

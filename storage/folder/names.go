@@ -105,7 +105,7 @@ func eachKeyspaceEntry(fsys vfs.FS, root string, f func(ks, name, dir string) er
 			continue
 		}
 		folders, err := fsys.List(path.Join(root, ks))
-		if err != nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the keyspace may have been dropped meanwhile
 			return err
 		}
 		for _, name := range folders {

@@ -142,8 +142,10 @@ func (f *Folder) isForeign(d sstable.Descriptor) bool {
 
 // dropReplaced drops the live SSTables whose files are missing because the operator put others in their
 // place. It also deletes them from live. here lists the SSTables in the folder. Without a sign that this was intended
-// it returns an error, because rows would be lost.
-func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, meant bool, stats *Findings) error {
+// it returns an error, because rows would be lost. The dead SSTables that sweep has spared are no such sign, since a crash
+// leaves them too. After success they belong to the operator.
+func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, spared []sstable.Descriptor,
+	meant bool, stats *Findings) error {
 	var gone []sstable.Descriptor
 	others := false
 	for d := range live {
@@ -153,7 +155,7 @@ func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manif
 	}
 	for d := range here {
 		_, known := live[d]
-		others = others || !known
+		others = others || !known && !slices.Contains(spared, d)
 	}
 	if len(gone) == 0 {
 		return nil
@@ -162,10 +164,17 @@ func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manif
 	_, err := f.root.FS.Stat(mark)
 	marked := err == nil
 	if !others && !marked && !meant && !f.OfIndex && !f.isSnapshot(here) {
+		also := ""
+		if len(spared) > 0 {
+			also = fmt.Sprintf(". The node then takes in %v, which it had given up before: remove them unless you have put them there", spared)
+		}
 		return fmt.Errorf("table %s.%s: %s is missing from %s: restore it from a backup. If it was removed on purpose, "+
-			"create an empty file %s there and start again: %w", t.Keyspace, t.Name, gone[0], f.Dir, mark, commitlog.ErrCorrupt)
+			"create an empty file %s there and start again%s: %w", t.Keyspace, t.Name, gone[0], f.Dir, mark, also, commitlog.ErrCorrupt)
 	}
 	var ed manifest.Edit
+	for _, d := range spared {
+		ed = ed.Forget(f.ID, d)
+	}
 	for _, d := range gone {
 		ed = ed.Remove(f.ID, d).Forget(f.ID, d)
 		delete(live, d)

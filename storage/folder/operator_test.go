@@ -30,7 +30,7 @@ func TestDeadAfterStepBack(t *testing.T) {
 				t.Fatal(err)
 			}
 			root.ended = root.ended.Add(-time.Hour)
-			if here, err := f.sweep(&Findings{}); here[d] != copied || err != nil {
+			if here, _, err := f.sweep(false, &Findings{}); here[d] != copied || err != nil {
 				t.Errorf("copied %t, kept %t, %v", copied, here[d], err)
 			}
 		})

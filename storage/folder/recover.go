@@ -22,14 +22,16 @@ type Findings struct {
 	Replaced []string
 	// Overwritten names the live SSTables whose files have another content now.
 	Overwritten []string
+	// Doubtful names the removed SSTables that were complete. Nothing tells such a leftover from a copy with its old times.
+	Doubtful []string
 }
 
 // Recover cleans the folder of t at a start, and returns its live SSTables. With meant it gives up those that are missing.
 func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[sstable.Descriptor]manifest.Written, error) {
 	live := f.root.Manifest.Entry(f.ID).Live
-	here, err := f.sweep(stats)
+	here, spared, err := f.sweep(!meant, stats)
 	if err == nil {
-		err = f.dropReplaced(t, live, here, meant, stats)
+		err = f.dropReplaced(t, live, here, spared, meant, stats)
 	}
 	if err != nil || len(live) == 0 {
 		return nil, err
@@ -64,20 +66,21 @@ func (f *Folder) CheckEdits(advice string) error {
 }
 
 // sweep deletes the dead and half-written SSTables in the folder. It returns the remaining ones, which are live
-// or belong to the operator.
-func (f *Folder) sweep(stats *Findings) (map[sstable.Descriptor]bool, error) {
+// or belong to the operator. With spare it keeps the complete dead ones if live ones are missing, and returns them too: an
+// operator may have put a snapshot with its old file times in their place.
+func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor]bool, spared []sstable.Descriptor, err error) {
 	names, err := f.root.FS.List(f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	here, tidy := map[sstable.Descriptor]bool{}, true
 	for _, n := range names {
 		if d, _, err := sstable.ParseFile(n); err == nil {
 			here[d] = true
-			f.root.Manifest.ReserveUpTo(f.ID, manifest.GenerationOf(d))
+			f.noteGeneration(manifest.GenerationOf(d))
 			tidy = tidy && f.root.Manifest.IsLive(f.ID, d)
 		} else {
 			tidy = tidy && (n == SnapshotsDir || n == BackupsDir)
@@ -100,14 +103,21 @@ func (f *Folder) sweep(stats *Findings) (map[sstable.Descriptor]bool, error) {
 			f.root.Manifest.Forget(f.ID, d)
 			continue
 		}
+		if _, complete := slices.BinarySearch(names, d.File(sstable.CompTOC)); complete && !begun && !f.OfIndex {
+			if spare && replaced && len(t.Live) > 0 {
+				spared = append(spared, d)
+				continue
+			}
+			stats.Doubtful = append(stats.Doubtful, path.Join(f.Dir, d.String()))
+		}
 		if here[d] {
 			if err := RemoveSSTables(f.root.FS, f.Dir, d); err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			stats.Removed++
 		}
 		f.root.Manifest.Forget(f.ID, d)
 		delete(here, d)
 	}
-	return here, nil
+	return here, spared, nil
 }

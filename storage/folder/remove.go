@@ -37,10 +37,13 @@ func RemoveSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error
 			}
 		}
 	}
-	return errors.Join(append(errs, fsys.SyncDir(dir))...)
+	if err := fsys.SyncDir(dir); !errors.Is(err, fs.ErrNotExist) { // the folder of a dropped table goes once it is empty
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
 }
 
-// removeAllSSTables deletes all SSTables in a folder, and the folder if it is then empty.
+// removeAllSSTables deletes all SSTables in a folder, and the folder if it is then empty. It is for a start, when no folder has users.
 func removeAllSSTables(fsys vfs.FS, dir string) error {
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -57,52 +60,23 @@ func removeAllSSTables(fsys vfs.FS, dir string) error {
 			return err
 		}
 	}
-	RemoveEmpty(fsys, dir)
+	if fsys.RemoveDir(dir) == nil { // it fails unless the folder is empty
+		_ = fsys.SyncDir(path.Dir(dir)) // if a crash restores an empty folder, that does no harm
+	}
 	return nil
 }
 
-// RemoveIndexes deletes the index files in a table's folder, except those in the folders keep.
+// RemoveIndexes deletes the index files in a table's folder, except those in the folders keep, however they are spelled.
 func RemoveIndexes(fsys vfs.FS, dir string, keep []string) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	for _, n := range names {
-		if n[0] == '.' && IsDir(fsys, path.Join(dir, n)) && !slices.Contains(keep, path.Join(dir, n)) {
+		kept := slices.ContainsFunc(keep, func(k string) bool { return strings.EqualFold(k, path.Join(dir, n)) })
+		if n[0] == '.' && IsDir(fsys, path.Join(dir, n)) && !kept {
 			err = errors.Join(err, removeAllSSTables(fsys, path.Join(dir, n)))
 		}
 	}
 	return err
-}
-
-// RemoveEmpty deletes those of the folders that are empty.
-func RemoveEmpty(fsys vfs.FS, dirs ...string) {
-	var parents []string
-	for _, dir := range dirs {
-		if names, err := fsys.List(dir); err == nil && len(names) == 0 && fsys.RemoveDir(dir) == nil {
-			parents = append(parents, path.Dir(dir))
-		}
-	}
-	slices.Sort(parents)
-	for _, dir := range slices.Compact(parents) {
-		_ = fsys.SyncDir(dir) // if a crash restores an empty folder, that does no harm
-	}
-}
-
-// keptFolders are the node's own, which a keyspace of that name shares, in any case if the disk ignores that.
-var keptFolders = []string{"cdc_raw", "commitlog", "hints", "saved_caches"}
-
-// RemoveDropped removes the folders of dropped tables, and then those of their keyspaces, if they are empty.
-func RemoveDropped(fsys vfs.FS, dirs ...string) {
-	RemoveEmpty(fsys, dirs...)
-	var keyspaces []string
-	for _, dir := range dirs {
-		if parent := path.Dir(dir); !slices.Contains(keptFolders, strings.ToLower(path.Base(parent))) {
-			keyspaces = append(keyspaces, parent)
-		}
-	}
-	slices.Sort(keyspaces)
-	for _, dir := range slices.Compact(keyspaces) {
-		_ = fsys.RemoveDir(dir) // it fails unless the folder is empty
-	}
 }

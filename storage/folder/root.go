@@ -5,6 +5,7 @@ package folder
 import (
 	"errors"
 	"path"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/backoff"
@@ -30,6 +31,13 @@ type Root struct {
 	Manifest   *manifest.Manifest // set by Open
 	version    *format.Folder     // set by Open
 	ended      time.Time          // last write of the manifest before Open
+	uses       uses
+	// indexNumber is the highest generation number among the SSTables of all indexes. Indexes with different ids can share
+	// a folder, so none takes a number that another has had.
+	indexNumber struct {
+		sync.Mutex
+		highest uint64
+	}
 }
 
 // Open opens the manifest, or creates it. It steps the folder up if the mode needs that.
@@ -123,7 +131,7 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 			}
 			return removeAllSSTables(fsys, dir)
 		}
-		here, err := r.Folder(id, dir, false).sweep(stats)
+		here, _, err := r.Folder(id, dir, false).sweep(false, stats)
 		if len(here) > 0 {
 			waits(id, dir)
 			waiting[id] = true

@@ -164,27 +164,18 @@ type RunJournal struct {
 	mu      sync.Mutex         // guards the rest
 	run     *Run               // nil before the first record
 	journal *commitlog.Journal // nil before the first record, and after a failure
-	listed  idSet
 	// truncation is written whenever the journal begins anew.
 	truncation Truncation
 }
 
-// Begin records the schema that writes are about to use. listed are its tables, without those that it drops.
-func (j *RunJournal) Begin(r Run, listed idSet) error {
+// Begin records the schema that writes are about to use.
+func (j *RunJournal) Begin(r Run) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.listed = listed
 	r.Flushed = j.run != nil && j.run.Flushed
 	before := j.run
 	j.run = &r
 	return j.write(before)
-}
-
-// Lacks reports whether a table is not in the schema.
-func (j *RunJournal) Lacks(table schema.UUID) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.run != nil && !j.listed.Has(table)
 }
 
 // NoteFlushed records that all writes are in SSTables, and that none follows.

@@ -1,13 +1,16 @@
 package snapshot
 
 import (
+	"regexp"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -28,32 +31,63 @@ type Snapshot struct {
 	Size             int64
 	// Freed is the disk space that removing the snapshot would free, and TablesFreed the part of it used by SSTables.
 	Freed, TablesFreed int64
+	// Held says that a backup is copying the snapshot.
+	Held bool
 
-	dir string
+	dir   string
+	files []string // the data files that the manifest names; nil if it cannot be read
 }
 
 // List returns all snapshots, including those of dropped tables, ordered by tag, keyspace and table.
 func (sn *Keeper) List() ([]Snapshot, error) {
-	all, err := sn.findSnapshots()
+	return sn.Tagged("")
+}
+
+// Tagged is List for one tag.
+func (sn *Keeper) Tagged(tag string) ([]Snapshot, error) {
+	all, err := sn.findSnapshots(tag)
 	return slices.DeleteFunc(all, func(s Snapshot) bool { return s.Created.IsZero() }), err
 }
 
-// Clear removes the snapshots for which pick returns true, including incomplete ones.
+// Clear removes the snapshots for which pick returns true, including incomplete ones, unless they are held. It waits for a
+// snapshot that is being taken, so that it removes all of it or nothing. pick may see a snapshot twice.
 func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
-	all, err := sn.findSnapshots()
+	taken := sn.taken.Load()
+	all, err := sn.findSnapshots("")
 	if err != nil {
 		return err
 	}
-	var errs []error
-	for i := range all {
-		if pick(&all[i]) {
-			errs = append(errs, sn.removeSnapshot(all[i].dir))
-			if sn.Dropped(all[i].ID) {
-				folder.RemoveDropped(sn.Root.FS, path.Dir(path.Dir(all[i].dir)))
-			}
+	tags := map[string][]Snapshot{}
+	for _, s := range all {
+		if pick(&s) && !s.Held {
+			tags[s.Tag] = append(tags[s.Tag], s)
 		}
 	}
-	return errors.Join(errs...)
+	for _, tag := range slices.Sorted(maps.Keys(tags)) {
+		err = errors.Join(err, sn.clearTag(tags[tag], taken, pick))
+	}
+	return err
+}
+
+// clearTag removes the snapshots with one tag that pick wants. found are those that Clear has seen after taken snapshots.
+func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) bool) error {
+	tag := found[0].Tag
+	end, err := sn.tags.Take(sn.Root.Background.Context(), strings.ToLower(tag))
+	if err != nil {
+		return err
+	}
+	defer end()
+	if sn.taken.Load() != taken { // Clear may have seen a part of a snapshot, or an earlier one with this tag
+		if found, err = sn.findSnapshots(tag); err != nil {
+			return err
+		}
+	}
+	for _, s := range found {
+		if pick(&s) && !sn.holds.has(tag) {
+			err = errors.Join(err, sn.removeSnapshot(s.dir))
+		}
+	}
+	return err
 }
 
 // removeSnapshot removes a snapshot's folder, manifest first, and then the parent folders that are empty.
@@ -62,18 +96,19 @@ func (sn *Keeper) removeSnapshot(dir string) error {
 	if err := fsys.Remove(path.Join(dir, snapshotManifest)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := fsys.SyncDir(dir); err != nil {
+	if err := fsys.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // another caller may have cleared it
 		return err
 	}
 	if err := vfs.RemoveAll(fsys, dir); err != nil {
 		return err
 	}
-	folder.RemoveEmpty(fsys, path.Dir(dir))
+	sn.Root.RemoveEmpty(path.Dir(dir))
+	sn.Root.RemoveDropped(path.Dir(path.Dir(dir))) // a table that lives on still uses its folder
 	return nil
 }
 
-// findSnapshots searches the folders of all tables.
-func (sn *Keeper) findSnapshots() ([]Snapshot, error) {
+// findSnapshots searches the folders of all tables for the snapshots with one tag, or for all if only is "".
+func (sn *Keeper) findSnapshots(only string) ([]Snapshot, error) {
 	if sn.Root.Dir == "" {
 		return nil, nil
 	}
@@ -87,10 +122,11 @@ func (sn *Keeper) findSnapshots() ([]Snapshot, error) {
 			return err
 		}
 		for _, tag := range tags {
-			if !folder.IsDir(sn.Root.FS, path.Join(dir, folder.SnapshotsDir, tag)) {
+			if only != "" && tag != only || !folder.IsDir(sn.Root.FS, path.Join(dir, folder.SnapshotsDir, tag)) {
 				continue
 			}
-			s := Snapshot{Tag: tag, Keyspace: ks, Table: table, ID: id, dir: path.Join(dir, folder.SnapshotsDir, tag)}
+			s := Snapshot{Tag: tag, Keyspace: ks, Table: table, ID: id, Held: sn.holds.has(tag), dir: path.Join(dir, folder.SnapshotsDir, tag)}
+			sn.respell(&s, dir)
 			if err := sn.measure(&s, dir); err != nil {
 				if errors.Is(err, fs.ErrNotExist) {
 					continue // removed since it was listed
@@ -105,6 +141,22 @@ func (sn *Keeper) findSnapshots() ([]Snapshot, error) {
 		return cmp.Or(strings.Compare(a.Tag, b.Tag), strings.Compare(a.Keyspace, b.Keyspace), strings.Compare(a.Table, b.Table))
 	})
 	return out, err
+}
+
+// createdIn finds the keyspace in a snapshot's schema file.
+var createdIn = regexp.MustCompile(`(?m)^CREATE (?:TABLE|MATERIALIZED VIEW) (?:IF NOT EXISTS )?"?(\w+)"?\.`)
+
+// respell takes the keyspace of a snapshot from the schema. On a disk that ignores case, a keyspace's folder keeps the spelling
+// of an earlier keyspace. live is the table's folder.
+func (sn *Keeper) respell(s *Snapshot, live string) {
+	if st := sn.Tables.Get(s.ID); st != nil && strings.EqualFold(st.Dir, live) {
+		s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name
+		return
+	}
+	text, _ := vfs.ReadFile(sn.Root.FS, path.Join(s.dir, snapshotSchema), maxSnapshotManifest) // without it the folder's spelling stays
+	if m := createdIn.FindSubmatch(text); m != nil && strings.EqualFold(string(m[1]), s.Keyspace) {
+		s.Keyspace = string(m[1])
+	}
 }
 
 // measure computes the sizes of a snapshot. live is the table's folder.
@@ -148,7 +200,7 @@ func (sn *Keeper) measure(s *Snapshot, live string) error {
 		s.Created = info.ModTime
 		return err
 	}
-	if m.Created != nil {
+	if s.files = m.Files; m.Created != nil {
 		s.Created = *m.Created
 	}
 	if m.Expires != nil {
@@ -166,14 +218,18 @@ type SSTable struct {
 	Sizes map[string]int64
 }
 
-// SSTables lists the SSTables of a snapshot that Snapshots returned.
+// SSTables returns the SSTables that a snapshot had when it was taken, and an error if a file of them is gone.
 func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
-	found, err := sstable.List(sn.Root.FS, s.dir)
-	if err != nil {
-		return nil, err
+	manifest := path.Join(s.dir, snapshotManifest)
+	if s.files == nil {
+		return nil, fmt.Errorf("%s is damaged", manifest)
 	}
-	out := make([]SSTable, len(found))
-	for i, d := range found {
+	out := make([]SSTable, len(s.files))
+	for i, name := range s.files {
+		d, _, err := sstable.ParseFile(name)
+		if err != nil {
+			return nil, err
+		}
 		out[i] = SSTable{Descriptor: d, Sizes: map[string]int64{}}
 		components, err := sstable.Components(sn.Root.FS, s.dir, d)
 		if err != nil {
@@ -198,7 +254,8 @@ func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
 			out[i].Fingerprint = hex.EncodeToString(sum[:12])
 		}
 	}
-	return out, nil
+	_, err := sn.Root.FS.Stat(manifest) // it goes before any other file
+	return out, err
 }
 
 // OpenFile opens a file of a snapshot. The table may have been dropped since.

@@ -7,11 +7,14 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -26,10 +29,14 @@ type Keeper struct {
 	Partitioner token.Partitioner
 	Links       *compaction.Limiter // snapshot_links_per_second
 	Flush       func(ctx context.Context, tables ...schema.UUID) error
-	// Dropped reports whether the schema lacks a table.
-	Dropped func(schema.UUID) bool
 
-	unreadable sync.Map // has the damaged manifests that were logged
+	// tags lets one caller at a time take or clear the snapshots with a tag. Its keys are in lower case, because some file
+	// systems ignore case.
+	tags       background.Turns[string]
+	holds      holds
+	taken      atomic.Int64 // counts the snapshots of tables that were made or have failed
+	stamped    atomic.Int64 // the last result of Stamp
+	unreadable sync.Map     // has the damaged manifests that were logged
 }
 
 // The files of a snapshot besides its SSTables.
@@ -76,7 +83,7 @@ func (e *snapshotExists) Unwrap() error { return ErrExists }
 
 // Take hard-links the live SSTables of some tables into a folder named after the tag, with a manifest and the
 // schema. It fails if one of the tables already has a snapshot with this tag. When it returns nil the snapshot is
-// durable; a crash before leaves nothing that Snapshots would list. It passes over a table that is dropped meanwhile.
+// durable; an error leaves nothing of it. It passes over a table that is dropped meanwhile.
 func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...schema.UUID) error {
 	if sn.Root.Dir == "" {
 		return folder.ErrNoFiles
@@ -84,6 +91,11 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 	if err := folder.CheckName(tag); err != nil {
 		return err
 	}
+	end, err := sn.tags.Take(ctx, strings.ToLower(tag))
+	if err != nil {
+		return err
+	}
+	defer end()
 	for _, id := range tables {
 		st := sn.Tables.Get(id)
 		if st == nil {
@@ -101,18 +113,35 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 			return err
 		}
 	}
+	var made []string
 	for _, id := range tables {
 		st := sn.Tables.GetOrIndex(id)
 		if st == nil {
 			continue
 		}
 		v := st.Acquire()
-		err := sn.takeFiles(ctx, tag, o, v.Layout.Table, v.Files())
-		if v.Release(); err != nil && sn.Tables.Get(id) != nil {
+		if sn.Tables.GetOrIndex(id) == st { // else v may be what the drop has left, and the table would pass for empty
+			made = append(made, path.Join(folder.Dir(sn.Root.Dir, v.Layout.Table), folder.SnapshotsDir, tag))
+			err = sn.takeFiles(ctx, tag, o, v.Layout.Table, v.Files())
+		}
+		if v.Release(); err != nil {
+			for _, dir := range made { // a part must neither pass for the whole nor keep the tag from being used again
+				_ = sn.removeSnapshot(dir) // the first error is the one to tell
+			}
 			return err
 		}
 	}
 	return nil
+}
+
+// Stamp returns a time in Unix milliseconds for the tag of an automatic snapshot. No two calls return the same.
+func (sn *Keeper) Stamp(now time.Time) int64 {
+	for {
+		last := sn.stamped.Load()
+		if next := max(now.UnixMilli(), last+1); sn.stamped.CompareAndSwap(last, next) {
+			return next
+		}
+	}
 }
 
 // TakeFiles makes a snapshot of the given SSTables, which the caller holds. Hooks use it for tables about to be
@@ -124,12 +153,19 @@ func (sn *Keeper) TakeFiles(ctx context.Context, tag string, o Options, t *schem
 	if err := folder.CheckName(tag); err != nil {
 		return err
 	}
+	end, err := sn.tags.Take(ctx, strings.ToLower(tag))
+	if err != nil {
+		return err
+	}
+	defer end()
 	return sn.takeFiles(ctx, tag, o, t, files)
 }
 
 func (sn *Keeper) takeFiles(ctx context.Context, tag string, o Options, t *schema.Table, files []*table.File) error {
 	fsys, parent := sn.Root.FS, folder.Dir(sn.Root.Dir, t)
 	dir := path.Join(parent, folder.SnapshotsDir, tag)
+	defer sn.Root.Use(dir)()
+	defer sn.taken.Add(1)
 	// A folder without a manifest is left over from a crash.
 	if err := vfs.RemoveAll(fsys, dir); err != nil {
 		return err

@@ -18,7 +18,7 @@ func (ts *Set) Empty(list []*Store, gone bool) error {
 			defer s.publishing.Unlock()
 		}
 		if gone {
-			s.gone.Store(true)
+			s.markGone()
 		}
 		fresh[i] = newState(s.Schema())
 		fresh[i].Indexes = emptyIndexes(s.Current().Indexes, s.Schema())
@@ -114,7 +114,7 @@ func (old *emptied) finish(ts *Set) {
 func (ts *Set) DropIndex(s *Store) {
 	s.publishing.Lock()
 	defer s.publishing.Unlock()
-	s.gone.Store(true)
+	s.markGone()
 	ts.gate.Lock()
 	was := s.clear(newState(s.Schema()))
 	ts.gate.Unlock()

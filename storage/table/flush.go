@@ -97,7 +97,7 @@ func (ts *Set) flushOldest(st *Store) error {
 	}
 	m := v.Frozen[0]
 	err := ts.flush(st, m)
-	if err == nil {
+	if err == nil || st.gone.Load() && !slices.Contains(st.Current().Frozen, m) { // a drop takes the folder away
 		st.Metrics.flushes.Add(1)
 		ts.flushes.clearFailure(st)
 		ts.opts.Freed()
@@ -189,7 +189,9 @@ func (ts *Set) writeMemories(st *Store, m *Memtable) ([]*File, error) {
 	files[0], err = ts.writeMemory(st, m)
 	for i, x := range m.ofIndexes {
 		if err == nil && !x.store.gone.Load() {
-			files[i+1], err = ts.writeMemory(x.store, x.Memtable)
+			if files[i+1], err = ts.writeMemory(x.store, x.Memtable); x.store.gone.Load() { // a drop takes the folder away
+				err = nil
+			}
 		}
 	}
 	if err != nil {

@@ -11,12 +11,11 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // obsoleteFiles holds the SSTables that are no longer live and no longer used, until they are deleted.
 type obsoleteFiles struct {
-	fs       vfs.FS
+	root     *folder.Root
 	manifest *manifest.Manifest
 	bg       *background.Group
 	wake     func() // asks for a call of DeleteObsolete
@@ -93,10 +92,10 @@ func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 	}
 	var err error
 	if len(kept) > 0 {
-		err = folder.KeepSSTables(o.fs, dir, kept...)
+		err = folder.KeepSSTables(o.root.FS, dir, kept...)
 	}
 	if err == nil {
-		err = folder.RemoveSSTables(o.fs, dir, tables...)
+		err = folder.RemoveSSTables(o.root.FS, dir, tables...)
 	}
 	if o.bg.Report(err, "removal"); err != nil {
 		return err
@@ -106,10 +105,10 @@ func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 	}
 	if st := files[len(files)-1].store; st.gone.Load() {
 		if st.OfIndex {
-			folder.RemoveEmpty(o.fs, dir)
+			o.root.RemoveEmpty(dir)
 			dir = path.Dir(dir)
 		}
-		folder.RemoveDropped(o.fs, dir)
+		o.root.RemoveDropped(dir) // a table that lives on still uses its folder
 	}
 	return nil
 }

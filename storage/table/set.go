@@ -89,7 +89,7 @@ type Set struct {
 // NewSet returns a set without tables.
 func NewSet(o Options) *Set {
 	ts := &Set{opts: o, root: o.Root, manifest: o.Root.Manifest, bg: o.Root.Background}
-	ts.obsolete = obsoleteFiles{fs: o.Root.FS, manifest: ts.manifest, bg: ts.bg, wake: o.Due}
+	ts.obsolete = obsoleteFiles{root: o.Root, manifest: ts.manifest, bg: ts.bg, wake: o.Due}
 	ts.flushes = flushQueue{bg: ts.bg, writers: o.FlushWriters, flushOldest: ts.flushOldest, idle: sync.Cond{L: &ts.flushes.mu}}
 	ts.stores.Store(&Stores{})
 	ts.indexed.Store(&Stores{})

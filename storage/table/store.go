@@ -34,6 +34,7 @@ type Store struct {
 	// publishing is held while the set of SSTables changes, first in the manifest and then in state.
 	publishing sync.Mutex
 	gone       atomic.Bool // the table was dropped
+	release    func()      // lets the folder be removed
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
 	// busy says that the set lists the store as busy.
 	busy atomic.Bool
@@ -67,11 +68,20 @@ func (ts *Set) NewStore(t *schema.Table) *Store {
 
 // newStoreAt returns an empty store without indexes.
 func (ts *Set) newStoreAt(t *schema.Table, dir string, ofIndex bool) *Store {
-	st := &Store{Folder: ts.root.Folder(t.ID, dir, ofIndex), set: ts}
+	st := &Store{Folder: ts.root.Folder(t.ID, dir, ofIndex), set: ts, release: ts.root.Use(dir)}
 	st.table.Store(t)
 	st.state.Store(newState(t))
 	return st
 }
+
+// markGone says that the table or index was dropped. A later one may have its id and its folder.
+func (st *Store) markGone() {
+	st.gone.Store(true)
+	st.release()
+}
+
+// Gone reports whether the table or index was dropped.
+func (st *Store) Gone() bool { return st.gone.Load() }
 
 // Schema returns the table's current definition.
 func (st *Store) Schema() *schema.Table { return st.table.Load() }

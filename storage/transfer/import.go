@@ -48,19 +48,22 @@ const importDir = "import"
 // readable. After an error nothing was imported, except that a table with views may have some of the rows.
 // Source: org.apache.cassandra.db.SSTableImporter.
 func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string, o ImportOptions) (int, error) {
-	if tr.root.Dir == "" {
-		return 0, folder.ErrNoFiles
+	st, end, err := tr.begin(ctx, id)
+	if err != nil {
+		return 0, err
 	}
+	defer end()
+	return tr.importFolder(ctx, st, dir, o)
+}
+
+// importFolder is ImportFolder for a caller that has begun.
+func (tr *Service) importFolder(ctx context.Context, st *table.Store, dir string, o ImportOptions) (int, error) {
 	fsys := tr.root.FS
 	if info, err := fsys.Stat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.Dir {
 		//lint:ignore ST1005 the text is Cassandra's
 		return 0, fmt.Errorf("Directory %s does not exist", dir)
 	} else if err != nil {
 		return 0, err
-	}
-	st := tr.tables.Get(id)
-	if st == nil {
-		return 0, table.ErrUnknownTable
 	}
 	if disks.IsFolder(fsys, st.Dir, dir) {
 		return 0, fmt.Errorf("%s is the table's own folder: use nodetool refresh to import files from there", dir)
@@ -130,28 +133,52 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 		}
 		list = append(list, w)
 	}
-	if t := st.Schema(); tr.needsRewrite(t) {
-		if err := (&rewriter{service: tr, table: t}).all(ctx, dir, list); err != nil {
-			return 0, fmt.Errorf("update the views: %w", err)
+	// A view may be created, or the first row written, until the SSTables are live. The rows then go through the write path after all.
+	for {
+		truncations, rewritten := st.Truncations(), tr.needsRewrite(st.Schema())
+		if rewritten {
+			if err := (&rewriter{service: tr, table: st.Schema()}).all(ctx, dir, list); err != nil {
+				return 0, fmt.Errorf("update the views: %w", err)
+			}
+		}
+		viewsReady := func() bool { return rewritten && st.Truncations() == truncations || !tr.needsRewrite(st.Schema()) }
+		if err := tr.takeExamined(ctx, st, dir, list, o.Copy, viewsReady); !errors.Is(err, errViewsBehind) {
+			return len(list), err
 		}
 	}
-	return len(list), tr.takeExamined(ctx, st, dir, list, o.Copy)
 }
 
+// errViewsBehind says that a table has rows in its views that the imported ones may replace.
+var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
+
 // takeExamined makes checked tables live and, unless stay is set, removes the originals. If these are in the table's
-// own folder, the same manifest edit marks them as void, so that a crash cannot make them live twice.
-func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool) error {
+// own folder, the same manifest edit marks them as void, so that a crash cannot make them live twice. viewsReady is
+// asked at the last moment; if it says no, nothing is imported and the error wraps errViewsBehind.
+func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
 		void = lists.Append(void, list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
 	}
-	if err := tr.host.Bringing(st.Schema()); err != nil {
-		return err
+	publish := func(added []manifest.Written) error {
+		return tr.host.Steady(st, func() error {
+			if st.Gone() {
+				return table.ErrUnknownTable
+			}
+			if !viewsReady() {
+				return errViewsBehind
+			}
+			if err := tr.host.Bringing(st.Schema()); err != nil {
+				return err
+			}
+			return tr.tables.Exchange(st, nil, added, void)
+		})
 	}
-	err := tr.importTables(ctx, st, dir, list, void)
+	defer tr.root.RemoveDropped(st.Dir) // only if the table is dropped meanwhile
+	defer tr.root.Use(st.Dir)()
+	err := tr.importTables(ctx, st, dir, list, publish)
 	if link := new(os.LinkError); errors.As(err, &link) && !errors.Is(err, fs.ErrNotExist) {
 		// Hard links do not work across volumes, and some file systems have none.
-		err = tr.importCopies(ctx, st, dir, list, void)
+		err = tr.importCopies(ctx, st, dir, list, publish)
 	}
 	if err != nil || stay {
 		return err
@@ -211,7 +238,7 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 }
 
 // importCopies copies tables into a subfolder of the live ones and imports the copies.
-func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string, list []manifest.Written, void []sstable.Descriptor) error {
+func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string, list []manifest.Written, publish func([]manifest.Written) error) error {
 	fsys, to := tr.root.FS, path.Join(st.Dir, importDir)
 	if err := vfs.RemoveAll(fsys, to); err != nil {
 		return err
@@ -235,7 +262,7 @@ func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string
 	if err := fsys.SyncDir(to); err != nil {
 		return err
 	}
-	return tr.importTables(ctx, st, to, list, void)
+	return tr.importTables(ctx, st, to, list, publish)
 }
 
 // copyStep is the number of bytes copied at a time.
@@ -273,9 +300,9 @@ func copyFile(ctx context.Context, fsys vfs.FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// importTables makes checked SSTables from another folder of the volume live under new names, by hard links. For void
-// see table.Set.Exchange.
-func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, void []sstable.Descriptor) error {
+// importTables makes checked SSTables from another folder of the volume live under new names, by hard links.
+// publish makes the links live.
+func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, publish func([]manifest.Written) error) error {
 	if err := st.Make(); err != nil {
 		return err
 	}
@@ -287,6 +314,9 @@ func (tr *Service) importTables(ctx context.Context, st *table.Store, from strin
 		if err := st.Link(from, w.Descriptor, to.Descriptor); err != nil {
 			return errors.Join(err, st.RemoveUnused(added))
 		}
+		if len(st.Current().Attached) > 0 { // here, because publish holds up changes of the schema
+			tr.tables.Prepare(st, to)
+		}
 	}
-	return tr.makeLive(ctx, st, added, func() error { return tr.tables.Exchange(st, nil, added, void) })
+	return tr.makeLive(ctx, st, added, func() error { return publish(added) })
 }

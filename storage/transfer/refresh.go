@@ -22,10 +22,11 @@ type Adoption struct {
 // Refresh imports the SSTables that an operator put into the table's own folder and returns their number. After an
 // error none was imported. Source: nodetool refresh.
 func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) {
-	st, err := tr.find(table)
+	st, end, err := tr.begin(ctx, table)
 	if err != nil {
 		return 0, err
 	}
+	defer end()
 	fresh, err := st.UnknownSSTables()
 	if err == nil {
 		err = st.CheckNames()
@@ -72,7 +73,7 @@ func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 		if len(list) == 0 {
 			continue
 		}
-		if err := tr.takeExamined(context.Background(), st, st.Dir, list, false); err != nil {
+		if err := tr.takeExamined(context.Background(), st, st.Dir, list, false, func() bool { return true }); err != nil {
 			stats.Left = append(stats.Left, fmt.Errorf("%s: %w", st.Dir, err))
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -29,17 +30,17 @@ const (
 // one by one, compaction could purge a tombstone before the rows that it deletes have arrived.
 type Staging struct {
 	service *Service
-	table   schema.UUID
+	store   *table.Store
 	dir     string
 }
 
 // Staging returns the staging area of a job. The files of one attempt are of no use to another one.
-func (tr *Service) Staging(table schema.UUID, job, attempt string) (*Staging, error) {
-	st, err := tr.find(table)
+func (tr *Service) Staging(id schema.UUID, job, attempt string) (*Staging, error) {
+	st, err := tr.find(id)
 	if err = errors.Join(err, folder.CheckName(job), folder.CheckName(attempt)); err != nil {
 		return nil, err
 	}
-	return &Staging{tr, table, path.Join(st.Dir, stagingDir, job, attempt)}, nil
+	return &Staging{tr, st, path.Join(st.Dir, stagingDir, job, attempt)}, nil
 }
 
 func (s *Staging) has(name string) bool {
@@ -51,10 +52,15 @@ func (s *Staging) has(name string) bool {
 func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
 
 // Begin begins or continues the attempt. It returns the files received so far, or that they were imported.
-func (s *Staging) Begin() (files []string, imported bool, err error) {
+func (s *Staging) Begin(ctx context.Context) (files []string, imported bool, err error) {
+	end, err := s.turn(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	defer end()
 	fsys, job := s.service.root.FS, path.Dir(s.dir)
 	marked := s.has(s.dir + importedMark)
-	if marked && s.service.holds(s.table) || s.has(s.dir+noneMark) {
+	if marked && s.service.holds(s.store.ID) || s.has(s.dir+noneMark) {
 		return nil, true, nil
 	}
 	if marked || !s.has(s.dir) {
@@ -69,8 +75,39 @@ func (s *Staging) Begin() (files []string, imported bool, err error) {
 	return slices.DeleteFunc(files, func(name string) bool { return strings.Contains(name, partialMark) }), false, err
 }
 
+// ErrDiscarded says that the files of an attempt are gone.
+var ErrDiscarded = errors.New("the table was truncated, dropped or restored by somebody else meanwhile")
+
+// turn waits until no other import works on the table. The caller must call end.
+func (s *Staging) turn(ctx context.Context) (end func(), err error) {
+	next, err := s.service.imports.Take(ctx, s.store.ID)
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		s.tidy()
+		next()
+	}, nil
+}
+
+// tidy removes what the restore has written after the drop of its table.
+func (s *Staging) tidy() {
+	if tr := s.service; s.store.Gone() && tr.tables.Get(s.store.ID) == nil {
+		tr.Abandon(s.store)
+		tr.root.RemoveDropped(s.store.Dir)
+	}
+}
+
 // Put stores a file of the given size durably. After an error the file is not there.
 func (s *Staging) Put(name string, size int64, r io.Reader) error {
+	defer s.tidy()
+	if err := s.put(name, size, r); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return ErrDiscarded
+}
+
+func (s *Staging) put(name string, size int64, r io.Reader) error {
 	if err := folder.CheckName(name); err != nil {
 		return err
 	}
@@ -95,8 +132,16 @@ func (s *Staging) Put(name string, size int64, r io.Reader) error {
 // Import verifies the SSTables, makes them live, and calls then. It can be repeated after an error or a crash. If an
 // SSTable is damaged, all files are dropped, so that the next attempt receives them again.
 func (s *Staging) Import(ctx context.Context, then func() error) error {
+	end, err := s.turn(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
 	fsys := s.service.root.FS
-	if _, err := s.service.ImportFolder(ctx, s.table, s.dir, ImportOptions{Copy: true, Again: true}); errors.Is(err, sstable.ErrCorrupt) {
+	if !s.has(s.dir) {
+		return ErrDiscarded
+	}
+	if _, err := s.service.importFolder(ctx, s.store, s.dir, ImportOptions{Copy: true, Again: true}); errors.Is(err, sstable.ErrCorrupt) {
 		return errors.Join(err, vfs.RemoveAll(fsys, s.dir))
 	} else if err != nil {
 		return err
@@ -105,7 +150,7 @@ func (s *Staging) Import(ctx context.Context, then func() error) error {
 		return err
 	}
 	mark := noneMark
-	if s.service.holds(s.table) {
+	if s.service.holds(s.store.ID) {
 		mark = importedMark
 	}
 	if err := errors.Join(vfs.WriteFile(fsys, s.dir+mark, nil), fsys.SyncDir(path.Dir(s.dir))); err != nil {
@@ -115,7 +160,12 @@ func (s *Staging) Import(ctx context.Context, then func() error) error {
 }
 
 // End removes what this job and all abandoned ones have left for the table.
-func (s *Staging) End() error {
+func (s *Staging) End(ctx context.Context) error {
+	end, err := s.turn(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
 	if err := vfs.RemoveAll(s.service.root.FS, path.Dir(path.Dir(s.dir))); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -5,9 +5,11 @@ package transfer
 import (
 	"context"
 	"errors"
+	"path"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -15,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // Host is what transfers need of their engine.
@@ -22,10 +25,12 @@ type Host struct {
 	Apply   func([]request.Mutation) (commitlog.Commit, error)
 	SyncLog func() error
 	Flush   func(ctx context.Context, tables ...schema.UUID) error
-	// Bringing is called before a table takes in SSTables from a folder. After an error it takes none.
+	// Bringing is called within Steady, before a table takes in SSTables from a folder. After an error it takes none.
 	Bringing func(*schema.Table) error
 	// UnlessTruncated runs f while no truncation can begin, unless the store has had more than the given truncations.
 	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
+	// Steady runs f while the schema cannot change, no truncation can begin, and no write derives view rows from the store.
+	Steady func(st *table.Store, f func() error) error
 	// RebuildIndexes stops the use of a store's classic indexes until they are built again.
 	RebuildIndexes func(*table.Store)
 	// MemoryBytes returns how much the memtables will need of the disk.
@@ -40,11 +45,13 @@ type Service struct {
 	host   Host
 	root   *folder.Root
 	tables *table.Set
+	// imports lets one import or step of a restore at a time work on a table. They share folders, and could take the same files twice.
+	imports background.Turns[schema.UUID]
 }
 
 // New returns the service for a set of tables.
 func New(root *folder.Root, tables *table.Set, host Host) *Service {
-	return &Service{host, root, tables}
+	return &Service{host: host, root: root, tables: tables}
 }
 
 // find returns the store of a table that has files.
@@ -56,6 +63,22 @@ func (tr *Service) find(id schema.UUID) (*table.Store, error) {
 		return st, nil
 	}
 	return nil, table.ErrUnknownTable
+}
+
+// begin waits until no other import works on a table, and returns its store. After success the caller must call end.
+func (tr *Service) begin(ctx context.Context, id schema.UUID) (st *table.Store, end func(), err error) {
+	if end, err = tr.imports.Take(ctx, id); err != nil {
+		return nil, nil, err
+	}
+	if st, err = tr.find(id); err != nil {
+		end()
+	}
+	return st, end, err
+}
+
+// Abandon removes what restores have collected for a table that is dropped.
+func (tr *Service) Abandon(st *table.Store) {
+	_ = vfs.RemoveAll(tr.root.FS, path.Join(st.Dir, stagingDir)) // it fails if a restore is writing there, which then calls it again
 }
 
 // holds reports whether a table has any data.

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -64,6 +65,9 @@ func Find(ctx context.Context, s Store, name string) (*Manifest, error) {
 
 // Verify reads every byte of a backup. Its error names each SSTable that is missing or damaged.
 func Verify(ctx context.Context, s Store, m *Manifest, jobs int) error {
+	if err := m.account(); err != nil {
+		return err
+	}
 	errs := make([]error, len(m.SSTables))
 	if err := parallel(ctx, jobs, len(errs), func(ctx context.Context, i int) error {
 		errs[i] = m.SSTables[i].verify(ctx, s)
@@ -123,11 +127,11 @@ func Remove(ctx context.Context, s Store, name string) (freed int64, err error) 
 	needed := map[string]bool{}
 	for _, m := range others {
 		for i := range m.SSTables {
-			needed[m.SSTables[i].folder()] = true
+			needed[strings.ToLower(m.SSTables[i].folder())] = true // the store may ignore case
 		}
 	}
 	for key, size := range objects {
-		if ours, _ := path.Match(sstablesFolder+"/*/*-*/*-*-*-*-*/*-*/*", key); !ours || needed[path.Dir(key)] {
+		if ours, _ := path.Match(sstablesFolder+"/*/*-*/*-*-*-*-*/*-*/*", key); !ours || needed[strings.ToLower(path.Dir(key))] {
 			continue
 		}
 		if err := s.Delete(ctx, key); err != nil {

@@ -2,8 +2,10 @@ package backup
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -14,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -26,7 +29,7 @@ type node struct {
 	address string
 }
 
-// askTime is how long a node may take to tell its layout, and agreeTime how long the nodes may take to reach one epoch.
+// askTime is how long a node may take to tell its layout, and agreeTime how long the nodes may take to reach one schema and ring.
 const (
 	askTime   = 30 * time.Second
 	agreeTime = 15 * time.Second
@@ -123,21 +126,66 @@ func (c *Cluster) each(f func(i int, n *node) error) error {
 	return errors.Join(errs...)
 }
 
-// agree waits until all nodes are at the same epoch and no data move.
-func (c *Cluster) agree(ctx context.Context) error {
+// shape has, for each keyspace, a hash of its schema and of the ranges of all nodes.
+type shape map[string][sha256.Size]byte
+
+// same reports whether some keyspaces have not changed. No names mean all keyspaces.
+func (s shape) same(other shape, keyspaces []string) bool {
+	if len(keyspaces) == 0 {
+		return maps.Equal(s, other)
+	}
+	return lists.All(keyspaces, func(name string) bool { return s[name] == other[name] })
+}
+
+// shapeOn returns the shape of the cluster with the schema that one node has.
+func (c *Cluster) shapeOn(n *node) (shape, error) {
+	s, err := decodeSchema(n.Schema)
+	if err != nil {
+		return nil, err
+	}
+	out := shape{}
+	for name := range n.Spans {
+		var b []byte
+		for _, change := range s.ChangesOf(name) {
+			b = schema.AppendChange(b, change)
+		}
+		for _, x := range c.nodes {
+			b = fmt.Appendln(b, admin.HashSpans(x.Spans[name]))
+		}
+		out[name] = sha256.Sum256(b)
+	}
+	return out, nil
+}
+
+// agree waits until no data move, and all nodes have the same schema for some keyspaces, or for all if none are named.
+// Other keyspaces may change all the time.
+func (c *Cluster) agree(ctx context.Context, keyspaces []string) (shape, error) {
 	members := c.layout().Nodes
+	sameMembers := func(n *node) bool {
+		return slices.EqualFunc(members, n.Nodes, func(a, b admin.LayoutNode) bool { return a.Host == b.Host })
+	}
 	for began := time.Now(); ; {
 		if err := c.each(func(_ int, n *node) error { return n.refresh(ctx) }); err != nil {
-			return err
+			return nil, err
 		}
-		if !slices.EqualFunc(members, c.layout().Nodes, func(a, b admin.LayoutNode) bool { return a.Host == b.Host }) {
-			return errors.New("a node has joined or left meanwhile")
+		if !sameMembers(c.nodes[0]) {
+			return nil, errors.New("a node has joined or left meanwhile")
 		}
-		if !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.Moving || n.Epoch != c.layout().Epoch }) {
-			return nil
+		first, err := c.shapeOn(c.nodes[0])
+		if err != nil {
+			return nil, err
+		}
+		if lists.All(c.nodes, func(n *node) bool {
+			if n.Moving || n.Epoch == c.layout().Epoch {
+				return !n.Moving
+			}
+			other, err := c.shapeOn(n)
+			return err == nil && sameMembers(n) && first.same(other, keyspaces)
+		}) {
+			return first, nil
 		}
 		if time.Since(began) > agreeTime {
-			return errors.New("the ring or the schema is changing: try again when nodetool status shows all nodes as UN")
+			return nil, errors.New("the ring or the schema is changing: try again when nodetool status shows all nodes as UN")
 		}
 		_ = backoff.Sleep(ctx, 100*time.Millisecond)
 	}

@@ -40,16 +40,17 @@ type Options struct {
 const (
 	// snapshotTTL is how long the nodes keep the snapshot of a backup that nobody continues.
 	snapshotTTL = 7 * 24 * time.Hour
-	// snapshotTries limits the attempts to take a snapshot without a change of the epoch.
+	// snapshotTries limits the attempts to take a snapshot without a change of its keyspaces or of the ring.
 	snapshotTries = 5
 )
 
 // Create makes a backup, or continues the incomplete one of that name.
 func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, error) {
+	var release func()
 	m, err := load(ctx, s, o.Name)
 	switch {
 	case errors.Is(err, errNoBackup):
-		m, err = begin(ctx, c, s, &o)
+		m, release, err = begin(ctx, c, s, &o)
 	case err != nil:
 	case m.Complete:
 		err = fmt.Errorf("backup %s exists already", o.Name)
@@ -57,13 +58,16 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 		err = fmt.Errorf("backup %s was begun for another cluster", o.Name)
 	case len(o.Keyspaces) > 0 && !slices.Equal(sortedSet(o.Keyspaces), m.Keyspaces):
 		err = fmt.Errorf("backup %s was begun for other keyspaces: %s", o.Name, strings.Join(m.Keyspaces, ", "))
+	default:
+		release = c.hold(ctx, m)
 	}
 	if err != nil {
 		return nil, err
 	}
 	o.Report.printf("Snapshot of %s at epoch %d: %d nodes, %d SSTables, %s", m.Created.Format(time.RFC3339), m.Epoch, len(m.Spans), len(m.SSTables), progressbar.Bytes(m.Size()))
 	o.Report.expect(m.Size())
-	if err := fill(ctx, c, s, m, &o); err != nil {
+	err = fill(ctx, c, s, m, &o)
+	if release(); err != nil {
 		return nil, fmt.Errorf("%w\nThe backup is not complete. Continue it with --name %s", err, m.Name)
 	}
 	if err := errors.Join(s.Delete(ctx, m.key(startedFile)), c.clearSnapshot(ctx, m)); err != nil {
@@ -74,31 +78,34 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// begin takes a snapshot on all nodes at one epoch, and notes its content in the store.
-func begin(ctx context.Context, c *Cluster, s Store, o *Options) (*Manifest, error) {
-	if err := c.agree(ctx); err != nil {
-		return nil, err
-	}
+// begin takes a snapshot on all nodes with the same schema and ring, and notes its content in the store. The nodes hold the
+// snapshot until release is called.
+func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, release func(), err error) {
 	for try := range snapshotTries {
-		m, err := plan(c, o)
-		if err != nil {
-			return nil, err
+		before, err := c.agree(ctx, o.Keyspaces)
+		if err == nil {
+			m, err = plan(c, o)
 		}
+		if err != nil {
+			return nil, nil, err
+		}
+		release = c.hold(ctx, m)
 		err = c.betweenTransactions(ctx, m, try, o.Report, func() error { return c.snapshot(ctx, m) })
-		if lost := c.agree(ctx); lost != nil {
+		if after, lost := c.agree(ctx, m.Keyspaces); lost != nil {
 			err = cmp.Or(err, lost)
-		} else if c.layout().Epoch != m.Epoch || errors.Is(err, errNotHeld) && try < snapshotTries-1 {
+		} else if !before.same(after, m.Keyspaces) || (errors.Is(err, errNotHeld) || errors.Is(err, errLacking)) && try < snapshotTries-1 {
 			err = nil
 		} else if err == nil {
 			if err = putJSON(ctx, s, m.key(startedFile), m); err == nil {
-				return m, nil
+				return m, release, nil
 			}
 		}
+		release()
 		if err := cmp.Or(err, c.clearSnapshot(ctx, m)); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
-	return nil, fmt.Errorf("the schema or the ring changed during each of %d snapshots", snapshotTries)
+	return nil, nil, fmt.Errorf("the schema or the ring changed during each of %d snapshots", snapshotTries)
 }
 
 // plan returns the manifest of a backup at the cluster's epoch, without SSTables.
@@ -107,6 +114,7 @@ func plan(c *Cluster, o *Options) (*Manifest, error) {
 	m := &Manifest{
 		Name: o.Name, ID: strings.ToLower(rand.Text()[:12]), Created: time.Now().UTC(), Cluster: l.Cluster, ClusterID: l.ClusterID,
 		Partitioner: l.Partitioner, Epoch: l.Epoch, Schema: l.Schema, Spans: map[schema.UUID]map[string][]admin.Span{},
+		Inventory:  map[schema.UUID][]admin.TableContent{},
 		LateExpiry: slices.ContainsFunc(c.nodes, func(n *node) bool { return n.LateExpiry }),
 	}
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(l.Spans)), func(name string) bool { return schema.IsSystem(name) && name != authKeyspace })
@@ -144,22 +152,25 @@ func choose(all, wanted []string) ([]string, error) {
 
 // snapshot takes the snapshot and adds its SSTables to the manifest.
 func (c *Cluster) snapshot(ctx context.Context, m *Manifest) error {
+	tables, err := m.tables()
+	if err != nil {
+		return err
+	}
 	lists := make([]admin.SSTables, len(c.nodes))
-	err := c.each(func(i int, n *node) error {
-		if err := n.Call(ctx, admin.SnapshotVerb.Name, admin.SnapshotArguments{Tag: m.tag(), Keyspaces: m.Keyspaces, TTL: int64(snapshotTTL.Seconds())}, nil); err != nil {
-			return err
+	if err := c.each(func(i int, n *node) (err error) {
+		if err = n.Call(ctx, admin.SnapshotVerb.Name, admin.SnapshotArguments{Tag: m.tag(), Keyspaces: m.Keyspaces, TTL: int64(snapshotTTL.Seconds())}, nil); err == nil {
+			lists[i], err = n.inventory(ctx, m, tables)
 		}
-		return n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &lists[i])
-	})
+		return err
+	}); err != nil {
+		return err
+	}
 	for i, list := range lists {
-		for _, x := range list.SSTables {
-			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID) // without a fingerprint it is shared with no other backup
-			m.SSTables = append(m.SSTables, SSTable{SSTable: x, Host: c.nodes[i].Host})
-		}
+		m.add(c.nodes[i].Host, list, tables)
 	}
 	// This order spreads the copying over the nodes.
 	slices.SortStableFunc(m.SSTables, func(a, b SSTable) int { return cmp.Compare(b.size(), a.size()) })
-	return cmp.Or(err, m.check())
+	return cmp.Or(m.check(), m.account())
 }
 
 func (c *Cluster) clearSnapshot(ctx context.Context, m *Manifest) error {
@@ -172,7 +183,7 @@ func (c *Cluster) clearSnapshot(ctx context.Context, m *Manifest) error {
 
 // fill copies the SSTables that the store lacks, and completes the backup.
 func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) error {
-	objects, err := s.List(ctx, sstablesFolder)
+	objects, err := listSSTables(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -204,19 +215,31 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	if err := s.Put(ctx, m.key(schemaFile), int64(text.Len()), text); err != nil {
 		return err
 	}
-	if objects, err = s.List(ctx, sstablesFolder); err != nil {
-		return err
-	}
-	if err := m.checkListed(objects, m.Keyspaces); err != nil {
+	if err := cmp.Or(m.account(), checkListed(ctx, s, m.SSTables)); err != nil {
 		return err
 	}
 	return putJSON(ctx, s, m.key(manifestFile), m)
 }
 
-// checkListed returns an error if a file of the keyspaces is missing from the store's listing or has a wrong size.
-func (m *Manifest) checkListed(objects map[string]int64, keyspaces []string) error {
-	for i := range m.SSTables {
-		if x := &m.SSTables[i]; slices.Contains(keyspaces, x.Keyspace) && !x.listed(objects) {
+// listSSTables returns the sizes of the files of a store's SSTables. The keys are in lower case, because a directory that
+// ignores case lists a folder as it was first spelled.
+func listSSTables(ctx context.Context, s Store) (map[string]int64, error) {
+	objects, err := s.List(ctx, sstablesFolder)
+	folded := make(map[string]int64, len(objects))
+	for key, size := range objects {
+		folded[strings.ToLower(key)] = size
+	}
+	return folded, err
+}
+
+// checkListed returns an error if a file of some SSTables is missing from the store's listing or has a wrong size.
+func checkListed(ctx context.Context, s Store, sstables []SSTable) error {
+	objects, err := listSSTables(ctx, s)
+	if err != nil {
+		return err
+	}
+	for i := range sstables {
+		if x := &sstables[i]; !x.listed(objects) {
 			return fmt.Errorf("%s %w: a file is missing or has the wrong size", x.folder(), errDamaged)
 		}
 	}
@@ -225,7 +248,7 @@ func (m *Manifest) checkListed(objects map[string]int64, keyspaces []string) err
 
 func (s *SSTable) listed(objects map[string]int64) bool {
 	for c, want := range s.Sizes {
-		if size, ok := objects[s.key(c)]; !ok || size != want {
+		if size, ok := objects[strings.ToLower(s.key(c))]; !ok || size != want {
 			return false
 		}
 	}

@@ -10,8 +10,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"sync"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -34,6 +37,29 @@ type delivery struct {
 type receiver struct {
 	node  *node
 	share spans
+	has   *ledger
+}
+
+// ledger lists the files that a node must have when it imports a table.
+type ledger struct {
+	mu    sync.Mutex // guards names while files are sent
+	names []string
+}
+
+// within reports whether a sorted list has all files.
+func (l *ledger) within(staged []string) bool {
+	return lists.All(l.names, func(name string) bool {
+		_, found := slices.BinarySearch(staged, name)
+		return found
+	})
+}
+
+// put sends a file.
+func (d *delivery) put(ctx context.Context, to receiver, name string, size int64, r io.Reader) error {
+	to.has.mu.Lock()
+	to.has.names = append(to.has.names, name)
+	to.has.mu.Unlock()
+	return to.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, to.node), Name: name}, size, r)
 }
 
 // receipt is an empty file that is sent last. A node that has it has its part, or needs none.
@@ -67,7 +93,7 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	}
 	for _, r := range to {
 		if err = d.sendPart(ctx, r); err == nil {
-			err = r.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, r.node), Name: d.receipt()}, 0, http.NoBody)
+			err = d.put(ctx, r, d.receipt(), 0, http.NoBody)
 		}
 		if err != nil {
 			return fmt.Errorf("%s to node %s: %w", path.Join(d.source.dir, d.source.Name), r.node.address, err)
@@ -103,7 +129,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	case !to.share.overlap(first, last):
 		return nil
 	case !dropped && to.share.contain(first, last) && d.owned.contain(first, last):
-		return d.send(ctx, to.node, d.files(), d.reader.Descriptor())
+		return d.send(ctx, to, d.files(), d.reader.Descriptor())
 	}
 	dir, desc := path.Join(d.dir, "part"), sstable.Descriptor{Version: d.reader.Needs().Version(sstable.NB), ID: d.number, Format: "big"}
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -123,7 +149,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	if w.Keys() == 0 {
 		return nil
 	}
-	return d.send(ctx, to.node, dir, desc)
+	return d.send(ctx, to, dir, desc)
 }
 
 // cut writes the partitions of a share, with their tombstones and expiry times.
@@ -149,7 +175,7 @@ func (d *delivery) cut(ctx context.Context, w *sstable.Writer, share spans) erro
 	return err
 }
 
-func (d *delivery) send(ctx context.Context, to *node, dir string, desc sstable.Descriptor) error {
+func (d *delivery) send(ctx context.Context, to receiver, dir string, desc sstable.Descriptor) error {
 	components, err := sstable.Components(vfs.OS{}, dir, desc)
 	if err != nil {
 		return err
@@ -163,7 +189,7 @@ func (d *delivery) send(ctx context.Context, to *node, dir string, desc sstable.
 		}
 		info, err := f.Stat()
 		if err == nil {
-			err = to.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, to), Name: renamed.File(c)}, info.Size(), f)
+			err = d.put(ctx, to, renamed.File(c), info.Size(), f)
 		}
 		f.Close()
 		if err != nil {

@@ -63,6 +63,8 @@ type Manifest struct {
 	// Spans holds the ranges of each node, by keyspace. Rows outside of them are leftovers, which a restore leaves out.
 	Spans    map[schema.UUID]map[string][]admin.Span `json:"spans"`
 	SSTables []SSTable                               `json:"sstables"`
+	// Inventory says what each table had on each node at the moment of the snapshot. Earlier versions have written none.
+	Inventory map[schema.UUID][]admin.TableContent `json:"inventory,omitempty"`
 	// LateExpiry says that data may expire after 2038. Earlier programs would cut that short, so they must refuse the backup.
 	LateExpiry bool `json:"late_expiry,omitempty"`
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -57,7 +58,7 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 }
 
 func (r *restorer) readSchema(ctx context.Context) (err error) {
-	if err = r.cluster.agree(ctx); err == nil {
+	if _, err = r.cluster.agree(ctx, r.Keyspaces); err == nil {
 		r.current, err = decodeSchema(r.cluster.layout().Schema)
 	}
 	return err
@@ -79,7 +80,7 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 	if r.saved, err = decodeSchema(m.Schema); err != nil {
 		return nil, err
 	}
-	if err := r.readSchema(ctx); err != nil {
+	if err := cmp.Or(m.account(), r.readSchema(ctx)); err != nil {
 		return nil, err
 	}
 	for _, name := range r.Keyspaces {
@@ -87,9 +88,6 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 			return nil, admin.Refused("Keyspace %s is being migrated, and its origin would lack these rows: wait for helenus migrate finish", name)
 		}
 		k := r.saved.Keyspaces.At(name)
-		if k == nil {
-			return nil, fmt.Errorf("the manifest has no schema of keyspace %s", name)
-		}
 		more, err := r.missingSchema(k, r.current.Keyspaces.At(name))
 		if err != nil {
 			return nil, err
@@ -99,11 +97,13 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 	if err := r.checkEmpty(ctx); err != nil || r.store == nil {
 		return changes, err
 	}
-	objects, err := r.store.List(ctx, sstablesFolder)
-	if err != nil {
-		return nil, err
-	}
-	return changes, m.checkListed(objects, r.Keyspaces)
+	return changes, checkListed(ctx, r.store, r.sstables())
+}
+
+// sstables returns the SSTables to restore. It finds their keyspace by their table's id, because an earlier version has
+// taken the name from the spelling of a folder.
+func (r *restorer) sstables() []SSTable {
+	return lists.Filter(r.manifest.SSTables, func(x SSTable) bool { return slices.Contains(r.Keyspaces, r.saved.ByID.At(x.TableID).Keyspace) })
 }
 
 func (r *restorer) checkEmpty(ctx context.Context) error {
@@ -132,11 +132,9 @@ func (r *restorer) run(ctx context.Context, changes []schema.Change) error {
 		return err
 	}
 	sstables := map[schema.UUID][]*SSTable{}
-	for i := range r.manifest.SSTables {
-		if x := &r.manifest.SSTables[i]; slices.Contains(r.Keyspaces, x.Keyspace) {
-			sstables[x.TableID] = append(sstables[x.TableID], x)
-			r.Report.expect(x.size())
-		}
+	for _, x := range r.sstables() {
+		sstables[x.TableID] = append(sstables[x.TableID], &x)
+		r.Report.expect(x.size())
 	}
 	r.tables = slices.DeleteFunc(r.tables, func(t *schema.Table) bool { return len(sstables[t.ID]) == 0 })
 	for _, t := range r.tables {
@@ -177,13 +175,14 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 	if err != nil {
 		return err
 	}
+	ledgers := lists.Map(states, func(s admin.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
 	err = parallel(ctx, r.Jobs, len(sstables), func(ctx context.Context, i int) error {
 		d := delivery{restorer: r, table: t, source: sstables[i], number: strconv.Itoa(i + 1)}
 		d.moved = transfer{report: r.Report, size: d.source.size(), passes: 2} // from the store, and to the nodes
 		var to []receiver
 		for j, n := range r.cluster.nodes {
 			if _, has := slices.BinarySearch(states[j].Staged, d.receipt()); !has && !states[j].Imported {
-				to = append(to, receiver{n, shares[j]})
+				to = append(to, receiver{n, shares[j], ledgers[j]})
 			}
 		}
 		err := d.deliver(ctx, to)
@@ -192,12 +191,18 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 		}
 		return err
 	})
+	if err == nil { // a TRUNCATE or another restore may have removed files that a node had taken
+		states, err = r.step(ctx, t, admin.RestoreBegin)
+	}
 	if err != nil {
 		return err
 	}
 	return r.cluster.each(func(i int, n *node) error {
 		if states[i].Imported {
 			return nil
+		}
+		if len(ledgers[i].names) == 0 || !ledgers[i].within(states[i].Staged) {
+			return errors.New("the table was truncated, dropped or restored by somebody else meanwhile")
 		}
 		return n.Call(ctx, admin.RestoreVerb.Name, admin.RestoreStep{RestoreTarget: r.target(t, n), Step: admin.RestoreImport}, nil)
 	})

@@ -1,0 +1,41 @@
+package backup
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/backoff"
+)
+
+// holdTime is how long the nodes keep a snapshot from being cleared after they have last heard of its backup.
+const holdTime = time.Minute
+
+// hold keeps the nodes from clearing the snapshot of a backup until release is called, which may happen more than once.
+// Errors are ignored: an earlier version has no holds, and without a hold a backup can only fail, never lack a file.
+func (c *Cluster) hold(ctx context.Context, m *Manifest) (release func()) {
+	tell := func(n *node, d time.Duration) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime) // a renewal that is given up might follow the release
+		defer cancel()
+		_ = n.Call(ctx, admin.HoldSnapshotVerb.Name, admin.SnapshotHold{Tag: m.tag(), Seconds: int(d.Seconds())}, nil)
+	}
+	running, stop := context.WithCancel(ctx)
+	var held, released sync.WaitGroup
+	for _, n := range c.nodes {
+		held.Add(1)
+		released.Go(func() {
+			tell(n, holdTime)
+			held.Done()
+			for backoff.Sleep(running, holdTime/6) == nil {
+				tell(n, holdTime)
+			}
+			tell(n, 0)
+		})
+	}
+	held.Wait()
+	return func() {
+		stop()
+		released.Wait()
+	}
+}

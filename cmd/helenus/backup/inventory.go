@@ -1,0 +1,122 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// A table without files looks the same whether it is empty or its files are lost. So each node says what each table had
+// at the moment of the snapshot, and a backup, its verification and its restore are checked against that inventory.
+
+// errLacking is wrapped by the error for a snapshot or a backup that does not have all its tables or SSTables.
+var errLacking = errors.New("is incomplete")
+
+// inventory asks a node what the snapshot of a backup has.
+func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Table) (list admin.SSTables, err error) {
+	if err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &list); err != nil || list.Tables != nil {
+		return list, err
+	}
+	// An earlier version lists only the files that it finds. But it removes the manifest of a table's snapshot before the
+	// files, so a snapshot that it still lists now was whole a moment ago.
+	var all admin.Snapshots
+	if err := n.Call(ctx, admin.ListSnapshotsVerb.Name, admin.Nothing{}, &all); err != nil {
+		return list, err
+	}
+	whole, names := map[[2]string]bool{}, map[schema.UUID][]string{}
+	for _, s := range all.Snapshots {
+		if s.Tag == m.tag() {
+			whole[[2]string{strings.ToLower(s.Keyspace), s.Table}] = true // it spells the keyspace as its folder does
+		}
+	}
+	for _, x := range list.SSTables {
+		names[x.TableID] = append(names[x.TableID], x.Name)
+	}
+	for _, t := range tables {
+		if whole[[2]string{strings.ToLower(t.Keyspace), t.Name}] {
+			list.Tables = append(list.Tables, admin.TableContent{TableID: t.ID, SSTables: names[t.ID]})
+		}
+	}
+	return list, nil
+}
+
+// add puts what a node has of some tables into the manifest. The names come from the schema, because the spelling of a
+// folder may be that of a dropped keyspace.
+func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.Table) {
+	byID := map[schema.UUID]*schema.Table{}
+	for _, t := range tables {
+		byID[t.ID] = t
+	}
+	m.Inventory[host] = lists.Filter(list.Tables, func(c admin.TableContent) bool { return byID[c.TableID] != nil })
+	for _, x := range list.SSTables {
+		if t := byID[x.TableID]; t != nil {
+			x.Keyspace, x.Table = t.Keyspace, t.Name
+			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID) // without a fingerprint it is shared with no other backup
+			m.SSTables = append(m.SSTables, SSTable{SSTable: x, Host: host})
+		}
+	}
+}
+
+// tables returns the tables whose rows the backup has.
+func (m *Manifest) tables() (all []*schema.Table, err error) {
+	s, err := decodeSchema(m.Schema)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range m.Keyspaces {
+		k := s.Keyspaces.At(name)
+		if k == nil {
+			return nil, fmt.Errorf("the manifest has no schema of keyspace %s", name)
+		}
+		all = append(all, baseTables(k)...)
+	}
+	return all, nil
+}
+
+// account returns an error unless each SSTable of the backup belongs to one of its tables, and each table has the SSTables
+// that the inventory of each node names. A backup of an earlier version has no inventory.
+func (m *Manifest) account() error {
+	tables, err := m.tables()
+	if err != nil {
+		return err
+	}
+	type place struct{ host, table schema.UUID }
+	known, have, want := map[schema.UUID]bool{}, map[place][]string{}, map[place][]string{}
+	for _, t := range tables {
+		known[t.ID] = true
+	}
+	for i := range m.SSTables {
+		x := &m.SSTables[i]
+		if _, member := m.Spans[x.Host]; !known[x.TableID] || !member {
+			return fmt.Errorf("backup %s %w: %s belongs to none of its tables or nodes", m.Name, errDamaged, x.folder())
+		}
+		have[place{x.Host, x.TableID}] = append(have[place{x.Host, x.TableID}], x.Name)
+	}
+	if m.Inventory == nil {
+		return nil
+	}
+	for host, list := range m.Inventory {
+		for _, c := range list {
+			want[place{host, c.TableID}] = c.SSTables
+		}
+	}
+	for host := range m.Spans {
+		for _, t := range tables {
+			at := place{host, t.ID}
+			if names, told := want[at]; !told {
+				return fmt.Errorf("backup %s %w: the snapshot of node %s lacks table %s.%s", m.Name, errLacking, host, t.Keyspace, t.Name)
+			} else if !slices.Equal(sortedSet(names), sortedSet(have[at])) {
+				return fmt.Errorf("backup %s %w: table %s.%s had the SSTables %v on node %s, and the backup has %v", m.Name, errLacking,
+					t.Keyspace, t.Name, names, host, have[at])
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,38 @@
+package background
+
+import (
+	"context"
+	"sync"
+)
+
+// Turns lets the work on each key run one at a time. The zero value is ready, and it is safe for concurrent use.
+type Turns[K comparable] struct {
+	mu    sync.Mutex // guards taken
+	taken map[K]chan struct{}
+}
+
+// Take waits until no other caller has the turn of a key, or until ctx ends. After success the caller must call end once.
+func (t *Turns[K]) Take(ctx context.Context, key K) (end func(), err error) {
+	t.mu.Lock()
+	for ended := t.taken[key]; ended != nil; ended = t.taken[key] {
+		t.mu.Unlock()
+		select {
+		case <-ended:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		t.mu.Lock()
+	}
+	defer t.mu.Unlock()
+	if t.taken == nil {
+		t.taken = map[K]chan struct{}{}
+	}
+	ended := make(chan struct{})
+	t.taken[key] = ended
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		delete(t.taken, key)
+		close(ended)
+	}, nil
+}

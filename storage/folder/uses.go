@@ -1,0 +1,81 @@
+package folder
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// A path does not say who owns a folder: a new index takes the folder of a dropped one of the same name, and a keyspace's
+// folder outlives its tables. So whoever writes into a folder says so first, and only a folder without users is removed.
+
+// uses counts the users of each folder and of the folders below it. Its keys are in lower case, because some file systems
+// ignore case.
+type uses struct {
+	mu    sync.Mutex // guards count, and is held while a folder is removed
+	count map[string]int
+}
+
+func (u *uses) add(dir string, n int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.count == nil {
+		u.count = map[string]int{}
+	}
+	key := strings.ToLower(dir)
+	for end := len(key); end > 0; end = strings.LastIndexByte(key[:end], '/') {
+		if u.count[key[:end]] += n; u.count[key[:end]] == 0 {
+			delete(u.count, key[:end])
+		}
+	}
+}
+
+// Use keeps a folder, and those above it, from being removed while they are empty. release may be called more than once.
+func (r *Root) Use(dir string) (release func()) {
+	r.uses.add(dir, 1)
+	return sync.OnceFunc(func() { r.uses.add(dir, -1) })
+}
+
+// removeUnused removes a folder that is empty and has no user, and reports whether it did.
+func (r *Root) removeUnused(dir string) bool {
+	r.uses.mu.Lock()
+	defer r.uses.mu.Unlock()
+	if r.uses.count[strings.ToLower(dir)] > 0 {
+		return false
+	}
+	names, err := r.FS.List(dir) // with several data directories, one of them may be empty while another is not
+	return err == nil && len(names) == 0 && r.FS.RemoveDir(dir) == nil
+}
+
+// RemoveEmpty removes those of the folders that are empty and have no user.
+func (r *Root) RemoveEmpty(dirs ...string) {
+	var parents []string
+	for _, dir := range dirs {
+		if r.removeUnused(dir) {
+			parents = append(parents, path.Dir(dir))
+		}
+	}
+	slices.Sort(parents)
+	for _, dir := range slices.Compact(parents) {
+		_ = r.FS.SyncDir(dir) // if a crash restores an empty folder, that does no harm
+	}
+}
+
+// keptFolders are the node's own, which a keyspace of that name shares.
+var keptFolders = []string{"cdc_raw", "commitlog", "hints", "saved_caches"}
+
+// RemoveDropped is RemoveEmpty for the folders of tables, and then for those of their keyspaces.
+func (r *Root) RemoveDropped(dirs ...string) {
+	r.RemoveEmpty(dirs...)
+	var keyspaces []string
+	for _, dir := range dirs {
+		if parent := path.Dir(dir); !slices.Contains(keptFolders, strings.ToLower(path.Base(parent))) {
+			keyspaces = append(keyspaces, parent)
+		}
+	}
+	slices.Sort(keyspaces)
+	for _, dir := range slices.Compact(keyspaces) {
+		r.removeUnused(dir)
+	}
+}
