@@ -79,7 +79,8 @@ func (h *Host) Crash() {
 			c.from.AfterFunc(h.world.delay(), func() { c.end(nil, messaging.ErrLost) })
 		}
 	}
-	h.disk = h.disk.CrashClone(h.world.rand)
+	// The clone draws once for each unsynced change, and background work decides how many there are. So it gets a source of its own.
+	h.disk = h.disk.CrashClone(rand.New(rand.NewPCG(h.world.rand.Uint64(), 0)))
 	h.life++
 	h.up = false
 }
