@@ -35,10 +35,36 @@ const keepRecord = 1 << 20
 // they are durable. After an error nothing was applied. Counter mutations go through ApplyCounter.
 //
 // Deviation: tables of keyspaces with durable_writes = false are logged too.
-func (e *Engine) Apply(ms []request.Mutation) (Commit, error) {
-	commit, viewed, err := e.apply(ms, viewCheck{refuse: true})
+func (e *Engine) Apply(ms []request.Mutation) (Commit, error) { return e.write(ms, newWrite) }
+
+// ApplyDecided is Apply for a write that can no longer be taken back, such as the commit of a transaction or a hint. Refusing it
+// would block whatever waits for it, so it is spared the limits of Check, and it may use the reserve of change data capture.
+// A row whose key would be too long in a view is left out of that view. It still fails while the node can write nothing.
+func (e *Engine) ApplyDecided(ms []request.Mutation) (Commit, error) {
+	return e.write(ms, decidedWrite)
+}
+
+// Check returns the error that Apply would return for mutations whatever the node holds: they are too large, or a value is
+// too long for the key of a view. It reads no rows.
+func (e *Engine) Check(ms []request.Mutation) error {
+	if err := e.checkSizes(ms); err != nil {
+		return err
+	}
+	return e.checkViewKeys(ms)
+}
+
+// writeKind says whether a write may be refused for what it holds.
+type writeKind uint8
+
+const (
+	newWrite     writeKind = iota // of Apply
+	decidedWrite                  // of ApplyDecided, or derived from a write that has passed Check
+)
+
+func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
+	commit, viewed, err := e.apply(ms, kind, viewCheck{refuse: true})
 	if viewed {
-		return e.applyWithViews(ms)
+		return e.applyWithViews(ms, kind)
 	}
 	return commit, err
 }
@@ -53,7 +79,7 @@ type viewCheck struct {
 }
 
 // apply writes ms as one record. If a table's state is not what views expects, nothing is written and changed is true.
-func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, changed bool, err error) {
+func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (commit Commit, changed bool, err error) {
 	if !e.taking.Load() {
 		return Commit{}, false, e.notTaking()
 	}
@@ -64,7 +90,7 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 	}
 	var captured []byte
 	if e.changes != nil {
-		if captured, err = e.capture(ms); err != nil {
+		if captured, err = e.capture(ms, kind); err != nil {
 			return Commit{}, false, err
 		}
 	}
@@ -94,9 +120,9 @@ func (e *Engine) apply(ms []request.Mutation, views viewCheck) (commit Commit, c
 	sc := e.pool.Get().(*scratch)
 	var seq uint64
 	if captured == nil {
-		seq, commit, err = e.append(ms, sc)
+		seq, commit, err = e.append(ms, kind, sc)
 	} else {
-		seq, commit, err = e.appendCaptured(ms, sc, captured)
+		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
 		seq, err = e.log.LastSequence()+1, nil // it keeps no earlier record in the log
@@ -130,25 +156,38 @@ func unknownTable(t *schema.Table) error {
 	return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, ErrUnknownTable)
 }
 
-// append writes mutations to the commit log.
-func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, error) {
+// checkSizes returns an error if a mutation exceeds max_mutation_size, or if all together do not fit into a commit log segment.
+func (e *Engine) checkSizes(ms []request.Mutation) error {
 	total := 0
 	for i := range ms {
 		size := request.EncodedSize(ms[i : i+1])
 		if size > e.opts.MaxMutation {
-			return 0, Commit{}, e.opts.tooLarge(ms[i:i+1], size)
+			return e.opts.tooLarge(ms[i:i+1], size)
 		}
 		total += size
+	}
+	if e.log != nil && total > e.log.MaxRecord() {
+		return e.opts.tooLarge(ms, total)
+	}
+	return nil
+}
+
+// append writes mutations to the commit log.
+func (e *Engine) append(ms []request.Mutation, kind writeKind, sc *scratch) (uint64, Commit, error) {
+	if kind == newWrite {
+		if err := e.checkSizes(ms); err != nil {
+			return 0, Commit{}, err
+		}
 	}
 	if e.log == nil {
 		return 0, Commit{}, nil
 	}
 	var tail []byte
 	sc.record, tail = request.EncodeInTwo(sc.record[:0], ms)
-	seq, commit, err := e.log.Append(sc.record, tail)
+	seq, commit, err := e.log.AppendLarge(sc.record, tail)
 	switch {
 	case errors.Is(err, commitlog.ErrTooLarge):
-		err = e.opts.tooLarge(ms, total)
+		err = e.opts.tooLarge(ms, request.EncodedSize(ms))
 	case vfs.IsFull(err):
 		err = errDiskFull // report it before the maintenance loop notices
 	}
@@ -177,12 +216,12 @@ func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 		ms[0].Table.Keyspace, keys)
 }
 
-// applyMakingRoom is Apply, but flushes instead of being refused for lack of memory.
+// applyMakingRoom is ApplyDecided, but flushes instead of being refused for lack of memory.
 func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
-	_, err := e.Apply(ms)
+	_, err := e.ApplyDecided(ms)
 	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {
 		if err = e.Flush(ctx); err == nil {
-			_, err = e.Apply(ms)
+			_, err = e.ApplyDecided(ms)
 		}
 	}
 	return err

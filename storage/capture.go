@@ -36,18 +36,21 @@ func (e *Engine) openChanges() (err error) {
 }
 
 // capture returns what the log of changes needs of some mutations, or the reason to refuse them.
-func (e *Engine) capture(ms []request.Mutation) ([]byte, error) {
+func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) {
 	body, err := cdc.Encode(ms)
 	if body == nil {
 		return nil, err
+	}
+	if kind == decidedWrite {
+		return body, e.changes.AdmitDecided()
 	}
 	return body, e.changes.Admit()
 }
 
 // appendCaptured is append for mutations with captured changes.
-func (e *Engine) appendCaptured(ms []request.Mutation, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
+func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
 	err = e.changes.Add(body, func() (uint64, error) {
-		seq, commit, err = e.append(ms, sc)
+		seq, commit, err = e.append(ms, kind, sc)
 		return seq, err
 	})
 	return seq, commit, err

@@ -121,9 +121,7 @@ func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutat
 		if order >= 0 {
 			c.After = is
 		}
-		if err := d.row(views, c, over); err != nil {
-			return err
-		}
+		d.row(views, c, over)
 		if err := d.applyPending(ms[0].Token, maxDerived); err != nil {
 			return err
 		}
@@ -141,7 +139,7 @@ func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutat
 }
 
 // row computes the view updates for a changed row, after finding the deletions that cover it.
-func (d *deriver) row(views []*materialized.View, c materialized.Change, over deletions) error {
+func (d *deriver) row(views []*materialized.View, c materialized.Change, over deletions) {
 	c.Deleted = over.partition
 	if c.After != nil {
 		c.Deleted = c.Deleted.Max(c.After.Deletion)
@@ -150,15 +148,11 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 	n := len(d.changes)
 	for _, v := range views {
-		var err error
-		if d.changes, err = v.Append(d.changes, &d.builder, &c); err != nil {
-			return err
-		}
+		d.changes = v.Append(d.changes, &d.builder, &c)
 	}
 	for _, m := range d.changes[n:] {
 		d.bytes += len(m.Key) + len(m.Data)
 	}
-	return nil
 }
 
 // applyPending routes the collected updates of a base partition if they exceed above bytes, and writes them if they are too

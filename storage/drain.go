@@ -2,13 +2,13 @@ package storage
 
 import "context"
 
-// errDrained is the error of writes after Drain.
-var errDrained = overloaded("the node was drained: it accepts no writes until it is restarted")
+// ErrDrained is the error of writes after Drain.
+var ErrDrained = overloaded("the node was drained: it accepts no writes until it is restarted")
 
 // notTaking returns the reason why writes are refused.
 func (e *Engine) notTaking() error {
 	if e.ready.Load() {
-		return errDrained
+		return ErrDrained
 	}
 	return ErrNotReplayed
 }

@@ -195,7 +195,7 @@ func TestDrain(t *testing.T) {
 		wg.Go(func() {
 			for i := 0; ; i++ {
 				if _, err := e.Apply([]request.Mutation{kv(table, w, i, i, 1)}); err != nil {
-					if !errors.Is(err, errDrained) {
+					if !errors.Is(err, ErrDrained) {
 						t.Error(err)
 					}
 					return

@@ -1,14 +1,17 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/materialized"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -29,7 +32,15 @@ func (e *Engine) route(base token.Token, changes []request.Mutation) ([]request.
 // applyWithViews implements Apply for mutations of tables with materialized views. It locks their partitions, so that
 // no other such write intervenes between reading the old rows and writing. Source:
 // org.apache.cassandra.db.Keyspace.applyInternal, db.view.TableViews.
-func (e *Engine) applyWithViews(ms []request.Mutation) (Commit, error) {
+func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, error) {
+	// View updates may be written ahead of the base rows, so the write is judged before any is derived.
+	if kind == newWrite {
+		if err := e.Check(ms); err != nil {
+			return Commit{}, err
+		}
+	} else if err := e.checkViewKeys(ms); err != nil {
+		e.opts.Log.Warn(leftOutOfView, slog.String("table", ms[0].Table.Keyspace+"."+ms[0].Table.Name), slog.Any("reason", err))
+	}
 	var (
 		d      deriver
 		commit Commit
@@ -43,7 +54,7 @@ func (e *Engine) applyWithViews(ms []request.Mutation) (Commit, error) {
 			if err = d.derive(ms); err != nil {
 				return
 			}
-			commit, again, err = e.apply(append(slices.Clip(ms), d.out...), viewCheck{seen: d.seen})
+			commit, again, err = e.apply(append(slices.Clip(ms), d.out...), decidedWrite, viewCheck{seen: d.seen})
 		}
 	}()
 	// A power cut may take the write back until its sync, and a view on another node would keep its part.
@@ -53,6 +64,37 @@ func (e *Engine) applyWithViews(ms []request.Mutation) (Commit, error) {
 		}
 	}
 	return commit, err
+}
+
+const leftOutOfView = "A row is left out of a materialized view, because a value is too long for the view's key"
+
+// checkViewKeys returns an error if a row that the mutations write would have too long a key in a view.
+func (e *Engine) checkViewKeys(ms []request.Mutation) error {
+	for i := range ms {
+		m := &ms[i]
+		if len(m.Key)+len(m.Data) < materialized.MaxKey/2 { // the key is made of these bytes, and of a few for each column
+			continue
+		}
+		st := e.tables.Get(m.Table.ID)
+		if st == nil {
+			continue
+		}
+		base, now := st.Schema(), e.opts.now().Unix()
+		for _, t := range base.Views {
+			var r row.Row
+			var tooLong error
+			view := materialized.New(base, t, e.opts.Partitioner.Token)
+			err := m.EachRow(&r, func(clustering []byte) {
+				if clustering != nil && tooLong == nil {
+					tooLong = view.CheckKey(m.Key, &r, now)
+				}
+			})
+			if err := cmp.Or(err, tooLong); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // lockBases locks the base partitions that have views.
@@ -81,7 +123,7 @@ func (e *Engine) steady(st *table.Store, f func() error) error {
 
 // applyDerived implements viewHost.apply.
 func (e *Engine) applyDerived(updates []request.Mutation, then []func()) error {
-	_, _, err := e.apply(updates, viewCheck{})
+	_, _, err := e.apply(updates, decidedWrite, viewCheck{})
 	for _, f := range then {
 		f()
 	}
@@ -121,12 +163,14 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 	d.apply = func(updates []request.Mutation, then []func()) error { // v has rows that a truncation may have deleted since
 		return e.unlessTruncated(st, truncations, func() error { return e.applyDerived(updates, then) })
 	}
-	for it.NextPartition() {
+	for warned := false; it.NextPartition(); {
 		over := deletions{partition: it.PartitionDeletion()}
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
-			if err := d.row(views, materialized.Change{Key: it.Key(), After: r, Now: rd.Now}, over); err != nil {
-				return err
+			if err := views[0].CheckKey(it.Key(), r, rd.Now); err != nil && !warned {
+				warned = true
+				e.opts.Log.Warn(leftOutOfView, slog.String("table", base.Keyspace+"."+base.Name), slog.Any("reason", err))
 			}
+			d.row(views, materialized.Change{Key: it.Key(), After: r, Now: rd.Now}, over)
 			if err := d.applyPending(it.Token(), maxDerived); err != nil {
 				return err
 			}

@@ -42,6 +42,8 @@ const (
 	maxSegment     = 8 << 20
 	// maxPending is the number of unwritten bytes from which writers wait.
 	maxPending = 4 << 20
+	// decidedReserve, in bytes, is far more than the writes that are under way when the log becomes full.
+	decidedReserve = 256 << 20
 )
 
 // Log is the log of changes. Call Open, then Add for the replayed records that it Lacks, then Start. After that it is
@@ -170,13 +172,18 @@ func (l *Log) Start(end uint64) error {
 }
 
 // Admit returns why no change may be added now. It waits if the disk is behind.
-func (l *Log) Admit() error {
+func (l *Log) Admit() error { return l.admit(l.opts.Space) }
+
+// AdmitDecided is Admit for a change that the cluster has already decided on. Such changes may exceed Options.Space by decidedReserve.
+func (l *Log) AdmitDecided() error { return l.admit(l.opts.Space + decidedReserve) }
+
+func (l *Log) admit(space int64) error {
 	if l.unwritten.Load() > maxPending {
 		if err := l.Flush(); err != nil {
 			return err
 		}
 	}
-	if !l.opts.Overwrite && l.used.Load() >= l.opts.Space {
+	if !l.opts.Overwrite && l.used.Load() >= space {
 		return ErrFull
 	}
 	return nil

@@ -41,6 +41,8 @@ const (
 	fillStep = 1 << 20
 	// keepBuffer is the largest buffer that is reused.
 	keepBuffer = 4 << 20
+	// maxLargeRecord is the largest record of AppendLarge, in bytes: positions in a segment are 32-bit numbers.
+	maxLargeRecord = 1 << 30
 )
 
 // Errors of Append.
@@ -224,11 +226,22 @@ func (l *Log) LastSequence() uint64 {
 // Append copies a record, given in pieces, into the log and returns its sequence number. After a failed write or sync all
 // later appends fail, because the content of the disk is then unknown.
 func (l *Log) Append(pieces ...[]byte) (uint64, Commit, error) {
+	return l.appendUpTo(l.MaxRecord(), pieces)
+}
+
+// AppendLarge is Append for a record that must not be refused for its size. A record that is larger than a segment gets a
+// larger segment to itself.
+func (l *Log) AppendLarge(pieces ...[]byte) (uint64, Commit, error) {
+	return l.appendUpTo(max(l.MaxRecord(), maxLargeRecord), pieces)
+}
+
+// appendUpTo appends a record of at most limit bytes.
+func (l *Log) appendUpTo(limit int, pieces [][]byte) (uint64, Commit, error) {
 	length, sum := 0, uint32(0)
 	for _, b := range pieces {
 		length, sum = length+len(b), crc32.Update(sum, castagnoli, b)
 	}
-	if length > l.MaxRecord() {
+	if length > limit {
 		return 0, Commit{}, ErrTooLarge
 	}
 	size := align(recordHeader + length)
@@ -300,6 +313,9 @@ func (l *Log) awaitRoomLocked(size int) error {
 		case missing || l.buffered > maxBuffered:
 			l.room.Wait()
 		case next:
+			if err := l.enlargeNextLocked(segmentHeader + size); err != nil {
+				return err
+			}
 			l.rollLocked()
 			if l.opts.InStep {
 				l.prepareLocked()

@@ -69,6 +69,14 @@ func (l *Log) newSegment(id uint64) (vfs.File, error) {
 	return f, nil
 }
 
+// enlargeNextLocked allocates more disk space for the prepared segment if its first record makes it longer than SegmentSize.
+func (l *Log) enlargeNextLocked(size int) error {
+	if size <= l.opts.SegmentSize {
+		return nil
+	}
+	return l.ready[len(l.ready)-1].Reserve(int64(size))
+}
+
 // dropReady deletes the unused prepared segments.
 func (l *Log) dropReady() {
 	l.mu.Lock()

@@ -3,8 +3,8 @@
 //
 // # Segment
 //
-// The files are named commitlog-<id, 16 hex digits>.log, with ascending ids, and are at most SegmentSize long. Integers
-// are little-endian.
+// The files are named commitlog-<id, 16 hex digits>.log, with ascending ids, and are at most SegmentSize long, unless
+// they hold a single record of AppendLarge. Integers are little-endian.
 //
 //	header, 48 bytes: magic "HELENUSL" | uint32 format.Version | uint32 0 | uint64 id | uint64 sequence number of the first record |
 //	  int64 creation, Unix microseconds | uint32 crc32c of the 40 bytes before | uint32 seal, or 0

@@ -58,21 +58,57 @@ type Change struct {
 	Now, Local int64
 }
 
-// maxKey is the maximum length of a partition key. Source: org.apache.cassandra.utils.FBUtilities.MAX_UNSIGNED_SHORT.
-const maxKey = 1<<16 - 1
+// MaxKey is the maximum length of a partition key and of a clustering value, which SSTables store with 16-bit lengths. Source:
+// org.apache.cassandra.utils.FBUtilities.MAX_UNSIGNED_SHORT.
+const MaxKey = 1<<16 - 1
 
-// Append appends the view's changes. The mutations share no memory with c. It returns an error if a value is too long
-// for the view's key.
-func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) ([]request.Mutation, error) {
+// CheckKey returns an error if a base row belongs into the view, but would have too long a key there. Append leaves such a row out.
+func (v *View) CheckKey(key []byte, r *row.Row, now int64) error {
+	if e := v.entry(r, now); e.there && v.matches(key, r) {
+		if n := v.keyLength(key, r, e); n > MaxKey {
+			return cql.Invalidf("Key length of %d is longer than maximum of %d", n, MaxKey)
+		}
+	}
+	return nil
+}
+
+// keyLength returns the length of a view row's partition key, or of its longest clustering value if that is longer.
+func (v *View) keyLength(key []byte, r *row.Row, e entry) (n int) {
+	const componentBytes = 3 // a composite key has a length before each part, and a zero after it
+	for _, column := range v.table.PartitionKey {
+		if n += len(v.keyValue(column, key, r, e)); len(v.table.PartitionKey) > 1 {
+			n += componentBytes
+		}
+	}
+	for _, column := range v.table.Clustering {
+		n = max(n, len(v.keyValue(column, key, r, e)))
+	}
+	return n
+}
+
+// keyValue returns the value of a column of the view's primary key, for a base row in the partition key.
+func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) []byte {
+	switch of := v.base.ByID[column.ID]; of.Kind {
+	case schema.PartitionKey:
+		return request.KeyComponent(v.base, key, of.Position)
+	case schema.Clustering:
+		return r.Clustering[of.Position]
+	}
+	return e.value
+}
+
+// Append appends the view's changes. The mutations share no memory with c.
+func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) []request.Mutation {
 	of := c.After
 	if of == nil {
 		of = c.Before
 	}
 	if of == nil || !v.matches(c.Key, of) {
-		return dst, nil
+		return dst
 	}
-	first := len(dst)
 	was, is := v.entry(c.Before, c.Now), v.entry(c.After, c.Now)
+	was.there = was.there && v.keyLength(c.Key, c.Before, was) <= MaxKey
+	is.there = is.there && v.keyLength(c.Key, c.After, is) <= MaxKey
 	if was.there && (!is.there || !bytes.Equal(was.value, is.value)) {
 		dst = append(dst, v.remove(b, c, was))
 	}
@@ -83,12 +119,7 @@ func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) ([]
 	default:
 		dst = append(dst, v.put(b, c, is, nil))
 	}
-	for _, m := range dst[first:] {
-		if n := len(m.Key); n > maxKey {
-			return nil, cql.Invalidf("Key length of %d is longer than maximum of %d", n, maxKey)
-		}
-	}
-	return dst, nil
+	return dst
 }
 
 // matches reports whether a base row satisfies the view's WHERE clause, which only refers to primary key columns.
@@ -128,23 +159,14 @@ func (v *View) entry(r *row.Row, now int64) entry {
 
 // begin starts view row e in the builder.
 func (v *View) begin(b *request.Builder, c *Change, r *row.Row, e entry) {
-	value := func(column *schema.Column) []byte {
-		switch of := v.base.ByID[column.ID]; of.Kind {
-		case schema.PartitionKey:
-			return request.KeyComponent(v.base, c.Key, of.Position)
-		case schema.Clustering:
-			return r.Clustering[of.Position]
-		}
-		return e.value
-	}
 	parts := make([][]byte, len(v.table.PartitionKey))
 	for i, column := range v.table.PartitionKey {
-		parts[i] = value(column)
+		parts[i] = v.keyValue(column, c.Key, r, e)
 	}
 	key := request.JoinKey(parts)
 	var clustering [][]byte
 	for _, column := range v.table.Clustering {
-		clustering = append(clustering, value(column))
+		clustering = append(clustering, v.keyValue(column, c.Key, r, e))
 	}
 	b.Reset(v.table, key, v.token(key))
 	b.Row(clustering)
