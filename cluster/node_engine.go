@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/replica"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -71,7 +72,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
 		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
 		TruncatedOn: n.emptiedOn, CountOn: n.countOn, HasElders: n.clock.HasElders, Remade: n.remade, Alive: n.alive,
-		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions,
+		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
 	}
 	if n.opts.Peers == nil {
 		options.Send = nil // keep all view rows here, even for an imported keyspace that has no replica yet
@@ -79,14 +80,15 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	local := replica.New(options)
 	var hints coordinator.Hints
 	var batchlog coordinator.BatchlogStrategy
+	maxMessage := 0
 	if n.peers != nil {
-		batchlog = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog)
+		batchlog, maxMessage = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog), n.opts.Peers.Limits.MaxMessage
 		if hints, err = n.openHints(); err != nil {
 			return errors.Join(err, engine.Close())
 		}
 	}
 	n.coord = coordinator.New(coordinator.Options{
-		Hints: hints, Batchlog: batchlog,
+		Hints: hints, Batchlog: batchlog, MaxMessage: maxMessage,
 		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },

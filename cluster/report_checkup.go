@@ -44,6 +44,7 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	rep := in.rep
 	f := &checkup.Facts{Version: in.above.Version, InMemory: in.above.InMemory, Settings: map[string]string{}}
 	in.above.Guards(f)
+	f.Stuck = rep.replica.Stuck().Writes()
 	inForce := systemSource{rep}.Settings()
 	for _, name := range checkup.SharedSettings() {
 		f.Settings[name] = in.above.Spelling(name, cmp.Or(inForce[name], inForce[name+".class_name"]))

@@ -2,9 +2,12 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -96,6 +99,17 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("transaction_retries_total", "Further ballots that transactions have needed.", counts.Retries.Load())
 	m.Own("transactions_rescued_total", "Transactions that a later ballot than their own has committed.", counts.Rescued.Load())
 	m.Own("transaction_marks", "Partitions in which this node has voted for a transaction that is not over.", int64(rep.replica.Voter().Marks()))
+
+	writes := rep.replica.Stuck().Writes()
+	m.Own("stuck_writes", "Decided writes that this node cannot carry out. nodetool checkup names their keys and causes.", int64(len(writes)))
+	byLabels := map[string]int64{}
+	for _, w := range writes { // the key and the cause would show data to a reader without a login
+		keyspace, table, _ := strings.Cut(w.Table, ".")
+		byLabels[fmt.Sprintf("keyspace=%q,table=%q,kind=%q", keyspace, table, w.Kind)]++
+	}
+	for _, labels := range slices.Sorted(maps.Keys(byLabels)) {
+		m.Own("table_stuck_writes,"+labels, "Decided writes to a table that this node cannot carry out.", byLabels[labels])
+	}
 }
 
 // peerMetrics adds the members of the ring. A node is named with its port only if that is not this node's.

@@ -1,7 +1,7 @@
 // Package checkup judges whether a cluster is fit for production. Judge takes what the nodes have told, and names what is
 // unsafe and how to mend it. It is pure. docs/production.md lists the checks.
 //
-// Floor: above cluster/admin and cluster/ring.
+// Floor: above cluster/admin, cluster/ring and cluster/stuck.
 package checkup
 
 import (
@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
@@ -59,6 +60,9 @@ type Facts struct {
 	Largest      string `json:"largest"`
 	LargestBytes int64  `json:"largest_bytes"`
 
+	// Stuck lists decided writes that the node cannot carry out.
+	Stuck []stuck.Write `json:"stuck,omitempty"`
+
 	// Settings has the values in force of those that SharedSettings names, each in one spelling.
 	Settings map[string]string `json:"settings"`
 }
@@ -85,6 +89,7 @@ var checks = []struct {
 	{"racks", "The racks fit the replication.", false, racks},
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
+	{"writes", "No decided write is stuck.", true, stuckWrites},
 	{"disk", "The disks have room.", true, disks},
 	{"settings", "The nodes have the same version and settings.", true, settings},
 }

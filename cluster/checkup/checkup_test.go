@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -106,6 +107,9 @@ func TestFacts(t *testing.T) {
 		{"repairs", "Ranges of a and b were", func(_ *Cluster, n *Node) { n.Facts.Unrepaired = []string{"b", "a"} }},
 		{"repairs", "auto_repair: true", func(_ *Cluster, n *Node) { n.Facts.Schedule, n.Facts.Unrepaired = "off", []string{"a"} }},
 		{"", "{unknown Scheduled repairs wait", func(c *Cluster, _ *Node) { c.Moving = true }},
+		{"writes", "Node n2 cannot complete a hint in shop.orders, key 7: no room.", func(_ *Cluster, n *Node) {
+			n.Facts.Stuck = []stuck.Write{{Kind: stuck.Hint, Table: "shop.orders", Key: "7", Cause: "no room"}}
+		}},
 		{"disk", "in memory", func(_ *Cluster, n *Node) { n.Facts.InMemory = true }},
 		{"disk", "512 MiB of 10 GiB free in /log", func(_ *Cluster, n *Node) { n.Facts.Disks[1].Free = 512 << 20 }},
 		{"disk", "shop.orders may need 101 GiB", func(_ *Cluster, n *Node) { n.Facts.LargestBytes = 101 << 30 }},

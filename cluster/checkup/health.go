@@ -78,6 +78,15 @@ func repairs(c *Cluster) []admin.Finding {
 	return append(found, unsafe(fmt.Sprintf("Ranges of %s were not repaired in time, so their replicas may differ.", inWords(slices.Compact(late))), mend, "nodetool repair --full"))
 }
 
+func stuckWrites(c *Cluster) (found []admin.Finding) {
+	for _, n := range c.answered() {
+		for _, w := range n.Facts.Stuck {
+			found = append(found, unsafe(fmt.Sprintf("Node %s cannot complete %v.", n.Address, w), "Remove the cause. The write is then completed without further steps.", ""))
+		}
+	}
+	return found
+}
+
 func disks(c *Cluster) []admin.Finding {
 	const mend, command = "Enlarge the disk, add a node, or clear the snapshots that you no longer need.", "nodetool listsnapshots"
 	found := c.onNodes(func(f *Facts) bool { return f.InMemory },

@@ -38,7 +38,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 		done(err)
 		return
 	}
-	if err := c.SufficientForAll(ms, cl); err != nil {
+	if err := cmp.Or(c.SufficientForAll(ms, cl), c.checkWrite(ms)); err != nil {
 		done(err)
 		return
 	}
@@ -251,8 +251,11 @@ type KeptBatch struct {
 	Record   []byte
 }
 
-// ReplayBatches applies the stored batches whose coordinators have not reported completion in time.
+// ReplayBatches applies the stored batches whose coordinators have not reported completion in time. A part of such a batch
+// may be applied already, so the replicas get it as decided.
 func (c *Coordinator) ReplayBatches() error {
+	replayer := *c
+	replayer.replaying = true
 	return c.local.Batches(2*c.timeouts.Load().Write, func(b KeptBatch) {
 		id, made := b.ID, b.Made
 		ms, err := request.DecodeMutations(b.Record, c.table)
@@ -275,7 +278,7 @@ func (c *Coordinator) ReplayBatches() error {
 				_ = c.local.DropBatch(id) // on failure it is replayed again
 			}
 		}
-		c.writeAll(known, cql.All, made, func(err error) {
+		replayer.writeAll(known, cql.All, made, func(err error) {
 			if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeWriteTimeout {
 				c.hints.Save(drop) // hints for silent replicas must be durable before the batch is dropped
 				return

@@ -115,6 +115,9 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 		if short := r.p.SufficientToWrite(w.Commit, c.self.DC, c.token(w.Read.Keys[0]), c.alive); short != nil {
 			return nil, false, short // fail before proposing, because another node would finish the proposal
 		}
+		if err := c.CheckProposal(ms); err != nil {
+			return nil, false, err
+		}
 		return ms, true, nil
 	}
 	r.commitAt = w.Commit

@@ -10,6 +10,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -20,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -32,6 +34,11 @@ type Replica interface {
 	// Apply writes the mutations atomically and returns when they are as durable as commitlog_sync requires. It does
 	// not retain ms.
 	Apply(ms []request.Mutation) error
+	// ApplyDecided is Apply for a write that other replicas have or will get. It is not refused for what it holds. kind names
+	// it in reports if it fails all the same.
+	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
+	// Check returns the error that Apply would return for the mutations whatever the replica holds, such as for their size.
+	Check(ms []request.Mutation) error
 	// Lead turns increments into counter contexts of this node, applies those, and returns them for the other replicas.
 	Lead(ms []request.Mutation) ([]request.Mutation, error)
 	// Agree runs a conditional write in one step, for a partition with no other replica. It is ordered with the Paxos
@@ -117,6 +124,8 @@ type Options struct {
 	Fence func() uint64
 	// Contended, unless nil, is told when a Paxos round has to be repeated.
 	Contended func(t *schema.Table, key []byte)
+	// MaxMessage is the largest message between nodes, in bytes. 0 means messaging.DefaultMaxMessage.
+	MaxMessage int
 	// Hints is nil when none are kept.
 	Hints    Hints
 	Batchlog BatchlogStrategy
@@ -131,6 +140,8 @@ type Coordinator struct {
 	timeouts *atomic.Pointer[Timeouts]
 	// traced says that no write is relayed, because each replica sends its events to the node that has asked it.
 	traced bool
+	// replaying says that the writes are those of a stored batch, which replicas must apply as decided.
+	replaying bool
 }
 
 // state is shared between a Coordinator and the copies that With and Within return.
@@ -159,6 +170,7 @@ type state struct {
 	repairs atomic.Int64
 	rounds  atomic.Uint32 // counts Paxos rounds; does not start at 0
 
+	maxMessage  int
 	relays      relays
 	batchlog    BatchlogStrategy
 	truncations truncations
@@ -203,7 +215,7 @@ func New(o Options) *Coordinator {
 		c.rounds.Store(uint32(o.Random(1 << 32)))
 		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
-	c.contended, c.batchlog = o.Contended, o.Batchlog
+	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
 	c.SetTimeouts(o.Timeouts)
 	return c
 }

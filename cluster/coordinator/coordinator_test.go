@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -36,6 +37,10 @@ type fake struct {
 	delay   time.Duration
 	got     atomic.Int32
 }
+
+func (*fake) Check([]request.Mutation) error { return nil }
+
+func (f *fake) ApplyDecided(_ stuck.Kind, ms []request.Mutation) error { return f.Apply(ms) }
 
 func (f *fake) Apply([]request.Mutation) error {
 	f.got.Add(1)

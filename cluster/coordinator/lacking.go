@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -97,5 +98,5 @@ func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answ
 	if err := p.Begin(); err != nil {
 		return err
 	}
-	return r.c.fenced(r.p.Epoch, func() error { return r.c.local.Apply(ms) })
+	return r.c.fenced(r.p.Epoch, func() error { return r.c.local.ApplyDecided(stuck.BatchOrRepair, ms) })
 }

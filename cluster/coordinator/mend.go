@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -152,7 +153,7 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 		done(err)
 	}
 	if c.isSelf(to) {
-		end(nil, c.fenced(epoch, func() error { return c.local.Apply(ms) }))
+		end(nil, c.fenced(epoch, func() error { return c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
 		return
 	}
 	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)

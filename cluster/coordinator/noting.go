@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -22,6 +23,14 @@ type noting struct {
 func (n *noting) Apply(ms []request.Mutation) error {
 	n.note("Appending to commitlog")
 	err := n.Replica.Apply(ms)
+	n.written(ms)
+	return err
+}
+
+// ApplyDecided implements Replica.
+func (n *noting) ApplyDecided(kind stuck.Kind, ms []request.Mutation) error {
+	n.note("Appending to commitlog")
+	err := n.Replica.ApplyDecided(kind, ms)
 	n.written(ms)
 	return err
 }

@@ -55,7 +55,7 @@ func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic
 				n++
 			}
 		}
-		if n > 1 && n <= maxStops && !c.traced && w.relay(nodes[:n], m, flying) {
+		if n > 1 && n <= maxStops && !c.traced && !c.replaying && w.relay(nodes[:n], m, flying) {
 			m.Body = slices.Clip(m.Body)
 		} else {
 			for _, x := range nodes[:n] {

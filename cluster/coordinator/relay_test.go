@@ -373,3 +373,5 @@ func FuzzRoute(f *testing.F) {
 		}
 	})
 }
+
+func (*farNode) Check([]request.Mutation) error { return nil }

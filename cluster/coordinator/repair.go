@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -369,7 +370,7 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 			done(nil, nil)
 		case r.c.isSelf(nodes[i]):
 			if !r.Preview {
-				done(nil, r.c.fenced(r.p.Epoch, func() error { return r.c.local.Apply(ms) }))
+				done(nil, r.c.fenced(r.p.Epoch, func() error { return r.c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
 				return
 			}
 			done(nil, nil)

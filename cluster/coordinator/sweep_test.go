@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/simulator"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -80,6 +81,8 @@ func newSweptRing(t *testing.T, nodes int) *sweptRing {
 	t.Cleanup(func() { time.Sleep(time.Hour) }) // for the answers that nobody waits for
 	return r
 }
+
+func (x *sweptReplica) ApplyDecided(_ stuck.Kind, ms []request.Mutation) error { return x.Apply(ms) }
 
 func (x *sweptReplica) Apply(ms []request.Mutation) error {
 	_, err := x.engine.Apply(ms)

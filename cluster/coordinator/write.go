@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -27,12 +28,15 @@ func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Con
 	if local {
 		return c.writeLocal(p, ms, cl, t)
 	}
+	if err := c.checkWrite(ms); err != nil {
+		return err
+	}
 	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, c.made(), done) })
 }
 
 // StartWrite is the asynchronous form of Write.
 func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, done func(error)) {
-	if err := c.sufficient(p, ms, cl); err != nil {
+	if err := cmp.Or(c.sufficient(p, ms, cl), c.checkWrite(ms)); err != nil {
 		done(err)
 		return
 	}
@@ -210,18 +214,32 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
 	if self && !applied && len(live) > 1 && slices.ContainsFunc(ms, func(m request.Mutation) bool { return len(m.Table.Views) > 0 }) {
 		own := request.Clone(ms)
-		w.hold(func() error { return c.fenced(p.Epoch, func() error { return c.local.Apply(own) }) })
+		w.hold(func() error { return c.applyHere(p, own) })
 		self = false
 	}
+	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}
+	if c.replaying {
+		m.Verb = messaging.ReadRepair
+	}
 	flying := c.Depart()
-	w.spread(slices.DeleteFunc(live, c.isSelf), messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}, flying)
+	w.spread(slices.DeleteFunc(live, c.isSelf), m, flying)
 	flying.Add(-1)
 	if self && applied {
 		w.end(c.self, nil)
 	} else if self {
-		w.end(c.self, c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }))
+		w.end(c.self, c.applyHere(p, ms))
 	}
 	w.end(nil, nil) // everybody was asked
+}
+
+// applyHere is the local replica's part in startWrite.
+func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error {
+	return c.fenced(p.Epoch, func() error {
+		if c.replaying {
+			return c.local.ApplyDecided(stuck.BatchOrRepair, ms)
+		}
+		return c.local.Apply(ms)
+	})
 }
 
 // send sends the write to one replica. Its result goes to done, or ends the replica's part if done is nil.

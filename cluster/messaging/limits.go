@@ -80,8 +80,11 @@ func (l Limits) withDefaults() Limits {
 	} {
 		*d.to = cmp.Or(*d.to, d.value)
 	}
-	l.MaxMessage = cmp.Or(l.MaxMessage, 128<<20)
+	l.MaxMessage = cmp.Or(l.MaxMessage, DefaultMaxMessage)
 	l.ConnectTimeout = cmp.Or(l.ConnectTimeout, 2*time.Second)
 	l.UserTimeout = cmp.Or(l.UserTimeout, 30*time.Second)
 	return l
 }
+
+// DefaultMaxMessage is the default of Limits.MaxMessage.
+const DefaultMaxMessage = 128 << 20

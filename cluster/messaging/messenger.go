@@ -85,7 +85,8 @@ type identity struct{ host, cluster [16]byte }
 // Further reasons why a request is not sent.
 var (
 	errOtherHost = fmt.Errorf("%w: another node has its address", ErrUnreachable)
-	errTooLarge  = fmt.Errorf("%w: the message is larger than internode_max_message_size", ErrUnreachable)
+	// ErrTooLarge is an ErrUnreachable that no later attempt mends.
+	ErrTooLarge = fmt.Errorf("%w: the message is larger than internode_max_message_size", ErrUnreachable)
 )
 
 // New returns a Messenger that does nothing yet.

@@ -79,7 +79,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error
 	case p.closed || o.queued < l.retryAt:
 		return ErrUnreachable
 	case o.size > p.m.limits.MaxMessage:
-		return errTooLarge
+		return ErrTooLarge
 	case done != nil:
 		if o.id = p.calls.add(call{done, o.verb, lane, o.queued}, o.deadline); o.id == 0 {
 			return ErrOverload

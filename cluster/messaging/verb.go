@@ -32,7 +32,7 @@ const (
 	Write        Verb = 40
 	Read         Verb = 42
 	ReadRange    Verb = 44
-	ReadRepair   Verb = 45
+	ReadRepair   Verb = 45 // a write that the replica may not refuse for its size: a repair, or the replay of a batch
 	CounterLead  Verb = 46 // lead these increments
 	Hint         Verb = 47
 	BatchStore   Verb = 48
@@ -63,6 +63,7 @@ const (
 	TransactionCommit  Verb = 92
 	TransactionFinish  Verb = 93 // the transaction is applied, or its coordinator has given up
 	TransactionOrder   Verb = 94 // about all transactions of a node
+	TransactionNewest  Verb = 95 // the greatest timestamp in some partitions
 
 	// Inspect asks how a node is, for nodetool checkup and vitals: cluster.Inspector.
 	Inspect Verb = 100

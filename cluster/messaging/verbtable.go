@@ -77,6 +77,7 @@ var traits = [...]trait{
 	TransactionCommit:  {name: "_TRANSACTION_COMMIT", lane: Small},
 	TransactionFinish:  {name: "_TRANSACTION_FINISH", lane: Small, late: true},
 	TransactionOrder:   {name: "_TRANSACTION_ORDER", lane: Small},
+	TransactionNewest:  {name: "_TRANSACTION_NEWEST", lane: Small},
 }
 
 // trait returns the verb's row of the table.

@@ -3,6 +3,8 @@ package replica
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -11,6 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -52,6 +56,7 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 		m.Verb, m.Body = v, request.EncodeMutations(binary.LittleEndian.AppendUint64(nil, uint64(head)), ms)
 		flying.Add(1)
 		e.Env.Call(to, m, func(b []byte, err error) {
+			r.noteDelivery(to, ms, err)
 			then(b, err)
 			flying.Add(-1)
 		})
@@ -63,6 +68,17 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 			done(b, err)
 		}
 	})
+}
+
+// noteDelivery reports a hint that its node has refused, or that no message can carry. The later hints for that node wait behind it.
+func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err error) {
+	refusal, refused := errors.AsType[*messaging.Failure](err)
+	switch {
+	case err == nil:
+		r.opts.Stuck.Clear(stuck.Hint, ms[0].Table.ID, ms[0].Key)
+	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet && !messaging.IsUnserved(err):
+		r.opts.Stuck.Note(stuck.Hint, ms[0].Table, ms[0].Key, fmt.Errorf("node %v: %w", to, err))
+	}
 }
 
 var errNotYet = &messaging.Failure{Text: "it is not known yet whether the hint is still valid"}
@@ -118,7 +134,7 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 		return nil
 	}
 	if p := r.opts.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.opts.Host) {
-		return r.Apply(ms)
+		return r.ApplyDecided(stuck.Hint, ms)
 	}
 	// The range has moved since. A stored batch is replayed to its present replicas, and expires as the hint would.
 	age = max(age, 0)
@@ -126,7 +142,7 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	for _, m := range ms {
 		made = max(made, r.opts.TruncatedAt(m.Table.ID)+1)
 	}
-	return r.Apply([]request.Mutation{r.batchRow(coordinator.KeptBatch{
+	return r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
 		ID: r.opts.NewID(), Made: time.UnixMilli(made), At: time.UnixMilli(r.opts.Now().UnixMilli() - age), Record: request.EncodeMutations(nil, ms),
 	})})
 }

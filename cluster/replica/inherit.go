@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -132,6 +133,6 @@ func (a *acceptor) merge(t *schema.Table, key []byte, other *paxos.State) error 
 	}
 	committed := other.Committed.Time > s.Committed.Time
 	s.Merge(other)
-	_, err = a.r.apply(append(ms, a.save(t.ID, key, s, version+1, committed)))
+	_, err = a.r.applyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, committed)))
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -20,11 +21,13 @@ import (
 )
 
 // withLists adds two transactional tables. Call it before the nodes start. A list with an even number is one cell, which an
-// append reads and overwrites. One with an odd number has a row for each element, in the order of their timestamps.
+// append reads and overwrites. One with an odd number has a row for each element, in the order of their timestamps. Such a row may
+// also have a lease, which is a cell with a TTL.
 func (r *testRing) withLists(keep time.Duration) *testRing {
 	r.lists, r.keep = []*schema.Table{testTable(6, types.TBlob), testTable(7, types.TBlob)}, keep
 	for _, t := range r.lists {
 		t.Options.Transactions.Mode = schema.FullTransactions
+		addColumn(t, "lease", schema.Regular, types.TInt)
 	}
 	return r
 }
@@ -90,6 +93,8 @@ type listLoad struct {
 	next    int
 	got     tally
 	unknown int
+	// leaseEvery, unless 0, gives a lease to the elements that are multiples of it.
+	leaseEvery int
 }
 
 func (l *listLoad) partition(list int) request.Partition {
@@ -101,17 +106,56 @@ func (l *listLoad) readOf(list int) *request.Read {
 	return &request.Read{Table: p.Table, Keys: [][]byte{p.Key}, Now: l.world.Now().Unix()}
 }
 
-// elementsOf returns a list as it is stored, four bytes for each element.
-func elementsOf(it row.Iterator) (all []byte) {
+// elementsOf returns a list as it is stored, four bytes for each element, and the elements whose leases are alive.
+func elementsOf(it row.Iterator) (all []byte, leased []int64) {
 	var cells []row.Cell
 	if it.NextPartition() {
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
-			cells = append(cells, r.Clone().Cells[0])
+			if cells = append(cells, r.Clone().Cells[0]); r.Cell(leaseColumn) != nil {
+				leased = append(leased, int64(types.Int32(r.Clustering[0])))
+			}
 		}
 	}
 	slices.SortFunc(cells, func(a, b row.Cell) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
 	for _, c := range cells {
 		all = append(all, c.Value...)
+	}
+	return all, leased
+}
+
+const leaseColumn = 4
+
+func (l *listLoad) hasLease(list int, element int64) bool {
+	return l.leaseEvery > 0 && list%2 == 1 && element%int64(l.leaseEvery) == 0
+}
+
+// leaseKey names a lease for the judge. To the judge a lease is a list, which is empty while the lease is alive. Its expiry is a
+// transaction that nobody has sent, which appends to that list at any time. So no transaction can find it alive after one has not.
+func leaseKey(list int, element int64) string { return fmt.Sprint("lease of ", element, " in ", list) }
+
+// readsOfLeases returns what a read of a list has found of the leases of its elements.
+func (l *listLoad) readsOfLeases(list int, elements, leased []int64) (reads []serial.Read) {
+	for _, element := range elements {
+		if rd := (serial.Read{Key: leaseKey(list, element)}); l.hasLease(list, element) {
+			if !slices.Contains(leased, element) {
+				rd.List = []int64{element}
+			}
+			reads = append(reads, rd)
+		}
+	}
+	return reads
+}
+
+// expiries returns the transactions that stand for the expiry of the leases that a read has found, each once.
+func expiries(history []serial.Transaction) (all []serial.Transaction) {
+	seen := map[string]bool{}
+	for _, t := range history {
+		for _, rd := range t.Reads {
+			if t.Outcome == serial.Committed && strings.HasPrefix(rd.Key, "lease") && len(rd.List) > 0 && !seen[rd.Key] {
+				seen[rd.Key] = true
+				all = append(all, serial.Transaction{Outcome: serial.Unknown, Appends: []serial.Append{{Key: rd.Key, Value: rd.List[0]}}})
+			}
+		}
 	}
 	return all
 }
@@ -134,11 +178,15 @@ func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) b
 	value, record := l.next, &serial.Transaction{Start: l.world.Now().UnixNano(), Outcome: serial.Unknown}
 	t := &request.Transaction{Explicit: true, Reads: lists.Map(reads, l.readOf), Writes: lists.Map(appends, l.partition)}
 	t.Decide = func(rows []row.Iterator, timestamp int64) (ms []request.Mutation, _ error) {
-		stored := lists.Map(rows, elementsOf)
+		var stored [][]byte
+		var leases []serial.Read
 		record.Reads, record.Appends = nil, nil
 		for i, list := range reads {
-			record.Reads = append(record.Reads, serial.Read{Key: fmt.Sprint(list), List: numbersOf(stored[i])})
+			elements, leased := elementsOf(rows[i])
+			stored, leases = append(stored, elements), append(leases, l.readsOfLeases(list, numbersOf(elements), leased)...)
+			record.Reads = append(record.Reads, serial.Read{Key: fmt.Sprint(list), List: numbersOf(elements)})
 		}
+		record.Reads = append(record.Reads, leases...)
 		if holds != nil && !holds(record.Reads) {
 			return nil, nil
 		}
@@ -151,6 +199,9 @@ func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) b
 			b.Reset(p.Table, p.Key, token.Murmur3{}.Token(p.Key))
 			b.Row([][]byte{intBytes(at)})
 			b.Cell(row.Cell{Column: 3, Value: elements, Timestamp: timestamp, Local: row.NoLocal})
+			if ttl := 1 + value%5; l.hasLease(list, int64(value)) {
+				b.Cell(row.Cell{Column: leaseColumn, Value: intBytes(ttl), Timestamp: timestamp, TTL: int32(ttl), Local: t.Now + int64(ttl)})
+			}
 			ms, record.Appends = append(ms, b.Mutation()), append(record.Appends, serial.Append{Key: fmt.Sprint(list), Value: int64(value)})
 		}
 		return ms, nil
@@ -161,10 +212,13 @@ func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) b
 // start begins a transaction. Its record stays unknown if the node crashes. done may be nil.
 func (l *listLoad) start(n *node, reads, appends []int, holds func([]serial.Read) bool, done func(*serial.Transaction)) {
 	t, record := l.transaction(reads, appends, holds)
-	at, decide := len(l.history), t.Decide
+	at, decide, begun := len(l.history), t.Decide, n.host.Now().Unix()
 	l.history = append(l.history, *record)
 	t.Decide = func(rows []row.Iterator, timestamp int64) ([]request.Mutation, error) {
 		defer func() { l.history[at] = *record }()
+		if t.Now < begun {
+			l.t.Errorf("T%d judges expiry as of %d, although its coordinator's clock had reached %d", at, t.Now, begun)
+		}
 		return decide(rows, timestamp)
 	}
 	n.runner.Start(n.life, n.coord, t, cql.Quorum, func(err error) {
@@ -277,9 +331,9 @@ func (l *listLoad) judge(by *node, all []int) []serial.Read {
 	last := l.do(by, all, nil)
 	if last.Outcome != serial.Committed {
 		l.t.Error("the last read has failed")
-	} else if err := serial.Check(l.history); err != nil {
+	} else if err := serial.Check(slices.Concat(l.history, expiries(l.history))); err != nil {
 		l.t.Error(err)
 	}
 	l.got.failed, l.got.trace = l.got.failed+l.unknown, l.world.Trace()
-	return last.Reads
+	return last.Reads[:min(len(all), len(last.Reads))]
 }

@@ -2,8 +2,10 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -75,9 +78,21 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	if v != messaging.PaxosCommit && r.opts.Gaps.HasKey(a.table, q.Key) { // it may have forgotten a vote
 		return nil, coordinator.ErrLacking
 	}
+	if v == messaging.PaxosPropose {
+		if err := a.checkProposal(q); err != nil {
+			return nil, err
+		}
+	}
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
 	limits := a.limitsOf(r.opts.Table(q.Table), q.Key)
+	if (v == messaging.PaxosPrepare || v == messaging.PaxosRead) && !q.Ballot.IsZero() {
+		left, err := r.leftByTransactions(r.opts.Table(q.Table), q.Key, q.Ballot.Time)
+		if err != nil {
+			return nil, err
+		}
+		limits.floor = max(limits.floor, left)
+	}
 	var ms []request.Mutation
 	if v == messaging.PaxosCommit && len(q.Change) > 0 {
 		var err error
@@ -115,11 +130,11 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	if !done {
 		unlock()
 		if len(ms) > 0 && q.Electorate != paxos.Repeated { // the write is acknowledged, so it must be here
-			err = r.Apply(ms)
+			err = r.ApplyDecided(stuck.Conditional, ms)
 		}
 		return limits.reply(false, s), err
 	}
-	commit, err := r.apply(append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
+	commit, err := r.applyDecided(stuck.Conditional, append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
 	reply := limits.reply(true, s)
 	if v == messaging.PaxosRead && err == nil {
 		reply.Seen = seen(q, before)
@@ -136,17 +151,48 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	return reply, err
 }
 
+// checkProposal returns an error for a new change that the replica could not apply now. A change that another proposer finishes
+// has the timestamps of an earlier ballot. It may be decided already, so it is never refused.
+func (a *acceptor) checkProposal(q *paxos.Request) error {
+	t := a.r.opts.Table(q.Table)
+	if t == nil || len(q.Change) == 0 {
+		return nil
+	}
+	refusal := a.r.refusal(t)
+	if refusal == nil {
+		return nil
+	}
+	ms, err := a.r.decode(q.Change)
+	if err != nil || slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Stats.MaxTimestamp == q.Ballot.Time }) {
+		return refusal
+	}
+	return nil
+}
+
+// leftByTransactions returns a timestamp that the ballot of a conditional write must beat, or 0. Transactions may have left
+// timestamps from the future in a table that has lost its mode since, and those would hide a write that was answered as applied.
+func (r *Replica) leftByTransactions(t *schema.Table, key []byte, ballot int64) (int64, error) {
+	if t == nil || t.Transactional() || r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
+		return 0, nil
+	}
+	return r.voter.Left(t, key, ballot)
+}
+
 // Agree runs prepare, propose and commit in one step, for a partition with no other replica. Nodes that join later
 // cannot use older ballots, so they build on this decision.
 func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
 	a := r.acceptor
 	defer r.engine.LockPartition(a.table, key)()
 	now := r.opts.Micros()
-	if now > r.opts.Now().Add(jumped).UnixMicro() { // timestamps go back when the clock is corrected, and only stored ballots do not
+	left, err := r.leftByTransactions(t, key, now)
+	if err != nil {
+		return err
+	}
+	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() { // later timestamps may be lower, and only stored ballots are not
 		a.asked.Store(true)
 	}
 	if a.asked.Load() {
-		return a.agree(t, key, decide)
+		return a.agree(t, key, left, decide)
 	}
 	ms, err := decide(now)
 	if err != nil || len(ms) == 0 {
@@ -157,8 +203,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	return r.Apply(ms)
 }
 
-// agree is Agree with stored Paxos state, for when other nodes may run rounds too.
-func (a *acceptor) agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
+// agree is Agree with stored Paxos state, for when other nodes may run rounds too. Its ballot is above floor.
+func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	s, version, err := a.load(t.ID, key)
 	if err != nil {
 		return err
@@ -172,18 +218,21 @@ func (a *acceptor) agree(t *schema.Table, key []byte, decide func(ballot int64) 
 		}
 		s.Commit(s.Accepted, s.Proposal)
 		version++
-		if err := a.r.Apply(append(open, a.save(t.ID, key, s, version, true))); err != nil {
+		if err := a.r.ApplyDecided(stuck.Conditional, append(open, a.save(t.ID, key, s, version, true))); err != nil {
 			return err
 		}
 	}
-	b := paxos.Ballot{Time: max(a.r.opts.Micros(), s.Promised.Time+1, s.Committed.Time+1, limits.floor+1), Node: [8]byte(a.r.opts.Host[8:])}
+	b := paxos.Ballot{Time: max(a.r.opts.Micros(), s.Promised.Time+1, s.Committed.Time+1, limits.floor+1, floor+1), Node: [8]byte(a.r.opts.Host[8:])}
 	ms, err := decide(b.Time)
 	if err != nil || len(ms) == 0 {
 		return err
 	}
+	if err := cmp.Or(a.r.refusal(t), a.r.Check(ms)); err != nil { // the state, which holds the change again, does not count for the limits
+		return err
+	}
 	s.Promised = b
 	s.Commit(b, request.EncodeMutations(nil, ms))
-	return a.r.Apply(append(ms, a.save(t.ID, key, s, version+1, true)))
+	return a.r.ApplyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, true)))
 }
 
 // elects reports whether the proposer and this replica agree on the partition's voters. Source:

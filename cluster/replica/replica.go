@@ -7,6 +7,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -57,6 +59,8 @@ type Options struct {
 	FailWrites string
 	// Gaps says which rows this node has lost. It may be nil.
 	Gaps *refill.Gaps
+	// Stuck is told of the decided writes that cannot be applied. It may be nil.
+	Stuck *stuck.List
 	// Transactions has the options of the voter that are not among these. HasTransactions reports whether the cluster has
 	// ever had a transactional table. Nil means never.
 	Transactions    transaction.Options
@@ -99,6 +103,9 @@ func New(o Options) *Replica {
 	if o.Purged == nil {
 		o.Purged = func(*schema.Table, token.Token) int64 { return 0 }
 	}
+	if o.Stuck == nil {
+		o.Stuck = stuck.New(o.Now, slog.New(slog.DiscardHandler))
+	}
 	r := &Replica{engine: o.Engine, opts: o, batches: o.Table(schema.TableID("system", "batches"))}
 	r.acceptor = newAcceptor(r, o.Table(schema.TableID("system", "paxos")))
 	r.voter = newVoter(r)
@@ -139,17 +146,6 @@ func (r *Replica) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]b
 	return b, reasoned(err)
 }
 
-// apply puts mutations into memory and the log.
-func (r *Replica) apply(ms []request.Mutation) (storage.Commit, error) {
-	if r.opts.Gaps.Outdated() && slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table.Keyspace != "system" }) {
-		return storage.Commit{}, coordinator.ErrLacking
-	}
-	if ks := r.opts.FailWrites; ks != "" && slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table.Keyspace == ks }) {
-		return storage.Commit{}, errors.New("cassandra.test.fail_writes_ks names the keyspace " + ks)
-	}
-	return r.engine.Apply(ms)
-}
-
 // reasoned adds the protocol's failure reason to an error.
 func reasoned(err error) error {
 	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeOverloaded { // overloaded or stopping: a temporary failure
@@ -162,15 +158,6 @@ func reasoned(err error) error {
 		return &messaging.Failure{Reason: cql.ReasonIndexNotAvailable, Text: err.Error()}
 	}
 	return err
-}
-
-// Apply returns when the mutations are in memory and as durable as commitlog_sync asks.
-func (r *Replica) Apply(ms []request.Mutation) error {
-	commit, err := r.apply(ms)
-	if err != nil {
-		return err
-	}
-	return commit.Wait()
 }
 
 // Lead turns increments into counter contexts of this node, applies those, and returns them for the other replicas.

@@ -48,6 +48,10 @@ type testRing struct {
 	deletions *schema.Table // its rows come and go
 	// lists are transactional tables, or nil. With them the commit log is not synced unless a vote asks for it.
 	lists []*schema.Table
+	// more are further tables of a test. configure, unless nil, changes the options of a node's engine.
+	more       []*schema.Table
+	configure  func(*node, *storage.Options)
+	maxMessage int // coordinator.Options.MaxMessage
 	// keep is transaction.Options.Keep.
 	keep       time.Duration
 	hintless   bool // nodes keep no hints
@@ -102,6 +106,16 @@ func testTable(id byte, value *types.Type) *schema.Table {
 	t.Counter = value == types.TCounter
 	t.Options.GCGraceSeconds = 864000
 	return t
+}
+
+// addColumn gives a test table one more regular or static column.
+func addColumn(t *schema.Table, name string, kind schema.ColumnKind, typ *types.Type) {
+	c := &schema.Column{Keyspace: t.Keyspace, Table: t.Name, Name: name, ID: schema.ColumnID(len(t.ByID) + 1), Kind: kind, Type: typ, DroppedAt: math.MinInt64}
+	if t.ByID[c.ID], t.ByName[name], t.NextColumn = c, c, c.ID+1; kind == schema.Static {
+		t.Static = append(t.Static, c)
+	} else {
+		t.Regular = append(t.Regular, c)
+	}
 }
 
 func newRing(t testing.TB, seed uint64, nodes, rf int) *testRing {
@@ -166,13 +180,17 @@ func (n *node) start() {
 	if n.ring.lists != nil {
 		sync = storage.SyncPeriodic
 	}
-	e, err := storage.Open("data", storage.Options{
+	o := storage.Options{
 		Tombstones: n.ring.tombstones, FS: n.host.FS(), Sync: sync, SegmentSize: 1 << 16, InStep: true, MemtableSpace: 1 << 22, CacheSize: -1,
 		Compaction: storage.CompactionOptions{
 			Now: func() time.Time { return time.Unix(n.compactedAt.Load(), 0) }, PurgeLimit: n.purgeLimit, Paused: n.member != nil || n.ring.lists != nil, Throughput: -1, Concurrent: 1,
 			Obsolete: n.obsoleteVotes,
 		},
-	})
+	}
+	if n.ring.configure != nil {
+		n.ring.configure(n, &o)
+	}
+	e, err := storage.Open("data", o)
 	if err == nil {
 		_, err = e.Replay(schema.SnapshotOf(slices.Collect(maps.Values(n.ring.tables()))...))
 	}
@@ -225,7 +243,7 @@ func (n *node) start() {
 	k.Start()
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: keeper{k, n.ring}, Self: n.self, Replica: r, Net: n, Clock: n.host, Token: token.Murmur3{}.Token, Micros: clock, Random: n.host.Rand().Int64N,
-		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence,
+		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage,
 		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, HasElders: func() bool { return n.ring.elders },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
@@ -293,7 +311,7 @@ var (
 
 func (r *testRing) tables() map[schema.UUID]*schema.Table {
 	all := map[schema.UUID]*schema.Table{}
-	for _, t := range append([]*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable}, r.lists...) {
+	for _, t := range slices.Concat([]*schema.Table{r.table, r.deletions, r.counters, r.viewed, r.viewed.Views[0], paxosTable, batchTable}, r.lists, r.more) {
 		all[t.ID] = t
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/paxos"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
@@ -65,8 +66,8 @@ func (r *Replica) Serve(p Peers) {
 		})
 	}
 	r.serveVotes(p)
-	p.Net.Handle(messaging.Write, r.serveWrite(p))
-	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p))
+	p.Net.Handle(messaging.Write, r.serveWrite(p, ""))
+	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p, stuck.BatchOrRepair))
 	handle(messaging.Hint, r.takeElderHint)
 	handle(messaging.SiftedHint, r.takeHint)
 	handle(messaging.BatchStore, func(q *messaging.Request) ([]byte, error) {
@@ -129,8 +130,9 @@ func (r *Replica) Serve(p Peers) {
 	}
 }
 
-// serveWrite applies quick writes on the network goroutine, so that their answers can be sent together.
-func (r *Replica) serveWrite(p Peers) messaging.Handler {
+// serveWrite applies quick writes on the network goroutine, so that their answers can be sent together. kind is "" for
+// new writes.
+func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 	return func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil {
 			reply = func([]byte, error) {}
@@ -141,10 +143,10 @@ func (r *Replica) serveWrite(p Peers) messaging.Handler {
 				return
 			}
 			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil {
-				p.Spawn(func() { reply(nil, cmp.Or(r.write(q), p.current(q))) })
+				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, kind), p.current(q))) })
 				return
 			}
-			commit, err := r.begin(q.Body)
+			commit, err := r.begin(q.Body, kind)
 			if err = cmp.Or(err, p.current(q)); err != nil || commit.Done() {
 				reply(nil, err)
 				return
@@ -155,21 +157,37 @@ func (r *Replica) serveWrite(p Peers) messaging.Handler {
 }
 
 // begin puts mutations that a peer sent into memory and the log.
-func (r *Replica) begin(record []byte) (storage.Commit, error) {
+func (r *Replica) begin(record []byte, kind stuck.Kind) (commit storage.Commit, err error) {
 	ms, err := r.decode(record)
 	if err != nil {
 		return storage.Commit{}, err
 	}
-	commit, err := r.apply(ms)
+	if kind = kindOf(ms, kind); kind == "" {
+		commit, err = r.apply(ms)
+	} else {
+		commit, err = r.applyDecided(kind, ms)
+	}
 	return commit, reasoned(err)
 }
 
-func (r *Replica) write(q *messaging.Request) error {
+func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 	ms, err := r.decode(q.Body)
 	if err != nil {
 		return err
 	}
+	if kind = kindOf(ms, kind); kind != "" {
+		return reasoned(r.noting(q).ApplyDecided(kind, ms))
+	}
 	return reasoned(r.noting(q).Apply(ms))
+}
+
+// kindOf returns the kind of a peer's write, whose verb says ofVerb. View updates are decided under any verb, because the peer
+// has written their base rows.
+func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
+	if len(ms) > 0 && ms[0].Table.View != nil {
+		return stuck.ViewUpdate
+	}
+	return ofVerb
 }
 
 // noting returns the replica for a request, wrapped to emit events if the request is traced.

@@ -10,23 +10,27 @@ import (
 	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cluster/simulator"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage"
 )
 
 func newListLoad(t *testing.T, seed uint64, nodes, rf int, keep time.Duration) *listLoad {
-	return &listLoad{testRing: emptyRing(t, seed, testTable(1, types.TInt)).withLists(keep).withNodes(nodes, 4, rf)}
+	return &listLoad{testRing: emptyRing(t, seed, testTable(1, types.TInt)).withLists(keep).withNodes(nodes, 4, rf), leaseEvery: 3}
 }
 
 // skewClocks sets the clocks of some nodes off, by milliseconds, seconds or a day.
 func (r *testRing) skewClocks() {
+	r.skewClocksBy([]time.Duration{10 * time.Millisecond, 3 * time.Second, 24 * time.Hour}[r.world.Rand().IntN(3)])
+}
+
+func (r *testRing) skewClocksBy(most time.Duration) {
 	random := r.world.Rand()
-	most := []time.Duration{10 * time.Millisecond, 3 * time.Second, 24 * time.Hour}[random.IntN(3)]
 	for _, n := range r.nodes {
 		n.host.Skew(time.Duration(random.Int64N(int64(2*most))) - most)
 	}
 }
 
-// TestTransactions runs transactions through all nodes, with wrong clocks. Nodes lose power, pause and are cut off, messages are
-// lost and doubled, and old states are purged. Each history must be strictly serializable.
+// TestTransactions runs transactions through all nodes, with TTLs and wrong clocks. Nodes lose power, pause and are cut off,
+// messages are lost and doubled, and old states are purged. Each history must be strictly serializable.
 func TestTransactions(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = transactions(t, seed) }) // a purge wakes goroutines of the engine
@@ -83,6 +87,7 @@ func TestTransactionsCutOff(t *testing.T) {
 		defer l.close()
 		w, random := l.world, l.world.Rand()
 		l.hintless, w.Faults = true, simulator.Faults{MinDelay: time.Millisecond, MaxDelay: time.Duration(4+seed%2*60) * time.Millisecond}
+		l.skewClocks()
 		const count = 4
 		for at := time.Duration(0); at < 30*time.Second; at += time.Duration(random.IntN(400)) * time.Millisecond {
 			w.After(at, func() {
@@ -151,7 +156,8 @@ func TestTransactionsInMoves(t *testing.T) {
 			c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)).withLists(time.Second), seed, map[string]int{})
 			defer c.close()
 			c.returned = func(*member) {}
-			l, random := &listLoad{testRing: c.testRing}, c.world.Rand()
+			l, random := &listLoad{testRing: c.testRing, leaseEvery: 3}, c.world.Rand()
+			c.skewClocksBy(time.Duration(1+seed/2%2*2000) * time.Millisecond)
 			count := 12
 			if seed%2 == 0 {
 				count = l.leaveHalfDone(20)
@@ -170,4 +176,25 @@ func TestTransactionsInMoves(t *testing.T) {
 		})
 		return got
 	}, 1647) // the runs that settle marks once kept each other from ending
+}
+
+// TestAloneAfterPowerCut cuts the power of a single node after its transactions. Each of them is there wholly or not at all, and
+// with commitlog_sync: batch none is lost.
+func TestAloneAfterPowerCut(t *testing.T) {
+	const count = 20
+	for seed := range uint64(10) {
+		r, batch := emptyRing(t, seed, testTable(1, types.TInt)).withLists(time.Minute), seed%2 == 0
+		if batch {
+			r.configure = func(_ *node, o *storage.Options) { o.Sync = storage.SyncBatch }
+		}
+		l := &listLoad{testRing: r.withNodes(1, 1, 1)}
+		for range count {
+			l.do(l.nodes[0], nil, []int{0, 1})
+		}
+		l.cutPower()
+		if found := l.do(l.nodes[0], []int{0, 1}, nil).Reads; !slices.Equal(found[0].List, found[1].List) || batch && len(found[0].List) != count {
+			t.Errorf("seed %d: the lists are %v", seed, found)
+		}
+		l.close()
+	}
 }

@@ -6,10 +6,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -20,7 +22,9 @@ func (r *Replica) Voter() *transaction.Voter { return r.voter }
 // newVoter adds the replica's own options to those for transactions.
 func newVoter(r *Replica) *transaction.Voter {
 	o, t := &r.opts, r.opts.Transactions
-	t.Self, t.Engine, t.Replica, t.Apply, t.Gaps = o.Host, o.Engine, r, r.apply, o.Gaps
+	t.Self, t.Engine, t.DC, t.Replica, t.Gaps, t.Stuck, t.Refusal = o.Host, o.Engine, o.DC, r, o.Gaps, o.Stuck, r.refusal
+	t.Apply = func(ms []request.Mutation) (storage.Commit, error) { return r.applyDecided(stuck.Transaction, ms) }
+	t.ApplyNew = r.apply
 	t.Micros, t.Count, t.Now, t.Token, t.Table, t.Placement, t.TruncatedAt = o.Micros, o.Count, o.Now, o.Token, o.Table, o.Placement, o.TruncatedAt
 	return transaction.NewVoter(t)
 }

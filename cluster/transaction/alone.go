@@ -3,12 +3,14 @@ package transaction
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
@@ -35,7 +37,7 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 			return false, nil
 		}
 		if x := v.Placement(table); x != nil {
-			if short := x.Sufficient(levelOf(cl), "", x.Sets()[0], func(*ring.Node) bool { return true }); short != nil {
+			if short := x.Sufficient(levelOf(cl), v.DC, x.Sets()[0], func(*ring.Node) bool { return true }); short != nil {
 				return true, short
 			}
 		}
@@ -49,21 +51,43 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 			return false, nil
 		}
 	}
-	timestamp, err := v.timestampFor(t, entries)
+	return true, v.decideAndApply(ctx, c, t, places, entries, cl)
+}
+
+// decideAndApply is the work of runAlone on locked partitions. entries is nil if the node has no states at all.
+func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, places []place, entries []entry, cl cql.Consistency) error {
+	timestamp, err := v.timestampFor(t)
 	if err != nil {
-		return true, c.ReadError(err, cl)
+		return c.ReadError(err, cl)
 	}
-	ms, err := v.decideHere(ctx, c, t, timestamp, cl)
-	if err != nil || len(ms) == 0 {
-		return true, err
+	if !t.FixedNow {
+		t.Now = v.Now().Unix()
+		for i := range entries {
+			t.Now = max(t.Now, entries[i].expiryTime)
+		}
 	}
-	if err := checkWrites(t, places, ms); err != nil {
-		return true, err
+	ms, expired, err := v.decideHere(ctx, c, t, timestamp, cl)
+	if err == nil && len(ms) > 0 {
+		err = checkWrites(t, places, ms)
 	}
-	if err = v.applyAlone(entries, ms, timestamp); errors.Is(err, storage.ErrUnknownTable) {
-		return true, errDropped
+	if err != nil {
+		return err
 	}
-	return true, c.WriteError(err, cl, cql.WriteCAS)
+	// A state is needed for an expiry that no transaction has met before, and for a timestamp that conditional writes could not beat.
+	newExpiry := !t.FixedNow && expired > 0 && (entries == nil || slices.ContainsFunc(entries, func(e entry) bool { return e.expiryTime < expired }))
+	if len(ms) == 0 && !newExpiry {
+		return nil
+	}
+	if entries == nil && (newExpiry || timestamp > v.Now().UnixMicro()+farAhead) {
+		entries = lists.Map(places, func(p place) entry { return entry{place: p} })
+	}
+	if err = v.applyAlone(t, entries, ms, timestamp); errors.Is(err, storage.ErrUnknownTable) {
+		return errDropped
+	}
+	if err != nil && len(ms) == 0 {
+		return c.ReadError(err, cl)
+	}
+	return c.WriteError(err, cl, cql.WriteCAS)
 }
 
 func (v *Voter) isAlone(t *schema.Table) bool {
@@ -71,31 +95,20 @@ func (v *Voter) isAlone(t *schema.Table) bool {
 	return p != nil && len(p.Topology.Nodes()) == 1
 }
 
-// levelOf returns the level that enough live replicas are checked for. A majority is always needed, but of the replicas that exist.
-func levelOf(cl cql.Consistency) cql.Consistency {
-	if cl == cql.Any || cl.IsSerial() {
-		return cql.One
-	}
-	return cl
-}
-
-// timestampFor returns a timestamp that beats the ballots and the rows of a transaction's partitions.
-func (v *Voter) timestampFor(t *request.Transaction, entries []entry) (int64, error) {
+// timestampFor returns a timestamp that beats the rows of the partitions that a transaction writes.
+func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	var most int64
 	for i, w := range t.Writes {
 		if i == 0 || w.Table != t.Writes[i-1].Table {
 			most = max(most, v.Engine.MaxTimestamp(w.Table.ID))
 		}
 	}
-	timestamp := max(v.Micros(), v.horizon.Load().Bar+1)
-	for i := range entries {
-		timestamp = max(timestamp, entries[i].promised.Time+1)
-	}
+	timestamp := v.timestamp()
 	if most < timestamp {
 		return timestamp, nil
 	}
 	for _, w := range t.Writes {
-		newest, err := v.newest(w.Table, w.Key)
+		newest, err := v.newest(w.Table, w.Key, math.MaxInt)
 		if err != nil {
 			return 0, err
 		}
@@ -107,20 +120,29 @@ func (v *Voter) timestampFor(t *request.Transaction, entries []entry) (int64, er
 	return timestamp, nil
 }
 
-func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) ([]request.Mutation, error) {
-	rows := make([]row.Iterator, 0, len(t.Reads))
+// decideHere lets a transaction decide on the node's own rows as of t.Now. expired is the last expiry that it has met, or 0.
+func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) (
+	ms []request.Mutation, expired int64, err error,
+) {
+	rows, watches := make([]row.Iterator, 0, len(t.Reads)), make([]expiryWatch, len(t.Reads))
 	defer func() { closeAll(rows) }()
-	for _, rd := range t.Reads {
-		it, err := v.Replica.Read(ctx, rd)
+	for i, rd := range t.Reads {
+		rd.Now = t.Now
+		it, err := v.Replica.Read(ctx, unfiltered(rd))
 		if errors.Is(err, storage.ErrUnknownTable) {
-			return nil, errDropped
+			return nil, 0, errDropped
 		}
 		if err != nil {
-			return nil, c.ReadError(err, cl)
+			return nil, 0, c.ReadError(err, cl)
 		}
-		rows = append(rows, row.LiveFilter(it, rd.Table, rd.Now))
+		watches[i] = expiryWatch{Iterator: it, now: t.Now}
+		rows = append(rows, liveRows(&watches[i], rd))
 	}
-	return t.Decide(rows, timestamp)
+	ms, err = t.Decide(rows, timestamp)
+	for i := range watches {
+		expired = max(expired, watches[i].last)
+	}
+	return ms, expired, err
 }
 
 func closeAll(rows []row.Iterator) {
@@ -129,15 +151,23 @@ func closeAll(rows []row.Iterator) {
 	}
 }
 
-// applyAlone writes the record, as durably as commitlog_sync asks. Where other nodes may have ballots, it beats them.
-func (v *Voter) applyAlone(entries []entry, ms []request.Mutation, timestamp int64) error {
+// applyAlone writes the record, as durably as commitlog_sync asks. With entries it also stores the transaction's expiry time, and a
+// ballot that beats those which other nodes may have.
+func (v *Voter) applyAlone(t *request.Transaction, entries []entry, ms []request.Mutation, timestamp int64) error {
 	if entries != nil {
+		ballot := paxos.Ballot{Time: max(timestamp, v.horizon.Load().Bar+1)}
 		for i := range entries {
-			entries[i].finish(paxos.Ballot{Time: timestamp})
+			ballot.Time = max(ballot.Time, entries[i].promised.Time+1)
 		}
+		for i := range entries {
+			if entries[i].finish(ballot); !t.FixedNow {
+				entries[i].expiryTime = max(entries[i].expiryTime, t.Now)
+			}
+		}
+		v.used.Store(true)
 		ms = v.appendRows(slices.Clip(ms), entries)
 	}
-	commit, err := v.Apply(ms)
+	commit, err := v.ApplyNew(ms)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package transaction
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -27,6 +28,7 @@ func (x *run) begin(then func([]site)) {
 		then(sites)
 		return
 	}
+	x.advanceTime()
 	switch err := x.admit(sites); {
 	case errors.Is(err, errClosing):
 		x.pause(err)
@@ -57,7 +59,7 @@ func (x *run) admit(sites []site) error {
 			}
 		}
 		if s.written = writes(x.request, s.place); s.written {
-			if short := s.placement.SufficientToWrite(levelOf(x.level), "", x.voter.Token([]byte(s.key)), alive); short != nil {
+			if short := s.placement.SufficientToWrite(levelOf(x.level), x.voter.DC, x.voter.Token([]byte(s.key)), alive); short != nil {
 				return short
 			}
 		}
@@ -92,20 +94,24 @@ func (x *run) finishConditionals(sites []site, from int, then func([]site)) {
 func (x *run) look() {
 	x.begin(func(sites []site) {
 		x.ask(newPoll(sites, func(first *poll) {
-			answers := x.sameAnswers(first)
-			switch {
-			case !first.met() || !first.quiet() || answers == nil:
+			if !first.met() || !first.quiet() {
+				x.resume()
+				return
+			}
+			switch r := x.rowsOf(first); {
+			case !r.complete() || !r.holdsAt(x.now):
+				r.release()
 				x.resume()
 			case first.simultaneous():
-				x.answer(answers)
+				x.answer(r)
 			default:
-				x.lookAgain(first, answers)
+				x.lookAgain(first, r)
 			}
-		}), messaging.TransactionPrepare, step{})
+		}), messaging.TransactionPrepare, step{now: x.timeToAsk()})
 	})
 }
 
-func (x *run) lookAgain(first *poll, answers []*answer.Answer) {
+func (x *run) lookAgain(first *poll, r *rowsRead) {
 	bare := lists.Map(first.sites, func(s site) site { s.reads = nil; return s })
 	x.ask(newPoll(bare, func(second *poll) {
 		same := second.met()
@@ -114,24 +120,25 @@ func (x *run) lookAgain(first *poll, answers []*answer.Answer) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		if same {
-			x.answer(answers)
+		if x.hear(second); same && r.holdsAt(x.now) { // a read that has only a promise so far may have found an expiry
+			x.answer(r)
 			return
 		}
+		r.release()
 		x.resume()
-	}), messaging.TransactionPrepare, step{})
+	}), messaging.TransactionPrepare, step{now: x.timeToAsk()})
 }
 
 // answer ends a request that writes nothing.
-func (x *run) answer(answers []*answer.Answer) {
-	_, err := x.decide(answers, x.owner.Time)
+func (x *run) answer(r *rowsRead) {
+	_, err := x.decide(r, x.seen)
 	x.end(err)
 }
 
 // attempt runs the request under a new ballot. It first settles the transactions that it finds.
 func (x *run) attempt() {
 	x.begin(func(sites []site) {
-		x.prepare(sites, func(p *poll) {
+		x.prepare(sites, x.timeToAsk(), func(p *poll) {
 			for i := range sites {
 				if _, m := p.top(i); m != nil {
 					x.settle(m)
@@ -142,20 +149,25 @@ func (x *run) attempt() {
 				x.validate(sites, nil)
 				return
 			}
-			if answers := x.sameAnswers(p); answers != nil {
-				x.conclude(sites, answers, p.quiet() && p.simultaneous())
-				return
-			}
-			x.fetch(p, func(answers []*answer.Answer) { x.conclude(sites, answers, false) })
+			r := x.rowsOf(p)
+			certain := r.complete() && p.quiet() && p.simultaneous()
+			x.fetch(p, r, func() {
+				if !r.holdsAt(x.now) { // the next ballot takes the later time to a majority
+					r.release()
+					x.resume()
+					return
+				}
+				x.chooseTimestamp(sites, r, func(timestamp int64) { x.conclude(sites, r, timestamp, certain) })
+			})
 		})
 	})
 }
 
 // conclude lets the request decide, and proposes the result. certain says that the rows were those of one moment.
-func (x *run) conclude(sites []site, answers []*answer.Answer, certain bool) {
-	ms, err := x.decide(answers, x.ballot.Time)
+func (x *run) conclude(sites []site, r *rowsRead, timestamp int64, certain bool) {
+	ms, err := x.decide(r, timestamp)
 	if err == nil && len(ms) > 0 {
-		err = checkWrites(x.request, x.places, ms)
+		err = cmp.Or(checkWrites(x.request, x.places, ms), x.c.CheckProposal(ms))
 	}
 	switch {
 	case err == nil && len(ms) > 0:

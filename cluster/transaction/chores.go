@@ -68,6 +68,7 @@ func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	if err != nil {
 		return err
 	}
+	v.clearBlocked(all)
 	now := v.Clock.Now()
 	old := lists.Filter(all, func(m marked) bool { return now.Sub(m.since) >= abandoned })
 	for _, p := range r.chores.claim(old) {
@@ -81,7 +82,13 @@ func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 }
 
 func (r *Runner) settleLeft(ctx context.Context, c *coordinator.Coordinator, p place) {
-	v, done := r.voter, func(error) { r.chores.release(p) } // the next Tick tries again
+	v := r.voter
+	done := func(err error) { // the next Tick tries again
+		if err != nil && ctx.Err() == nil {
+			v.noteBlocked(p, err)
+		}
+		r.chores.release(p)
+	}
 	if len(v.locate([]place{p})) > 0 {
 		r.newRun(ctx, c, []place{p}, done).start()
 		return
@@ -110,7 +117,9 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
-			settled = min(settled, s.Oldest-1)
+			if settled = min(settled, s.Oldest-1); s.Now != 0 { // the horizon stands for expiry times too, so it follows the slowest clock
+				settled = min(settled, s.Now-v.Keep.Microseconds())
+			}
 		}
 		// A fast clock bars ballots that are still in use. Their coordinators get time to ask what has become of them.
 		v.Clock.AfterFunc(v.Keep, func() { v.command(c, nodes, order{Raise: horizon{Settled: settled}}, func([]status, error) {}) })

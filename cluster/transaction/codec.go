@@ -54,18 +54,32 @@ func appendState(dst []byte, s *state) []byte {
 	return appendInt(appendInt(appendInt(appendList(dst, s.rescued, appendBallot), s.forgotten), s.markedAt), s.checkedAt)
 }
 
+// Earlier versions refuse a step or a reply with further bytes. So step.now travels as the change of the first part, which they
+// ignore in a step without a mark. Only the reply to such a step has further bytes.
+
 func (s *step) encode() []byte {
+	var now []byte
+	if s.now != 0 {
+		now = appendInt(nil, s.now)
+	}
 	dst := appendBallot(appendBallot(make([]byte, 0, 512), s.owner), s.ballot)
 	return appendList(appendFlag(appendMark(dst, s.mark), s.last), s.parts, func(dst []byte, p part) []byte {
 		dst = appendFlag(appendInt(appendPlace(dst, p.place), int64(p.electorate)), p.written)
 		dst = appendList(dst, lists.Map(p.reads, func(rd *request.Read) []byte { return request.AppendRead(nil, rd) }), appendBytes)
+		if now != nil {
+			p.change, now = now, nil
+		}
 		return appendBytes(dst, p.change)
 	})
 }
 
 func (r *reply) encode() []byte {
 	dst := appendInt(append(make([]byte, 0, 512), byte(r.verdict)), r.beat)
-	return appendList(dst, r.votes, func(dst []byte, v vote) []byte { return appendList(appendState(dst, &v.state), v.answers, appendBytes) })
+	dst = appendList(dst, r.votes, func(dst []byte, v vote) []byte { return appendList(appendState(dst, &v.state), v.answers, appendBytes) })
+	if r.times == nil && r.ticket == 0 {
+		return dst
+	}
+	return appendInt(appendList(dst, r.times, appendInt), r.ticket)
 }
 
 // decoder reads what the functions above have appended. The results share its memory.
@@ -140,6 +154,9 @@ func decodeStep(b []byte, tables func(schema.UUID) *schema.Table) (*step, error)
 	s.parts = decodeList(d, func() part {
 		return part{place: d.place(), electorate: uint64(d.Int64()), written: d.Byte() != 0, reads: decodeList(d, read), change: d.Bytes()}
 	})
+	if s.mark == nil && len(s.parts) > 0 {
+		s.now, s.parts[0].change = decodeInt(s.parts[0].change), nil
+	}
 	return s, d.end()
 }
 
@@ -147,5 +164,16 @@ func decodeReply(b []byte) (*reply, error) {
 	d := newDecoder(b)
 	r := &reply{verdict: verdict(d.Byte()), beat: d.Int64()}
 	r.votes = decodeList(d, func() vote { return vote{d.state(), decodeList(d, d.Bytes)} })
+	if len(d.B) > 0 {
+		r.times, r.ticket = decodeList(d, d.Int64), d.Int64()
+	}
 	return r, d.end()
+}
+
+// decodeInt returns the number that appendInt has made of b, or 0 if b is anything else.
+func decodeInt(b []byte) int64 {
+	if len(b) != 8 {
+		return 0
+	}
+	return int64(binary.LittleEndian.Uint64(b))
 }

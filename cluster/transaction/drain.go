@@ -3,6 +3,7 @@ package transaction
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -52,14 +53,51 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 	}
 }
 
+const (
+	// unblockTime is how long Hold waits for a stuck transaction to go on, as it does within a few ticks when its cause has gone.
+	unblockTime = 3 * TickEvery
+	// drainTimeouts is the time that Hold gives the transactions under way, in timeouts of a request. Marks that were left get
+	// the time abandoned on top.
+	drainTimeouts = 2
+)
+
 // Hold stops the writes of all transactional tables for some time, and returns when none is under way. id must be new and not 0.
+// If transactions do not end, it lets the writes go on and fails within seconds.
 func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64, d time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, d)
-	defer cancel()
-	if _, err := v.ask(ctx, c, v.Nodes(), order{Hold: id, For: d}); err != nil {
+	if err := v.awaitUnblocked(ctx, c); err != nil {
 		return err
 	}
-	return v.Drain(ctx, c)
+	limit := min(d, abandoned+drainTimeouts*c.Timeouts().CAS)
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	_, err := v.ask(ctx, c, v.Nodes(), order{Hold: id, For: d})
+	if err == nil {
+		err = v.Drain(ctx, c)
+	}
+	if err != nil {
+		v.command(c, v.Nodes(), order{Hold: id}, func([]status, error) {}) // where this fails, the hold ends by its time
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("transactions were still under way after %v", limit)
+	}
+	return err
+}
+
+// awaitUnblocked returns an error if some node has a transaction that is stuck. A hold would then stop all writes in vain.
+func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) error {
+	for begun := v.Clock.Now(); ; {
+		all, err := v.ask(ctx, c, v.Nodes(), order{})
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(all, func(s status) bool { return s.Blocked != "" })
+		if i < 0 {
+			return nil
+		}
+		if v.Clock.Now().Sub(begun) >= unblockTime || backoff.Sleep(ctx, TickEvery/2) != nil {
+			return errors.New(all[i].Blocked)
+		}
+	}
 }
 
 // ErrLapsed is returned when a hold has ended early on some node.

@@ -32,17 +32,16 @@ func notOpen(t *schema.Table) error {
 	return cql.Invalidf("Table %s.%s takes no transactions while its %s is being changed. That needs all nodes to be up", t.Keyspace, t.Name, schema.ModeOption)
 }
 
-// notCommitted is the error of a request that has had no effect. Before protocol v5 a write time-out would mean "unknown". So
-// only a plain write gets one, because its client expects no other.
+// notCommitted is the error of a request that has had no effect. Before protocol v5 a write time-out would mean "unknown". A
+// client expects no read time-out of a plain or conditional write, so that gets Overloaded, which every driver takes as not applied.
 func notCommitted(plainWrite bool, reason error) error {
-	e := &cql.Error{
+	if plainWrite {
+		return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf("The write timed out and was not committed: %v", reason)}
+	}
+	return &cql.Error{
 		Code: cql.CodeReadTimeout, Message: fmt.Sprintf("The transaction timed out and was not committed: %v", reason),
 		Detail: &cql.ReadTimeout{Consistency: cql.Serial, BlockFor: 1},
 	}
-	if plainWrite {
-		e.Code, e.Detail = cql.CodeWriteTimeout, &cql.WriteTimeout{Consistency: cql.Serial, BlockFor: 1, Type: cql.WriteCAS, Conditional: true}
-	}
-	return e
 }
 
 // unknown is the error of a transaction that another node may yet commit.

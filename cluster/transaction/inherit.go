@@ -43,5 +43,6 @@ func (v *Voter) Inherit(t *schema.Table, key []byte, x *row.Row, truncatedAt int
 		return err
 	}
 	entries[0].merge(&other)
+	entries[0].expiryTime = max(entries[0].expiryTime, v.expiryTimeOf(x))
 	return v.save(entries, nil)
 }

@@ -1,12 +1,10 @@
 package transaction
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -57,7 +55,7 @@ func (s *store) listMarks() ([]marked, error) {
 	defer m.mu.Unlock()
 	maps.DeleteFunc(m.in, func(_ place, x marked) bool { return x.ballot <= settled })
 	return slices.SortedFunc(maps.Values(m.in), func(a, b marked) int {
-		return cmp.Or(cmp.Compare(a.ballot, b.ballot), bytes.Compare(a.table[:], b.table[:]), strings.Compare(a.key, b.key))
+		return cmp.Or(cmp.Compare(a.ballot, b.ballot), a.compare(b.place))
 	}), nil
 }
 

@@ -39,6 +39,10 @@ type status struct {
 	Rescues uint64
 	// Held says that the order's hold was in force when the order came.
 	Held bool
+	// Now is the voter's trusted time in microseconds. Blocked describes a mark that it has failed to settle. Earlier versions
+	// tell neither.
+	Now     int64
+	Blocked string
 }
 
 // holds are the times in which a voter takes no new marks.
@@ -104,7 +108,7 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	s.Horizon = *v.horizon.Load()
+	s.Horizon, s.Now, s.Blocked = *v.horizon.Load(), v.Now().UnixMicro(), v.describeBlocked(all)
 	return json.Marshal(s)
 }
 

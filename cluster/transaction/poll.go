@@ -1,6 +1,7 @@
 package transaction
 
 import (
+	"fmt"
 	"iter"
 	"slices"
 
@@ -45,8 +46,8 @@ func (v *Voter) locate(places []place) []site {
 type poll struct {
 	sites []site
 	calls []*call
-	// patient makes the poll wait for all voters.
-	patient bool
+	// awaits, unless nil, keeps a poll that has its majorities open for as long as it returns true.
+	awaits func(*poll) bool
 	// hasty ends the poll at the first refusal. The voters that are left may be silent.
 	hasty bool
 	then  func(*poll) // nil once it was called
@@ -62,6 +63,8 @@ type call struct {
 }
 
 func (c *call) agreed() bool { return c.reply != nil && c.reply.verdict == agreed }
+
+func (c *call) mayAgree() bool { return !c.ended || c.agreed() }
 
 func (c *call) refused() bool { return c.reply != nil && c.reply.verdict != agreed }
 
@@ -110,16 +113,25 @@ func (p *poll) reaches(counts func(*call) bool) bool {
 
 func (p *poll) met() bool { return p.reaches((*call).agreed) }
 
+// failure returns the error of the first call that has failed, with the name of its node, or nil.
+func (p *poll) failure() error {
+	if c := lists.Find(p.calls, func(c *call) bool { return c.err != nil }); c != nil {
+		return fmt.Errorf("node %v: %w", c.node.Internode, c.err)
+	}
+	return nil
+}
+
 // judge calls then once the result is known.
 func (p *poll) judge() {
 	switch {
 	case p.then == nil:
 		return
-	case p.patient && !lists.All(p.calls, func(c *call) bool { return c.ended }):
-		return
 	case p.met():
+		if p.awaits != nil && p.awaits(p) {
+			return
+		}
 	case p.hasty && slices.ContainsFunc(p.calls, (*call).refused):
-	case p.reaches(func(c *call) bool { return !c.ended || c.agreed() }):
+	case p.reaches((*call).mayAgree):
 		return
 	}
 	then := p.then
@@ -180,9 +192,14 @@ func (p *poll) simultaneous() bool {
 	return lists.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.sites) == len(p.sites) })
 }
 
+// siteOf returns the index of the site that has a read.
+func (p *poll) siteOf(rd *request.Read) int {
+	return slices.IndexFunc(p.sites, func(s site) bool { return slices.Contains(s.reads, rd) })
+}
+
 // answer returns the answer to a read if the voters have sent the same one with their votes, or nil.
 func (p *poll) answer(rd *request.Read) (same []byte) {
-	i := slices.IndexFunc(p.sites, func(s site) bool { return slices.Contains(s.reads, rd) })
+	i := p.siteOf(rd)
 	if !p.level(i) {
 		return nil
 	}

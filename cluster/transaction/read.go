@@ -13,7 +13,7 @@ import (
 )
 
 // Reading returns the transaction for a read of named partitions without an index. After it has run, the iterator has the
-// live rows, up to the read's limits. The read's account pays for them.
+// live rows, up to the read's limits. The read's account pays for them. rd.Now is then the time by which they are live.
 func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 	keys, after := rd.Keys, rd.After
 	if after != nil { // earlier pages have finished the partitions before it
@@ -27,9 +27,11 @@ func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 		}
 	}
 	kept := &keptRows{rd: rd, paid: rd.Memory.Tab()}
-	t := &request.Transaction{Decide: func(rows []row.Iterator, _ int64) ([]request.Mutation, error) {
+	t := &request.Transaction{Now: rd.Now, FixedNow: rd.FixedNow}
+	t.Decide = func(rows []row.Iterator, _ int64) ([]request.Mutation, error) {
+		rd.Now = t.Now
 		return nil, kept.fill(rows, after != nil)
-	}}
+	}
 	for i := range keys {
 		one := *rd
 		if one.Keys, one.After, one.Scratch, one.Spans = keys[i:i+1], nil, nil, nil; i == 0 {

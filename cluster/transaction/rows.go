@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"slices"
 )
 
 // unfiltered returns a read of all that the filters of rd have to see. Filters can only be applied to merged rows.
@@ -19,22 +20,39 @@ func unfiltered(rd *request.Read) *request.Read {
 	return &all
 }
 
-// sameAnswers returns the answers that came with the votes, or nil unless they are all that the request needs.
-func (x *run) sameAnswers(p *poll) []*answer.Answer {
-	answers := make([]*answer.Answer, 0, len(x.reads))
-	for _, rd := range x.reads {
-		a := sameAnswer(p, rd)
-		if a == nil {
-			release(answers)
-			return nil
-		}
-		answers = append(answers, a)
-	}
-	return answers
+// rowsRead is what one attempt has read.
+type rowsRead struct {
+	// reads are those of the run, each as of the expiry time that all votes for its partition have reached.
+	reads []*request.Read
+	// answers has an element for each read. It is nil while the rows are missing.
+	answers []*answer.Answer
 }
 
-func sameAnswer(p *poll, rd *request.Read) *answer.Answer {
-	a, err := answer.DecodeFor(rd.Memory, p.answer(rd), rd.Table)
+func (r *rowsRead) complete() bool { return !slices.Contains(r.answers, nil) }
+
+func (r *rowsRead) release() {
+	for _, a := range r.answers {
+		if a != nil {
+			a.Paid.Close()
+		}
+	}
+}
+
+// rowsOf returns the rows that came with the votes of a poll which has its majorities. It raises the run's time to that of the votes.
+func (x *run) rowsOf(p *poll) *rowsRead {
+	r := &rowsRead{}
+	for _, asked := range x.reads {
+		earliest, _ := p.timesOf(p.siteOf(asked), asked.Now)
+		rd := readAt(asked, earliest)
+		r.reads, r.answers = append(r.reads, rd), append(r.answers, decodeIfEnough(p.answer(asked), rd))
+	}
+	x.hear(p)
+	return r
+}
+
+// decodeIfEnough returns an answer if it is all that a read needs, and otherwise nil.
+func decodeIfEnough(b []byte, rd *request.Read) *answer.Answer {
+	a, err := answer.DecodeFor(rd.Memory, b, rd.Table)
 	if err != nil {
 		return nil
 	}
@@ -45,21 +63,13 @@ func sameAnswer(p *poll, rd *request.Read) *answer.Answer {
 	return a
 }
 
-func release(answers []*answer.Answer) {
-	for _, a := range answers {
-		if a != nil {
-			a.Paid.Close()
-		}
-	}
-}
-
 // suffices reports whether an answer has all rows of a read, or as many as its limits ask for.
 func suffices(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 || a.Partitions[0].Whole {
 		return true
 	}
 	p := &a.Partitions[0]
-	if p.Last() == nil { // only the static row was asked for
+	if rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) { // a replica stops at its own live static row, which another may have deleted
 		return true
 	}
 	live := lists.Count(p.Items, func(u row.Unfiltered) bool { return u.Row != nil && u.Row.IsLive(rd.Now) })
@@ -68,8 +78,8 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 }
 
 // fetch gets the rows that did not come with the votes by ordinary reads at a quorum, which repair the replicas.
-func (x *run) fetch(p *poll, then func([]*answer.Answer)) {
-	answers, left := make([]*answer.Answer, len(x.reads)), len(x.reads)+1
+func (x *run) fetch(p *poll, r *rowsRead, then func()) {
+	left := 1
 	var voters []*ring.Node
 	for _, c := range lists.Filter(p.calls, (*call).agreed) {
 		voters = append(voters, c.node)
@@ -86,13 +96,12 @@ func (x *run) fetch(p *poll, then func([]*answer.Answer)) {
 			x.end(failed)
 			return
 		}
-		then(answers)
+		then()
 	}
-	for i, rd := range x.reads {
-		if answers[i] = sameAnswer(p, rd); answers[i] != nil {
-			end(nil)
-		} else {
-			x.fetchRest(rd, voters, &answers[i], end)
+	for i, rd := range r.reads {
+		if r.answers[i] == nil {
+			left++
+			x.fetchRest(rd, voters, &r.answers[i], end)
 		}
 	}
 	end(nil)
@@ -102,7 +111,12 @@ func (x *run) fetch(p *poll, then func([]*answer.Answer)) {
 func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
 	next := *rd
 	if *all != nil {
-		next.After = &request.Position{Key: rd.Keys[0], Clustering: (*all).Partitions[0].Last()}
+		if last := (*all).Partitions[0].Last(); last != nil {
+			next.After = &request.Position{Key: rd.Keys[0], Clustering: last}
+		}
+		if rd.Distinct { // with read_repair = 'NONE' a replica would stop at its static row again
+			next.Distinct, next.PartitionLimit = false, 1
+		}
 	}
 	placement := x.voter.Placement(rd.Table)
 	if placement == nil {
@@ -132,16 +146,23 @@ func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answ
 	})
 }
 
-// decide passes the live rows of the answers to the request.
-func (x *run) decide(answers []*answer.Answer, timestamp int64) ([]request.Mutation, error) {
-	defer release(answers)
-	rows := make([]row.Iterator, len(answers))
+// decide passes the rows that are live at the run's time to the request.
+func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
+	defer r.release()
+	rows := make([]row.Iterator, len(r.answers))
 	for i, rd := range x.wanted {
-		it := row.LiveFilter(request.Resuming(merge.Rows(x.ctx, row.NewLayout(rd.Table), answers[i].Source()), rd), rd.Table, rd.Now)
-		if rows[i] = it; len(rd.Filter) > 0 {
-			rows[i] = request.Matching(it, rd, rd.Filter)
-		}
+		rd = readAt(rd, x.now)
+		rows[i] = liveRows(request.Resuming(merge.Rows(x.ctx, row.NewLayout(rd.Table), r.answers[i].Source()), rd), rd)
 	}
 	defer closeAll(rows)
+	x.request.Now = x.now
 	return x.request.Decide(rows, timestamp)
+}
+
+// liveRows returns the live rows that match a read, of those that were read for unfiltered(rd).
+func liveRows(it row.Iterator, rd *request.Read) row.Iterator {
+	if it = row.LiveFilter(it, rd.Table, rd.Now); len(rd.Filter) > 0 {
+		return request.Matching(it, rd, rd.Filter)
+	}
+	return it
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -27,11 +26,11 @@ type run struct {
 	ctx context.Context //nolint:containedctx // of the request
 	// request is nil if the run only settles what it finds in places.
 	request *request.Transaction
-	// wanted are the reads of the request, and reads what the voters are asked for them.
-	wanted, reads []*request.Read
-	places        []place
-	level         cql.Consistency
-	done          func(error) // nil once it was called
+	// wanted are the reads of the request.
+	wanted []*request.Read
+	places []place
+	level  cql.Consistency
+	done   func(error) // nil once it was called
 
 	progress
 	events events
@@ -42,17 +41,24 @@ type progress struct {
 	owner, ballot paxos.Ballot
 	// seen is the time that the next ballot must exceed.
 	seen int64
+	// now is the time for expiry that the run asks the voters to reach, in Unix seconds. It never goes back.
+	now int64
+	// reads are what the voters are asked for the wanted reads, as of now.
+	reads []*request.Read
 	// epoch is that of the metadata by which the sites of the ballot were located.
 	epoch uint64
 	// proposed is the run's own transaction while it may be accepted somewhere. committed says that it is chosen.
 	proposed  *proposal
 	committed bool
-	// applied says that all replicas have taken the last commit.
+	// applied says that the last commit has reached the level of the request.
 	applied bool
 	overdue bool
 	// reason says why the run has last waited.
 	reason error
 	pauses backoff.Pause
+	// seat is the run's place in the queues of its node, or nil. A run that has waited there has time at least until graceEnds.
+	seat      *seat
+	graceEnds time.Time
 	// queued lists the nodes at which the run may have turns.
 	queued []*ring.Node
 	// flying counts the run as a write, which a TRUNCATE waits for. It is nil between ballots.
@@ -69,10 +75,16 @@ type events struct {
 
 func (r *Runner) newRun(ctx context.Context, c *coordinator.Coordinator, places []place, done func(error)) *run {
 	x := &run{Runner: r, c: c, ctx: ctx, places: places, done: done}
-	x.owner = paxos.Ballot{Time: r.voter.Micros(), Node: r.newOwner()}
-	x.seen = max(x.owner.Time-1, r.voter.horizon.Load().Bar)
+	x.owner.Node = r.newOwner()
+	x.drawTicket()
 	x.reason, x.pauses = errSilent, backoff.Pause{First: 2 * time.Millisecond, Most: 100 * time.Millisecond}
 	return x
+}
+
+// drawTicket gives the run its age for the voters' turns, and its first ballot.
+func (x *run) drawTicket() {
+	x.owner.Time = x.voter.tickets.now()
+	x.seen = max(x.voter.timestamp()-1, x.voter.horizon.Load().Bar)
 }
 
 // post runs an event, unless the run has ended.
@@ -98,19 +110,19 @@ func (x *run) after(d time.Duration, f func()) (stop func()) {
 	return x.voter.Clock.AfterFunc(d, func() { x.post(f) })
 }
 
-// start begins the run. A transaction that is proposed when the time is over gets more time, to learn its result.
+// start begins the run.
 func (x *run) start() {
 	x.post(func() {
-		limits := x.c.Timeouts()
+		limit := x.c.Timeouts().CAS
 		if x.request == nil {
-			limits.CAS *= settlingTimeouts
+			limit *= settlingTimeouts
 		}
-		x.stop = x.after(limits.CAS, func() {
-			if x.overdue = true; x.proposed == nil {
-				x.giveUp()
+		x.stop = x.after(limit, func() {
+			if grace := x.graceEnds.Sub(x.voter.Clock.Now()); grace > 0 {
+				x.stop = x.after(grace, x.timeOut)
 				return
 			}
-			x.stop = x.after(limits.Write, x.giveUp)
+			x.timeOut()
 		})
 		if x.request != nil && len(x.request.Writes) == 0 {
 			x.look()
@@ -120,6 +132,15 @@ func (x *run) start() {
 	})
 }
 
+// timeOut ends the time for new attempts. A transaction that is proposed gets more time, to learn its result.
+func (x *run) timeOut() {
+	if x.overdue = true; x.proposed == nil {
+		x.giveUp()
+		return
+	}
+	x.stop = x.after(x.c.Timeouts().Write, x.giveUp)
+}
+
 // resume goes on with a new ballot.
 func (x *run) resume() {
 	switch {
@@ -127,8 +148,10 @@ func (x *run) resume() {
 		x.settle(x.proposed.mark)
 	case x.overdue:
 		x.giveUp()
-	default:
+	case x.request == nil || x.seat != nil:
 		x.attempt()
+	default:
+		x.queue()
 	}
 }
 
@@ -138,8 +161,10 @@ func (x *run) giveUp() {
 		x.end(notApplied(x.level))
 	case x.proposed != nil:
 		x.end(unknown(x.reason))
+	case x.request == nil:
+		x.end(x.reason)
 	default:
-		x.end(notCommitted(x.request != nil && !x.request.Explicit && len(x.request.Writes) > 0, x.reason))
+		x.end(notCommitted(!x.request.Explicit && len(x.request.Writes) > 0, x.reason))
 	}
 }
 
@@ -151,12 +176,13 @@ func (x *run) end(err error) {
 	done(err)
 }
 
-// leave gives the turns back, and lets a TRUNCATE go ahead.
+// leave gives the turns and the seat back, and lets a TRUNCATE go ahead.
 func (x *run) leave() {
 	for _, n := range x.queued {
 		x.send(n, messaging.TransactionFinish, &step{owner: x.owner, last: true}, nil)
 	}
 	x.queued = nil
+	x.leaveQueues()
 	x.land()
 }
 
@@ -186,7 +212,8 @@ func (x *run) locate(places []place) ([]site, bool) {
 }
 
 // prepare asks for promises under a new ballot. The ballot is as low as it can be, so that it does not beat the requests that wait for their turn.
-func (x *run) prepare(sites []site, then func(*poll)) {
+// now is step.now.
+func (x *run) prepare(sites []site, now int64, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)
 	}
@@ -199,7 +226,7 @@ func (x *run) prepare(sites []site, then func(*poll)) {
 			x.queued = append(x.queued, c.node)
 		}
 	}
-	x.ask(p, messaging.TransactionPrepare, step{ballot: x.ballot})
+	x.ask(p, messaging.TransactionPrepare, step{ballot: x.ballot, now: now})
 }
 
 // orRetry returns a function that calls then if a poll has its majorities, and otherwise resumes.
@@ -209,12 +236,9 @@ func (x *run) orRetry(then func(*poll)) func(*poll) {
 			then(p)
 			return
 		}
-		var obstacle error
-		contended := false
+		obstacle, contended := p.failure(), false
 		for _, c := range p.calls {
 			switch {
-			case c.err != nil:
-				obstacle = cmp.Or(obstacle, fmt.Errorf("node %v: %w", c.node.Internode, c.err))
 			case c.reply != nil && c.reply.verdict == later:
 				obstacle = errLater
 			case c.reply != nil && c.reply.verdict == beaten:
@@ -316,8 +340,10 @@ func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply,
 		}
 		r, err := decodeReply(b)
 		if err != nil {
-			r = nil
+			ended(nil, err)
+			return
 		}
-		ended(r, err)
+		x.voter.tickets.follow(r.ticket)
+		ended(r, nil)
 	})
 }

@@ -1,12 +1,11 @@
 package transaction
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -35,10 +34,11 @@ func (x *run) propose(m *mark, sites []site) {
 func (x *run) commit(m *mark, sites []site, then func()) {
 	p := newPoll(sites, func(p *poll) {
 		if p.met() {
-			x.applied = lists.All(p.calls, (*call).agreed)
+			x.applied = x.isOwn(m) && x.reachesLevel(p, (*call).agreed)
 			then()
 			return
 		}
+		x.reason = cmp.Or(p.failure(), errSilent)
 		x.after(x.pauses.Next(), func() {
 			x.epoch = x.voter.Epoch()
 			moved := x.voter.locate(m.places)
@@ -50,7 +50,9 @@ func (x *run) commit(m *mark, sites []site, then func()) {
 			x.commit(m, moved, then)
 		})
 	})
-	p.patient = x.isOwn(m) && x.level == cql.All
+	if x.isOwn(m) {
+		p.awaits = func(p *poll) bool { return !x.reachesLevel(p, (*call).agreed) && x.reachesLevel(p, (*call).mayAgree) }
+	}
 	x.ask(p, messaging.TransactionCommit, step{ballot: x.ballot, mark: &mark{id: m.id}})
 }
 
@@ -65,7 +67,7 @@ func (x *run) finish(m *mark, sites []site) {
 }
 
 func (x *run) succeed() {
-	if x.level == cql.All && !x.applied {
+	if !x.applied && exceedsMajority(x.level, x.proposed.sites) {
 		x.end(notApplied(x.level))
 		return
 	}
@@ -87,7 +89,7 @@ func (x *run) settle(m *mark) {
 		x.end(unknown(errDropped))
 		return
 	}
-	x.prepare(sites, func(p *poll) {
+	x.prepare(sites, 0, func(p *poll) {
 		whole := len(sites) == len(m.places) // a table loses its mode or is dropped only after its transactions are over
 		var free []site                      // no other transaction is marked in these
 		var other *mark
@@ -129,7 +131,7 @@ func (x *run) bury(m *mark, sites []site) {
 			forgotten = forgotten || v.forgotten >= m.id.Time
 		}
 		switch own := x.proposed; {
-		case x.committed && x.level == cql.All && !slices.ContainsFunc(m.places, func(p place) bool { return own.truncated(p.table) }):
+		case x.committed && exceedsMajority(x.level, own.sites) && !slices.ContainsFunc(m.places, func(p place) bool { return own.truncated(p.table) }):
 			x.commit(m, own.sites, x.succeed)
 		case x.committed:
 			x.succeed()

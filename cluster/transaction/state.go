@@ -1,7 +1,10 @@
 package transaction
 
 import (
+	"bytes"
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -13,9 +16,13 @@ type place struct {
 	key   string
 }
 
+func (p place) compare(other place) int {
+	return cmp.Or(bytes.Compare(p.table[:], other.table[:]), strings.Compare(p.key, other.key))
+}
+
 // mark is a transaction as a voter has accepted it for one partition.
 type mark struct {
-	// id is the ballot that first proposed the transaction, and its time is the timestamp of all writes.
+	// id is the ballot that first proposed the transaction. The timestamp of its writes is no later.
 	id paxos.Ballot
 	// epoch is that of the coordinator's metadata. A node with an older epoch may not know all tables yet.
 	epoch uint64

@@ -55,8 +55,8 @@ func TestExpiredStateEqualsNone(t *testing.T) {
 func FuzzCodec(f *testing.F) {
 	s := state{at(5), at(4), markOf(4), []paxos.Ballot{at(1), at(2)}, 1, 2, 3}
 	f.Add(appendState(nil, &s))
-	f.Add((&step{at(1), at(2), markOf(2), true, []part{{place: s.mark.places[0], electorate: 7, written: true, change: []byte("c")}}}).encode())
-	f.Add((&reply{beaten, 9, []vote{{s, [][]byte{[]byte("rows")}}}}).encode())
+	f.Add((&step{at(1), at(2), markOf(2), 0, true, []part{{place: s.mark.places[0], electorate: 7, written: true, change: []byte("c")}}}).encode())
+	f.Add((&reply{beaten, 9, []vote{{s, [][]byte{[]byte("rows")}}}, []int64{7}, 8}).encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if x, err := decodeState(b); err == nil {
 			if again, err := decodeState(appendState(nil, &x)); err != nil || !reflect.DeepEqual(x, again) {

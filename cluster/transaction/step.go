@@ -7,12 +7,15 @@ import (
 
 // step is a request to a voter, for all partitions of a transaction that the voter holds. The verb says which step it is.
 type step struct {
-	// owner names the request through all its ballots. The older owner has the right of way.
+	// owner names the request through all its ballots. Its time is a ticket, and the older owner has the right of way.
 	owner paxos.Ballot
 	// ballot is zero for a look, and for a finish that only gives the turns back.
 	ballot paxos.Ballot
 	// mark is the transaction of an accept or a commit, without its changes. An accept without a mark proposes nothing.
 	mark *mark
+	// now, in Unix seconds, is the coordinator's time for expiry in a look or a prepare. It is 0 if the coordinator does not ask
+	// for the partitions' times: it only settles, its client has named the time, or it runs an earlier version.
+	now int64
 	// last says that the owner gives its turns back afterwards.
 	last  bool
 	parts []part
@@ -44,10 +47,14 @@ const (
 // reply answers a step.
 type reply struct {
 	verdict verdict
-	// beat is the time that a ballot must exceed.
+	// beat is the time that a ballot must exceed. In the reply to a TransactionNewest it is the time that a timestamp must exceed.
 	beat int64
 	// votes has one element for each part of a look, a prepare or an accept that was agreed to.
 	votes []vote
+	// times has the expiry time of each vote's partition, after the step, and ticket is the time of the voter's tickets. Both are
+	// set only if the step has a time, and never by an earlier version.
+	times  []int64
+	ticket int64
 }
 
 // vote is what a voter has found in a partition before the step.

@@ -16,11 +16,11 @@ import (
 )
 
 // store keeps a voter's states in system.paxos, so that the rules for damage and for lost rows cover them. A state has a row
-// beside that of the partition's conditional writes. The row has one cell.
+// beside that of the partition's conditional writes. One cell of the row has the state, and a second one the expiry time.
 type store struct {
 	*Options
-	table        *schema.Table
-	cell, legacy schema.ColumnID // legacy is a column that only rows of conditional writes have
+	table                  *schema.Table
+	cell, timeCell, legacy schema.ColumnID // legacy is a column that only rows of conditional writes have
 	// used says that the table may have states. Until then a single node stores none.
 	used    atomic.Bool
 	horizon atomic.Pointer[horizon]
@@ -46,10 +46,11 @@ var horizonPlace = place{key: "horizon"}
 func newStore(o *Options) *store {
 	s := &store{Options: o, table: o.Table(schema.TableID("system", "paxos"))}
 	s.cell, s.legacy = s.table.ByName["proposal"].ID, s.table.ByName["in_progress_ballot"].ID
+	s.timeCell = s.table.ByName["most_recent_commit"].ID // earlier versions ignore it in these rows
 	s.horizon.Store(&horizon{})
 	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
 		// Damage leaves a gap in the table, and the other nodes' horizon comes with their states.
-		if h, _, err := s.read(horizonPlace); err == nil {
+		if h, err := s.read(horizonPlace); err == nil {
 			s.horizon.Store(&horizon{Bar: h.promised.Time, Settled: h.accepted.Time})
 		}
 	}
@@ -95,20 +96,23 @@ func (s *store) pass() {
 type entry struct {
 	place
 	state
-	version int64 // the timestamp of its row
+	// expiryTime is the time, in Unix seconds, that transactions on the partition have reached. It never goes back: see expiry.go.
+	expiryTime int64
+	version    int64 // the timestamp of its row
 }
 
 // load returns the states of locked partitions.
 func (s *store) load(places []place) ([]entry, error) {
 	entries := make([]entry, len(places))
 	for i, p := range places {
-		x, version, err := s.read(p)
+		e, err := s.read(p)
 		if err != nil {
 			return nil, err
 		}
-		x.expire(s.horizon.Load().Settled)
-		x.dropTruncated(s.TruncatedAt(p.table))
-		entries[i] = entry{p, x, version}
+		e.expire(s.horizon.Load().Settled)
+		e.dropTruncated(s.TruncatedAt(p.table))
+		e.expiryTime = max(e.expiryTime, s.leastExpiryTime())
+		entries[i] = e
 	}
 	return entries, nil
 }
@@ -120,23 +124,25 @@ func (s *state) dropTruncated(atMillis int64) {
 	}
 }
 
-func (s *store) read(p place) (x state, version int64, err error) {
+func (s *store) read(p place) (e entry, err error) {
+	e.place = p
 	id := rowID(p.table)
 	at := row.Bound{Values: [][]byte{id[:]}, Inclusive: true}
 	it, err := s.Engine.Read(context.Background(), &request.Read{
 		Table: s.table, Keys: [][]byte{[]byte(p.key)}, Slices: []row.Slice{{Start: at, End: at}}, Now: s.Now().Unix(),
 	})
 	if err != nil {
-		return x, 0, err
+		return e, err
 	}
 	defer it.Close()
 	if it.NextPartition() {
-		if c := s.cellOf(it.NextRow()); c != nil {
-			version = c.Timestamp
-			x, err = decodeState(bytes.Clone(c.Value))
+		r := it.NextRow()
+		if c := s.cellOf(r); c != nil {
+			e.version, e.expiryTime = c.Timestamp, s.expiryTimeOf(r)
+			e.state, err = decodeState(bytes.Clone(c.Value))
 		}
 	}
-	return x, version, cmp.Or(it.Err(), err)
+	return e, cmp.Or(it.Err(), err)
 }
 
 // cellOf returns the cell with the state, or nil if the row is not that of a state.
@@ -147,6 +153,18 @@ func (s *store) cellOf(r *row.Row) *row.Cell {
 	return r.Cell(s.cell)
 }
 
+// expiryTimeOf returns the expiry time in the row of a state, or 0 if an earlier version has written the row.
+func (s *store) expiryTimeOf(r *row.Row) int64 {
+	if c := r.Cell(s.timeCell); c != nil {
+		return decodeInt(c.Value)
+	}
+	return 0
+}
+
+// leastExpiryTime returns the expiry time that stands for those of the states which compactions drop. It stays behind the node's
+// clock, or a horizon from a time when all clocks were ahead would let the rows of all partitions expire.
+func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Settled/1e6, s.Now().Unix()) }
+
 // appendRows appends the mutations that store some states.
 func (s *store) appendRows(ms []request.Mutation, entries []entry) []request.Mutation {
 	for i := range entries {
@@ -155,7 +173,9 @@ func (s *store) appendRows(ms []request.Mutation, entries []entry) []request.Mut
 		var b request.Builder
 		b.Reset(s.table, key, s.Token(key))
 		b.Row([][]byte{id[:]})
-		b.Cell(row.Cell{Column: s.cell, Value: appendState(make([]byte, 0, 256), &e.state), Timestamp: max(e.version+1, s.Count()), Local: row.NoLocal})
+		version := max(e.version+1, s.Count())
+		b.Cell(row.Cell{Column: s.timeCell, Value: appendInt(nil, e.expiryTime), Timestamp: version, Local: row.NoLocal})
+		b.Cell(row.Cell{Column: s.cell, Value: appendState(make([]byte, 0, 256), &e.state), Timestamp: version, Local: row.NoLocal})
 		ms = append(ms, b.Mutation())
 	}
 	return ms
@@ -188,8 +208,8 @@ func (s *store) raise(to horizon) error {
 	if h == old {
 		return nil
 	}
-	e := entry{place: horizonPlace}
-	_, e.version, _ = s.read(horizonPlace) // a damaged row is overwritten as well as may be
+	stored, _ := s.read(horizonPlace) // a damaged row is overwritten as well as may be
+	e := entry{place: horizonPlace, version: stored.version}
 	e.promised.Time, e.accepted.Time = h.Bar, h.Settled
 	if err := s.saveSynced([]entry{e}, nil); err != nil {
 		return err
@@ -206,6 +226,6 @@ func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	}
 	st, err := decodeState(c.Value)
 	settled := s.horizon.Load().Settled
-	recent := len(st.rescued) > 0 && st.rescued[len(st.rescued)-1].Time > settled
+	recent := len(st.rescued) > 0 && st.rescued[len(st.rescued)-1].Time > settled || s.expiryTimeOf(x) > s.leastExpiryTime()
 	return true, err == nil && rowID(schema.UUID(x.Clustering[0])) != horizonPlace.table && st.promised.Time <= settled && !recent
 }

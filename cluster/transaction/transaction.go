@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/coordinator"
 	"github.com/helenusdb/helenus/cluster/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -41,10 +42,16 @@ type Replica interface {
 // Options connect a Voter and its Runner to their node. All but Gaps must be set.
 type Options struct {
 	Self    schema.UUID
+	DC      string // the node's data center
 	Engine  *storage.Engine
 	Replica Replica
-	// Apply puts mutations into memory and the log, as one record.
-	Apply func([]request.Mutation) (storage.Commit, error)
+	// Apply puts votes and committed changes into memory and the log, as one record. It fails only while the node can write nothing.
+	// ApplyNew does the same for changes that are not decided yet, and may refuse them for what they hold.
+	Apply, ApplyNew func([]request.Mutation) (storage.Commit, error)
+	// Refusal returns the error with which the node would now refuse any new write to a table, or nil.
+	Refusal func(*schema.Table) error
+	// Stuck is told of the marks that the node has failed to settle.
+	Stuck *stuck.List
 	Gaps  *refill.Gaps
 	Clock coordinator.Clock
 	// Spawn runs work that may block.
@@ -73,6 +80,7 @@ type Runner struct {
 	voter  *Voter
 	owners atomic.Uint32 // counts requests; does not start at 0
 	chores chores
+	queues queues
 	Counts Counts
 }
 
@@ -91,7 +99,7 @@ func NewRunner(v *Voter) *Runner {
 	return r
 }
 
-// Run runs a transaction through c. Its writes reach a majority before it returns, or all replicas if cl is ALL.
+// Run runs a transaction through c. Before it returns, its writes reach a majority, and also the level cl.
 func (r *Runner) Run(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, cl cql.Consistency) error {
 	ended := make(chan error, 1)
 	r.Start(ctx, c, t, cl, func(err error) { ended <- err })
@@ -121,7 +129,7 @@ func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *reque
 			tell(err)
 			return
 		}
-		x.wanted, x.reads = append(x.wanted, own), append(x.reads, unfiltered(own))
+		x.wanted = append(x.wanted, own)
 	}
 	x.start()
 }

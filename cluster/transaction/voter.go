@@ -19,8 +19,10 @@ import (
 // Voter is a replica's part in transactions. It is safe for concurrent use.
 type Voter struct {
 	*store
-	turns *turns
-	holds holds
+	turns   *turns
+	tickets *tickets
+	blocked blocked
+	holds   holds
 	// distrusted is the count at which rows may last have come by another way than transactions.
 	distrusted atomic.Int64
 	// closedRescues counts the rescues in closed tables. It does not start at 0.
@@ -29,7 +31,7 @@ type Voter struct {
 
 // NewVoter returns the voter of a node.
 func NewVoter(o Options) *Voter {
-	v := &Voter{store: newStore(&o), turns: newTurns(o.Clock, o.Spawn)}
+	v := &Voter{store: newStore(&o), turns: newTurns(o.Clock, o.Spawn), tickets: &tickets{clock: o.Clock}}
 	v.closedRescues.Store(uint64(o.Count()))
 	v.Distrust()
 	return v
@@ -38,6 +40,7 @@ func NewVoter(o Options) *Voter {
 // Verbs are those that a voter serves.
 var Verbs = [...]messaging.Verb{
 	messaging.TransactionPrepare, messaging.TransactionAccept, messaging.TransactionCommit, messaging.TransactionFinish, messaging.TransactionOrder,
+	messaging.TransactionNewest,
 }
 
 // Serve answers a request with one of the Verbs. The node must know the request's epoch.
@@ -68,9 +71,10 @@ var (
 	errUnknownTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 )
 
-// take runs a step without blocking, and calls done once.
+// take runs a step without blocking, and calls done once, with either a reply or an error.
 func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.Time, done func(*reply, error)) {
 	places := lists.Map(s.parts, func(p part) place { return p.place })
+	v.tickets.follow(s.owner.Time)
 	run := func() {
 		var r *reply
 		var err error
@@ -81,11 +85,19 @@ func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.T
 			r, err = v.fenced(epoch, func() (*reply, error) { return v.accept(s, places) })
 		case messaging.TransactionCommit:
 			r, err = v.fenced(epoch, func() (*reply, error) { return &reply{}, v.commit(s, places) })
+		case messaging.TransactionNewest:
+			r, err = v.fenced(epoch, func() (*reply, error) { return v.tellNewest(s) })
 		default:
 			r, err = &reply{}, v.finish(s, places)
 		}
 		if s.last {
 			v.turns.release(s.owner)
+		}
+		switch {
+		case err != nil: // a vote that was not stored, or a commit that was not applied, must not count
+			r = nil
+		case s.now != 0:
+			r.ticket = v.tickets.now()
 		}
 		done(r, err)
 	}
@@ -171,12 +183,20 @@ func (v *Voter) prepare(s *step, places []place) (*reply, error) {
 	if slices.ContainsFunc(s.parts, func(p part) bool { return p.written && v.closed(p.table) }) {
 		return &reply{verdict: later}, nil
 	}
+	for _, p := range s.parts {
+		if t := v.Table(p.table); p.written && t != nil {
+			if err := v.Refusal(t); err != nil { // it is too late for that once the transaction is committed
+				return nil, err
+			}
+		}
+	}
 	entries, r, err := v.open(s, places)
 	if err != nil || r.verdict != agreed {
 		return r, err
 	}
 	if !s.ballot.IsZero() {
 		for i := range entries {
+			entries[i].expiryTime = max(entries[i].expiryTime, s.now)
 			if entries[i].promised = s.ballot; s.parts[i].written {
 				newest, err := v.check(&entries[i])
 				if err != nil {
@@ -192,6 +212,9 @@ func (v *Voter) prepare(s *step, places []place) (*reply, error) {
 			return nil, err
 		}
 	}
+	if s.now != 0 {
+		r.times = lists.Map(entries, func(e entry) int64 { return e.expiryTime })
+	}
 	v.read(s, r)
 	return r, nil
 }
@@ -204,6 +227,9 @@ func (v *Voter) read(s *step, r *reply) {
 	size := 0
 	for i, p := range s.parts {
 		for _, rd := range p.reads {
+			if r.times != nil {
+				rd = readAt(rd, r.times[i])
+			}
 			var b []byte
 			if rd.Table != nil && size < maxAnswers {
 				var err error

@@ -100,20 +100,21 @@ var floors = map[string]string{
 	"cluster/paxos":           "cql/schema",
 	"cluster/simulator":       "cluster/messaging storage/vfs",
 	"cluster/refill":          "cluster/coordinator cluster/ring cql/schema cql/token storage storage/request storage/vfs",
-	"cluster/transaction":     "cluster/coordinator cluster/messaging cluster/paxos cluster/refill cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
-	"cluster/replica":         "cluster/coordinator cluster/hint cluster/messaging cluster/paxos cluster/refill cluster/ring cluster/transaction cql cql/schema cql/token storage storage/answer storage/request storage/row storage/sstable storage/reading",
-	"cluster/coordinator":     "cql cql/latency cql/schema cql/token cluster/messaging cluster/paxos cluster/ring storage/answer storage/merge storage/request storage/row",
+	"cluster/transaction":     "cluster/stuck cluster/coordinator cluster/messaging cluster/paxos cluster/refill cluster/ring cql cql/schema cql/token storage storage/answer storage/merge storage/request storage/row",
+	"cluster/replica":         "cluster/stuck storage/cdc cluster/coordinator cluster/hint cluster/messaging cluster/paxos cluster/refill cluster/ring cluster/transaction cql cql/schema cql/token storage storage/answer storage/request storage/row storage/sstable storage/reading",
+	"cluster/stuck":           "cql/schema storage/request",
+	"cluster/coordinator":     "cluster/stuck cql cql/latency cql/schema cql/token cluster/messaging cluster/paxos cluster/ring storage/answer storage/merge storage/request storage/row",
 	"cluster/upkeep":          "cluster/ring cql/schema cql/token",
 	"cluster/stream":          "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
 	"cluster/mover":           "cluster/coordinator cluster/messaging cluster/metadata cluster/refill cluster/ring cluster/stream cql/schema cql/token storage storage/compaction storage/request storage/vfs",
 	"cluster/system":          "cluster/admin cluster/gossip cluster/stream storage/attached storage/compaction cql cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/metrics":         "cluster/admin cluster/system cql/latency cql/schema storage/cdc storage/compaction storage/table",
 	"cluster/admin":           "cql cql/audit cql/schema storage/cdc",
-	"cluster/checkup":         "cluster/admin cluster/ring cql cql/guardrail",
+	"cluster/checkup":         "cluster/admin cluster/ring cluster/stuck cql cql/guardrail",
 	"cluster/sampling":        "cluster/admin cql/schema storage/request storage/sampler",
 	"cluster/tracing":         "cluster/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/tableevents":     "cluster/clock cluster/coordinator cluster/replica cluster/ring cluster/upkeep cql/schema cql/token storage storage/answer storage/request storage/row",
-	"cluster": "cluster/checkup cluster/clock cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
+	"cluster": "cluster/stuck cluster/checkup cluster/clock cluster/metrics cluster/sampling cluster/tableevents cluster/tracing cql cql/crew cql/guardrail cql/latency cql/schema cql/token cql/types storage/cdc storage/disks storage/reserve storage/sampler " +
 		"cluster/admin cluster/coordinator cluster/gossip cluster/hint cluster/loop cluster/messaging cluster/metadata cluster/mover cluster/refill cluster/replica cluster/ring cluster/stream cluster/system cluster/transaction cluster/upkeep " +
 		"planner/exec " +
 		"storage storage/answer storage/commitlog storage/compaction storage/format storage/request storage/row storage/sstable storage/vfs storage/archive storage/folder storage/manifest storage/offline storage/snapshot storage/table storage/transfer",

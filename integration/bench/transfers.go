@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -55,6 +56,9 @@ func runTransfers(bin, dir string, nodes int) error {
 		}
 	}
 	if nodes > 1 {
+		if err := targets[0].hotRow(); err != nil {
+			return err
+		}
 		d.delay.Store(int64(farTrip / 2))
 		if err := transactionTrips(targets); err != nil {
 			return err
@@ -125,6 +129,37 @@ func compareTransfers(targets []*target, among int) error {
 			medians = append(medians, median(got[i][j]))
 		}
 		line(fmt.Sprint(among, " accounts"), unit, medians)
+	}
+	return nil
+}
+
+// hotRow prints how many plain writes to one row are committed while more and more are under way.
+func (t *target) hotRow() error {
+	if err := t.define("CREATE TABLE bank.hot (k int PRIMARY KEY, n int) WITH transactional_mode = 'full'"); err != nil {
+		return err
+	}
+	for _, clients := range []int{4, 200, 1500} {
+		var committed, refused, unknown atomic.Int64
+		end := time.Now().Add(time.Duration(*seconds) * time.Second)
+		_, err := t.drive(clients, time.Until(end), func() error {
+			err := t.driver.Query("UPDATE bank.hot SET n = ? WHERE k = 0", rand.N(1000)).Exec()
+			switch e, ok := errors.AsType[gocql.RequestError](err); {
+			case err == nil && time.Now().Before(end):
+				committed.Add(1)
+			case ok && e.Code() == gocql.ErrCodeOverloaded:
+				refused.Add(1)
+			case err != nil:
+				unknown.Add(1)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		name := fmt.Sprint("one row, ", clients, " under way")
+		line(name, "per second", []float64{float64(committed.Load()) / float64(*seconds)})
+		line(name, "not committed", []float64{float64(refused.Load())})
+		line(name, "unknown", []float64{float64(unknown.Load())})
 	}
 	return nil
 }

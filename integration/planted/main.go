@@ -38,9 +38,8 @@ const (
 
 var bugs = []bug{
 	{"a write is acknowledged before a quorum has it", coordinator + "acks.go", "if left == 0 {", "if left <= 1 {", replica, "TestRegisters"},
-	{"a write is acknowledged before it is on disk", "cluster/replica/replica.go",
-		"commit, err := r.apply(ms)\n\tif err != nil {\n\t\treturn err\n\t}\n\treturn commit.Wait()",
-		"_, err := r.apply(ms)\n\treturn err", replica, "TestRegisters"},
+	{"a write is acknowledged before it is on disk", "cluster/replica/apply.go",
+		"return durable(r.apply(ms))", "_, err := r.apply(ms); return err", replica, "TestRegisters"},
 	{"a write is acknowledged before a killed process would keep it", "cluster/messaging/outbox.go", "m.opts.Settle()", "error(nil)", "./cluster", "TestSettle"},
 	{"no hint is kept for a replica that did not answer", coordinator + "write.go",
 		"silent && w.c.hints.Keep(n, w.body, w.made)", "silent && w == nil", replica, "TestHints"},

@@ -3,10 +3,11 @@ package main
 const (
 	transaction = "cluster/transaction/"
 	histories   = "TestHistories"
+	refusals    = "TestRefusals"
 	instance    = "./cmd/helenus/instance"
 )
 
-// transactionBugs break the rules of cluster/transaction/DESIGN.md, or take a shortcut too far.
+// transactionBugs break the rules of cluster/transaction/DESIGN.md, take a shortcut too far, or leave a decided write stuck.
 var transactionBugs = []bug{
 	{"transaction: it is committed when one partition has accepted", transaction + "settle.go",
 		"func (x *run) propose(m *mark, sites []site) {\n", "func (x *run) propose(m *mark, sites []site) {\nsites[len(sites)-1].quotas = nil\n", replica, histories},
@@ -25,7 +26,7 @@ var transactionBugs = []bug{
 		"if b.Time < s.accepted.Time || b.Time == s.accepted.Time && s.mark == nil {", "if b.Time < s.accepted.Time {\nb = s.accepted\n}\nif b == s.accepted && s.mark == nil {", replica, histories},
 	{"transaction: its marks go before it is applied", transaction + "settle.go",
 		"x.commit(m, sites, func() { x.finish(m, sites) })", "x.commit(m, sites, func() {})\nx.finish(m, sites)", replica, histories},
-	{"transaction: its timestamp is from the clock", transaction + "attempt.go", "x.decide(answers, x.ballot.Time)", "x.decide(answers, x.voter.Micros())", replica, "TestTransactions"},
+	{"transaction: its timestamp is from the clock", transaction + "attempt.go", "x.decide(r, timestamp)", "x.decide(r, x.voter.Micros())", replica, "TestTransactions"},
 	{"transaction: votes expire by time alone", transaction + "chores.go",
 		"v.command(c, nodes, order{Raise: horizon{Bar: settled}}, func(" + and + "if v.horizon.Load().Bar > settled",
 		"v.command(c, nodes, order{Raise: horizon{Settled: settled}}, func(" + and + "if v.horizon.Load().Bar-1e9 > settled", replica, histories},
@@ -41,5 +42,29 @@ var transactionBugs = []bug{
 	{"transaction: a commit is not synced", transaction + "voter.go", "return cmp.Or(err, v.Engine.Sync())", "return cmp.Or(err)", replica, histories},
 	{"transaction: a new replica does not inherit the votes", transaction + "inherit.go", "entries[0].merge(&other)", "_ = other", replica, "TestTransactionsInMoves"},
 	{"transaction: its timestamp need not beat older rows", transaction + "voter.go", "r.demand(s, newest)", "_ = newest", instance, "TestTransactionsBeatTimestamps"},
-	{"transaction: a hold does not wait for those under way", transaction + "drain.go", "return v.Drain(ctx, c)", "return nil", instance, "TestHoldEndsTransactions"},
+	{"transaction: a hold does not wait for those under way", transaction + "drain.go", "err = v.Drain(ctx, c)", "_ = ctx", instance, "TestHoldEndsTransactions"},
+
+	{"decided: a transaction is proposed although no replica would take it", transaction + "attempt.go", ", x.c.CheckProposal(ms))", ")", replica, refusals},
+	{"decided: a conditional write is proposed although no replica would take it", coordinator + "cas.go", "c.CheckProposal(ms); err != nil", "c.CheckProposal(nil); err != nil", replica, refusals},
+	{"decided: a write gets a hint although no replica would take it", coordinator + "check.go", "if c.check(ms, limit) == nil {", "if limit > 0 {", replica, refusals},
+	{"decided: a voter promises although it cannot write the table", transaction + "voter.go", "p.written && t != nil {", "p.written && t == nil {", replica, refusals},
+	{"decided: a replica refuses it like a new write", "cluster/replica/apply.go", "r.engine.ApplyDecided(ms)", "r.engine.Apply(ms)", replica, refusals},
+	{"decided: a batch is replayed as a new write", coordinator + "batch.go", "replayer.replaying = true", "replayer.replaying = false", replica, refusals},
+	{"decided: a view update of a peer is a new write", "cluster/replica/serve.go", "return stuck.ViewUpdate", "return ofVerb", replica, "TestViewUpdateOfPeer"},
+	{"decided: the failure of the coordinator's own replica counts as a vote", transaction + "voter.go", "\t\t\tr = nil\n", "", replica, "TestOwnFailureIsNoVote"},
+	{"decided: nobody is told that it is stuck", "cluster/replica/apply.go", "if err != nil && isRoutine(err) {", "if err != nil {", replica, "TestRefusedAfterDecision"},
+	{"decided: a hold waits for all its time", transaction + "drain.go", "limit := min(d, abandoned+drainTimeouts*c.Timeouts().CAS)", "limit := d", replica, "TestHoldGivesUp"},
+
+	{"transaction: DISTINCT is content with a static row that is deleted", transaction + "rows.go",
+		"rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) {", "p.Last() == nil {", replica, "TestReplicasThatDiffer"},
+	{"transaction: expiry is judged by the coordinator's clock", transaction + "expiry.go", "x.request == nil || x.request.FixedNow {", "x.now != 0 {", replica, "TestTransactions"},
+	{"transaction: an expiry counts before a majority has its time", transaction + "expiry.go", "since < now && lastExpiryIn", "since > now && lastExpiryIn", replica, "TestTransactions"},
+	{"transaction: an expiry time of a minority is enough", transaction + "attempt.go", "if !r.holdsAt(x.now) { // the next", "if false { // the next", replica, "TestExpiryOfMinority"},
+	{"transaction: a single node forgets an expiry", transaction + "alone.go", "newExpiry := !t.FixedNow &&", "newExpiry := t.FixedNow &&", replica, "TestExpiryNeverGoesBack"},
+	{"transaction: a ballot from the future is its timestamp", transaction + "timestamps.go", "x.ballot.Time <= now+farAhead ||", "now > 0 ||", replica, "TestFutureTimestampStays"},
+	{"transaction: a timestamp below its ballot need not beat the rows", transaction + "timestamps.go", "r.beat = max(r.beat, newest)", "_ = newest", replica, "TestTransactions"},
+	{"transaction: a later conditional write need not beat its timestamp", "cluster/replica/paxos.go", "return r.voter.Left(t, key, ballot)", "return 0, nil", replica, "TestConditionalWriteAfterMode"},
+	{"transaction: turns go by the nodes' own clocks", transaction + "tickets.go", "lead := ticket - t.clock.Now().UnixMicro()", "lead := min(ticket, 0)", replica, "TestClocksGiveNoAdvantage"},
+	{"transaction: all requests for a hot row go to its voters", transaction + "queues.go", "const seatsEach = 4", "const seatsEach = 4096", replica, "TestHotRowUnderOverload"},
+	{"transaction: a majority meets every level", transaction + "levels.go", "DataCenters()) > 1", "DataCenters()) < 1", replica, "TestLevelsOfTransactions"},
 }

@@ -28,6 +28,8 @@ type Options struct {
 	HasTimestamp bool
 	// Now is the time when the request arrived, in Unix microseconds.
 	Now int64
+	// FixedNow says that the client has named the time for expiry, which is in Env.Now.
+	FixedNow bool
 	// ReadLimits is nil if there are none.
 	ReadLimits *ReadLimits
 	// Cores is nil if a scan must stay on its goroutine.

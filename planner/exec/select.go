@@ -141,11 +141,6 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	if err := s.env.Guard.Levels(guardrail.ReadLevels, cl); err != nil {
 		return res, err
 	}
-	if s.table.Transactional() {
-		if err := checkTransactionalRead(s.table, cl); err != nil {
-			return res, err
-		}
-	}
 	if s.opts.PagingState != nil {
 		if s.resumed, err = decodePage(openPage(s.opts.PagingState, s.keyMask), s.table); err != nil {
 			return res, err
@@ -199,6 +194,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		if it, err = x.Read(ctx, &s.read, cl); err != nil {
 			return res, err
 		}
+		s.env.Now = s.read.Now // a transaction has a time of its own
 	}
 	res.PagingState, err = s.rows(s.filtered(it))
 	it.Close()
@@ -263,7 +259,7 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
 	*rd = request.Read{Table: s.table, Columns: p.Columns, Reversed: p.Reversed, Now: s.env.Now, Distinct: p.Distinct, Scratch: &s.iterators,
-		Memory: s.env.Memory.Account(), BypassCache: p.BypassCache}
+		Memory: s.env.Memory.Account(), BypassCache: p.BypassCache, FixedNow: s.opts.FixedNow}
 	if s.filters, err = w.AppendFilters(s.filters[:0], s.env); err != nil {
 		return false, err
 	}

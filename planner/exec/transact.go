@@ -73,15 +73,12 @@ func (x *explicit) bind(o *Options) error {
 func (x *explicit) checkLevels(o *Options) error {
 	p, g := x.plan, x.env.Guard
 	if len(p.Writes) > 0 {
-		if err := cmp.Or(g.Levels(guardrail.WriteLevels, o.Consistency, o.Serial), checkTransactionalWrite(p.Writes[0].Table, o.Consistency)); err != nil {
+		if err := g.Levels(guardrail.WriteLevels, o.Consistency, o.Serial); err != nil {
 			return err
 		}
 	}
-	switch {
-	case len(p.Lets) == 0 && p.Select == nil:
+	if len(p.Lets) == 0 && p.Select == nil {
 		return nil
-	case o.Serial == cql.LocalSerial || o.Consistency == cql.LocalSerial:
-		return checkTransactionalRead(p.Tables[0], cql.LocalSerial)
 	}
 	return g.Levels(guardrail.ReadLevels, o.Consistency)
 }

@@ -193,16 +193,13 @@ func TestNoTransactionInMigration(t *testing.T) {
 	}
 }
 
-// TestChangingTable checks that writes stay transactions while the mode is turned off, but may have the usual levels.
+// TestChangingTable checks that writes stay transactions while the mode is turned off, and have the usual levels.
 func TestChangingTable(t *testing.T) {
 	n, _ := newStrictNode(t)
 	n.must(t, "ALTER TABLE a WITH transactional_mode = 'off'")
 	for _, text := range []string{"UPDATE a SET n = 1 WHERE k = 1", "UPDATE a SET n = 1 WHERE k = 1 IF EXISTS", "SELECT * FROM a WHERE k = 1"} {
 		if _, _, _, err := n.run(text, nil, Options{Consistency: cql.LocalOne, Serial: cql.Serial}); err != nil {
 			t.Errorf("%s: %v", text, err)
-		}
-		if _, _, _, err := n.run(text, nil, Options{Consistency: cql.LocalSerial, Serial: cql.Serial}); err == nil {
-			t.Errorf("%s is taken at LOCAL_SERIAL", text)
 		}
 	}
 }

@@ -47,6 +47,7 @@ const readBytes = 512
 // newTransaction begins a transaction. The caller must release its writeState.
 func (m *Modifier) newTransaction(ctx context.Context, env *planner.Env, o *Options) *transaction {
 	t := &transaction{m: m, st: m.states.Get().(*writeState), env: env}
+	t.Now, t.FixedNow = env.Now, o.FixedNow
 	t.st.begin(ctx, env, o.Consistency, 0)
 	return t
 }
@@ -61,7 +62,7 @@ func checkTransactional(t *schema.Table, o *Options) error {
 	if o.Mirror != nil {
 		return MigratingError(t)
 	}
-	return checkTransactionalWrite(t, o.Consistency)
+	return nil
 }
 
 // refuseTimestamp returns an error for USING TIMESTAMP, unless its marker is unset. term may be nil.
@@ -119,7 +120,7 @@ func (m *Modifier) batchTransaction(
 
 // conditionalTransaction executes a conditional statement or batch on a transactional table.
 func (m *Modifier) conditionalTransaction(ctx context.Context, c *casRequest, o *Options, sink Sink) (Result, error) {
-	err := cmp.Or(checkTransactional(c.table, o), checkTransactionalRead(c.table, o.Serial))
+	err := checkTransactional(c.table, o)
 	for _, s := range c.statements {
 		err = cmp.Or(err, refuseTimestamp(s.plan.Timestamp, s.env, c.table))
 	}
@@ -132,6 +133,10 @@ func (m *Modifier) conditionalTransaction(ctx context.Context, c *casRequest, o 
 	applied := false
 	t.Reads, t.Writes = []*request.Read{c.Read()}, []request.Partition{{Table: c.table, Key: c.key}}
 	t.Decide = func(rows []row.Iterator, timestamp int64) (ms []request.Mutation, err error) {
+		c.env.Now = t.Now
+		for _, s := range c.statements {
+			s.env.Now = t.Now
+		}
 		ms, applied, err = c.Decide(rows[0], timestamp)
 		return ms, err
 	}
@@ -223,6 +228,10 @@ func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(o
 	t.Decide = func(rows []row.Iterator, timestamp int64) (_ []request.Mutation, err error) {
 		t.env.Guard.Rewind(warned)
 		t.env.Memory.Rewind(charged)
+		t.env.Now = t.Now
+		for i := range t.writes {
+			t.writes[i].env.Now = t.Now
+		}
 		t.st.again(t.env, timestamp)
 		t.st.transaction = t.Explicit
 		for i := range t.kept {

@@ -81,8 +81,10 @@ type Read struct {
 	Term  []byte
 	// After continues after the last position of an earlier page.
 	After *Position
-	// Now decides what has expired, in Unix seconds.
-	Now int64
+	// Now decides what has expired, in Unix seconds. A read that runs as a transaction replaces it by the transaction's time,
+	// unless FixedNow says that the client has named it. AppendRead does not encode FixedNow.
+	Now      int64
+	FixedNow bool
 	// RowLimit and PartitionLimit are the numbers of live rows, in total and per partition, after which the reader will
 	// stop; 0 means no limit. They are only a hint for replicas, because the reader counts for itself.
 	RowLimit, PartitionLimit int

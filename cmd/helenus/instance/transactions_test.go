@@ -350,4 +350,10 @@ func TestPageOfTransactions(t *testing.T) {
 	if compared != strings.Count(string(page), "\n-- ") {
 		t.Errorf("only %d answers were compared", compared)
 	}
+	// The transaction of the program in Python counts once, however often it is sent.
+	values := strings.NewReplacer(":id", "00000000-0000-4000-8000-000000000001", ":payer", "'ada'", ":payee", "'bob'", ":amount", "5")
+	repeated := values.Replace(string(regexp.MustCompile(`(?s)prepare\("""(.*?)"""`).FindSubmatch(page)[1]))
+	for _, want := range []string{"null 70 30", "5 65 35", "5 65 35"} {
+		s.expectValues(c, repeated, want)
+	}
 }

@@ -1,0 +1,138 @@
+// Package stuck lists the decided writes that a node cannot carry out. Their clients have had their answers or have gone, so
+// only the operator can be told: by the log, by a metric and by nodetool checkup. Main type: List.
+//
+// Floor: above storage/request.
+package stuck
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Kind says what a decided write belongs to, in the words of a report.
+type Kind string
+
+// The kinds. A replica cannot tell the replay of a batch from a repair, because they come with the same verb.
+const (
+	Transaction   Kind = "transaction"
+	Conditional   Kind = "conditional write"
+	BatchOrRepair Kind = "logged batch or repair"
+	Hint          Kind = "hint"
+	ViewUpdate    Kind = "view update"
+)
+
+// Write describes a stuck write. Nodes of different versions exchange it, so a field keeps its name and meaning.
+type Write struct {
+	Kind Kind `json:"kind"`
+	// Table is keyspace.table, and Key the beginning of the partition key as text.
+	Table string `json:"table"`
+	Key   string `json:"key"`
+	Cause string `json:"cause"`
+}
+
+// String describes the write as a part of a sentence.
+func (w Write) String() string {
+	return "a " + string(w.Kind) + " in " + w.Table + ", key " + w.Key + ": " + w.Cause
+}
+
+const (
+	// MaxWrites bounds a List. A full disk stops any number of writes, and a few of them tell the cause.
+	MaxWrites = 32
+	// kept is how long a write stays in the list after its last failure. Whoever holds such a write tries again within that time.
+	kept = time.Minute
+	// maxKeyText bounds Write.Key, in bytes.
+	maxKeyText = 128
+)
+
+// List holds the writes whose last attempt has failed. It is safe for concurrent use.
+type List struct {
+	now func() time.Time
+	log *slog.Logger
+	// length is that of entries. It spares the writes that succeed the lock.
+	length atomic.Int32
+
+	mu      sync.Mutex // guards the rest
+	entries []entry    // the oldest first
+	// logged counts the lines of the log since window. It is at most MaxWrites, so that the log cannot be flooded.
+	logged int
+	window time.Time
+}
+
+type entry struct {
+	Write
+	table  schema.UUID
+	key    string
+	failed time.Time // the last time
+}
+
+// New returns an empty list, which logs each write that it takes.
+func New(now func() time.Time, log *slog.Logger) *List { return &List{now: now, log: log} }
+
+// Note records that a write to a partition has failed.
+func (l *List) Note(kind Kind, t *schema.Table, key []byte, cause error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := l.expireLocked()
+	if i := l.findLocked(kind, t.ID, key); i >= 0 {
+		l.entries[i].Cause, l.entries[i].failed = cause.Error(), now
+		return
+	}
+	if len(l.entries) == MaxWrites {
+		return
+	}
+	w := Write{kind, t.Keyspace + "." + t.Name, request.KeyText(t, key), cause.Error()}
+	if len(w.Key) > maxKeyText {
+		w.Key = strings.ToValidUTF8(w.Key[:maxKeyText], "") + "..."
+	}
+	l.entries = append(l.entries, entry{w, t.ID, string(key), now})
+	l.length.Store(int32(len(l.entries)))
+	if now.Sub(l.window).Abs() > kept {
+		l.window, l.logged = now, 0
+	}
+	if l.logged < MaxWrites {
+		l.logged++
+		l.log.Warn("A decided write cannot be applied yet", slog.String("kind", string(kind)), slog.String("table", w.Table), slog.String("key", w.Key),
+			slog.String("reason", w.Cause))
+	}
+}
+
+// Clear records that a write to a partition has succeeded.
+func (l *List) Clear(kind Kind, table schema.UUID, key []byte) {
+	if l.length.Load() == 0 {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if i := l.findLocked(kind, table, key); i >= 0 {
+		l.entries = slices.Delete(l.entries, i, i+1)
+	}
+	l.expireLocked()
+}
+
+// Writes returns the stuck writes, the oldest first.
+func (l *List) Writes() []Write {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.expireLocked()
+	return lists.Map(l.entries, func(e entry) Write { return e.Write })
+}
+
+func (l *List) findLocked(kind Kind, table schema.UUID, key []byte) int {
+	return slices.IndexFunc(l.entries, func(e entry) bool { return e.Kind == kind && e.table == table && e.key == string(key) })
+}
+
+// expireLocked drops the writes that nobody has tried again, and returns the time.
+func (l *List) expireLocked() time.Time {
+	now := l.now()
+	l.entries = slices.DeleteFunc(l.entries, func(e entry) bool { return now.Sub(e.failed).Abs() > kept })
+	l.length.Store(int32(len(l.entries)))
+	return now
+}
