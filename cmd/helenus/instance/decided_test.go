@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -59,13 +58,7 @@ func TestRefusedBeforeDecision(t *testing.T) {
 func TestStuckWriteIsReported(t *testing.T) {
 	t.Parallel()
 	var keeper *config.Config
-	s := startSite(t, 2, patient, func(o *localring.Options) {
-		set := o.Set
-		o.Set = func(c *config.Config) error {
-			keeper = cmp.Or(keeper, c)
-			return set(c)
-		}
-	})
+	s := startSite(t, 2, patient, eachNode(func(_ int, c *config.Config) { keeper = cmp.Or(keeper, c) }))
 	c := s.login("")
 	s.run(c, strings.Replace(createKeyspace, "1", "2", 1), createTable)
 	check(t, s.Nodes[1].Kill())
