@@ -54,10 +54,18 @@ func (px *proxy) plainLevel(t *schema.Table, cl cql.Consistency) cql.Consistency
 	switch {
 	case !t.Transactional() || cl == cql.All || t.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial():
 		return cl
+	case (cl == cql.Two || cl == cql.Three) && px.exceedsQuorum(t, cl):
+		return cl
 	case px.HasPeers():
 		return cql.Quorum
 	}
 	return cql.One
+}
+
+// exceedsQuorum reports whether a level asks for more replicas of a table than QUORUM does.
+func (px *proxy) exceedsQuorum(t *schema.Table, cl cql.Consistency) bool {
+	p := px.placementOf(t)
+	return p != nil && p.BlockFor(cl, px.self.DC) > p.BlockFor(cql.Quorum, px.self.DC)
 }
 
 // checkPlain refuses a write that was planned before its table got a mode. The caller must have called Coordinator.Depart, because
