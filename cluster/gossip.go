@@ -26,6 +26,8 @@ type gossipService struct {
 	off atomic.Bool
 	// announcing keeps an older version of the schema from being published after a newer one.
 	announcing sync.Mutex
+	// pagesKnown is when TakeCassandraPages has last found that all peers do, as the time since the start.
+	pagesKnown atomic.Int64
 }
 
 // ExchangeDisks announces the state of this node's disk, and returns the states of all nodes. It returns nil if no node
@@ -79,8 +81,10 @@ func (gs *gossipService) SwitchGossip(on bool) error {
 func (gs *gossipService) endpoints() []gossip.Endpoint {
 	if gs.peers != nil {
 		all := gs.peers.gossip.Endpoints()
-		for i := range all { // Cassandra has no such state
-			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool { return v.State == gossip.SchemaDigest })
+		for i := range all { // Cassandra has no such states
+			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool {
+				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms
+			})
 		}
 		return all
 	}
@@ -124,6 +128,7 @@ const hiddenTokens = "<hidden>"
 // gossipStates publishes this node's gossip state.
 func (gs *gossipService) gossipStates() {
 	gs.gossipSchema()
+	gs.peers.gossip.Set(gossip.PagingForms, "cassandra")
 	for state, text := range gs.localGossipState() {
 		if state != gossip.Schema {
 			gs.peers.gossip.Set(state, text)

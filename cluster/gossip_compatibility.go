@@ -43,6 +43,25 @@ func (gs *gossipService) anyPeerTells(matches func(netVersion string) bool) bool
 	})
 }
 
+// TakeCassandraPages implements exec.PagingPeers. A yes holds for a second, which spares each page a look at all nodes.
+func (gs *gossipService) TakeCassandraPages() bool {
+	if gs.peers == nil {
+		return true
+	}
+	now := time.Since(gs.started)
+	if known := time.Duration(gs.pagesKnown.Load()); known != 0 && now-known < time.Second {
+		return true
+	}
+	s := gs.meta.State()
+	if slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {
+		return x.ID != gs.self.ID && !s.IsLost(x.ID) && gs.gossipValue(x.Internode, gossip.PagingForms) == ""
+	}) {
+		return false
+	}
+	gs.pagesKnown.Store(int64(now))
+	return true
+}
+
 // allowLateExpiry steps the cluster up if this node's mode asks for it: at once if possible, else in the background.
 func (gs *gossipService) allowLateExpiry(ctx context.Context) {
 	if gs.opts.Storage.Compatibility == format.Cassandra4 || gs.stepToLateExpiry(ctx) {

@@ -12,7 +12,7 @@ import (
 // org.apache.cassandra.gms.ApplicationState.
 type State uint8
 
-// The states, by Cassandra's order, in which nodetool gossipinfo shows them. X1 to X10 are left out.
+// The states, by Cassandra's order, in which nodetool gossipinfo shows them. X2 to X10 are left out.
 const (
 	Status State = iota
 	Load
@@ -35,11 +35,12 @@ const (
 	SSTableVersions
 	DiskUsage
 	IndexStatus
+	PagingForms // ours, in the place of X1: not empty if the node takes Cassandra's paging states
 )
 
 var stateNames = strings.Fields("STATUS LOAD SCHEMA DC RACK RELEASE_VERSION REMOVAL_COORDINATOR INTERNAL_IP RPC_ADDRESS X_11_PADDING " +
 	"SEVERITY NET_VERSION HOST_ID TOKENS RPC_READY INTERNAL_ADDRESS_AND_PORT NATIVE_ADDRESS_AND_PORT STATUS_WITH_PORT SSTABLE_VERSIONS " +
-	"DISK_USAGE INDEX_STATUS")
+	"DISK_USAGE INDEX_STATUS X1")
 
 // String returns Cassandra's name of the state, "UNKNOWN" for one that a later version has.
 func (s State) String() string {

@@ -94,6 +94,7 @@ type Handler struct {
 	env       planner.PrepareEnv
 	recording atomic.Pointer[Recording]
 	modifier  *exec.Modifier
+	peers     exec.PagingPeers // nil unless the backend has other nodes
 	// node holds the fields of Env that are the same for every execution.
 	node     planner.Env
 	prepared *cache[[16]byte]
@@ -120,6 +121,7 @@ func New(o Options) *Handler {
 		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), scans: newScans(),
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
+	h.peers, _ = o.Backend.(exec.PagingPeers)
 	h.slow.lines = rate.NewLimiter(slowPerSecond, slowBurst)
 	h.SetRecording(Recording{})
 	return h

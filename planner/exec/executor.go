@@ -23,6 +23,8 @@ type Options struct {
 	PageSize int
 	// PagingState continues after an earlier page; nil starts at the beginning.
 	PagingState []byte
+	// Peers is nil if no other node gets this node's paging states.
+	Peers PagingPeers
 	// Timestamp is the default timestamp of writes in microseconds, if HasTimestamp is set.
 	Timestamp    int64
 	HasTimestamp bool

@@ -13,7 +13,8 @@ import (
 )
 
 // To clients, a paging state is opaque. But it works as a position: some applications pass it from one statement to
-// another, which then continues after it with its own restrictions, columns and order. Its format, version 2:
+// another, which then continues after it with its own restrictions, columns and order. A node issues Cassandra's form
+// (pagecassandra.go) where it can, and else its own. That is version 2:
 //
 //	byte     version
 //	8 bytes  digest of everything after it, big-endian
@@ -34,6 +35,8 @@ const maxPagingState = 1 << 18
 type page struct {
 	key        []byte
 	clustering [][]byte // nil if the partition is complete
+	// unread says that no row of the partition has been returned. Only Cassandra issues such a state, in a list of keys.
+	unread bool
 	// remaining and inPartition are -1 without a limit.
 	remaining, inPartition int
 }
@@ -41,7 +44,7 @@ type page struct {
 // errPagingState returns the error for an invalid paging state.
 func errPagingState() error { return cql.Protocolf("Invalid value for the paging state") }
 
-// append appends the encoded state.
+// append appends the state in the own form.
 func (p *page) append(dst []byte) []byte {
 	start := len(dst)
 	dst = append(dst, pageVersion, 0, 0, 0, 0, 0, 0, 0, 0)
@@ -66,17 +69,25 @@ func (p *page) append(dst []byte) []byte {
 	return dst
 }
 
-// decodePage decodes a state for a statement on t. It may come from a statement on another table. The result shares
+// isOwnForm tells the forms apart. A state of Cassandra may begin with the same byte, but does not go on with the digest.
+func isOwnForm(b []byte) bool {
+	if len(b) < 9 || b[0] != pageVersion {
+		return false
+	}
+	h, _ := token.Hash128(b[9:], 0)
+	return uint64(h) == binary.BigEndian.Uint64(b[1:])
+}
+
+// decodePage decodes a state of any form for a statement on t. It may come from a statement on another table. The result shares
 // memory with b.
 func decodePage(b []byte, t *schema.Table) (*page, error) {
-	if len(b) < 9 || len(b) > maxPagingState || b[0] != pageVersion {
+	if len(b) > maxPagingState {
 		return nil, errPagingState()
 	}
-	body := b[9:]
-	if h, _ := token.Hash128(body, 0); uint64(h) != binary.BigEndian.Uint64(b[1:]) {
-		return nil, errPagingState()
+	if !isOwnForm(b) {
+		return decodeCassandraPage(b, t)
 	}
-	ok := true
+	body, ok := b[9:], true
 	number := func(limit uint64) int {
 		n, tail, good := types.UnsignedVint(body)
 		if ok = ok && good && n <= limit; !ok {
@@ -138,7 +149,7 @@ func (p *page) resume(rd *request.Read, partitioner token.Partitioner) (some boo
 		}
 	case len(rd.Keys) == 1:
 		if p.clustering == nil {
-			return false, nil
+			return p.unread, nil
 		}
 		p.key = rd.Keys[0]
 	default:
@@ -147,7 +158,10 @@ func (p *page) resume(rd *request.Read, partitioner token.Partitioner) (some boo
 			return false, nil
 		}
 		if p.clustering == nil {
-			rd.Keys = rd.Keys[i+1:]
+			if !p.unread {
+				i++
+			}
+			rd.Keys = rd.Keys[i:]
 			return len(rd.Keys) > 0, nil
 		}
 		rd.Keys = rd.Keys[i:]

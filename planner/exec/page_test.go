@@ -3,21 +3,29 @@ package exec
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
 )
 
-// pageNode returns a node with a table that needs several pages, and the state after the first of them.
+// earlierPeers is a cluster with a node that knows only the own form of paging states.
+type earlierPeers struct{}
+
+func (earlierPeers) TakeCassandraPages() bool { return false }
+
+// pageNode returns a node with a table that needs several pages, and the state after the first of them in the own form.
 func pageNode(t testing.TB) (*testNode, []byte) {
 	n := newTestNode()
 	n.must(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "USE k",
 		"CREATE TABLE t (k int, c int, v int, s int static, PRIMARY KEY (k, c))",
 		"CREATE TABLE u (k int, c int, v int, s int static, PRIMARY KEY (k, c))",
 		"INSERT INTO t (k, c, v) VALUES (1, 1, 1)", "INSERT INTO t (k, c, v) VALUES (1, 2, 1)", "INSERT INTO t (k, c, v) VALUES (2, 1, 1)")
-	_, _, res, err := n.run("SELECT * FROM t", nil, Options{Consistency: cql.One, PageSize: 1})
-	if err != nil || res.PagingState == nil {
+	_, _, res, err := n.run("SELECT * FROM t", nil, Options{Consistency: cql.One, PageSize: 1, Peers: earlierPeers{}})
+	if err != nil || !isOwnForm(res.PagingState) {
 		t.Fatalf("no second page: %v", err)
 	}
 	return n, res.PagingState
@@ -28,7 +36,8 @@ func isProtocolError(err error) bool {
 	return errors.As(err, &e) && e.Code == cql.CodeProtocol && e.Message == "Invalid value for the paging state"
 }
 
-// TestPagingStateDamaged changes every bit and the length of a state. Each change must be detected.
+// TestPagingStateDamaged changes every bit and the length of a state in the own form. Each change must be detected, unless
+// it is in the first byte: Cassandra's form begins with any byte, and has no digest.
 func TestPagingStateDamaged(t *testing.T) {
 	n, state := pageNode(t)
 	try := func(s []byte) error {
@@ -38,7 +47,7 @@ func TestPagingStateDamaged(t *testing.T) {
 	if err := try(state); err != nil {
 		t.Fatal(err)
 	}
-	for i := range len(state) * 8 {
+	for i := 8; i < len(state)*8; i++ {
 		s := bytes.Clone(state)
 		s[i/8] ^= 1 << (i % 8)
 		if err := try(s); !isProtocolError(err) {
@@ -89,6 +98,48 @@ func TestPagingStateCarried(t *testing.T) {
 	}
 }
 
+// TestPagingStatesOfCassandra goes on from states in Cassandra's forms, and checks the bytes of the next state.
+func TestPagingStatesOfCassandra(t *testing.T) {
+	n := newTestNode()
+	n.must(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "USE k",
+		"CREATE TABLE t (k int, c int, PRIMARY KEY (k, c))", "CREATE TABLE u (k smallint, c text, d int, PRIMARY KEY (k, c, d))")
+	for i := range 15 { // the order of the tokens is 1, 0, 2
+		n.must(t, fmt.Sprintf("INSERT INTO t (k, c) VALUES (%d, %d)", i/5, i%5), fmt.Sprintf("INSERT INTO u (k, c, d) VALUES (7, '', %d)", i))
+	}
+	const unlimited = "f07fffffff"
+	for _, c := range []struct {
+		query, state string
+		rows         int
+		next         string
+	}{
+		{"t WHERE k = 1", "00 06 000400000000 f07ffffffe f07ffffffe", 3, "00 06 000400000003" + unlimited + unlimited},
+		{"t WHERE k = 1 ORDER BY c DESC", "00 06 000400000002 f07ffffffc f07ffffffc", 2, ""},
+		{"t", "0400000001 06 000400000002 f07ffffffc f07ffffffc", 3, "0400000000 06 000400000000" + unlimited + unlimited},
+		{"t LIMIT 4", "0400000001 06 000400000002 01 f07ffffffc", 1, ""},
+		{"t LIMIT 9", "0400000001 06 000400000002 06 f07ffffffc", 3, "0400000000 06 000400000000 03" + unlimited},
+		{"t PER PARTITION LIMIT 4", "0400000001 06 000400000002 f07ffffffc 01", 3, "0400000000 06 000400000001" + unlimited + "02"},
+		{"t PER PARTITION LIMIT 3", "0400000001 06 000400000002 f07ffffffc 00", 3, "0400000000 00" + unlimited + "00"},
+		{"t WHERE k IN (0, 2)", "0400000002 00 f07ffffffa" + unlimited, 3, "0400000002 06 000400000002" + unlimited + unlimited},  // before the partition
+		{"t", "000400000001 000a 000400000002 00 0000 00 7ffffffc fffc", 3, "0400000000 06 000400000000" + unlimited + unlimited}, // protocol v3
+		{"u", "020007 06 010400000002 f07ffffffc f07ffffffc", 3, "020007 06 010400000005" + unlimited + unlimited},                // begins like the own form
+	} {
+		state, err := hex.DecodeString(strings.ReplaceAll(c.state, " ", ""))
+		if err != nil {
+			t.Fatal(err)
+		}
+		sink, _, res, err := n.run("SELECT * FROM "+c.query, nil, Options{Consistency: cql.One, PageSize: 3, PagingState: state})
+		if err != nil {
+			t.Errorf("%s: %v", c.query, err)
+		} else if len(sink.rows) != c.rows || hex.EncodeToString(res.PagingState) != strings.ReplaceAll(c.next, " ", "") {
+			t.Errorf("%s: %d rows and the state %x, want %d and %s", c.query, len(sink.rows), res.PagingState, c.rows, c.next)
+		}
+	}
+	_, _, res, err := n.run("SELECT * FROM t LIMIT 2000000000", nil, Options{Consistency: cql.One, PageSize: 3})
+	if err != nil || !isOwnForm(res.PagingState) {
+		t.Errorf("a limit that Cassandra's form would take for none gives the state %x: %v", res.PagingState, err)
+	}
+}
+
 // TestPageBytes checks that a page ends before it becomes too large for an answer, but only if paging is enabled.
 func TestPageBytes(t *testing.T) {
 	p, r, env := benchSelect(t, "SELECT a FROM t WHERE k = ?", 40)
@@ -111,6 +162,8 @@ func FuzzPage(f *testing.F) {
 	f.Add(state)
 	p := page{key: []byte{0, 0, 0, 1}, clustering: [][]byte{{0, 0, 0, 2}}, remaining: 5, inPartition: -1}
 	f.Add(p.append(nil))
+	f.Add(p.encode(false))
+	f.Add([]byte{0, 4, 0, 0, 0, 1, 0, 10, 0, 4, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 9, 0xff, 0xfc})
 	p.clustering = nil
 	f.Add(p.append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {

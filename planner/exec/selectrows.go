@@ -147,7 +147,8 @@ func (s *selecting) next(key []byte, r *row.Row) []byte {
 	if s.read.Keys != nil && len(s.keys) == 1 {
 		p.key = nil
 	}
-	return p.append(nil)
+	// A state that is encrypted is of no use to Cassandra.
+	return p.encode(s.keyMask != nil || s.opts.Peers != nil && !s.opts.Peers.TakeCassandraPages())
 }
 
 // emit returns the row in in to the client, or keeps it for sorting.
