@@ -28,7 +28,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -186,7 +186,13 @@ migrate: build ## four nodes of Cassandra, one of them stale, move into three of
 migrate-live: build ## three running nodes of Cassandra ORIGIN (5.0.6) move into three of Helenus under load and crashes, MOVES (10) times (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run 'TestLive|TestForeignWrites' -count=1 -timeout 0 -v
 
-bench-migrate: build ## a live migration's copy beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
+migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left alone and on one that is moved, from snapshots and by CQL (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
+
+simulate-migration: ## a live migration in the simulator, SEEDS (2000) runs
+	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cmd/helenus/migration -run TestSimulatedMigrations -count=1 -timeout 0
+
+bench-migrate: build ## a live migration's two copies beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0
 
 abuse: build ## a million malformed frames, half-sent headers, floods and endless functions beside a good client

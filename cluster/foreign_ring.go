@@ -110,6 +110,18 @@ func (c *ForeignCluster) Missing() (missing []*ring.Node) {
 	return missing
 }
 
+// ReadForeignSnapshot finds the folders of a snapshot in the data directories of one Cassandra node, and what they tell of that node.
+func ReadForeignSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (*ForeignNode, error) {
+	folders, err := foreignFolders(fsys, dirs)
+	if err == nil {
+		folders, err = snapshotFolders(fsys, dirs[0], folders, tag)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return readForeignNode(ctx, fsys, dirs[0], folders)
+}
+
 // snapshotFolders returns the folders of a snapshot. The live ones stand in for tables of the node's own that it lacks.
 func snapshotFolders(fsys vfs.FS, dir string, live []folder.Listed, tag string) (out []folder.Listed, err error) {
 	found := false

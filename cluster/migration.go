@@ -97,6 +97,18 @@ func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source
 	return p.n.coord.Stored(ctx, placement, rd, cql.All)
 }
 
+// Empty truncates a table that the migration's record lists as Emptying. All nodes must have that record.
+func (p MigrationPort) Empty(t *schema.Table) error {
+	tr, before := &truncator{p.n}, p.n.metadata()
+	if err := tr.truncateAll(t, p.n.coord.Timeouts().Truncate); err != nil || !tr.movedSince(before) {
+		return err
+	}
+	return errors.New("the ring has changed during a truncation")
+}
+
+// Leaves reports whether this node has left its cluster, or is past the point at which it could stay.
+func (p MigrationPort) Leaves() bool { return p.n.retiring.Load() || p.n.expelled.Load() }
+
 // CheckBatchLog returns an error if this node has kept a batch for longer than age, and so may still replay it.
 func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	err := p.n.replica.Batches(age, func(coordinator.KeptBatch) { found = errors.New("it has logged batches to complete") })
@@ -162,14 +174,21 @@ type migrationBar struct {
 // beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise no migration of it begins
 // until the caller calls end.
 func (n *core) beginImport(keyspace string) (end func(), err error) {
+	return n.beginRestore(keyspace, schema.UUID{}, "")
+}
+
+// beginRestore is beginImport for a step of a restore. It admits the job that brings the origin's snapshots of a table.
+func (n *core) beginRestore(keyspace string, table schema.UUID, job string) (end func(), err error) {
 	g := &n.migrationBar
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if err := refuseImport(n.metadata(), keyspace); err != nil {
-		return nil, err
-	}
-	if err := g.checkLocked(keyspace); err != nil {
-		return nil, admin.Refused("Keyspace %v", err)
+	if s := n.metadata(); !s.Migration.Receives(table, job) {
+		if err := refuseImport(s, keyspace); err != nil {
+			return nil, err
+		}
+		if err := g.checkLocked(keyspace); err != nil {
+			return nil, admin.Refused("Keyspace %v", err)
+		}
 	}
 	g.running = append(g.running, keyspace)
 	return func() {
@@ -187,6 +206,15 @@ func refuseWhileMigrating(s *metadata.State, keyspace, what string) error {
 		return cql.Invalidf("Keyspace %s is being migrated, so %s must wait for helenus migrate finish", keyspace, what)
 	}
 	return nil
+}
+
+// refuseLateTruncation returns an error for the request of another node to truncate a table that is being migrated, unless the migration
+// is emptying it. Such a request was delayed, and would remove rows that have been copied since.
+func refuseLateTruncation(s *metadata.State, t *schema.Table) error {
+	if slices.Contains(s.Migration.Emptying, t.ID) {
+		return nil
+	}
+	return refuseWhileMigrating(s, t.Keyspace, "TRUNCATE")
 }
 
 // refuseImport returns an error if a keyspace is being migrated. Imported rows would not reach the origin, and a

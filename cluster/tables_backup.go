@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -24,7 +25,7 @@ func (ops *tableOps) Layout() admin.Layout {
 	l := admin.Layout{
 		Host: ops.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
 		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
-		Migrating: s.meta.Migration.Keyspaces,
+		Migrating: s.meta.Migration.Keyspaces, Switched: s.meta.Migration.Phase == metadata.Deciding,
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {
@@ -158,7 +159,7 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 		return state, err
 	}
 	if r.Step != admin.RestoreTally && r.Step != admin.RestoreEnd {
-		end, err := ops.beginImport(t.Keyspace)
+		end, err := ops.beginRestore(t.Keyspace, t.ID, r.Backup)
 		if err != nil {
 			return state, err
 		}

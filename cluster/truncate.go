@@ -124,8 +124,12 @@ func (tr *truncator) truncationStep(body []byte, epoch uint64) error {
 // truncate removes this node's rows of a table and its materialized views. It records the time, so that older hints,
 // batches and conditional writes cannot bring the rows back.
 func (tr *truncator) truncate(table schema.UUID) error {
-	if tr.Schema().ByID.At(table) == nil {
+	t := tr.Schema().ByID.At(table)
+	if t == nil {
 		return storage.ErrUnknownTable
+	}
+	if err := refuseLateTruncation(tr.metadata(), t); err != nil {
+		return err
 	}
 	ids := tr.withViews(table)
 	defer tr.disks.lendReserve(ids...)()

@@ -58,6 +58,8 @@ type Layout struct {
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
+	// Switched says that this cluster answers for them. Before that, it may lack rows that their clients see.
+	Switched bool `json:"switched,omitempty"`
 }
 
 // LayoutNode is a member of the ring.

@@ -1,5 +1,7 @@
 package admin
 
+import "github.com/helenusdb/helenus/cql/schema"
+
 // The verbs of a live migration are answered above the node, through Options.Extra.
 var (
 	MigrationStepVerb   = declare[MigrationStep, MigrationResult]("migrationstep", logged|lasting)
@@ -8,7 +10,7 @@ var (
 
 // MigrationStep is a command of helenus migrate.
 type MigrationStep struct {
-	// Step is check, mirror, copy, verify, switch, back, finish or abort.
+	// Step is check, mirror, copy, verify, switch, back, finish or abort. helenus migrate send takes the steps send and sent.
 	Step string `json:"step"`
 	// These are for check and mirror. No keyspaces means all.
 	Origin          []string    `json:"origin,omitempty"`
@@ -26,6 +28,27 @@ type MigrationStep struct {
 	Keep string `json:"keep,omitempty"`
 	// Force lets finish go on without the origin.
 	Force bool `json:"force,omitempty"`
+	// FromSnapshots makes copy wait for the origin's SSTables, in place of reading its rows by CQL.
+	FromSnapshots bool `json:"from_snapshots,omitempty"`
+	// AcceptInexact is the operator's word that the switch may happen with rows whose hidden state was guessed.
+	AcceptInexact bool `json:"accept_inexact,omitempty"`
+	// Sender is the host id or the address of the origin's node that sends its files. It may be "" if the origin has one node.
+	Sender string `json:"sender,omitempty"`
+	// Sent is the result of the step send, for the step sent.
+	Sent *Shipment `json:"sent,omitempty"`
+}
+
+// Shipment says what one node of the origin has to send.
+type Shipment struct {
+	Host schema.UUID `json:"host_id"`
+	// Tag names the snapshot. Job names the restore that takes its SSTables.
+	Tag    string        `json:"tag"`
+	Job    string        `json:"job"`
+	Tables []schema.UUID `json:"tables"`
+	// Spans are the ranges of which the sender is a replica, by keyspace. Its other rows are leftovers, and may have been deleted since.
+	Spans map[string][]Span `json:"spans"`
+	// Ring is a hash of this cluster's ring, which must not change before the files are imported.
+	Ring uint64 `json:"ring,string"`
 }
 
 // OriginLogin holds the secrets for the origin. CA, Certificate and Key are PEM texts.
@@ -41,6 +64,9 @@ type OriginLogin struct {
 // MigrationResult is what the operator must know of a step.
 type MigrationResult struct {
 	Notes []string `json:"notes,omitempty"`
+	// Shipment answers the step send. Complete answers the step sent, and says that no node is left to send.
+	Shipment *Shipment `json:"shipment,omitempty"`
+	Complete bool      `json:"complete,omitempty"`
 }
 
 // MigrationProgress is one node's part in a migration. It names no rows.
@@ -62,6 +88,8 @@ type MigrationNode struct {
 	MigrationProgress
 	// Problem says what the node waits for.
 	Problem string `json:"problem,omitempty"`
+	// Stuck says that waiting will not end the Problem.
+	Stuck bool `json:"stuck,omitempty"`
 }
 
 // MigrationStatus is the migration of the whole cluster.
@@ -75,4 +103,9 @@ type MigrationStatus struct {
 	// KeyOnly counts the copied rows without cells, whose TTL the origin cannot tell.
 	KeyOnly  int64    `json:"key_only,omitempty"`
 	Problems []string `json:"problems,omitempty"`
+	// Snapshot is the name that the origin's snapshots must have, and Unsent lists the nodes that have not sent theirs.
+	Snapshot string   `json:"snapshot,omitempty"`
+	Unsent   []string `json:"unsent,omitempty"`
+	// Inexact counts the rows whose hidden state was guessed, by keyspace.table.
+	Inexact map[string]int64 `json:"inexact,omitempty"`
 }

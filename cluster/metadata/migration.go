@@ -3,6 +3,7 @@ package metadata
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -61,6 +62,55 @@ type Migration struct {
 	Keep MigrationSide `json:"keep,omitempty"`
 	// Emptied says that the origin has truncated a table since the switch.
 	Emptied bool `json:"emptied,omitempty"`
+
+	// An earlier version drops the fields below when it changes the record. The migration then goes on as a copy by CQL.
+
+	// Peers lists the addresses that all nodes of the origin had at the beginning. They are tried if none of Origin answers.
+	Peers []string `json:"peers,omitempty"`
+	// LeftOut lists the origin's unsupported objects at the beginning. It is nil if they are not known.
+	LeftOut []string `json:"left_out,omitzero"`
+	// Truncations has a number for each table that the origin has truncated, which changes with each truncation. It is nil if the origin
+	// has not been asked yet.
+	Truncations map[schema.UUID]int64 `json:"truncations,omitzero"`
+	// Emptying lists the tables that must be truncated here before any row is copied or compared.
+	Emptying []schema.UUID `json:"emptying,omitempty"`
+	// Snapshots is nil if the rows are copied by CQL.
+	Snapshots *SnapshotCopy `json:"snapshots,omitempty"`
+	// Guessed counts the rows whose hidden state the origin could not tell, by keyspace.table. AcceptInexact is the operator's word that
+	// the switch may happen all the same.
+	Guessed       map[string]int64 `json:"guessed,omitempty"`
+	AcceptInexact bool             `json:"accept_inexact,omitempty"`
+	// Roles is nil unless roles were copied. A check sets it before a migration begins.
+	Roles *CopiedRoles `json:"roles,omitempty"`
+}
+
+// SnapshotCopy is a copy from the SSTables of the origin's nodes.
+type SnapshotCopy struct {
+	// Tag is the name that the snapshots must have. It is made when the Tables have been emptied and every write is mirrored, so a
+	// snapshot with this name has all that the mirror has not brought. Until then it is "".
+	Tag    string        `json:"tag,omitempty"`
+	Tables []schema.UUID `json:"tables"`
+	// Nodes lists the origin's nodes when Tag was made, and Unsent has the addresses of those that have not sent their files yet.
+	Nodes  []schema.UUID          `json:"nodes,omitempty"`
+	Unsent map[schema.UUID]string `json:"unsent,omitempty"`
+}
+
+// Complete reports whether all nodes have sent their files.
+func (c *SnapshotCopy) Complete() bool { return c.Tag != "" && len(c.Unsent) == 0 }
+
+// CopiedRoles says what an origin has brought into system_auth, so that the next copy can remove what the origin has removed since.
+type CopiedRoles struct {
+	// Nodes identifies the origin by the host ids of its nodes.
+	Nodes []schema.UUID `json:"nodes"`
+	Names []string      `json:"names"`
+	// Newest is the latest timestamp that was copied. A later one is from a statement in this cluster.
+	Newest int64 `json:"newest"`
+}
+
+// Receives reports whether a table takes the SSTables of a restore that has this name.
+func (m *Migration) Receives(table schema.UUID, job string) bool {
+	c := m.Snapshots
+	return m.Phase == Copying && c != nil && c.Tag != "" && strings.HasPrefix(job, c.Tag) && slices.Contains(c.Tables, table)
 }
 
 // Census holds an origin's counts of writes, taken while this cluster sent none.

@@ -29,7 +29,7 @@ func migrateCommand() *cobra.Command {
 		Long: "Copy a cluster of Cassandra 3.0 to 5.0 into a running cluster of any size, schema included, and compare the rows.\n" +
 			"Each DIR is the data directory of one node; join several of one node with commas. The nodes must be drained, unless\n" +
 			"--snapshot is given. Their files stay unchanged. After a failure, run the same command to continue.\n\n" +
-			"To move a running Cassandra without a pause, use the commands mirror, copy, verify, switch and finish, in this order.",
+			"To move a running Cassandra without a pause, use the commands mirror, copy, send, verify, switch and finish, in this order.",
 		Args: cobra.MinimumNArgs(1),
 	}
 	for _, step := range liveSteps {

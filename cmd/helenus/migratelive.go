@@ -25,7 +25,8 @@ import (
 var liveSteps = []struct{ name, short, done string }{
 	{"check", "Say what cannot be moved exactly from a running Cassandra, and copy its schema", "The schema is copied. Next: helenus migrate mirror"},
 	{"mirror", "Check, and then pass the requests of clients on to the origin", "Point the clients at this cluster. When all have moved: helenus migrate copy"},
-	{"copy", "Copy the origin's rows", "The rows are copied. Next: helenus migrate verify"},
+	{"copy", "Copy the origin's rows: exactly from its snapshots, or by CQL", "The rows are copied. Next: helenus migrate verify"},
+	{"send", "On a node of the origin: send its snapshot for copy --from-snapshots", ""},
 	{"verify", "Compare both sides while clients write, and mend what differs", "All rows are compared, and the nodes keep both sides equal."},
 	{"switch", "Let this cluster answer and decide; the origin still gets every write", "This cluster decides. Next: helenus migrate finish, or back"},
 	{"back", "Let the origin answer and decide again", "The origin decides."},
@@ -57,6 +58,9 @@ type liveFlags struct {
 }
 
 func liveCommand(name, short, done string) *cobra.Command {
+	if name == "send" {
+		return sendCommand(short)
+	}
 	f := &liveFlags{step: admin.MigrationStep{Step: name}}
 	cmd := &cobra.Command{Use: name, Short: short, Args: cobra.NoArgs}
 	f.addAccess(cmd)
@@ -77,8 +81,11 @@ func liveCommand(name, short, done string) *cobra.Command {
 	case "copy", "verify":
 		flags.Float64Var(&f.rate, "rate", 0, "MiB that each node may read from the origin in a second, 0 for no limit (default: as before, at first 24)")
 		flags.BoolVar(&f.detach, "detach", false, "do not wait for the end")
+		if name == "copy" {
+			flags.BoolVar(&f.step.FromSnapshots, "from-snapshots", false, "copy the origin's SSTables, which is exact, and print the commands for its nodes")
+		}
 	case "finish":
-		flags.BoolVar(&f.step.Force, "force", false, "do not ask the origin or compare with it")
+		flags.BoolVar(&f.step.Force, "force", false, "do not ask the origin or compare with it; before the switch, only if the origin is lost")
 	case "abort":
 		flags.BoolVar(&f.drop, "drop-keyspaces", false, "confirm that the keyspaces are dropped in this cluster")
 	case "status":
@@ -87,6 +94,7 @@ func liveCommand(name, short, done string) *cobra.Command {
 	if !slices.Contains([]string{"check", "abort", "status"}, name) {
 		flags.StringSliceVar(&f.step.Ignore, "ignore-client", nil, "addresses or roles of the origin's clients that need not move, or all")
 		flags.BoolVar(&f.step.IgnoreConditional, "ignore-conditional", false, "confirm that no other client sends conditional writes for these keyspaces to the origin")
+		flags.BoolVar(&f.step.AcceptInexact, "accept-inexact", false, "confirm that rows which have come by CQL may lack the origin's tombstones and row markers")
 	}
 	if slices.Contains([]string{"verify", "switch", "back", "finish"}, name) {
 		flags.StringVar(&f.step.Keep, "keep", "", "the side whose lists and counters stay where they differ after the switch: helenus, or origin with back")
@@ -112,6 +120,8 @@ func (f *liveFlags) complete(cmd *cobra.Command, args []string) error {
 		return errors.New("abort drops the migrated keyspaces in this cluster: point the clients at the origin, and give --drop-keyspaces")
 	case f.rate != 0 && !(f.rate >= 0.001 && f.rate <= 1e6):
 		return errors.New("--rate must be 0, or between 0.001 and 1000000")
+	case f.step.FromSnapshots && f.detach:
+		return errors.New("--from-snapshots does not wait for the files, so it takes no --detach")
 	case f.passwordFile != "" && l.User == "":
 		return errors.New("--origin-password-file needs --origin-username")
 	case f.key != "" && f.certificate == "":
@@ -156,10 +166,16 @@ func (f *liveFlags) run(ctx context.Context, c *nodetool.Client, out io.Writer, 
 	if err := c.Call(ctx, admin.MigrationStepVerb.Name, f.step, &res); err != nil {
 		return err
 	}
-	if f.detach {
+	if f.step.FromSnapshots {
+		last := len(res.Notes) - 1
+		if last < 0 {
+			return errors.New("this node runs an earlier version of Helenus, and copies by CQL: upgrade all nodes, and repeat this step")
+		}
+		res.Notes, done = res.Notes[:last], res.Notes[last]
+	} else if f.detach {
 		done = "The nodes are at work: see helenus migrate status"
 	} else if f.step.Step == "copy" || f.step.Step == "verify" {
-		if err := awaitNodes(ctx, c, out); err != nil {
+		if err := awaitNodes(ctx, c, out, f.step.Step); err != nil {
 			return fmt.Errorf("%w\nThe nodes go on. The same command waits for them again", err)
 		}
 	}

@@ -26,6 +26,9 @@ func migrationStatus(ctx context.Context, c *nodetool.Client) (st admin.Migratio
 // waits returns the lines that say what holds a migration up.
 func waits(st *admin.MigrationStatus) []string {
 	lines := lists.Append(slices.Clone(st.Problems), st.Clients, func(c string) string { return "Still at the origin: " + c })
+	if len(st.Unsent) > 0 {
+		lines = append(lines, fmt.Sprintf("Snapshot %s has not come from: %s", st.Snapshot, strings.Join(st.Unsent, ", ")))
+	}
 	for _, n := range st.Nodes {
 		if n.Problem != "" {
 			lines = append(lines, fmt.Sprintf("Node %s waits: %s", n.Address, n.Problem))
@@ -35,7 +38,7 @@ func waits(st *admin.MigrationStatus) []string {
 }
 
 // awaitNodes shows the progress until all nodes have copied or compared their rows.
-func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer) error {
+func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer, step string) error {
 	bar := progressbar.New(out, progressbar.Count)
 	defer bar.Close()
 	var told []string
@@ -47,6 +50,9 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer) error {
 		if st.Phase == "" {
 			return errors.New("the migration has ended")
 		}
+		if step == "verify" && st.Phase == "copy" {
+			return errors.New("the origin has truncated a table, which must be copied again: run helenus migrate copy --from-snapshots")
+		}
 		if lists.All(st.Nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
 			bar.Close()
 			return printMigration(out, &st)
@@ -55,6 +61,9 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer) error {
 		for _, n := range st.Nodes {
 			if n.Done == 1 && migration.IsDispute(n.Problem) {
 				return errors.New(nodetool.Printable(n.Problem))
+			}
+			if n.Stuck {
+				return errors.New(nodetool.Printable(fmt.Sprintf("node %s cannot go on: %s", n.Address, n.Problem)))
 			}
 			done, total = done+n.Rows, total+int64(float64(n.Rows)/max(n.Done, 1e-6))
 		}
@@ -88,6 +97,9 @@ func printMigration(out io.Writer, st *admin.MigrationStatus) error {
 	}
 	if st.KeyOnly > 0 {
 		fmt.Fprintf(w, "Rows that had only a key, and got their table's default TTL: %d\n", st.KeyOnly)
+	}
+	if len(st.Inexact) > 0 {
+		fmt.Fprintln(w, nodetool.Printable("Rows that have come by CQL, and may be inexact: "+migration.DescribeGuesses(st.Inexact)))
 	}
 	for _, line := range waits(st) {
 		fmt.Fprintln(w, line)

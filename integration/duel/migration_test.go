@@ -81,7 +81,7 @@ func TestMirrored(t *testing.T) {
 		}
 	}
 	var scripts []*mirroredScript
-	mirror := []string{"mirror", origin, "--ignore-client", "127.0.0.1", "--ignore-conditional"}
+	mirror := []string{"mirror", origin, "--accept-inexact", "--ignore-client", "127.0.0.1", "--ignore-conditional"}
 	for seed := range uint64(*mirroredSeeds) {
 		s := &mirroredScript{keyspace: fmt.Sprint("o_mirrored", seed), origin: oracle.NewRunner(origin)}
 		s.plain, s.target = oracle.NewRunner(nodes[0].Nodes[0].Address), oracle.NewRunner(nodes[2].Nodes[0].Address)
@@ -108,10 +108,10 @@ func TestMirrored(t *testing.T) {
 	}
 	migrate(mirror...)
 	for _, s := range scripts {
-		s.play(t, "mirror", s.target, oracle.Step{Text: "USE " + s.keyspace, Level: 1})
+		s.play(t, "mirror", s.target, "--accept-inexact", oracle.Step{Text: "USE " + s.keyspace, Level: 1})
 	}
 	for _, s := range early {
-		s.play(t, "mirror", s.target, s.steps[40:150]...)
+		s.play(t, "mirror", s.target, "--accept-inexact", s.steps[40:150]...)
 	}
 	migrate("copy")
 	migrate("verify")

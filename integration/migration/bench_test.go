@@ -3,6 +3,7 @@ package migration
 import (
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"os"
 	"regexp"
 	"slices"
@@ -45,6 +46,57 @@ func peakMiB(b *testing.B, r *start.Ring) (most int) {
 	return most
 }
 
+// BenchmarkSend compares the copy from the snapshot of one node with a SELECT * of that node, for a million rows.
+func BenchmarkSend(b *testing.B) {
+	if cassandra == "" {
+		b.Fatal("MIGRATE_ORIGIN must name a version of Cassandra")
+	}
+	const partitions, rows = 50_000, 20
+	from := newOriginOf(b, 1)
+	there := connect(b, from.Ring, observing)
+	run(b, there, keyspace("sent", 1), "CREATE TABLE IF NOT EXISTS sent.t (k int, c int, n int, v text, PRIMARY KEY (k, c))")
+	if there.Query("SELECT k FROM sent.t WHERE k = -1").Scan(new(int)) != nil { // a node that stays keeps its rows
+		inParallel(b, 8, partitions, func(i int) error {
+			batch, random := there.Batch(gocql.UnloggedBatch), rand.New(rand.NewPCG(uint64(i), 0))
+			for c := range rows {
+				batch.Query("INSERT INTO sent.t (k, c, n, v) VALUES (?, ?, 1, ?)", i, c, strings.Repeat(fmt.Sprintf("%020d", random.Uint64()), 10))
+			}
+			eventually(b, batch.Exec)
+			return nil
+		})
+		run(b, there, "INSERT INTO sent.t (k, c) VALUES (-1, 0)")
+	}
+	scan := func() float64 {
+		began, it, n := time.Now(), there.Query("SELECT * FROM sent.t").Iter(), 0
+		for into := make([]any, len(it.Columns())); it.Scan(into...); {
+			n++
+		}
+		if must(b, it.Close()); n != partitions*rows+1 {
+			b.Fatalf("the origin has %d rows", n)
+		}
+		return time.Since(began).Seconds()
+	}
+	const limit = 128 // MiB
+	to := newRing(b, 1, fmt.Sprintf("HELENUS_MEMORY_LIMIT=%dMiB", limit))
+	migrate(b, to, "mirror", from.Host(0), "--keyspace", "sent", "--ignore-client", observer)
+	tag := snapshotTag.FindStringSubmatch(migrate(b, to, "copy", "--from-snapshots"))[1]
+	from.snapshot(b, 0, tag, "sent")
+	scan() // warms the origin up
+	data := from.judge(b, 0, "data")
+	before, began := scan(), time.Now()
+	migrate(b, to, "send", data)
+	sent := time.Since(began).Seconds()
+	scanned := min(before, scan())
+	migrate(b, to, "verify", "--rate", "0")
+	if out := migrate(b, to, "status", "--json"); !strings.Contains(out, fmt.Sprintf(`"rows":%d,"open_keys":0,"mended":0`, partitions*rows+1)) {
+		b.Fatalf("the copy was not exact: %s", out)
+	}
+	b.ReportMetric(sent, "s-send")
+	b.ReportMetric(scanned, "s-scan")
+	b.ReportMetric(sent/scanned, "send/scan")
+	b.ReportMetric(float64(peakMiB(b, to)), fmt.Sprintf("peak-MiB-of-%d", limit))
+}
+
 // BenchmarkMigration compares the copy with a scan of the origin, and a mirrored write with one at the origin.
 func BenchmarkMigration(b *testing.B) {
 	const insert = "INSERT INTO bench.t (k, c, n, v) VALUES (?, ?, 1, ?)"
@@ -77,7 +129,7 @@ func BenchmarkMigration(b *testing.B) {
 			const withTimes = "k, c, n, writetime(n), ttl(n), v, writetime(v), ttl(v)"
 			scan(withTimes)
 			to := newRing(b, 3, "HELENUS_MEMORY_LIMIT=128MiB")
-			migrate(b, to, "mirror", from.Host(0), "--keyspace", "bench", "--ignore-client", observer)
+			migrate(b, to, "mirror", from.Host(0), "--accept-inexact", "--keyspace", "bench", "--ignore-client", observer)
 			plain, timed, began := scan("*"), scan(withTimes), time.Now()
 			migrate(b, to, "copy", "--rate", "0")
 			copied := time.Since(began).Seconds()

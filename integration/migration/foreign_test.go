@@ -16,7 +16,7 @@ func TestForeignWrites(t *testing.T) {
 	run(t, there, "DROP KEYSPACE IF EXISTS counted", "DROP KEYSPACE IF EXISTS stays", keyspace("counted", 2), keyspace("stays", 1),
 		"CREATE TABLE counted.t (k int PRIMARY KEY, v int, l list<int>)", "CREATE TABLE counted.u (k int PRIMARY KEY)",
 		"CREATE TABLE counted.n (k int PRIMARY KEY, n counter)", "CREATE TABLE stays.t (k int PRIMARY KEY)", "INSERT INTO counted.t (k, v) VALUES (1, 1)")
-	mirror := []string{"mirror", origin.Host(0), "--keyspace", "counted", "--ignore-client", observer}
+	mirror := []string{"mirror", origin.Host(0), "--accept-inexact", "--keyspace", "counted", "--ignore-client", observer}
 	for _, step := range [][]string{mirror, {"copy"}, {"verify"}} {
 		migrate(t, to, step...)
 	}
@@ -86,7 +86,7 @@ func TestUncountedSwitch(t *testing.T) {
 	from, to := newRing(t, 1), newRing(t, 1)
 	there := connect(t, from)
 	run(t, there, keyspace("shop", 1), "CREATE TABLE shop.t (k int PRIMARY KEY)")
-	for _, step := range [][]string{{"mirror", from.Host(0), "--ignore-client", "all"}, {"copy"}, {"verify"}} {
+	for _, step := range [][]string{{"mirror", from.Host(0), "--accept-inexact", "--ignore-client", "all"}, {"copy"}, {"verify"}} {
 		migrate(t, to, step...)
 	}
 	run(t, there, "INSERT INTO shop.t (k) VALUES (1)")

@@ -87,7 +87,7 @@ func TestImports(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			to := newRing(t, 1)
-			migrate(t, to, "mirror", from.Host(0), "--ignore-client", "all")
+			migrate(t, to, "mirror", from.Host(0), "--accept-inexact", "--ignore-client", "all")
 			if said, err := bring(t, to); err == nil || !strings.Contains(said, why) {
 				t.Fatalf("not refused: %v\n%s", err, said)
 			}

@@ -129,7 +129,7 @@ func (m *move) repoint(clients ...int) {
 }
 
 func (m *move) mirror() {
-	migrate(m, m.target, "mirror", m.origin.Host(0), "--keyspace", "shop,"+few+","+many, "--ignore-client", observer, "--ignore-conditional")
+	migrate(m, m.target, "mirror", m.origin.Host(0), "--accept-inexact", "--keyspace", "shop,"+few+","+many, "--ignore-client", observer, "--ignore-conditional")
 	m.repoint(0, 1)
 	m.goOn(m.T, 100)
 	refused(m, m.target, "still talk to the origin", "copy")
@@ -225,7 +225,7 @@ func TestBatchLog(t *testing.T) {
 	from, to := newRing(t, 1), newRing(t, 3)
 	there, here := connect(t, from, observing), connect(t, to)
 	run(t, there, keyspace("shop", 1), "CREATE TABLE shop.t (k int PRIMARY KEY, v int)")
-	for _, step := range [][]string{{"mirror", from.Host(0), "--ignore-client", observer}, {"copy"}, {"verify"}, {"switch"}} {
+	for _, step := range [][]string{{"mirror", from.Host(0), "--accept-inexact", "--ignore-client", observer}, {"copy"}, {"verify"}, {"switch"}} {
 		migrate(t, to, step...)
 	}
 	coordinator := connect(t, to, func(c *gocql.ClusterConfig) { c.HostFilter = gocql.WhiteListHostFilter(to.Host(0)) })

@@ -28,7 +28,7 @@ func newSmallMove(t *testing.T) *smallMove {
 }
 
 func (m *smallMove) mirror() []string {
-	return []string{"mirror", m.from.Host(0), "--ignore-client", observer}
+	return []string{"mirror", m.from.Host(0), "--accept-inexact", "--ignore-client", observer}
 }
 
 // switched returns a move after its switch.
@@ -103,7 +103,7 @@ func foreignCell(t *testing.T) {
 	from, to := newRing(t, 1), newRing(t, 1)
 	there := connect(t, from, observing)
 	run(t, there, keyspace("shop", 1), "CREATE TABLE shop.t (k int PRIMARY KEY, v int)")
-	for _, step := range [][]string{{"mirror", from.Host(0), "--ignore-client", observer}, {"copy"}, {"verify"}, {"switch"}} {
+	for _, step := range [][]string{{"mirror", from.Host(0), "--accept-inexact", "--ignore-client", observer}, {"copy"}, {"verify"}, {"switch"}} {
 		migrate(t, to, step...)
 	}
 	run(t, there, "UPDATE shop.t SET v = 5 WHERE k = 1")

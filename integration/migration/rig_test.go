@@ -3,6 +3,7 @@ package migration
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -56,15 +57,17 @@ const lateExpiry = "HELENUS_STORAGE_COMPATIBILITY_MODE=NONE"
 // modern says that the origin tells the times of collections' elements, and has vectors and late expiries.
 var modern = cassandra == "" || cassandra >= "5"
 
-// originRing is three nodes of Helenus or of Cassandra.
+// originRing is some nodes of Helenus or of Cassandra.
 type originRing struct{ *start.Ring }
 
 // newOrigin starts the origin. Nodes of Cassandra that run already are used, and stay.
-func newOrigin(t testing.TB) originRing {
+func newOrigin(t testing.TB) originRing { return newOriginOf(t, 3) }
+
+func newOriginOf(t testing.TB, nodes int) originRing {
 	if cassandra == "" {
-		return originRing{newRing(t, 3, lateExpiry)}
+		return originRing{newRing(t, nodes, lateExpiry)}
 	}
-	o := originRing{start.Addresses("127.0.3"+cassandra[:1], 3)}
+	o := originRing{start.Addresses(fmt.Sprint("127.0.", nodes, cassandra[:1]), nodes)}
 	for i := range o.Nodes {
 		if o.judge(t, i, "status") != "running" {
 			t.Cleanup(func() { o.judge(t, i, "clean") })
@@ -74,9 +77,15 @@ func newOrigin(t testing.TB) originRing {
 	return o
 }
 
-func (o originRing) judge(t testing.TB, i int, verb string) string {
+// snapshot takes a snapshot of keyspaces on a node of Cassandra, with the tables that say which node it is.
+func (o originRing) snapshot(t testing.TB, i int, tag string, keyspaces ...string) {
+	nodetool := []string{"java", "-XX:TieredStopAtLevel=1", "org.apache.cassandra.tools.NodeTool", "-p", o.judge(t, i, "jmx")}
+	o.judge(t, i, slices.Concat(nodetool, []string{"snapshot", "-t", tag, "system"}, keyspaces)...)
+}
+
+func (o originRing) judge(t testing.TB, i int, args ...string) string {
 	t.Helper()
-	cmd := exec.Command(filepath.Join(start.Root(), "integration", "oracle", "cassandra"), verb)
+	cmd := exec.Command(filepath.Join(start.Root(), "integration", "oracle", "cassandra"), args...)
 	// A node gives up if its seed does not answer within the ring delay. The script's second is too short for a busy machine.
 	cmd.Env = append(os.Environ(), "JUDGE_HOST="+o.Host(i), "JUDGE_SEED="+o.Host(0), "JUDGE_FLAGS=-Dcassandra.ring_delay_ms=5000")
 	if cassandra != "5.0.6" {
@@ -88,13 +97,13 @@ func (o originRing) judge(t testing.TB, i int, verb string) string {
 		tokens[j] = fmt.Sprint(int64(random.Uint64()))
 	}
 	yaml := "initial_token: " + strings.Join(tokens, ",")
-	if modern {
+	if modern && len(o.Nodes) > 1 {
 		yaml += "\nstorage_compatibility_mode: NONE"
 	}
 	cmd.Env = append(cmd.Env, "JUDGE_YAML="+yaml)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("cassandra %s: %v\n%s", verb, err, out)
+		t.Fatalf("cassandra %s: %v\n%s", args, err, out)
 	}
 	return strings.TrimSpace(string(out))
 }
@@ -209,19 +218,23 @@ func nodetool(t testing.TB, r *start.Ring, i int, args ...string) {
 	}
 }
 
-// hexValue takes any value as it comes.
+// hexValue takes any value as it comes. A checksum stands for the end of a long one.
 type hexValue string
 
 func (h *hexValue) UnmarshalCQL(_ gocql.TypeInfo, v []byte) error {
 	if *h = "null"; v != nil {
-		*h = hexValue(fmt.Sprintf("0x%x", v))
+		*h = hexValue(fmt.Sprintf("0x%x", v[:min(len(v), 200)]))
+	}
+	if len(v) > 200 {
+		*h += hexValue(fmt.Sprintf("..%x", crc32.ChecksumIEEE(v)))
 	}
 	return nil
 }
 
 // rowsOf returns each row of a query as its columns' names and bytes.
-func rowsOf(q *gocql.Query) (rows [][]string, err error) {
-	it := q.Iter()
+func rowsOf(q *gocql.Query) ([][]string, error) { return rowsIn(q.Iter()) }
+
+func rowsIn(it *gocql.Iter) (rows [][]string, err error) {
 	values, into := make([]hexValue, len(it.Columns())), []any{}
 	for i := range values {
 		into = append(into, &values[i])

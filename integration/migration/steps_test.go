@@ -32,7 +32,7 @@ func TestRefusals(t *testing.T) {
 	t.Parallel()
 	from, to := newRing(t, 1, lateExpiry), newRing(t, 1)
 	there, here := connect(t, from, observing), connect(t, to)
-	mirror := []string{"mirror", from.Host(0), "--ignore-client", observer}
+	mirror := []string{"mirror", from.Host(0), "--accept-inexact", "--ignore-client", observer}
 	refused(t, to, "begin with helenus migrate mirror", "copy")
 	refused(t, to, "the origin is this cluster", "check", to.Host(0))
 	refused(t, to, "no keyspace of its own", mirror...)
@@ -59,8 +59,7 @@ func TestRefusals(t *testing.T) {
 	run(t, there, "CREATE TABLE shop.more (k int PRIMARY KEY)")
 	refused(t, to, "schema has changed", "copy")
 	run(t, there, "DROP TABLE shop.more")
-	migrate(t, to, "copy", "--detach")
-	awaitStatus(t, to, "storage_compatibility_mode: NONE", true)
+	refused(t, to, "storage_compatibility_mode: NONE", "copy")
 	refused(t, to, "the copy has not ended", "verify")
 
 	refused(t, to, "--drop-keyspaces", "abort")
@@ -99,23 +98,18 @@ func TestLogins(t *testing.T) {
 	dir := t.TempDir()
 	identity, err := start.Identity()
 	must(t, errors.Join(err, os.WriteFile(dir+"/tls.pem", []byte(identity), 0o600), os.WriteFile(dir+"/password", []byte(secret+"\r\n"), 0o600)))
-	logins := []string{"HELENUS_AUTHENTICATOR=PasswordAuthenticator", "HELENUS_AUTHORIZER=CassandraAuthorizer", "HELENUS_DYNAMIC_DATA_MASKING_ENABLED=true"}
+	logins := slices.Concat(logins, []string{"HELENUS_DYNAMIC_DATA_MASKING_ENABLED=true"})
 	from, err := start.In(t.TempDir(), append(logins, "HELENUS_CLIENT_ENCRYPTION_OPTIONS={enabled: true, keystore: "+dir+"/tls.pem}")...)
 	must(t, err)
 	defer from.Stop()
 	to := newRing(t, 2, logins...)
-	as := func(role string) func(*gocql.ClusterConfig) {
-		return func(c *gocql.ClusterConfig) {
-			c.Authenticator = gocql.PasswordAuthenticator{Username: role, Password: role}
-		}
-	}
 	there := connect(t, to, as("cassandra"), func(c *gocql.ClusterConfig) {
 		c.Hosts, c.SslOpts = []string{from.Address}, &gocql.SslOptions{CaPath: dir + "/tls.pem", EnableHostVerification: true}
 	})
 	run(t, there, keyspace("shop", 1), "CREATE TABLE shop.cards (k int PRIMARY KEY, n text MASKED WITH mask_inner(0, 2))", "INSERT INTO shop.cards (k, n) VALUES (1, '1234')",
 		"CREATE TABLE shop.hidden (k int PRIMARY KEY)", "CREATE ROLE clerk WITH LOGIN = true AND PASSWORD = 'clerk'", "GRANT SELECT ON shop.cards TO clerk",
 		"GRANT MODIFY ON shop.cards TO clerk", "CREATE ROLE mover WITH LOGIN = true AND PASSWORD = '"+secret+"'")
-	mirror := []string{"mirror", from.Address, "--roles", "--ignore-client", "cassandra", "--origin-username", "mover", "--origin-password-file", dir + "/password"}
+	mirror := []string{"mirror", from.Address, "--accept-inexact", "--roles", "--ignore-client", "cassandra", "--origin-username", "mover", "--origin-password-file", dir + "/password"}
 	refused(t, to, "certificate", append(mirror, "--origin-ssl")...)
 	mirror = append(mirror, "--origin-tls-ca", dir+"/tls.pem")
 	refused(t, to, "must name a superuser", mirror...)
@@ -152,6 +146,7 @@ func TestLogins(t *testing.T) {
 	if files := append(filesWith(t, to.Dir(0), secret), filesWith(t, dir+"/backup", secret)...); !slices.Equal(files, []string{"origin.login"}) || strings.Contains(said, secret) {
 		t.Errorf("the password is in %v, or in:\n%s", files, said)
 	}
+	must(t, os.WriteFile(to.Dir(0)+"/data/origin.login.new", []byte(secret), 0o600)) // as a crash leaves it
 	insist(t, to, "switch")
 	insist(t, to, "finish")
 	expectEqual(t, "at the end", there, connect(t, to, as("cassandra")), "SELECT * FROM shop.cards")
@@ -182,7 +177,7 @@ func TestGrowth(t *testing.T) {
 			t.Errorf("%s, the nearest row is %d: %v", when, c, err)
 		}
 	}
-	migrate(t, to, "mirror", from.Host(0), "--ignore-client", observer)
+	migrate(t, to, "mirror", from.Host(0), "--accept-inexact", "--ignore-client", observer)
 	compare("in the mirror")
 	migrate(t, to, "copy", "--detach", "--rate", "0.01")
 	must(t, to.Add(views))
@@ -190,6 +185,12 @@ func TestGrowth(t *testing.T) {
 	insist(t, to, "verify")
 	run(t, here, "UPDATE shop.t SET a = 5 WHERE k = 3 AND c = 3 IF EXISTS", "DELETE FROM shop.t WHERE k = 4 AND c = 4 IF EXISTS")
 	nodetool(t, to, 1, "decommission", "--force")
+	eventually(t, func() error {
+		if _, err := os.Stat(to.Dir(1) + "/data/origin.login"); err == nil {
+			return errors.New("the node that has left still has the origin's login")
+		}
+		return nil
+	})
 	must(t, to.Kill(1))
 	insist(t, to, "switch", "--ignore-conditional")
 	here = connect(t, to)
@@ -209,7 +210,7 @@ func TestTransactionalTables(t *testing.T) {
 	const dialect, mode = "HELENUS_CQL_DIALECT=6.0", " transactional_mode = 'full'"
 	from, to := newRing(t, 1, dialect), newRing(t, 1, dialect)
 	there, here := connect(t, from, observing), connect(t, to)
-	mirror := []string{"mirror", from.Host(0), "--ignore-client", observer}
+	mirror := []string{"mirror", from.Host(0), "--accept-inexact", "--ignore-client", observer}
 	run(t, there, keyspace("shop", 1), "CREATE TABLE shop.t (k int PRIMARY KEY) WITH comment = 'transactional_mode = ''full'''",
 		"CREATE TABLE shop.accounts (k int PRIMARY KEY) WITH"+mode)
 	refused(t, to, "shop.accounts: it has a transactional_mode at the origin", "check", from.Host(0))

@@ -167,6 +167,9 @@ func (r *reader) block(text string) {
 			continue
 		}
 		switch line := here.Replace(comment.ReplaceAllString(m[1], "")); {
+		case strings.HasPrefix(line, "helenus migrate send"): // the origin is a Helenus too
+			r.run(`nodetool -h 127.0.0.2 snapshot -t "$(helenus migrate status | grep -o 'helenus-[0-9a-f]*')"`, "")
+			r.run(strings.NewReplacer("/var/lib/cassandra/data", "origin", "helenus-1", "127.0.0.1").Replace(line), "")
 		case onlyParsed.MatchString(line):
 			r.Log("only parsed:", m[1])
 			r.run(line+" --help", "")
@@ -181,7 +184,7 @@ func (r *reader) block(text string) {
 		case strings.HasPrefix(line, "helenus migrate"):
 			if len(r.nodes) == 0 {
 				r.start("helenus start")
-				r.start("helenus start --memory --listen-address 127.0.0.2 --admin-port 0")
+				r.start("helenus start --data-dir origin --listen-address 127.0.0.2 --admin-address 127.0.0.2")
 				r.run("cqlsh 127.0.0.2", shop)
 			}
 			r.run(line, "")

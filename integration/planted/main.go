@@ -209,7 +209,7 @@ type trial struct {
 }
 
 func trials(root, dir string, seeds int) (all []trial) {
-	for _, b := range slices.Concat(bugs, transactionBugs) {
+	for _, b := range slices.Concat(bugs, migrationBugs, transactionBugs) {
 		all = append(all, trial{b.name, b.edits(), func() (string, string, error) { return b.plant(root, dir, seeds) }})
 	}
 	for _, m := range mends {

@@ -64,7 +64,7 @@ func move(bin, dir string) error {
 		}
 	}
 	return stepThrough(
-		func() error { return migrate("mirror", originHost, "--ignore-conditional") }, func() error { return serveOn(host) },
+		func() error { return migrate("mirror", originHost, "--accept-inexact", "--ignore-conditional") }, func() error { return serveOn(host) },
 		func() error { return migrate("copy") }, func() error { return migrate("verify") }, func() error { return migrate("switch") },
 		func() error { return migrate("back") }, func() error { return migrate("switch") }, func() error { return migrate("finish") },
 		func() error { return judge("stop") },

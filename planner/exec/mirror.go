@@ -22,8 +22,10 @@ type Mirror interface {
 	// Write sends w to the origin, and calls here to apply it in this cluster. The side that decides comes first. For a
 	// conditional write, here fills in the statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
-	// Decide runs a conditional write at the origin alone, and returns its result.
-	Decide(ctx context.Context, w *Mirrored) (columns []string, rows [][][]byte, err error)
+	// EarliestBallot returns a timestamp that is not later than the one which the origin gives its next conditional write; 0 if unknown.
+	EarliestBallot() int64
+	// Decide runs a conditional write at the origin, and returns its result. If the write was applied, it calls here, unless that is nil.
+	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 
 // Mirrored is a write with all its values computed, so that now() and uuid() are the same in both clusters.
@@ -258,8 +260,11 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 	return c.answer(applied, sink)
 }
 
-// atOrigin lets the origin decide, and passes its result on with this client's masks.
+// atOrigin lets the origin decide, and passes its result on with this client's masks. A comparison later fetches the cells, but CQL
+// shows neither the deletions nor the row marker. So the write is also applied here, with a timestamp just before the origin's.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
+	ballot := to.EarliestBallot()
+	c.st.again(c.env, ballot)
 	for _, s := range c.statements {
 		c.st.env = s.env
 		if err := c.st.conditionalStatement(s, c.key, nil); err != nil {
@@ -267,7 +272,11 @@ func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink 
 		}
 	}
 	w.Statements = c.st.statements
-	names, rows, err := to.Decide(ctx, w)
+	var here func() error
+	if ballot != 0 {
+		here = func() error { return c.m.w.Write(ctx, c.st.mutations(), cql.WriteSimple, w.Level) }
+	}
+	names, rows, err := to.Decide(ctx, w, here)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ type scanned struct {
 
 // scans reports whether the tombstones of a read are counted.
 func (rd *Reader) scans(r *request.Read) bool {
-	if r.ForRepair {
+	if r.ForRepair || r.AllTombstones {
 		return false
 	}
 	return rd.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()

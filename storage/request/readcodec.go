@@ -38,6 +38,7 @@ const (
 	readBypassCache
 	readNearest
 	readParts
+	readAllTombstones
 
 	boundOpen      = 1
 	boundInclusive = 2
@@ -71,6 +72,9 @@ func AppendRead(dst []byte, r *Read) []byte {
 	}
 	if r.HasParts() {
 		flags |= readParts
+	}
+	if r.AllTombstones {
+		flags |= readAllTombstones
 	}
 	dst = binary.AppendVarint(binary.AppendUvarint(dst, flags), r.Now)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.RowLimit)), uint64(r.PartitionLimit))
@@ -167,7 +171,7 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	d := readDecoder{row.Reader{B: b[16:]}, r.Table}
 	flags := d.Uvarint()
 	has := func(f uint64) bool { return flags&f != 0 }
-	r.Reversed, r.Distinct, r.BypassCache = has(readReversed), has(readDistinct), has(readBypassCache)
+	r.Reversed, r.Distinct, r.BypassCache, r.AllTombstones = has(readReversed), has(readDistinct), has(readBypassCache), has(readAllTombstones)
 	r.Now = d.Varint()
 	r.RowLimit, r.PartitionLimit = d.limit(), d.limit()
 	if has(readKeys) {

@@ -94,6 +94,8 @@ type Read struct {
 	Distinct bool
 	// BypassCache says that what is read from disk must not push other data out of the caches.
 	BypassCache bool
+	// AllTombstones lifts the limits on tombstones. A replica of an earlier version ignores it.
+	AllTombstones bool
 	// ForRepair lifts the limits on tombstones, and Only restricts the answer. AppendRead encodes neither.
 	ForRepair bool
 	Only      RepairState

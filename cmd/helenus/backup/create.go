@@ -73,6 +73,7 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 	if err := errors.Join(s.Delete(ctx, m.key(startedFile)), c.clearSnapshot(ctx, m)); err != nil {
 		o.Report.printf("Warning: the backup is complete, but cleaning up failed: %v", err)
 	}
+	m.warnOfPartial(o.Report, m.Keyspaces)
 	return m, nil
 }
 
@@ -96,6 +97,7 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 		} else if !before.same(after, m.Keyspaces) || (errors.Is(err, errNotHeld) || errors.Is(err, errLacking)) && try < snapshotTries-1 {
 			err = nil
 		} else if err == nil {
+			m.notePartial(c)
 			if err = putJSON(ctx, s, m.key(startedFile), m); err == nil {
 				return m, release, nil
 			}
@@ -125,7 +127,7 @@ func plan(c *Cluster, o *Options) (*Manifest, error) {
 	for _, n := range c.nodes {
 		m.Spans[n.Host] = n.Spans
 	}
-	if c.hasAll() {
+	if m.notePartial(c); c.hasAll() {
 		return m, nil
 	}
 	for _, name := range m.Keyspaces {

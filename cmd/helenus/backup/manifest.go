@@ -67,6 +67,8 @@ type Manifest struct {
 	Inventory map[schema.UUID][]admin.TableContent `json:"inventory,omitempty"`
 	// LateExpiry says that data may expire after 2038. Earlier programs would cut that short, so they must refuse the backup.
 	LateExpiry bool `json:"late_expiry,omitempty"`
+	// Partial lists the keyspaces that were being migrated, and whose rows the origin still answered for.
+	Partial []string `json:"partial,omitempty"`
 }
 
 // SSTable is an SSTable of a backup.

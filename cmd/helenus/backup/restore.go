@@ -47,10 +47,14 @@ type restorer struct {
 // Restore brings a backup into a running cluster. After an error, the same call continues where this one ended.
 func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOptions) error {
 	r := &restorer{RestoreOptions: o, cluster: c, store: s, manifest: m, occupied: "truncate or drop it, or give --merge"}
+	if err := m.checkWhole(o.Keyspaces); err != nil {
+		return fmt.Errorf("%w\nNothing was changed", err)
+	}
 	changes, err := r.check(ctx)
 	if err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
 	}
+	defer m.warnOfPartial(o.Report, r.Keyspaces)
 	if err := r.run(ctx, changes); err != nil {
 		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/console"
 	"github.com/helenusdb/helenus/cmd/helenus/migration"
@@ -209,6 +210,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {
 		if o.Peers != nil {
 			_ = o.Peers.Listener.Close() // the node may have closed it already
+		}
+		if errors.Is(err, metadata.ErrRemoved) && o.Dir != "" {
+			return errors.Join(err, migration.DeleteLogin(o.FS, o.Dir))
 		}
 		return err
 	}

@@ -26,7 +26,7 @@ func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata
 func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 	pass := state.Migration.Pass
 	taken := func(m *metadata.Migration) bool { return ignoresAll(m) || m.Census != nil && m.Census.Pass == pass }
-	if members(state)[0].ID != r.port.Self().ID {
+	if !r.isFirst(state) {
 		return r.await(ctx, func(s *metadata.State) bool { return taken(&s.Migration) }) == nil
 	}
 	return persist(ctx, &r.working, func() error {
@@ -73,7 +73,7 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	c := &metadata.Census{Pass: m.Pass, Starts: counts.Starts, Paxos: counts.Paxos, Foreign: map[string]int64{}}
 	c.Rounds = lists.Sum(after, func(a answer) int64 { return a.Sent.Rounds })
 	for _, t := range tablesOf(r.node.Schema(), m.Keyspaces) {
-		name := t.Keyspace + "." + t.Name
+		name := nameOf(t)
 		if n := counts.Writes[name] - lists.Sum(after, func(a answer) int64 { return a.Sent.Writes[name] }); n != 0 {
 			c.Foreign[name] = n
 		}
@@ -83,7 +83,7 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 }
 
 // noteTruncation reports whether the origin has truncated a table between the census of m and now. After the switch, only
-// this cluster has the rows then.
+// this cluster has the rows then. Migration.Truncations mostly shows that first, but an earlier version drops it from the record.
 func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
 	if truncated && m.Phase == metadata.Deciding {

@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cmd/helenus/origin"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -26,20 +24,25 @@ const (
 func (r *run) copy(ctx context.Context, state *metadata.State) {
 	m, sh, self := &state.Migration, r.shareOf(state), r.port.Self().ID
 	mark, saved := m.Copied[self], time.Now()
-	if mark.Done {
+	if mark.Done || !r.beginCopying() {
 		return
 	}
+	defer r.copiers.leave()
+	guessed := map[string]int64{}
 	save := func() error {
 		saved = time.Now()
 		_, err := r.update(ctx, m.ID, func(next *metadata.Migration) error {
-			if next.Ring != m.Ring {
+			if next.Ring != m.Ring || next.Snapshots != nil {
 				return errChanged
 			}
 			copied := map[schema.UUID]metadata.CopyMark{}
 			maps.Copy(copied, next.Copied)
-			copied[self], next.Copied = mark, copied
+			copied[self], next.Copied, next.Guessed = mark, copied, withGuesses(next.Guessed, guessed)
 			return nil
 		})
+		if err == nil {
+			clear(guessed)
+		}
 		return err
 	}
 	r.progress.begin(float64(mark.Piece)/float64(max(sh.pieces(), 1)), mark.Rows)
@@ -53,13 +56,16 @@ func (r *run) copy(ctx context.Context, state *metadata.State) {
 				rd.After, mark.Token = b.end, new(sh.by.Token(b.end.Key))
 			}
 			mark.Rows, mark.KeyOnly = mark.Rows+b.rows, mark.KeyOnly+b.keyOnly
+			if b.guessed > 0 {
+				guessed[nameOf(rd.Table)] += b.guessed
+			}
 			r.working.set(nil)
 			if r.progress.advance(sh.done(mark.Piece, rd.After), b.rows); time.Since(saved) > markEvery {
 				return save()
 			}
 			return nil
 		}
-		if !persist(ctx, &r.working, func() error { return r.copyRows(ctx, r.origin, *rd, r.pacer(ctx), written) }) {
+		if !r.workOn(ctx, rd, func() error { return r.copyRows(ctx, *rd, written) }) {
 			return
 		}
 	}
@@ -69,26 +75,28 @@ func (r *run) copy(ctx context.Context, state *metadata.State) {
 
 // batch holds copied rows.
 type batch struct {
-	mutations     []request.Mutation
-	rows, keyOnly int64
+	mutations []request.Mutation
+	// keyOnly counts the rows without cells, and guessed all that are not counters.
+	rows, keyOnly, guessed int64
 	// end is the last row, or nil if the read cannot go on from there.
 	end *request.Position
 }
 
 // copyRows copies the rows of a read, and calls written after each batch. It reads on while a batch is written.
-func (s *Service) copyRows(ctx context.Context, from *origin.Cluster, rd request.Read, pace func(int, time.Duration), written func(*batch) error) error {
+func (r *run) copyRows(ctx context.Context, rd request.Read, written func(*batch) error) error {
 	g, ctx := errgroup.WithContext(ctx)
+	var unread error // the rows before it are still written
 	batches := make(chan *batch, 8)
 	g.Go(func() error {
 		defer close(batches)
-		rd.Now = s.now()
-		it, err := from.Scan(ctx, &rd, cql.Quorum, pace)
+		rd.Now = r.now()
+		it, err := r.origin.Scan(ctx, &rd, cql.Quorum, r.pacer(ctx))
 		if err != nil {
 			return err
 		}
 		defer it.Close()
 		for c := openCursor(rd.Table, it); c.row != nil; {
-			b, err := s.nextBatch(c)
+			b, err := r.nextBatch(c)
 			if err != nil {
 				return err
 			}
@@ -98,11 +106,12 @@ func (s *Service) copyRows(ctx context.Context, from *origin.Cluster, rd request
 				return ctx.Err()
 			}
 		}
-		return it.Err()
+		unread = it.Err()
+		return nil
 	})
 	g.Go(func() error {
 		for b := range batches {
-			if err := s.node.Write(ctx, b.mutations, cql.WriteUnloggedBatch, cql.All); err != nil {
+			if err := r.writeHere(ctx, b.mutations); err != nil {
 				return err
 			}
 			if err := written(b); err != nil {
@@ -111,34 +120,35 @@ func (s *Service) copyRows(ctx context.Context, from *origin.Cluster, rd request
 		}
 		return nil
 	})
-	return g.Wait()
+	if err := g.Wait(); err != nil {
+		return err
+	}
+	return unread
 }
 
 // nextBatch takes rows from a cursor that is not at its end.
 func (s *Service) nextBatch(c *cursor) (*batch, error) {
 	out := new(batch)
-	var b request.Builder
-	b.Reset(c.at.table, c.at.key, c.token)
+	b := changes{by: s.node.Partitioner()}
 	for size := 0; c.row != nil && size < batchBytes; c.step() {
 		if err := s.checkExpiry(c.at, c.row); err != nil {
 			return nil, err
 		}
-		if !bytes.Equal(b.Key(), c.at.key) {
-			out.mutations = append(out.mutations, b.Mutation())
-			b.Reset(c.at.table, c.at.key, c.token)
-		}
-		c.at.begin(&b)
+		b.begin(c.at)
 		b.Liveness(c.row.Liveness)
 		for _, cell := range c.row.Cells {
-			b.Lend(cell)
+			b.cell(cell)
 		}
 		if out.rows++; len(c.row.Cells) == 0 {
 			out.keyOnly++
+		}
+		if !c.at.table.Counter {
+			out.guessed++
 		}
 		if size += len(c.at.key) + c.row.Bytes(); size >= batchBytes && !c.at.static {
 			out.end = c.position()
 		}
 	}
-	out.mutations = append(out.mutations, b.Mutation())
+	out.mutations = b.end()
 	return out, nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// gate counts the writes and SERIAL reads that are under way, so that a hold can wait for them.
+// gate counts work that is under way, such as writes and SERIAL reads, so that a hold or a truncation can wait for its end.
 type gate struct {
 	mu      sync.Mutex // guards the rest
 	flying  int
@@ -61,9 +61,23 @@ func (g *gate) awaitRequests(ctx context.Context) bool {
 // longestWait is how long a request waits for the end of a hold, or for the node's start.
 const longestWait = 3 * time.Second
 
-// enter admits a request, which must then leave the gate. It returns nil if the migration has ended. A request that
-// changes nothing passes a hold.
-func (s *Service) enter(ctx context.Context, changes bool) (*passage, error) {
+// purpose says why a request enters the gate.
+type purpose uint8
+
+const (
+	toAnswer purpose = iota // another node's question, which passes a hold
+	toRead
+	toChange
+)
+
+// waits reports whether a request must wait for the end of a hold. A read need not, until this node has agreed to go back. Other nodes may
+// learn of that step earlier, and then acknowledge writes that only the origin has.
+func (r *run) waits(m *metadata.Migration, why purpose) bool {
+	return m.Held && (why == toChange || why == toRead && r.leaving.Load() == m.Version)
+}
+
+// enter admits a request, which must then leave the gate. It returns nil if the migration has ended.
+func (s *Service) enter(ctx context.Context, why purpose) (*passage, error) {
 	var late <-chan time.Time
 	for {
 		var state *metadata.State
@@ -72,7 +86,7 @@ func (s *Service) enter(ctx context.Context, changes bool) (*passage, error) {
 		changed := s.gate.unless(func() bool {
 			state, newer = s.port.State()
 			m := &state.Migration
-			if r = s.current.Load(); r == nil || m.Held && changes || m.Phase == metadata.NotMigrating || m.Phase == metadata.Aborting {
+			if r = s.current.Load(); r == nil || r.waits(m, why) || m.Phase == metadata.NotMigrating || m.Phase == metadata.Aborting {
 				return false
 			}
 			s.gate.flying++
@@ -94,8 +108,8 @@ func (s *Service) enter(ctx context.Context, changes bool) (*passage, error) {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-late:
-			why := cmp.Or(s.starting.get(), errors.New("it waits for the other nodes"))
-			return nil, &cql.Error{Code: cql.CodeOverloaded, Message: "This node cannot serve a keyspace that is being migrated now: " + why.Error()}
+			cause := cmp.Or(s.starting.get(), errors.New("it waits for the other nodes"))
+			return nil, &cql.Error{Code: cql.CodeOverloaded, Message: "This node cannot serve a keyspace that is being migrated now: " + cause.Error()}
 		}
 	}
 }

@@ -26,6 +26,9 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 		if err = r.checkOrigin(ctx, r.record()); err != nil {
 			return 0, err
 		}
+		if err = checkAccepted(r.record(), to); err != nil {
+			return 0, err
+		}
 		pause := restTime
 		if _, err = r.askAll(ctx, question{Ask: askVerified}); err == nil {
 			held, err = r.hold(ctx, from, func(ctx context.Context, m *metadata.Migration) error { return r.leavePhase(ctx, m, to) })
@@ -34,7 +37,7 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 			}
 			pause = 2 * held // clients catch up
 		}
-		if errors.Is(err, errForeign) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
+		if errors.Is(err, errForeign) || errors.Is(err, errTruncated) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
 			break
 		}
 	}
@@ -86,9 +89,15 @@ func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata
 		forgetChoice(m)
 		return fmt.Errorf("%w, which --keep origin has left as they are. All rows are compared again", errForeign)
 	}
-	err := r.drainAll(ctx, m)
+	err := checkAccepted(m, to)
+	if err == nil {
+		err = r.drainAll(ctx, m)
+	}
 	if err == nil && to != metadata.NotMigrating {
 		_, err = r.askAll(ctx, question{Ask: askClock, Version: m.Version})
+	}
+	if err == nil {
+		err = r.checkTruncations(ctx, m)
 	}
 	if err == nil {
 		err = r.checkCensus(ctx, m, to)
@@ -122,6 +131,9 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 		return errChanged
 	}
 	if q.Ask == askClock {
+		if !p.originDecides {
+			p.leaving.Store(q.Version)
+		}
 		return p.awaitClock(ctx)
 	}
 	if !p.gate.awaitRequests(ctx) {
@@ -147,27 +159,6 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	return p.checkSettled()
 }
 
-// maxClockLead is by how much the clock of the side that decides may be ahead of the other side's.
-const maxClockLead = 500 * time.Millisecond
-
-// awaitClock waits until the clocks of the side that will decide have passed those of the side that has. A conditional
-// write takes its timestamp from the clock, and would otherwise lose against the one before it.
-func (p *passage) awaitClock(ctx context.Context) error {
-	before := time.UnixMicro(p.node.Clock().Timestamp())
-	earliest, latest, err := p.origin.Clocks(ctx)
-	if err != nil {
-		return err
-	}
-	lead := before.Sub(earliest)
-	if p.originDecides {
-		lead = latest.Sub(p.node.Clock().Wall())
-	}
-	if lead > maxClockLead {
-		return fmt.Errorf("its clock and one of the origin differ by %v: set them right", lead.Round(time.Millisecond))
-	}
-	return backoff.Sleep(ctx, lead+time.Millisecond)
-}
-
 // isVerified reports whether this node knows each row in which the sides may differ, as far as its share and its writes go.
 func (r *run) isVerified() bool {
 	sure := r.doubts.Load() == r.announced.Load()
@@ -177,6 +168,9 @@ func (r *run) isVerified() bool {
 
 // checkSettled returns an error unless this node can close its keys at once.
 func (r *run) checkSettled() error {
+	if err := r.originClock.skew.get(); err != nil {
+		return err
+	}
 	if !r.isVerified() {
 		return errors.New("it has not compared all its rows: wait for helenus migrate verify")
 	}

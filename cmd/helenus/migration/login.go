@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"path"
@@ -11,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -59,7 +61,7 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 		login = answers[i].Login
 	}
 	saved := &savedLogin{id, login}
-	if old := l.used.Swap(saved); l.dir == "" || old != nil && old.ID == id {
+	if old := l.used.Swap(saved); l.dir == "" || old != nil && old.ID == id || s.port.Leaves() {
 		return login, nil
 	}
 	b, err := json.Marshal(saved)
@@ -72,11 +74,55 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 	return login, nil
 }
 
-func (s *Service) forgetLogin() {
-	l := &s.logins
-	l.used.Store(nil)
-	l.offered.Store(nil)
-	if err := l.fs.Remove(path.Join(l.dir, loginName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// DeleteLogin removes the secrets for the origin from a node's folder, also those that a crash has left half written. It is for a node that
+// cannot start, because its cluster has removed it.
+func DeleteLogin(fsys vfs.FS, dir string) (failed error) {
+	for _, name := range []string{loginName, loginName + ".new"} {
+		if err := fsys.Remove(path.Join(dir, name)); err == nil {
+			failed = errors.Join(failed, fsys.SyncDir(dir))
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			failed = errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+// deleteLogin is DeleteLogin for this node. It also logs the error.
+func (s *Service) deleteLogin() error {
+	if s.logins.dir == "" {
+		return nil
+	}
+	err := DeleteLogin(s.logins.fs, s.logins.dir)
+	if err != nil {
 		s.o.Log.Warn("The login for the origin was not deleted", slog.Any("reason", err))
 	}
+	return err
+}
+
+func (s *Service) forgetLogin() error {
+	s.logins.used.Store(nil)
+	s.logins.offered.Store(nil)
+	return s.deleteLogin()
+}
+
+// forgetLoginOnLeaving deletes the file when this node leaves its cluster, because it will not learn of the migration's end.
+func (s *Service) forgetLoginOnLeaving(ctx context.Context) {
+	for !s.port.Leaves() && backoff.Sleep(ctx, restTime) == nil {
+		continue
+	}
+	if s.port.Leaves() {
+		_ = s.deleteLogin() // it is logged
+	}
+}
+
+// forgetEverywhere lets all nodes delete the login, and returns a note for each node that has not confirmed it.
+func (s *Service) forgetEverywhere(ctx context.Context) (notes []string) {
+	answers, _ := s.askAll(ctx, question{Ask: askForget}) // each answer has its error
+	for _, a := range answers {
+		if a.Error != "" {
+			notes = append(notes, fmt.Sprintf("Node %s may still have the origin's login (%s). It deletes the file %s when it runs. If it never will, delete that file.",
+				a.Node.Address, a.Error, loginName))
+		}
+	}
+	return notes
 }

@@ -2,12 +2,15 @@ package migration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cmd/helenus/origin"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/planner"
@@ -24,7 +27,7 @@ func (s *Service) Moves(keyspace string) bool { return s.record().Moves(keyspace
 
 // Mirror implements session.Migration.
 func (s *Service) Mirror(ctx context.Context, write func(exec.Mirror) error) error {
-	p, err := s.enter(ctx, true)
+	p, err := s.enter(ctx, toChange)
 	if err != nil {
 		return err
 	}
@@ -35,9 +38,13 @@ func (s *Service) Mirror(ctx context.Context, write func(exec.Mirror) error) err
 	return write(p)
 }
 
-// Read implements exec.Reader with the side that decides. Paging states are this node's own, so they outlast a switch.
+// Read implements exec.Reader with the side that decides. A paging state is a position, so it outlasts a switch.
 func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
-	p, err := s.enter(ctx, cl.IsSerial())
+	why := toRead
+	if cl.IsSerial() {
+		why = toChange
+	}
+	p, err := s.enter(ctx, why)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +104,8 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	if p.originDecides {
 		first, second = second, first
 	}
-	oneSided := p.originDecides && w.Kind == cql.WriteCounter
+	// An increment would count twice here, once more with the origin's total. A deletion leaves a tombstone that CQL does not show.
+	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
 		return err
@@ -114,10 +122,14 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 }
 
 // Decide implements exec.Mirror.
-func (p *passage) Decide(ctx context.Context, w *exec.Mirrored) ([]string, [][][]byte, error) {
+func (p *passage) Decide(ctx context.Context, w *exec.Mirrored, here func() error) ([]string, [][][]byte, error) {
 	w.Level = stored(w.Level)
 	columns, rows, err := p.origin.Decide(context.WithoutCancel(ctx), w)
-	p.note(w, true, err) // Cassandra may say that a write was not applied which an earlier round has applied
+	var missed error
+	if err == nil && here != nil && len(rows) > 0 && len(rows[0]) > 0 && bytes.Equal(rows[0][0], []byte{1}) {
+		missed = here() // the client's write has succeeded either way, and the comparison brings its cells
+	}
+	p.note(w, true, cmp.Or(err, missed)) // Cassandra may say that a write was not applied which an earlier round has applied
 	return columns, rows, err
 }
 
@@ -128,6 +140,10 @@ func stored(cl cql.Consistency) cql.Consistency {
 	}
 	return cl
 }
+
+// lateAfter is the age from which a write's timestamp counts as one of the past. Such a write may meet a tombstone or a row marker that
+// only one side has, so its row is compared.
+const lateAfter = time.Second
 
 // note opens the keys in which the sides may differ after a write.
 func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
@@ -141,9 +157,10 @@ func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 			why.settle += 2*p.node.Timeouts().Write + replayTime
 		}
 	}
+	present := p.clock.Wall().Add(-lateAfter).UnixMicro()
 	for _, list := range [][]exec.Statement{w.Statements, w.Earlier} {
 		for i := range list {
-			if s := &list[i]; err != nil || oneSided || mayDiverge(s) {
+			if s := &list[i]; err != nil || oneSided || s.Timestamp < present || mayDiverge(s) {
 				for _, sc := range scopesOf(s) {
 					p.reopen(sc, why)
 				}
@@ -167,12 +184,15 @@ func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency)
 
 // mayDiverge reports whether a statement can leave the sides different although both have applied it. Each side makes
 // its own ids of list elements and timestamps of counters. And a row that loses its last cell shows whether its marker
-// was guessed right.
+// was guessed right. An increment that has reached one side can also make two totals look equal that are not.
 func mayDiverge(s *exec.Statement) bool {
-	if s.Verb == planner.Delete {
-		return s.Table.Counter || len(s.Assignments) > 0
+	if s.Table.Counter {
+		return true
 	}
-	keepsRow := s.Verb == planner.Insert || s.Table.Counter
+	if s.Verb == planner.Delete {
+		return len(s.Assignments) > 0
+	}
+	keepsRow := s.Verb == planner.Insert
 	for _, a := range s.Assignments {
 		if isList(a.Column) && !a.Value.Unset {
 			return true

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,7 +43,8 @@ type reason struct {
 type openKey struct {
 	scope
 	reason
-	due time.Time // the end of settle
+	number uint64    // orders the keys by their age
+	due    time.Time // the end of settle
 	// busy says that a mend runs, and again that a write has come since that began.
 	busy, again bool
 	rested      time.Time
@@ -55,14 +56,17 @@ type openKey struct {
 
 // openKeys holds the keys until a comparison finds them equal. It is safe for concurrent use.
 type openKeys struct {
-	limit int64
-	wake  chan struct{}
+	limit  int64
+	random func() uint64
+	wake   chan struct{}
 	// draining counts the holds in which it is this node's turn to empty its keys.
 	draining atomic.Int32
 
 	mu    sync.Mutex // guards the rest, and all fields of the keys but their scopes
 	keys  map[string]*openKey
 	bytes int64
+	// opened counts all keys so far.
+	opened uint64
 	// seen has the partitions with a round of Paxos in pass.
 	seen      map[string]bool
 	seenBytes int64
@@ -84,7 +88,8 @@ func (o *openKeys) add(sc scope, why reason) bool {
 		if o.keys == nil {
 			o.keys = map[string]*openKey{}
 		}
-		k = &openKey{scope: sc, rested: time.Now().Add(restTime)}
+		o.opened++
+		k = &openKey{scope: sc, number: o.opened, rested: time.Now().Add(restTime)}
 		o.keys[id], o.bytes = k, o.bytes+sizeOf(id)
 	}
 	if k.again, k.same = true, 0; errors.Is(k.err, errDisputed) {
@@ -118,7 +123,7 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	return true
 }
 
-// due returns the keys that can be mended now, and marks them as busy. chosen says that disputes can be ended.
+// due returns the keys that can be mended now, the oldest first, and marks them as busy. chosen says that disputes can be ended.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -128,6 +133,7 @@ func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 			k.busy, out = true, append(out, k)
 		}
 	}
+	slices.SortFunc(out, func(a, b *openKey) int { return cmp.Compare(a.number, b.number) })
 	return out
 }
 
@@ -158,7 +164,7 @@ func (o *openKeys) mend(k *openKey, f func(openKey) (uint64, error)) {
 		if k.same++; found != k.last {
 			k.last, k.same = found, 0
 		}
-		k.rested = k.rested.Add(rand.N(settleTime)) // nodes that mend the same counter must not keep in step
+		k.rested = k.rested.Add(time.Duration(o.random() % uint64(settleTime))) // nodes that mend the same counter must not keep in step
 	}
 }
 
@@ -176,11 +182,11 @@ func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 			if !chosen {
 				err = fmt.Errorf("%v %w", k.scope, k.err)
 			}
-		case err != nil:
+		case isObstacle(err), err != nil && !isObstacle(k.err) && k.same < stuckAfter:
 		case k.err != nil:
 			err = fmt.Errorf("compare %v: %w", k.scope, k.err)
 		case k.same >= stuckAfter:
-			err = fmt.Errorf("%v differs after each mend: write or delete the row through this cluster", k.scope)
+			err = obstaclef("%v differs after each mend: write or delete the row through this cluster", k.scope)
 		}
 	}
 	return int64(len(o.keys)), due, err
@@ -213,7 +219,7 @@ func (r *run) closeKeys(ctx context.Context) {
 		case <-tick.C:
 		case <-r.open.wake:
 		}
-		if r.open.empty() || r.checkHints() != nil {
+		if m := r.record(); r.open.empty() || !compares(m) || m.Emptying != nil || r.checkHints() != nil {
 			continue
 		}
 		for _, k := range r.open.due(r.record().Held, r.isChosen()) {

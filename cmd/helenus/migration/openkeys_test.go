@@ -2,6 +2,7 @@ package migration
 
 import (
 	"errors"
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,7 +15,7 @@ import (
 func TestKeyStaysOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sc := scope{table: &schema.Table{}, key: []byte{1}}
-		o := &openKeys{limit: sizeOf(sc.id())}
+		o := &openKeys{limit: sizeOf(sc.id()), random: rand.Uint64}
 		if !o.add(sc, reason{cql.LocalSerial, settleTime}) || o.add(scope{table: sc.table, key: []byte{2}}, reason{}) {
 			t.Fatal("there is room for exactly one key")
 		}

@@ -42,6 +42,10 @@ const (
 	askDrain    = "drain"    // answer when your keys are closed
 	askClock    = "clock"    // answer when the other side's timestamps will be later than all so far
 	askSent     = "sent"     // answer when your writes have ended, with what you have sent to the origin
+	// An earlier version does not know the following ones.
+	askIdle   = "idle"   // answer when you no longer copy, mend or import rows
+	askRetry  = "retry"  // try again at once what an obstacle has stopped
+	askForget = "forget" // delete the login, because the migration has ended
 )
 
 type answer struct {
@@ -107,14 +111,24 @@ func (s *Service) serve(ctx context.Context, body []byte) ([]byte, error) {
 func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error) {
 	switch q.Ask {
 	case askReach:
-		c, err := s.connect(q.Origin, q.Login)
-		if err == nil {
-			c.Close()
+		c, err := s.dial(q.Origin, q.Login)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		if err = s.checkClocks(ctx, c); err == nil {
 			s.logins.offered.Store(&savedLogin{q.ID, q.Login})
 		}
 		return err
 	case askBar:
 		return s.port.Bar(ctx, q.Keyspaces, barTime)
+	case askIdle:
+		return s.awaitIdle(ctx)
+	case askForget:
+		if s.Active() {
+			return errChanged
+		}
+		return s.forgetLogin()
 	case askLogin:
 		a.Login, err = s.logins.find(q.ID)
 		return err
@@ -122,7 +136,7 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 		a.Node, a.Connections = s.nodeStatus(), s.dialer.Addresses()
 		return nil
 	}
-	p, err := s.enter(ctx, false)
+	p, err := s.enter(ctx, toAnswer)
 	if p == nil {
 		return cmp.Or(err, errChanged)
 	}
@@ -130,6 +144,8 @@ func (s *Service) answer(ctx context.Context, q *question, a *answer) (err error
 	switch q.Ask {
 	case askServing:
 		return nil
+	case askRetry:
+		return p.tryAgain(ctx)
 	case askReady:
 		return cmp.Or(s.port.CheckBatchLog(settleTime), s.checkHints())
 	case askVerified:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/helenusdb/helenus/cmd/helenus/origin"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -48,11 +49,17 @@ func (m *mender) push(ctx context.Context, ours, theirs *row.Row) error {
 // statementsAtOnce keeps a batch within what the protocol can count.
 const statementsAtOnce = 1000
 
+// send writes statements to the origin, in their order. Each request has one timestamp, because a guardrail may refuse USING TIMESTAMP.
 func (m *mender) send(ctx context.Context, list []exec.Statement) error {
-	for part := range slices.Chunk(list, statementsAtOnce) {
-		if err := m.origin.Write(ctx, &exec.Mirrored{Statements: part, Kind: cql.WriteSimple, Level: cql.All, Now: m.now}); err != nil {
+	for len(list) > 0 {
+		n := 1
+		for n < min(len(list), statementsAtOnce) && list[n].Timestamp == list[0].Timestamp {
+			n++
+		}
+		if err := m.origin.Write(ctx, &exec.Mirrored{Statements: list[:n], Kind: cql.WriteSimple, Level: cql.All, Now: m.now}); err != nil {
 			return err
 		}
+		list = list[n:]
 	}
 	return nil
 }
@@ -70,10 +77,11 @@ func (m *mender) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 	if !m.sc.static && !m.cover.IsLive() {
 		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))
 	}
-	if ours != nil && ours.Liveness.IsLive(m.now) {
+	// A guessed marker must not make a row at the origin, unless that has lost the real one.
+	if ours != nil && ours.Liveness.IsLive(m.now) && (ours.Liveness.Timestamp > origin.Unstamped || m.record().Emptied) {
 		out = append(out, m.statement(planner.Insert, ours.Liveness.Timestamp, ours.Liveness.Expiry))
 	}
-	now := m.node.Clock().Timestamp()
+	now := m.clock.Timestamp()
 	for _, col := range m.sc.columns() {
 		write := func(c, _ *row.Cell) {
 			if c != nil {
@@ -104,7 +112,12 @@ func (m *mender) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 }
 
 func (m *mender) counterChanges(ours, theirs *row.Row) (out []exec.Statement) {
-	if ours == nil && !m.sc.static {
+	// The tombstone of one counter hides its increments for good. Unless there is one here too, the row is deleted, and the next mend
+	// brings the other counters back.
+	surplus := func(col *schema.Column) bool {
+		return len(cellsOf(ours, col)) == 0 && len(cellsOf(theirs, col)) > 0 && !m.isBuried(col)
+	}
+	if !m.sc.static && slices.ContainsFunc(m.sc.columns(), surplus) {
 		return []exec.Statement{m.statement(planner.Delete, 0, row.NoLocal)}
 	}
 	for _, col := range m.sc.columns() {

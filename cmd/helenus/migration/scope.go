@@ -132,6 +132,30 @@ func (c *cursor) step() {
 	}
 }
 
+// eachPair calls f for each row that either of two iterators has, with nil for the one that lacks it. at is a cursor at that row.
+func eachPair(t *schema.Table, here, there row.Iterator, f func(at *cursor, ours, theirs *row.Row) error) error {
+	ours, theirs := openCursor(t, here), openCursor(t, there)
+	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {
+		var err error
+		switch order := ours.compare(theirs); {
+		case order < 0:
+			err = f(ours, ours.row, nil)
+			ours.step()
+		case order > 0:
+			err = f(theirs, nil, theirs.row)
+			theirs.step()
+		default:
+			err = f(ours, ours.row, theirs.row)
+			ours.step()
+			theirs.step()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return cmp.Or(here.Err(), there.Err())
+}
+
 // compare orders the rows of two cursors. The end comes last.
 func (c *cursor) compare(d *cursor) int {
 	if c.row == nil || d.row == nil {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,22 +35,33 @@ type Options struct {
 
 // Service is one node's part in migrations. It is safe for concurrent use.
 type Service struct {
-	o      Options
-	node   *cluster.Node
-	port   cluster.MigrationPort
+	o     Options
+	node  node
+	port  port
+	clock clock
+	// dial opens a session with the origin, and random returns a random number.
+	dial   func(hosts []string, login admin.OriginLogin) (source, error)
+	random func() uint64
 	dialer origin.Dialer
 	logins logins
 	// current is nil until the node has confirmed the phase and reached the origin. starting says why.
 	current  atomic.Pointer[run]
 	starting trouble
-	gate     gate
+	// gate counts the requests of clients, and copiers the mends and copies that write rows of the origin here.
+	gate, copiers gate
 }
 
 // run is this node's state in one migration. None of it survives a restart.
 type run struct {
 	*Service
-	origin *origin.Cluster
-	open   openKeys
+	origin      source
+	originClock originClock
+	open        openKeys
+	guesses     guesses
+	// leaving is the version of the last record in whose hold this node has agreed to let the origin decide again.
+	leaving atomic.Uint64
+	// retry ends the pause after an obstacle.
+	retry chan struct{}
 	// verified is the last pass in which this node has compared all its ranges.
 	verified atomic.Uint64
 	// doubts counts the events that call for a new pass, and announced those for which the log has one.
@@ -73,8 +85,9 @@ func (t *trouble) get() error {
 
 // New returns a Service that answers other nodes. It does nothing else before Run.
 func New(o Options) *Service {
-	s := &Service{o: o, node: o.Node, port: o.Node.MigrationPort(), logins: logins{fs: o.FS, dir: o.Dir}}
-	s.port.Serve(s.serve)
+	s := &Service{o: o, node: o.Node, port: o.Node.MigrationPort(), clock: o.Node.Clock(), random: rand.Uint64, logins: logins{fs: o.FS, dir: o.Dir}}
+	s.dial = func(hosts []string, login admin.OriginLogin) (source, error) { return s.connect(hosts, login) }
+	o.Node.MigrationPort().Serve(s.serve)
 	return s
 }
 
@@ -146,16 +159,16 @@ func persist(ctx context.Context, t *trouble, f func() error) bool {
 // Run follows the metadata until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	if m := s.record(); m.Version > 0 && !s.Active() {
-		s.forgetLogin()
+		_ = s.forgetLogin() // it is logged
 	}
 	for s.await(ctx, func(s *metadata.State) bool { return s.Migration.Phase != metadata.NotMigrating }) == nil {
 		m := s.record()
 		s.while(ctx, func(s *metadata.State) bool {
 			return s.Migration.Login == m.Login && s.Migration.Phase != metadata.NotMigrating
 		},
-			func(ctx context.Context) { s.takePart(ctx, m) })
+			func(ctx context.Context) { s.takePart(ctx, m) }, s.forgetLoginOnLeaving)
 		if !s.Active() {
-			s.forgetLogin()
+			_ = s.forgetLogin() // it is logged
 		}
 	}
 }
@@ -165,11 +178,14 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 	if !persist(ctx, &s.starting, func() error { return s.stopOverwriting(ctx) }) { // the node may have lost writes
 		return
 	}
-	r := &run{Service: s, open: openKeys{limit: s.o.MaxOpenBytes, wake: make(chan struct{}, 1)}}
+	r := &run{Service: s, open: openKeys{limit: s.o.MaxOpenBytes, random: s.random, wake: make(chan struct{}, 1)}, retry: make(chan struct{}, 1)}
 	if !persist(ctx, &s.starting, func() error {
 		login, err := s.login(ctx, m.Login)
-		if err == nil {
-			r.origin, err = s.connect(m.Origin, login)
+		if err != nil {
+			return err
+		}
+		if r.origin, err = s.dial(m.Origin, login); err != nil && len(m.Peers) > 1 {
+			r.origin, err = s.dial(m.Peers, login)
 		}
 		return err
 	}) {
@@ -181,15 +197,9 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 		return
 	}
 	s.gate.change(func() { s.current.Store(r) })
-	s.while(ctx, func(*metadata.State) bool { return true }, r.followPhases, r.closeKeys, r.watch, r.endLongHolds)
+	s.while(ctx, func(*metadata.State) bool { return true }, r.followPhases, r.closeKeys, r.watch, r.watchClocks, r.endLongHolds)
 	s.gate.change(func() { s.current.Store(nil) })
 	s.gate.awaitRequests(context.WithoutCancel(ctx))
-}
-
-func (s *Service) connect(hosts []string, login admin.OriginLogin) (*origin.Cluster, error) {
-	return origin.Connect(origin.Options{
-		Hosts: hosts, Login: login, DC: s.port.Self().DC, Partitioner: s.node.Partitioner(), Dialer: &s.dialer, Timeouts: s.node.Timeouts,
-	})
 }
 
 // newPass makes all nodes compare their ranges again. It ends a switch that is under way, and the choice of a side.
@@ -214,7 +224,7 @@ func compares(m *metadata.Migration) bool {
 	return m.Phase == metadata.Verifying || m.Phase == metadata.Deciding
 }
 
-// followPhases runs the copy or the pass that the record asks for.
+// followPhases runs the truncations, the copy or the pass that the record asks for.
 func (r *run) followPhases(ctx context.Context) {
 	for ctx.Err() == nil {
 		state, _ := r.port.State()
@@ -222,13 +232,16 @@ func (r *run) followPhases(ctx context.Context) {
 		r.o.Log.Info("Live migration", slog.String("phase", string(m.Phase)), slog.Uint64("pass", m.Pass))
 		r.while(ctx, func(s *metadata.State) bool {
 			n := &s.Migration
-			return n.Phase == m.Phase && n.Ring == m.Ring && (n.Pass == m.Pass || !compares(m)) && ringHash(s) == ringHash(state)
+			samePass := n.Pass == m.Pass || !compares(m) && m.Emptying == nil && n.Emptying == nil
+			return n.Phase == m.Phase && n.Ring == m.Ring && samePass && (n.Snapshots == nil) == (m.Snapshots == nil) && ringHash(s) == ringHash(state)
 		}, func(ctx context.Context) {
 			switch {
 			case m.Ring != ringHash(state):
 				r.doubts.Add(1)
 			case !state.AtRest():
-			case m.Phase == metadata.Copying:
+			case m.Emptying != nil:
+				r.emptyTables(ctx, state)
+			case m.Phase == metadata.Copying && m.Snapshots == nil:
 				r.copy(ctx, state)
 			case compares(m) && r.verified.Load() != m.Pass:
 				r.verify(ctx, state)
@@ -242,7 +255,8 @@ func (r *run) watch(ctx context.Context) {
 	for backoff.Sleep(ctx, time.Second) == nil {
 		state, _ := r.port.State()
 		m := &state.Migration
-		if compares(m) && (members(state)[0].ID == r.port.Self().ID || r.doubts.Load() != r.announced.Load()) {
+		r.announceGuesses(ctx)
+		if compares(m) && (r.isFirst(state) || r.doubts.Load() != r.announced.Load()) {
 			if others, err := r.otherClients(ctx, m); err == nil && len(others) > 0 {
 				continue // the pass must begin after they have left
 			}
@@ -253,5 +267,10 @@ func (r *run) watch(ctx context.Context) {
 	}
 }
 
+// isFirst reports whether this node does the work that only one node may do.
+func (s *Service) isFirst(state *metadata.State) bool {
+	return members(state)[0].ID == s.port.Self().ID
+}
+
 // now returns the node's time in Unix seconds.
-func (s *Service) now() int64 { return s.node.Clock().Wall().Unix() }
+func (s *Service) now() int64 { return s.clock.Wall().Unix() }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cmd/helenus/origin"
 )
 
 // Progress returns this node's part in the migration.
@@ -23,7 +24,9 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 	if n.Phase = string(m.Phase); r != nil && m.Phase != metadata.NotMigrating {
 		r.progress.show(&n.MigrationProgress)
 		n.Mended = r.mended.Load()
-		if mark := m.Copied[s.port.Self().ID]; m.Phase == metadata.Copying && mark.Done {
+		if c := m.Snapshots; m.Phase == metadata.Copying && c != nil {
+			n.Done, n.SecondsLeft, n.Rows = float64(len(c.Nodes)-len(c.Unsent))/float64(max(len(c.Nodes), 1)), 0, 0
+		} else if mark := m.Copied[s.port.Self().ID]; m.Phase == metadata.Copying && mark.Done {
 			n.Done, n.SecondsLeft, n.Rows = 1, 0, mark.Rows
 		} else if compares(m) && r.isVerified() {
 			n.Done, n.SecondsLeft = 1, 0
@@ -31,12 +34,14 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 		if n.OpenKeys, _, err = r.open.state(r.isChosen()); n.OpenKeys > 0 {
 			err = cmp.Or(err, s.checkHints())
 		}
-		if err = cmp.Or(r.working.get(), err); !state.AtRest() {
+		if skew := r.originClock.skew.get(); skew != nil {
+			err = &origin.Obstacle{Err: skew}
+		} else if err = cmp.Or(r.working.get(), err); !state.AtRest() {
 			err = errors.New("data move within this cluster")
 		}
 	}
 	if err != nil {
-		n.Problem = err.Error()
+		n.Problem, n.Stuck = err.Error(), isObstacle(err)
 	}
 	return n
 }
@@ -44,9 +49,12 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 // Status asks all nodes and the origin.
 func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationStatus, error) {
 	m := s.record()
-	st := admin.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces}
+	st := admin.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces, Inexact: m.Guessed}
 	if m.Phase == metadata.NotMigrating {
 		return st, nil
+	}
+	if c := m.Snapshots; c != nil && m.Phase == metadata.Copying {
+		st.Snapshot, st.Unsent = c.Tag, unsent(c)
 	}
 	answers, _ := s.askAll(ctx, question{Ask: askStatus}) // each answer has its error
 	for _, a := range answers {
@@ -110,12 +118,18 @@ func (r *run) checkOrigin(ctx context.Context, m *metadata.Migration) error {
 		return fmt.Errorf("these clients still talk to the origin, and their writes would be lost: %s. Point them at this cluster, "+
 			"or give --ignore-client for those that write nothing to %s", strings.Join(others, ", "), strings.Join(m.Keyspaces, ", "))
 	}
-	_, theirs, err := readSchema(ctx, r.origin, m.Keyspaces)
+	theirs, left, err := r.origin.WholeSchema(ctx, m.Keyspaces)
 	if err != nil {
 		return err
 	}
-	if err := compareSchemas(r.node.Schema(), theirs, m.Keyspaces, true); err != nil {
+	err = compareSchemas(r.node.Schema(), theirs, m.Keyspaces, true)
+	if i := slices.IndexFunc(left, func(what string) bool {
+		return isTrigger(what) || m.LeftOut != nil && !slices.Contains(m.LeftOut, what)
+	}); i >= 0 {
+		err = fmt.Errorf("it has a new unsupported object (%s)", left[i])
+	}
+	if err != nil {
 		return fmt.Errorf("the origin's schema has changed: %w. Undo that there, or run helenus migrate abort and begin again", err)
 	}
-	return nil
+	return r.followTruncations(ctx)
 }

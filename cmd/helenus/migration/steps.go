@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -26,9 +28,20 @@ func (s *Service) Step(ctx context.Context, a admin.MigrationStep) (res admin.Mi
 	case "mirror":
 		res.Notes, err = s.begin(ctx, &a)
 	case "abort":
-		err = s.abort(ctx)
+		if err = s.abort(ctx); err == nil {
+			res.Notes = s.forgetEverywhere(ctx)
+		}
 	case "copy", "verify", "switch", "back", "finish":
-		res.Notes, err = s.advance(ctx, &a)
+		if res.Notes, err = s.advance(ctx, &a); err == nil && a.Step == "finish" {
+			res.Notes = append(res.Notes, s.forgetEverywhere(ctx)...)
+		}
+	case "send":
+		var r *run
+		if r, err = s.running(); err == nil {
+			res.Shipment, err = r.shipment(ctx, a.Sender)
+		}
+	case "sent":
+		res.Complete, err = s.noteSent(ctx, a.Sent)
 	default:
 		return res, admin.Argument("unknown step %q", a.Step)
 	}
@@ -41,9 +54,9 @@ func (s *Service) Step(ctx context.Context, a admin.MigrationStep) (res admin.Mi
 // begin starts to mirror. During a migration it only replaces the origin's addresses and login.
 func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []string, err error) {
 	was, login := s.record(), s.node.TimeUUID()
-	var keyspaces []string
+	first := new(metadata.Migration)
 	if was.Phase == metadata.NotMigrating {
-		keyspaces, notes, err = s.check(ctx, a)
+		first, notes, err = s.check(ctx, a)
 	} else {
 		notes, err = []string{"The migration goes on with these addresses and this login."}, s.checkSameOrigin(ctx, a, was)
 	}
@@ -53,10 +66,11 @@ func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []st
 	if _, err := s.askAll(ctx, question{Ask: askReach, ID: login, Login: a.Login, Origin: a.Origin}); err != nil {
 		return nil, fmt.Errorf("each node must be up, run this version and reach the origin: %w", err)
 	}
-	if err := s.whileEmpty(ctx, keyspaces, func(ctx context.Context) error {
+	if err := s.whileEmpty(ctx, first.Keyspaces, func(ctx context.Context) error {
 		_, err := s.update(ctx, was.ID, func(m *metadata.Migration) error {
 			if m.Phase == metadata.NotMigrating {
-				*m = metadata.Migration{ID: login, Phase: metadata.Mirroring, Keyspaces: keyspaces, Rate: defaultRate}
+				*m = *first
+				m.ID, m.Phase, m.Rate = login, metadata.Mirroring, defaultRate
 			}
 			m.Origin, m.Login, m.Pass = a.Origin, login, m.Pass+1
 			configure(m, a)
@@ -66,8 +80,23 @@ func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []st
 	}); err != nil {
 		return nil, err
 	}
-	_, err = s.askAll(ctx, question{Ask: askServing})
-	return notes, err
+	return append(notes, s.awaitServing(ctx)...), nil
+}
+
+// servingTime is how long mirror waits for the nodes to connect to the origin.
+const servingTime = time.Minute
+
+// awaitServing waits until all nodes mirror. The migration has begun either way, so a node that is late gets a note, and is no error.
+func (s *Service) awaitServing(ctx context.Context) (notes []string) {
+	for began := time.Now(); ; {
+		_, err := s.askAll(ctx, question{Ask: askServing})
+		if err == nil {
+			return nil
+		}
+		if time.Since(began) > servingTime || backoff.Sleep(ctx, restTime) != nil {
+			return []string{fmt.Sprintf("The migration has begun, but not all nodes serve its keyspaces yet: %v. Wait until helenus migrate status shows no problem.", err)}
+		}
+	}
 }
 
 // barTime is how long a node bars imports and writes if the node that begins a mirror does not lift that.
@@ -106,6 +135,7 @@ func configure(m *metadata.Migration, a *admin.MigrationStep) {
 	}
 	m.Ignored, m.Held = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.Ignored, a.Ignore)))), false
 	m.IgnoreConditional = m.IgnoreConditional || a.IgnoreConditional
+	m.AcceptInexact = m.AcceptInexact || a.AcceptInexact
 }
 
 var errNone = errors.New("nothing is being migrated: begin with helenus migrate mirror")
@@ -124,12 +154,27 @@ var nextStep = map[metadata.MigrationPhase]string{
 	metadata.Mirroring: "copy", metadata.Copying: "verify", metadata.Verifying: "switch", metadata.Deciding: "finish", metadata.Aborting: "abort",
 }
 
+func wrongPhase(m *metadata.Migration) error {
+	return fmt.Errorf("the migration is in the phase %s, so the next step is helenus migrate %s", m.Phase, nextStep[m.Phase])
+}
+
+// running returns this node's part in the migration, or why it has none.
+func (s *Service) running() (*run, error) {
+	if !s.Active() {
+		return nil, errNone
+	}
+	if r := s.current.Load(); r != nil {
+		return r, nil
+	}
+	return nil, cmp.Or(s.starting.get(), errors.New("this node has just started: try again"))
+}
+
 func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string, error) {
 	m, from, to := *s.record(), moves[a.Step][0], moves[a.Step][1]
 	if m.Phase == metadata.NotMigrating {
 		return nil, errNone
 	}
-	if a.Rate != nil || a.Ignore != nil || a.IgnoreConditional || a.Keep != "" {
+	if a.Rate != nil || a.Ignore != nil || a.IgnoreConditional || a.AcceptInexact || a.Keep != "" {
 		var err error
 		if m, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
 			configure(m, a)
@@ -138,38 +183,115 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 			return nil, err
 		}
 	}
-	r := s.current.Load()
+	r, err := s.running()
 	switch {
+	case a.Step == "finish" && a.Force:
+		return s.finishAlone(ctx, &m, a.AcceptInexact)
+	case a.Step == "copy" && a.FromSnapshots && err == nil:
+		return r.copyFromSnapshots(ctx)
+	case a.Step == "copy" && a.FromSnapshots:
+		return nil, err
 	case m.Phase == to || a.Step == "verify" && compares(&m):
+		if a.Step == "copy" || a.Step == "verify" {
+			_, _ = s.askAll(ctx, question{Ask: askRetry}) // a node that misses it tries again by itself
+		}
 		return nil, nil
 	case m.Phase != from:
-		return nil, fmt.Errorf("the migration is in the phase %s, so the next step is helenus migrate %s", m.Phase, nextStep[m.Phase])
-	case a.Step == "finish" && a.Force:
-	case r == nil:
-		return nil, cmp.Or(s.starting.get(), errors.New("this node has just started: try again"))
+		return nil, wrongPhase(&m)
+	case err != nil:
+		return nil, err
 	case compares(&m):
-		held, err := r.turn(ctx, from, to)
-		if err != nil && a.Step == "finish" {
-			err = fmt.Errorf("%w. --force lets the origin go as it is", err)
-		}
-		return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(&m, to)...), err
-	default:
-		if err := r.checkOrigin(ctx, &m); err != nil {
-			return nil, err
-		}
+		return r.changeSides(ctx, from, to)
 	}
-	_, err := s.update(ctx, m.ID, func(m *metadata.Migration) error {
-		state, _ := s.port.State()
+	if err := r.checkOrigin(ctx, &m); err != nil && (!errors.Is(err, errTruncated) || m.Snapshots != nil) { // by CQL, the pass copies that table
+		return nil, err
+	}
+	_, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
 		if m.Phase != from {
 			return errChanged
 		}
-		if from == metadata.Copying && !lists.All(members(state), func(n *ring.Node) bool { return m.Copied[n.ID].Done }) {
-			return errors.New("the copy has not ended: wait for helenus migrate copy")
+		if err := s.checkCopied(m); err != nil && from == metadata.Copying {
+			return err
 		}
 		setPhase(m, to)
 		return nil
 	})
 	return nil, err
+}
+
+// checkCopied returns an error unless the copy of m has ended.
+func (s *Service) checkCopied(m *metadata.Migration) error {
+	state, _ := s.port.State()
+	switch c := m.Snapshots; {
+	case c != nil && !c.Complete():
+		return fmt.Errorf("the copy has not ended: helenus migrate copy --from-snapshots says what is left to do on %s",
+			cmp.Or(strings.Join(unsent(c), ", "), "the origin's nodes"))
+	case c == nil && !lists.All(members(state), func(n *ring.Node) bool { return m.Copied[n.ID].Done }):
+		return errors.New("the copy has not ended: wait for helenus migrate copy")
+	}
+	return nil
+}
+
+// changeSides is the step switch, back or finish.
+func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase) ([]string, error) {
+	m := r.record()
+	if to == metadata.Deciding && m.Roles != nil {
+		if err := r.refreshRoles(ctx, r.origin, m.ID); err != nil {
+			return nil, err
+		}
+	}
+	held, err := r.turn(ctx, from, to)
+	switch {
+	case err != nil && to == metadata.NotMigrating:
+		err = fmt.Errorf("%w. --force lets the origin go as it is", err)
+	case err != nil && to == metadata.Deciding && !answers(ctx, r.origin):
+		err = fmt.Errorf("%w. If the origin is lost for good, helenus migrate finish --force serves the copy", err)
+	}
+	return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(m, to)...), err
+}
+
+// answers reports whether all nodes of the origin do.
+func answers(ctx context.Context, c source) bool {
+	_, _, err := c.Clocks(ctx)
+	return err == nil
+}
+
+// finishAlone ends the migration without the origin. Before the switch that may lose writes, so the origin must really be gone, and a copy
+// that has not ended needs the operator's word.
+func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomplete bool) (notes []string, err error) {
+	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
+		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))
+	}
+	switch {
+	case m.Phase == metadata.Deciding:
+	case m.Phase != metadata.Verifying || m.Emptying != nil:
+		if !incomplete {
+			return nil, errors.New("the copy has not ended, so this cluster lacks rows. If the origin is lost for good, add --accept-inexact to serve those that it has")
+		}
+		notes = []string{"The copy had not ended: rows are missing."}
+	default:
+		notes = s.describeLosses(ctx)
+	}
+	phase := m.Phase
+	_, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
+		if m.Phase != phase {
+			return errChanged
+		}
+		setPhase(m, metadata.NotMigrating)
+		return nil
+	})
+	return notes, err
+}
+
+// describeLosses says what this cluster may lack of an origin that was lost during the comparison.
+func (s *Service) describeLosses(ctx context.Context) []string {
+	const lost = "their last increments of counters, conditional writes, changes of lists and failed writes"
+	all, _ := s.askAll(ctx, question{Ask: askStatus}) // a node without an answer counts as not done
+	if !lists.All(all, func(a answer) bool { return a.Node.Done == 1 }) {
+		return []string{"The comparison had not ended. All rows are copied, but they may lack " + lost + ", and lists may have elements twice."}
+	}
+	open := lists.Sum(all, func(a answer) int64 { return a.Node.OpenKeys })
+	return []string{fmt.Sprintf("All rows were compared. Rows or partitions that may lack %s: %d.", lost, open)}
 }
 
 // abort gives a migration up. It drops the keyspaces, because clients must not be served a part of their rows.
@@ -193,7 +315,7 @@ func (s *Service) abort(ctx context.Context) error {
 		return err
 	}
 	_, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
-		setPhase(m, metadata.NotMigrating)
+		*m = metadata.Migration{Roles: m.Roles} // the roles stay here, and the next attempt must know them
 		return nil
 	})
 	return err

@@ -3,6 +3,7 @@ package migration
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
 )
 
 // rowsAtOnce is the number of rows after which a comparison notes its position.
@@ -24,13 +26,13 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 		return err
 	}
 	// After its first answer each node opens the keys of its writes. After its second, no earlier write is on its way.
-	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record())) }) ||
+	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record()), r.measureClocks(ctx)) }) ||
 		!r.awaitCensus(ctx, state) || backoff.Sleep(ctx, settleTime) != nil || !persist(ctx, &r.working, ready) {
 		return
 	}
 	for piece := range sh.pieces() {
 		rd := sh.read(piece)
-		if !persist(ctx, &r.working, func() error {
+		if !r.workOn(ctx, rd, func() error {
 			from := *rd
 			from.Now = r.now()
 			return r.compare(ctx, &from, func(at *request.Position, rows int64) {
@@ -54,9 +56,9 @@ func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *re
 	}
 	pace := r.pacer(ctx)
 	if reached == nil {
-		pace, reached = nil, func(*request.Position, int64) {}
+		pace, reached = func(int, time.Duration) {}, func(*request.Position, int64) {}
 	}
-	here, err := r.node.Read(ctx, rd, cql.All)
+	here, err := r.scanHere(ctx, *rd)
 	if err != nil {
 		return err
 	}
@@ -69,14 +71,9 @@ func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *re
 	var mends errgroup.Group
 	mends.SetLimit(menders / 2)
 	var rows int64
-	ours, theirs := openCursor(rd.Table, here), openCursor(rd.Table, there)
-	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {
-		order, first := ours.compare(theirs), ours
-		if order > 0 {
-			first = theirs
-		}
-		if order != 0 || !j.equal(first.at, ours.row, theirs.row) {
-			k := &openKey{scope: first.at.clone()}
+	err = eachPair(rd.Table, here, there, func(at *cursor, ours, theirs *row.Row) error {
+		if !j.equal(at.at, ours, theirs) {
+			k := &openKey{scope: at.at.clone()}
 			mends.Go(func() error {
 				if found, err := r.mendKey(ctx, k); found != 0 {
 					r.reopen(k.scope, reason{})
@@ -86,18 +83,13 @@ func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *re
 				return nil
 			})
 		}
-		if rows++; rows >= rowsAtOnce && !first.at.static {
-			reached(first.position(), rows)
+		if rows++; rows >= rowsAtOnce && !at.at.static {
+			reached(at.position(), rows)
 			rows = 0
 		}
-		if order <= 0 {
-			ours.step()
-		}
-		if order >= 0 {
-			theirs.step()
-		}
-	}
-	if err = cmp.Or(mends.Wait(), here.Err(), there.Err()); err == nil {
+		return nil
+	})
+	if err = cmp.Or(mends.Wait(), err); err == nil {
 		reached(nil, rows)
 	}
 	return err

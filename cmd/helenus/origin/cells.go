@@ -3,7 +3,6 @@ package origin
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"sync/atomic"
 
@@ -136,16 +135,16 @@ func appendParts(dst []row.Cell, col *schema.Column, v []byte) ([]row.Cell, erro
 	return dst, err
 }
 
-// guessMarker returns the marker for a row, which CQL does not show: as old as its oldest cell, and as lasting as its
-// most lasting one. A row without cells gets the table's TTL.
-func guessMarker(t *schema.Table, cells []row.Cell, now int64) row.Liveness {
+// GuessMarker returns the marker for a row, which CQL does not show. It lasts as long as the most lasting cell, and a row without
+// cells gets the table's TTL. Its timestamp is Unstamped at most, so that the real marker of a mirrored INSERT replaces it.
+func GuessMarker(t *schema.Table, cells []row.Cell, now int64) row.Liveness {
 	if t.Counter {
 		return row.NoLiveness
 	}
 	if len(cells) == 0 {
 		cells = []row.Cell{stamp(row.Cell{}, nil, types.AppendInt32(nil, t.Options.DefaultTTL), now)}
 	}
-	l := row.Liveness{Timestamp: math.MaxInt64}
+	l := row.Liveness{Timestamp: Unstamped}
 	for i := range cells {
 		c := &cells[i]
 		if l.Timestamp = min(l.Timestamp, c.Timestamp); c.Local > l.Expiry {

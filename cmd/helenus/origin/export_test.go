@@ -1,6 +1,13 @@
 package origin
 
-import "github.com/apache/cassandra-gocql-driver/v2"
+import (
+	"net"
+
+	"github.com/apache/cassandra-gocql-driver/v2"
+)
+
+// WrappingDialer returns a Dialer whose connections go through wrap.
+func WrappingDialer(wrap func(net.Conn) net.Conn) *Dialer { return &Dialer{wrap: wrap} }
 
 // Session returns the session in use.
 func (c *Cluster) Session() *gocql.Session { return c.session() }

@@ -1,6 +1,7 @@
 package origin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"github.com/apache/cassandra-gocql-driver/v2"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -86,14 +88,44 @@ func (c *Cluster) Transactional(ctx context.Context, t *schema.Table) (bool, err
 	return len(rows) > 0 && strings.Contains(string(rows[0]["create_statement"]), "\n    AND "+schema.ModeOption+" = "), err
 }
 
-// Nodes returns the data center of each node, by its host id.
-func (c *Cluster) Nodes() map[schema.UUID]string {
-	out := map[schema.UUID]string{}
+// Nodes returns the origin's ring, in the order of the host ids. Of the addresses, only Native is set.
+func (c *Cluster) Nodes() (out []*ring.Node) {
 	for _, h := range c.session().GetHosts() {
-		id, _ := types.ParseUUID(h.HostID()) // gocql has printed it
-		out[id] = h.DataCenter()
+		n := &ring.Node{DC: h.DataCenter(), Rack: h.Rack(), Native: addressOf(h)}
+		n.ID, _ = types.ParseUUID(h.HostID()) // gocql has printed it
+		for _, text := range h.Tokens() {
+			if t, err := c.o.Partitioner.Parse(text); err == nil { // the check refuses another partitioner
+				n.Tokens = append(n.Tokens, t)
+			}
+		}
+		out = append(out, n)
 	}
+	slices.SortFunc(out, func(a, b *ring.Node) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 	return out
+}
+
+// Addresses returns HOST:PORT of each node, sorted.
+func (c *Cluster) Addresses() []string {
+	return slices.Sorted(slices.Values(lists.Map(c.session().GetHosts(), func(h *gocql.HostInfo) string { return addressOf(h).String() })))
+}
+
+func addressOf(h *gocql.HostInfo) netip.AddrPort {
+	address, _ := netip.AddrFromSlice(h.ConnectAddress())
+	return netip.AddrPortFrom(address.Unmap(), uint16(h.Port()))
+}
+
+// Truncations returns a number for each table that has been truncated. It changes whenever a node truncates the table again.
+func (c *Cluster) Truncations(ctx context.Context) (map[schema.UUID]int64, error) {
+	rows, err := c.recordsOfAll(ctx, "SELECT truncated_at FROM system.local WHERE key = 'local'")
+	sums := map[schema.UUID]int64{}
+	for i := 0; i < len(rows) && err == nil; i++ {
+		times := map[schema.UUID]int64{}
+		err = addTruncations(times, rows[i]["truncated_at"])
+		for id, at := range times {
+			sums[id] += at
+		}
+	}
+	return sums, err
 }
 
 // Clocks returns what the slowest and the fastest clock of the origin said, at some moment during the call.

@@ -11,6 +11,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,8 +43,11 @@ type Cluster struct {
 	// Release is the oldest version among the origin's nodes, and Major its first number.
 	Release string
 	Major   int
-	tables  sync.Map // table id to *shape
-	sent    tally
+	// protocol is the version of the native protocol in use: 4 or 5.
+	protocol int
+	tables   sync.Map // table id to *shape
+	sent     tally
+	rails    guardrails
 }
 
 // slack is how much longer than this node's time-outs the origin may take, so that its own errors come first.
@@ -52,8 +56,12 @@ const slack = time.Second
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
-	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest, 5*time.Second, time.Second
+	// gocql applies Timeout to every request and also to its heartbeats, which therefore take minutes to give up on a silent node. The
+	// Dialer does that instead. Each request has its own deadline, so Timeout only must not end it earlier.
+	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
+	config.Metadata.CacheMode = gocql.KeyspaceOnly // routing needs the replication, and nothing here asks gocql for a table
 	config.DefaultTimestamp, config.WriteCoalesceWaitTime, config.Dialer = false, 0, o.Dialer
+	config.PageSize = 0 // for gocql's own queries, which a guardrail on the size of pages would refuse
 	config.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	if l := o.Login; l.User != "" {
 		config.Authenticator = gocql.PasswordAuthenticator{Username: l.User, Password: l.Password}
@@ -63,26 +71,35 @@ func Connect(o Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{o: o}
-	// All origins speak v4. From 4.0 on they speak v5, in which a request names its time, so that expiries are exact.
-	for config.ProtoVersion = 4; ; config.ProtoVersion++ {
-		s, err := c.open(*config)
-		if err != nil {
+	config.ProtoVersion = 4 // all origins speak it
+	s, err := c.open(*config)
+	if err != nil {
+		return nil, fmt.Errorf("connect to the origin: %w", err)
+	}
+	for _, h := range s.GetHosts() {
+		if v := h.Version(); c.Major == 0 || v.Major < c.Major {
+			c.Major, c.Release = v.Major, fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
+		}
+	}
+	// From 4.0 on they speak v5, in which a request names its time, so that expiries are exact. A proxy before them may not.
+	if c.Major >= 4 {
+		config.ProtoVersion = 5
+		switch newer, err := c.open(*config); {
+		case err == nil:
+			go s.Close()
+			s = newer
+		case strings.Contains(strings.ToLower(err.Error()), "protocol"): // gocql keeps only the text of the refusal
+			config.ProtoVersion = 4
+		default:
+			go s.Close()
 			return nil, fmt.Errorf("connect to the origin: %w", err)
 		}
-		for _, h := range s.GetHosts() {
-			if v := h.Version(); c.Major == 0 || v.Major < c.Major {
-				c.Major, c.Release = v.Major, fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
-			}
-		}
-		if config.ProtoVersion == 5 || !c.ExactExpiry() {
-			ctx, stop := context.WithCancel(context.Background())
-			c.stop = stop
-			c.current.Store(s)
-			go c.keep(ctx, *config)
-			return c, nil
-		}
-		go s.Close()
 	}
+	ctx, stop := context.WithCancel(context.Background())
+	c.stop, c.protocol = stop, config.ProtoVersion
+	c.current.Store(s)
+	go c.keep(ctx, *config)
+	return c, nil
 }
 
 func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
@@ -109,7 +126,7 @@ func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
 func (c *Cluster) Close() { c.stop() }
 
 // ExactExpiry reports whether the origin counts TTLs from a time that the request names.
-func (c *Cluster) ExactExpiry() bool { return c.Major >= 4 }
+func (c *Cluster) ExactExpiry() bool { return c.protocol >= 5 }
 
 // raw is a value in the form of the wire.
 type raw []byte

@@ -31,6 +31,7 @@ func (c *Cluster) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 }
 
 // Scan is Read for much data. It calls pace after each page, with its size and with how long to rest for a slow origin.
+// It asks for less at a time where the origin fails, and ends with an *Obstacle where that does not help.
 func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error) {
 	s, err := c.shapeOf(ctx, rd.Table)
 	if err != nil {
@@ -76,6 +77,8 @@ type reader struct {
 	keys    [][]byte
 	current selection
 	rest    page
+	// last is the last row that current has returned, or nil.
+	last [][]byte
 
 	key         []byte
 	hasStatic   bool
@@ -83,7 +86,7 @@ type reader struct {
 	err         error
 }
 
-// fetch reads one page.
+// fetch reads one page. Its error is that of gocql.
 func (r *reader) fetch(x *text, rows int, state []byte) (*page, error) {
 	t := r.c.o.Timeouts()
 	if r.rd.Keys == nil {
@@ -98,8 +101,7 @@ func (r *reader) fetch(x *text, rows int, state []byte) (*page, error) {
 	if r.level.IsSerial() {
 		r.c.sent.round()
 	}
-	p, err := readPage(q.IterContext(ctx))
-	return p, clientError(err, r.level, "")
+	return readPage(q.IterContext(ctx))
 }
 
 // nextPage reads a page of the current statement, and learns the size for the next one.
@@ -111,8 +113,20 @@ func (r *reader) nextPage() error {
 	} else if r.rd.RowLimit > 0 && len(r.rest.next) == 0 {
 		rows = min(rows, r.rd.RowLimit)
 	}
-	began := time.Now()
-	p, err := r.fetch(r.textOf(&r.current), rows, r.rest.next)
+	rows = r.c.rails.pageRows(rows)
+	began, x := time.Now(), r.textOf(&r.current)
+	p, err := r.fetch(x, rows, r.rest.next)
+	switch {
+	case r.c.rails.learn(err, x, rows):
+		return r.nextPage()
+	case r.pace != nil && overwhelms(err) && rows > 1:
+		r.shape.pageRows.Store(int64(max(1, rows/8)))
+		return r.nextPage()
+	case r.pace != nil && overwhelms(err) && r.current.key == nil && r.current.splits < maxSplits:
+		if done, err := r.narrow(); done || err != nil {
+			return err
+		}
+	}
 	took, memory := time.Since(began), p.bytes+24*len(p.rows)*len(p.columns)
 	var rest time.Duration
 	switch {
@@ -124,7 +138,10 @@ func (r *reader) nextPage() error {
 		fits = max(fits, min(4*fits, 256))
 	}
 	if r.shape.pageRows.Store(max(1, min(fits, maxPageRows))); err != nil {
-		return err
+		return r.failure(err)
+	}
+	if len(p.rows) > 0 {
+		r.last = p.rows[len(p.rows)-1]
 	}
 	if r.rest = *p; r.pace != nil {
 		r.pace(p.bytes, rest)
@@ -144,7 +161,7 @@ func (r *reader) peek(within bool) [][]byte {
 		case len(r.rest.next) > 0:
 			r.err = r.nextPage()
 		case len(r.queue) > 0 && (!within || bytes.Equal(r.queue[0].key, r.key)):
-			r.current, r.queue = r.queue[0], r.queue[1:]
+			r.current, r.queue, r.last = r.queue[0], r.queue[1:], nil
 			r.err = r.nextPage()
 		case len(r.keys) > 0 && !within:
 			r.queue, r.keys = r.selectionsOf(r.keys[0], nil), r.keys[1:]
@@ -217,7 +234,7 @@ func (r *reader) NextRow() *row.Row {
 	if r.decode(&r.row, values, schema.Regular); r.err != nil || staticOnly(r.rd) || len(clustering) < len(t.Clustering) {
 		return nil
 	}
-	r.row.Clustering, r.row.Liveness = clustering, guessMarker(t, r.row.Cells, r.rd.Now)
+	r.row.Clustering, r.row.Liveness = clustering, GuessMarker(t, r.row.Cells, r.rd.Now)
 	return &r.row
 }
 

@@ -24,6 +24,8 @@ type selection struct {
 	after [][]byte
 	// sifted says that the origin sends more rows than the slices select.
 	sifted bool
+	// splits counts how often a larger range was split to make this one.
+	splits int
 }
 
 // staticOnly reports whether a read wants no rows.
@@ -103,13 +105,16 @@ func (r *reader) plan() error {
 func (r *reader) planTwins(key []byte, at token.Token) error {
 	t := r.rd.Table
 	x := new(text).add("SELECT DISTINCT ", keyNames(t), " FROM ", tableName(t), " WHERE token(", keyNames(t), ") = ").value(nil, r.c.o.Partitioner.Append(nil, at))
-	p, err := r.fetch(x, maxPageRows, nil)
+	p, err := r.fetch(x, 0, nil)
 	for i := 0; err == nil && i < len(p.rows); i++ {
 		if twin := request.JoinKey(p.rows[i]); bytes.Compare(twin, key) > 0 {
 			r.queue = append(r.queue, r.selectionsOf(twin, nil)...)
 		}
 	}
-	return err
+	if r.pace != nil && overwhelms(err) { // the tombstones are in the part of the partition that was read, and twins are all but unknown
+		return nil
+	}
+	return clientError(err, r.level, "")
 }
 
 func keyNames(t *schema.Table) string { return strings.Join(lists.Map(t.PartitionKey, nameOf), ", ") }
@@ -154,8 +159,8 @@ func (r *reader) textOf(s *selection) *text {
 	case rd.PartitionLimit > 0:
 		x.add(" PER PARTITION LIMIT ").value(nil, number(rd.PartitionLimit))
 	}
-	if len(filters) > 0 || s.key == nil && len(s.rows) > 0 {
-		x.add(" ALLOW FILTERING")
+	if (len(filters) > 0 || s.key == nil && len(s.rows) > 0) && !r.c.rails.noFiltering.Load() {
+		x.add(allowFiltering)
 	}
 	return x
 }

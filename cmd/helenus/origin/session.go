@@ -8,15 +8,17 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-const (
-	// lostAfter is the number of looks, one each second, after which a session that has lost a node is replaced.
-	lostAfter = 3
-	// longestRequest is how long gocql waits for an answer.
-	longestRequest = time.Minute
-)
+// lostAfter is the number of looks, one each second, after which a session that has lost a node is replaced.
+const lostAfter = 3
+
+// longestRequest returns how long gocql waits for an answer.
+func longestRequest(t cql.Timeouts) time.Duration {
+	return max(time.Minute, max(t.Range, t.Write, t.Counter, t.CAS+t.Read)+slack)
+}
 
 func (c *Cluster) session() *gocql.Session { return c.current.Load() }
 
@@ -33,10 +35,12 @@ func (c *Cluster) keep(ctx context.Context, config gocql.ClusterConfig) {
 		if !hasLostNode(ctx, c.session()) {
 			lost = 0
 		} else if lost++; lost >= lostAfter {
-			if s, err := c.open(config); err == nil { // else the next look tries again
+			fresh := config
+			fresh.Hosts = slices.Concat(config.Hosts, c.Addresses()) // the first contact may be the node that is lost
+			if s, err := c.open(fresh); err == nil {                 // else the next look tries again
 				old := c.current.Swap(s)
 				go func() {
-					_ = backoff.Sleep(ctx, longestRequest) // its requests end either way
+					_ = backoff.Sleep(ctx, config.Timeout) // its requests end either way
 					old.Close()
 				}()
 				lost = 0
@@ -46,12 +50,13 @@ func (c *Cluster) keep(ctx context.Context, config gocql.ClusterConfig) {
 	c.session().Close()
 }
 
-// hasLostNode reports whether a node counts as up, but has no connections. gocql 2.1 leaves a node so for good if it learns that the
+// hasLostNode reports whether no node is up, or one counts as up but has no connections. gocql 2.1 leaves a node so for good if it learns that the
 // node is down while it connects to it. The canceled requests are never sent.
 func hasLostNode(ctx context.Context, s *gocql.Session) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	cancel()
-	return slices.ContainsFunc(s.GetHosts(), func(h *gocql.HostInfo) bool {
+	hosts := s.GetHosts()
+	return !slices.ContainsFunc(hosts, (*gocql.HostInfo).IsUp) || slices.ContainsFunc(hosts, func(h *gocql.HostInfo) bool {
 		return h.IsUp() && !errors.Is(s.Query("").SetHostID(h.HostID()).ExecContext(ctx), context.Canceled)
 	})
 }

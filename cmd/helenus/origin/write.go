@@ -74,7 +74,8 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 	var tables []*schema.Table // of the texts, each once
 	for _, s := range list {
 		before := len(texts)
-		texts = appendStatement(texts, s, !conditional)
+		// A guardrail may refuse USING TIMESTAMP, so the request carries the timestamp where it can. For gocql, 0 means its own clock.
+		texts = appendStatement(texts, s, !conditional && (s.Timestamp != list[0].Timestamp || s.Timestamp == 0))
 		if len(texts) > before && !slices.ContainsFunc(tables, func(t *schema.Table) bool { return t.ID == s.Table.ID }) {
 			tables = append(tables, s.Table)
 		}
@@ -89,10 +90,16 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 		c.sent.begin()
 	}
 	var it *gocql.Iter
+	timestamp := list[0].Timestamp
+	stamped := !conditional && timestamp != 0
 	if len(texts) == 1 && !w.Batch {
-		it = c.query(texts[0], w.Level, w.Now).SerialConsistency(serial).NoSkipMetadata().IterContext(ctx)
+		q := c.query(texts[0], w.Level, w.Now).SerialConsistency(serial).NoSkipMetadata()
+		it = q.WithTimestamp(timestamp).DefaultTimestamp(stamped).IterContext(ctx)
 	} else {
-		b := c.session().Batch(gocql.UnloggedBatch).Consistency(level).SerialConsistency(serial).WithNowInSeconds(int(w.Now))
+		b := c.session().Batch(gocql.UnloggedBatch).Consistency(level).SerialConsistency(serial)
+		if c.ExactExpiry() {
+			b.WithNowInSeconds(int(w.Now))
+		}
 		if list[0].Table.Counter {
 			b.Type = gocql.CounterBatch
 		} else if w.Kind == cql.WriteBatch {
@@ -101,7 +108,7 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 		for _, x := range texts {
 			b.Query(string(x.b), x.values...)
 		}
-		it = b.IterContext(ctx)
+		it = b.WithTimestamp(timestamp).DefaultTimestamp(stamped).IterContext(ctx)
 	}
 	p, err := readPage(it)
 	if !conditional {
@@ -111,7 +118,11 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 }
 
 func (c *Cluster) query(x *text, cl cql.Consistency, now int64) *gocql.Query {
-	return c.session().Query(string(x.b), x.values...).Consistency(gocql.Consistency(cl)).WithNowInSeconds(int(now))
+	q := c.session().Query(string(x.b), x.values...).Consistency(gocql.Consistency(cl))
+	if c.ExactExpiry() {
+		q.WithNowInSeconds(int(now))
+	}
+	return q
 }
 
 // appendStatement appends the CQL of a statement. stamped says that the text sets the timestamp.

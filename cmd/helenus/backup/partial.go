@@ -1,0 +1,40 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/lists"
+)
+
+// Until the switch of a live migration, clients see the rows of the origin, and this cluster may have only a few of them. A backup keeps
+// those, since they may be all that outlives the origin. But it must not pass for the keyspace.
+
+// notePartial adds the keyspaces that any node is migrating now to Partial, unless they are switched.
+func (m *Manifest) notePartial(c *Cluster) {
+	for _, n := range c.nodes {
+		if !n.Switched {
+			m.Partial = sortedSet(append(m.Partial, among(n.Migrating, m.Keyspaces)...))
+		}
+	}
+}
+
+func among(names, all []string) []string {
+	return lists.Filter(names, func(name string) bool { return slices.Contains(all, name) })
+}
+
+func (m *Manifest) warnOfPartial(r *Report, keyspaces []string) {
+	if names := among(m.Partial, keyspaces); len(names) > 0 {
+		r.printf("Warning: the backup may lack rows of %s. A migration had not switched yet, so only a backup of its origin has them all", strings.Join(names, ", "))
+	}
+}
+
+// checkWhole returns an error if a restore would bring a partial keyspace that the operator has not named.
+func (m *Manifest) checkWhole(named []string) error {
+	if len(m.Partial) == 0 || len(named) > 0 {
+		return nil
+	}
+	return fmt.Errorf("the backup may lack rows of %s, because a migration had not switched yet. Name the keyspaces to restore by --keyspace: it has %s",
+		strings.Join(m.Partial, ", "), strings.Join(m.Keyspaces, ", "))
+}

@@ -1,0 +1,150 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// A copy from snapshots is exact, because SSTables have the tombstones and row markers that CQL hides. The nodes only keep its books:
+// helenus migrate send brings the files, by the verbs of a restore.
+
+// emptyTime is how long the step copy waits for the tables to be emptied.
+const emptyTime = 2 * time.Minute
+
+// copyFromSnapshots begins the copy, also in place of one by CQL, and returns what the operator must do on the origin's nodes. If that copy
+// has begun, it only begins anew when the origin's nodes have changed.
+func (r *run) copyFromSnapshots(ctx context.Context) ([]string, error) {
+	if err := r.checkOrigin(ctx, r.record()); err != nil && !errors.Is(err, errTruncated) {
+		return nil, err
+	}
+	if _, err := r.askAll(ctx, question{Ask: askRetry}); err != nil {
+		return nil, fmt.Errorf("each node must be up and run this version: %w", err)
+	}
+	m, err := r.update(ctx, r.record().ID, func(m *metadata.Migration) error {
+		switch c := m.Snapshots; {
+		case m.Phase == metadata.Deciding || m.Phase == metadata.Aborting || c != nil && m.Phase != metadata.Copying:
+			return wrongPhase(m)
+		case c == nil:
+			m.Snapshots, m.Copied = &metadata.SnapshotCopy{}, nil
+			copyAgain(m, tablesOf(r.node.Schema(), m.Keyspaces))
+			if m.Emptying == nil { // there is no table
+				r.askForSnapshots(m)
+			}
+		case c.Tag != "" && !c.Complete() && !slices.Equal(c.Nodes, hostIDs(r.origin.Nodes())):
+			r.askForSnapshots(m)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, emptyTime)
+	defer cancel()
+	err = r.await(ctx, func(s *metadata.State) bool {
+		m = s.Migration
+		return m.Snapshots == nil || m.Snapshots.Tag != ""
+	})
+	switch {
+	case err != nil:
+		return nil, errors.New("the tables here are not emptied yet: see helenus migrate status, and repeat this step")
+	case m.Snapshots == nil:
+		return nil, errChanged
+	case m.Snapshots.Complete():
+		return []string{"All nodes of the origin have sent their snapshots. Next: helenus migrate verify"}, nil
+	}
+	return []string{
+		"Run these commands on each of these nodes of the origin: " + strings.Join(unsent(m.Snapshots), ", "),
+		"    nodetool snapshot -t " + m.Snapshots.Tag,
+		"    helenus migrate send DATA-DIRECTORY --host NODE-OF-THIS-CLUSTER",
+		"When all have ended: helenus migrate verify",
+	}, nil
+}
+
+func hostIDs(nodes []*ring.Node) []schema.UUID {
+	return lists.Map(nodes, func(n *ring.Node) schema.UUID { return n.ID })
+}
+
+func unsent(c *metadata.SnapshotCopy) []string { return slices.Sorted(maps.Values(c.Unsent)) }
+
+// askForSnapshots gives the copy of m a new tag, and lets it wait for all nodes of the origin.
+func (r *run) askForSnapshots(m *metadata.Migration) {
+	nodes := r.origin.Nodes()
+	c := &metadata.SnapshotCopy{Tag: fmt.Sprintf("helenus-%016x", r.random()), Tables: m.Snapshots.Tables, Nodes: hostIDs(nodes), Unsent: map[schema.UUID]string{}}
+	for _, n := range nodes {
+		c.Unsent[n.ID] = n.Native.Addr().String()
+	}
+	m.Snapshots = c
+}
+
+var errNoSnapshots = errors.New("no snapshots are expected now: helenus migrate copy --from-snapshots names the one to take")
+
+// shipment says what a node of the origin must send. sender is its host id or address, or "" for the only node.
+func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, error) {
+	state, _ := r.port.State()
+	m, nodes := &state.Migration, r.origin.Nodes()
+	c := m.Snapshots
+	if m.Phase != metadata.Copying || c == nil || c.Tag == "" {
+		return nil, errNoSnapshots
+	}
+	out := &admin.Shipment{Tag: c.Tag, Tables: c.Tables, Spans: map[string][]admin.Span{}, Ring: ringHash(state)}
+	if !slices.Equal(c.Nodes, hostIDs(nodes)) {
+		return nil, errors.New("a node has joined or left the origin: run helenus migrate copy --from-snapshots again")
+	}
+	i := slices.IndexFunc(nodes, func(n *ring.Node) bool {
+		return sender == n.ID.String() || sender == n.Native.Addr().String() || sender == "" && len(nodes) == 1
+	})
+	if sender == "" && i < 0 {
+		return out, nil // the sender finds its host id in the snapshot, and asks again
+	}
+	if i < 0 {
+		return nil, fmt.Errorf("the origin has no node %s", sender)
+	}
+	theirs, _, err := r.origin.WholeSchema(ctx, m.Keyspaces)
+	if err != nil {
+		return nil, err
+	}
+	out.Host, out.Job = nodes[i].ID, c.Tag+"-"+nodes[i].ID.String()
+	for _, name := range m.Keyspaces {
+		k := theirs.Keyspaces.At(name)
+		if k == nil {
+			return nil, fmt.Errorf("the origin has no keyspace %s any more", name)
+		}
+		strategy, err := ring.ParseStrategy(k.Replication)
+		if err != nil {
+			return nil, err
+		}
+		out.Spans[name] = cluster.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, nodes[i]), out.Host, r.node.Partitioner())
+	}
+	return out, nil
+}
+
+// noteSent records that the files of a shipment are imported, and reports whether it was the last one.
+func (s *Service) noteSent(ctx context.Context, sent *admin.Shipment) (complete bool, err error) {
+	m, err := s.update(ctx, s.record().ID, func(m *metadata.Migration) error {
+		state, _ := s.port.State()
+		switch {
+		case sent == nil || m.Snapshots == nil || m.Snapshots.Tag != sent.Tag:
+			return errors.New("the snapshot is not the one that is expected now: see helenus migrate status")
+		case sent.Ring != ringHash(state) || !state.AtRest():
+			return errors.New("a node has joined or left this cluster meanwhile, and may lack rows: send the files again")
+		}
+		c := *m.Snapshots
+		c.Unsent = maps.Clone(c.Unsent)
+		delete(c.Unsent, sent.Host)
+		m.Snapshots, m.Held = &c, false
+		return nil
+	})
+	return err == nil && m.Snapshots.Complete(), err
+}

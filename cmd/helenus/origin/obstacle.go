@@ -1,0 +1,122 @@
+package origin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// The origin fails a read that meets too many tombstones, however few rows it asks for. So a scan splits such a range of tokens until
+// each part has few enough of them, or is a single partition.
+
+const (
+	// splitParts is the number of parts of a split. Each failure costs the origin a long read, and a part without rows next to nothing.
+	splitParts = 16
+	// maxSplits is more than the 128 bits of the longest hash need. Ordered tokens could be split for ever.
+	maxSplits = 40
+)
+
+// Obstacle is an error of a copy or a comparison that another attempt will meet again, until the operator has followed its advice.
+type Obstacle struct{ Err error }
+
+func (o *Obstacle) Error() string { return o.Err.Error() }
+
+// overwhelms reports whether a smaller read may succeed where one has ended with err.
+func overwhelms(err error) bool {
+	_, failed := errors.AsType[*gocql.RequestErrReadFailure](err)
+	_, slow := errors.AsType[*gocql.RequestErrReadTimeout](err)
+	return failed || slow
+}
+
+// narrow replaces the rest of the current statement, which reads a range of tokens, by smaller ones. done is false if there are none.
+func (r *reader) narrow() (done bool, err error) {
+	by, whole, later := r.c.o.Partitioner, r.current, r.queue
+	r.queue = nil
+	part := func(start, end request.KeyBound) {
+		s := whole
+		s.tokens, s.splits = request.KeyRange{Start: start, End: end}, whole.splits+1
+		r.queue = append(r.queue, s)
+	}
+	start, span := whole.tokens.Start, r.span()
+	if r.last != nil { // first what is left of the last partition, and of those with the same token
+		key := r.keyOf(r.last)
+		if after := r.clustering(r.last); after != nil {
+			r.queue = r.selectionsOf(key, after)
+		}
+		start, whole.splits = request.KeyBound{Token: by.Token(key)}, 0
+		if err = r.planTwins(key, start.Token); start.Token.Less(span.End) {
+			part(start, whole.tokens.End)
+		}
+	} else {
+		previous := span.Start
+		for i := 1; i < splitParts; i++ {
+			if at := by.At(span, float64(i)/splitParts); previous.Less(at) && at.Less(span.End) {
+				part(start, request.KeyBound{Token: at, Inclusive: true})
+				start, previous = request.KeyBound{Token: at}, at
+			}
+		}
+		if r.queue == nil {
+			r.queue = later
+			return false, nil
+		}
+		part(start, whole.tokens.End)
+	}
+	r.queue, r.rest = slices.Concat(r.queue, later), page{}
+	return true, err
+}
+
+// span returns the tokens of the current statement.
+func (r *reader) span() token.Range {
+	by, tokens := r.c.o.Partitioner, &r.current.tokens
+	span := token.Range{Start: by.Min(), End: by.Max()}
+	if !tokens.Start.Open {
+		span.Start = tokens.Start.Token
+	}
+	if !tokens.End.Open {
+		span.End = tokens.End.Token
+	}
+	return span
+}
+
+// failure returns the error of a read whose current statement has ended with an error of gocql.
+func (r *reader) failure(err error) error {
+	failed := clientError(err, r.level, "")
+	if r.pace == nil {
+		return failed
+	}
+	name := r.rd.Table.Keyspace + "." + r.rd.Table.Name
+	if _, ok := errors.AsType[*gocql.RequestErrReadFailure](err); ok {
+		return &Obstacle{fmt.Errorf("the origin fails to read a single row of %s at %s. Its log has the reason. Most likely that partition has more "+
+			"tombstones in a row than tombstone_failure_threshold: raise that at the origin, or replace them by one DELETE of their range of rows",
+			name, r.place())}
+	}
+	if e, ok := errors.AsType[*cql.Error](failed); ok && (e.Code == cql.CodeInvalid || e.Code == cql.CodeUnauthorized) {
+		return &Obstacle{fmt.Errorf("the origin refuses to read %s: %w. Change that there, or give another login by helenus migrate mirror", name, err)}
+	}
+	return fmt.Errorf("read %s: %w", name, failed)
+}
+
+// place names the partition that the current statement fails to read: by its key if that can be found, and else by its token.
+func (r *reader) place() string {
+	t, key := r.rd.Table, r.current.key
+	if key == nil {
+		// A read whose time is beyond gc_grace_seconds counts no tombstones. At ONE it repairs nothing.
+		ctx, cancel := context.WithTimeout(r.ctx, r.c.o.Timeouts().Range+slack)
+		defer cancel()
+		then := min(r.rd.Now+int64(t.Options.GCGraceSeconds)+3600, math.MaxInt32-1)
+		p, err := readPage(r.c.query(r.textOf(&r.current), cql.One, then).PageSize(1).PageState(nil).NoSkipMetadata().IterContext(ctx))
+		if err != nil || len(p.rows) == 0 {
+			return "or just before the token " + r.c.o.Partitioner.Format(r.span().End)
+		}
+		key = r.keyOf(p.rows[0])
+	}
+	return fmt.Sprintf("the key %.200s", request.KeyText(t, key))
+}

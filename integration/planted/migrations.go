@@ -1,0 +1,25 @@
+package main
+
+const simulatedMigration, migrationTest = "./cmd/helenus/migration", "TestSimulatedMigrations"
+
+// migrationBugs are in the decisions of a live migration, which the simulator drives against a model of the origin.
+var migrationBugs = []bug{
+	{"move in: a write from the past is not compared again", migration + "mirror.go", "s.Timestamp < present ||", "s.Timestamp < present-1e12 ||", simulatedMigration, migrationTest},
+	{"move in: a conditional deletion leaves no tombstone here", migration + "mirror.go", "missed = here()", "missed = nil", simulatedMigration, migrationTest},
+	{"move in: a mend deletes the whole row", migration + "pull.go", "		b.Liveness(l)\n",
+		"if b.Liveness(l); theirs == nil {\nb.DeleteRow(row.Deletion{Timestamp: m.clock.Timestamp(), Local: m.now})\n}\n", simulatedMigration, migrationTest},
+	{"move in: a truncation at the origin is mended row by row", migration + "truncation.go", "m.Emptying, m.Pass, m.Held, m.Census = with(m.Emptying), m.Pass+1,",
+		"m.Emptying, m.Pass, m.Held, m.Census = map[bool][]schema.UUID{true: with(m.Emptying)}[m.Snapshots != nil], m.Pass+1,", simulatedMigration, migrationTest},
+	{"move in: the clocks are not compared", migration + "clocks.go", "off > maxSkew {", "off > 10000*maxSkew {", simulatedMigration, migrationTest},
+	{"move in: the switch does not wait for the other side's clock", migration + "clocks.go",
+		"backoff.Sleep(ctx, lead+time.Millisecond)", "backoff.Sleep(ctx, 0)", simulatedMigration, migrationTest},
+	{"move in: the switch needs no word for a copy by CQL", migration + "guesses.go", "len(m.Guessed) == 0 ||", "len(m.Guessed) >= 0 ||", simulatedMigration, migrationTest},
+	{"move in: a node that has restarted begins no new pass", migration + "service.go",
+		"func() error { return r.newPass(ctx, m.ID) }", "func() error { r.verified.Store(m.Pass); return nil }", simulatedMigration, migrationTest},
+	{"move in: a key that finds no room is forgotten", migration + "openkeys.go", "if !r.open.add(sc, why) {", "if !r.open.add(sc, why) && false {", simulatedMigration, migrationTest},
+	{"move in: a key closes although a write has come meanwhile", migration + "openkeys.go", "case found == 0 && !k.again:", "case found == 0:", simulatedMigration, migrationTest},
+	{"move in: a failed write is not given time to arrive", migration + "mirror.go", "serial: w.Serial, settle: settleTime}", "serial: w.Serial}", simulatedMigration, migrationTest},
+	{"move in: a hold does not wait for running writes", migration + "hold.go", "if !p.gate.awaitRequests(ctx) {", "if false {", simulatedMigration, migrationTest},
+	{"move in: a node that is behind reads its own rows after back", migration + "hold.go", "p.leaving.Store(q.Version)", "p.leaving.Store(0)", simulatedMigration, migrationTest},
+	{"move in: the counts of foreign writes are not compared", migration + "census.go", "case !maps.Equal(was.Foreign, now.Foreign):", "case false:", simulatedMigration, migrationTest},
+}
