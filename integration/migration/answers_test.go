@@ -176,7 +176,7 @@ func fromSnapshots(t *testing.T) {
 	awaitRefusal(t, p.to, "shop.scratch. It must be copied again", "switch")
 	p.sendSnapshots()
 	p.steps("verify")
-	each(p.here, "DELETE FROM shop.t WHERE k = ? AND c = 5 IF EXISTS")
+	each(p.here, "DELETE FROM shop.t WHERE k = ? AND c = 5 IF EXISTS", "DELETE FROM shop.n WHERE k = ?", add)
 	p.steps("switch", "finish")
 	for _, s := range []*gocql.Session{p.there, p.here} {
 		each(s, "INSERT INTO shop.t (k, c, v) VALUES (?, 1, 2) USING TIMESTAMP 1000", "DELETE FROM shop.t USING TIMESTAMP 1000 WHERE k = ? AND c = 2",

@@ -58,7 +58,7 @@ func (s scope) slices() []row.Slice {
 }
 
 func (s scope) read(now int64) *request.Read {
-	return &request.Read{Table: s.table, Keys: [][]byte{s.key}, Slices: s.slices(), Now: now}
+	return &request.Read{Table: s.table, Keys: [][]byte{s.key}, Slices: s.slices(), Now: now, AllTombstones: true}
 }
 
 func (s scope) id() string {
