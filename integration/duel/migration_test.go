@@ -108,10 +108,10 @@ func TestMirrored(t *testing.T) {
 	}
 	migrate(mirror...)
 	for _, s := range scripts {
-		s.play(t, "mirror", s.target, "--accept-inexact", oracle.Step{Text: "USE " + s.keyspace, Level: 1})
+		s.play(t, "mirror", s.target, oracle.Step{Text: "USE " + s.keyspace, Level: 1})
 	}
 	for _, s := range early {
-		s.play(t, "mirror", s.target, "--accept-inexact", s.steps[40:150]...)
+		s.play(t, "mirror", s.target, s.steps[40:150]...)
 	}
 	migrate("copy")
 	migrate("verify")
