@@ -314,9 +314,9 @@ func rolesFollowOrigin(t *testing.T) {
 		"GRANT late TO clerk", "GRANT SELECT ON shop.t TO early", "GRANT ALL ON shop.t TO clerk")
 	run(t, p.here, "CREATE ROLE own")
 	origin := []string{p.from.Host(0), "--roles", "--origin-username", "cassandra", "--origin-password-file", writeFile(t, "cassandra")}
-	migrate(t, p.to, append([]string{"check"}, origin...)...)
+	insist(t, p.to, append([]string{"check"}, origin...)...)
 	run(t, p.there, "DROP ROLE early", "REVOKE ALL ON shop.t FROM clerk", "GRANT SELECT ON shop.t TO clerk")
-	migrate(t, p.to, append([]string{"mirror", "--ignore-client", observer}, origin...)...)
+	insist(t, p.to, append([]string{"mirror", "--ignore-client", observer}, origin...)...)
 	const permissions = "SELECT permissions FROM system_auth.role_permissions WHERE role IN ('early', 'clerk')"
 	p.expect("[[permissions:[SELECT]]]", permissions)
 	run(t, p.there, "DROP ROLE late")
@@ -337,7 +337,7 @@ func guardrailsAtOrigin(t *testing.T) {
 	for _, table := range []string{"clients", "coordinator_write_latency", "local_write_latency"} {
 		run(t, p.there, "GRANT SELECT ON system_views."+table+" TO mover")
 	}
-	migrate(t, p.to, "mirror", p.from.Host(0), "--ignore-client", observer, "--origin-username", "mover", "--origin-password-file", writeFile(t, "mover"))
+	insist(t, p.to, "mirror", p.from.Host(0), "--ignore-client", observer, "--origin-username", "mover", "--origin-password-file", writeFile(t, "mover"))
 	run(t, p.here, "INSERT INTO shop.t (k, v) VALUES (1, 1)", "BEGIN BATCH INSERT INTO shop.t (k, v) VALUES (2, 2); DELETE FROM shop.t WHERE k = 3 APPLY BATCH")
 	p.expect("[[k:1]]", "SELECT k FROM shop.t WHERE v = 1")
 	p.steps("copy", "verify")

@@ -199,6 +199,7 @@ func (w *twins) send(set int, x *write) (err error) {
 // a copy by CQL has guessed.
 func (w *twins) compare(when string, finished bool) {
 	const stamps = ", writetime(s), writetime(v), writetime(w)"
+	// Each query names all columns. Otherwise Cassandra leaves out a row whose marker has expired and whose other cells are older than that.
 	things := "SELECT k, c, s, v, w, l, z, m, ttl(s), ttl(v), ttl(w)"
 	if modern {
 		things += ", ttl(l), ttl(z), ttl(m)"
@@ -211,7 +212,7 @@ func (w *twins) compare(when string, finished bool) {
 	}
 	now := int(time.Now().Unix())
 	for i := range w.sets() {
-		for _, text := range []string{"SELECT k, c, s" + stamps + " FROM $things WHERE k IN (" + strings.Join(stamped, ", ") + ")", things + " FROM $things",
+		for _, text := range []string{things + stamps + " FROM $things WHERE k IN (" + strings.Join(stamped, ", ") + ")", things + " FROM $things",
 			"SELECT * FROM $follows", "SELECT * FROM $counts"} {
 			for _, later := range []int{0, 10000, 100000} {
 				var sides [2][]string
@@ -260,8 +261,8 @@ func isAnnounced(r []string, guessed bool) bool {
 func (w *twins) pageInTurn() {
 	for i := range w.sets() {
 		for _, text := range []string{
-			"SELECT k, c, s FROM $things", "SELECT k, c FROM $things WHERE k IN (0, 2, 3, 5) LIMIT 7", "SELECT c FROM $things WHERE k = 1 ORDER BY c DESC",
-			"SELECT k, c FROM $things PER PARTITION LIMIT 2", "SELECT DISTINCT k, s FROM $things", "SELECT k, count(*) FROM $follows GROUP BY k",
+			"SELECT * FROM $things", "SELECT * FROM $things WHERE k IN (0, 2, 3, 5) LIMIT 7", "SELECT * FROM $things WHERE k = 1 ORDER BY c DESC",
+			"SELECT * FROM $things PER PARTITION LIMIT 2", "SELECT DISTINCT k, s FROM $things", "SELECT k, count(*) FROM $follows GROUP BY k",
 			"SELECT k, c, count(*) FROM $follows GROUP BY k, c", "SELECT * FROM $counts", "SELECT * FROM $counts WHERE k IN (0, 1, 3)",
 		} {
 			want, err := rowsOf(w.there.Query(tableOf(text, "alone", i)))
