@@ -122,8 +122,8 @@ indexes: ## 100,000 random operations and 5,000 power cuts, after which indexes 
 powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened and compared
 	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
 
-sweep: ## every kind of file that a node writes, with failing writes and with damage; make test runs a sample
-	HELENUS_SWEEP=all $(GO) test -tags invariants ./cmd/helenus/sweep -count=1 -timeout 0 -parallel 8
+sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; make test runs a sample
+	cd cmd/helenus/sweep && HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
 
 # Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
 simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind

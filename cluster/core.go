@@ -59,6 +59,10 @@ type core struct {
 	// metadata are outdated for good.
 	drained, retiring, expelled atomic.Bool
 
+	// undrained ends when a drain begins.
+	undrained  context.Context //nolint:containedctx // for the verbs that a drain ends
+	beginDrain context.CancelFunc
+
 	// life is the context of background work. end cancels it, and background waits for that work.
 	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
@@ -69,6 +73,7 @@ type core struct {
 func newCore(o Options, random *rand.Rand) *core {
 	n := &core{opts: o, started: time.Now(), net: alone{}, settings: tuning.NewStore(o.Tuning)}
 	n.life, n.end = context.WithCancel(context.Background())
+	n.undrained, n.beginDrain = context.WithCancel(context.Background())
 	n.facts.Store(&Facts{})
 	n.lastRan = n.openClock()
 	n.uuids = clock.NewUUIDs(n.clock, random)
@@ -193,6 +198,9 @@ func (n *core) movedSince(before *metadata.State) bool {
 
 // Joining reports whether the node has yet to take over its share of the data.
 func (n *core) Joining() bool { return stateOf(n.metadata(), n.self.ID) == "JOINING" }
+
+// Undrained implements admin.Changer.
+func (n *core) Undrained() context.Context { return n.undrained }
 
 // Retiring reports whether the node is leaving its cluster, and so must not take clients.
 func (n *core) Retiring() bool { return n.retiring.Load() }

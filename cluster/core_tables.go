@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -115,6 +117,17 @@ func (n *core) unlessGone(t *schema.Table, err error) error {
 		return nil //nolint:nilerr // a table that is gone needs no work
 	}
 	return unlessDropped(err)
+}
+
+// orUnknown returns the error of a statement. If its table was dropped meanwhile, that is the one that it would get now.
+func (n *core) orUnknown(t *schema.Table, err error) error {
+	switch {
+	case err == nil || !system.Stored(t) || n.engine.Serves(t):
+		return err
+	case n.meta.State().Schema.Keyspaces.At(t.Keyspace) == nil:
+		return cql.Invalidf("keyspace %s does not exist", t.Keyspace)
+	}
+	return cql.Invalidf("table %s does not exist", t.Name)
 }
 
 // purged implements replica.Options.Purged.

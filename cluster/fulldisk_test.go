@@ -168,7 +168,7 @@ func TestPartlyRefusedWrite(t *testing.T) {
 	var tables [2]*schema.Table
 	for i := range tables {
 		table := *d.table
-		table.Keyspace, table.ID = fmt.Sprint("single", i), schema.UUID{1, byte(i)}
+		table.Keyspace, table.ID = fmt.Sprint("single", i), schema.UUID{2, byte(i)}
 		d.change(newKeyspace(table.Keyspace))
 		d.change(&schema.PutTable{Table: &table})
 		await(t, "the node has the table", func() bool { tables[i] = full.Schema().ByID.At(table.ID); return tables[i] != nil })

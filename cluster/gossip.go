@@ -67,6 +67,9 @@ func (gs *gossipService) GossipRunning() bool {
 	return gs.peers.gossip.Running()
 }
 
+// Reachable implements admin.Changer.
+func (gs *gossipService) Reachable() bool { return !gs.HasPeers() || gs.GossipRunning() }
+
 // SwitchGossip implements admin.Switches.
 func (gs *gossipService) SwitchGossip(on bool) error {
 	p := gs.peers

@@ -9,15 +9,20 @@ import (
 	"net"
 	"net/netip"
 	"path"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/mover"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
 )
 
 const (
@@ -41,6 +46,8 @@ type membership struct {
 	moves atomic.Pointer[moves] // nil without peers
 	// outside says that the node waits for nodetool join. decommissioned says that it has left.
 	outside, decommissioned atomic.Bool
+	// importing counts the imports that are running. A stream that began now would miss their rows.
+	importing atomic.Int32
 }
 
 // moves is the node's Mover and the goroutine that it runs on.
@@ -67,6 +74,9 @@ func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 			if mb.views.running.Load() > 0 {
 				return errors.New("the node is building a materialized view from these rows")
 			}
+			if mb.importing.Load() > 0 {
+				return errors.New("the node is importing SSTables")
+			}
 			return mover.Admit(mb.metadata(), p)
 		},
 	})
@@ -77,6 +87,32 @@ func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 		Log:      mb.opts.Log,
 		Receipts: mover.Receipts{FS: mb.opts.FS, Dir: path.Join(mb.opts.Dir, receiptsDir)},
 	}
+}
+
+// holdStreams keeps other nodes from copying this node's rows until release is first called. It fails if they may have done so
+// for a move that is under way, because rows that come without a write would not follow.
+func (mb *membership) holdStreams(t *schema.Table) (release func(), err error) {
+	mb.importing.Add(1)
+	release = sync.OnceFunc(func() { mb.importing.Add(-1) })
+	s := mb.state.Load()
+	p := s.placements.Of(t.Keyspace)
+	if p == nil || s.meta.AtRest() {
+		return release, nil
+	}
+	var ends []token.Token // each range that moves ends at one of them
+	for _, x := range s.topology.Nodes() {
+		ends = append(ends, x.Tokens...)
+	}
+	for _, m := range s.meta.Moves {
+		for _, change := range m.Tokens {
+			ends = slices.Concat(ends, change.Before, change.After)
+		}
+	}
+	if slices.ContainsFunc(ends, func(at token.Token) bool { return len(p.Pending(at)) > 0 && ring.Has(p.Writers(at), mb.self.ID) }) {
+		release()
+		return nil, admin.Failed("Data of keyspace %s are moving to or from this node, so imported rows could be lost. Try again when the move has ended", t.Keyspace)
+	}
+	return release, nil
 }
 
 // serveStream answers a node that copies data from this one.

@@ -62,11 +62,18 @@ func (mb *membership) ResumeBootstrap(ctx context.Context) (resumed bool, err er
 
 var errCancelled = admin.Failed("The move was cancelled, by nodetool cancelmove or to remove a dead node first")
 
+func notNormal(mode string) error {
+	return admin.Failed("Node in %s state; wait for status to become normal or restart", mode)
+}
+
 // Move implements admin.Mover.
 func (mb *membership) Move(ctx context.Context, text string) error {
 	to, err := mb.parseToken(text)
 	if err != nil {
 		return err
+	}
+	if mode := mb.mode(); mode != "NORMAL" && mode != "MOVING" { // the step would wait for a move that may never end
+		return notNormal(mode)
 	}
 	step := &metadata.MoveStep{Action: metadata.Relocate, Node: mb.self.ID, Token: to}
 	if mb.moves.Load() == nil && mb.metadata().Try(step).Refused == "" {
@@ -108,7 +115,7 @@ func (mb *membership) Decommission(ctx context.Context, force bool) error {
 		}
 		mb.opts.Log.Info("LEAVING: replaying batch log and streaming data to other nodes")
 	default:
-		return admin.Failed("Node in %s state; wait for status to become normal or restart", mode)
+		return notNormal(mode)
 	}
 	for !mb.decommissioned.Load() {
 		if mb.mode() == "NORMAL" {

@@ -57,6 +57,7 @@ type Node struct {
 var _ interface {
 	admin.Archiver
 	admin.Capturer
+	admin.Changer
 	admin.Compactor
 	admin.HintKeeper
 	admin.Maintainer
@@ -231,6 +232,7 @@ func (n *Node) Close() error {
 func (n *Node) Drain(ctx context.Context) error {
 	n.opts.Log.Info("DRAINING: starting drain process")
 	n.drained.Store(true)
+	n.beginDrain()
 	if err := n.StopClients(ctx); err != nil {
 		return err
 	}

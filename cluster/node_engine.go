@@ -56,7 +56,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 	}
 	engine.SetHooks(n.engineHooks(engine))
-	stats, err := engine.Replay(snapshot)
+	stats, err := n.replay(engine, last)
 	if err != nil {
 		return errors.Join(err, engine.Close())
 	}
@@ -147,6 +147,26 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
 	}
 	return nil
+}
+
+// replay starts the engine with the node's schema. last is the previous run, or nil.
+func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats, error) {
+	s := n.metadata()
+	if last == nil || last.Generation != s.Generation {
+		return engine.Replay(s.Schema)
+	}
+	first := s.Schema
+	if remade := remadeSince(s, last.Epoch, last.Had); len(remade) > 0 {
+		first = without(first, remade, last.Epoch)
+	}
+	stats, err := engine.Replay(first)
+	if err == nil {
+		n.forgetViews(engine, s, last.Epoch)
+	}
+	if err == nil && first != s.Schema {
+		engine.SetSchema(s.Schema)
+	}
+	return stats, err
 }
 
 // watchLosses prepares an engine's options for damage and for expiry.

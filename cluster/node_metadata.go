@@ -31,11 +31,15 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	old := n.state.Load().snapshot
 	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next) // when nodetool status shows it too
 	if old != next.Schema {
+		if remade := remadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.metadata().Generation {
+			n.engine.SetSchema(without(old, remade, old.Epoch))
+		}
+		n.forgetViews(n.engine, next, old.Epoch)
 		n.engine.SetGeneration(next.Generation)
 		n.engine.SetSchema(next.Schema) // first: whoever sees the new schema must find its tables
 	}
 	for _, d := range drops {
-		if next.Schema.ByID.At(d.Table) == nil {
+		if next.Schema.ByID.At(d.Table) == nil || next.Generation == n.metadata().Generation {
 			continue
 		}
 		if err := n.engine.Truncate(d.Table, nil); err != nil {
@@ -68,6 +72,13 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 			f(e)
 		}
 	}
+}
+
+// SettledSchema implements admin.Changer. The engine drops a table before Schema shows that.
+func (n *Node) SettledSchema() *schema.Snapshot {
+	n.following.Lock()
+	defer n.following.Unlock()
+	return n.Schema()
 }
 
 // OnSchemaEvent registers a listener for schema events. The listener runs before the statement is answered and must not

@@ -101,6 +101,6 @@ func (n *Node) serve() {
 		if reply == nil || len(q.Body) != len(schema.UUID{}) {
 			return
 		}
-		spawn(func() { reply(nil, n.truncate(schema.UUID(q.Body))) })
+		spawn(func() { reply(nil, unlessDropped(n.truncate(schema.UUID(q.Body)))) }) // a drop has removed the rows too
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cluster/tracing"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -90,7 +91,7 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 	it, err := px.coordinatorOf(ctx, "").Read(ctx, p, rd, cl)
 	if err != nil {
 		t.end(err)
-		return nil, err
+		return nil, px.orUnknown(rd.Table, err)
 	}
 	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
 }
@@ -121,7 +122,12 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 		return nil
 	}
 	t := px.times.timeWrite(ms, !px.HasPeers())
-	defer func() { t.end(err) }()
+	defer func() {
+		// A write to several tables keeps its error, because those that remain may have got their part.
+		if t.end(err); err != nil && lists.All(ms, func(m request.Mutation) bool { return !px.engine.Serves(m.Table) }) {
+			err = px.orUnknown(ms[0].Table, err)
+		}
+	}()
 	c := px.coordinatorOf(ctx, "Determining replicas for mutation")
 	flying, err := px.admit(ctx, c, ms, cl, kind)
 	if err != nil {
@@ -212,7 +218,8 @@ func (px *proxy) CAS(ctx context.Context, c exec.CAS, serial, commit cql.Consist
 	w.Decide = func(it row.Iterator, ballot int64) ([]request.Mutation, bool, error) {
 		return c.Decide(row.LiveFilter(it, rd.Table, rd.Now), ballot)
 	}
-	return px.coordinatorOf(ctx, "").CAS(ctx, w)
+	applied, err = px.coordinatorOf(ctx, "").CAS(ctx, w)
+	return applied, px.orUnknown(rd.Table, err)
 }
 
 // Describe implements exec.Writer.

@@ -191,7 +191,7 @@ func (rs *repairService) repairKeyspace(run *repairRun, o *admin.RepairOptions, 
 		return fmt.Errorf("keyspace %s does not exist", ks)
 	case p.Strategy.Kind == ring.Local && o.Keyspace == "":
 		return nil
-	case p.Strategy.Kind == ring.Local || p.Strategy.Total(s.topology) < 2:
+	case p.Strategy.Kind == ring.Local || p.Strategy.Total(s.topology) < 2 || !rs.HasPeers():
 		rs.addLine(run, "Replication factor is 1. No repair is needed for keyspace '%s'", ks)
 		return nil
 	}

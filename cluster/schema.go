@@ -159,12 +159,12 @@ func (ss *schemaService) buildIndexes(old, next *schema.Snapshot) {
 			continue
 		}
 		for _, x := range t.Indexes {
-			if was.Index(x.Name) == nil {
+			if o := was.Index(x.Name); o == nil || !o.SameEntries(x) { // a node that skips changes sees no DROP INDEX between the two
 				b := &indexBuild{name: x.Name, done: make(chan struct{})}
 				ss.indexes.Store(b, nil)
 				ss.background.Go(func() {
 					defer close(b.done)
-					b.err = ss.engine.BuildIndex(ss.life, t.ID, x.Name)
+					b.err = unlessDropped(ss.engine.BuildIndex(ss.life, t.ID, x.Name))
 				})
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/transfer"
@@ -140,6 +141,9 @@ func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *tran
 		return nil, nil, admin.Failed("the replicas of keyspace %s have changed during the restore", t.Keyspace)
 	}
 	area, err := ops.engine.Transfers().Staging(t.ID, r.Backup, fmt.Sprintf("%s_%d", r.Spans, ops.events.EmptiedAt(t.ID)))
+	if errors.Is(err, storage.ErrUnknownTable) {
+		err = transfer.ErrDiscarded
+	}
 	return t, area, err
 }
 
@@ -171,6 +175,11 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 	case admin.RestoreBegin:
 		state.Staged, state.Imported, err = area.Begin(ctx)
 	case admin.RestoreImport:
+		var release func()
+		if release, err = ops.members.holdStreams(t); err != nil {
+			return state, err
+		}
+		defer release()
 		err = area.Import(ctx, func() error { return ops.views.refillViews(ctx, t) })
 		ops.replica.Voter().Distrust()
 	case admin.RestoreEnd:

@@ -31,8 +31,14 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 		return r, err
 	}
 	defer end()
+	release, err := ops.members.holdStreams(t)
+	if err != nil {
+		return r, err
+	}
+	defer release()
 	if i.Refresh {
-		if r.Imported, err = ops.engine.Transfers().Refresh(ctx, t.ID); err == nil && r.Imported > 0 {
+		r.Imported, err = ops.engine.Transfers().Refresh(ctx, t.ID)
+		if release(); err == nil && r.Imported > 0 {
 			r.Warning, err = ops.afterImport(ctx, t)
 		}
 		return r, err
@@ -58,6 +64,9 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			notes = append(notes, left...)
 			count, err = ops.engine.Transfers().ImportFolder(ctx, t.ID, from, o)
 		}
+		if err != nil && (ctx.Err() != nil || !ops.engine.Serves(t)) { // the folder is not at fault
+			return r, err
+		}
 		if errors.Is(err, transfer.ErrForeign) {
 			err = fmt.Errorf("%w. helenus sstable load sends them to their replicas; with --no-tokens this node takes only its own", err)
 		}
@@ -76,7 +85,7 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			log.Info("Imported", slog.Int("sstables", count))
 		}
 	}
-	if r.Imported > 0 {
+	if release(); r.Imported > 0 { // the repair after an import waits for a move, which must not wait for the import
 		r.Warning, err = ops.afterImport(ctx, t)
 	}
 	r.Warning = strings.TrimSpace(strings.Join(append(notes, r.Warning), "\n"))

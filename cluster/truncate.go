@@ -38,10 +38,10 @@ func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
 		return err
 	}
 	if err := tr.truncateAll(t, timeout); err != nil || !tr.movedSince(before) {
-		return err
+		return tr.orUnknown(t, err)
 	}
 	// A node may have copied rows, after its own truncation, from one that had not truncated yet.
-	return tr.truncateAll(t, timeout)
+	return tr.orUnknown(t, tr.truncateAll(t, timeout))
 }
 
 // truncateAll first has all nodes finish their writes and stop copying rows between replicas. Then all truncate.

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/manifest"
 )
@@ -29,6 +30,37 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 		}
 	}
 	return list
+}
+
+// remadeSince returns the tables that were created WITH the ID of a table that the node had at an epoch of the schema. A
+// node that skips the changes in between must drop the earlier table first, because the two may have nothing else in common.
+func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (ids []schema.UUID) {
+	if s.Schema.Epoch <= epoch+1 { // a drop and a creation are two changes
+		return nil
+	}
+	for id, made := range s.Reused {
+		if made > epoch && had(id) && s.Schema.ByID.Has(id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// without returns a schema that lacks some tables and their views. With the epoch that the node had before, a start after a
+// crash finds the same tables remade, and finishes their drops.
+func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Snapshot {
+	var changes []schema.Change
+	removed := map[schema.UUID]bool{}
+	for _, id := range tables {
+		for _, t := range append(slices.Clone(s.ByID.At(id).Views), s.ByID.At(id)) {
+			if !removed[t.ID] {
+				removed[t.ID], changes = true, append(changes, &schema.RemoveTable{Keyspace: t.Keyspace, Name: t.Name})
+			}
+		}
+	}
+	less, err := schema.Restore(s, changes, epoch)
+	invariant.Check(err == nil, "tables cannot be taken out of their schema: %v", err)
+	return less
 }
 
 // noteDrops remembers drops. A single node keeps no write for later, so it need not.
@@ -57,8 +89,8 @@ func (tr *truncator) noteGone(list []tableevents.Drop) {
 	}
 }
 
-// catchUpDrops carries out the drops that the metadata log has brought before the engine was open. The engine sees only
-// the newest schema, which may have the id again. last is the previous run, or nil.
+// catchUpDrops carries out the drops that the metadata log has brought before the engine was open.
+// last is the previous run, or nil.
 func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) (err error) {
 	s := tr.metadata()
 	if last == nil {
@@ -72,6 +104,8 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 	for _, d := range drops {
 		if d.Generation > last.Generation || d.Generation == last.Generation && d.Epoch > last.Epoch {
 			tr.noteDrops([]tableevents.Drop{d})
+		}
+		if d.Generation > last.Generation { // else the engine has started without the earlier table
 			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table, nil)))
 		}
 	}

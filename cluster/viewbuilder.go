@@ -94,6 +94,31 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
+// forgetViews forgets what is known of earlier views whose ids were given to new ones after an epoch of the schema. Call it
+// before the engine gets the schema of s, after which no start would know of them.
+func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {
+	if len(s.Reused) == 0 {
+		return
+	}
+	vb.mu.Lock()
+	defer vb.mu.Unlock()
+	forgotten := false
+	for id := range s.Schema.Views().Keys() {
+		if s.Reused[id] <= epoch {
+			continue
+		}
+		if stop := vb.stop[id]; stop != nil {
+			stop()
+		}
+		delete(vb.done, id)
+		vb.voidView(e, id)
+		vb.seen, forgotten = nil, true
+	}
+	if forgotten {
+		_ = e.Sync() // a failed log takes no rows of the new view either
+	}
+}
+
 // complete calls build, and records that the view is built. It calls build again if the view was voided meanwhile.
 func (vb *viewBuilder) complete(id schema.UUID, build func() error) error {
 	vb.noting.Lock()
@@ -126,16 +151,19 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 			vb.keys[id] = statusKey(t)
 			continue
 		}
-		key := vb.keys[id]
+		key, dropped := vb.keys[id], vb.clock.Timestamp() // a later view may have its name
 		if stop := vb.stop[id]; stop != nil {
 			stop()
 		}
 		delete(vb.done, id)
 		delete(vb.keys, id)
+		delete(vb.stop, id)
 		vb.background.Go(func() {
-			vb.noteView(vb.engine, id, false)
+			if vb.Schema().ByID.At(id) == nil { // else forgetViews has seen to it
+				vb.noteView(vb.engine, id, false)
+			}
 			if key != nil { // nil if the view was dropped while this node was down
-				vb.writeBuildStatus(vb.life, key, "")
+				vb.writeBuildStatus(vb.life, key, "", dropped)
 			}
 		})
 	}
@@ -158,7 +186,7 @@ const viewRetry = 2 * time.Second
 func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 	log := vb.opts.Log.With(slog.String("view", t.Keyspace+"."+t.Name))
 	vb.opts.Log.Info("Starting build of view(" + t.Keyspace + "." + t.Name + ")")
-	vb.writeBuildStatus(ctx, statusKey(t), "STARTED")
+	vb.writeBuildStatus(ctx, statusKey(t), "STARTED", vb.clock.Timestamp())
 	fill := func() error { return vb.fillView(ctx, t) }
 	for err, told := vb.complete(t.ID, fill), false; err != nil; err = vb.complete(t.ID, fill) {
 		if ctx.Err() == nil && !told && unlessDropped(err) != nil {
@@ -170,12 +198,12 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 		}
 	}
 	vb.mu.Lock()
-	if _, known := vb.done[t.ID]; known {
+	if ctx.Err() == nil { // else the view was dropped, and another may have its id
 		vb.done[t.ID] = true
+		delete(vb.stop, t.ID)
 	}
-	delete(vb.stop, t.ID)
 	vb.mu.Unlock()
-	vb.writeBuildStatus(ctx, statusKey(t), "SUCCESS")
+	vb.writeBuildStatus(ctx, statusKey(t), "SUCCESS", vb.clock.Timestamp())
 	vb.opts.Log.Info("Marking view(" + t.Keyspace + "." + t.Name + ") as built")
 }
 
@@ -201,13 +229,13 @@ func statusKey(t *schema.Table) []byte {
 }
 
 // writeBuildStatus writes this node's build status to system_distributed.view_build_status. The status is "" for a dropped
-// view.
-func (vb *viewBuilder) writeBuildStatus(ctx context.Context, key []byte, status string) {
+// view. at is the timestamp of the write.
+func (vb *viewBuilder) writeBuildStatus(ctx context.Context, key []byte, status string, at int64) {
 	to := vb.Schema().Table("system_distributed", "view_build_status")
 	var b request.Builder
 	b.Reset(to, key, vb.opts.Partitioner.Token(key))
 	b.Row([][]byte{vb.self.ID[:]})
-	if at := vb.clock.Timestamp(); status == "" {
+	if status == "" {
 		b.DeleteRow(row.Deletion{Timestamp: at, Local: at / 1e6})
 	} else {
 		b.Liveness(row.Liveness{Timestamp: at, Expiry: row.NoLocal})

@@ -62,8 +62,8 @@ const (
 )
 
 func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
-	commit, viewed, err := e.apply(ms, kind, viewCheck{refuse: true})
-	if viewed {
+	commit, hasViews, err := e.apply(ms, kind, viewCheck{refuse: true})
+	if hasViews {
 		return e.applyWithViews(ms, kind)
 	}
 	return commit, err
@@ -76,6 +76,14 @@ type viewCheck struct {
 	// seen[i] is the table state from which the view updates of ms[i] were derived, nil for a table without views. The
 	// derived updates follow in ms.
 	seen []*table.State
+}
+
+// viewed returns v if its table has views, else nil.
+func viewed(v *table.State) *table.State {
+	if len(v.Layout.Table.Views) == 0 {
+		return nil
+	}
+	return v
 }
 
 // apply writes ms as one record. If a table's state is not what views expects, nothing is written and changed is true.
@@ -104,12 +112,12 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 			return Commit{}, false, errors.New("a counter mutation must go through ApplyCounter")
 		}
 		st := stores.At(ms[i].Table.ID)
-		if st == nil {
+		if st == nil || !st.Serves(ms[i].Table) {
 			return Commit{}, false, unknownTable(ms[i].Table)
 		}
 		if views.refuse || i < len(views.seen) {
 			v := st.Current()
-			if len(v.Layout.Table.Views) > 0 && (views.refuse || views.seen[i] != v) {
+			if views.refuse && len(v.Layout.Table.Views) > 0 || !views.refuse && views.seen[i] != viewed(v) {
 				return Commit{}, true, nil
 			}
 		}

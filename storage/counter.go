@@ -31,7 +31,7 @@ func (e *Engine) ApplyCounter(ms []request.Mutation, host schema.UUID, clockMicr
 		if !ms[i].Counter {
 			continue
 		}
-		st := e.tables.Get(ms[i].Table.ID)
+		st := e.tables.Serving(ms[i].Table)
 		if st == nil {
 			return nil, Commit{}, unknownTable(ms[i].Table)
 		}

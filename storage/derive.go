@@ -46,7 +46,7 @@ func (d *deriver) derive(ms []request.Mutation) error {
 		if d.seen[i] != nil {
 			continue // handled with an earlier mutation of the same partition
 		}
-		st := d.tables.Get(ms[i].Table.ID)
+		st := d.tables.Serving(ms[i].Table)
 		if st == nil {
 			return unknownTable(ms[i].Table)
 		}

@@ -107,7 +107,9 @@ func (r *interrupted) pausedBuild(kind vfs.Op, part string) (resume func()) {
 	<-reached
 	return func() {
 		close(goOn)
-		errorsOf(r.t, <-done)
+		if err := <-done; !errors.Is(err, ErrUnknownTable) { // the drop of an index ends its build
+			errorsOf(r.t, err)
+		}
 	}
 }
 

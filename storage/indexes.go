@@ -30,8 +30,8 @@ func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string)
 }
 
 // fillIndex implements BuildIndex. With again it also fills an index that is built.
-func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, again bool) error {
-	st := e.tables.Get(table)
+func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, again bool) error {
+	st := e.tables.Get(id)
 	if st == nil {
 		return ErrUnknownTable
 	}
@@ -55,6 +55,9 @@ func (e *Engine) fillIndex(ctx context.Context, table schema.UUID, name string, 
 	defer it.Close()
 	var encoded []byte
 	for it.NextPartition() {
+		if entries := table.StoreOf(x); entries != nil && entries.Gone() { // nothing would flush its memtable
+			return fmt.Errorf("index %s of table %s: %w", name, t.Name, ErrUnknownTable)
+		}
 		e.tables.AsWrite(func() {
 			x.AddPartition(it.Token(), it.Key())
 			if s := it.Static(); s != nil {
@@ -118,7 +121,9 @@ func (e *Engine) buildIndexes() {
 			var err error
 			for _, x := range st.Current().Indexes {
 				if !x.Built() && err == nil {
-					err = e.BuildIndex(e.bg.Context(), id, x.Definition.Name)
+					if err = e.BuildIndex(e.bg.Context(), id, x.Definition.Name); errors.Is(err, ErrUnknownTable) { // it was dropped
+						err = nil
+					}
 					e.bg.Report(err, "build of index "+x.Definition.Name)
 				}
 			}

@@ -43,6 +43,9 @@ func (e *Engine) Tables() []*schema.Table {
 	return out
 }
 
+// Serves reports whether the engine takes requests for a table. It does not once the table is dropped.
+func (e *Engine) Serves(t *schema.Table) bool { return e.tables.Serving(t) != nil }
+
 // Holds reports whether a table has any data, including tombstones.
 func (e *Engine) Holds(table schema.UUID) bool {
 	st := e.tables.Get(table)

@@ -3,13 +3,17 @@ package storage
 import (
 	"errors"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/transfer"
@@ -173,4 +177,59 @@ func TestSnapshotWithOldTimesAfterKill(t *testing.T) {
 		r.reopen()
 		r.has("restored", wasThen)
 	}
+}
+
+// TestLateRequestMeetsOtherTable sends requests that were planned for a dropped table to another one with its id.
+func TestLateRequestMeetsOtherTable(t *testing.T) {
+	was := kvTable("a")
+	is := newTable("a", col{"p", schema.PartitionKey, types.TInt, false}, col{"v", schema.Regular, types.TBlob, false})
+	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem()}, is)
+	_, written := e.Apply([]request.Mutation{kv(was, 1, 1, 1, 1)})
+	_, read := e.Read(t.Context(), everythingOf(was))
+	if !errors.Is(written, ErrUnknownTable) || !errors.Is(read, ErrUnknownTable) {
+		t.Errorf("the write ends with %v, and the read with %v", written, read)
+	}
+	errorsOf(t, e.Close())
+}
+
+// TestWriteMeetsDropOfView drops the only view of a table after a write has derived its rows for it.
+func TestWriteMeetsDropOfView(t *testing.T) {
+	base := kvTable("b")
+	base.Views = []*schema.Table{viewOf(base, "by_v", 3, "v", "p", "c")}
+	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem()}, base, base.Views[0])
+	e.SetViewRouter(func(_ token.Token, changes []request.Mutation) ([]request.Mutation, func()) {
+		e.SetSchema(snapshotOf(kvTable("b")))
+		return changes, nil
+	})
+	mustApply(t, e, kv(base, 1, 1, 1, 1))
+	errorsOf(t, e.Close())
+}
+
+// spelledFS shows the folder of the keyspace ks as KS, like a disk that ignores case and has had that keyspace before.
+type spelledFS struct{ vfs.FS }
+
+func asStored(name string) string { return strings.Replace(name, "/d/KS", "/d/ks", 1) }
+
+func (s spelledFS) Stat(name string) (vfs.Info, error) { return s.FS.Stat(asStored(name)) }
+func (s spelledFS) Open(name string) (vfs.File, error) { return s.FS.Open(asStored(name)) }
+
+func (s spelledFS) List(dir string) ([]string, error) {
+	names, err := s.FS.List(asStored(dir))
+	if i := slices.Index(names, "ks"); i >= 0 {
+		names[i] = "KS"
+	}
+	return names, err
+}
+
+func TestSnapshotsAreNamedBySchema(t *testing.T) {
+	live, dropped := kvTable("a"), kvTable("b")
+	e, _ := openAt(t, Options{FS: spelledFS{vfs.NewMem()}}, schemaAt(1, live, dropped))
+	o := snapshotOptions()
+	o.CQL = func(t *schema.Table) string { return "CREATE TABLE IF NOT EXISTS ks." + t.Name + " (" }
+	errorsOf(t, e.Snapshots().Take(t.Context(), "s", o, live.ID, dropped.ID))
+	e.SetSchema(schemaAt(2, live))
+	if all, err := e.Snapshots().List(); err != nil || len(all) != 2 || all[0].Keyspace != "ks" || all[1].Keyspace != "ks" {
+		t.Errorf("%+v, %v", all, err)
+	}
+	errorsOf(t, e.Close())
 }

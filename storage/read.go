@@ -10,7 +10,7 @@ import (
 
 // Read returns the stored data that r asks for. See reading.Reader.Read.
 func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error) {
-	if st := e.tables.Get(r.Table.ID); st != nil {
+	if st := e.tables.Serving(r.Table); st != nil {
 		return e.reader.Read(ctx, r, st)
 	}
 	return nil, unknownTable(r.Table)
@@ -18,7 +18,7 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 
 // Answer appends the stored data that r asks for to dst, for a coordinator. See reading.Reader.Answer.
 func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byte, error) {
-	if st := e.tables.Get(r.Table.ID); st != nil {
+	if st := e.tables.Serving(r.Table); st != nil {
 		return e.reader.Answer(ctx, dst, r, st)
 	}
 	return dst, unknownTable(r.Table)
@@ -26,7 +26,7 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 
 // Split returns how to read the range of r in pieces, or nil if that does not pay.
 func (e *Engine) Split(r *request.Read) *request.Split {
-	if st := e.tables.Get(r.Table.ID); st != nil {
+	if st := e.tables.Serving(r.Table); st != nil {
 		return e.reader.Split(r, st)
 	}
 	return nil

@@ -50,9 +50,11 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 		defer e.lockBases(ms)()
 		// It goes again if the table was truncated, or a view created or dropped. It may also have been a flush, which is harmless.
 		for again := true; again; {
+			stores := e.tables.All()
 			d = deriver{viewHost: e.views, now: e.opts.now().Unix(), local: e.opts.latest().Unix(), seen: make([]*table.State, len(ms))}
-			if err = d.derive(ms); err != nil {
-				return
+			if err = d.derive(ms); err != nil { // a large update is written in parts, which can meet the drop of their view
+				again = errors.Is(err, ErrUnknownTable) && e.tables.All() != stores
+				continue
 			}
 			commit, again, err = e.apply(append(slices.Clip(ms), d.out...), decidedWrite, viewCheck{seen: d.seen})
 		}
@@ -112,6 +114,9 @@ func (e *Engine) lockBases(ms []request.Mutation) (unlock func()) {
 func (e *Engine) steady(st *table.Store, f func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
+	if !e.taking.Load() {
+		return e.notTaking()
+	}
 	if len(st.Schema().Views) > 0 {
 		for i := range e.bases {
 			e.bases[i].Lock()

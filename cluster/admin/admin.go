@@ -263,12 +263,9 @@ func (s *Server) Call(ctx context.Context, verb *Spec, arguments any) error {
 	return err
 }
 
-// call carries out a verb for a caller, whose context ends when it leaves.
-func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) {
-	switch {
-	case v.traits&detached != 0:
-		return v.call(s.base, body)
-	case v.traits&lasting != 0:
+// inTime carries out a verb, within verbTime unless it is declared to take longer.
+func (v Handler) inTime(ctx context.Context, body []byte) (any, error) {
+	if v.traits&(detached|lasting) != 0 {
 		return v.call(ctx, body)
 	}
 	ctx, cancel := context.WithTimeout(ctx, verbTime)

@@ -36,8 +36,8 @@ var (
 	SnapshotSSTablesVerb = query("snapshotsstables", 0, snapshotSSTables)
 	HoldSnapshotVerb     = query("holdsnapshot", 0, holdSnapshot)
 	HoldTransactionsVerb = command("holdtransactions", lasting, holdTransactions)
-	CreateMissingVerb    = command("createmissing", lasting, createMissing)
-	RestoreVerb          = query("restore", logged|lasting, restore)
+	CreateMissingVerb    = command("createmissing", lasting|undrained, createMissing)
+	RestoreVerb          = query("restore", logged|lasting|undrained, restore)
 )
 
 // Layout is the cluster at one epoch, and the share of the node that answers.

@@ -37,10 +37,10 @@ type Compactor interface {
 
 // The verbs of a Compactor.
 var (
-	CompactVerb                 = command("compact", detached, compact)
-	ScrubVerb                   = command("scrub", detached, rewrite("scrub"))
-	UpgradeSSTablesVerb         = command("upgradesstables", detached, rewrite("upgradesstables"))
-	GarbageCollectVerb          = command("garbagecollect", detached, rewrite("garbagecollect"))
+	CompactVerb                 = command("compact", detached|undrained, compact)
+	ScrubVerb                   = command("scrub", detached|undrained, rewrite("scrub"))
+	UpgradeSSTablesVerb         = command("upgradesstables", detached|undrained, rewrite("upgradesstables"))
+	GarbageCollectVerb          = command("garbagecollect", detached|undrained, rewrite("garbagecollect"))
 	CompactionStatsVerb         = query("compactionstats", harmless, compactionStats)
 	CompactionHistoryVerb       = query("compactionhistory", harmless, compactionHistory)
 	GetCompactionThroughputVerb = query("getcompactionthroughput", harmless, getThroughput)
@@ -52,9 +52,9 @@ var (
 	GetConcurrentCompactorsVerb = query("getconcurrentcompactors", harmless, getCompactors)
 	SetConcurrentCompactorsVerb = command("setconcurrentcompactors", 0, setCompactors)
 	GetCompactionThresholdVerb  = query("getcompactionthreshold", harmless, compactionThresholds)
-	CleanupVerb                 = command("cleanup", detached, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
-	ForceCompactVerb            = command("forcecompact", detached, forceCompact)
-	RecompressSSTablesVerb      = command("recompress_sstables", detached, rewrite("recompress_sstables"))
+	CleanupVerb                 = command("cleanup", detached|undrained, cleanup).offered("Triggers the immediate cleanup of keys no longer belonging to a node. By default, clean all keyspaces")
+	ForceCompactVerb            = command("forcecompact", detached|undrained, forceCompact)
+	RecompressSSTablesVerb      = command("recompress_sstables", detached|undrained, rewrite("recompress_sstables"))
 )
 
 // StopArguments are the arguments of stop.

@@ -37,13 +37,13 @@ var (
 	InvalidateKeyCacheVerb     = command("invalidatekeycache", 0, invalidate(KeyCache)).offered("Invalidate the key cache")
 	InvalidateRowCacheVerb     = command("invalidaterowcache", 0, invalidate(RowCache)).offered("Invalidate the row cache")
 	SetCompactionThresholdVerb = command("setcompactionthreshold", 0, setThresholds)
-	RebuildIndexVerb           = command("rebuild_index", detached, rebuildIndex)
+	RebuildIndexVerb           = command("rebuild_index", detached|undrained, rebuildIndex)
 	CheckTablesVerb            = query("checktables", 0, checkTables)
 	DataPathsVerb              = query("datapaths", harmless, dataPaths)
 	RangeKeySampleVerb         = query("rangekeysample", 0, keySample)
 	ViewBuildStatusVerb        = query("viewbuildstatus", harmless, viewBuildStatus)
-	ReplayBatchLogVerb         = command("replaybatchlog", 0, replayBatches).offered("Replay the logged batches whose coordinators have not finished them")
-	ImportVerb                 = query("import", logged|detached, importTables)
+	ReplayBatchLogVerb         = command("replaybatchlog", undrained, replayBatches).offered("Replay the logged batches whose coordinators have not finished them")
+	ImportVerb                 = query("import", logged|detached|undrained, importTables)
 )
 
 // ThresholdArguments are those of setcompactionthreshold.
@@ -206,12 +206,14 @@ type ImportArguments struct {
 	Import
 }
 
+func (a ImportArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
+
 func importTables(ctx context.Context, n Maintainer, a ImportArguments) (ImportResult, error) {
 	var t *schema.Table
 	if ks := n.Schema().Keyspaces.At(a.Keyspace); ks != nil {
 		t = ks.Tables.At(a.Table)
 	}
-	if t == nil {
+	if t == nil || t.Virtual {
 		return ImportResult{}, Argument(unknownTable, a.Keyspace, a.Table)
 	}
 	if len(a.Directories) == 0 && !a.Refresh {

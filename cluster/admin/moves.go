@@ -29,16 +29,16 @@ type Mover interface {
 
 // The verbs of a Mover.
 var (
-	JoinVerb                = command("join", detached, join)
-	ResumeBootstrapVerb     = query("resumebootstrap", logged|lasting, resumeBootstrap)
-	MoveVerb                = command("move", detached, move)
-	CancelMoveVerb          = command("cancelmove", lasting, cancelMove)
-	RebuildVerb             = command("rebuild", detached, rebuild)
+	JoinVerb                = command("join", detached|reachable, join)
+	ResumeBootstrapVerb     = query("resumebootstrap", logged|lasting|reachable, resumeBootstrap)
+	MoveVerb                = command("move", detached|reachable, move)
+	CancelMoveVerb          = command("cancelmove", lasting|reachable, cancelMove)
+	RebuildVerb             = command("rebuild", detached|reachable, rebuild)
 	GetStreamThroughputVerb = query("getstreamthroughput", harmless, getStreamThroughput)
 	SetStreamThroughputVerb = command("setstreamthroughput", 0, setStreamThroughput)
-	DecommissionVerb        = command("decommission", detached, decommission)
+	DecommissionVerb        = command("decommission", detached|reachable, decommission)
 	RemoveNodeVerb          = query("removenode", logged|detached, removeNode)
-	AssassinateVerb         = command("assassinate", detached, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")
+	AssassinateVerb         = command("assassinate", detached|reachable, assassinate).offered("Forcefully remove a dead node without re-replicating any data. Use as a last resort if you cannot removenode")
 )
 
 // DecommissionArguments are the arguments of decommission.
@@ -61,10 +61,14 @@ type Removal struct {
 }
 
 func removeNode(ctx context.Context, n Mover, a RemoveArguments) (Removal, error) {
-	switch a.Node {
-	case "status":
+	if a.Node == "status" {
 		return Removal{n.Removal()}, nil
-	case "force":
+	}
+	return whileAble(ctx, n, "removenode", reachable, func(ctx context.Context) (Removal, error) { return remove(ctx, n, a) })
+}
+
+func remove(ctx context.Context, n Mover, a RemoveArguments) (Removal, error) {
+	if a.Node == "force" {
 		return Removal{n.Removal()}, n.ForceRemoval(ctx)
 	}
 	return Removal{}, n.RemoveNode(ctx, a.Node)

@@ -73,6 +73,9 @@ func (a *TableArguments) one(s *schema.Snapshot) (*schema.Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(tables) == 0 || a.Keyspace == "" { // a virtual table has no files
+		return nil, Failed(unknownTable, a.Keyspace, a.Table)
+	}
 	return tables[0], nil
 }
 

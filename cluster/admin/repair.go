@@ -27,7 +27,7 @@ type Repairer interface {
 // The verbs of a Repairer.
 var (
 	RepairSummaryVerb    = query("repairsummary", harmless, repairSummary)
-	RepairVerb           = query("repair", logged, repair)
+	RepairVerb           = query("repair", logged|reachable, repair)
 	RepairProgressVerb   = query("repairprogress", harmless|lasting, repairProgress)
 	RepairsVerb          = query("repairs", harmless, listRepairs)
 	CancelRepairVerb     = command("cancelrepair", 0, cancelRepair)

@@ -28,7 +28,7 @@ type Switches interface {
 // The verbs of a Switches.
 var (
 	StatusGossipVerb     = query("statusgossip", harmless, gossipRunning)
-	EnableGossipVerb     = command("enablegossip", 0, switchGossip(true)).offered("Reenable gossip")
+	EnableGossipVerb     = command("enablegossip", undrained, switchGossip(true)).offered("Reenable gossip")
 	DisableGossipVerb    = command("disablegossip", 0, switchGossip(false)).offered("Disable gossip (effectively marking the node down)")
 	StatusBinaryVerb     = query("statusbinary", harmless, nativeRunning)
 	EnableBinaryVerb     = command("enablebinary", lasting, enableNative).offered("Reenable native transport (binary protocol)")

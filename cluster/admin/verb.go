@@ -15,10 +15,12 @@ type traits uint8
 
 const (
 	// harmless verbs tell of the node, show no rows or keys, and change nothing. All others need a login.
-	harmless traits = 1 << iota
-	logged          // each call is logged, because it changes something
-	detached        // a call goes on after its caller has left
-	lasting         // a call may take as long as its caller waits; others that are not detached end after verbTime
+	harmless  traits = 1 << iota
+	logged           // each call is logged, because it changes something
+	detached         // a call goes on after its caller has left
+	lasting          // a call may take as long as its caller waits; others that are not detached end after verbTime
+	undrained        // a drained node refuses the verb, and a drain ends it
+	reachable        // the same, and the verb is refused without gossip, because it needs other nodes to see this one
 )
 
 // Spec is the part of a Verb that does not depend on its types.
@@ -32,6 +34,9 @@ type Spec struct {
 	// onNode returns the handler for a node. It is nil for a verb that is answered above the node.
 	onNode func(node any) Handler
 }
+
+// Harmless reports whether the verb only tells of the node.
+func (s *Spec) Harmless() bool { return s.traits&harmless != 0 }
 
 // Verb takes arguments of type A and answers with an R.
 type Verb[A, R any] struct{ *Spec }
@@ -54,7 +59,7 @@ func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R,
 	v.onNode = func(node any) Handler {
 		return v.By(func(ctx context.Context, a A) (r R, err error) {
 			if n, ok := node.(N); ok {
-				return f(ctx, n, a)
+				return pastDrops(node, a, func() (R, error) { return f(ctx, n, a) })
 			}
 			return r, Unsupported("this node is no %v", reflect.TypeFor[N]())
 		})

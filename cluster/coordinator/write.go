@@ -266,7 +266,7 @@ func (w *writing) awaited() bool {
 // end records a replica's result. With a nil node it records that all replicas were asked.
 func (w *writing) end(n *ring.Node, err error) {
 	silent := isSilent(err)
-	hinted := silent && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch // ANY is not met by late hints for a logged batch
+	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch // ANY is not met by late hints for a logged batch
 	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
 	w.mu.Lock()
 	w.left--
@@ -295,6 +295,13 @@ func (w *writing) end(n *ring.Node, err error) {
 	out := w.outcome(status, n, err)
 	w.mu.Unlock()
 	done(out)
+}
+
+// hintsRefusal reports whether a replica that has refused the write gets a hint, which meets ANY. A node keeps no hints
+// for itself, and a dropped table would never take one. Source: StorageProxy.mutate.
+func (w *writing) hintsRefusal(n *ring.Node, err error) bool {
+	return err != nil && w.acks.Consistency == cql.Any && !w.decided && !w.c.isSelf(n) &&
+		messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema
 }
 
 // outcome returns the result for the client.

@@ -104,6 +104,11 @@ type Index struct {
 	Analysis *Analysis
 }
 
+// SameEntries reports whether the entries of one classic index of a table serve for another.
+func (x *Index) SameEntries(other *Index) bool {
+	return x.Name == other.Name && x.Kind == other.Kind && x.Target == other.Target && x.Column.ID == other.Column.ID
+}
+
 // Table is a table, possibly virtual. It is immutable; each change creates a new one.
 type Table struct {
 	Keyspace, Name string

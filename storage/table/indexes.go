@@ -20,7 +20,7 @@ func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*in
 		}
 		var x *index.Index
 		for _, o := range old {
-			if d := o.Definition; d.Name == def.Name && d.Target == def.Target && d.Column.ID == def.Column.ID && d.Kind == def.Kind {
+			if o.Definition.SameEntries(def) {
 				x = o
 			}
 		}

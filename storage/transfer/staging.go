@@ -53,11 +53,14 @@ func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
 
 // Begin begins or continues the attempt. It returns the files received so far, or that they were imported.
 func (s *Staging) Begin(ctx context.Context) (files []string, imported bool, err error) {
-	end, err := s.turn(ctx)
-	if err != nil {
-		return nil, false, err
-	}
-	defer end()
+	err = s.inTurn(ctx, func() (err error) {
+		files, imported, err = s.begin()
+		return err
+	})
+	return files, imported, err
+}
+
+func (s *Staging) begin() (files []string, imported bool, err error) {
 	fsys, job := s.service.root.FS, path.Dir(s.dir)
 	marked := s.has(s.dir + importedMark)
 	if marked && s.service.holds(s.store.ID) || s.has(s.dir+noneMark) {
@@ -78,30 +81,32 @@ func (s *Staging) Begin(ctx context.Context) (files []string, imported bool, err
 // ErrDiscarded says that the files of an attempt are gone.
 var ErrDiscarded = errors.New("the table was truncated, dropped or restored by somebody else meanwhile")
 
-// turn waits until no other import works on the table. The caller must call end.
-func (s *Staging) turn(ctx context.Context) (end func(), err error) {
-	next, err := s.service.imports.Take(ctx, s.store.ID)
+// inTurn runs a step while no other import works on the table.
+func (s *Staging) inTurn(ctx context.Context, step func() error) error {
+	end, err := s.service.imports.Take(ctx, s.store.ID)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return func() {
-		s.tidy()
-		next()
-	}, nil
+	defer end()
+	return s.unlessDropped(step())
 }
 
-// tidy removes what the restore has written after the drop of its table.
-func (s *Staging) tidy() {
-	if tr := s.service; s.store.Gone() && tr.tables.Get(s.store.ID) == nil {
+// unlessDropped passes on the result of a step. If the table was dropped meanwhile, it removes what the step has written.
+func (s *Staging) unlessDropped(err error) error {
+	tr := s.service
+	if tr.tables.Get(s.store.ID) == s.store {
+		return err
+	}
+	if tr.tables.Get(s.store.ID) == nil { // else a table with the same id may have the folder
 		tr.Abandon(s.store)
 		tr.root.RemoveDropped(s.store.Dir)
 	}
+	return ErrDiscarded
 }
 
 // Put stores a file of the given size durably. After an error the file is not there.
 func (s *Staging) Put(name string, size int64, r io.Reader) error {
-	defer s.tidy()
-	if err := s.put(name, size, r); !errors.Is(err, fs.ErrNotExist) {
+	if err := s.unlessDropped(s.put(name, size, r)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return ErrDiscarded
@@ -132,11 +137,10 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 // Import verifies the SSTables, makes them live, and calls then. It can be repeated after an error or a crash. If an
 // SSTable is damaged, all files are dropped, so that the next attempt receives them again.
 func (s *Staging) Import(ctx context.Context, then func() error) error {
-	end, err := s.turn(ctx)
-	if err != nil {
-		return err
-	}
-	defer end()
+	return s.inTurn(ctx, func() error { return s.importAll(ctx, then) })
+}
+
+func (s *Staging) importAll(ctx context.Context, then func() error) error {
 	fsys := s.service.root.FS
 	if !s.has(s.dir) {
 		return ErrDiscarded
@@ -161,13 +165,5 @@ func (s *Staging) Import(ctx context.Context, then func() error) error {
 
 // End removes what this job and all abandoned ones have left for the table.
 func (s *Staging) End(ctx context.Context) error {
-	end, err := s.turn(ctx)
-	if err != nil {
-		return err
-	}
-	defer end()
-	if err := vfs.RemoveAll(s.service.root.FS, path.Dir(path.Dir(s.dir))); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
+	return s.inTurn(ctx, func() error { return vfs.RemoveAll(s.service.root.FS, path.Dir(path.Dir(s.dir))) })
 }

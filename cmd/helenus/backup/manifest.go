@@ -12,6 +12,7 @@
 package backup
 
 import (
+	"sync"
 	"bytes"
 	"cmp"
 	"context"
@@ -211,5 +212,8 @@ func decodeSchema(encoded [][]byte) (s *schema.Snapshot, err error) {
 			return nil, fmt.Errorf("schema: %w", err)
 		}
 	}
-	return schema.Restore(schema.NewSnapshot(system.Keyspaces()...), changes, 0)
+	return schema.Restore(systemSchema(), changes, 0)
 }
+
+// systemSchema returns the schema of a new node.
+var systemSchema = sync.OnceValue(func() *schema.Snapshot { return schema.NewSnapshot(system.Keyspaces()...) })

@@ -1,8 +1,12 @@
-// Package sweep tests what a bad disk does to each kind of file, on assembled nodes in one process. It has only tests.
+// Package sweep tests assembled nodes in one process: what a bad disk does to each kind of file, and what happens when two
+// things are done at once. It has only tests.
 //
 // A rig is a single node or a ring of three, with its files in memory. The scenes of the workload make its nodes write
 // each kind of file, and a model judges their answers. kinds lists the kinds of files; a file that is not in the list
-// fails the test during which a node creates it. HELENUS_SWEEP=all runs the whole of each sweep, and not a sample.
+// fails the test during which a node creates it.
+//
+// TestPairs overlaps each two operations, TestSchemaHistories lets a node skip changes of the schema, and TestVerbsInStates
+// calls each verb in each state of a node. HELENUS_SWEEP=all runs the whole of each sweep, and not a sample.
 package sweep
 
 import (

@@ -47,6 +47,8 @@ var kinds = []kind{
 	{name: "snapshot-sstable", pattern: "snapshots/*/n?-*"},
 	{name: "damaged", pattern: "damaged/*", ring: true, scene: loss},
 	{name: "backup", pattern: "backups/*", scene: folders},
+	{name: "staged", pattern: "staging/*/*/*", beyond: "a restore verifies it, and sends it again"},
+	{name: "staging-mark", pattern: "staging/*/*", beyond: "it is empty, and a restore without it only sends a table again"},
 	{name: "Data", pattern: "*-Data.db"},
 	{name: "Index", pattern: "*-Index.db"},
 	{name: "Summary", pattern: "*-Summary.db"},

@@ -58,6 +58,8 @@ type node struct {
 	// wrote has the names of the kinds of files that the node has created.
 	wrote sync.Map
 	log   logBuffer
+	// failWrites names a keyspace whose writes the node refuses from its next start.
+	failWrites string
 
 	// The rest belongs to one run. run is nil while the node is down.
 	run    *instance.Instance
@@ -116,7 +118,7 @@ func (r *rig) must(err error) {
 // await tries something until it succeeds, and ends the test if it does not.
 func (r *rig) await(what string, try func() error) {
 	r.t.Helper()
-	pause := 10 * time.Millisecond
+	pause := 2 * time.Millisecond
 	for end := time.Now().Add(patience); ; pause = min(2*pause, time.Second/2) {
 		err := try()
 		if err == nil {
@@ -192,7 +194,7 @@ func (n *node) start() error {
 	}
 	n.peers = cable.New()
 	options := &instance.Options{
-		NewCluster: true, Listen: n.listen, Dial: n.dial, AdminGiven: true,
+		NewCluster: true, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
 		FS: &vfs.Faulty{FS: n.disk, Hook: n.before},
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -248,7 +250,7 @@ func (n *node) stop() error {
 	if n.run == nil {
 		return nil
 	}
-	n.hangUp()
+	hangUp(&n.conn)
 	run := n.run
 	n.run = nil
 	return errors.Join(run.Finish(), run.Close())
@@ -259,17 +261,22 @@ func (n *node) kill() {
 	if n.run == nil {
 		return
 	}
-	n.hangUp()
 	n.peers.Cut()
-	left := n.disk.KillClone()
+	n.abandon(n.disk.KillClone())
+}
+
+// abandon ends a running node, and gives it the files that an earlier kill would have left.
+func (n *node) abandon(left *vfs.Mem) {
+	hangUp(&n.conn)
+	n.peers.Cut()
 	_ = n.run.Kill() // a killed process reports nothing
 	n.run, n.disk = nil, left
 }
 
-func (n *node) hangUp() {
-	if n.conn != nil {
-		n.conn.Close()
-		n.conn = nil
+func hangUp(conn **client.Conn) {
+	if *conn != nil {
+		(*conn).Close()
+		*conn = nil
 	}
 }
 
@@ -277,21 +284,26 @@ func (n *node) hangUp() {
 var errNotSent = errors.New("the statement was not sent")
 
 // query runs a statement with this node as its coordinator.
-func (n *node) query(level cql.Consistency, text string) (result client.Result, err error) {
+func (n *node) query(level cql.Consistency, text string) (client.Result, error) {
+	return n.queryOn(&n.conn, level, text)
+}
+
+// queryOn is query on another connection, which it opens if that is nil.
+func (n *node) queryOn(conn **client.Conn, level cql.Consistency, text string) (result client.Result, err error) {
 	if n.run == nil {
 		return result, fmt.Errorf("%w: %s is down", errNotSent, n)
 	}
-	if n.conn == nil {
-		if n.conn, err = client.Dial(context.Background(), n.native.Load().String(), client.Options{Timeout: 2 * patience}); err != nil {
+	if *conn == nil {
+		if *conn, err = client.Dial(context.Background(), n.native.Load().String(), client.Options{Timeout: 2 * patience}); err != nil {
 			return result, fmt.Errorf("%w: %w", errNotSent, err)
 		}
 	}
 	q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: level}}
-	if result, err = n.conn.Do(wire.OpQuery, q.Append(nil, n.conn.Version())); err == nil {
+	if result, err = (*conn).Do(wire.OpQuery, q.Append(nil, (*conn).Version())); err == nil {
 		return result, nil
 	}
 	if _, answered := errors.AsType[*cql.Error](err); !answered {
-		n.hangUp()
+		hangUp(conn)
 	}
 	return result, fmt.Errorf("%s, %.80s at %v: %w", n, text, level, err)
 }

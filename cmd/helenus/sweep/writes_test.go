@@ -80,6 +80,7 @@ func TestFailingWrites(t *testing.T) {
 func (r *rig) countOperations() map[site]int {
 	var mu sync.Mutex
 	counts, steps := map[site]int{}, r.steps()
+	r.nodes[0].publishChanges()
 	for i, s := range steps {
 		r.nodes[0].setHook(func(op vfs.Op, name string) error {
 			if k := kindOf(name); k != nil && slices.Contains(changing, op) {
@@ -149,6 +150,7 @@ func (r *rig) suffer(f failure) (met bool) {
 	case "schedule":
 		r.must(tool("resumeautorepair")(r))
 	}
+	n.publishChanges()
 	var seen atomic.Int64
 	over := make(chan struct{})
 	n.setHook(func(op vfs.Op, name string) error {
@@ -178,6 +180,7 @@ func (r *rig) suffer(f failure) (met bool) {
 // runBesideFault runs a step without waiting for any node, because the first may have left service.
 func (r *rig) runBesideFault(s step) error {
 	first, last := r.nodes[0], r.nodes[len(r.nodes)-1]
+	defer first.publishChanges()
 	switch {
 	case s.name == "truncate":
 		return r.truncateOrKeep("emptied")
@@ -187,6 +190,16 @@ func (r *rig) runBesideFault(s step) error {
 		return errors.Join(last.stop(), r.put(first, cql.Quorum, "hinted", 2), tool("listpendinghints")(r)) // which writes the hints
 	}
 	return s.run(r)
+}
+
+// publishChanges writes the captured changes to their files now. A timer would do that during whichever step comes next.
+func (n *node) publishChanges() {
+	if n.run == nil {
+		return
+	}
+	if changes, err := n.run.Node.Changes(); err == nil {
+		_ = changes.Flush() // it may meet the fault, and the timer then tries again
+	}
 }
 
 func isClosed(c <-chan struct{}) bool {
