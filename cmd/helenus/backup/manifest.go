@@ -12,7 +12,6 @@
 package backup
 
 import (
-	"sync"
 	"bytes"
 	"cmp"
 	"context"
@@ -24,6 +23,7 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
