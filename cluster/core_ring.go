@@ -61,12 +61,16 @@ func (n *core) hostAt(a netip.AddrPort) (host [16]byte) {
 
 // distance says how far away a peer is.
 func (n *core) distance(peer netip.AddrPort) messaging.Distance {
-	for _, x := range n.nodes() {
+	nodes, rack := n.nodes(), n.opts.Rack
+	if i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.Internode == n.opts.Internode }); i >= 0 {
+		rack = nodes[i].Rack // a node with a stable name may have chosen another one
+	}
+	for _, x := range nodes {
 		switch {
 		case x.Internode != peer:
 		case x.DC != n.opts.DC:
 			return messaging.Remote
-		case x.Rack != n.opts.Rack:
+		case x.Rack != rack:
 			return messaging.SameDC
 		default:
 			return messaging.SameRack

@@ -3,6 +3,7 @@ package cluster
 import (
 	crand "crypto/rand"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"net/netip"
 	"path"
@@ -38,7 +39,7 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	}
 	if p := o.Peers; p != nil {
 		m.Seeds, m.Listen, m.JoinWithoutData, m.Replace, m.StayOutside = p.Seeds, p.Listen, p.JoinWithoutData, p.Replace, p.StayOutside
-		m.StableName = p.StableName
+		m.StableName, m.StayInDefaultRack = p.StableName, p.StayInDefaultRack
 		m.Up, m.Halt = n.net.Alive, func(err error) {
 			n.expelled.Store(true)
 			if !n.disks.dying.Swap(true) {
@@ -77,6 +78,9 @@ func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	if err := n.opts.fits(s, known); err != nil {
 		return nil, err
 	}
+	if known.Rack != n.opts.Rack {
+		n.opts.Log.Warn("This node stays in its first rack", slog.String("given", n.opts.Rack), slog.String("rack", known.Rack))
+	}
 	self := *known
 	self.Internode, self.Native = n.opts.Internode, n.opts.Native
 	return &self, nil
@@ -94,7 +98,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 		return nil
 	case known.DC != o.DC:
 		return fmt.Errorf("cannot start the node in data center %s: it was in %s before", o.DC, known.DC)
-	case known.Rack != o.Rack:
+	case known.Rack != o.Rack && (o.Peers == nil || o.Peers.StableName == ""): // a node with a stable name may have chosen its rack
 		return fmt.Errorf("cannot start the node in rack %s: it was in %s before", o.Rack, known.Rack)
 	case len(known.Tokens) == 0 || s.MoveOf(known.ID) != nil: // the node gets its tokens when it enters the ring
 		return nil

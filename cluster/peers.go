@@ -40,8 +40,9 @@ type PeerOptions struct {
 	EnterLater bool
 	// Replace is the address of the dead node that this one replaces at its first start, or the zero value.
 	Replace netip.AddrPort
-	// StableName is that of metadata.Options.
-	StableName string
+	// StableName and StayInDefaultRack are those of metadata.Options.
+	StableName        string
+	StayInDefaultRack bool
 	// JoinerPatience is that of mover.Options.
 	JoinerPatience time.Duration
 	// Hints configures hinted handoff. The node fills in FS, Dir, Find and Log.

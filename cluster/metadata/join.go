@@ -52,6 +52,7 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 		s.done(fmt.Errorf("%v is of cluster %q, this node is configured for %q", seed, d.Cluster.Name, m.opts.Self.Cluster))
 		return
 	}
+	m.chooseRack(s, d.Nodes)
 	if d.has(m.disk.host) { // the answer was lost
 		m.register(s, seed, d)
 		return

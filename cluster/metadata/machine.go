@@ -61,6 +61,8 @@ type Options struct {
 	// StableName is "" or a name that only one node has at a time. A new node replaces the dead one of that name. It
 	// begins a cluster only when all seeds answer, because a silent one may have the real cluster.
 	StableName string
+	// StayInDefaultRack has a new node with a stable name join rack1, if all nodes of its data center are there.
+	StayInDefaultRack bool
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
 	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.

@@ -40,6 +40,7 @@ type Config struct {
 	AutoBootstrap             bool
 	ReplaceAddress            string // address of a dead node to replace
 	StableName                string
+	StayInDefaultRack         bool
 	AuthReplicas              int // 0 leaves system_auth alone
 	PhiConvictThreshold       float64
 	Internode                 Internode

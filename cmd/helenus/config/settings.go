@@ -77,6 +77,7 @@ var settings = slices.Concat([]setting{
 	// In Cassandra this is a system property, for starting a node that replaces a dead one.
 	text("replace_address_first_boot", func(c *Config) *string { return &c.ReplaceAddress }),
 	text("stable_name", func(c *Config) *string { return &c.StableName }),
+	truth("stay_in_default_rack", func(c *Config) *bool { return &c.StayInDefaultRack }),
 	truth("auto_bootstrap", func(c *Config) *bool { return &c.AutoBootstrap }),
 	{name: "phi_convict_threshold", set: func(c *Config, v *yaml.Node, _ bool) (err error) {
 		c.PhiConvictThreshold, err = parseNumber(v)

@@ -88,6 +88,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	if cfg.StableName != "" && len(cfg.Seeds) == 0 {
 		return nil, ConfigError{errors.New("stable_name needs the seeds of a cluster")}
 	}
+	if cfg.StayInDefaultRack && cfg.StableName == "" {
+		return nil, ConfigError{errors.New("stay_in_default_rack needs a stable_name")}
+	}
 	hints := cfg.Internode.Hints
 	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
 	switch {
@@ -161,7 +164,7 @@ func isMember(o *cluster.Options) bool {
 // listenForPeers opens the port for other nodes. own is the address that they know.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
-		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName,
+		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
 	}
