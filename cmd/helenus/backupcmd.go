@@ -105,7 +105,11 @@ func longPassword(args []string) []string {
 func backupCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.Options
+	var keep uint16
 	cmd := storeCommand("backup", "Copy a running cluster to a directory or an S3 bucket", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+		if keep > 0 && len(o.Keyspaces) > 0 {
+			return usageError{errors.New("--keep needs a backup of all keyspaces, because it removes those of any"), cmd}
+		}
 		c, err := f.connect(ctx, cmd)
 		if err != nil {
 			return err
@@ -113,15 +117,20 @@ func backupCommand() *cobra.Command {
 		bar := progressbar.New(cmd.OutOrStdout(), progressbar.Bytes)
 		defer bar.Close()
 		o.Name, o.Jobs, o.Report = cmp.Or(o.Name, time.Now().UTC().Format("20060102T150405Z")), f.jobs, &backup.Report{Out: bar}
-		if _, err = backup.Create(ctx, c, s, o); err == nil {
-			fmt.Fprintf(bar, "Backup %s is complete: %v\n", o.Name, o.Report)
+		m, err := backup.Create(ctx, c, s, o)
+		if err != nil {
+			return err
 		}
-		return err
+		if fmt.Fprintf(bar, "Backup %s is complete: %v\n", o.Name, o.Report); keep == 0 {
+			return nil
+		}
+		return backup.Prune(ctx, s, m, int(keep), o.Report)
 	})
 	f.add(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&o.Name, "name", "", "name of the backup; an incomplete one is continued (default: the time)")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces; system_auth has the roles")
+	fs.Uint16Var(&keep, "keep", 0, "afterwards remove all but this many of the cluster's backups (default: remove none)")
 	fs.BoolVar(&o.Verify, "verify", false, "read every SSTable back from the store, and replace damaged ones")
 	fs.BoolVar(&f.skipDown, "skip-down", false, "leave out nodes that are down, if every range has a replica that is up")
 	cmd.AddCommand(storeCommand("list", "List the backups of a store", listBackups), verifyBackupCommand(), removeBackupCommand())
@@ -187,13 +196,17 @@ func restoreCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.RestoreOptions
 	var name string
+	var once bool
 	cmd := storeCommand("restore", "Bring a backup into a running cluster of any size", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
 		if err := checkReplication(o.Replication); err != nil {
 			return usageError{err, cmd}
 		}
-		m, err := backup.Find(ctx, s, name)
-		if err != nil {
-			return err
+		var m *backup.Manifest
+		if !once {
+			var err error
+			if m, err = backup.Find(ctx, s, name); err != nil {
+				return err
+			}
 		}
 		c, err := f.connect(ctx, cmd)
 		if err != nil {
@@ -202,7 +215,14 @@ func restoreCommand() *cobra.Command {
 		bar := progressbar.New(cmd.OutOrStdout(), progressbar.Bytes)
 		defer bar.Close()
 		o.Jobs, o.Report = f.jobs, &backup.Report{Out: bar}
-		if err = backup.Restore(ctx, c, s, m, o); err == nil {
+		if once {
+			m, err = backup.RestoreOnce(ctx, c, s, name, o)
+		} else {
+			err = backup.Restore(ctx, c, s, m, o)
+		}
+		if err == nil && m == nil {
+			fmt.Fprintln(bar, "Nothing was changed: this cluster was restored from the store before, or has written backups there")
+		} else if err == nil {
 			fmt.Fprintf(bar, "Backup %s is restored: %v\n", m.Name, o.Report)
 		}
 		return err
@@ -211,6 +231,7 @@ func restoreCommand() *cobra.Command {
 	fs := cmd.Flags()
 	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "restore only these keyspaces; system_auth has the roles")
+	fs.BoolVar(&once, "once", false, "do nothing if this cluster was restored from the store before, or has written backups there")
 	fs.BoolVar(&o.NoRoles, "no-roles", false, "leave out roles and permissions")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in the backup)")
 	fs.BoolVar(&o.Merge, "merge", false, "allow tables that have data; the newer timestamp wins")

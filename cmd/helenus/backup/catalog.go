@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -57,8 +58,8 @@ func Find(ctx context.Context, s Store, name string) (*Manifest, error) {
 	if len(all) == 0 {
 		return nil, fmt.Errorf("%w that is complete", errNoBackup)
 	}
-	if slices.ContainsFunc(all, func(m *Manifest) bool { return m.ClusterID != all[0].ClusterID }) {
-		return nil, errors.New("the store has backups of several clusters: choose one with --name")
+	if one, err := isOneHistory(ctx, s, all); !one {
+		return nil, cmp.Or(err, errors.New("the store has backups of several clusters: choose one with --name"))
 	}
 	return all[len(all)-1], nil
 }

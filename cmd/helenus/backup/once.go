@@ -1,0 +1,86 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// restoresFolder has a record for each cluster that RestoreOnce has filled, under the id of that cluster.
+const restoresFolder = "restores"
+
+// restoreRecord says where the data of a cluster came from.
+type restoreRecord struct {
+	Backup string      `json:"backup"`
+	From   schema.UUID `json:"from_cluster_id"`
+	Done   bool        `json:"done"`
+}
+
+func restoreKey(cluster schema.UUID) string {
+	return path.Join(restoresFolder, cluster.String()+".json")
+}
+
+// recordOf returns the record of a cluster, which is empty if the store has none.
+func recordOf(ctx context.Context, s Store, cluster schema.UUID) (r restoreRecord, err error) {
+	if err = getJSON(ctx, s, restoreKey(cluster), &r); errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return r, err
+}
+
+// RestoreOnce is Restore for a job that a platform repeats. It returns nil and changes nothing if the cluster was restored
+// from the store before, or has itself written backups there. The name "" means the newest backup; an interrupted
+// restore goes on with the backup that it began with.
+func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o RestoreOptions) (*Manifest, error) {
+	id := c.layout().ClusterID
+	record, err := recordOf(ctx, s, id)
+	if err != nil || record.Done {
+		return nil, err
+	}
+	if record.Backup == "" {
+		all, _ := List(ctx, s) // Find reports a damaged backup if it matters
+		if slices.ContainsFunc(all, func(m *Manifest) bool { return m.ClusterID == id }) {
+			return nil, nil
+		}
+	} else if name == "" {
+		name = record.Backup
+	}
+	m, err := Find(ctx, s, name)
+	if err != nil {
+		return nil, err
+	}
+	record = restoreRecord{Backup: m.Name, From: m.ClusterID}
+	unwritable := putJSON(ctx, s, restoreKey(id), record)
+	if unwritable != nil {
+		o.Report.printf("Warning: the store takes no record of this restore, so the same command would restore again: %v", unwritable)
+	}
+	if err := Restore(ctx, c, s, m, o); err != nil || unwritable != nil {
+		return m, err
+	}
+	record.Done = true
+	return m, putJSON(ctx, s, restoreKey(id), record)
+}
+
+// isOneHistory reports whether each of some backups, oldest first, is of the same cluster as the one before, or of a cluster
+// that was restored from an earlier one. The last backup is then the newest state of the data. A cluster that goes on
+// beside its copy makes two histories.
+func isOneHistory(ctx context.Context, s Store, all []*Manifest) (bool, error) {
+	var seen []schema.UUID
+	for _, m := range all {
+		if len(seen) > 0 && m.ClusterID == seen[len(seen)-1] {
+			continue
+		}
+		if len(seen) > 0 {
+			record, err := recordOf(ctx, s, m.ClusterID)
+			if err != nil || slices.Contains(seen, m.ClusterID) || !slices.Contains(seen, record.From) {
+				return false, err
+			}
+		}
+		seen = append(seen, m.ClusterID)
+	}
+	return true, nil
+}
