@@ -17,7 +17,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -31,22 +30,32 @@ const (
 // numbered are nodes whose host names differ in a number, and are their stable names too.
 type numbered struct {
 	pattern, tokenFile string
-	keep, port         int
+	keep               int
+	// address returns the admin endpoint of a pod.
+	address func(i int) string
 	// from is the size of the ring before the change, or 0 if the caller does not know it.
-	from      int
+	from int
+	// noDecommission refuses to take out a member that has data.
+	noDecommission bool
+	// calm, unless 0, says that the pods are about to restart: see awaitCalm.
+	calm      time.Duration
 	isUnknown func(ctx context.Context, host string) bool
 }
 
 func shrinkCommand() *cobra.Command {
-	n := numbered{isUnknown: isUnknownHost}
+	n, port := numbered{isUnknown: isUnknownHost}, 0
+	n.address = func(i int) string { return net.JoinHostPort(n.name(i), strconv.Itoa(port)) }
 	cmd := &cobra.Command{
 		Use: "shrink PATTERN", Short: "Decommission the pods of a StatefulSet beyond a number", Args: cobra.ExactArgs(1),
-		Long: "Decommission the pods of a StatefulSet beyond a number, the last one first. It waits for those that are down.\n\n" +
+		Long: "Decommission the pods of a StatefulSet beyond a number, the last one first. It waits for those that are down.\n" +
+			"It takes none out of the ring unless the pods that stay are enough for the replicas and for the data.\n\n" +
 			"PATTERN is the host name and stable_name of the pods, with %d for their number.",
 	}
 	cmd.Flags().IntVar(&n.keep, "keep", 0, "how many pods stay")
 	cmd.Flags().IntVar(&n.from, "from", 0, "size of the ring so far; if it is at most --keep, do not wait for a ring that is down")
-	cmd.Flags().IntVar(&n.port, "admin-port", admin.DefaultPort, "port of the admin endpoints")
+	cmd.Flags().BoolVar(&n.noDecommission, "no-decommission", false, "fail if one of the other pods is a member; only take back the joins of dead ones")
+	cmd.Flags().DurationVar(&n.calm, "before-restart", 0, "then wait until a rolling restart would have stopped no second replica for this long")
+	cmd.Flags().IntVar(&port, "admin-port", admin.DefaultPort, "port of the admin endpoints")
 	cmd.Flags().StringVar(&n.tokenFile, "admin-token-file", "", "file with their token")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if n.pattern = args[0]; strings.Count(n.pattern, "%d") != 1 || n.keep < 1 {
@@ -54,35 +63,47 @@ func shrinkCommand() *cobra.Command {
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
-		return n.shrink(ctx, cmd.OutOrStdout())
+		err := n.shrink(ctx, cmd.OutOrStdout())
+		if err != nil || n.calm == 0 {
+			return err
+		}
+		return n.awaitCalm(ctx, cmd.OutOrStdout())
 	}
 	return cmd
 }
 
 func (n *numbered) name(i int) string { return strings.Replace(n.pattern, "%d", strconv.Itoa(i), 1) }
 
-func (n *numbered) call(ctx context.Context, i int, verb *admin.Spec, arguments, result any) error {
+// client returns a client for the admin port of pod i.
+func (n *numbered) client(i int) (*nodetool.Client, error) {
 	var a nodetool.Access
-	if err := a.ReadFiles(n.tokenFile, ""); err != nil {
+	err := a.ReadFiles(n.tokenFile, "")
+	return nodetool.NewClient(n.address(i), a), err
+}
+
+func (n *numbered) call(ctx context.Context, i int, verb *admin.Spec, arguments, result any) error {
+	c, err := n.client(i)
+	if err != nil {
 		return err
 	}
-	return nodetool.NewClient(net.JoinHostPort(n.name(i), strconv.Itoa(n.port)), a).Call(ctx, verb.Name, arguments, result)
+	return c.Call(ctx, verb.Name, arguments, result)
 }
 
 // shrink returns nil only when no pod that is to go is a member.
 func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	for {
-		last, err := n.lastMember(ctx)
-		if err == nil && last < n.keep {
+		v, err := n.look(ctx)
+		// An upgrade that mends a broken ring must not wait for that ring, unless it takes pods away. The name alone does
+		// not tell that: a member without a pod has no address.
+		if v.last < n.keep && (err == nil || n.from > 0 && n.from <= n.keep && n.isUnknown(ctx, n.name(n.keep))) {
 			fmt.Fprintf(out, "No pod from %s on is in the ring\n", n.name(n.keep))
 			return nil
 		}
-		if err == nil {
-			fmt.Fprintf(out, "Decommissioning %s\n", n.name(last))
-			err = n.call(ctx, last, admin.DecommissionVerb.Spec, admin.DecommissionArguments{}, nil)
-			if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindRefused { // no retry mends that
-				return fmt.Errorf("%s stays: lower the replication first. It says: %w", n.name(last), err)
-			}
+		if v.last >= n.keep {
+			err = n.takeOutLast(ctx, out, v)
+		}
+		if _, refused := errors.AsType[refusal](err); refused {
+			return err
 		}
 		if err == nil {
 			continue
@@ -94,56 +115,107 @@ func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	}
 }
 
-// lastMember returns the highest number that any of the pods that stay knows as a member, or -1. It returns an error
-// if a pod that is to go could be a member without their knowledge.
-func (n *numbered) lastMember(ctx context.Context) (int, error) {
-	last := -1
-	var doubts []error
-	for i := range n.keep {
-		known, err := n.lastKnownTo(ctx, i)
-		if last = max(last, known); err != nil {
-			doubts = append(doubts, err)
+// takeOutLast takes the member with the highest number out of the ring.
+func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) error {
+	name, m := n.name(v.last), v.pods[v.last]
+	switch {
+	case m.State == "JOINING" && !m.Up: // it owns no data, and cannot be decommissioned
+		fmt.Fprintf(out, "Taking back the join of %s, which is down\n", name)
+		return n.call(ctx, v.through, admin.RemoveNodeVerb.Spec, admin.RemoveArguments{Node: m.HostID}, nil)
+	case m.State == "JOINING":
+		return fmt.Errorf("%s is still joining", name)
+	case n.noDecommission:
+		return refusef("%s is a member of the ring, and this change has not asked for fewer than %d nodes", name, v.last+1)
+	case m.State != "LEAVING":
+		if err := n.checkFinalSize(ctx, v); err != nil {
+			return err
 		}
 	}
-	if last >= n.keep || len(doubts) < n.keep {
-		return last, nil
+	// A name server may still give the pod's former address, which another pod can have by now. The two calls share a connection.
+	c, err := n.client(v.last)
+	var info admin.Info
+	if err == nil {
+		err = c.Call(ctx, admin.InfoVerb.Name, admin.Nothing{}, &info)
 	}
-	// An upgrade that mends a broken ring must not wait for that ring, unless it takes pods away. The name alone does
-	// not tell that: a member without a pod has no address.
-	if n.from > 0 && n.from <= n.keep && n.isUnknown(ctx, n.name(n.keep)) {
-		return last, nil
+	if err != nil {
+		return err
 	}
-	return last, errors.Join(doubts...)
+	if info.ID != m.HostID {
+		return fmt.Errorf("%s leads to the node %s, not to %s", name, info.ID, m.HostID)
+	}
+	fmt.Fprintf(out, "Decommissioning %s\n", name)
+	err = c.Call(ctx, admin.DecommissionVerb.Name, admin.DecommissionArguments{}, nil)
+	if e, ok := errors.AsType[*admin.Error](err); ok && e.Kind == admin.KindRefused {
+		return refusef("%s stays. It says: %w", name, err)
+	}
+	return err
 }
 
-// lastKnownTo returns the highest number that pod i knows as a member, or -1. With an error the ring may have a higher one.
-func (n *numbered) lastKnownTo(ctx context.Context, i int) (int, error) {
+// ringView is the ring as one pod sees it.
+type ringView struct {
+	through int // the number of that pod
+	members []admin.Member
+	pods    map[int]admin.Member // by number
+	last    int                  // the highest of those numbers, or -1
+}
+
+// look asks the pods that stay, and returns the view with the highest member. It returns an error with it if none of
+// them reaches a majority, because the ring may then have members that they do not know.
+func (n *numbered) look(ctx context.Context) (*ringView, error) {
+	best := &ringView{last: -1}
+	var doubts []error
+	for i := range n.keep {
+		v, err := n.viewOf(ctx, i)
+		if err != nil {
+			doubts = append(doubts, err)
+		}
+		if v.last > best.last || v.last == best.last && err == nil {
+			best = v
+		}
+	}
+	if len(doubts) < n.keep {
+		return best, nil
+	}
+	return best, errors.Join(doubts...)
+}
+
+// viewOf returns what pod i knows. With an error the ring may have a higher member.
+func (n *numbered) viewOf(ctx context.Context, i int) (*ringView, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTime)
 	defer cancel()
+	v := &ringView{through: i, pods: map[int]admin.Member{}, last: -1}
 	var status admin.Status
 	if err := n.call(ctx, i, admin.StatusVerb.Spec, admin.KeyspaceArguments{}, &status); err != nil {
-		return -1, err
+		return v, err
 	}
-	last, isMember := -1, false
-	for _, m := range status.Members {
-		var host schema.UUID
-		if err := host.UnmarshalText([]byte(m.HostID)); err != nil {
-			return last, err
-		}
-		isMember = isMember || metadata.HasName(host, n.name(i))
-		for j := last + 1; j <= maxNumbered; j++ {
-			if metadata.HasName(host, n.name(j)) {
-				last = j
-			}
+	v.members = status.Members
+	for _, m := range v.members {
+		// While a pod replaces its dead node, both have its name. The dead one tells that a replica is missing.
+		if j := n.numberOf(m); j >= 0 && (v.pods[j].HostID == "" || v.pods[j].State == "JOINING") {
+			v.pods[j], v.last = m, max(v.last, j)
 		}
 	}
-	if !isMember {
-		return last, fmt.Errorf("no member of the ring has the stable_name %s", n.name(i))
+	if _, isMember := v.pods[i]; !isMember {
+		return v, fmt.Errorf("no member of the ring has the stable_name %s", n.name(i))
 	}
-	if up := lists.Count(status.Members, func(m admin.Member) bool { return m.Up }); up <= len(status.Members)/2 {
-		return last, fmt.Errorf("%s reaches only %d of %d members", n.name(i), up, len(status.Members))
+	if up := v.upCount(); up <= len(v.members)/2 {
+		return v, fmt.Errorf("%s reaches only %d of %d members", n.name(i), up, len(v.members))
 	}
-	return last, nil
+	return v, nil
+}
+
+// numberOf returns the number of a member's pod, or -1 if the member has none of the names.
+func (n *numbered) numberOf(m admin.Member) int {
+	var host schema.UUID
+	if host.UnmarshalText([]byte(m.HostID)) != nil {
+		return -1
+	}
+	for i := range maxNumbered + 1 {
+		if metadata.HasName(host, n.name(i)) {
+			return i
+		}
+	}
+	return -1
 }
 
 // isUnknownHost reports whether the name server says that a host does not exist.

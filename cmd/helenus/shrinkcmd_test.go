@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"path"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 )
@@ -62,8 +64,8 @@ func onePod(t *testing.T, ring string) *numbered {
 	n := &numbered{pattern: "127.0.0.%d"}
 	var status admin.Status
 	for i, state := range ring {
-		if mark := sha256.Sum256([]byte(n.name(i))); state != ' ' {
-			status.Members = append(status.Members, admin.Member{HostID: fmt.Sprintf("00000000-0000-4000-8000-%x", mark[:6]), Up: state == 'U'})
+		if state != ' ' {
+			status.Members = append(status.Members, admin.Member{HostID: hostNamed(n.name(i)), Up: state == 'U'})
 		}
 	}
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -75,6 +77,79 @@ func onePod(t *testing.T, ring string) *numbered {
 		json.NewEncoder(w).Encode(admin.Failed("the node is starting"))
 	}))
 	t.Cleanup(s.Close)
-	n.port = s.Listener.Addr().(*net.TCPAddr).Port
+	n.address = func(i int) string {
+		if i != 1 {
+			return "127.0.0.1:1" // nothing listens there
+		}
+		return s.Listener.Addr().String()
+	}
 	return n
+}
+
+// TestShrinkSteps keeps two of three pods. One server answers for all of them, and notes the verbs that change the ring.
+func TestShrinkSteps(t *testing.T) {
+	type ring struct {
+		last             admin.Member
+		replicas         string
+		free             int64
+		answers          int // the pod that the name of the last one leads to
+		noDecommission   bool
+		wantVerb, reason string
+	}
+	normal := admin.Member{State: "NORMAL", Up: true, Load: 1000}
+	for name, c := range map[string]ring{
+		"all is well":          {normal, "2", 1000, 2, false, "decommission", ""},
+		"too few nodes":        {normal, "3", 1000, 2, false, "", "lower the replication"},
+		"too little room":      {normal, "2", 500, 2, false, "", "enlarge the volumes"},
+		"not asked for":        {normal, "2", 1000, 2, true, "", "has not asked"},
+		"a stale name":         {normal, "2", 1000, 1, false, "", "canceled"},
+		"a joiner that's dead": {admin.Member{State: "JOINING"}, "3", 0, 2, true, "removenode", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := &numbered{pattern: "127.0.0.%d", keep: 2, noDecommission: c.noDecommission}
+			members := []admin.Member{normal, normal, c.last}
+			for i := range members {
+				members[i].HostID = hostNamed(n.name(i))
+			}
+			var verb atomic.Value
+			verb.Store("")
+			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				now := members[:3-min(len(verb.Load().(string)), 1)]
+				answer, known := map[string]any{
+					"status": admin.Status{Members: now}, "info": admin.Info{ID: members[c.answers].HostID},
+					"describecluster": admin.Cluster{Keyspaces: []admin.Replication{{Keyspace: "shop", Class: "SimpleStrategy", Options: map[string]string{"replication_factor": c.replicas}}}},
+					"vitals":          admin.ClusterVitals{Nodes: []admin.NodeVitals{{HostID: members[0].HostID, Vitals: &admin.Vitals{DiskFree: c.free}}}},
+				}[path.Base(r.URL.Path)]
+				if !known && r.Method == http.MethodPost {
+					verb.Store(path.Base(r.URL.Path))
+				}
+				json.NewEncoder(w).Encode(answer)
+			}))
+			defer s.Close()
+			n.address = func(int) string { return s.Listener.Addr().String() }
+			ctx, end := context.WithCancel(t.Context())
+			defer end()
+			err := n.shrink(ctx, endAtRetry(end))
+			if verb.Load() != c.wantVerb || (err == nil) != (c.reason == "") || !strings.Contains(fmt.Sprint(err), c.reason) {
+				t.Errorf("the verb %q was called, and the error is %v", verb.Load(), err)
+			}
+		})
+	}
+}
+
+// TestBeforeRestart lets the pods restart unless the controller would stop a second replica.
+func TestBeforeRestart(t *testing.T) {
+	for ring, safe := range map[string]bool{"UUU": true, "UUD": true, "DUU": false, "UUDU": false, "DUD": true} {
+		n := onePod(t, ring)
+		n.keep, n.calm = 2, time.Millisecond
+		if err := n.awaitCalm(t.Context(), io.Discard); (err == nil) != safe {
+			t.Errorf("%s: %v", ring, err)
+		}
+	}
+}
+
+// hostNamed returns the id of a node with a stable name.
+func hostNamed(name string) string {
+	mark := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("00000000-0000-4000-8000-%x", mark[:6])
 }

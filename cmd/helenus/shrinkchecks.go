@@ -1,0 +1,106 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// This file has what helenus shrink checks before it lets a StatefulSet change.
+
+// refusal is an error that another attempt would meet again.
+type refusal struct{ error }
+
+func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
+
+// checkFinalSize refuses a shrink whose last step would fail, so that it takes no node out of the ring in vain.
+func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
+	var cluster admin.Cluster
+	if err := n.call(ctx, v.through, admin.DescribeClusterVerb.Spec, admin.Nothing{}, &cluster); err != nil {
+		return err
+	}
+	dc := v.pods[v.last].DataCenter
+	leaves := func(m admin.Member) bool { return n.numberOf(m) >= n.keep }
+	staying := slices.DeleteFunc(slices.Clone(v.members), leaves)
+	near := lists.Filter(staying, func(m admin.Member) bool { return m.DataCenter == dc })
+	for _, k := range cluster.Keyspaces {
+		nodes, option := len(near), dc
+		if k.Class == "SimpleStrategy" {
+			nodes, option = len(staying), "replication_factor"
+		}
+		if replicas, _ := strconv.Atoi(k.Options[option]); replicas > nodes && !schema.IsSystem(k.Keyspace) {
+			return refusef("%s stays: lower the replication first. Keyspace %s has %d replicas, and %d nodes would be left", n.name(v.last), k.Keyspace, replicas, nodes)
+		}
+	}
+	var vitals admin.ClusterVitals
+	if err := n.call(ctx, v.through, admin.VitalsVerb.Spec, admin.Nothing{}, &vitals); err != nil {
+		return err
+	}
+	moved := lists.Sum(lists.Filter(v.members, leaves), func(m admin.Member) int64 { return max(m.Load, 0) })
+	share := moved / int64(max(len(near), 1)) * 3 / 2 // the shares are uneven, and what arrives is compacted
+	for _, x := range vitals.Nodes {
+		stays := slices.ContainsFunc(near, func(m admin.Member) bool { return m.HostID == x.HostID })
+		if stays && x.Vitals != nil && !x.Vitals.InMemory && x.Vitals.DiskFree < share {
+			return refusef("%s stays: enlarge the volumes first. The node at %s has %s free, and would need about %s",
+				n.name(v.last), x.Address, progressbar.Bytes(x.Vitals.DiskFree), progressbar.Bytes(share))
+		}
+	}
+	return nil
+}
+
+// restartPatience is how long a restart waits for pods that are down, in units of the time for which the ring must be calm.
+const restartPatience = 6
+
+// awaitCalm returns nil when a rolling restart can begin without stopping a second replica. The controller of a
+// StatefulSet with parallel pods begins at the highest number, and does not look at the pods below it. So that state must
+// last for a while, or an earlier rolling restart might be between two pods.
+func (n *numbered) awaitCalm(ctx context.Context, out io.Writer) error {
+	began, since, last := time.Now(), time.Now(), -1
+	for {
+		v, err := n.look(ctx)
+		down := -1 // without a quorum there is none to lose, and the restart may be what mends the ring
+		if err == nil {
+			down = v.downBelowUp()
+		}
+		if state := v.upCount(); down >= 0 || state != last {
+			since, last = time.Now(), state
+		}
+		switch {
+		case down < 0 && time.Since(since) >= n.calm:
+			fmt.Fprintln(out, "The pods can restart one by one")
+			return nil
+		case down >= 0 && time.Since(began) >= restartPatience*n.calm:
+			return fmt.Errorf("%s is down, so a restart of the others would stop a second replica: bring it back first", n.name(down))
+		}
+		if err := backoff.Sleep(ctx, cmp.Or(min(n.calm/10, time.Second), time.Millisecond)); err != nil {
+			return err
+		}
+	}
+}
+
+// downBelowUp returns the number of a pod that is down while one with a higher number is up, or -1.
+func (v *ringView) downBelowUp() int {
+	above := false
+	for i := v.last; i >= 0; i-- {
+		m, isMember := v.pods[i]
+		if isMember && !m.Up && above {
+			return i
+		}
+		above = above || m.Up
+	}
+	return -1
+}
+
+func (v *ringView) upCount() int {
+	return lists.Count(v.members, func(m admin.Member) bool { return m.Up })
+}
