@@ -9,6 +9,7 @@ WEEKS     ?= 500
 ORIGIN    ?= 5.0.6
 MOVES     ?= 10
 OLDER     ?= cf1b80d
+EARLIER_CHART ?= eac56afa
 BIN       := bin/helenus
 PAGE      := cmd/helenus/console/page
 RELEASE   ?= bin/release
@@ -212,7 +213,9 @@ chart: $(KUBE)/helm ## helm lint, and the chart's manifests on a real API server
 
 kubernetes: $(KUBE)/helm ## the chart, cass-operator's calls and Bitnami's pod on a real control plane, with the image of the last commit (also needs Linux, root and ip)
 	$(MAKE) --no-print-directory release RELEASE=.cache/image TARGETS=linux/$$($(GO) env GOARCH)
-	cd integration && PATH="$(abspath $(KUBE)):$$PATH" KUBE_IMAGE=$$(echo $(CURDIR)/.cache/image/*-image-*.tar) $(GO) test -tags kubernetes -count=1 -timeout 40m -v ./kubernetes
+	mkdir -p .cache/earlier && git archive $(EARLIER_CHART) docs/chart | tar -x -C .cache/earlier
+	cd integration && PATH="$(abspath $(KUBE)):$$PATH" KUBE_IMAGE=$$(echo $(CURDIR)/.cache/image/*-image-*.tar) KUBE_EARLIER_CHART=$(CURDIR)/.cache/earlier/docs/chart \
+		$(GO) test -tags kubernetes -count=1 -timeout 0 -v $(KUBEFLAGS) ./kubernetes
 
 .cache/kube/bin/helm:
 	micromamba create -q -y -p $(CURDIR)/.cache/kube -c conda-forge kubernetes-server=1.34 kubernetes-client etcd kubernetes-helm=4

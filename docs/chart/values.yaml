@@ -1,5 +1,9 @@
+# For a parent chart, which names this value as the condition of its dependency.
+enabled: true
+
 # The number of nodes. They spread over zones and machines. Take 1, or at least 3: two nodes need each other for logins.
-replicas: 1
+# Without a number, an install has one node and an upgrade keeps the present size.
+replicas:
 
 image:
   repository: helenus
@@ -22,6 +26,7 @@ auth:
   existingSecret: ""
 
 persistence:
+  # An upgrade with another size says how the volumes are enlarged.
   size: 10Gi
   # The default is the cluster's own.
   storageClass: ""
@@ -59,8 +64,55 @@ backup:
   secret: ""
   # The name of a backup in the store, or "newest". helm install restores it into the new ring.
   restore: ""
+  # How many backups the schedule keeps. 0 keeps all.
+  keep: 0
+  # A backup that takes longer is ended, so that the next one can begin.
+  deadlineSeconds: 43200
+
+# The pods of the backups, of the restore and of the checks before an upgrade.
+jobs:
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+  podAnnotations: {}
+
+# No pod calls Kubernetes. An account serves for a policy, or for a cloud's identity.
+serviceAccount:
+  create: false
+  # With create, the default is the release's name.
+  name: ""
+  annotations: {}
+
+# With openshift, the pods name no user and no group, so that the platform assigns them.
+openshift: false
+# Further fields of the pods' securityContext.
+podSecurityContext: {}
+
+networkPolicy:
+  # Only the release's own pods reach the ports for nodes and for nodetool.
+  enabled: false
+  # The peers that reach the port for clients, and those that read the metrics. An empty list allows all.
+  clients: []
+  metrics: []
+
+# A Service for each pod, for clients outside the cluster. All drivers are then told these addresses.
+external:
+  enabled: false
+  type: LoadBalancer
+  # The name that leads to each Service, with %d for the number of the pod, such as db-%d.example.com.
+  hostPattern: ""
+  # %d in a value stands for the number of the pod.
+  annotations: {}
+
+# Lets an upgrade restart the pods although one is down. A second replica then stops for a while.
+restartWhileDown: false
+terminationGracePeriodSeconds: 60
 
 extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

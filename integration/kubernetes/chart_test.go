@@ -5,6 +5,7 @@ package kubernetes
 import (
 	"crypto/tls"
 	"errors"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,15 +109,12 @@ func TestChart(t *testing.T) {
 	k.run(upgrade + "replicas=3")
 	stage("upgrade a ring that is down", 3)
 
-	k.run(change, "--set", "backup.schedule=* * * * *")
-	await(t, "a backup by the schedule", func() error {
-		if !slices.ContainsFunc(k.seen.Load().pods, func(p podObject) bool {
-			return strings.HasPrefix(p.Metadata.Name, "db-helenus-backup") && p.Status.Phase == "Succeeded"
-		}) {
-			return errors.New("none has succeeded")
-		}
-		return nil
-	})
+	k.run("kubectl delete statefulset db-helenus --cascade=orphan") // the claims stay as they are, because the stand-in's volumes cannot grow
+	k.run(upgrade + "persistence.size=20Gi")
+	stage("take a larger size", 3)
+
+	k.run(change, "--set", "backup.keep=1,backup.schedule=* * * * *")
+	k.awaitBackup("db")
 	k.run("helm uninstall db")
 	if out, err := k.try("helm install db " + chart); err == nil || !strings.Contains(out, "ring of 3 nodes") {
 		t.Errorf("one pod on the volumes of three: %v", err)
@@ -133,4 +131,70 @@ func TestChart(t *testing.T) {
 	restored.login.TLS = &tls.Config{InsecureSkipVerify: true}
 	restored.holds(r.acknowledged)
 	k.run("helm test copy")
+
+	// Argo CD runs the hook again after each sync.
+	restored.query("DROP KEYSPACE shop")
+	k.repeatHook("copy", "restore")
+	if rows := restored.query("SELECT * FROM system_schema.keyspaces WHERE keyspace_name = 'shop'").Rows; len(rows) > 0 {
+		t.Error("the repeated hook has brought a dropped keyspace back")
+	}
+}
+
+func (k *kubelet) awaitBackup(release string) {
+	k.t.Helper()
+	await(k.t, "a backup by the schedule", func() error {
+		if !slices.ContainsFunc(k.seen.Load().pods, func(p podObject) bool {
+			return strings.HasPrefix(p.Metadata.Name, release+"-helenus-backup") && p.Status.Phase == "Succeeded"
+		}) {
+			return errors.New("none has succeeded")
+		}
+		return nil
+	})
+}
+
+// repeatHook runs a job of a release again, as a GitOps tool does at each sync. The job must succeed.
+func (k *kubelet) repeatHook(release, job string) {
+	k.t.Helper()
+	name := release + "-helenus-" + job
+	hooks := strings.Split(k.run("helm get hooks "+release), "\n---")
+	i := slices.IndexFunc(hooks, func(text string) bool { return strings.Contains(text, "\n  name: "+name+"\n") })
+	k.run("kubectl delete --ignore-not-found job " + name)
+	k.run("kubectl create -f " + k.write("hook.yaml", hooks[i]))
+	k.run("kubectl wait --for condition=complete --timeout 4m job/" + name)
+}
+
+// TestEarlierChart upgrades a release of the chart in the variable KUBE_EARLIER_CHART. That ring began without zones.
+func TestEarlierChart(t *testing.T) {
+	k := startCluster(t)
+	k.noZones.Store(true)
+	r := k.install(os.Getenv("KUBE_EARLIER_CHART"))
+	hosts := r.whole("install", 3)
+	r.startLoad()
+	k.noZones.Store(false)
+	k.run("helm upgrade db " + chart + " --reuse-values --timeout 4m")
+	r.updated()
+	r.same(hosts, r.whole("upgrade the chart", 3))
+	k.run("helm upgrade db " + chart + " --reuse-values --timeout 4m --set replicas=4")
+	r.whole("grow", 4)
+	k.lose(r.prefix+"1", "data")
+	r.same(hosts, r.whole("lose a volume", 4), 1)
+	if out, err := k.exec(r.prefix+"0", "nodetool status | awk '/^UN/ { print $NF }' | sort -u"); out != "rack1\n" {
+		t.Errorf("the racks are %q: %v", out, err)
+	}
+	k.run("helm upgrade db " + chart + " --reuse-values --timeout 4m --set replicas=3")
+	r.whole("shrink", 3)
+	r.endLoad()
+}
+
+// install installs the release db with three nodes, which all have the rows of the load.
+func (k *kubelet) install(chart string) *ring {
+	k.t.Helper()
+	k.run("helm install db " + chart + " --set replicas=3")
+	secrets, err := k.data("secrets", "db-helenus")
+	check(k.t, err)
+	r := &ring{kubelet: k, prefix: "db-helenus-", login: client.Options{User: "cassandra", Password: secrets["password"]}}
+	r.whole("start", 3)
+	r.query("CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'NetworkTopologyStrategy', 'replication_factor': 3}")
+	r.query("CREATE TABLE IF NOT EXISTS shop.t (k int PRIMARY KEY, v int)")
+	return r
 }

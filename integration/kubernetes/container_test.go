@@ -44,6 +44,9 @@ type mount struct {
 
 // start starts a container in the pod's network, with its own mounts, host name and processes.
 func (p *pod) start(spec *containerSpec) (c *container, err error) {
+	if _, held := p.k.held.Load(p.Metadata.Name); held {
+		return nil, errors.New("the test holds it down")
+	}
 	name, _, _ := strings.Cut(path.Base(spec.Image), ":")
 	img, own, shared := p.k.images[name], spec.SecurityContext, p.Spec.SecurityContext
 	if img == nil {
@@ -116,7 +119,9 @@ func (p *pod) variables(spec *containerSpec, ofImage []string) ([]string, error)
 	}
 	fields := map[string]string{"metadata.name": p.Metadata.Name, "metadata.namespace": "default", "spec.nodeName": p.Spec.NodeName, "status.podIP": p.ip, "status.hostIP": gateway}
 	for name, value := range p.Metadata.Labels {
-		fields["metadata.labels['"+name+"']"] = value
+		if !strings.HasSuffix(name, "/zone") || !p.k.noZones.Load() {
+			fields["metadata.labels['"+name+"']"] = value
+		}
 	}
 	for _, v := range spec.Env {
 		value, kind, key := expand(v.Value, all), "configmaps", v.ValueFrom.ConfigMapKeyRef

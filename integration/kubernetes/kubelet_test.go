@@ -26,6 +26,10 @@ type kubelet struct {
 	images  map[string]*image // by the last part of their names, without the tag
 	seen    atomic.Pointer[listing]
 	workers sync.WaitGroup
+	// held has the names of the pods whose containers do not start for now. noZones hides their zones from pods, as
+	// Kubernetes did by default before 1.35.
+	held    sync.Map
+	noZones atomic.Bool
 
 	mu   sync.Mutex      // guards the rest
 	pods map[string]*pod // by UID
@@ -49,7 +53,7 @@ func startCluster(t *testing.T) *kubelet {
 	k.images = map[string]*image{"helenus": unpack(t, os.Getenv(imageVariable))}
 	k.seen.Store(new(listing))
 	common := []string{"--kubeconfig", k.dir + "/kubeconfig", "--leader-elect=false", "--secure-port=0"}
-	k.daemon("kube-controller-manager", append(common, "--controllers=statefulset,job,cronjob,garbagecollector,pvc-protection,persistentvolume-binder,disruption,endpointslice")...)
+	k.daemon("kube-controller-manager", append(common, "--controllers=statefulset,job,cronjob,garbagecollector,pvc-protection,persistentvolume-binder,disruption,endpointslice,resourcequota")...)
 	k.daemon("kube-scheduler", common...)
 	for _, zone := range []string{"a", "b", "c"} {
 		check(t, k.call("POST", "/api/v1/nodes", object{

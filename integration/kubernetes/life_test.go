@@ -29,9 +29,9 @@ type ring struct {
 	*kubelet
 	prefix string
 	login  client.Options
-	// The load owns acknowledged and failed until ended is closed.
+	// The load owns acknowledged, failed and the last key until ended is closed.
 	acknowledged []int
-	failed       int
+	failed, key  int
 	stopLoad     func()
 	ended        chan struct{}
 }
@@ -75,12 +75,12 @@ func (r *ring) startLoad() {
 	r.ended = make(chan struct{})
 	go func() {
 		defer close(r.ended)
-		for key := 0; backoff.Sleep(ctx, 100*time.Millisecond) == nil; {
+		for backoff.Sleep(ctx, 100*time.Millisecond) == nil {
 			c, err := r.dial()
 			for i := 0; i < 20 && err == nil && backoff.Sleep(ctx, 10*time.Millisecond) == nil; i++ {
-				key++
-				if _, err = atQuorum(c, fmt.Sprintf("INSERT INTO shop.t (k, v) VALUES (%d, -%[1]d)", key)); err == nil {
-					r.acknowledged = append(r.acknowledged, key)
+				r.key++
+				if _, err = atQuorum(c, fmt.Sprintf("INSERT INTO shop.t (k, v) VALUES (%d, -%[1]d)", r.key)); err == nil {
+					r.acknowledged = append(r.acknowledged, r.key)
 				}
 			}
 			if err != nil {

@@ -59,6 +59,17 @@ func TestManifests(t *testing.T) {
 	}
 	c.recorded("a shrink whose job does not run", 3)
 
+	if out := c.run("helm upgrade db " + chart + " --dry-run=server --set image.tag=next"); !strings.Contains(out, "replicas: 3") {
+		t.Errorf("an upgrade that names no size does not keep three nodes:\n%s", out)
+	}
+	for wrong, want := range map[string]string{
+		"persistence.size=20Gi": "kubectl patch pvc", "clusterName=other": "clusterName", "auth.existingSecret=other": "internode-secret",
+	} {
+		if out, err := c.try("helm upgrade db " + chart + " --timeout 5s --set " + wrong); err == nil || !strings.Contains(out, want) {
+			t.Errorf("an upgrade with %s: %v", wrong, err)
+		}
+	}
+
 	checkOperatorPolicy(t, c)
 }
 

@@ -1,3 +1,5 @@
+{{/* helm upgrade --reuse-values leaves out the values that an earlier chart lacked, so the templates give those their defaults again. */}}
+
 {{/* The name of the StatefulSet. The limit leaves room for the suffixes of jobs and for a label with a revision. */}}
 {{- define "helenus.name" -}}
 {{- ternary .Release.Name (printf "%s-helenus" .Release.Name) (contains "helenus" .Release.Name) | trunc 44 | trimSuffix "-" }}
@@ -11,6 +13,10 @@
 
 {{- define "helenus.secret" -}}
 {{- .Values.auth.existingSecret | default (include "helenus.name" .) }}
+{{- end }}
+
+{{- define "helenus.account" -}}
+{{- (.Values.serviceAccount).name | default (not (not (.Values.serviceAccount).create) | ternary (include "helenus.name" .) "") }}
 {{- end }}
 
 {{- define "helenus.labels" -}}
@@ -28,13 +34,11 @@ app.kubernetes.io/component: node
 {{- define "helenus.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 999
-  runAsGroup: 999
-  fsGroup: 999
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+{{- $security := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not .Values.openshift }}
+{{- $security = merge $security (dict "runAsUser" 999 "runAsGroup" 999 "fsGroup" 999) }}
+{{- end }}
+securityContext: {{ mergeOverwrite $security (.Values.podSecurityContext | default dict) | toJson }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
@@ -59,10 +63,20 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* The metadata of a pod that runs a script. */}}
+{{- define "helenus.taskMetadata" -}}
+labels: {{ merge (include "helenus.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
+annotations: {{ (.Values.jobs).podAnnotations | default dict | toJson }}
+{{- end }}
+
 {{/* The spec of a pod that runs a script against the ring. It takes the keys root, script, ring and s3. */}}
 {{- define "helenus.task" -}}
 {{- $backup := .root.Values.backup -}}
 {{ include "helenus.pod" .root }}
+{{- /* The job before an upgrade runs before that upgrade has created an account. */}}
+{{- if and (include "helenus.account" .root) (not (and .ring .root.Values.serviceAccount.create)) }}
+serviceAccountName: {{ include "helenus.account" .root | quote }}
+{{- end }}
 restartPolicy: Never
 containers:
   - name: task
@@ -71,11 +85,17 @@ containers:
     env:
       - {name: PODS, value: {{ include "helenus.pods" .root | quote }}}
       - {name: FIRST, value: {{ printf (include "helenus.pods" .root) 0 | quote }}}
-      - {name: REPLICAS, value: {{ .root.Values.replicas | quote }}}
+      - {name: REPLICAS, value: {{ include "helenus.size" .root | quote }}}
       - {name: SUPERUSER, value: {{ .root.Values.auth.username | quote }}}
       {{- if .ring }}
+      - {name: NAMED, value: {{ include "helenus.named" .root | quote }}}
+      - {name: TEMPLATE, value: {{ include "helenus.nodePod" .root | sha256sum | quote }}}
       - name: RING_SIZE # missing before the first install, like the Secret below
         valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-ring, key: size, optional: true}}
+      - name: RING_TEMPLATE
+        valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-ring, key: template, optional: true}}
+      - name: LAST_NAMED
+        valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-named, key: replicas, optional: true}}
       {{- end }}
       {{- if .s3 }}
       - {name: STORE, value: {{ required "backup.store is missing" $backup.store | quote }}}
@@ -84,8 +104,7 @@ containers:
     envFrom:
       - secretRef: {name: {{ required "backup.secret is missing" $backup.secret | quote }}}
       {{- end }}
-    resources:
-      requests: {cpu: 50m, memory: 64Mi}
+    resources: {{ (.root.Values.jobs).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | toJson }}
     volumeMounts:
       - {name: secrets, mountPath: /secrets, readOnly: true}
       - {name: tmp, mountPath: /tmp}
@@ -99,4 +118,22 @@ volumes:
 {{/* A condition for a script: all nodes are up and in the ring. */}}
 {{- define "helenus.whole" -}}
 [ "$(nodetool -h "$FIRST" -pwf /secrets/admin-token status | grep -c ^UN)" -ge "$REPLICAS" ]
+{{- end }}
+
+{{/* The value replicas as a text, or "none". */}}
+{{- define "helenus.named" -}}
+{{- if .Values.replicas }}{{ int .Values.replicas }}{{ else }}none{{ end }}
+{{- end }}
+
+{{/* The number of nodes: the one that the values name, or else the present one, also after kubectl scale in either direction. */}}
+{{- define "helenus.size" -}}
+{{- if .Values.replicas }}
+{{- int .Values.replicas }}
+{{- else if .Release.IsInstall }}
+{{- 1 }}
+{{- else }}
+{{- $name := include "helenus.name" . }}
+{{- $recorded := dig "data" "size" 1 (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-ring")) }}
+{{- max (int $recorded) (dig "spec" "replicas" 1 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+{{- end }}
 {{- end }}

@@ -12,14 +12,20 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
+      activeDeadlineSeconds: {{ $.Values.backup.deadlineSeconds | default 43200 | int }}
       template:
-        metadata:
-          labels: {{- include "helenus.labels" $ | nindent 12 }}
+        metadata: {{- include "helenus.taskMetadata" $ | nindent 10 }}
         spec:
-          {{- include "helenus.task" (dict "root" $ "s3" true "script" (print "exec helenus backup " $ring)) | nindent 10 }}
+          {{- $script := print "exec helenus backup " $ring }}
+          {{- with $.Values.backup.keep }}
+          {{- $script = print $script " --keep " (int .) }}
+          {{- end }}
+          {{- include "helenus.task" (dict "root" $ "s3" true "script" $script) | nindent 10 }}
 {{- end }}
 {{- if .Values.backup.restore }}
 ---
+# Argo CD runs this hook after each sync, so the job itself finds out whether the ring was restored before. An annotation of
+# Argo CD's own cannot do that: with one, Argo CD ignores all hooks of Helm in the chart.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -31,9 +37,9 @@ metadata:
 spec:
   backoffLimit: 3
   template:
-    metadata:
-      labels: {{- include "helenus.labels" . | nindent 8 }}
+    metadata: {{- include "helenus.taskMetadata" . | nindent 6 }}
     spec:
-      {{- $script := printf `until %s; do sleep 2; done; exec helenus restore %s --name "$NAME"` (include "helenus.whole" .) $ring }}
+      {{- $once := `$(helenus restore --help | grep -o -m 1 -e --once)` }}{{/* an image that is older than the chart lacks the flag */}}
+      {{- $script := printf `until %s; do sleep 2; done; exec helenus restore %s --name "$NAME" %s` (include "helenus.whole" .) $ring $once }}
       {{- include "helenus.task" (dict "root" . "s3" true "script" $script) | nindent 6 }}
 {{- end }}

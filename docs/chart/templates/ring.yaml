@@ -1,5 +1,5 @@
 {{- $name := include "helenus.name" . }}
-{{- $size := int .Values.replicas }}
+{{- $size := int (include "helenus.size" .) }}
 {{- if .Release.IsInstall }}
 {{- $before := int (dig "data" "size" 0 (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-ring"))) }}
 {{- if and (gt $before $size) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-%d" $name (sub $before 1))) }}
@@ -10,7 +10,7 @@
 {{- range until $size }}
 {{- $seeds = append $seeds (printf (include "helenus.pods" $) .) }}
 {{- end }}
-# The three hooks run in this order. The sizes are not in the pods' template, so that a change of them restarts no pod.
+# The hooks run in this order. The sizes are not in the pods' template, so that a change of them restarts no pod.
 # A pod that restarts during a shrink reads here that it is to go.
 apiVersion: v1
 kind: ConfigMap
@@ -23,25 +23,27 @@ metadata:
 data:
   size: {{ quote $size }}
 ---
-# Helm changes the StatefulSet only after this job has succeeded. No hook of a pod decommissions, so a restart moves no data.
+# Helm changes the StatefulSet only after the job has succeeded. No hook of a pod decommissions, so a restart moves no data.
+# Only an upgrade that names another size than the last one decommissions. A rollback has the size of its own day.
+{{- range $job, $hook := dict "shrink" "pre-upgrade" "rollback" "pre-rollback" }}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-shrink
-  labels: {{- include "helenus.labels" . | nindent 4 }}
+  name: {{ $name }}-{{ $job }}
+  labels: {{- include "helenus.labels" $ | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ $hook }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
   template:
-    metadata:
-      labels: {{- include "helenus.labels" . | nindent 8 }}
+    metadata: {{- include "helenus.taskMetadata" $ | nindent 6 }}
     spec:
-      {{- $script := `exec helenus shrink "$PODS" --from "${RING_SIZE:-$REPLICAS}" --keep "$REPLICAS" --admin-token-file /secrets/admin-token` }}
-      {{- include "helenus.task" (dict "root" . "ring" true "script" $script) | nindent 6 }}
+      {{- $script := include "helenus.guard" (dict "root" $ "rollback" (eq $job "rollback")) }}
+      {{- include "helenus.task" (dict "root" $ "ring" true "script" $script) | nindent 6 }}
 ---
+{{- end }}
 # This changes only after the job has succeeded, so each member is a seed. With fewer seeds, a pod that has lost its
 # volume could begin a second cluster. As a hook it outlives the release, like the volumes.
 apiVersion: v1
@@ -55,3 +57,16 @@ metadata:
 data:
   size: {{ quote $size }}
   seeds: {{ join "," $seeds | quote }}
+  template: {{ include "helenus.nodePod" . | sha256sum | quote }}
+---
+# The value replicas of the last change that has succeeded, which is the one that --reuse-values repeats.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-named
+  labels: {{- include "helenus.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-install,post-upgrade,post-rollback
+    helm.sh/hook-weight: "1"
+data:
+  replicas: {{ include "helenus.named" . | quote }}

@@ -2,8 +2,11 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "helenus.name" . }}-test
-  labels: {{- include "helenus.labels" . | nindent 4 }}
+  labels: {{ merge (include "helenus.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
   annotations:
+    {{- with (.Values.jobs).podAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:

@@ -9,7 +9,7 @@ initFiles:
   1.cql: "  INSERT INTO a.b (k) VALUES ('{{ .Text }}');\r\n---\n"
 tls: {secret: server}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
-backup: {schedule: "0 3 * * *", store: "s3://bucket/db", s3Endpoint: "https://s3.example", secret: s3, restore: monday}
+backup: {schedule: "0 3 * * *", store: "s3://bucket/db", s3Endpoint: "https://s3.example", secret: s3, restore: monday, keep: 7, deadlineSeconds: 3600}
 extraEnv: [{name: TZ, value: UTC}]
 podAnnotations: {team: shop}
 nodeSelector: {disk: ssd}
@@ -19,3 +19,15 @@ affinity:
     requiredDuringSchedulingIgnoredDuringExecution:
       nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: Exists}]}]
 priorityClassName: high
+enabled: true
+jobs: {resources: {limits: {memory: 1Gi}}, podAnnotations: {sidecar.istio.io/inject: "false"}}
+serviceAccount: {create: true, annotations: {role: backups}}
+openshift: true
+podSecurityContext: {supplementalGroups: [7]}
+networkPolicy: {enabled: true, clients: [{podSelector: {matchLabels: {app: shop}}}]}
+external: {enabled: true, hostPattern: db-%d.example.com, annotations: {hostname: db-%d.example.com}}
+restartWhileDown: true
+terminationGracePeriodSeconds: 300
+extraVolumes: [{name: audit, emptyDir: {}}]
+extraVolumeMounts: [{name: audit, mountPath: /audit}]
+podLabels: {team: shop}
