@@ -75,6 +75,7 @@ var floors = map[string]string{
 	"storage/answer":          "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage/background":      "storage/commitlog",
 	"storage/manifest":        "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/sstable storage/vfs",
+	"storage/cputime":         "",
 	"storage/folder":          "cql/schema storage/background storage/commitlog storage/format storage/manifest storage/sstable storage/vfs",
 	"storage/table":           "cql/guardrail cql/latency cql/schema cql/token cql/types storage/attached storage/background storage/cache storage/commitlog storage/compaction storage/folder storage/index storage/manifest storage/memtable storage/request storage/row storage/sstable storage/vfs",
 	"storage/table/tabletest": "cql/schema cql/token cql/types storage/background storage/folder storage/manifest storage/request storage/row storage/table storage/vfs",

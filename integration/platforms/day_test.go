@@ -117,7 +117,7 @@ func TestDay(t *testing.T) {
 	}
 	u.start("./my data/")
 	u.cql("", string(tutorial))
-	u.cql("Buy apples", string(vectors))
+	u.cql("", string(vectors))
 	u.cql("", "CREATE KEYSPACE con WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};\n"+
 		"CREATE TABLE con.t (k int PRIMARY KEY, v int);\nCREATE INDEX ON con.t (v);\nCREATE INDEX ON app.notes (body) USING 'sai';\n"+
 		"CREATE TABLE con.gone (k int PRIMARY KEY);\nINSERT INTO con.gone (k) VALUES (1);\nTRUNCATE con.gone;\nDROP TABLE con.gone;")

@@ -14,9 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/cputime"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -681,26 +680,17 @@ func BenchmarkCompaction(b *testing.B) {
 			m := newManager(b, s)
 			b.SetBytes(raw)
 			b.ReportAllocs()
-			begun := cpuTime(b)
+			begun := cputime.Used()
 			for b.Loop() {
 				if err := m.Major(context.Background(), s.table.ID, false); !errors.Is(err, errKept) {
 					b.Fatal(err)
 				}
 			}
-			cpu := cpuTime(b) - begun
+			cpu := cputime.Used() - begun
 			b.ReportMetric(float64(cpu.Microseconds())/float64(b.N)/rows, "cpu-us/row")
 			b.ReportMetric(float64(raw)/(1<<20)*float64(b.N)/cpu.Seconds(), "MB/cpu-s")
 		})
 	}
-}
-
-// cpuTime returns the processor time used by the process, which does not depend on other load.
-func cpuTime(b *testing.B) time.Duration {
-	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // errKept makes a benchmark keep its inputs.

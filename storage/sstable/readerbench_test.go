@@ -5,11 +5,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/cputime"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -90,15 +89,8 @@ func writePairs(b testing.TB, dir string, t *schema.Table, n int) Descriptor {
 // cpu measures the processor time of this process and reports it as CPU-ns/op, because other processes affect the
 // elapsed time.
 func cpu(b *testing.B) (report func()) {
-	at := func() int64 {
-		var u unix.Rusage
-		if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
-			b.Fatal(err)
-		}
-		return u.Utime.Nano() + u.Stime.Nano()
-	}
-	start := at()
-	return func() { b.ReportMetric(float64(at()-start)/float64(b.N), "CPU-ns/op") }
+	start := cputime.Used()
+	return func() { b.ReportMetric(float64(cputime.Used()-start)/float64(b.N), "CPU-ns/op") }
 }
 
 // BenchmarkLookup looks up rows of 100 bytes in a table of half a million: with everything cached, for missing keys,
