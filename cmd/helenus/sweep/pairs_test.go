@@ -128,7 +128,7 @@ func TestPairs(t *testing.T) {
 			t.Run(c.long+"/"+c.second+"/"+c.at, func(t *testing.T) {
 				t.Parallel()
 				for range 20 { // work in the background can take the removal of a file off an operation
-					if s.open(t, long, named(c.second)).overlap(long, named(c.second), pause{c.at, 1}) {
+					if s.open(t, long, named(c.second)).overlap(long, named(c.second), pause{c.at, 1}, surelyStuck) {
 						return
 					}
 				}
@@ -153,7 +153,7 @@ func TestPairs(t *testing.T) {
 					t.Parallel()
 					for _, at := range steps {
 						t.Run(at.String(), func(t *testing.T) {
-							if ran.Add(1); s.open(t, long, second).overlap(long, second, at) {
+							if ran.Add(1); s.open(t, long, second).overlap(long, second, at, stuck) {
 								met.Add(1)
 							}
 						})
@@ -170,11 +170,11 @@ func (o *operation) meets(other *operation) bool {
 }
 
 // stuck is how long the second operation may do nothing on the disk before it counts as waiting for the first. On a busy
-// machine that may be a mistake, which only makes the two overlap in another way.
-const stuck = 40 * time.Millisecond
+// machine that may be a mistake, which only makes the two overlap in another way. The few cases of the sample can afford to be sure.
+const stuck, surelyStuck = 40 * time.Millisecond, 2 * time.Second
 
 // overlap runs one case, and reports whether the long operation came to the step.
-func (p *play) overlap(long, second *operation, at pause) (met bool) {
+func (p *play) overlap(long, second *operation, at pause, quiet time.Duration) (met bool) {
 	var count, activity atomic.Int64
 	reached, goOn := make(chan struct{}), make(chan struct{})
 	resume := sync.OnceFunc(func() { close(goOn) })
@@ -199,7 +199,7 @@ func (p *play) overlap(long, second *operation, at pause) (met bool) {
 			seen = activity.Load()
 			select {
 			case <-b.ended:
-			case <-time.After(stuck):
+			case <-time.After(quiet):
 			}
 		}
 		resume()
