@@ -324,7 +324,8 @@ func (m *move) operate(ctx context.Context, random *rand.Rand) {
 			m.send(l)
 			continue
 		case record.Phase == metadata.Verifying:
-			a.AcceptInexact = len(record.Guessed) > 0 && !record.AcceptInexact
+			told := m.lastError.Load()
+			a.AcceptInexact = told != nil && strings.Contains(*told, "--accept-inexact")
 		case record.Phase == metadata.Deciding:
 			if record.Keep == "" {
 				a.Keep = string(metadata.ThisSide)

@@ -262,8 +262,10 @@ func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomp
 	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
 		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))
 	}
-	switch {
+	switch _, err := s.running(); {
 	case m.Phase == metadata.Deciding:
+	case err != nil && s.starting.get() == nil: // this node has not tried the origin yet
+		return nil, err
 	case m.Phase != metadata.Verifying || m.Emptying != nil:
 		if !incomplete {
 			return nil, errors.New("the copy has not ended, so this cluster lacks rows. If the origin is lost for good, add --accept-inexact to serve those that it has")
