@@ -145,7 +145,7 @@ func (h history) run(absence string, changes [2][]string) {
 	h.toolOn(h.away, "disablegossip") // the other node then sees it down at once
 	h.awaitDown(h.present, h.away)
 	if absence == runsOn {
-		h.away.peers.Pull()
+		h.away.pull()
 	} else {
 		h.away.kill()
 	}
@@ -172,6 +172,7 @@ func (h history) run(absence string, changes [2][]string) {
 	if h.compare("after the absence"); absence == restarts && sawAll.Load() {
 		h.t.Error("the node has skipped no change")
 	}
+	h.t.Log("the node has seen a table that came and went:", sawAll.Load())
 	h.fill(5, 8)
 	h.toolOn(h.away, "flush")
 	h.fill(8, 9)

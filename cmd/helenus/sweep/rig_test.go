@@ -43,6 +43,8 @@ type rig struct {
 	firstSchema []byte
 	// ports maps the address that the nodes know a node by to the port on which it really listens.
 	ports sync.Map
+	// links has the connections that the nodes have opened to each other.
+	links sync.Map
 }
 
 // hook is asked before each operation on a node's files, and fails it by an error. It may block.
@@ -242,7 +244,20 @@ func (n *node) dial(ctx context.Context, network, address string) (net.Conn, err
 	if !ok {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}
-	return n.peers.Dial(ctx, network, port.(string))
+	c, err := n.peers.Dial(ctx, network, port.(string))
+	if err == nil {
+		n.rig.links.Store(c, nil)
+	}
+	return c, err
+}
+
+// pull cuts a node off until its cable is plugged in again. It ends the connections between all nodes, because their buffers
+// would keep messages for that node.
+func (n *node) pull() {
+	n.peers.Pull()
+	for c := range n.rig.links.Range {
+		_ = c.(net.Conn).Close() // it may have ended before
+	}
 }
 
 // stop shuts the node down as SIGTERM does.
