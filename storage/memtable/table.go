@@ -28,9 +28,16 @@ type Table struct {
 	shift  uint // right shift that turns a token prefix into a shard number
 }
 
-// New returns an empty table.
-func New(t *schema.Table) *Table {
-	n := bits.Len(uint(shardsPerCPU*runtime.GOMAXPROCS(0) - 1))
+// Each shard that has a row takes some KiB. So a table gets more than fewShards only if it fills each with bytesPerShard, or
+// the memory of many small tables would grow with the number of processors.
+const fewShards, bytesPerShard = 16, 256 << 10
+
+// New returns an empty table for little data.
+func New(t *schema.Table) *Table { return NewFor(t, 0) }
+
+// NewFor returns an empty table that is expected to grow to some bytes.
+func NewFor(t *schema.Table, bytes int64) *Table {
+	n := bits.Len(uint(min(int64(shardsPerCPU*runtime.GOMAXPROCS(0)), max(fewShards, bytes/bytesPerShard)) - 1))
 	m := &Table{shards: make([]shard, 1<<n), shift: uint(64 - n)}
 	for i := range m.shards {
 		m.shards[i].stats = row.NoStats

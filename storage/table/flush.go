@@ -25,7 +25,7 @@ func (ts *Set) Freeze(stores ...*Store) {
 		v := st.Current()
 		if _, dirty := v.Active(); dirty {
 			for _, s := range append(v.IndexStores(), st) {
-				fresh[s] = newMemtable(s.Schema())
+				fresh[s] = newMemtable(s.Schema(), s.Current().Mem.Table.Bytes())
 			}
 		}
 	}
@@ -44,7 +44,7 @@ func (ts *Set) Freeze(stores ...*Store) {
 			}
 			next := fresh[s]
 			if next == nil { // the index was created just now
-				next = newMemtable(s.Schema())
+				next = newMemtable(s.Schema(), 0)
 			}
 			ofIndexes = append(ofIndexes, indexMemtable{s, s.freezeLocked(next, seq)})
 		}

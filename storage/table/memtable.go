@@ -45,8 +45,9 @@ type attempt struct {
 	err    error
 }
 
-func newMemtable(t *schema.Table) *Memtable {
-	m := &Memtable{Table: memtable.New(t), Born: time.Now()}
+// newMemtable returns an empty memtable. expected is the size of its predecessor in bytes, or 0.
+func newMemtable(t *schema.Table, expected int64) *Memtable {
+	m := &Memtable{Table: memtable.NewFor(t, expected), Born: time.Now()}
 	m.Attached.Define(attached.Of(t), true)
 	return m
 }

@@ -119,7 +119,7 @@ func sorted(tables []SSTable) []SSTable {
 
 // newState returns the state of an empty table without indexes.
 func newState(t *schema.Table) *State {
-	return &State{Mem: newMemtable(t), Attached: attached.Of(t), Layout: row.NewLayout(t)}
+	return &State{Mem: newMemtable(t, 0), Attached: attached.Of(t), Layout: row.NewLayout(t)}
 }
 
 // Memtable returns the i-th memtable, newest first.
@@ -171,7 +171,7 @@ func (v *State) Only(which request.RepairState) *State {
 	}
 	out := &State{Mem: v.Mem, Frozen: v.Frozen, Layout: v.Layout}
 	if which == request.Repaired {
-		out.Mem, out.Frozen = newMemtable(v.Layout.Table), nil
+		out.Mem, out.Frozen = newMemtable(v.Layout.Table, 0), nil
 	}
 	out.SSTables = slices.DeleteFunc(slices.Clone(v.SSTables), func(t SSTable) bool { return (t.RepairedAt() != 0) != (which == request.Repaired) })
 	return out
