@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
 )
@@ -65,6 +66,7 @@ func (s *mirroredScript) compareTables(t *testing.T, when string, at *oracle.Run
 // TestMirrored sends random statements through a live migration. Half of the scripts run while the origin decides, and
 // the others after the switch.
 func TestMirrored(t *testing.T) {
+	spareport.NeedAddresses(t)
 	var nodes [3]*start.Ring
 	for i := range nodes {
 		var err error

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -21,6 +22,7 @@ func helenus(t *testing.T, args ...string) (string, error) {
 
 // TestImports brings a row into a moving keyspace in each way that passes the mirror by. The comparison would delete that row.
 func TestImports(t *testing.T) {
+	spareport.NeedAddresses(t)
 	t.Parallel()
 	const why = "Keyspace golden is being migrated"
 	dir := t.TempDir()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -41,6 +42,7 @@ func eventually(t testing.TB, f func() error) {
 
 func newRing(t testing.TB, n int, env ...string) *start.Ring {
 	t.Helper()
+	spareport.NeedAddresses(t)
 	r, err := start.NewRingOf(slices.Repeat([][]string{env}, n))
 	must(t, err)
 	t.Cleanup(func() {

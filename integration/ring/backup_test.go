@@ -21,11 +21,13 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
 func ringOfSize(t *testing.T, n int, flags ...string) *start.Ring {
 	t.Helper()
+	spareport.NeedAddresses(t)
 	r, err := start.NewRing(n, flags...)
 	if err != nil {
 		t.Fatal(err)

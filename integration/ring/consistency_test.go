@@ -13,6 +13,7 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
@@ -79,6 +80,7 @@ type owned struct {
 }
 
 func newField(t *testing.T, name string, situations []*situation) *field {
+	spareport.NeedAddresses(t)
 	var env [][]string
 	for _, p := range places[name] {
 		env = append(env, []string{

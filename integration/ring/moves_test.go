@@ -18,6 +18,7 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -53,6 +54,7 @@ type elastic struct {
 }
 
 func newElastic(t *testing.T, nodes, tokens int) *elastic {
+	spareport.NeedAddresses(t)
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	t.Setenv("HELENUS_NUM_TOKENS", strconv.Itoa(tokens))
 	r, err := start.NewRing(nodes)

@@ -8,12 +8,14 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
 // newRing starts three nodes, which end with the test.
 func newRing(t *testing.T, flags ...string) *start.Ring {
 	t.Helper()
+	spareport.NeedAddresses(t)
 	r, err := start.NewRing(3, flags...)
 	if err != nil {
 		t.Fatal(err)

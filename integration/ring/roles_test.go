@@ -8,12 +8,14 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestRoles grants and revokes permissions on one node and checks them on another, which may cache them for two
 // seconds.
 func TestRoles(t *testing.T) {
+	spareport.NeedAddresses(t)
 	env := []string{"HELENUS_AUTHENTICATOR=PasswordAuthenticator", "HELENUS_AUTHORIZER=CassandraAuthorizer"}
 	r, err := start.NewRingOf([][]string{env, env, env})
 	if err != nil {

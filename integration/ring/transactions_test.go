@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/serial"
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
@@ -83,6 +84,7 @@ func (a *appender) runAny(c *client.Conn) error {
 
 // TestSerializable runs transactions through four processes, which are killed and paused in turn. HELENUS_FAULTS says how often.
 func TestSerializable(t *testing.T) {
+	spareport.NeedAddresses(t)
 	r, err := start.NewRingOf(slices.Repeat([][]string{{"HELENUS_CQL_DIALECT=6.0"}}, 4))
 	must := func(err error) {
 		t.Helper()

@@ -10,12 +10,14 @@ import (
 
 	"github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
 // TestViews writes through five nodes to a table of three copies with a materialized view, while one node after the
 // other is killed and started again. In the end the view must match the table, on every replica.
 func TestViews(t *testing.T) {
+	spareport.NeedAddresses(t)
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	r, err := start.NewRing(5)
 	if err != nil {
