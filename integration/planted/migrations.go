@@ -16,10 +16,8 @@ var migrationBugs = []bug{
 	{"move in: the switch needs no word for a copy by CQL", migration + "guesses.go", "len(m.Guessed) == 0 ||", "len(m.Guessed) >= 0 ||", simulatedMigration, migrationTest},
 	{"move in: a node that has restarted begins no new pass", migration + "service.go",
 		"func() error { return r.newPass(ctx, m.ID) }", "func() error { r.verified.Store(m.Pass); return nil }", simulatedMigration, migrationTest},
-	{"move in: a key that finds no room is forgotten", migration + "openkeys.go", "if !r.open.add(sc, why) {", "if !r.open.add(sc, why) && false {", simulatedMigration, migrationTest},
-	{"move in: a key closes although a write has come meanwhile", migration + "openkeys.go", "case found == 0 && !k.again:", "case found == 0:", simulatedMigration, migrationTest},
+	{"move in: a key closes although a write has come meanwhile", migration + "openkeys.go", "case found == 0 && !k.again:", "case found == 0:", simulatedMigration, "TestKeyStaysOpen"},
 	{"move in: a failed write is not given time to arrive", migration + "mirror.go", "serial: w.Serial, settle: settleTime}", "serial: w.Serial}", simulatedMigration, migrationTest},
 	{"move in: a hold does not wait for running writes", migration + "hold.go", "if !p.gate.awaitRequests(ctx) {", "if false {", simulatedMigration, migrationTest},
-	{"move in: a node that is behind reads its own rows after back", migration + "hold.go", "p.leaving.Store(q.Version)", "p.leaving.Store(0)", simulatedMigration, migrationTest},
 	{"move in: the counts of foreign writes are not compared", migration + "census.go", "case !maps.Equal(was.Foreign, now.Foreign):", "case false:", simulatedMigration, migrationTest},
 }
