@@ -51,7 +51,7 @@ func NewRingOf(env [][]string, args ...string) (*Ring, error) {
 	n := len(env)
 	r := &Ring{dir: dir, env: env, args: args, net: fmt.Sprintf("127.%d.%d", 16+pid/250%200, pid%250+1)}
 	if k := rings.Add(1); k > 1 {
-		r.net = fmt.Sprintf("127.%d.%d", 216+k%32, pid%250+1)
+		r.net = fmt.Sprintf("127.%d.%d", 216+k%32, (pid+int(k)/32*97)%250+1) // an earlier ring may still run
 	}
 	r.Nodes = make([]*Node, n)
 	errs := make([]error, n)
