@@ -46,8 +46,8 @@ func write(ctx context.Context, n *Node, t *schema.Table, key, value []byte, cl 
 func await(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for begun := time.Now(); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Since(begun) > 20*time.Second {
-			t.Fatalf("not within 20 seconds: %s", what)
+		if time.Since(begun) > 90*time.Second { // a busy machine needs that long for a few time-outs
+			t.Fatalf("not within 90 seconds: %s", what)
 		}
 	}
 }

@@ -70,11 +70,11 @@ func Probe(fsys FS, dir string) (links bool, err error) {
 	}()
 	open, err := fsys.Create(first)
 	if err != nil {
-		return true, nil //nolint:nilerr // the first real write reports this failure
+		return true, nil // the first real write reports this failure
 	}
 	defer func() { _ = open.Close() }() // it has no content
 	if f, err := fsys.Create(second); err != nil || f.Close() != nil {
-		return true, nil //nolint:nilerr // as above
+		return true, nil
 	}
 	links = !isUnsupported(fsys.Link(second, third))
 	for _, try := range []struct {

@@ -56,7 +56,7 @@ func isDevice(name string) bool {
 // CheckName returns an error if the system cannot give a file this name.
 func CheckName(name string) error {
 	if strings.ContainsAny(name, `<>:"|?*`) || strings.HasSuffix(name, ".") || strings.HasSuffix(name, " ") {
-		return errors.New(`Windows allows none of <>:"|?* in it, and no last dot or blank`) //nolint:staticcheck // a proper name
+		return errors.New(`on Windows it may have none of <>:"|?*, and no last dot or blank`)
 	}
 	return nil
 }
