@@ -134,7 +134,7 @@ func TestChart(t *testing.T) {
 
 	// Argo CD runs the hook again after each sync.
 	restored.query("DROP KEYSPACE shop")
-	k.repeatHook("copy", "restore")
+	k.repeatHook("copy", "restore", 1)
 	if rows := restored.query("SELECT * FROM system_schema.keyspaces WHERE keyspace_name = 'shop'").Rows; len(rows) > 0 {
 		t.Error("the repeated hook has brought a dropped keyspace back")
 	}
@@ -152,11 +152,11 @@ func (k *kubelet) awaitBackup(release string) {
 	})
 }
 
-// repeatHook runs a job of a release again, as a GitOps tool does at each sync. The job must succeed.
-func (k *kubelet) repeatHook(release, job string) {
+// repeatHook runs a job of a release's revision again, as a GitOps tool does at each sync. The job must succeed.
+func (k *kubelet) repeatHook(release, job string, revision int) {
 	k.t.Helper()
 	name := release + "-helenus-" + job
-	hooks := strings.Split(k.run("helm get hooks "+release), "\n---")
+	hooks := strings.Split(k.run("helm get hooks "+release+" --revision "+strconv.Itoa(revision)), "\n---")
 	i := slices.IndexFunc(hooks, func(text string) bool { return strings.Contains(text, "\n  name: "+name+"\n") })
 	k.run("kubectl delete --ignore-not-found job " + name)
 	k.run("kubectl create -f " + k.write("hook.yaml", hooks[i]))

@@ -47,7 +47,7 @@ var habits = []struct {
 	{"atomic upgrade that times out", func(o *person) { o.upgrade("--reuse-values --atomic --timeout 20s --set " + o.newSetting()) }},
 	{"atomic growth beyond a quota", (*person).growBeyondQuota},
 	{"apply rendered manifests", (*person).applyRendered},
-	{"repeat the hook", func(o *person) { o.calm(); o.repeatHook("db", "shrink") }},
+	{"repeat the hook", func(o *person) { o.calm(); o.repeatHook("db", "shrink", o.lastRevisionOf(o.size)) }},
 	{"scale by hand, then upgrade", (*person).scaleByHand},
 	{"evict", (*person).evict},
 	{"lose a pod", func(o *person) { o.loseOne("") }},
