@@ -130,7 +130,7 @@ func (p *pod) variables(spec *containerSpec, ofImage []string) ([]string, error)
 		}
 		if key != nil {
 			data, err := p.k.data(kind, key.Name)
-			if err != nil {
+			if err != nil && (!key.Optional || !strings.Contains(err.Error(), "NotFound")) {
 				return nil, err
 			}
 			value = data[key.Key]

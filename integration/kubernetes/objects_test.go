@@ -45,7 +45,10 @@ type containerSpec struct {
 		Name, Value string
 		ValueFrom   struct {
 			FieldRef                      *struct{ FieldPath string }
-			ConfigMapKeyRef, SecretKeyRef *struct{ Name, Key string }
+			ConfigMapKeyRef, SecretKeyRef *struct {
+				Name, Key string
+				Optional  bool
+			}
 		}
 	}
 	EnvFrom []struct{ SecretRef struct{ Name string } }
