@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/cputime"
 )
 
 // hostileDecimals returns numbers with extreme scales, lengths and signs.
@@ -29,10 +30,10 @@ func TestHostileDecimals(t *testing.T) {
 	values := hostileDecimals()
 	check := func(what string, f func()) {
 		var d time.Duration
-		for range 5 { // other processes may delay one attempt, but not all
-			start := time.Now()
+		for range 5 { // other processes lengthen the elapsed time, and the garbage collector the processor time
+			start, used := time.Now(), cputime.Used()
 			f()
-			if d = time.Since(start); d <= 300*time.Millisecond {
+			if d = min(time.Since(start), cputime.Used()-used); d <= 300*time.Millisecond {
 				return
 			}
 		}
