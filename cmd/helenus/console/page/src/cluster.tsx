@@ -4,7 +4,7 @@ import { call } from "./api";
 import { isSystem } from "./catalog";
 import { Checklist } from "./checklist";
 import { colourOf, keepColours } from "./colours";
-import { bytes, count, duration, number } from "./format";
+import { bytes, count, duration, load, number } from "./format";
 import { Card, pollTime, Problem, Progress, useAnswer } from "./parts";
 import { type Owner, Ring, type Token } from "./ring";
 import type { NodeVitals } from "./vitals";
@@ -41,7 +41,7 @@ function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
   const vitals = node.up ? told?.vitals : undefined;
   const figures = {
     Owns: `${(node.owns * 100).toFixed(1)}%`,
-    Load: node.load >= 0 && bytes(node.load),
+    Load: node.load >= 0 && load(node.load),
     Tokens: `${node.tokens}`,
     Version: told?.silence === "earlier version" ? "earlier" : vitals?.version,
     Uptime: vitals && duration(vitals.uptime),

@@ -3,6 +3,11 @@ export function bytes(n: number): string {
   return `${Number((n / 1024 ** unit).toFixed(unit ? 2 : 0))} ${["bytes", "KiB", "MiB", "GiB", "TiB"][unit]}`;
 }
 
+/** load is bytes for the load of a node, which nodetool status gives in KiB or more. */
+export function load(n: number): string {
+  return n < 1024 ? `${Number((n / 1024).toFixed(2))} KiB` : bytes(n);
+}
+
 /** number keeps three digits of a small number, and the whole part of a large one. */
 export function number(n: number): string {
   return n.toLocaleString("en", n < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 });
