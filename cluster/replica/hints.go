@@ -70,7 +70,7 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 	})
 }
 
-// noteDelivery reports a hint that its node has refused, or that no message can carry. The later hints for that node wait behind it.
+// noteDelivery reports a hint that its node has refused, or that no message can carry. The later hints for that node wait until it is delivered.
 func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err error) {
 	refusal, refused := errors.AsType[*messaging.Failure](err)
 	switch {

@@ -344,7 +344,7 @@ var refusals = map[string]refusal{
 }
 
 // TestRefusals makes each refusal happen under each kind of write, on one node and on three. Afterwards each partition answers,
-// the write has happened wholly or not at all, and nothing waits behind it.
+// the write has happened wholly or not at all, and no later write waits for it.
 func TestRefusals(t *testing.T) {
 	for name, x := range refusals {
 		for _, kind := range []string{plainWrite, conditionalWrite, loggedBatch, transactionWrite} {
