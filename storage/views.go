@@ -171,9 +171,11 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 	for warned := false; it.NextPartition(); {
 		over := deletions{partition: it.PartitionDeletion()}
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
-			if err := views[0].CheckKey(it.Key(), r, rd.Now); err != nil && !warned {
-				warned = true
-				e.opts.Log.Warn(leftOutOfView, slog.String("table", base.Keyspace+"."+base.Name), slog.Any("reason", err))
+			if !warned {
+				if err := views[0].CheckKey(it.Key(), r, rd.Now); err != nil {
+					warned = true
+					e.opts.Log.Warn(leftOutOfView, slog.String("table", base.Keyspace+"."+base.Name), slog.Any("reason", err))
+				}
 			}
 			d.row(views, materialized.Change{Key: it.Key(), After: r, Now: rd.Now}, over)
 			if err := d.applyPending(it.Token(), maxDerived); err != nil {

@@ -1,13 +1,14 @@
 package transaction
 
 import (
+	"slices"
+
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
-	"slices"
 )
 
 // unfiltered returns a read of all that the filters of rd have to see. Filters can only be applied to merged rows.
