@@ -23,9 +23,9 @@ func withoutDevicePrefix(name string) string {
 	return name
 }
 
-// native returns a name as the system takes it. A keyspace may be named like a device, such as con or nul, and a folder of
+// Native returns a name as the system takes it. A keyspace may be named like a device, such as con or nul, and a folder of
 // that name can only be reached with the prefix. So can a path beyond 260 characters, on older systems.
-func native(name string) string {
+func Native(name string) string {
 	const maxOrdinary = 247 // leaves room for a file's short name
 	if strings.HasPrefix(name, devicePrefix) || !filepath.IsAbs(name) {
 		return name

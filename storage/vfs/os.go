@@ -44,20 +44,20 @@ func (OS) Open(name string) (File, error) {
 }
 
 // Remove implements FS.
-func (OS) Remove(name string) error { return os.Remove(native(name)) }
+func (OS) Remove(name string) error { return os.Remove(Native(name)) }
 
 // Rename implements FS.
-func (OS) Rename(from, to string) error { return rename(native(from), native(to)) }
+func (OS) Rename(from, to string) error { return rename(Native(from), Native(to)) }
 
 // Link implements FS.
-func (OS) Link(from, to string) error { return os.Link(native(from), native(to)) }
+func (OS) Link(from, to string) error { return os.Link(Native(from), Native(to)) }
 
 // RemoveDir implements FS.
-func (OS) RemoveDir(dir string) error { return removeDir(native(dir)) }
+func (OS) RemoveDir(dir string) error { return removeDir(Native(dir)) }
 
 // Stat implements FS.
 func (OS) Stat(name string) (Info, error) {
-	st, err := os.Stat(native(name))
+	st, err := os.Stat(Native(name))
 	if err != nil {
 		return Info{}, err
 	}
@@ -69,11 +69,11 @@ func (OS) Stat(name string) (Info, error) {
 }
 
 // MkdirAll implements FS.
-func (OS) MkdirAll(dir string) error { return os.MkdirAll(native(dir), 0o700) }
+func (OS) MkdirAll(dir string) error { return os.MkdirAll(Native(dir), 0o700) }
 
 // List implements FS.
 func (OS) List(dir string) ([]string, error) {
-	entries, err := os.ReadDir(native(dir))
+	entries, err := os.ReadDir(Native(dir))
 	names := lists.Map(entries, os.DirEntry.Name)
 	return names, err
 }

@@ -26,8 +26,8 @@ func isUnsupported(err error) bool {
 // CheckName returns an error if the system cannot give a file this name. Unix takes any name without a slash.
 func CheckName(string) error { return nil }
 
-// native returns a name as the system takes it.
-func native(name string) string { return name }
+// Native returns a name as the system takes it.
+func Native(name string) string { return name }
 
 func withoutDevicePrefix(name string) string { return name }
 

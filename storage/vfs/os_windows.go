@@ -33,7 +33,7 @@ func isUnsupported(err error) bool {
 }
 
 func createFile(name string, access, share, disposition, attributes uint32) (*os.File, error) {
-	wide, err := windows.UTF16PtrFromString(native(name))
+	wide, err := windows.UTF16PtrFromString(Native(name))
 	var h windows.Handle
 	if err == nil {
 		h, err = windows.CreateFile(wide, access, share, nil, disposition, attributes, 0)

@@ -1,12 +1,14 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -40,7 +42,10 @@ func OpenStore(location string, o S3Options) (Store, error) {
 // directory is a Store in a file system. Only its owner can read what it creates.
 type directory string
 
-func (d directory) path(key string) string { return filepath.Join(string(d), filepath.FromSlash(key)) }
+// path returns the name of an object or a folder. A key has the name of a keyspace, which Windows may take for a device.
+func (d directory) path(key string) string {
+	return vfs.Native(filepath.Join(string(d), filepath.FromSlash(key)))
+}
 
 // Put implements Store.
 func (d directory) Put(_ context.Context, key string, size int64, r io.Reader) error {
@@ -87,19 +92,27 @@ func (d directory) Get(_ context.Context, key string) (io.ReadCloser, error) {
 // List implements Store.
 func (d directory) List(_ context.Context, folder string) (map[string]int64, error) {
 	sizes := map[string]int64{}
-	err := fs.WalkDir(os.DirFS(string(d)), folder, func(key string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
-			var info fs.FileInfo
-			if info, err = e.Info(); err == nil {
-				sizes[key] = info.Size()
-			}
+	return sizes, d.addSizes(sizes, folder)
+}
+
+// addSizes adds the objects below a folder. It passes over those that are deleted meanwhile. fs.WalkDir cannot serve,
+// because on Windows it refuses the names of devices.
+func (d directory) addSizes(sizes map[string]int64, folder string) error {
+	entries, err := os.ReadDir(d.path(folder))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		key := path.Join(folder, e.Name())
+		if e.IsDir() {
+			err = cmp.Or(err, d.addSizes(sizes, key))
+		} else if info, failed := e.Info(); failed == nil {
+			sizes[key] = info.Size()
+		} else if !errors.Is(failed, fs.ErrNotExist) {
+			return failed
 		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		return err
-	})
-	return sizes, err
+	}
+	return err
 }
 
 // Delete implements Store. It also removes the folders that become empty.
@@ -107,8 +120,8 @@ func (d directory) Delete(_ context.Context, key string) error {
 	if err := os.Remove(d.path(key)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	for dir := filepath.Dir(d.path(key)); dir != string(d) && os.Remove(dir) == nil; {
-		dir = filepath.Dir(dir)
+	for dir := path.Dir(key); dir != path.Dir(dir) && os.Remove(d.path(dir)) == nil; {
+		dir = path.Dir(dir)
 	}
 	return nil
 }
