@@ -89,15 +89,24 @@ func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	}
 }
 
-// holdStreams keeps other nodes from copying this node's rows until release is first called. It fails if they may have done so
-// for a move that is under way, because rows that come without a write would not follow.
+// holdStreams keeps other nodes from copying this node's rows until release is first called. It fails as refuseWhileMoving does.
 func (mb *membership) holdStreams(t *schema.Table) (release func(), err error) {
 	mb.importing.Add(1)
 	release = sync.OnceFunc(func() { mb.importing.Add(-1) })
+	if err := mb.refuseWhileMoving(t); err != nil {
+		release()
+		return nil, err
+	}
+	return release, nil
+}
+
+// refuseWhileMoving returns an error if other nodes may have copied this node's rows of a table for a move that is under way.
+// Rows that come without a write would not follow.
+func (mb *membership) refuseWhileMoving(t *schema.Table) error {
 	s := mb.state.Load()
 	p := s.placements.Of(t.Keyspace)
 	if p == nil || s.meta.AtRest() {
-		return release, nil
+		return nil
 	}
 	var ends []token.Token // each range that moves ends at one of them
 	for _, x := range s.topology.Nodes() {
@@ -109,10 +118,9 @@ func (mb *membership) holdStreams(t *schema.Table) (release func(), err error) {
 		}
 	}
 	if slices.ContainsFunc(ends, func(at token.Token) bool { return len(p.Pending(at)) > 0 && ring.Has(p.Writers(at), mb.self.ID) }) {
-		release()
-		return nil, admin.Failed("Data of keyspace %s are moving to or from this node, so imported rows could be lost. Try again when the move has ended", t.Keyspace)
+		return admin.Failed("Data of keyspace %s are moving to or from this node, so imported rows could be lost. Try again when the move has ended", t.Keyspace)
 	}
-	return release, nil
+	return nil
 }
 
 // serveStream answers a node that copies data from this one.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -44,7 +45,9 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 		}
 	}}
 	h.Losing, h.Replicated = ops.refills.salvager.losing, ops.refills.salvager.replicated
-	h.Admit = func(t *schema.Table) error { return refuseImport(ops.metadata(), t.Keyspace) }
+	h.Admit = func(t *schema.Table) error {
+		return cmp.Or(refuseImport(ops.metadata(), t.Keyspace), ops.members.refuseWhileMoving(t))
+	}
 	h.Flushed = func(t *schema.Table, f *table.File) {
 		if b := t.Options.IncrementalBackups; b != nil && !*b || ops.settings.Get(tuning.IncrementalBackups) == 0 {
 			return

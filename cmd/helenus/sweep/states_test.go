@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -243,5 +247,32 @@ func TestAnyWithRefusingReplica(t *testing.T) {
 	}
 	if err == nil || !strings.Contains(err.Error(), "oversized mutation") {
 		t.Errorf("a write that no replica can take ends with %v", err)
+	}
+}
+
+// TestStartDuringMove copies an SSTable into the folder of a node that was stopped while it left the ring. The start must leave that
+// file alone, because the new replicas may have their copies already.
+func TestStartDuringMove(t *testing.T) {
+	t.Parallel()
+	r := newSmallRing(t, 1)
+	leaver := r.nodes[1]
+	r.toolOn(leaver, "flush")
+	r.moveSlowly(leaver, r.nodes[0], "decommission", "--force")
+	leaver.kill()
+	tables, err := folder.List(leaver.disk, dataDir)
+	r.must(err)
+	dir := lists.Filter(tables, func(f folder.Listed) bool { return f.Keyspace == "ks" })[0].Dir
+	live, err := sstable.List(leaver.disk, dir)
+	r.must(err)
+	components, err := sstable.Components(leaver.disk, dir, live[0])
+	r.must(err)
+	copied := live[0]
+	copied.ID = "999"
+	for _, c := range components {
+		r.must(leaver.disk.Link(path.Join(dir, live[0].File(c)), path.Join(dir, copied.File(c))))
+	}
+	r.must(leaver.start())
+	if _, err := leaver.disk.Stat(path.Join(dir, copied.File(sstable.CompData))); err != nil || !strings.Contains(leaver.log.String(), "are moving to or from this node") {
+		t.Errorf("the start has taken the SSTable in: %v", err)
 	}
 }
