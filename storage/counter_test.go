@@ -51,3 +51,26 @@ func TestCounterAfterTwoDeletions(t *testing.T) {
 		}
 	}
 }
+
+// TestCounterByKeyAndByScan increments a counter on one host, deletes its partition, and increments it on another. Cassandra leaves
+// that total undefined, but it must not depend on the kind of read.
+func TestCounterByKeyAndByScan(t *testing.T) {
+	table, key := newShape(shapes-1), int32Value(1)
+	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), Compaction: CompactionOptions{Paused: true}}, table)
+	for step := range byte(3) {
+		var b request.Builder
+		at := int64(10 + step)
+		if b.Reset(table, key, token.Murmur3{}.Token(key)); step == 1 {
+			b.DeletePartition(row.Deletion{Timestamp: at, Local: 1})
+		} else {
+			b.Row([][]byte{key})
+			b.CounterDelta(table.ByName["n"].ID, 7, at)
+		}
+		_, _, err := e.ApplyCounter([]request.Mutation{b.Mutation()}, schema.UUID{1 + step}, at)
+		errorsOf(t, errors.Join(err, e.Flush(t.Context(), table.ID)))
+	}
+	rows := readAllOf(t, e, &request.Read{Table: table, Keys: [][]byte{key}, Now: 2}, nil)[0].rows
+	if byKey, byScan := row.CounterTotal(rows[0].cells[0].Value), countsOf(t, e, table, 2)[countAt{1, 1}]; byKey != byScan {
+		t.Errorf("the total is %d by key and %d by a scan", byKey, byScan)
+	}
+}

@@ -143,8 +143,8 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	for i := range v.SSTables {
 		t := &v.SSTables[i]
 		// All further SSTables are older still, so the deletion covers all their data. But a scan adds the shards of a deleted counter to a
-		// later increment, and a read that asks for all tombstones must see those too.
-		if t.MaxTimestamp() < deleted && (!s.read.AllTombstones || !s.read.Table.Counter) {
+		// later increment, and a read by key must give the same total.
+		if t.MaxTimestamp() < deleted && !s.read.Table.Counter {
 			break
 		}
 		rows := slices
