@@ -143,7 +143,9 @@ func listBackups(ctx context.Context, cmd *cobra.Command, s backup.Store) error 
 	fmt.Fprintln(w, "Name\tSnapshot\tState\tNodes\tSSTables\tSize\tCluster")
 	for _, m := range all {
 		state := "incomplete"
-		if m.Complete {
+		if m.Complete && len(m.Partial) > 0 {
+			state = "partial"
+		} else if m.Complete {
 			state = "complete"
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\t%q\n", m.Name, m.Created.Format(time.RFC3339), state, len(m.Spans), len(m.SSTables), progressbar.Bytes(m.Size()), m.Cluster)
@@ -160,6 +162,9 @@ func verifyBackupCommand() *cobra.Command {
 		}
 		if err = backup.Verify(ctx, s, m, defaultJobs); err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), "Backup %s is intact: %d SSTables, %s\n", m.Name, len(m.SSTables), progressbar.Bytes(m.Size()))
+		}
+		if warning := m.PartialWarning(m.Keyspaces); warning != "" {
+			fmt.Fprintln(cmd.OutOrStdout(), warning)
 		}
 		return err
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -213,6 +214,13 @@ func backupBeforeSwitch(t *testing.T) {
 	p.steps("copy", "verify")
 	insist(t, p.to, "switch", "--accept-inexact")
 	expect(false, false, "backup", "--name", "late")
+	for want, args := range map[string][]string{" partial ": {"list"}, "may lack rows of shop": {"verify", "--name", "early"}} {
+		cmd, err := start.Command(slices.Concat([]string{"backup"}, args, []string{store})...)
+		must(t, err)
+		if out, err := cmd.CombinedOutput(); err != nil || strings.Count(string(out), want) != 1 {
+			t.Errorf("helenus backup %v: %v\n%s", args, err, out)
+		}
+	}
 	p.steps("finish")
 	expect(true, true, "restore", "--merge", "--name", "early")
 	expect(true, false, "restore", "--merge", "--name", "early", "--keyspace", "shop")
@@ -242,7 +250,8 @@ func removedNodeForgetsLogin(t *testing.T) {
 
 // newObjectsAtOrigin changes the origin's schema in the ways that leave the columns of its tables alone.
 func newObjectsAtOrigin(t *testing.T) {
-	p := newPair(t, []string{"HELENUS_MATERIALIZED_VIEWS_ENABLED=true"}, "CREATE TABLE shop.t (k int PRIMARY KEY, v int)", `CREATE TYPE shop."text" (a int)`)
+	p := newPair(t, []string{"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", "HELENUS_USER_DEFINED_FUNCTIONS_ENABLED=true"},
+		"CREATE TABLE shop.t (k int PRIMARY KEY, v int)", `CREATE TYPE shop."text" (a int)`)
 	refused(t, p.to, `user type shop."text"`, "check", p.from.Host(0))
 	run(t, p.there, `DROP TYPE shop."text"`)
 	migrate(t, p.to, "check", p.from.Host(0))
@@ -252,6 +261,7 @@ func newObjectsAtOrigin(t *testing.T) {
 	p.steps("mirror")
 	for what, definition := range map[string]string{
 		"INDEX shop.x": "INDEX x ON shop.t (v)", "TYPE shop.x": "TYPE shop.x (a int)",
+		"FUNCTION shop.x":          "FUNCTION shop.x (a int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS 'return a;'",
 		"MATERIALIZED VIEW shop.x": "MATERIALIZED VIEW shop.x AS SELECT * FROM shop.t WHERE k IS NOT NULL AND v IS NOT NULL PRIMARY KEY (v, k)",
 	} {
 		run(t, p.there, "CREATE "+definition)

@@ -24,9 +24,18 @@ func among(names, all []string) []string {
 	return lists.Filter(names, func(name string) bool { return slices.Contains(all, name) })
 }
 
+// PartialWarning returns a warning if the backup may lack rows of some of the keyspaces, and else "".
+func (m *Manifest) PartialWarning(keyspaces []string) string {
+	names := among(m.Partial, keyspaces)
+	if len(names) == 0 {
+		return ""
+	}
+	return "Warning: the backup may lack rows of " + strings.Join(names, ", ") + ". A migration had not switched yet, so only a backup of its origin has them all"
+}
+
 func (m *Manifest) warnOfPartial(r *Report, keyspaces []string) {
-	if names := among(m.Partial, keyspaces); len(names) > 0 {
-		r.printf("Warning: the backup may lack rows of %s. A migration had not switched yet, so only a backup of its origin has them all", strings.Join(names, ", "))
+	if warning := m.PartialWarning(keyspaces); warning != "" {
+		r.printf("%s", warning)
 	}
 }
 
