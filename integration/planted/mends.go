@@ -32,6 +32,10 @@ var mends = []mend{
 	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "", []edit{
 		{"storage/hooks.go", "\t\t\t\tf.Keep()", "\t\t\t\t_ = f"},
 	}},
+	{"week: a backup takes a keyspace's name from its folder", "restore", "", []edit{
+		{"cmd/helenus/backup/inventory.go", "t := byID[x.TableID]; t != nil {", "t := byID[x.TableID]; t != nil && t.Keyspace == x.Keyspace {"},
+		{"cmd/helenus/backup/inventory.go", "if m.Inventory == nil {", "if m != nil {"},
+	}},
 	{"week: a node is known by its address", "swap", "ring:566 swap:251", []edit{
 		{"cluster/messaging/outbox.go", "return o.to == c.host || o.to == [16]byte{}", "return true"},
 		{log + "machine.go", "m.view, m.viewed = m.state.at(m.roll.found), m.state", "m.view, m.viewed = m.state, m.state"},
