@@ -34,6 +34,7 @@ type move struct {
 	*world
 	// Clients write the keys below hotKeys of rows and counts. The register is a row that only conditional writes change.
 	rows, counts, register *schema.Table
+	racers                 *racers
 	fromSnapshots, counted bool
 	// calm is set when the faults end, and turns counts the switches and steps back.
 	calm  atomic.Bool
@@ -67,7 +68,7 @@ func newMove(t *testing.T, seed uint64) *move {
 	for _, text := range []string{
 		"CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
 		"CREATE TABLE k.rows (k int PRIMARY KEY, v int, w int, l list<int>)", "CREATE TABLE k.counts (k int PRIMARY KEY, a counter, b counter)",
-		"CREATE TABLE k.register (k int PRIMARY KEY, v int)",
+		"CREATE TABLE k.register (k int PRIMARY KEY, v int)", "CREATE TABLE k.visits (k int PRIMARY KEY, n counter)",
 	} {
 		var res schema.Result
 		change, err := PlanChange(s, token.Murmur3{}, text)
@@ -94,7 +95,8 @@ func newMove(t *testing.T, seed uint64) *move {
 	}
 	nodes := []*ring.Node{w.addHost().self, w.addHost().self, w.addHost().self}
 	w.log.Store(&metadata.State{Topology: ring.New(nodes), Schema: s, Migration: first})
-	w.committed = m.judgeChange
+	m.racers = &racers{move: m, visits: s.Table("k", "visits")}
+	w.committed, w.answering = m.judgeChange, m.racers.raceComparison
 	return m
 }
 
@@ -128,6 +130,7 @@ func (m *move) run() {
 	defer m.stop()
 	defer cancel()
 	m.fill()
+	m.racers.fill()
 	for i, h := range m.hosts {
 		h.skew.Store(int64(m.upTo(400*time.Millisecond) - 200*time.Millisecond))
 		m.start(h)
@@ -447,8 +450,11 @@ func (m *move) judgeChange(was, next *metadata.Migration) {
 		return
 	}
 	m.turns.Add(1)
+	if next.Phase != metadata.NotMigrating {
+		m.racers.raceChange(was.Phase == metadata.Deciding)
+	}
 	step := fmt.Sprintf("at %v, from %s to %q", time.Since(m.began), was.Phase, next.Phase)
-	for _, t := range []*schema.Table{m.rows, m.counts, m.register} {
+	for _, t := range []*schema.Table{m.rows, m.counts, m.register, m.racers.visits} {
 		if here, there := m.here.answers(t, m.now().Unix()), m.there.answers(t, m.now().Unix()); !slices.Equal(here, there) {
 			only := func(a, b []string) string {
 				return strings.Join(lists.Filter(a, func(line string) bool { return !slices.Contains(b, line) }), "\n")

@@ -60,6 +60,8 @@ type world struct {
 	// tallies and truncations are what the origin tells of itself.
 	tallies     origin.Counts
 	truncations map[schema.UUID]int64
+	// answering is called when the origin has run a read, before the reader gets the answer.
+	answering func(*life, *request.Read)
 	// dialTime is how long a connection to the origin takes.
 	dialTime time.Duration
 }
@@ -430,6 +432,7 @@ func (s *session) tally(f func()) {
 }
 
 func (s *session) Read(ctx context.Context, rd *request.Read, _ cql.Consistency) (row.Iterator, error) {
+	defer s.l.w.answering(s.l, rd)
 	return fetch(ctx, s.l, toOrigin, labelOf("select", rd), func() row.Iterator { return s.l.w.there.byCQL(rd) })
 }
 
