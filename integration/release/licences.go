@@ -58,6 +58,7 @@ func (r *release) collectLicences(systems []string) ([]byte, error) {
 	}
 	files["The Go standard library"] = own
 	files["The libraries of the web console"] = []string{filepath.Join(r.root, "cmd/helenus/console/dist/LICENSES.txt")}
+	files["The stop words and ASCII forms of indexes"] = []string{filepath.Join(r.root, "cql/lexicon/data/LICENSES.txt")}
 	var b bytes.Buffer
 	b.WriteString("Helenus contains these modules. Each stands under its own terms, which follow.\n\n")
 	names := make([]string, 0, len(files))
