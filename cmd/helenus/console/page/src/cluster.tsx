@@ -50,7 +50,7 @@ function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
     "Hints held": vitals && (vitals.hints ? <span class="busy">{bytes(vitals.hints)}</span> : "none"),
   };
   return (
-    <li class={`node ${colourOf(node.host_id)}`}>
+    <li class={`node ${colourOf(node.host_id)}${node.up ? "" : " down"}`}>
       <h4>{node.address}{told?.self && <span class="faint"> this node</span>}</h4>
       <span class={`state ${!node.up ? "bad" : state === "normal" ? "good" : "busy"}`}>{node.up ? "up" : "down"}, {state}</span>
       <dl>{Object.entries(figures).map(([name, value]) => <div><dt>{name}</dt><dd>{value || <span class="faint">–</span>}</dd></div>)}</dl>

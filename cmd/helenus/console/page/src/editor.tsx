@@ -53,7 +53,7 @@ export function openEditor(container: HTMLElement, value: string): PrismEditor {
     option.toLowerCase().startsWith(typed.toLowerCase()) ? [0, [0, typed.length]] : undefined;
   const editor = createEditor(container, { language: "cql", value, wordWrap: true }, cursorPosition(), autoComplete({ filter }));
   editor.textarea.ariaLabel = "Statements";
-  editor.textarea.placeholder = "SELECT * FROM system.local;";
+  editor.textarea.placeholder = "Type a statement here, and press Ctrl+Enter to run it";
   editor.on("update", () => mark(editor, "wrong"));
   editor.on("selectionChange", ([start, end], text) => {
     const several = start === end && text.length <= maxShaded && statements(text).length > 1;

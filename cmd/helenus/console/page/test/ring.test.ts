@@ -239,6 +239,7 @@ test("the cluster follows a node that joins while another is killed", async () =
   });
   assert.match(await card(page, "Waits").locator("p code").innerText(), /^nodetool removenode [\da-f-]{36}$/);
   assert.equal(await page.locator(".ring path.down title").textContent(), site.host(3));
+  assert.equal(await page.locator(".node.down h4").textContent(), site.host(3));
   await card(page, "Checklist for production").getByText(`Node ${site.host(3)} is down.`).waitFor();
   await eventually(async () => assert.match(`${await figure(1, "Hints held")} ${await figure(3, "Uptime")}`, /^[\d.]+ \w+ –$/));
 
