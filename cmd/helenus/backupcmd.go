@@ -232,6 +232,10 @@ func restoreCommand() *cobra.Command {
 		}
 		return err
 	})
+	cmd.Long = cmd.Short + ". All nodes must be up.\n" +
+		"Missing keyspaces and tables are created. A table that exists must be empty, unless --merge is given. Roles and permissions\n" +
+		"are merged with those of the cluster. Keep clients from writing until the restore has ended. After a failure, run the same\n" +
+		"command to continue." + storeHelp
 	f.add(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&name, "name", "", "name of the backup (default: the newest)")

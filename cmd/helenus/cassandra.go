@@ -26,8 +26,10 @@ func cassandraCommand() *cobra.Command {
 	cmd := nodeCommand(&f)
 	cmd.Use = "cassandra"
 	cmd.Short = "Start a node as Cassandra's program does, with its flags and folders; also by a link of that name"
-	cmd.Long = "Start a node as Cassandra's program does. It reads $CASSANDRA_CONF/cassandra.yaml, " + cassandraConf + "/cassandra.yaml when that is not set,\n" +
-		"and has its data in " + cassandraHome + "/data unless the file says otherwise. All flags and variables of 'helenus start' count too."
+	cmd.Long = "Start a node as Cassandra's program does. It reads cassandra.yaml from $CASSANDRA_CONF. Without that variable it looks in\n" +
+		cassandraConf + " and then in " + cassandraConf + "/conf, and it starts with the defaults if it finds no file. Unless the file or\n" +
+		"--data-dir says otherwise, the data are in " + cassandraHome + "/data if " + cassandraHome + " exists, and else in ./helenus-data.\n" +
+		"Unlike Cassandra it stays in the foreground, unless --background is given. All flags and variables of 'helenus start' count too."
 	fs := cmd.Flags()
 	foreground := fs.BoolP("foreground", "f", false, "stay in the foreground, as it does without the flag too")
 	show := fs.BoolP("show-version", "v", false, "print the version of Cassandra that this node is compatible with")

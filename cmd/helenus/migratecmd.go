@@ -27,9 +27,11 @@ func migrateCommand() *cobra.Command {
 		Use:   "migrate DIR...",
 		Short: "Move a Cassandra cluster into a running cluster: from its data directories, or live while its clients go on",
 		Long: "Copy a cluster of Cassandra 3.0 to 5.0 into a running cluster of any size, schema included, and compare the rows.\n" +
-			"Each DIR is the data directory of one node; join several of one node with commas. The nodes must be drained, unless\n" +
-			"--snapshot is given. Their files stay unchanged. After a failure, run the same command to continue.\n\n" +
-			"To move a running Cassandra without a pause, use the commands mirror, copy, send, verify, switch and finish, in this order.",
+			"Each DIR is the data directory of one Cassandra node; join several of one node with commas. Give the directories of all\n" +
+			"nodes, because no single node has every write. The nodes must be drained, unless --snapshot is given. Their files stay\n" +
+			"unchanged. After a failure, run the same command to continue.\n\n" +
+			"To move a running Cassandra of 3.11 to 5.0 without a pause, use the commands check, mirror, copy --from-snapshots, send,\n" +
+			"verify, switch and finish, in this order. send runs on each Cassandra node. A copy by CQL (copy without the flag) needs no send.",
 		Args: cobra.MinimumNArgs(1),
 	}
 	for _, step := range liveSteps {

@@ -91,7 +91,8 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	fs.String("data-dir", def.DataDir, "folder of the data")
 	fs.String("listen-address", def.RPCAddress, "address for CQL clients")
 	fs.Int("port", def.NativePort, "port for CQL clients; 0 takes a free one")
-	fs.String("memory-limit", "", "bound of the resident memory, like 2GB (default: half of the machine's, or 3/4 of the control group's)")
+	fs.String("memory-limit", "", "the most memory that the node allocates, like 2GB; the program's own file and the data of --memory come on top "+
+		"(default: half of the machine's memory, or 3/4 of the control group's)")
 	fs.String("cluster-name", def.ClusterName, "name of the cluster")
 	fs.String("replace-address", "", "address of a dead node whose place this one takes when it starts for the first time")
 	fs.String("seeds", "", "nodes of the cluster, host:port,...; the first begins one if none exists")

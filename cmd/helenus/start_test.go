@@ -61,6 +61,10 @@ func TestCalls(t *testing.T) {
 		want string
 	}{
 		{"version", 0, "Cassandra 5.0.6 compatible"},
+		{"version", 0, "\nData formats 1 to 8\n"},
+		{"nodetool --help", 0, "The commands are:"},
+		{"nodetool flush shop --help", 0, "nodetool flush - Flush one or more tables"},
+		{"cassandra --help", 0, "/etc/cassandra/conf"},
 		{"", exitUsage, "Usage:"},
 		{"serve", exitUsage, `unknown command "serve"`},
 		{"starrt", exitUsage, "did you mean start?"},

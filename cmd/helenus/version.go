@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/format"
 )
 
 // version is the release; the commit is read from the build.
@@ -17,10 +18,10 @@ const version = "0.1.0"
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Print the version",
+		Short: "Print the version, and the formats of data folders that it opens",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprint(cmd.OutOrStdout(), versionLine())
+			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%sData formats %d to %d\n", versionLine(), format.V1, format.Newest)
 			return err
 		},
 	}

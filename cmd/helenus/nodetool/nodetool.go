@@ -106,7 +106,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if len(rest) == 0 || rest[0] == "help" {
+	if len(rest) == 0 || rest[0] == "help" || rest[0] == "--help" {
 		return help(rest[min(1, len(rest)):], out)
 	}
 	v, ok := verbs[rest[0]]
@@ -118,6 +118,9 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 			fmt.Fprintf(errs, "Did you mean %s?\n", near) // the output stays as Cassandra has it
 		}
 		return wrongUse("Found unexpected parameters: [%s]", strings.Join(rest, ", "))
+	}
+	if asksForHelp(rest[1:]) {
+		return help(rest[:1], out)
 	}
 	p, err := parse(append(append(slices.Clone(v.options), format), globals...), rest[1:])
 	if err != nil {
@@ -150,6 +153,12 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 		defer tellWaits(ctx, c.client, errs)()
 	}
 	return v.run(ctx, c)
+}
+
+// asksForHelp reports whether the arguments of a verb have --help among the options. -h cannot serve, because it names the host.
+func asksForHelp(args []string) bool {
+	at := slices.Index(args, "--help")
+	return at >= 0 && !slices.Contains(args[:at], "--")
 }
 
 // ask calls a verb of the node. With -F json the answer is printed, and done is true.
