@@ -166,7 +166,7 @@ func injectFault(ctx context.Context, out io.Writer, x *localring.Node, what str
 		if err := x.Kill(); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "Node %d is dead. The others keep for it what it misses.\n", x.Number)
+		fmt.Fprintf(out, "Node %d is dead. The other nodes store hints for it, and deliver them when it is back.\n", x.Number)
 	case "revive":
 		if err := x.Start(ctx); err != nil {
 			return err
