@@ -111,6 +111,10 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 				"in time. It may still be made. %s", metadata.RecoverAdvice)
 		case o.Stale:
 			moving = o.Refused == metadata.ErrMoving.Error()
+			// The engine may take long to carry out the change that came first. Until then, each new attempt would be
+			// made on the old schema, and would cost a synced entry of the metadata log.
+			newest := ss.meta.State().Schema.Epoch
+			_ = ss.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Schema.Epoch >= newest }) // the next attempt sees the end of ctx
 			_ = backoff.Sleep(ctx, rand.N(changeAgain))
 			continue
 		case o.Refused != "":

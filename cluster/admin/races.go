@@ -58,7 +58,7 @@ func (n Names) names() Names { return n }
 
 func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
 
-// pastDrops calls a verb, and once more if it has failed while a table or an index that it names was dropped.
+// pastDrops calls a verb, and once more if it has failed while a table that it names, or an index of that table, was dropped or replaced.
 func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	n, changes := node.(Changer)
 	a, names := arguments.(naming)
@@ -77,7 +77,7 @@ func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	after := n.SettledSchema()
 	if slices.ContainsFunc(tables, func(was *schema.Table) bool {
 		is := after.ByID.At(was.ID)
-		return is == nil || is != was && slices.ContainsFunc(was.Indexes, func(x *schema.Index) bool { return is.Index(x.Name) == nil })
+		return is == nil || is != was && slices.ContainsFunc(was.Indexes, func(x *schema.Index) bool { return is.Index(x.Name) != x })
 	}) {
 		return call()
 	}

@@ -115,6 +115,8 @@ var sample = []struct{ long, second, at string }{
 	{"drop-table", "write", "remove:t:nb"},
 	{"compact", "drain", "create:t:nb"},
 	{"rebuild-index", "drop-index", "read:t:nb"},
+	{"rebuild-index", "recreate-index", "read:t:nb"},
+	{"drop-table", "change-other-keyspace", "create:t:nb"},
 }
 
 // TestPairs stops each long operation at each of its steps on the disk, runs each other operation, and lets the first go on.
