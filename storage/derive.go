@@ -85,7 +85,8 @@ func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutat
 		}
 	}
 	rd := request.Read{Table: t, Keys: [][]byte{ms[0].Key}, Slices: wanted, Now: d.now}
-	stored := func() row.Source { return d.reader.Whole(&rd, st, v) }
+	around := new(table.Excerpt).At(v, ms[0].Token)
+	stored := func() row.Source { return d.reader.Whole(&rd, st, around) }
 	open := request.KeyBound{Open: true}
 	ctx := context.Background()
 	before := merge.Rows(ctx, v.Layout, stored())

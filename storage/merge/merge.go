@@ -34,6 +34,8 @@ type sources struct {
 	rows  merger
 	part  row.Partition
 	err   error
+	// waiting has the sources that are not open yet. It is nil when there are none.
+	waiting Waiting
 }
 
 // head is the next partition of a source with its token prefix. At the end of the source it is nil, with the greatest
@@ -55,7 +57,9 @@ func (s *sources) Next() *row.Partition {
 	for _, i := range s.spent {
 		s.advance(i)
 	}
-	s.spent = s.spent[:0]
+	if s.spent = s.spent[:0]; s.waiting != nil {
+		s.join()
+	}
 	if s.err != nil {
 		return nil
 	}
@@ -126,6 +130,7 @@ func (s *sources) Err() error { return s.err }
 
 // Close implements row.Source.
 func (s *sources) Close() {
+	s.waiting = nil
 	for _, x := range s.list {
 		x.Close()
 	}

@@ -3,8 +3,10 @@ package reading
 import (
 	"bytes"
 	"context"
+	"math"
 	"sort"
 
+	"github.com/helenusdb/helenus/storage/interval"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -16,9 +18,9 @@ import (
 func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
 	switch {
 	case r.Keys != nil:
-		return merge.RowsIn(ctx, r.Scratch, v.Layout, rd.lookups(r, st, v))
+		return merge.RowsIn(ctx, r.Scratch, v.Layout, rd.lookupsAround(r, st, v))
 	case r.Reversed:
-		return merge.Rows(ctx, v.Layout, &lookedUp{heads: rd.ranges(r, v), by: rd.lookups(r, st, v)})
+		return merge.Rows(ctx, v.Layout, &lookedUp{heads: rd.ranges(r, v), state: v, by: rd.lookups(r, st, v)})
 	}
 	it := merge.Rows(ctx, v.Layout, rd.ranges(r, v))
 	if r.Slices != nil {
@@ -29,9 +31,14 @@ func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Sto
 		// that were already returned.
 		rest := *r
 		rest.Keys = [][]byte{a.Key}
-		return &following{Iterator: merge.Rows(ctx, v.Layout, rd.lookups(&rest, st, v)), next: it}
+		return &following{Iterator: merge.Rows(ctx, v.Layout, rd.lookupsAround(&rest, st, v)), next: it}
 	}
 	return it
+}
+
+// lookupsAround is lookups in only those SSTables whose range of tokens has one of the read's keys.
+func (rd *Reader) lookupsAround(r *request.Read, st *table.Store, v *table.State) *lookups {
+	return rd.lookups(r, st, v.Around(rd.opts.Partitioner, r.Keys, r.Scratch))
 }
 
 // following concatenates two iterators.
@@ -86,40 +93,70 @@ func (rd *Reader) ranges(r *request.Read, v *table.State) row.Source {
 	if a := r.After; a != nil {
 		rg.Start = request.KeyBound{Token: rd.opts.Partitioner.Token(a.Key), Key: a.Key, Inclusive: r.Reversed && a.Clustering != nil}
 	}
-	on := sstable.Range{Start: sstable.KeyBound(rg.Start), End: sstable.KeyBound(rg.End)}
 	rows := r.Slices
 	if r.Reversed {
 		rows = []row.Slice{} // looked up later, see lookedUp
 	}
-	// If only some rows per partition are needed, seek to the next partition instead of scanning the rest.
-	parts := rows != nil || r.Distinct || r.PartitionLimit > 0
-	list := make([]row.Source, 0, 1+len(v.Frozen)+len(v.SSTables))
-	meter := &row.Meter{Tab: r.Memory.Tab()}
+	scans := &sstableScans{read: r, tables: v.SSTables, left: v.Spans().From(table.SpanOf(rg)), rows: rows}
+	scans.on = sstable.Range{Start: sstable.KeyBound(rg.Start), End: sstable.KeyBound(rg.End)}
+	meter := &scans.meter
+	meter.Tab = r.Memory.Tab()
+	list := make([]row.Source, 0, 1+len(v.Frozen)+min(len(v.SSTables), usualScans))
 	if !v.Mem.Empty() {
 		list = append(list, v.Mem.SourceIn(rg, rows, meter))
 	}
 	for _, m := range v.Frozen {
 		list = append(list, m.SourceIn(rg, rows, meter))
 	}
-	for i := range v.SSTables {
-		t := &v.SSTables[i]
-		switch {
-		case t.Err != nil:
-			list = append(list, failed{t.Err})
-		case !t.Reader().InRange(on) || !t.Projection.Covers(r.Slices) && !t.Reader().HasStatics() && !t.Reader().HasPartitionDeletions():
-		case parts:
-			list = append(list, sstable.Metered(t.Projection.ScanParts(on, rows), meter))
-		default:
-			list = append(list, sstable.Metered(t.Projection.Scan(on), meter))
+	if len(list) == 0 { // a single SSTable needs no merge
+		if first := scans.Open(math.MaxUint64); first != nil {
+			list = append(list, first)
 		}
 	}
-	for i := 0; r.BypassCache && i < len(list); i++ {
-		sstable.Sparing(list[i])
-	}
-	if len(list) > 1 {
+	if len(list) > 1 || !scans.Done() {
 		meter.Copies = row.MergeCopies
 	}
-	return metered{merge.Sources(v.Layout, list), meter}
+	return metered{merge.Joining(v.Layout, list, scans), meter}
+}
+
+// usualScans is the number of SSTables that most scans merge at most.
+const usualScans = 8
+
+// sstableScans opens the scans of a read's SSTables when the merge reaches them. It implements merge.Waiting.
+type sstableScans struct {
+	read   *request.Read
+	tables []table.SSTable
+	left   interval.Cursor // positions in tables
+	on     sstable.Range
+	rows   []row.Slice
+	meter  row.Meter
+}
+
+// Done implements merge.Waiting.
+func (s *sstableScans) Done() bool { return s.left.Done() }
+
+// Open implements merge.Waiting.
+func (s *sstableScans) Open(upTo uint64) row.Source {
+	r := s.read
+	for i, ok := s.left.Next(upTo); ok; i, ok = s.left.Next(upTo) {
+		var src row.Source
+		switch t := &s.tables[i]; {
+		case t.Err != nil:
+			return failed{t.Err}
+		case !t.Reader().InRange(s.on) || !t.Projection.Covers(r.Slices) && !t.Reader().HasStatics() && !t.Reader().HasPartitionDeletions():
+			continue
+		case s.rows != nil || r.Distinct || r.PartitionLimit > 0:
+			// If only some rows per partition are needed, seek to the next partition instead of scanning the rest.
+			src = t.Projection.ScanParts(s.on, s.rows)
+		default:
+			src = t.Projection.Scan(s.on)
+		}
+		if r.BypassCache {
+			sstable.Sparing(src)
+		}
+		return sstable.Metered(src, &s.meter)
+	}
+	return nil
 }
 
 // metered is a source that gives its memory back when it is closed.
@@ -150,6 +187,9 @@ func (failed) Close() {}
 type lookedUp struct {
 	heads row.Source
 	by    *lookups
+	// state is that of the read. around holds the part of it in which by looks for the current partition.
+	state  *table.State
+	around table.Excerpt
 }
 
 // Next implements row.Source.
@@ -159,6 +199,7 @@ func (l *lookedUp) Next() *row.Partition {
 		if a := l.by.read.After; a != nil && a.Clustering != nil && bytes.Equal(a.Key, h.Key) {
 			slices = l.by.behind(a.Clustering)
 		}
+		l.by.state = l.around.At(l.state, h.Token)
 		if p := l.by.lookup(h.Token, h.Key, slices); p != nil || l.by.err != nil {
 			return p
 		}

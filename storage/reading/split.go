@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// A piece of a scan seeks in each SSTable, so it should read at least leastPiece bytes for each. With fewer than
+	// A piece of a scan seeks in each SSTable that covers its start, so it should read at least leastPiece bytes for each. With fewer than
 	// piecePartitions partitions, pieces would be too uneven.
 	leastPiece      = 32 << 10
 	piecePartitions = 2
@@ -29,7 +29,7 @@ func (rd *Reader) Split(r *request.Read, st *table.Store) *request.Split {
 	v := st.Acquire()
 	defer v.Release()
 	held := v.Estimate()
-	pieces := min(held.Bytes/leastPiece/int64(max(len(v.SSTables), 1)), held.Partitions/piecePartitions)
+	pieces := min(held.Bytes/leastPiece/int64(max(math.Ceil(v.Depth()), 1)), held.Partitions/piecePartitions)
 	if pieces < fewPieces {
 		return nil
 	}

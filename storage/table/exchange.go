@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"path"
-	"slices"
 
 	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/lists"
@@ -56,13 +55,14 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 		}
 	}()
 	var enlisted manifest.Edit
+	graphs := hasGraphs(st, removed)
 	for _, a := range added {
 		f, err := ts.openTable(st, a)
 		if err != nil {
 			return err
 		}
 		files, enlisted = append(files, f), st.Enlist(enlisted, a)
-		ts.opts.Opened(f, hasGraphs(st, removed))
+		ts.opts.Opened(f, graphs)
 	}
 	if err := ts.saveTTL(st); err != nil {
 		return err
@@ -74,14 +74,14 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	}
 	gone := map[*File]bool{}
 	var ed manifest.Edit
-	live := st.Current().SSTables
+	live := st.Current().named(removed)
 	for _, id := range removed {
-		i := slices.IndexFunc(live, func(t SSTable) bool { return t.Descriptor().String() == id })
-		if i < 0 {
+		f := live[id]
+		if f == nil {
 			return fmt.Errorf("%s: %w", id, ErrNotLive)
 		}
-		gone[live[i].File] = true
-		ed = st.Retire(ed, live[i].Descriptor())
+		gone[f] = true
+		ed = st.Retire(ed, f.Descriptor())
 	}
 	for _, d := range void {
 		ed = ed.Remove(st.ID, d)
@@ -123,19 +123,32 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	return nil
 }
 
+// named returns the SSTables with some names, as Descriptor.String gives them. It has nil for a name that is not live.
+func (v *State) named(names []string) map[string]*File {
+	found := make(map[string]*File, len(names))
+	for _, name := range names {
+		found[name] = nil
+	}
+	for i := range v.SSTables {
+		f := v.SSTables[i].File
+		if _, wanted := found[f.name]; wanted {
+			found[f.name] = f
+		}
+	}
+	return found
+}
+
 // Relabel changes the level and repair time of live SSTables without touching their files.
 func (ts *Set) Relabel(st *Store, tables []manifest.Written) error {
 	st.publishing.Lock()
 	defer st.publishing.Unlock()
-	live := st.Current().SSTables
+	live := st.Current().named(lists.Map(tables, func(w manifest.Written) string { return w.Descriptor.String() }))
 	var ed manifest.Edit
 	files := make([]*File, len(tables))
 	for i, w := range tables {
-		at := slices.IndexFunc(live, func(t SSTable) bool { return t.Descriptor() == w.Descriptor })
-		if at < 0 {
+		if files[i] = live[w.Descriptor.String()]; files[i] == nil {
 			return fmt.Errorf("%s: %w", w.Descriptor, ErrNotLive)
 		}
-		files[i] = live[at].File
 		ed = ed.Add(st.ID, w)
 	}
 	ts.root.Commit(ed)

@@ -21,13 +21,14 @@ type File struct {
 	fs      vfs.FS
 	store   *Store
 	dir     string
+	name    string // of the descriptor
 	reader  *sstable.Reader
 	size    int64 // without the index file
 	indexes fileIndexes
 	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
-	// refs counts the read states that use the file.
+	// refs counts the sets of live SSTables that have the file, and the callers of Hold.
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.
 	drop atomic.Pointer[func(*File)]
@@ -52,7 +53,7 @@ func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
 	if err := r.Spoilt(); err != nil {
 		ts.bg.Log.Warn("An SSTable is read without a damaged optional component", slog.String("dir", dir), slog.Any("error", err))
 	}
-	f := &File{fs: fsys, store: st, dir: dir, reader: r, opened: time.Now()}
+	f := &File{fs: fsys, store: st, dir: dir, name: d.String(), reader: r, opened: time.Now()}
 	if f.size, err = r.Size(); err != nil {
 		r.Close()
 		return nil, err
@@ -91,6 +92,20 @@ func (f *File) RepairedAt() int64 { return f.repairedAt.Load() }
 
 // MaxTimestamp returns the greatest timestamp in the table.
 func (f *File) MaxTimestamp() int64 { return f.reader.Statistics().Stats.MaxTimestamp }
+
+// Hold keeps the SSTable readable until Release, without keeping the memtables and the other SSTables of a state. It
+// returns false if the SSTable is closed already, which cannot happen while the caller holds a state that has it.
+func (f *File) Hold() bool {
+	for n := f.refs.Load(); n > 0; n = f.refs.Load() {
+		if f.refs.CompareAndSwap(n, n+1) {
+			return true
+		}
+	}
+	return false
+}
+
+// Release ends what Hold has begun.
+func (f *File) Release() { f.unref() }
 
 // unref drops a reference.
 func (f *File) unref() {

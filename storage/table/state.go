@@ -3,7 +3,6 @@ package table
 import (
 	"cmp"
 	"slices"
-	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -32,7 +31,8 @@ type State struct {
 	// SSTables; CachedRows is the number of rows cached per partition.
 	RowCacheID, SetID uint64
 	CachedRows        int
-	refs              atomic.Int64
+	// live is nil without SSTables, and in the results of Around and Excerpt.At.
+	live *liveSet
 }
 
 // SSTable is an SSTable, read with the columns of the table's current definition. Err says why that is impossible.
@@ -82,14 +82,6 @@ func (v *State) OnlyMemory() bool { return len(v.SSTables) == 0 && len(v.Frozen)
 // Empty reports whether there is no data.
 func (v *State) Empty() bool { return v.OnlyMemory() && v.Mem.Partitions() == 0 }
 
-// copy returns a copy without users. It takes no references to the SSTables.
-func (v *State) copy() *State {
-	return &State{
-		Mem: v.Mem, Frozen: v.Frozen, SSTables: v.SSTables, Indexes: v.Indexes, Attached: v.Attached, Layout: v.Layout, Rebuilding: v.Rebuilding,
-		RowCacheID: v.RowCacheID, SetID: v.SetID, CachedRows: v.CachedRows,
-	}
-}
-
 // without returns the frozen memtables except m.
 func (v *State) without(m *Memtable) []*Memtable {
 	return slices.DeleteFunc(slices.Clone(v.Frozen), func(x *Memtable) bool { return x == m })
@@ -97,7 +89,7 @@ func (v *State) without(m *Memtable) []*Memtable {
 
 // Release ends one use of the read state.
 func (v *State) Release() {
-	if len(v.SSTables) == 0 || v.refs.Add(-1) != 0 {
+	if len(v.SSTables) == 0 || v.live.refs.Add(-1) != 0 {
 		return
 	}
 	for i := range v.SSTables {
@@ -141,13 +133,12 @@ func (v *State) Held() int64 {
 
 // Estimate returns how much the state holds. A row counts again each time it was overwritten, until a compaction.
 func (v *State) Estimate() (h request.Held) {
+	if v.live != nil {
+		h = v.live.held
+	}
 	for i := range 1 + len(v.Frozen) {
 		m := v.Memtable(i)
 		h.Partitions, h.Rows, h.Bytes = h.Partitions+int64(m.Partitions()), h.Rows+m.Operations(), h.Bytes+m.Bytes()
-	}
-	for i := range v.SSTables {
-		r := v.SSTables[i].reader
-		h.Partitions, h.Rows, h.Bytes = h.Partitions+r.EstimatedKeys(), h.Rows+r.Statistics().Stats.Rows, h.Bytes+r.DataLength()
 	}
 	return h
 }
@@ -162,19 +153,6 @@ func (v *State) MaxTimestamp() int64 {
 		most = max(most, v.SSTables[0].MaxTimestamp())
 	}
 	return most
-}
-
-// Only returns the repaired or the unrepaired data of v, bypassing the row cache. It is valid as long as v.
-func (v *State) Only(which request.RepairState) *State {
-	if which == request.AllData {
-		return v
-	}
-	out := &State{Mem: v.Mem, Frozen: v.Frozen, Layout: v.Layout}
-	if which == request.Repaired {
-		out.Mem, out.Frozen = newMemtable(v.Layout.Table, 0), nil
-	}
-	out.SSTables = slices.DeleteFunc(slices.Clone(v.SSTables), func(t SSTable) bool { return (t.RepairedAt() != 0) != (which == request.Repaired) })
-	return out
 }
 
 // MemtableBytes returns the bytes of the active and the frozen memtables, without those of classic indexes.

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"math"
 	"path"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -150,8 +149,8 @@ func (st *Store) Acquire() *State {
 		if len(v.SSTables) == 0 {
 			return v
 		}
-		for n := v.refs.Load(); n > 0; n = v.refs.Load() {
-			if v.refs.CompareAndSwap(n, n+1) {
+		for n := v.live.refs.Load(); n > 0; n = v.live.refs.Load() {
+			if v.live.refs.CompareAndSwap(n, n+1) {
 				return v
 			}
 		}
@@ -163,28 +162,37 @@ func (st *Store) Acquire() *State {
 func (st *Store) swap(change func(*State)) {
 	st.mu.Lock()
 	old := st.Current()
-	next := old.copy()
+	next := new(*old)
 	change(next)
-	st.assignCacheIDs(old, next)
-	next.refs.Store(1)
-	for i := range next.SSTables {
-		next.SSTables[i].refs.Add(1)
+	same := len(next.SSTables) == len(old.SSTables) && (len(next.SSTables) == 0 || &next.SSTables[0] == &old.SSTables[0])
+	st.assignCacheIDs(old, next, same)
+	if !same {
+		next.live = nil
+	}
+	if !same && len(next.SSTables) > 0 {
+		next.live = newLiveSet(next.SSTables)
+		next.live.refs.Store(1)
+		for i := range next.SSTables {
+			next.SSTables[i].refs.Add(1)
+		}
 	}
 	st.state.Store(next)
 	st.mu.Unlock()
-	old.Release()
+	if !same {
+		old.Release()
+	}
 }
 
 // assignCacheIDs sets the row cache numbers of a read state that is to replace old: rows identifies the table definition, set
 // the set of SSTables.
-func (st *Store) assignCacheIDs(old, next *State) {
+func (st *Store) assignCacheIDs(old, next *State, sameSSTables bool) {
 	if st.rows == nil {
 		return
 	}
 	if next.RowCacheID == 0 || next.Layout != old.Layout {
 		next.RowCacheID, next.CachedRows = st.rows.NewFile(), cachedRows(next.Layout.Table)
 	}
-	if len(next.SSTables) != len(old.SSTables) || len(next.SSTables) > 0 && &next.SSTables[0] != &old.SSTables[0] {
+	if !sameSSTables {
 		next.SetID = st.rows.NewFile()
 	}
 }
@@ -212,14 +220,9 @@ func cachedRows(t *schema.Table) int {
 // that compactions can delete the others.
 func (st *Store) EachFile(work func(*File) error) (err error) {
 	for _, f := range st.Current().Files() {
-		v := st.Acquire()
-		live := slices.ContainsFunc(v.SSTables, func(t SSTable) bool { return t.File == f })
-		if live {
-			f.refs.Add(1)
-		}
-		if v.Release(); live {
+		if !f.Obsolete() && f.Hold() {
 			err = errors.Join(err, work(f))
-			f.unref()
+			f.Release()
 		}
 	}
 	return err

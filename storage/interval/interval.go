@@ -1,0 +1,109 @@
+// Package interval finds, among many intervals, those that overlap a given one. The storage engine uses it to find
+// SSTables by their tokens, so that a request costs what it touches. Main type: Index.
+//
+// Source: org.apache.cassandra.utils.IntervalTree.
+package interval
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+)
+
+// Span is the numbers from First to Last, both included. For SSTables they are token prefixes (token.Token.Prefix).
+// Different keys can share a prefix, so the caller still compares the keys of what an Index finds.
+type Span struct{ First, Last uint64 }
+
+// Index is an immutable interval tree over a list of spans, which it names by their positions in that list. It is
+// safe for concurrent use. The zero value is empty.
+type Index struct {
+	// nodes is sorted by First. It is also a balanced tree: the root of nodes[i:j] is the node in its middle.
+	nodes []node
+}
+
+type node struct {
+	Span
+	reach    uint64 // the greatest Last in the subtree of this node
+	position int32
+}
+
+// New returns the index of n spans. span returns the one at a position.
+func New(n int, span func(position int) Span) Index {
+	nodes := make([]node, n)
+	for i := range nodes {
+		nodes[i] = node{Span: span(i), position: int32(i)}
+	}
+	slices.SortFunc(nodes, func(a, b node) int {
+		if a.First != b.First {
+			return cmp.Compare(a.First, b.First)
+		}
+		return cmp.Compare(a.position, b.position)
+	})
+	setReach(nodes)
+	return Index{nodes}
+}
+
+// setReach fills in the reach of all nodes of a subtree, and returns the reach of its root.
+func setReach(tree []node) uint64 {
+	if len(tree) == 0 {
+		return 0
+	}
+	m := len(tree) / 2
+	tree[m].reach = max(tree[m].Last, setReach(tree[:m]), setReach(tree[m+1:]))
+	return tree[m].reach
+}
+
+// Append appends the positions of the spans that overlap s to dst, in the order of their First. It allocates only if
+// dst is too small.
+func (x *Index) Append(dst []int32, s Span) []int32 { return appendOverlapping(dst, x.nodes, s) }
+
+func appendOverlapping(dst []int32, tree []node, s Span) []int32 {
+	for len(tree) > 0 {
+		m := len(tree) / 2
+		root := &tree[m]
+		switch {
+		case root.reach < s.First:
+			return dst
+		case root.First > s.Last:
+			tree = tree[:m]
+			continue
+		}
+		if dst = appendOverlapping(dst, tree[:m], s); root.Last >= s.First {
+			dst = append(dst, root.position)
+		}
+		tree = tree[m+1:]
+	}
+	return dst
+}
+
+// Cursor returns the spans that overlap a span one by one, in the order of their First. So a scan that ends early pays
+// nothing for the spans that it has not reached. For one goroutine.
+type Cursor struct {
+	begun []int32 // positions of the spans that contain the start
+	later []node  // the spans that begin after the start, and not after the end
+}
+
+// From returns a cursor over the spans that overlap s.
+func (x *Index) From(s Span) Cursor {
+	if s.First > s.Last {
+		return Cursor{}
+	}
+	after := func(p uint64) int { return sort.Search(len(x.nodes), func(i int) bool { return x.nodes[i].First > p }) }
+	return Cursor{x.Append(nil, Span{s.First, s.First}), x.nodes[after(s.First):after(s.Last)]}
+}
+
+// Done reports whether all spans have been returned.
+func (c *Cursor) Done() bool { return len(c.begun) == 0 && len(c.later) == 0 }
+
+// Next returns the position of the next span if that span begins at upTo or before, or contains the cursor's start.
+func (c *Cursor) Next(upTo uint64) (position int, ok bool) {
+	switch {
+	case len(c.begun) > 0:
+		position, c.begun = int(c.begun[0]), c.begun[1:]
+	case len(c.later) > 0 && c.later[0].First <= upTo:
+		position, c.later = int(c.later[0].position), c.later[1:]
+	default:
+		return 0, false
+	}
+	return position, true
+}

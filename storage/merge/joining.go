@@ -1,0 +1,51 @@
+package merge
+
+import (
+	"math"
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Waiting holds sources that are not open yet, ordered by their first token.
+type Waiting interface {
+	// Open opens the next source that may have a partition whose token prefix is upTo or lower. It returns nil if there
+	// is none.
+	Open(upTo uint64) row.Source
+	// Done reports whether no source is left.
+	Done() bool
+}
+
+// Joining is Sources for a list and for further sources. Each of those is opened when the merge reaches its first token,
+// and sources that have ended are closed then. So a scan of thousands of SSTables reads only a few at a time.
+func Joining(l *row.Layout, list []row.Source, waiting Waiting) row.Source {
+	if waiting.Done() {
+		return Sources(l, list)
+	}
+	return &sources{l: l, list: list, waiting: waiting}
+}
+
+// join opens the waiting sources that may have the next partition.
+func (s *sources) join() {
+	for s.err == nil {
+		least := uint64(math.MaxUint64)
+		for i := range s.heads {
+			least = min(least, s.heads[i].prefix)
+		}
+		src := s.waiting.Open(least)
+		if src == nil {
+			break
+		}
+		i := slices.IndexFunc(s.heads, func(h head) bool { return h.part == nil })
+		if i < 0 {
+			i, s.list, s.heads = len(s.list), append(s.list, src), append(s.heads, head{})
+		} else {
+			s.list[i].Close()
+			s.list[i] = src
+		}
+		s.advance(i)
+	}
+	if s.waiting.Done() {
+		s.waiting = nil
+	}
+}

@@ -1,0 +1,160 @@
+package table
+
+import (
+	"math"
+	"slices"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/interval"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// liveSet is what is derived from a list of SSTables. The states that have the same list share it, so a new memtable
+// costs nothing for each SSTable.
+type liveSet struct {
+	spans interval.Index // by the positions in State.SSTables
+	held  request.Held
+	// depth is the number of SSTables that cover a token, averaged over the ring.
+	depth float64
+	// refs counts the users of the states, and the store while one of them is current. While it is positive, the set has
+	// a reference to each SSTable.
+	refs atomic.Int64
+}
+
+// newLiveSet indexes a list of SSTables. It takes no references.
+func newLiveSet(tables []SSTable) *liveSet {
+	s := &liveSet{}
+	s.spans = interval.New(len(tables), func(i int) interval.Span {
+		r, span := tables[i].reader, tables[i].span()
+		s.held.Partitions += r.EstimatedKeys()
+		s.held.Rows += r.Statistics().Stats.Rows
+		s.held.Bytes += r.DataLength()
+		s.depth += float64(span.Last-span.First) / math.MaxUint64
+		return span
+	})
+	return s
+}
+
+// span returns the prefixes of the SSTable's first and last token. An SSTable that cannot be read covers the whole ring,
+// so that every read reports its error.
+func (t *SSTable) span() interval.Span {
+	first, _ := t.reader.First()
+	last, _ := t.reader.Last()
+	if t.Err != nil || first.Prefix > last.Prefix {
+		return interval.Span{Last: math.MaxUint64}
+	}
+	return interval.Span{First: first.Prefix, Last: last.Prefix}
+}
+
+// SpanOf returns the token prefixes that the partitions of a range can have.
+func SpanOf(rg request.KeyRange) interval.Span {
+	s := interval.Span{Last: math.MaxUint64}
+	if !rg.Start.Open {
+		s.First = rg.Start.Token.Prefix
+	}
+	if !rg.End.Open {
+		s.Last = rg.End.Token.Prefix
+	}
+	return s
+}
+
+// noSpans is the index of a state without SSTables.
+var noSpans interval.Index
+
+// Spans returns the index of the SSTables by their token prefixes. Its positions are those in v.SSTables.
+func (v *State) Spans() *interval.Index {
+	switch {
+	case len(v.SSTables) == 0:
+		return &noSpans
+	case v.live == nil: // a state from Around or Only
+		return &newLiveSet(v.SSTables).spans
+	}
+	return &v.live.spans
+}
+
+// Depth returns the number of SSTables that cover a token, averaged over the ring.
+func (v *State) Depth() float64 {
+	if v.live == nil {
+		return float64(len(v.SSTables))
+	}
+	return v.live.depth
+}
+
+// fewSSTables are checked one by one as fast as a search finds them.
+const fewSSTables = 8
+
+// Excerpt is the memory of a state that has only some SSTables of another. The zero value is ready. It must not be copied.
+type Excerpt struct {
+	state     State
+	positions []int32
+	// Most excerpts fit into these arrays, and then allocate nothing.
+	tablesRoom    [2 * fewSSTables]SSTable
+	positionsRoom [2 * fewSSTables]int32
+}
+
+// Around returns a state that reads like v for some partition keys, but lacks most SSTables that cannot have them. It
+// is valid as long as v and scratch, and must not be released.
+func (v *State) Around(p token.Partitioner, keys [][]byte, scratch *row.Scratch) *State {
+	if len(v.SSTables) <= fewSSTables || v.live == nil {
+		return v
+	}
+	x := row.New[Excerpt](scratch)
+	x.positions = x.positionsRoom[:0]
+	for _, key := range keys {
+		at := p.Token(key).Prefix
+		if x.positions = v.live.spans.Append(x.positions, interval.Span{First: at, Last: at}); len(x.positions) >= len(v.SSTables) {
+			return v
+		}
+	}
+	return x.of(v)
+}
+
+// At is State.Around for one token. The result is valid until the next call.
+func (x *Excerpt) At(v *State, tok token.Token) *State {
+	if len(v.SSTables) <= fewSSTables || v.live == nil {
+		return v
+	}
+	if x.positions == nil {
+		x.positions = x.positionsRoom[:]
+	}
+	x.positions = v.live.spans.Append(x.positions[:0], interval.Span{First: tok.Prefix, Last: tok.Prefix})
+	return x.of(v)
+}
+
+// of returns v with only the SSTables at x.positions, in the order that they have in v.
+func (x *Excerpt) of(v *State) *State {
+	tables := x.state.SSTables[:0]
+	if tables == nil {
+		tables = x.tablesRoom[:0]
+	}
+	slices.Sort(x.positions)
+	for _, i := range slices.Compact(x.positions) {
+		tables = append(tables, v.SSTables[i])
+	}
+	x.state = *v
+	x.state.SSTables, x.state.live = tables, nil
+	return &x.state
+}
+
+// Only returns the repaired or the unrepaired data that v has in a span of tokens, bypassing the row cache. It is valid
+// as long as v, and must not be released.
+func (v *State) Only(which request.RepairState, in interval.Span) *State {
+	if which == request.AllData {
+		return v
+	}
+	out := &State{Mem: v.Mem, Frozen: v.Frozen, Layout: v.Layout}
+	if which == request.Repaired {
+		out.Mem, out.Frozen = newMemtable(v.Layout.Table, 0), nil
+	}
+	positions := v.Spans().Append(nil, in)
+	slices.Sort(positions)
+	for _, i := range positions {
+		if t := v.SSTables[i]; (t.RepairedAt() != 0) == (which == request.Repaired) {
+			out.SSTables = append(out.SSTables, t)
+		}
+	}
+	out.live = newLiveSet(out.SSTables)
+	return out
+}
