@@ -1,0 +1,253 @@
+package vfs
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+	"sync"
+	"syscall"
+)
+
+// ErrReplaced is wrapped by the error of a Handle whose name has come to mean another file.
+var ErrReplaced = errors.New("the file was replaced or changed while it was in use")
+
+// Handles bounds the descriptors of files that are only read and never change, such as those of SSTables. It closes the
+// descriptors that were not used lately, and a Handle opens its file again on demand. It is safe for concurrent use. A
+// nil Handles has no limit.
+//
+// A descriptor is never closed during a read. So the limit is exceeded while more files than that are being read or
+// pinned, and nobody waits for a descriptor.
+type Handles struct {
+	limit int
+	mu    sync.Mutex // guards the rest, and Handle.slot
+	open  []*Handle  // the handles that have a descriptor
+	hand  int        // the position in open at which the next search for an idle descriptor begins (CLOCK)
+}
+
+// NewHandles returns a Handles that keeps at most limit descriptors.
+func NewHandles(limit int) *Handles { return &Handles{limit: max(limit, 1)} }
+
+// ProcessHandles returns the Handles that all nodes of this process share. It takes half of the descriptors that the
+// process may have, and leaves the rest to connections and to files that are being written.
+var ProcessHandles = sync.OnceValue(func() *Handles { return NewHandles(descriptorLimit() / 2) })
+
+// Count returns the number of descriptors that are open.
+func (p *Handles) Count() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.open)
+}
+
+// Witness decides whether a file whose size or time has changed still has the content that its reader knows, as it has
+// after a touch, or after a move to another disk.
+type Witness interface {
+	// Unchanged returns nil if so. It must not read through the Handle that asks.
+	Unchanged() error
+}
+
+// Handle is a read-only File whose descriptor comes and goes. So its name must stay until Close: whoever renames,
+// replaces or removes the file earlier calls Pin first. It is safe for concurrent use.
+type Handle struct {
+	pool      *Handles
+	fs        FS
+	dir, name string
+	witness   Witness
+	size      int64 // when the Handle was made
+
+	mu       sync.Mutex // guards the rest but slot. It comes before Handles.mu, whose holder only tries it.
+	file     File       // nil while there is no descriptor
+	modified int64      // the file's time in Unix nanoseconds
+	users    int32      // reads in progress, plus one after Pin
+	slot     int32      // the position in Handles.open while file is set
+	used     bool       // the file was read since the hand has last passed it
+	closed   bool
+}
+
+// Open returns a Handle for the file name in dir. It opens the file only if a descriptor is free. If the file later has
+// another size or time, reads fail with ErrReplaced, unless witness is not nil and vouches for it.
+func (p *Handles) Open(fsys FS, dir, name string, witness Witness) (*Handle, error) {
+	h, err := p.Name(fsys, dir, name, witness)
+	if err != nil || p != nil && p.Count() >= p.limit {
+		return h, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if err := h.open(false); err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// Name is Open for a file that may never be read. It takes no descriptor yet.
+func (p *Handles) Name(fsys FS, dir, name string, witness Witness) (*Handle, error) {
+	info, err := fsys.Stat(path.Join(dir, name))
+	if err != nil {
+		return nil, err
+	}
+	return &Handle{pool: p, fs: fsys, dir: dir, name: name, witness: witness, size: info.Size, modified: info.ModTime.UnixNano()}, nil
+}
+
+// open gets a descriptor. With check it makes sure that the name still means the same file. The caller holds h.mu.
+func (h *Handle) open(check bool) error {
+	name := path.Join(h.dir, h.name)
+	f, err := h.fs.Open(name)
+	for isAny(err, syscall.EMFILE, syscall.ENFILE) && h.pool.closeIdle(true) { // connections have taken more than their half
+		f, err = h.fs.Open(name)
+	}
+	if err != nil {
+		return err
+	}
+	if check {
+		if err := h.check(name); err != nil {
+			_ = f.Close() // only read
+			return err
+		}
+	}
+	h.file = f
+	h.pool.add(h)
+	return nil
+}
+
+// check returns an error if the file with a name is not the one for which the Handle was made.
+func (h *Handle) check(name string) error {
+	info, err := h.fs.Stat(name)
+	if err != nil || info.Size == h.size && info.ModTime.UnixNano() == h.modified {
+		return err
+	}
+	if h.witness == nil {
+		return &fs.PathError{Op: "open", Path: name, Err: ErrReplaced}
+	}
+	if err := h.witness.Unchanged(); err != nil {
+		return err
+	}
+	h.modified = info.ModTime.UnixNano()
+	return nil
+}
+
+// use returns the descriptor, which stays open until users is decremented.
+func (h *Handle) use() (File, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.closed {
+		return nil, &fs.PathError{Op: "read", Path: path.Join(h.dir, h.name), Err: fs.ErrClosed}
+	}
+	if h.file == nil {
+		if err := h.open(true); err != nil {
+			return nil, err
+		}
+	}
+	h.users++
+	h.used = true
+	return h.file, nil
+}
+
+// ReadAt implements io.ReaderAt.
+func (h *Handle) ReadAt(b []byte, off int64) (int, error) {
+	f, err := h.use()
+	if err != nil {
+		return 0, err
+	}
+	n, err := f.ReadAt(b, off)
+	h.mu.Lock()
+	h.users--
+	h.mu.Unlock()
+	return n, err
+}
+
+// Pin keeps the file open until Close, so that it stays readable when its name goes.
+func (h *Handle) Pin() error {
+	_, err := h.use()
+	return err
+}
+
+// Rest gives up the descriptor of a file that will not be read soon, unless it is in use.
+func (h *Handle) Rest() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.users == 0 {
+		_ = h.release() // only read
+	}
+}
+
+// Close implements io.Closer.
+func (h *Handle) Close() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.closed = true
+	return h.release()
+}
+
+// release closes the descriptor, if there is one. The caller holds h.mu.
+func (h *Handle) release() error {
+	f := h.file
+	if f == nil {
+		return nil
+	}
+	if h.file = nil; h.pool != nil {
+		h.pool.mu.Lock()
+		h.pool.removeLocked(h)
+		h.pool.mu.Unlock()
+	}
+	return f.Close()
+}
+
+// Size implements File. It returns the size that the file had when the Handle was made.
+func (h *Handle) Size() (int64, error) { return h.size, nil }
+
+// WriteAt implements File. It fails, because a Handle only reads.
+func (h *Handle) WriteAt([]byte, int64) (int, error) { return 0, fs.ErrPermission }
+
+// Truncate implements File. It fails, because a Handle only reads.
+func (h *Handle) Truncate(int64) error { return fs.ErrPermission }
+
+// Reserve implements File. It fails, because a Handle only reads.
+func (h *Handle) Reserve(int64) error { return fs.ErrPermission }
+
+// Sync implements File. It fails, because a Handle only reads.
+func (h *Handle) Sync() error { return fs.ErrPermission }
+
+// add counts a new descriptor, and closes others if there are too many.
+func (p *Handles) add(h *Handle) {
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	h.slot, p.open = int32(len(p.open)), append(p.open, h)
+	p.mu.Unlock()
+	for p.closeIdle(false) {
+	}
+}
+
+func (p *Handles) removeLocked(h *Handle) {
+	last := len(p.open) - 1
+	p.open[h.slot], p.open[last].slot = p.open[last], h.slot
+	p.open[last], p.open = nil, p.open[:last]
+}
+
+// closeIdle closes one descriptor that is not in use, and reports whether there was one. Without needed it does so only
+// above the limit.
+func (p *Handles) closeIdle(needed bool) bool {
+	if p == nil {
+		return false
+	}
+	var idle File
+	p.mu.Lock()
+	for steps := 2 * len(p.open); idle == nil && steps > 0 && (needed || len(p.open) > p.limit); steps-- {
+		p.hand = (p.hand + 1) % len(p.open)
+		h := p.open[p.hand]
+		if !h.mu.TryLock() {
+			continue
+		}
+		if h.users == 0 && !h.used {
+			idle, h.file = h.file, nil
+			p.removeLocked(h)
+		}
+		h.used = false
+		h.mu.Unlock()
+	}
+	p.mu.Unlock()
+	if idle != nil {
+		_ = idle.Close() // only read
+	}
+	return idle != nil
+}
