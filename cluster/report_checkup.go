@@ -45,6 +45,8 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	f := &checkup.Facts{Version: in.above.Version, InMemory: in.above.InMemory, Settings: map[string]string{}}
 	in.above.Guards(f)
 	f.Stuck = rep.replica.Stuck().Writes()
+	shortage := rep.engine.Stats().SSTableMemory.Shortage
+	f.MemoryLacking, f.MemoryRaise = shortage.Bytes, shortage.Raise
 	inForce := systemSource{rep}.Settings()
 	for _, name := range checkup.SharedSettings() {
 		f.Settings[name] = in.above.Spelling(name, cmp.Or(inForce[name], inForce[name+".class_name"]))

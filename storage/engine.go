@@ -79,6 +79,7 @@ type Engine struct {
 	log     *commitlog.Log     // nil in memory
 	cache   *cache.Cache       // nil in memory
 	waits   *sstable.DiskWaits // nil in memory
+	budget  *sstable.Budget    // nil in memory
 	rows    *table.RowCache    // nil for none
 	changes *cdc.Log           // nil without change data capture
 	// compactions is nil in memory. The only engine lock that may be held while calling it is change.
@@ -145,6 +146,7 @@ func (e *Engine) assemble() {
 	o := &e.opts
 	e.tables = table.NewSet(table.Options{
 		Root: e.root, TTLs: &e.ttls, Partitioner: o.Partitioner, Cache: e.cache, Waits: e.waits, Rows: e.rows, Guardrails: o.Guardrails,
+		Budget: e.budget, Handles: o.Handles,
 		FlushWriters: o.FlushWriters, ColumnIndexSize: e.columnIndex.Load, Sequence: e.sequence, SyncLog: e.syncLog,
 		Read: func(ctx context.Context, r *request.Read, st *table.Store) row.Iterator {
 			return e.reader.ReadStore(ctx, r, st)
@@ -213,6 +215,7 @@ func (e *Engine) open(dir string) error {
 		return err
 	}
 	e.cache, e.waits = cache.New(e.opts.CacheSize), sstable.NewDiskWaits()
+	e.budget = sstable.NewBudget(sstable.BudgetOptions{Limit: e.opts.SSTableMemory, Cache: e.cache, Log: e.opts.Log, Restless: e.opts.tiny})
 	if e.opts.RowCacheSize > 0 {
 		e.rows = &table.RowCache{Cache: cache.NewPages(e.opts.RowCacheSize)}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/storage/cache"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
+	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -16,6 +17,7 @@ type EngineStats struct {
 	CommitLogBytes               int64
 	LogRecords                   int64
 	Cache                        cache.Stats
+	SSTableMemory                sstable.BudgetStats
 	RowCache                     RowCacheStats
 	// WritesRefused is the reason why writes are refused now, or nil.
 	WritesRefused error
@@ -33,7 +35,7 @@ func (e *Engine) Stats() EngineStats {
 	if e.log != nil {
 		s.CommitLogBytes, s.LogRecords = e.log.Size(), int64(e.log.LastSequence())
 	}
-	s.Cache = e.cache.Stats()
+	s.Cache, s.SSTableMemory = e.cache.Stats(), e.budget.Stats()
 	if c := e.rows; c != nil {
 		held := c.Stats()
 		s.RowCache = RowCacheStats{held.Budget, held.PageBytes, held.Pages, c.Requests.Load(), c.Hits.Load()}

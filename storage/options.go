@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -69,6 +70,11 @@ type Options struct {
 	// CacheSize limits the bytes of cached SSTable pages and key positions: file_cache_size plus key_cache_size. 0
 	// means a default, a negative value no cache.
 	CacheSize int64
+	// SSTableMemory limits the bytes that open SSTables keep: filters, summaries, offsets and statistics. As far as the cache
+	// can spare them, they are taken from CacheSize. 0 means a default.
+	SSTableMemory int64
+	// Handles bounds the open files of SSTables; nil means vfs.ProcessHandles.
+	Handles *vfs.Handles
 	// RowCacheSize limits the bytes of the row cache (row_cache_size); 0 disables it.
 	RowCacheSize int64
 	SavedCaches  savedcache.Options
@@ -107,6 +113,8 @@ type Options struct {
 	// Log receives errors of background work; nil discards them.
 	Log        *slog.Logger
 	Compaction CompactionOptions
+
+	tiny bool // see withTinyBudget
 }
 
 // Defaults of Options.
@@ -117,6 +125,7 @@ const (
 	defaultLogSpace         = 8 << 30
 	leastLogSpace           = 1 << 30
 	defaultCacheSize        = 64 << 20
+	defaultSSTableMemory    = 1 << 30
 )
 
 func (o Options) withDefaults() Options {
@@ -134,10 +143,35 @@ func (o Options) withDefaults() Options {
 	o.FlushWriters = cmp.Or(o.FlushWriters, defaultFlushWriters)
 	o.CleanupThreshold = cmp.Or(o.CleanupThreshold, defaultCleanupThreshold)
 	o.CacheSize = cmp.Or(o.CacheSize, defaultCacheSize)
+	if tinyBudgetAllowed && os.Getenv(TinyBudgetVariable) == "1" {
+		o = o.withTinyBudget()
+	}
+	o.SSTableMemory = cmp.Or(o.SSTableMemory, defaultSSTableMemory)
+	if o.Handles == nil {
+		o.Handles = vfs.ProcessHandles()
+	}
 	if o.Tuning == nil {
 		o.Tuning = tuning.NewStore(nil)
 	}
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	return o
+}
+
+// TinyBudgetVariable is an environment variable for tests. With the value 1, a program that was built with the tag
+// invariants or faults gives its SSTables almost no memory and descriptors. Other programs ignore it.
+const TinyBudgetVariable = "HELENUS_TINY_BUDGET"
+
+// The sizes of withTinyBudget. An eighth of tinySSTableMemory is left for filters, summaries, offsets and checksums.
+const (
+	tinyCache         = 256 << 10
+	tinySSTableMemory = 4 << 10
+	tinyOpenFiles     = 4
+)
+
+// withTinyBudget returns options under which even the small SSTables of tests lose their filters, summaries, cached pages
+// and descriptors all the time.
+func (o Options) withTinyBudget() Options {
+	o.CacheSize, o.SSTableMemory, o.Handles, o.tiny = min(o.CacheSize, tinyCache), tinySSTableMemory, vfs.NewHandles(tinyOpenFiles), true
 	return o
 }
 

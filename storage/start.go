@@ -113,21 +113,25 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 	if err := e.voidReplacedIndexes(); err != nil {
 		return err
 	}
-	known := map[schema.UUID]bool{}
+	known, opening := map[schema.UUID]bool{}, e.tables.NewOpening()
 	for st := range e.tables.All().Values() {
-		list := st.Current().IndexStores()
-		for _, s := range append(list, st) {
+		for _, s := range append(st.Current().IndexStores(), st) {
 			known[s.ID] = true
 			cleared, err := e.noteCleared(s, emptied)
 			if err == nil {
-				err = e.tables.Open(s, e.opts.DiskLost || e.opts.Restored || cleared, &stats.Findings, e.unopenable)
+				err = opening.Add(s, e.opts.DiskLost || e.opts.Restored || cleared, &stats.Findings)
 			}
 			if err != nil {
 				return err
 			}
 		}
+	}
+	if err := opening.Finish(e.unopenable); err != nil {
+		return err
+	}
+	for st := range e.tables.All().Values() {
 		stats.Tables += len(st.Current().SSTables)
-		if err := e.recallIndexes(st, list); err != nil {
+		if err := e.recallIndexes(st, st.Current().IndexStores()); err != nil {
 			return err
 		}
 	}

@@ -144,7 +144,8 @@ func (e *Engine) findWaitingWrites(stats *Stats) error {
 // openWaiting opens the SSTables of a table that has waited, before its store is in use. Its indexes are built again.
 func (e *Engine) openWaiting(st *table.Store) error {
 	st.BeginRebuild()
-	return errors.Join(e.tables.NoteBuilt(st.Current().Indexes, false), e.tables.Open(st, true, &folder.Findings{}, e.unopenable))
+	opening := e.tables.NewOpening()
+	return errors.Join(e.tables.NoteBuilt(st.Current().Indexes, false), opening.Add(st, true, &folder.Findings{}), opening.Finish(e.unopenable))
 }
 
 // admit completes the tables that openWaiting has opened, once their stores take writes. The caller holds change.

@@ -60,6 +60,11 @@ type Facts struct {
 	Largest      string `json:"largest"`
 	LargestBytes int64  `json:"largest_bytes"`
 
+	// MemoryLacking is the bytes of filters, summaries and offsets that reads have lately missed, or that exceed the budget of
+	// SSTables. MemoryRaise is the bytes by which memory_limit has to grow for them. Both are 0 on a node with enough memory.
+	MemoryLacking int64 `json:"memory_lacking,omitempty"`
+	MemoryRaise   int64 `json:"memory_raise,omitempty"`
+
 	// Stuck lists decided writes that the node cannot carry out.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
@@ -91,6 +96,7 @@ var checks = []struct {
 	{"repairs", "No repair is late.", true, repairs},
 	{"writes", "No decided write is stuck.", true, stuckWrites},
 	{"disk", "The disks have room.", true, disks},
+	{"memory", "The filters and summaries that reads need fit into memory.", true, memory},
 	{"settings", "The nodes have the same version and settings.", true, settings},
 }
 

@@ -103,4 +103,15 @@ func disks(c *Cluster) []admin.Finding {
 	return found
 }
 
+func memory(c *Cluster) (found []admin.Finding) {
+	for _, n := range c.answered() {
+		if f := n.Facts; f.MemoryLacking > 0 {
+			found = append(found, unsafe(
+				fmt.Sprintf("Node %s lacks %s for the filters and summaries of its SSTables, so reads go to the disk more often.", n.Address, size(f.MemoryLacking)),
+				fmt.Sprintf("Raise its memory_limit by %s, or add nodes. A higher bloom_filter_fp_chance makes new filters smaller.", size(f.MemoryRaise)), ""))
+		}
+	}
+	return found
+}
+
 func size(bytes int64) string { return humanize.IBytes(uint64(max(bytes, 0))) }

@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/config"
 	"github.com/helenusdb/helenus/cmd/helenus/instance"
 	"github.com/helenusdb/helenus/cmd/helenus/management"
+	"github.com/helenusdb/helenus/storage"
 )
 
 // startFlags are the options of `helenus start` that are not settings of cassandra.yaml.
@@ -165,6 +166,9 @@ func environment(fs *pflag.FlagSet) (settings map[string]string, err error) {
 	settings = map[string]string{}
 	for _, kv := range os.Environ() {
 		name, value, _ := strings.Cut(kv, "=")
+		if name == storage.TinyBudgetVariable { // not a setting
+			continue
+		}
 		name, ok := strings.CutPrefix(name, envPrefix)
 		if !ok || strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://") { // Kubernetes sets such variables for a service named helenus
 			continue

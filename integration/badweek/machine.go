@@ -16,9 +16,12 @@ import (
 
 // This file gives orders to the clock and the disk of a node.
 
+// programName is the file name of the version under test.
+const programName = "helenus-faults"
+
 // buildProgram builds the version under test, with the tag that lets it take faults.
 func buildProgram() (string, error) {
-	program := filepath.Join(start.Root(), ".cache", "helenus-faults")
+	program := filepath.Join(start.Root(), ".cache", programName)
 	cmd := exec.Command("go", "build", "-tags", "invariants,faults", "-o", program, "./cmd/helenus")
 	cmd.Dir = start.Root()
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -10,12 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/faults"
+	"github.com/helenusdb/helenus/storage"
 )
 
 // node is a data folder and the process that runs on it, if any.
@@ -52,6 +54,9 @@ func (n *node) launch(program string, env, flags []string) {
 	info, err := out.Stat()
 	must(err)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env, cmd.SysProcAttr = filepath.Dir(n.dir), out, out, env, endWithParent()
+	if tiny := os.Getenv(storage.TinyBudgetVariable); tiny != "" && filepath.Base(program) == programName { // earlier versions take it for a setting
+		cmd.Env = append(slices.Clip(env), storage.TinyBudgetVariable+"="+tiny)
+	}
 	n.wires.close()
 	wires, started := connect(cmd, n.machine)
 	defer started()

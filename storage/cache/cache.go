@@ -23,6 +23,7 @@ type Cache struct {
 	// holding is held while held changes, the number of bytes that others use.
 	holding sync.Mutex
 	held    int64
+	bound   int64 // the size limit that Hold has last given to the shards; 0 before that
 }
 
 const (
@@ -34,6 +35,8 @@ const (
 	keyShare = 8
 	// Pages always keep 1/leastPages of their budget, however much others hold.
 	leastPages = 4
+	// The room for pages follows what others hold in steps of 1/holdSteps of its budget.
+	holdSteps = 256
 )
 
 // New returns a cache that uses at most budget bytes, including nearly all of its own overhead. With a budget of zero
@@ -62,7 +65,7 @@ func newCache(budget, keys int64) *Cache {
 	return c
 }
 
-// Hold reserves memory for SSTable data that must stay in memory, such as Bloom filters, by shrinking the space for
+// Hold reserves memory for SSTable data that are in memory beside the cache, such as Bloom filters, by shrinking the space for
 // pages. A negative number releases it.
 func (c *Cache) Hold(bytes int64) {
 	if c == nil || bytes == 0 {
@@ -72,6 +75,14 @@ func (c *Cache) Hold(bytes int64) {
 	defer c.holding.Unlock()
 	c.held += bytes
 	limit := max(c.pages-c.held, c.pages/leastPages) / int64(len(c.shards))
+	// Thousands of small changes must not each take the locks of all shards.
+	if step := c.pages / int64(len(c.shards)) / holdSteps; c.held != 0 {
+		if limit >= c.bound && limit < c.bound+2*step {
+			return
+		}
+		limit -= step
+	}
+	c.bound = limit
 	for i := range c.shards {
 		c.shards[i].bound(limit)
 	}

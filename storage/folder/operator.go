@@ -8,12 +8,14 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // Operators restore a snapshot by copying files into a table's folder, either while the node runs (Refresh) or before
@@ -62,17 +64,14 @@ func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
 
 // overwritten returns the live SSTables that no longer have their digest, each with its new one. Times cannot show a copy that
 // has kept them.
-func (f *Folder) overwritten(live map[sstable.Descriptor]manifest.Written) (found []manifest.Written) {
-	for d, w := range live {
-		if w.Digest == 0 {
-			continue
+func (f *Folder) overwritten(live map[sstable.Descriptor]manifest.Written) []manifest.Written {
+	all := slices.Collect(maps.Values(live))
+	vfs.Each(f.root.FS, len(all), func(i int) {
+		if all[i].Digest != 0 {
+			all[i].Digest = f.digestOf(all[i].Descriptor)
 		}
-		if now := f.digestOf(d); now != 0 && now != w.Digest {
-			w.Digest = now
-			found = append(found, w)
-		}
-	}
-	return found
+	})
+	return slices.DeleteFunc(all, func(w manifest.Written) bool { return w.Digest == 0 || w.Digest == live[w.Descriptor].Digest })
 }
 
 // digestOf returns a number for the content of an SSTable, or 0 if the disk fails.
@@ -92,13 +91,15 @@ func (f *Folder) Enlist(ed manifest.Edit, w manifest.Written) manifest.Edit {
 
 // hasNewer reports whether files of live SSTables changed after the node stopped. Earlier versions have noted no digests.
 func (f *Folder) hasNewer(live map[sstable.Descriptor]manifest.Written) bool {
-	for d := range live {
-		info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
+	all := slices.Collect(maps.Keys(live))
+	var newer atomic.Bool
+	vfs.Each(f.root.FS, len(all), func(i int) {
+		info, err := f.root.FS.Stat(path.Join(f.Dir, all[i].File(sstable.CompData)))
 		if err == nil && info.ModTime.After(f.root.ended) {
-			return true
+			newer.Store(true)
 		}
-	}
-	return false
+	})
+	return newer.Load()
 }
 
 // Retire extends an edit by the removal of an SSTable, whose files are deleted later.

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/storage/cache"
-	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -17,71 +17,49 @@ type bigIndex struct {
 	pages   *paged
 	name    string
 	size    int64
-	summary *summary
-	// prefixes holds the token prefixes of the summary's samples with the Murmur3 partitioner, whose tokens they
-	// determine completely; otherwise it is nil.
-	prefixes []uint64
-	guide    guide
+	samples part[samples]
+	// summaryFile is nil until a search has had to do without samples. The file has count samples, which end at
+	// entriesEnd.
+	summaryFile       atomic.Pointer[paged]
+	summarySums       *checksums // what reads of the file are compared with; nil for nothing
+	count             int
+	entriesEnd        int64
+	firstKey, lastKey []byte
 }
 
 // indexStep is the number of bytes read at once when all of Index.db is read.
 const indexStep = 64 << 10
 
-func openBig(r *Reader) (partitionIndex, error) {
+func openBig(r *Reader, onDemand bool) (partitionIndex, error) {
 	x := &bigIndex{r: r}
 	var err error
-	if x.pages, err = r.openPages(CompIndex); err != nil {
+	if x.pages, err = r.openIndex(CompIndex); err != nil {
 		return nil, err
 	}
 	x.name, x.size = x.pages.name, x.pages.length
-	x.summary, err = readSummary(r.fs, r.dir, r.desc)
-	if err == nil && x.summary != nil {
-		if err = x.sort(); err != nil {
-			x.summary = nil
-		}
-	}
-	if err = r.without(err); err == nil && x.summary == nil {
-		if x.summary, err = x.sample(); err == nil {
-			err = x.sort()
-		}
-	}
-	if err != nil {
+	if err := x.openSummary(onDemand); err != nil {
 		x.close()
 		return nil, err
 	}
 	return x, nil
 }
 
-func (x *bigIndex) close() { x.pages.close() }
+func (x *bigIndex) close() {
+	x.r.budget.withdraw(&x.samples)
+	if p := x.summaryFile.Load(); p != nil {
+		p.close()
+	}
+	x.pages.close()
+}
 
 func (x *bigIndex) memory() int64 {
-	return int64(len(x.summary.offsets) + len(x.summary.bytes) + 8*len(x.prefixes) + 4*len(x.guide.starts))
+	if s := x.samples.value.Load(); s != nil {
+		return s.bytesInMemory()
+	}
+	return 0
 }
 
-func (x *bigIndex) ends() (first, last []byte) { return x.summary.first, x.summary.last }
-
-// sort checks that the tokens and positions of the samples ascend.
-func (x *bigIndex) sort() error {
-	n := x.summary.len()
-	if x.r.murmur {
-		x.prefixes = make([]uint64, n)
-	}
-	last := int64(-1)
-	for i := range n {
-		key, pos := x.summary.entry(i)
-		ordered := pos > last
-		if x.r.murmur {
-			x.prefixes[i] = x.r.order.token(key).Prefix
-			ordered = ordered && (i == 0 || x.prefixes[i-1] <= x.prefixes[i])
-		}
-		if last = pos; !ordered || pos >= x.size {
-			return corrupt(x.r.desc.File(CompSummary), 0, "entry %d for position %d of %d bytes of %s is out of order", i, pos, x.size,
-				x.name)
-		}
-	}
-	x.guide = newGuide(x.prefixes)
-	return nil
-}
+func (x *bigIndex) ends() (first, last []byte) { return x.firstKey, x.lastKey }
 
 // indexEntry is an entry of Index.db.
 type indexEntry struct {
@@ -146,48 +124,13 @@ func (x *bigIndex) sample() (*summary, error) {
 	return s, nil
 }
 
-// nearSamples lie in so few cache lines that a search asks for all of them.
-const nearSamples = 32
-
-// floor returns the last sample that is not after the key, or -1.
-func (x *bigIndex) floor(k *sought) int {
-	i, j := 0, x.summary.len()
-	if x.prefixes != nil {
-		i, j = x.guide.around(k.tok.Prefix)
-		if j-i <= nearSamples {
-			prefetch.All(x.prefixes[i:j])
-			prefetch.All(x.summary.offsets[4*i : 4*j])
-		}
-	}
-	for i < j {
-		m := int(uint(i+j) / 2)
-		behind := false
-		if x.prefixes != nil && x.prefixes[m] != k.tok.Prefix {
-			behind = x.prefixes[m] > k.tok.Prefix
-		} else {
-			sample, _ := x.summary.entry(m)
-			behind = x.r.order.compare(x.r.order.token(sample), sample, k.tok, k.key) > 0
-		}
-		if behind {
-			j = m
-		} else {
-			i = m + 1
-		}
-	}
-	return i - 1
-}
-
 // find implements partitionIndex. Between two samples it only compares keys for equality. Verify checks their order.
 func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
-	i := x.floor(k)
-	if i < 0 {
-		return cache.Entry{}, false, nil
+	s, err := x.stretchOf(k, &f.path, f.iw.sparing)
+	if err != nil || s.pos == s.end {
+		return cache.Entry{}, false, err
 	}
-	first, pos := x.summary.entry(i)
-	end := x.size
-	if i+1 < x.summary.len() {
-		_, end = x.summary.entry(i + 1)
-	}
+	first, pos, end := s.first, s.pos, s.end
 	w := &f.iw
 	w.open(x.pages, 1)
 	if err := w.prefetch(pos, min(end-pos, indexPage)); err != nil {

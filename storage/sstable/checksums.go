@@ -7,8 +7,10 @@ import (
 	"io"
 	"math"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -23,47 +25,145 @@ var summedComponents = [...]string{CompIndex, CompPartitions, CompRows, CompSumm
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksums is the content of Checksums.db.
+// checksums is the content of Checksums.db. A nil checksums has no component.
 type checksums struct {
 	dataLength int64
-	of         map[string]pageSums // by component
+	sizes      [len(summedComponents)]int64
+	own        uint32  // the last four bytes of the file
+	all        numbers // the whole file, whose fields are all made of such numbers
+	// lost says that the file was damaged or removed after Open. The SSTable is then read without it.
+	lost atomic.Bool
 }
 
-// pageSums has the size of a file, and four bytes for each of its pages.
+// pageSums locates the checksums of a component, one for each of its pages.
 type pageSums struct {
-	size int64
-	sums []byte
+	size  int64 // of the component; 0 if it has no checksums
+	first int   // the position of the first checksum in checksums.all
 }
 
-// readChecksums returns nil if the SSTable has no Checksums.db. So it does if other files have taken its name since, as
-// in a restore by a program that does not know the component.
-func readChecksums(fsys vfs.FS, dir string, d Descriptor) (*checksums, error) {
-	name := d.File(CompChecksums)
-	b, err := readSmall(fsys, dir, name, math.MaxInt32)
-	if isMissing(err) {
-		return nil, nil
+// of returns where the checksums of a component are.
+func (s *checksums) of(component string) pageSums {
+	const head, sizeField = 3, 2 // in numbers of four bytes
+	at := head
+	for i := 0; s != nil && i < len(summedComponents); i++ {
+		if at += sizeField; summedComponents[i] == component {
+			return pageSums{s.sizes[i], at}
+		}
+		at += int(ceilDiv(s.sizes[i], indexPage))
+	}
+	return pageSums{}
+}
+
+// checksumsOf returns checksums for one component with the content b. They stay in memory until the SSTable is closed.
+func (r *Reader) checksumsOf(component string, b []byte) *checksums {
+	s := &checksums{}
+	s.sizes[slices.Index(summedComponents[:], component)] = int64(len(b))
+	all := make([]byte, 4*s.of(component).first)
+	for page := range slices.Chunk(b, indexPage) {
+		all = binary.BigEndian.AppendUint32(all, crc32.Checksum(page, castagnoli))
+	}
+	s.all.r, s.all.width = r, 4
+	s.all.whole.pin(r, &all, int64(cap(all)))
+	return s
+}
+
+// selfChecked returns the last four bytes of a Checksums.db if they are the checksum of the rest.
+func selfChecked(b []byte, name string) (uint32, error) {
+	end := len(b) - 4
+	if end < 0 || crc32.Checksum(b[:end], castagnoli) != binary.BigEndian.Uint32(b[end:]) {
+		return 0, corrupt(name, 0, "it does not match its own checksum")
+	}
+	return binary.BigEndian.Uint32(b[end:]), nil
+}
+
+// openChecksums sets r.sums, unless the SSTable has no Checksums.db. It also leaves it nil if other files have taken
+// the SSTable's name since, as in a restore by a program that does not know the component.
+func (r *Reader) openChecksums() error {
+	s := &checksums{}
+	s.all.r = r
+	if err := s.all.open(CompChecksums, 4); isMissing(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	b, err := s.parse()
+	if b == nil {
+		s.all.close()
+		return err
+	}
+	s.all.declare()
+	s.all.whole.offer(r, &b)
+	r.sums = s
+	return nil
+}
+
+// parse reads the file and returns its bytes, or nil if it is damaged or belongs to another SSTable.
+func (s *checksums) parse() ([]byte, error) {
+	n := &s.all
+	size, err := n.f.Size()
+	if err == nil && (size > math.MaxInt32 || size%4 != 0) {
+		err = corrupt(n.name, 0, "it cannot have %d bytes", size)
 	}
 	if err != nil {
 		return nil, err
 	}
-	end := len(b) - 4
-	if end < 0 || crc32.Checksum(b[:end], castagnoli) != binary.BigEndian.Uint32(b[end:]) {
-		return nil, corrupt(name, 0, "it does not match its own checksum")
+	n.count = int(size / 4)
+	b, err := n.readAll()
+	if err == nil {
+		s.own, err = selfChecked(*b, n.name)
 	}
-	c := cursor{b: b[:end], file: name}
-	if own, err := statisticsSum(fsys, dir, d); err != nil || own != c.u32() {
+	if err != nil {
 		return nil, err
 	}
-	s := &checksums{dataLength: c.i64(), of: map[string]pageSums{}}
-	for _, component := range summedComponents {
-		if size := c.i64(); size > 0 {
-			s.of[component] = pageSums{size, c.take(int(min(4*ceilDiv(size, indexPage), math.MaxInt32)))}
-		}
+	c := cursor{b: (*b)[:size-4], file: n.name}
+	if c.u32() != n.r.statsSum {
+		return nil, nil
+	}
+	s.dataLength = c.i64()
+	for i := range s.sizes {
+		s.sizes[i] = max(c.i64(), 0)
+		c.take(int(min(4*ceilDiv(s.sizes[i], indexPage), math.MaxInt32)))
 	}
 	if c.err != nil {
 		return nil, c.err
 	}
-	return s, nil
+	return *b, nil
+}
+
+// reread reads the whole file again, and checks that it is what Open has seen.
+func (s *checksums) reread(n *numbers) (*[]byte, error) {
+	b, err := n.readAll()
+	if err != nil {
+		return nil, err
+	}
+	own, err := selfChecked(*b, n.name)
+	if err == nil && own != s.own {
+		err = ioError(n.name, 0, vfs.ErrReplaced)
+	}
+	return b, err
+}
+
+// matches reports whether the i-th number of the file is sum.
+func (s *checksums) matches(i int, sum uint32, held *numberBlock) (bool, error) {
+	if s.lost.Load() {
+		return true, nil
+	}
+	b, err := s.all.from(i, held, s.reread)
+	if err == nil && binary.BigEndian.Uint32(b) == sum || err != nil && !isDamage(err) {
+		return err == nil, err
+	}
+	// A single block of the file has no checksum, so the damage may be here.
+	all := s.all.whole.value.Load()
+	if all == nil {
+		if all, err = s.reread(&s.all); isDamage(err) {
+			s.lost.Store(true)
+			s.all.r.spoil(err)
+			return true, nil
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return binary.BigEndian.Uint32((*all)[4*i:]) == sum, nil
 }
 
 func statisticsSum(fsys vfs.FS, dir string, d Descriptor) (uint32, error) {
@@ -115,15 +215,18 @@ func readPieces(fsys vfs.FS, dir, name string, use func([]byte)) error {
 // AddChecksums gives an SSTable a Checksums.db unless it has a sound one. It takes the files as they are, so only damage
 // from now on is found that way; Reader.Verify finds the rest. The caller syncs the folder.
 func AddChecksums(fsys vfs.FS, dir string, d Descriptor) error {
-	if s, err := readChecksums(fsys, dir, d); s != nil || err != nil && !errors.Is(err, ErrCorrupt) {
+	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: d}
+	var err error
+	if r.statsSum, err = statisticsSum(fsys, dir, d); err != nil {
 		return err
 	}
-	data, err := openData(fsys, dir, d)
-	if err != nil {
+	if err = r.without(r.openChecksums()); err == nil && r.sums == nil {
+		err = r.openData(true)
+	}
+	if r.closeFiles(); err != nil || r.sums != nil {
 		return err
 	}
-	data.close()
-	b, err := sumFiles(fsys, dir, d, data.length)
+	b, err := sumFiles(fsys, dir, d, r.data.length)
 	if err != nil {
 		return err
 	}
@@ -143,17 +246,25 @@ type checkedFS struct {
 // Open implements vfs.FS.
 func (c checkedFS) Open(name string) (vfs.File, error) {
 	f, err := c.FS.Open(name)
-	sums, ok := c.of[name[strings.LastIndexByte(name, '-')+1:]]
-	if err != nil || !ok {
-		return f, err
+	if err != nil {
+		return nil, err
 	}
-	return &checkedFile{f, path.Base(name), sums}, nil
+	return c.checked(f, name[strings.LastIndexByte(name, '-')+1:], path.Base(name)), nil
+}
+
+// checked returns f with a check of each read, if its component has checksums.
+func (s *checksums) checked(f vfs.File, component, name string) vfs.File {
+	if sums := s.of(component); sums.size > 0 {
+		return &checkedFile{f, name, s, sums}
+	}
+	return f
 }
 
 // checkedFile has the size that it was written with, so a read of a part that was cut off fails too.
 type checkedFile struct {
 	vfs.File
 	name string
+	sums *checksums
 	pageSums
 }
 
@@ -173,9 +284,13 @@ func (f *checkedFile) ReadAt(p []byte, off int64) (int, error) {
 	if n, err := f.File.ReadAt(pages, first); n < len(pages) {
 		return 0, err
 	}
+	var held numberBlock
 	for i := 0; i < len(pages); i += indexPage {
 		at := first + int64(i)
-		if crc32.Checksum(pages[i:min(i+indexPage, len(pages))], castagnoli) != binary.BigEndian.Uint32(f.sums[4*(at/indexPage):]) {
+		sum := crc32.Checksum(pages[i:min(i+indexPage, len(pages))], castagnoli)
+		if ok, err := f.sums.matches(f.first+int(at/indexPage), sum, &held); err != nil {
+			return 0, err
+		} else if !ok {
 			return 0, corrupt(f.name, at, "the page does not match %s", CompChecksums)
 		}
 	}
@@ -192,61 +307,79 @@ func (lostFile) ReadAt([]byte, int64) (int, error) { return 0, io.EOF }
 func (lostFile) Close() error                      { return nil }
 
 // openChecked opens Data.db, and makes the Reader check its other files if the SSTable has checksums.
-func (r *Reader) openChecked() (err error) {
-	plain := r.fs
-	r.sums, err = readChecksums(plain, r.dir, r.desc)
-	if err = r.without(err); err != nil {
+func (r *Reader) openChecked(onDemand bool) error {
+	if err := r.without(r.openChecksums()); err != nil {
 		return err
 	}
 	if r.sums != nil {
-		r.fs = checkedFS{plain, r.sums}
-		if _, ok := r.sums.of[CompCRC]; ok {
-			if r.data, err = r.openUncompressed(); r.data != nil || err != nil {
-				return err
-			}
+		r.fs = checkedFS{r.plain, r.sums}
+	}
+	if r.sums.of(CompCRC).size > 0 {
+		if err := r.openUncompressed(); r.data != nil || err != nil {
+			return err
 		}
 	}
 	// A damaged offset of a chunk fails the checksum of that chunk. So it need not cost the whole table.
-	if r.data, err = openData(plain, r.dir, r.desc); err == nil && r.sums != nil && r.data.length != r.sums.dataLength {
+	err := r.openData(onDemand)
+	if err == nil && r.sums != nil && r.data.length != r.sums.dataLength {
 		return corrupt(r.data.name, 0, "%d bytes of data, %s says %d", r.data.length, CompChecksums, r.sums.dataLength)
 	}
 	return err
 }
 
-// openUncompressed returns nil if CRC.db is sound. Otherwise it sums the chunks again, if Digest.crc32 vouches for them.
-func (r *Reader) openUncompressed() (*dataFile, error) {
+// openUncompressed does nothing if CRC.db is sound. Otherwise it opens Data.db and sums its chunks again.
+func (r *Reader) openUncompressed() error {
 	name := r.desc.File(CompCRC)
 	damage := readPieces(r.fs, r.dir, name, func([]byte) {})
 	if isMissing(damage) {
 		damage = corrupt(name, 0, "the file is missing")
 	}
 	if !errors.Is(damage, ErrCorrupt) {
-		return nil, damage
+		return damage
 	}
-	df := &dataFile{name: r.desc.File(CompData), chunk: indexStep, table: numbers{name: name, width: 4}}
-	digest := uint32(0)
-	err := readPieces(r.fs, r.dir, df.name, func(b []byte) {
-		df.table.memory = binary.BigEndian.AppendUint32(df.table.memory, crc32.ChecksumIEEE(b))
-		df.table.count, df.size, digest = df.table.count+1, df.size+int64(len(b)), crc32.Update(digest, crc32.IEEETable, b)
-	})
+	df, err := r.openDataAlone()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	stored, err := readSmall(r.fs, r.dir, r.desc.File(CompDigest), maxDigest)
-	if err != nil || strings.TrimSpace(string(stored)) != strconv.FormatUint(uint64(digest), 10) {
-		return nil, errors.Join(damage, err)
-	}
-	if df.f, err = r.fs.Open(path.Join(r.dir, df.name)); err != nil {
-		return nil, err
-	}
-	df.length, r.flaw = df.size, damage
-	return df, nil
+	df.length, df.chunk, r.flaw = df.size, indexStep, damage
+	df.table.name, df.table.width, df.table.count = name, 4, int(ceilDiv(df.size, indexStep))
+	return r.sumChunks(damage)
 }
 
-// verifyChecksums reads the components that Open has taken into memory, which may have been damaged since.
+// sumChunks computes the checksums of a damaged CRC.db from Data.db, and keeps them until the SSTable is closed. It
+// returns the damage unless Digest.crc32 vouches for the data.
+func (r *Reader) sumChunks(damage error) error {
+	r.rebuilding.Lock()
+	defer r.rebuilding.Unlock()
+	n := &r.data.table
+	if n.whole.value.Load() != nil {
+		return nil
+	}
+	if r.unvouched {
+		return damage
+	}
+	var sums []byte
+	digest, size := uint32(0), int64(0)
+	err := readPieces(r.fs, r.dir, r.data.name, func(b []byte) {
+		sums = binary.BigEndian.AppendUint32(sums, crc32.ChecksumIEEE(b))
+		digest, size = crc32.Update(digest, crc32.IEEETable, b), size+int64(len(b))
+	})
+	if err != nil {
+		return err
+	}
+	stored, err := readSmall(r.fs, r.dir, r.desc.File(CompDigest), maxDigest)
+	if err != nil || size != r.data.size || strings.TrimSpace(string(stored)) != strconv.FormatUint(uint64(digest), 10) {
+		r.unvouched = err == nil || isDamage(err)
+		return errors.Join(damage, err)
+	}
+	n.whole.pin(r, &sums, int64(len(sums)))
+	return nil
+}
+
+// verifyChecksums reads the components that are mostly in memory, so that reads do not notice their damage.
 func (r *Reader) verifyChecksums() error {
 	for _, component := range [...]string{CompSummary, CompFilter, CompCompression, CompCRC} {
-		if r.sums == nil || r.spoilt != nil && (component == CompSummary || component == CompFilter) {
+		if r.sums == nil || r.Spoilt() != nil && (component == CompSummary || component == CompFilter) {
 			continue
 		}
 		if err := readPieces(r.fs, r.dir, r.desc.File(component), func([]byte) {}); err != nil && !isMissing(err) {

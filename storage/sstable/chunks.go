@@ -2,10 +2,9 @@ package sstable
 
 import (
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
 	"math"
-	"path"
-	"sort"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -13,9 +12,6 @@ import (
 const (
 	// maxChunk limits the chunk length of compressed tables. Cassandra has no limit; its default is 16 KiB.
 	maxChunk = 64 << 20
-	// A table of chunk offsets or checksums is kept in memory up to residentTable bytes. The entries of a larger one
-	// are read when needed.
-	residentTable = 4 << 20
 	// plainChunk is the unit for reading an uncompressed SSTable without CRC.db.
 	plainChunk = 64 << 10
 )
@@ -30,43 +26,6 @@ type CompressionInfo struct {
 	Chunks        int
 }
 
-// numbers is an array of big-endian numbers of fixed width in a file.
-type numbers struct {
-	f      vfs.File
-	name   string
-	off    int64
-	width  int
-	count  int
-	memory []byte // nil if it is too large to keep in memory
-}
-
-// load loads the array into memory if it is small enough.
-func (n *numbers) load() error {
-	size := n.count * n.width
-	if size > residentTable {
-		return nil
-	}
-	n.memory = make([]byte, size)
-	return readFull(n.f, n.name, n.memory, n.off)
-}
-
-// at returns the i-th number.
-func (n *numbers) at(i int) (uint64, error) {
-	var b []byte
-	if n.memory != nil {
-		b = n.memory[i*n.width : (i+1)*n.width]
-	} else {
-		b = make([]byte, n.width)
-		if err := readFull(n.f, n.name, b, n.off+int64(i*n.width)); err != nil {
-			return 0, err
-		}
-	}
-	if n.width == 4 {
-		return uint64(binary.BigEndian.Uint32(b)), nil
-	}
-	return binary.BigEndian.Uint64(b), nil
-}
-
 // dataFile reads the uncompressed content of Data.db in chunks and verifies their checksums. It is safe for concurrent
 // use.
 type dataFile struct {
@@ -77,67 +36,55 @@ type dataFile struct {
 	chunk  int64
 	info   *CompressionInfo // nil if not compressed
 	codec  decompressor
-	table  numbers  // chunk offsets or, for an uncompressed file, checksums; empty if CRC.db is missing
-	extra  vfs.File // file of the table, nil if that is in memory
-	pages  *paged   // the uncompressed data
+	table  numbers // chunk offsets or, for an uncompressed file, checksums; empty if CRC.db is missing
+	pages  *paged  // the uncompressed data
 }
 
-// openData opens Data.db with CompressionInfo.db or CRC.db, whichever exists.
-func openData(fsys vfs.FS, dir string, d Descriptor) (*dataFile, error) {
-	df := &dataFile{name: d.File(CompData)}
-	var err error
-	if df.f, err = fsys.Open(path.Join(dir, df.name)); err != nil {
+// openData opens Data.db with CompressionInfo.db or CRC.db, whichever exists. The caller closes r.data, also after an
+// error.
+func (r *Reader) openData(onDemand bool) error {
+	df, err := r.openDataAlone()
+	if err != nil {
+		return err
+	}
+	n := &df.table
+	if err = n.open(CompCompression, 8); err == nil {
+		err = df.readInfo(n.f, n.name, r.desc.Version)
+	} else if isMissing(err) {
+		df.length, df.chunk = df.size, plainChunk
+		if err = n.open(CompCRC, 4); isMissing(err) {
+			return nil
+		} else if err == nil {
+			n.f = r.sums.checked(n.f, CompCRC, n.name)
+			err = df.readCRC(n.f, n.name)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	defer rest(n.f)
+	if n.declare(); onDemand {
+		return nil
+	}
+	return n.whole.preload(r, n.readAll)
+}
+
+// openDataAlone opens Data.db as r.data.
+func (r *Reader) openDataAlone() (*dataFile, error) {
+	name := r.desc.File(CompData)
+	f, err := r.handles.Open(r.plain, r.dir, name, r)
+	if err != nil {
 		return nil, err
 	}
-	if df.size, err = df.f.Size(); err != nil {
-		df.close()
-		return nil, ioError(df.name, 0, err)
-	}
-	if err := df.openChunks(fsys, dir, d); err != nil {
-		df.close()
-		return nil, err
-	}
-	return df, nil
+	r.data = &dataFile{f: f, name: name}
+	r.data.table.r = r
+	r.data.size, err = f.Size()
+	return r.data, err
 }
 
 func (df *dataFile) close() {
 	_ = df.f.Close()
-	if df.extra != nil {
-		_ = df.extra.Close()
-	}
-}
-
-func (df *dataFile) openChunks(fsys vfs.FS, dir string, d Descriptor) error {
-	name := d.File(CompCompression)
-	f, err := fsys.Open(path.Join(dir, name))
-	if err == nil {
-		df.extra = f
-		return df.readInfo(f, name, d.Version)
-	}
-	if !isMissing(err) {
-		return err
-	}
-	df.length, df.chunk = df.size, plainChunk
-	name = d.File(CompCRC)
-	if f, err = fsys.Open(path.Join(dir, name)); isMissing(err) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	df.extra = f
-	return df.readCRC(f, name)
-}
-
-// load loads the table into memory if it is small enough, so that its file is not needed.
-func (df *dataFile) load() error {
-	if err := df.table.load(); err != nil {
-		return err
-	}
-	if df.table.memory != nil {
-		_ = df.extra.Close()
-		df.extra = nil
-	}
-	return nil
+	df.table.close()
 }
 
 // readCRC reads the header of CRC.db, which is the chunk length.
@@ -160,8 +107,8 @@ func (df *dataFile) readCRC(f vfs.File, name string) error {
 	if want := ceilDiv(df.length, chunk); (size-4)%4 != 0 || n != want && n != want+1 {
 		return corrupt(name, size, "%d bytes do not fit %d bytes of data in chunks of %d", size, df.length, chunk)
 	}
-	df.table = numbers{f: f, name: name, off: 4, width: 4, count: int(n)}
-	return df.load()
+	df.table.off, df.table.count = 4, int(n)
+	return nil
 }
 
 func ceilDiv(a, b int64) int64 {
@@ -171,16 +118,27 @@ func ceilDiv(a, b int64) int64 {
 	return (a-1)/b + 1
 }
 
-// maxInfoHead limits the part of CompressionInfo.db before the offsets, in bytes.
-const maxInfoHead = 64 << 10
+// The part of CompressionInfo.db before the offsets mostly has less than usualInfoHead bytes, and at most maxInfoHead.
+const (
+	usualInfoHead = 512
+	maxInfoHead   = 64 << 10
+)
 
-// readInfo reads CompressionInfo.db.
+// readInfo reads the head of CompressionInfo.db.
 func (df *dataFile) readInfo(f vfs.File, name string, v Version) error {
+	err := df.readInfoWithin(f, name, v, usualInfoHead)
+	if errors.Is(err, ErrCorrupt) {
+		return df.readInfoWithin(f, name, v, maxInfoHead)
+	}
+	return err
+}
+
+func (df *dataFile) readInfoWithin(f vfs.File, name string, v Version, most int64) error {
 	size, err := f.Size()
 	if err != nil {
 		return ioError(name, 0, err)
 	}
-	head := make([]byte, min(size, maxInfoHead))
+	head := make([]byte, min(size, most))
 	if err := readFull(f, name, head, 0); err != nil {
 		return err
 	}
@@ -216,24 +174,22 @@ func (df *dataFile) readInfo(f vfs.File, name string, v Version) error {
 		return corrupt(name, c.at()-4, "%d chunks of %d bytes for %d bytes of data", info.Chunks, info.ChunkLength, info.Length)
 	}
 	df.info, df.length, df.chunk = info, info.Length, int64(info.ChunkLength)
-	df.table = numbers{f: f, name: name, off: c.at(), width: 8, count: info.Chunks}
-	return df.load()
+	df.table.off, df.table.count = c.at(), info.Chunks
+	return nil
 }
 
 // chunkLength returns the length of the i-th chunk.
 func (df *dataFile) chunkLength(i int) int64 { return min(df.chunk, df.length-int64(i)*df.chunk) }
 
 // extent returns the position and length of the i-th compressed chunk, without its checksum.
-func (df *dataFile) extent(i int) (off, n int64, err error) {
-	start, err := df.table.at(i)
+func (df *dataFile) extent(i int, held *numberBlock) (off, n int64, err error) {
+	b, err := df.table.from(i, held, (*numbers).readAll)
 	if err != nil {
 		return 0, 0, err
 	}
-	end := uint64(df.size)
+	start, end := binary.BigEndian.Uint64(b), uint64(df.size)
 	if i+1 < df.table.count {
-		if end, err = df.table.at(i + 1); err != nil {
-			return 0, 0, err
-		}
+		end = binary.BigEndian.Uint64(b[8:])
 	}
 	if end > uint64(df.size) || start > end || end-start < 4 {
 		return 0, 0, corrupt(df.table.name, df.table.off+int64(i)*8, "chunk %d cannot be at %d to %d of a file of %d bytes",
@@ -242,8 +198,25 @@ func (df *dataFile) extent(i int) (off, n int64, err error) {
 	return int64(start), int64(end - start - 4), nil
 }
 
-// appendChunk appends the i-th chunk to dst. It reads the file through raw. check says whether to verify the checksum.
-func (df *dataFile) appendChunk(dst []byte, i int, raw *rawReader, check bool) ([]byte, error) {
+// checksum returns the checksum of the i-th chunk of an uncompressed file.
+func (df *dataFile) checksum(i int, held *numberBlock) (uint32, error) {
+	b, err := df.table.from(i, held, (*numbers).readAll)
+	if r := df.table.r; isDamage(err) && df.chunk == indexStep {
+		damage := corrupt(df.table.name, 0, "%v", err)
+		if err = r.sumChunks(damage); err == nil {
+			_ = r.note(damage)
+			b, err = df.table.from(i, held, (*numbers).readAll)
+		}
+	}
+	if err != nil {
+		return 0, err
+	}
+	return binary.BigEndian.Uint32(b), nil
+}
+
+// appendChunk appends the i-th chunk to dst. It reads the file through raw, and the offsets or checksums through held.
+// check says whether to verify the checksum.
+func (df *dataFile) appendChunk(dst []byte, i int, raw *rawReader, held *numberBlock, check bool) ([]byte, error) {
 	n, want := len(dst), int(df.chunkLength(i))
 	if df.info == nil {
 		at := int64(i) * df.chunk
@@ -252,17 +225,17 @@ func (df *dataFile) appendChunk(dst []byte, i int, raw *rawReader, check bool) (
 			return dst, err
 		}
 		if check && df.table.count > 0 {
-			sum, err := df.table.at(i)
+			sum, err := df.checksum(i, held)
 			if err != nil {
 				return dst, err
 			}
-			if got := crc32.ChecksumIEEE(b); got != uint32(sum) {
+			if got := crc32.ChecksumIEEE(b); got != sum {
 				return dst, corrupt(df.name, at, "checksum %08x, %s says %08x", got, df.table.name, sum)
 			}
 		}
 		return append(grow(dst, want)[:n], b...), nil
 	}
-	off, size, err := df.extent(i)
+	off, size, err := df.extent(i, held)
 	if err != nil {
 		return dst, err
 	}
@@ -302,18 +275,4 @@ func grow(b []byte, n int) []byte {
 		b = append(make([]byte, 0, max(len(b)+n, min(2*cap(b), len(b)+n+4096))), b...)
 	}
 	return b[:len(b)+n]
-}
-
-// search returns the smallest i below n for which f is true, or n. It stops at the first error.
-func search(n int, f func(i int) (bool, error)) (int, error) {
-	var failed error
-	i := sort.Search(n, func(i int) bool {
-		if failed != nil {
-			return true
-		}
-		ok, err := f(i)
-		failed = err
-		return ok || err != nil
-	})
-	return i, failed
 }

@@ -33,7 +33,7 @@ type DumpOptions struct {
 // Unlike sstabledump, it does not fail on empty booleans, short tuples and index tables. Source:
 // org.apache.cassandra.tools.JsonTransformer.
 func (r *Reader) Dump(w io.Writer, o DumpOptions) error {
-	d := &dumper{w: w, v: r.self, o: o, kind: "REGULAR"}
+	d := &dumper{w: w, v: r.Self(), o: o, kind: "REGULAR"}
 	if r.order.partitioner == nil {
 		d.kind = "INDEX"
 	}

@@ -7,11 +7,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/prefetch"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// maxFilter limits the size of Filter.db, which stays in memory while the table is open. Cassandra writes at most 2
-// GiB.
+// maxFilter limits the size of Filter.db, which is read as a whole. Cassandra writes at most 2 GiB.
 const maxFilter = 2<<30 + 16
 
 // maxHashes limits the number of hash functions; Cassandra uses at most 20.
@@ -32,17 +30,58 @@ func (f *filter) setBits(b []byte) {
 	f.inverse = math.MaxUint64 / f.n
 }
 
-// readFilter reads Filter.db, or returns nil if there is none.
-func readFilter(fsys vfs.FS, dir string, d Descriptor) (*filter, error) {
-	name := d.File(CompFilter)
-	b, err := readSmall(fsys, dir, name, maxFilter)
-	if isMissing(err) {
-		return nil, nil
+// filterHead is the number of bytes in Filter.db before the bits.
+const filterHead = 8
+
+// openFilter finds out whether the table has a Bloom filter, and loads it if there is room.
+func (r *Reader) openFilter(onDemand bool) error {
+	size := r.sums.of(CompFilter).size
+	if size == 0 {
+		info, err := r.fs.Stat(r.path(r.desc.File(CompFilter)))
+		if isMissing(err) {
+			return nil
+		}
+		if size = info.Size; err != nil {
+			return err
+		}
 	}
+	if r.budget.declare(&r.filter.partState, max(size-filterHead, 1)); onDemand {
+		return nil
+	}
+	err := r.filter.preload(r, r.readFilter)
+	if isDamage(err) {
+		r.budget.withdraw(&r.filter)
+		r.filter.size = 0
+	}
+	if isMissing(err) {
+		return nil
+	}
+	return r.without(err)
+}
+
+// readFilter reads Filter.db.
+func (r *Reader) readFilter() (*filter, error) {
+	name := r.desc.File(CompFilter)
+	b, err := readSmall(r.fs, r.dir, name, maxFilter)
 	if err != nil {
 		return nil, err
 	}
-	return parseFilter(b, name, d.Version)
+	return parseFilter(b, name, r.desc.Version)
+}
+
+// reloadFilter is readFilter for a table that is in use. The filter of another SSTable would hide rows, so it makes sure
+// whose file it has read, unless the checksums have shown that.
+func (r *Reader) reloadFilter() (*filter, error) {
+	f, err := r.readFilter()
+	if err != nil || r.sums == nil || r.sums.lost.Load() {
+		if err := r.Unchanged(); err != nil {
+			return nil, err
+		}
+	}
+	if isDamage(err) {
+		r.spoil(err)
+	}
+	return f, err
 }
 
 // parseFilter decodes a filter, which keeps b.
@@ -59,7 +98,7 @@ func parseFilter(b []byte, name string, v Version) (*filter, error) {
 		return nil, corrupt(name, 4, "%d words do not fit %d bytes", words, c.left())
 	}
 	f := &filter{hashes: int(k)}
-	f.setBits(b[8:])
+	f.setBits(b[filterHead:])
 	if v.oldFilter() {
 		for i := 0; i < len(f.bits); i += 8 {
 			w := f.bits[i : i+8]

@@ -83,7 +83,11 @@ func TestForgottenFrozen(t *testing.T) {
 	if strings.Count(want, `{"no": 3}`) != 6 {
 		t.Fatal(want)
 	}
-	stats, err := readStatistics(vfs.OS{}, dir, d)
+	file, err := readSmall(vfs.OS{}, dir, d.File(CompStatistics), maxStatistics)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stats, err := parseStatistics(file, CompStatistics, d.Version)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,6 +33,8 @@ type Header struct {
 	// Static and Regular are in the order in which rows store their columns, which can differ from the order in the
 	// header.
 	Static, Regular []HeaderColumn
+
+	shared *sharedColumns // nil unless the columns are those of a file, unchanged
 }
 
 // HeaderColumn is a column as described in a header.
@@ -116,6 +118,11 @@ func (h *Header) parse(c *cursor) {
 	h.MinTimestamp = int64(c.uvint()) + epochMicros
 	h.MinLocal = int64(c.uvint()) + epochSeconds
 	h.MinTTL = int64(c.uvint())
+	h.parseShared(c)
+}
+
+// parseColumns reads what follows the minimums.
+func (h *Header) parseColumns(c *cursor) {
 	h.KeyType = h.typeName(c)
 	for range c.count(1) {
 		h.ClusteringTypes = append(h.ClusteringTypes, h.typeName(c))
@@ -173,14 +180,19 @@ func sortColumns(list []HeaderColumn) {
 // freeze returns the header with FrozenType added to the user type columns for which frozen returns true.
 func (h Header) freeze(frozen func(c *HeaderColumn, kind schema.ColumnKind) bool) Header {
 	mend := func(list []HeaderColumn, kind schema.ColumnKind) []HeaderColumn {
-		list = slices.Clone(list)
-		for i := range list {
-			if c := &list[i]; c.typ.Kind == types.UDT && !c.typ.Frozen && frozen(c, kind) {
-				c.typ, c.Type = c.typ.Freeze(), marshal+"FrozenType("+c.Type+")"
+		mended := slices.Clone(list)
+		changed := false
+		for i := range mended {
+			if c := &mended[i]; c.typ.Kind == types.UDT && !c.typ.Frozen && frozen(c, kind) {
+				c.typ, c.Type, changed = c.typ.Freeze(), marshal+"FrozenType("+c.Type+")", true
 			}
 		}
-		sortColumns(list)
-		return list
+		if !changed {
+			return list
+		}
+		sortColumns(mended)
+		h.shared = nil
+		return mended
 	}
 	h.Static, h.Regular = mend(h.Static, schema.Static), mend(h.Regular, schema.Regular)
 	return h

@@ -3,6 +3,7 @@ package sstable
 import (
 	"bytes"
 	"math"
+	"sync"
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/cache"
@@ -24,7 +25,7 @@ type Finder struct {
 	path []byte
 	key  [64]byte
 	cuts [2]cuts
-	// k and e belong to the current lookup. excluded says that it ended without reading the index.
+	// k and e belong to the current lookup. For excluded see Excluded.
 	k        sought
 	e        cache.Entry
 	excluded bool
@@ -40,11 +41,11 @@ func (f *Finder) Meter(m *row.Meter) {
 // Pick lets further lookups leave out the cells of large rows that p does not need. Nil ends that.
 func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 
-// Spare says whether further lookups must not add rows to the cache.
-func (f *Finder) Spare(on bool) { f.w.sparing = on }
+// Spare says whether further lookups must not add pages or keys to the cache.
+func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded reports whether the last lookup found nothing because the key is outside of the table's key range, or
-// because of the Bloom filter.
+// Excluded reports whether the last lookup found nothing although no Bloom filter was wrong: the key is outside of the
+// table's key range, the filter has excluded it, or the filter was not in memory.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
@@ -60,7 +61,7 @@ var everyRow = []row.Slice{row.All}
 // reading. Each row is valid until the next one is read; the key, static row and deletion are valid as long as the
 // partition.
 func (v *Projection) Lookup(key []byte, slices []row.Slice, reversed bool) (*row.Partition, error) {
-	if !v.r.MayContain(key) {
+	if k := v.r.hashed(key); v.r.excludes(&k) {
 		return nil, nil
 	}
 	return new(Finder).Lookup(v, key, slices, reversed)
@@ -81,6 +82,8 @@ type sought struct {
 	key    []byte
 	h1, h2 int64
 	tok    token.Token
+	// beforeKeys says that no key is sought, but the place before all partitions with the token.
+	beforeKeys bool
 }
 
 // hashed returns a key with its hash and token.
@@ -97,13 +100,56 @@ func (r *Reader) hashed(key []byte) sought {
 	return k
 }
 
+// isOutside reports whether a key is outside of the table's key range.
+func (r *Reader) isOutside(k *sought) bool {
+	return r.first == nil || r.order.compare(k.tok, k.key, r.firstToken, r.first) < 0 || r.order.compare(k.tok, k.key, r.lastToken, r.last) > 0
+}
+
 // excludes reports that the table cannot have a key, because of its key range or the Bloom filter.
 func (r *Reader) excludes(k *sought) bool {
-	if r.first == nil || r.order.compare(k.tok, k.key, r.firstToken, r.first) < 0 ||
-		r.order.compare(k.tok, k.key, r.lastToken, r.last) > 0 {
+	if r.isOutside(k) {
 		return true
 	}
-	return r.filter != nil && !r.filter.mayContain(k.h1, k.h2)
+	filter := r.filter.value.Load()
+	if filter == nil || filter.mayContain(k.h1, k.h2) {
+		return false
+	}
+	r.filter.touch(r.budget)
+	return true
+}
+
+// lacksFilter reports whether the table has a Bloom filter that is not in memory.
+func (r *Reader) lacksFilter() bool { return r.filter.size > 0 && r.filter.value.Load() == nil }
+
+// searchedInVain notes a lookup of a key that the table does not have. It reports whether the Bloom filter was lacking.
+// A filter is never read in pages, which would cost a read for each hash. The index answers with one.
+func (r *Reader) searchedInVain() bool {
+	lacks := r.lacksFilter()
+	if lacks {
+		r.filter.missed(r, r.reloadFilter)
+	}
+	return lacks
+}
+
+// probers holds the Finders of MayContain.
+var probers = sync.Pool{New: func() any { return new(Finder) }}
+
+// MayContain reports whether the table may have a key, by its key range and its Bloom filter. While the filter is not in
+// memory it asks the index, so that tombstones can still be purged. The caller holds a reference to the Reader.
+func (r *Reader) MayContain(key []byte) bool {
+	k := r.hashed(key)
+	if excluded := r.excludes(&k); excluded || !r.lacksFilter() {
+		return !excluded
+	}
+	f := probers.Get().(*Finder)
+	defer probers.Put(f)
+	f.k = k
+	f.Spare(true)
+	if _, ok, err := r.index.find(f, &f.k); ok || r.note(err) != nil {
+		return true
+	}
+	r.searchedInVain()
+	return false
 }
 
 // smallFilter is the size up to which a Bloom filter is likely to stay in the processor's cache.
@@ -117,14 +163,18 @@ type Expectation struct {
 
 // In announces the lookup in one table.
 func (e *Expectation) In(r *Reader) {
-	if r.filter == nil || len(r.filter.bits) <= smallFilter || !r.murmur {
+	if r.filter.size <= smallFilter || !r.murmur {
+		return
+	}
+	filter := r.filter.value.Load()
+	if filter == nil {
 		return
 	}
 	if e.k.key == nil {
 		e.k = r.hashed(e.Key)
 	}
 	if p := e.k.tok.Prefix; p >= r.firstToken.Prefix && p <= r.lastToken.Prefix {
-		r.filter.prefetch(e.k.h1, e.k.h2)
+		filter.prefetch(e.k.h1, e.k.h2)
 	}
 }
 
@@ -150,6 +200,7 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		var ok bool
 		var err error
 		if e, ok, err = r.index.find(f, k); err != nil || !ok {
+			f.excluded = err == nil && r.searchedInVain()
 			return nil, err
 		}
 		if err := f.open(v, e.Position); err != nil {
@@ -158,13 +209,14 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 		if !bytes.Equal(f.p.Key, key) {
 			if r.desc.BTI() {
 				// The trie only stores prefixes of keys, so this can be another key.
+				f.excluded = r.searchedInVain()
 				return nil, nil
 			}
 			f.p.pos = f.p.start
 			f.p.fail("the index points here for a different key")
 			return nil, f.p.err
 		}
-		if v.keys {
+		if v.keys && !f.w.sparing {
 			r.cache.PutKey(r.id, k.h1, k.h2, e)
 		}
 	}

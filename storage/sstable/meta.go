@@ -3,7 +3,6 @@ package sstable
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/lists"
@@ -38,14 +37,40 @@ var components = [...]string{
 
 // Size returns the size of all components on disk, by asking the file system.
 func (r *Reader) Size() (int64, error) {
-	total := int64(0)
-	for _, c := range components {
-		name := r.desc.File(c)
-		info, err := r.fs.Stat(path.Join(r.dir, name))
-		if err != nil && !isMissing(err) {
-			return 0, ioError(name, 0, err)
+	return r.sizeOf(func(string) (int64, bool) { return 0, false })
+}
+
+// SizeWithoutIndexes is Size without CompAttached. It asks only for the sizes that Open has not learnt.
+func (r *Reader) SizeWithoutIndexes() (int64, error) {
+	return r.sizeOf(func(component string) (int64, bool) {
+		switch {
+		case component == CompAttached:
+			return 0, true
+		case component == CompData:
+			return r.data.size, true
+		case component == CompStatistics:
+			return int64(r.statsSize), true
+		case r.sums == nil || r.flaw != nil || r.Spoilt() != nil:
+			return 0, false
+		case component == CompChecksums:
+			return 4 * int64(r.sums.all.count), true
 		}
-		total += info.Size
+		return r.sums.of(component).size, slices.Contains(summedComponents[:], component)
+	})
+}
+
+// sizeOf sums the sizes of the components. It asks the file system for those that are not known.
+func (r *Reader) sizeOf(known func(component string) (int64, bool)) (total int64, err error) {
+	for _, c := range components {
+		size, ok := known(c)
+		if !ok {
+			name := r.desc.File(c)
+			info, err := r.fs.Stat(r.path(name))
+			if size = info.Size; err != nil && !isMissing(err) {
+				return 0, ioError(name, 0, err)
+			}
+		}
+		total += size
 	}
 	return total, nil
 }

@@ -1,6 +1,7 @@
 package sstable
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -46,12 +47,25 @@ type column struct {
 // Project returns a Projection with the columns of t, without those that t has dropped. If t is nil, it uses the file's
 // own header. It returns an error if a column is neither a current nor a dropped column of t.
 func (r *Reader) Project(t *schema.Table) (*Projection, error) {
-	v := &Projection{r: r, clusteringOrder: clusteringOrder{table: t}, chance: 1, keys: true}
-	if t == nil {
-		v.table = r.table
-	} else {
+	of, shared := cmp.Or(t, r.table), r.stats.Header.shared
+	v := shared.projection(of)
+	if v == nil {
+		var err error
+		if v, err = r.match(of); err != nil {
+			return v, err
+		}
+		shared.keep(*v)
+	}
+	v.r, v.table, v.shortHeads, v.chance, v.keys = r, of, r.desc.Version.modern(), 1, true
+	if t != nil {
 		v.chance, v.keys = t.Options.CRCCheckChance, t.Options.Caching["keys"] != "NONE"
 	}
+	return v, nil
+}
+
+// match returns the part of a Projection that follows from the columns of the header and of t alone.
+func (r *Reader) match(t *schema.Table) (*Projection, error) {
+	v := &Projection{r: r, clusteringOrder: clusteringOrder{table: t}}
 	if len(v.table.Clustering) != len(r.stats.Header.ClusteringTypes) {
 		return nil, fmt.Errorf("%s has %d clustering columns, the table %s.%s has %d", r.desc,
 			len(r.stats.Header.ClusteringTypes), v.table.Keyspace, v.table.Name, len(v.table.Clustering))
@@ -73,7 +87,7 @@ func (r *Reader) Project(t *schema.Table) (*Projection, error) {
 		return nil, err
 	}
 	v.regular, err = v.columns(r.stats.Header.Regular, schema.Regular)
-	v.plainHeads, v.shortHeads = len(v.static.list) == 0, r.desc.Version.modern()
+	v.plainHeads = len(v.static.list) == 0
 	v.plain = !v.regular.complex && v.regular.sorted && len(v.regular.list) < manyColumns && len(v.values) <= groupSize
 	return v, err
 }

@@ -285,7 +285,7 @@ func (r *Reader) blocksOf(t testing.TB, key []byte) int {
 	if err != nil || !ok {
 		t.Fatal(err)
 	}
-	b, err := r.index.blocks(&f, r.self, &e)
+	b, err := r.index.blocks(&f, r.Self(), &e)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,8 +3,11 @@ package sstable
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"log/slog"
 	"path"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -13,34 +16,45 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Reader is an open SSTable. It is safe for concurrent use. It keeps the Bloom filter, the summary and, if there are
-// not too many, the chunk offsets in memory.
+// Reader is an open SSTable. It is safe for concurrent use. It keeps the Bloom filter, the summary, the chunk offsets
+// and the checksums of pages in memory, as far as its Budget allows.
 type Reader struct {
-	fs     vfs.FS
-	dir    string
-	desc   Descriptor
-	stats  *Statistics
-	data   *dataFile
-	filter *filter
-	order  partitioned
-	table  *schema.Table // schema according to the header
-	self   *Projection
-	index  partitionIndex
-	cache  *cache.Cache
-	waits  *DiskWaits
-	id     uint64 // identifies the table's keys in the cache
-	murmur bool   // tokens are hashes of the keys (Murmur3)
+	// fs compares what it reads with Checksums.db, and plain does not.
+	fs, plain vfs.FS
+	dir       string
+	desc      Descriptor
+	stats     *Statistics
+	data      *dataFile
+	filter    part[filter] // its size is 0 if the table has none
+	order     partitioned
+	table     *schema.Table // schema according to the header
+	index     partitionIndex
+	cache     *cache.Cache
+	waits     *DiskWaits
+	budget    *Budget
+	handles   *vfs.Handles
+	id        uint64 // identifies the table's keys in the cache
+	murmur    bool   // tokens are hashes of the keys (Murmur3)
 	// first and last are the lowest and highest key, nil if the table is empty.
 	first, last           []byte
 	firstToken, lastToken token.Token
 	// refs counts the users, including the opener. The last one closes the files.
-	refs    atomic.Int64
-	held    bool // resident memory is reserved in the cache
-	closed  atomic.Bool
-	suspect atomic.Bool
-	damaged func(error)
-	spoilt  error      // see Spoilt
-	sums    *checksums // nil without Checksums.db
+	refs     atomic.Int64
+	charged  atomic.Int64 // bytes that the budget counts as fixed for this table
+	opened   bool         // Open has ended
+	closed   atomic.Bool
+	suspect  atomic.Bool
+	damaged  func(error)
+	released func()
+	spoilt   atomic.Pointer[error] // see Spoilt
+	sums     *checksums            // nil without Checksums.db
+	// statsSum is the CRC-32C of Statistics.db, and statsSize its size.
+	statsSum  uint32
+	statsSize int32
+	// rebuilding is held while a damaged part is computed from a whole file. It guards unvouched, which says that the
+	// checksums of the chunks cannot be computed.
+	rebuilding sync.Mutex
+	unvouched  bool
 	// flaw is damage that Open has found and got around. It makes the table suspect, so that it is written again.
 	flaw error
 }
@@ -57,12 +71,12 @@ type partitionIndex interface {
 	seek(rg *Range) (pos int64, ok bool, err error)
 	// ends returns the first and the last key, nil for an empty table.
 	ends() (first, last []byte)
-	// memory returns the bytes that stay in memory.
+	// memory returns the bytes that are in memory now.
 	memory() int64
 	close()
 }
 
-// Resident is the memory that an open table needs, in bytes: for the Bloom filter, the index summary, and chunk offsets
+// Resident is the memory that an open table takes now, in bytes: for the Bloom filter, the index summary, and chunk offsets
 // or checksums.
 type Resident struct{ Filter, Summary, Chunks int64 }
 
@@ -71,11 +85,7 @@ func (r Resident) Bytes() int64 { return r.Filter + r.Summary + r.Chunks }
 
 // Resident returns the table's memory use.
 func (r *Reader) Resident() Resident {
-	m := Resident{Summary: r.index.memory(), Chunks: int64(len(r.data.table.memory))}
-	if r.filter != nil {
-		m.Filter = int64(len(r.filter.bits))
-	}
-	return m
+	return Resident{Filter: r.filter.bytes(), Summary: r.index.memory(), Chunks: r.data.table.whole.bytes()}
 }
 
 // OpenOptions are the options of Open.
@@ -89,6 +99,15 @@ type OpenOptions struct {
 	Table *schema.Table
 	// Damaged, unless nil, is called when the table becomes suspect.
 	Damaged func(error)
+	// Budget bounds the table's memory; with nil all that reads need is loaded and kept. With a Budget, the Statistics
+	// lack their Cardinality and most empty buckets.
+	Budget *Budget
+	// OnDemand leaves it to reads to load the filter, the summary and the chunk offsets. It needs a Budget.
+	OnDemand bool
+	// Handles bounds the table's descriptors; nil has no limit. With a limit the files must keep their names until the
+	// last reference is gone, which is when Released is called, unless it is nil.
+	Handles  *vfs.Handles
+	Released func()
 }
 
 // Open opens an SSTable with all its components, and reads and verifies Statistics.db. The caller closes the Reader.
@@ -100,34 +119,45 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 	if err := desc.check(); err != nil {
 		return nil, err
 	}
-	r := &Reader{fs: fsys, dir: dir, desc: desc}
-	var t *schema.Table
+	var o OpenOptions
 	if len(options) > 0 {
-		r.cache, r.waits, r.damaged, t = options[0].Cache, options[0].Waits, options[0].Damaged, options[0].Table
+		o = options[0]
 	}
+	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: desc, cache: o.Cache, waits: o.Waits, budget: o.Budget, handles: o.Handles, damaged: o.Damaged}
 	r.id = r.cache.NewFile()
 	r.refs.Store(1)
-	err := r.open(t)
-	if err == nil && t == nil {
+	err := r.open(o.Table, o.OnDemand && o.Budget != nil)
+	if err == nil && o.Table == nil {
 		err = r.guessFrozen()
 	}
 	if err != nil {
 		r.Close()
 		return nil, err
 	}
+	r.opened, r.released = true, o.Released
 	_ = r.note(r.flaw)
 	return r, nil
 }
 
-func (r *Reader) open(t *schema.Table) error {
-	var err error
-	if r.stats, err = readStatistics(r.fs, r.dir, r.desc); err != nil {
+// fixedBytes is the memory of an open SSTable without its parts and the slices of its statistics. It includes what the
+// engine, the manifest and compaction keep for each.
+const fixedBytes = 3 << 10
+
+func (r *Reader) open(t *schema.Table, onDemand bool) error {
+	name := r.desc.File(CompStatistics)
+	b, err := readSmall(r.fs, r.dir, name, maxStatistics)
+	if err != nil {
 		return err
+	}
+	if r.stats, err = parseStatistics(b, name, r.desc.Version); err != nil {
+		return err
+	}
+	if r.statsSum, r.statsSize = crc32.Checksum(b, castagnoli), int32(len(b)); r.budget != nil {
+		r.charge(fixedBytes + r.stats.slim())
 	}
 	if t != nil {
 		r.stats.Header = r.stats.Header.freezeAs(t)
 	}
-	name := r.desc.File(CompStatistics)
 	key, err := parseColumnType(r.stats.Header.KeyType)
 	if err != nil {
 		return corrupt(name, 0, "%v", err)
@@ -136,10 +166,10 @@ func (r *Reader) open(t *schema.Table) error {
 		return corrupt(name, 0, "%v", err)
 	}
 	_, r.murmur = r.order.partitioner.(token.Murmur3)
-	if r.table, err = r.stats.Header.table(); err != nil {
+	if r.table, err = r.stats.Header.ownTable(); err != nil {
 		return corrupt(name, 0, "%v", err)
 	}
-	if err = r.openChecked(); err != nil {
+	if err = r.openChecked(onDemand); err != nil {
 		return err
 	}
 	if r.data.info == nil && r.stats.Stats.CompressionRatio != notCompressed {
@@ -147,26 +177,48 @@ func (r *Reader) open(t *schema.Table) error {
 	}
 	r.data.pages = &paged{f: r.data.f, name: r.data.name, length: r.data.length, step: r.data.chunk, data: r.data, cache: r.cache,
 		id: r.cache.NewFile(), waits: r.waits}
-	r.filter, err = readFilter(r.fs, r.dir, r.desc)
-	if err = r.without(err); err != nil {
-		return err
-	}
-	if r.self, err = r.Project(nil); err != nil {
+	if _, err = r.Project(nil); err != nil {
 		return err
 	}
 	if r.desc.BTI() {
 		r.index, err = openTries(r)
 	} else {
-		r.index, err = openBig(r)
+		r.index, err = openBig(r, onDemand)
 	}
 	if err != nil {
 		return err
 	}
-	r.cache.Hold(r.Resident().Bytes())
-	r.held = true
 	r.first, r.last = r.index.ends()
 	r.firstToken, r.lastToken = r.order.token(r.first), r.order.token(r.last)
-	return nil
+	return r.openFilter(onDemand) // last, because it saves the fewest reads for its size
+}
+
+// charge counts memory that the table keeps until it is closed.
+func (r *Reader) charge(bytes int64) {
+	r.charged.Add(bytes)
+	r.budget.charge(bytes)
+}
+
+// path returns the path of one of the table's files.
+func (r *Reader) path(name string) string { return path.Join(r.dir, name) }
+
+// Unchanged returns an error if another SSTable has taken the table's name since Open. It implements vfs.Witness.
+func (r *Reader) Unchanged() error {
+	name := r.desc.File(CompStatistics)
+	b, err := readSmall(r.plain, r.dir, name, maxStatistics)
+	if err == nil && crc32.Checksum(b, castagnoli) == r.statsSum {
+		return nil
+	}
+	if err == nil {
+		if _, err = parseStatistics(b, name, r.desc.Version); err != nil {
+			return r.note(err)
+		}
+	}
+	// Not the error of a missing file, for which an optional component would be given up.
+	if err == nil || isMissing(err) {
+		err = vfs.ErrReplaced
+	}
+	return fmt.Errorf("%s: %w", r.path(r.desc.String()), err)
 }
 
 // guessedRows is the number of rows used to find out whether the table's user types are frozen.
@@ -197,14 +249,14 @@ func (r *Reader) use(h Header) error {
 	var err error
 	r.stats.Header = h
 	if r.table, err = h.table(); err == nil {
-		r.self, err = r.Project(nil)
+		_, err = r.Project(nil)
 	}
 	return err
 }
 
 // readFirst returns an error if the first rows are not readable.
 func (r *Reader) readFirst() error {
-	s := r.self.scan(All())
+	s := r.Self().scan(All())
 	s.p.check = &orderCheck{}
 	rows := 0
 	for p := s.next(); p != nil && rows < guessedRows; p = s.next() {
@@ -247,17 +299,25 @@ func (r *Reader) Unref() {
 	if r.refs.Add(-1) != 0 {
 		return
 	}
-	if r.held {
-		r.cache.Hold(-r.Resident().Bytes())
+	r.closeFiles()
+	r.budget.withdraw(&r.filter)
+	if r.budget.charge(-r.charged.Load()); r.released != nil {
+		r.released()
 	}
+}
+
+// closeFiles closes what Open has got as far as opening.
+func (r *Reader) closeFiles() {
 	if r.data != nil {
-		r.data.close()
-		if r.data.pages != nil {
-			r.cache.Forget(r.data.pages.id)
+		if r.data.close(); r.data.pages != nil {
+			r.data.pages.forget()
 		}
 	}
 	if r.index != nil {
 		r.index.close()
+	}
+	if r.sums != nil {
+		r.sums.all.close()
 	}
 }
 
@@ -265,16 +325,31 @@ func (r *Reader) Unref() {
 // complete.
 func (r *Reader) Suspect() bool { return r.suspect.Load() }
 
-// Spoilt returns the damage that Open found in Summary.db, Filter.db or Checksums.db, or nil. As in Cassandra, the table
+// Spoilt returns the damage that was found in Summary.db, Filter.db or Checksums.db, or nil. As in Cassandra, the table
 // is then read without them, because its other files have all its rows.
-func (r *Reader) Spoilt() error { return r.spoilt }
+func (r *Reader) Spoilt() error {
+	if err := r.spoilt.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// SpoiltWarning is what the log is told of the damage that Spoilt returns.
+const SpoiltWarning = "An SSTable is read without a damaged optional component"
+
+// spoil records the damage of an optional component. After Open it also logs it, because the opener no longer asks.
+func (r *Reader) spoil(err error) {
+	if r.spoilt.Store(new(errors.Join(r.Spoilt(), err))); r.budget != nil && r.opened {
+		r.budget.opts.Log.Warn(SpoiltWarning, slog.String("dir", r.dir), slog.Any("error", err))
+	}
+}
 
 // without records an error about an optional component and returns nil. It returns any other error.
 func (r *Reader) without(err error) error {
 	if !errors.Is(err, ErrCorrupt) {
 		return err
 	}
-	r.spoilt = errors.Join(r.spoilt, err)
+	r.spoil(err)
 	return nil
 }
 
@@ -305,18 +380,33 @@ func (r *Reader) Compression() *CompressionInfo { return r.data.info }
 func (r *Reader) DataLength() int64 { return r.data.length }
 
 // Self returns the projection of the table to its own header, without a schema.
-func (r *Reader) Self() *Projection { return r.self }
+func (r *Reader) Self() *Projection {
+	v, _ := r.Project(nil) // Open has tried that
+	return v
+}
 
-// openPages opens a component for reading in pages.
-func (r *Reader) openPages(component string) (*paged, error) {
-	name := r.desc.File(component)
-	f, err := r.fs.Open(path.Join(r.dir, name))
-	if isMissing(err) && r.sums != nil && r.sums.of[component].size > 0 { // a scan needs no index
-		f, err, r.flaw = &checkedFile{lostFile{}, name, r.sums.of[component]}, nil, corrupt(name, 0, "the file is missing")
+// openIndex opens a component of the index for reading in pages.
+func (r *Reader) openIndex(component string) (*paged, error) {
+	p, err := r.openPages(component, r.sums)
+	if isMissing(err) && r.sums.of(component).size > 0 { // a scan needs no index
+		name := r.desc.File(component)
+		r.flaw = corrupt(name, 0, "the file is missing")
+		return r.pagesOf(r.sums.checked(lostFile{}, component, name), name)
 	}
+	return p, err
+}
+
+// openPages opens a component for reading in pages, which are compared with sums.
+func (r *Reader) openPages(component string, sums *checksums) (*paged, error) {
+	name := r.desc.File(component)
+	f, err := r.handles.Open(r.plain, r.dir, name, r)
 	if err != nil {
 		return nil, err
 	}
+	return r.pagesOf(sums.checked(f, component, name), name)
+}
+
+func (r *Reader) pagesOf(f vfs.File, name string) (*paged, error) {
 	size, err := f.Size()
 	if err != nil {
 		_ = f.Close()
@@ -328,11 +418,12 @@ func (r *Reader) openPages(component string) (*paged, error) {
 // close closes the file and drops its cached pages.
 func (p *paged) close() {
 	_ = p.f.Close()
-	p.cache.Forget(p.id)
+	p.forget()
 }
 
-// MayContain reports whether the table may have a key, by its key range and its Bloom filter.
-func (r *Reader) MayContain(key []byte) bool {
-	k := r.hashed(key)
-	return !r.excludes(&k)
+// forget drops the file's cached pages.
+func (p *paged) forget() {
+	if p.read.Load() {
+		p.cache.Forget(p.id)
+	}
 }

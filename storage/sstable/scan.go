@@ -66,13 +66,13 @@ func Metered(src row.Source, m *row.Meter) row.Source {
 	return src
 }
 
-// Sparing keeps a source from Scan or ScanParts from adding rows to the cache. It ignores others.
+// Sparing keeps a source from Scan or ScanParts from adding pages to the cache. It ignores others.
 func Sparing(src row.Source) {
 	switch s := src.(type) {
 	case *scan:
 		s.w.sparing = true
 	case *partsScan:
-		s.w.sparing = true
+		s.w.sparing, s.index.sparing, s.within.sparing = true, true, true
 	}
 }
 
@@ -200,12 +200,15 @@ func (x *bigIndex) seek(rg *Range) (pos int64, ok bool, err error) {
 // first returns the position in the index of the first entry that is not before the range, and that of its partition in
 // the data. If there is none, at is the end of the index.
 func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
-	i, _ := search(x.summary.len(), func(i int) (bool, error) {
-		k, _ := x.summary.entry(i)
-		return !x.r.before(x.r.order.token(k), k, rg), nil
-	})
-	if i > 0 {
-		_, at = x.summary.entry(i - 1)
+	if !rg.Start.Open {
+		// Find the last sample that is before the start, or the start itself. Without a key, the start may come before all
+		// partitions of its token.
+		k := sought{key: rg.Start.Key, tok: rg.Start.Token, beforeKeys: rg.Start.Key == nil}
+		s, err := x.stretchOf(&k, new([]byte), false)
+		if err != nil {
+			return 0, 0, err
+		}
+		at = s.pos
 	}
 	w := x.pages.window()
 	for at < x.size {

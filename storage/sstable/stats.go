@@ -6,7 +6,6 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // maxStatistics limits the size of Statistics.db, which is read completely. It can only grow with the names of columns
@@ -84,16 +83,6 @@ const (
 	statHeader
 	statComponents
 )
-
-// readStatistics reads and verifies Statistics.db.
-func readStatistics(fsys vfs.FS, dir string, d Descriptor) (*Statistics, error) {
-	name := d.File(CompStatistics)
-	b, err := readSmall(fsys, dir, name, maxStatistics)
-	if err != nil {
-		return nil, err
-	}
-	return parseStatistics(b, name, d.Version)
-}
 
 // parseStatistics decodes the components. The table at the start says where they are, in any order.
 func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {

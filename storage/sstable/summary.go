@@ -1,12 +1,8 @@
 package sstable
 
-import (
-	"encoding/binary"
+import "encoding/binary"
 
-	"github.com/helenusdb/helenus/storage/vfs"
-)
-
-// maxSummary limits the size of Summary.db, which stays in memory while the table is open.
+// maxSummary limits the size of Summary.db, which is read as a whole.
 const maxSummary = 2 << 30
 
 // summary holds a sample of the keys in Index.db with their positions. Source:
@@ -17,19 +13,6 @@ type summary struct {
 	fullSize       int
 	offsets, bytes []byte // offsets are little-endian uint32 positions in bytes, plus len(offsets)
 	first, last    []byte
-}
-
-// readSummary reads Summary.db, or returns nil if there is none.
-func readSummary(fsys vfs.FS, dir string, d Descriptor) (*summary, error) {
-	name := d.File(CompSummary)
-	b, err := readSmall(fsys, dir, name, maxSummary)
-	if isMissing(err) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return parseSummary(b, name)
 }
 
 // parseSummary decodes a summary, which keeps b.
@@ -81,13 +64,20 @@ func (s *summary) entry(i int) (key []byte, pos int64) {
 	return e[:len(e)-8], int64(binary.LittleEndian.Uint64(e[len(e)-8:]))
 }
 
-// SampleKeys returns the keys of the index summary; none for the bti format. The caller must not change them.
+// SampleKeys returns the keys of the index summary; none for the bti format, or if the index cannot be read. The caller
+// must not change them.
 func (r *Reader) SampleKeys() (keys [][]byte) {
-	if x, ok := r.index.(*bigIndex); ok {
-		for i := range x.summary.len() {
-			key, _ := x.summary.entry(i)
-			keys = append(keys, key)
-		}
+	x, ok := r.index.(*bigIndex)
+	if !ok {
+		return nil
+	}
+	s, err := x.allSamples()
+	if r.note(err) != nil {
+		return nil
+	}
+	for i := range s.len() {
+		key, _ := s.entry(i)
+		keys = append(keys, key)
 	}
 	return keys
 }

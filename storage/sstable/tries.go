@@ -30,10 +30,10 @@ func openTries(r *Reader) (partitionIndex, error) {
 
 func (x *tries) open() error {
 	var err error
-	if x.partitions, err = x.r.openPages(CompPartitions); err != nil {
+	if x.partitions, err = x.r.openIndex(CompPartitions); err != nil {
 		return err
 	}
-	if x.rows, err = x.r.openPages(CompRows); err != nil {
+	if x.rows, err = x.r.openIndex(CompRows); err != nil {
 		return err
 	}
 	name, at := x.partitions.name, x.partitions.length-trieFooter

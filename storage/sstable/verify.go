@@ -158,21 +158,37 @@ type verifier struct {
 	r    *Reader
 	seen *seen
 	stop func() error
-	// sample is the next sample of the summary.
-	sample int
-	n      int
+	self *Projection
+	// summary is nil for the bti format, and sample is its next sample.
+	summary *samples
+	sample  int
+	n       int
 }
 
 func (c *verifier) run() error {
 	r := c.r
-	v := r.self
+	v := r.Self()
+	c.self = v
 	var entries iter.Seq2[indexed, error]
 	indexName := r.desc.File(CompIndex)
 	switch x := r.index.(type) {
 	case *bigIndex:
 		entries = x.entries(v)
+		var err error
+		if c.summary, err = x.allSamples(); err != nil {
+			return err
+		}
 	case *tries:
 		entries, indexName = x.entries(v), r.desc.File(CompPartitions)
+	}
+	filter := r.filter.value.Load()
+	if filter == nil && r.filter.size > 0 {
+		r.budget.charge(r.filter.size)
+		defer r.budget.charge(-r.filter.size)
+		var err error
+		if filter, err = r.reloadFilter(); err != nil && !isDamage(err) {
+			return err
+		}
 	}
 	next, stop := iter.Pull2(entries)
 	defer stop()
@@ -188,7 +204,7 @@ func (c *verifier) run() error {
 			first = slices.Clone(p.Key)
 		}
 		last = append(last[:0], p.Key...)
-		if !r.MayContain(p.Key) {
+		if k := r.hashed(p.Key); r.isOutside(&k) || filter != nil && !filter.mayContain(k.h1, k.h2) {
 			return corrupt(r.desc.File(CompFilter), 0, "key %x is not in the filter", p.Key)
 		}
 		in, err, ok := next()
@@ -232,16 +248,15 @@ func (c *verifier) entry(p *partition, in *indexed, name string) error {
 	case in.head != 0 && in.head != p.rows-p.start || in.blocks != nil && in.deletion != p.Deletion:
 		return corrupt(name, in.at, "a wrong copy of the partition head of key %x", p.Key)
 	}
-	x, ok := c.r.index.(*bigIndex)
-	if !ok || c.sample >= x.summary.len() {
+	if c.summary == nil || c.sample >= c.summary.len() {
 		return nil
 	}
-	key, at := x.summary.entry(c.sample)
-	if full := x.summary.level == 128; full && c.n%x.summary.interval == 0 || at == in.at {
+	key, at := c.summary.entry(c.sample)
+	if full := c.summary.level == 128; full && c.n%c.summary.interval == 0 || at == in.at {
 		if at != in.at || !bytes.Equal(key, p.Key) {
 			return corrupt(c.r.desc.File(CompSummary), 0, "sample %d is not of key %x at %d", c.sample, p.Key, in.at)
 		}
-		if full && c.n%x.summary.interval != 0 {
+		if full && c.n%c.summary.interval != 0 {
 			return corrupt(c.r.desc.File(CompSummary), 0, "sample %d is of entry %d", c.sample, c.n)
 		}
 		c.sample++
@@ -257,7 +272,7 @@ func (c *verifier) ends(first, last []byte) error {
 	}
 	switch x := c.r.index.(type) {
 	case *bigIndex:
-		s, name := x.summary, c.r.desc.File(CompSummary)
+		s, name := c.summary, c.r.desc.File(CompSummary)
 		if c.sample != s.len() {
 			return corrupt(name, 0, "sample %d is not of any key", c.sample)
 		}
@@ -279,7 +294,7 @@ func (c *verifier) ends(first, last []byte) error {
 // partition reads the rows of a partition and compares them with its block index.
 func (c *verifier) partition(p *partition, in *indexed) error {
 	c.seen.head(p)
-	b := &blockVerifier{p: p, v: c.r.self, list: in.blocks, open: row.Live}
+	b := &blockVerifier{p: p, v: c.self, list: in.blocks, open: row.Live}
 	for u := p.next(); u != nil; u = p.next() {
 		if err := c.stop(); err != nil {
 			return err

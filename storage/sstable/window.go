@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/helenusdb/helenus/storage/cache"
 	"github.com/helenusdb/helenus/storage/prefetch"
@@ -21,6 +22,8 @@ type paged struct {
 	cache  *cache.Cache // nil if pages are not cached
 	id     uint64
 	waits  *DiskWaits
+	// read says that the cache may have something of the file. Forgetting a file walks the whole cache.
+	read atomic.Bool
 }
 
 // indexPage is the page size of index files.
@@ -30,7 +33,10 @@ const indexPage = 4 << 10
 var rawBuffers = sync.Pool{New: func() any { return new(rawReader) }}
 
 // load reads the i-th page into dst. chance is the probability that its checksum is verified.
-func (p *paged) load(dst []byte, i int64, chance float64) ([]byte, error) {
+func (p *paged) load(dst []byte, i int64, chance float64, held *numberBlock) ([]byte, error) {
+	if !p.read.Load() {
+		p.read.Store(true)
+	}
 	if p.data == nil {
 		dst = grow(dst[:0], int(min(p.step, p.length-i*p.step)))
 		return dst, p.waits.read(p.f, p.name, dst, i*p.step)
@@ -38,7 +44,7 @@ func (p *paged) load(dst []byte, i int64, chance float64) ([]byte, error) {
 	raw := rawBuffers.Get().(*rawReader)
 	raw.reset(p.data, 0)
 	raw.waits = p.waits
-	dst, err := p.data.appendChunk(dst[:0], int(i), raw, chance >= 1 || rand.Float64() < chance)
+	dst, err := p.data.appendChunk(dst[:0], int(i), raw, held, chance >= 1 || rand.Float64() < chance)
 	raw.f = nil
 	rawBuffers.Put(raw)
 	return dst, err
@@ -64,14 +70,14 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 		w.before, w.latest = w.latest, heldPage{b, i}
 		return b, false, nil
 	}
-	if !w.sparing && p.cache.Wants(p.id, i, p.step) {
-		if b, err = p.load(nil, i, w.chance); err == nil {
+	if w.chunks.sparing = w.sparing; !w.sparing && p.cache.Wants(p.id, i, p.step) {
+		if b, err = p.load(nil, i, w.chance, &w.chunks); err == nil {
 			p.cache.PutPage(p.id, i, b)
 		}
 		return b, false, err
 	}
 	own.number = i
-	if own.b, err = p.load(own.b, i, w.chance); err != nil {
+	if own.b, err = p.load(own.b, i, w.chance, &w.chunks); err != nil {
 		own.b, w.buf = nil, nil
 	}
 	return own.b, true, err
@@ -121,8 +127,9 @@ type window struct {
 	// latest and before are the last two pages from the cache. A search in an index goes back and forth between two.
 	latest, before heldPage
 	raw            rawReader
-	c              cursor // the cursor returned by at
-	start          int    // where the cursor began in its bytes
+	chunks         numberBlock // of the offsets or checksums of the chunks
+	c              cursor      // the cursor returned by at
+	start          int         // where the cursor began in its bytes
 }
 
 // scanAhead is the read-ahead for scans of whole tables, in bytes.
@@ -132,7 +139,7 @@ const scanAhead = 256 << 10
 func (w *window) open(p *paged, chance float64) {
 	w.p, w.moving, w.chance, w.ahead = p, p.cache == nil, chance, 0
 	w.buf, w.base, w.mine, w.raw.f = nil, 0, false, nil
-	w.latest.b, w.before.b = nil, nil
+	w.latest.b, w.before.b, w.chunks.of, w.chunks.b = nil, nil, nil, nil
 	for i := range w.passing {
 		w.passing[i].b = w.passing[i].b[:0]
 	}
@@ -234,7 +241,8 @@ func (w *window) more(end int64) error {
 			w.raw.reset(df, w.ahead)
 		}
 		var err error
-		w.buf, err = df.appendChunk(w.buf, int(at/w.p.step), &w.raw, w.chance >= 1 || rand.Float64() < w.chance)
+		w.chunks.sparing = w.sparing || w.ahead > 0
+		w.buf, err = df.appendChunk(w.buf, int(at/w.p.step), &w.raw, &w.chunks, w.chance >= 1 || rand.Float64() < w.chance)
 		return err
 	}
 	n := len(w.buf)

@@ -17,8 +17,8 @@ func optionsOf(t *testing.T, g golden, r *Reader) WriterOptions {
 	st := r.Statistics()
 	table.Options = schema.DefaultOptions()
 	table.Options.BloomFilterFPChance = st.FilterChance
-	if x, ok := r.index.(*bigIndex); ok && x.summary != nil {
-		table.Options.MinIndexInterval = int32(x.summary.interval)
+	if x, ok := r.index.(*bigIndex); ok {
+		table.Options.MinIndexInterval = int32(x.samples.value.Load().interval)
 	}
 	o := WriterOptions{
 		Table: &table, Partitioner: st.Partitioner, Level: st.Stats.Level, RepairedAt: st.Stats.RepairedAt,

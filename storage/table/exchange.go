@@ -7,40 +7,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
-
-// Open opens the live SSTables of a store that is not in use yet. With meant it gives up those that are missing.
-// unopenable is told of an SSTable that cannot be opened, and returns nil to go on without it.
-func (ts *Set) Open(st *Store, meant bool, found *folder.Findings, unopenable func(*Store, sstable.Descriptor, error) error) error {
-	live, err := st.Recover(st.Schema(), meant, found)
-	if err != nil || len(live) == 0 {
-		return err
-	}
-	var tables []SSTable
-	for d, w := range live {
-		var f *File
-		if f, err = ts.openTable(st, w); err != nil {
-			if err = unopenable(st, d, err); err == nil {
-				continue
-			}
-			break
-		}
-		tables = append(tables, sstableOf(f, st.Schema()))
-	}
-	if err == nil {
-		st.swap(func(v *State) { v.SSTables = sorted(tables) })
-	}
-	for i := range tables {
-		if st.OfIndex {
-			ts.tick.Store(max(ts.tick.Load(), tables[i].MaxTimestamp()))
-		}
-		tables[i].unref()
-	}
-	return err
-}
 
 // Exchange removes some live SSTables, named as by Descriptor.String, and adds others, in one durable edit. If one to
 // remove is not live (ErrNotLive), or after any other error, nothing has changed and the files to add still belong to

@@ -42,8 +42,17 @@ type File struct {
 
 // openTable opens an SSTable with one reference.
 func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
-	fsys, dir, d := ts.root.FS, st.Dir, w.Descriptor
-	r, err := sstable.Open(fsys, dir, d, sstable.OpenOptions{Cache: ts.opts.Cache, Waits: ts.opts.Waits, Table: st.Schema(), Damaged: ts.opts.Damaged})
+	return ts.openFile(st, w, false)
+}
+
+// openFile implements openTable. For onDemand see sstable.OpenOptions.
+func (ts *Set) openFile(st *Store, w manifest.Written, onDemand bool) (*File, error) {
+	fsys, dir, d, o := ts.root.FS, st.Dir, w.Descriptor, &ts.opts
+	f := &File{fs: fsys, store: st, dir: dir, name: d.String(), opened: time.Now()}
+	r, err := sstable.Open(fsys, dir, d, sstable.OpenOptions{
+		Cache: o.Cache, Waits: o.Waits, Table: st.Schema(), Damaged: o.Damaged, Budget: o.Budget, OnDemand: onDemand, Handles: o.Handles,
+		Released: f.released,
+	})
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
 	}
@@ -51,15 +60,14 @@ func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
 		return nil, fmt.Errorf("table %s: %w", path.Join(dir, d.String()), err)
 	}
 	if err := r.Spoilt(); err != nil {
-		ts.bg.Log.Warn("An SSTable is read without a damaged optional component", slog.String("dir", dir), slog.Any("error", err))
+		ts.bg.Log.Warn(sstable.SpoiltWarning, slog.String("dir", dir), slog.Any("error", err))
 	}
-	f := &File{fs: fsys, store: st, dir: dir, name: d.String(), reader: r, opened: time.Now()}
-	if f.size, err = r.Size(); err != nil {
+	f.reader = r
+	if f.size, err = r.SizeWithoutIndexes(); err != nil {
 		r.Close()
 		return nil, err
 	}
 	if info, err := fsys.Stat(f.indexName()); err == nil {
-		f.size -= info.Size
 		f.indexes.size.Store(info.Size)
 	}
 	f.level.Store(int64(w.Level))
@@ -112,8 +120,13 @@ func (f *File) unref() {
 	if f.refs.Add(-1) != 0 {
 		return
 	}
-	f.reader.Close()
 	f.indexes.set(nil)
+	f.reader.Close()
+}
+
+// released is called when the last reference to the Reader has gone. Only then may the files go, because a scan that
+// outlives its state may have to open them again.
+func (f *File) released() {
 	if drop := f.drop.Load(); drop != nil {
 		(*drop)(f)
 	}

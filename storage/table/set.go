@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // Errors about tables and SSTables that have gone.
@@ -38,7 +39,9 @@ type Options struct {
 	Partitioner     token.Partitioner
 	Cache           *cache.Cache
 	Waits           *sstable.DiskWaits
-	Rows            *RowCache // nil for none
+	Budget          *sstable.Budget // bounds the memory of SSTables; nil has no limit
+	Handles         *vfs.Handles    // bounds their descriptors; nil has no limit
+	Rows            *RowCache       // nil for none
 	Guardrails      *guardrail.Rails
 	FlushWriters    int
 	ColumnIndexSize func() int64

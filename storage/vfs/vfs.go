@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/lists"
@@ -115,6 +117,28 @@ func InOrder(calls ...func() error) error {
 		}
 	}
 	return nil
+}
+
+// Each makes at most mostWorkers calls at a time, and gives each worker at least leastCalls.
+const (
+	mostWorkers = 32
+	leastCalls  = 4
+)
+
+// Each calls work with the numbers below n, side by side as far as FS.Together does so. A disk that takes a millisecond
+// for one read serves dozens in that time.
+func Each(fsys FS, n int, work func(i int)) {
+	var next atomic.Int64
+	worker := func() error {
+		for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+			work(i)
+		}
+		return nil
+	}
+	if workers := min(n/leastCalls, mostWorkers); workers > 1 {
+		_ = fsys.Together(slices.Repeat([]func() error{worker}, workers)...) // no worker fails
+	}
+	_ = worker()
 }
 
 // SyncDirs syncs several folders together.

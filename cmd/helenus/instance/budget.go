@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // Budget divides a node's memory. An explicit setting wins; the other parts are fractions of the limit. All fields but
@@ -20,6 +21,7 @@ type Budget struct {
 	heap      int64
 	memtables int64
 	cache     int64 // of tables on disk
+	sstables  int64 // filters, summaries and all else that open SSTables keep; the cache gives way to them
 	requests  int64 // that are in flight
 	work      int64 // what requests compute, read and answer
 	large     int64 // large messages while they are received
@@ -28,8 +30,8 @@ type Budget struct {
 	compactors int
 }
 
-// The parts of a budget, as divisors of the limit. They are rarely all full. What remains is for SSTable filters and
-// summaries, buffers and garbage. Less room for garbage would mean more collections.
+// The parts of a budget, as divisors of the limit. They are rarely all full. sstable.ShareOf gives the part of
+// SSTables. What remains is for buffers and garbage. Less room for garbage would mean more collections.
 const (
 	memtablePart   = 4
 	cachePart      = 4
@@ -111,6 +113,7 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 		part(&b.cache, smallCachePart, maxCache)
 	}
 	part(&b.cache, cachePart, maxCache)
+	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, maxCache), 0)) // less what settings take beyond their parts
 	part(&b.requests, requestPart, maxRequests)
 	part(&b.work, workPart, maxWork)
 	part(&b.large, largePart, maxLarge)

@@ -217,10 +217,11 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
 		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: cfg.MemtableFlushWriters,
 		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
-		SavedCaches: savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
-		Memory:      ram.NewPool(b.work),
-		Archive:     archiver(&cfg.Archiving),
-		Tombstones:  reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
+		SSTableMemory: b.sstables,
+		SavedCaches:   savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
+		Memory:        ram.NewPool(b.work),
+		Archive:       archiver(&cfg.Archiving),
+		Tombstones:    reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
 
 		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode),
 	}

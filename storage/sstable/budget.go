@@ -1,0 +1,245 @@
+package sstable
+
+import (
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/storage/cache"
+)
+
+// Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost, and up to four parts that
+// grow with it: the Bloom filter, the summary, the offsets of the chunks and the checksums of the pages. A read can do
+// without each part at the price of reading more, so parts are loaded and evicted as a whole. It is safe for concurrent
+// use. A nil Budget keeps all parts.
+//
+// A part is loaded when there is room. Without room it is loaded when reads have missed it often enough to pay for the
+// load, and only in place of parts that no read has used meanwhile. So cold parts go first, and reads that are spread
+// evenly over too many SSTables do not load and evict a part each.
+type Budget struct {
+	opts BudgetOptions
+	// clock orders the uses and the misses of parts. It advances only while parts compete for room, so that reads
+	// otherwise write nothing that they share.
+	clock atomic.Uint64
+	_     [64]byte
+
+	mu       sync.Mutex // guards the rest, and the fields of partState that say so
+	fixed    int64      // bytes that cannot be evicted
+	loaded   int64      // bytes of the parts that are resident or being loaded
+	wanted   int64      // bytes of all parts
+	resident []evictable
+	hand     int // the position in resident at which the next search for a cold part begins
+	shortage shortageWatch
+}
+
+// BudgetOptions configure a Budget.
+type BudgetOptions struct {
+	// Limit is the budget in bytes.
+	Limit int64
+	// Cache, unless nil, gives up as much of its room for pages as the SSTables take, as far as Cache.Hold allows.
+	Cache *cache.Cache
+	// Log is told when reads lack memory, and of damage in a part that is loaded after Open.
+	Log *slog.Logger
+	// Restless is for tests. Parts are loaded after two misses, and a shortage is not reported.
+	Restless bool
+}
+
+// NewBudget returns a Budget of which nothing is used.
+func NewBudget(o BudgetOptions) *Budget { return &Budget{opts: o} }
+
+const (
+	// Parts may always use 1/leastRoom of the limit, however much is fixed.
+	leastRoom = 8
+	// A part competes for room after leastMisses misses, and one more for each missBytes of its size. A disk delivers
+	// several times missBytes in the time of one small read.
+	leastMisses = 16
+	missBytes   = 16 << 10
+	// A search for cold parts looks at leastSearch parts, and at one more for each searchBytes that it needs.
+	leastSearch = 64
+	searchBytes = 1 << 10
+	// coldestOf parts are compared when one has to go in any case.
+	coldestOf = 16
+)
+
+// freeLocked returns the bytes that further parts may take. It is negative if parts have to go.
+func (b *Budget) freeLocked() int64 {
+	return max(b.opts.Limit-b.fixed, b.opts.Limit/leastRoom) - b.loaded
+}
+
+// charge counts bytes that cannot be evicted, and evicts parts to make room for them. A negative number releases them.
+func (b *Budget) charge(bytes int64) {
+	if b == nil {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.fixed += bytes
+	b.opts.Cache.Hold(bytes)
+	for b.freeLocked() < 0 && len(b.resident) > 0 {
+		coldest := b.nextLocked()
+		for range coldestOf - 1 {
+			if p := b.nextLocked(); p.state().used.Load() < coldest.state().used.Load() {
+				coldest = p
+			}
+		}
+		b.evictLocked(coldest)
+	}
+}
+
+// nextLocked advances the hand and returns the resident part there.
+func (b *Budget) nextLocked() evictable {
+	b.hand = (b.hand + 1) % len(b.resident)
+	return b.resident[b.hand]
+}
+
+// declare counts a new part, which is not resident.
+func (b *Budget) declare(s *partState, size int64) {
+	if s.size = size; b != nil {
+		b.mu.Lock()
+		b.wanted += size
+		b.mu.Unlock()
+	}
+}
+
+// reserve takes room for a part if there is some free. After true the caller must call finish.
+func (b *Budget) reserve(s *partState) bool {
+	if b == nil {
+		return true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.reserveLocked(s)
+}
+
+func (b *Budget) reserveLocked(s *partState) bool {
+	if s.phase != absent || s.size > b.freeLocked() {
+		return false
+	}
+	s.phase, s.misses = loading, 0
+	b.addLocked(s.size)
+	return true
+}
+
+func (b *Budget) addLocked(bytes int64) {
+	b.loaded += bytes
+	b.opts.Cache.Hold(bytes)
+}
+
+// missed counts a read that has lacked a part. It reports whether room was reserved for the part, as reserve does.
+func (b *Budget) missed(s *partState) bool {
+	if b == nil {
+		return false
+	}
+	now := time.Now()
+	b.mu.Lock()
+	ok := s.phase == absent && (b.reserveLocked(s) || b.competeLocked(s, now))
+	var report Shortage
+	if b.shortage.due(now) {
+		report = b.shortageLocked(now)
+	}
+	b.mu.Unlock()
+	report.log(b.opts.Log)
+	return ok
+}
+
+// competeLocked counts a miss of a part for which there is no room. After enough of them it evicts colder parts, and
+// reports whether it has reserved their room.
+func (b *Budget) competeLocked(s *partState, now time.Time) bool {
+	needed := leastMisses + s.size/missBytes
+	if b.opts.Restless {
+		needed = 2
+	} else {
+		b.shortage.note(s, now)
+	}
+	if s.misses++; s.misses == 1 {
+		s.since = b.clock.Add(1)
+	}
+	if int64(s.misses) < needed {
+		return false
+	}
+	s.misses = 0
+	var cold []evictable
+	lacking := s.size - b.freeLocked()
+	for steps := min(int64(len(b.resident)), leastSearch+lacking/searchBytes); steps > 0 && lacking > 0; steps-- {
+		if p := b.nextLocked(); p.state().used.Load() < s.since {
+			cold, lacking = append(cold, p), lacking-p.state().size
+		}
+	}
+	if lacking > 0 {
+		return false
+	}
+	for _, p := range cold {
+		b.evictLocked(p)
+	}
+	return b.reserveLocked(s)
+}
+
+// finish ends the load of a part. set makes the part resident; if it is nil, the part goes to the phase failed.
+func (b *Budget) finish(p evictable, set func(), failed partPhase) {
+	if b == nil {
+		if set != nil {
+			set()
+		}
+		return
+	}
+	s := p.state()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case s.phase != loading: // it was withdrawn meanwhile
+	case set == nil:
+		s.phase = failed
+		b.addLocked(-s.size)
+	default:
+		set()
+		s.phase, s.slot, b.resident = resident, int32(len(b.resident)), append(b.resident, p)
+	}
+}
+
+// evictLocked drops a resident part. Reads that are using it keep it alive until they end.
+func (b *Budget) evictLocked(p evictable) {
+	s, last := p.state(), len(b.resident)-1
+	b.resident[s.slot], b.resident[last].state().slot = b.resident[last], s.slot
+	b.resident[last], b.resident = nil, b.resident[:last]
+	s.phase = absent
+	b.addLocked(-s.size)
+	p.drop()
+}
+
+// withdraw takes a part out of the budget for good.
+func (b *Budget) withdraw(p evictable) {
+	if b == nil {
+		return
+	}
+	s := p.state()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch s.phase {
+	case withdrawn:
+		return
+	case resident:
+		b.evictLocked(p)
+	case loading:
+		b.addLocked(-s.size)
+	}
+	s.phase, b.wanted = withdrawn, b.wanted-s.size
+}
+
+// BudgetStats describes the use of a Budget, in bytes.
+type BudgetStats struct {
+	Limit int64
+	// Fixed cannot be evicted. Loaded is the size of the parts in memory, and Wanted the size of all parts.
+	Fixed, Loaded, Wanted int64
+	Shortage              Shortage
+}
+
+// Stats returns the current figures.
+func (b *Budget) Stats() BudgetStats {
+	if b == nil {
+		return BudgetStats{}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return BudgetStats{b.opts.Limit, b.fixed, b.loaded, b.wanted, b.shortageLocked(time.Now())}
+}

@@ -1,0 +1,121 @@
+package sstable
+
+import (
+	"errors"
+	"sync/atomic"
+)
+
+// partPhase says where a part is.
+type partPhase uint8
+
+const (
+	absent    partPhase = iota
+	loading             // its room is reserved
+	resident            // it is in Budget.resident
+	unusable            // its file is damaged or missing, so it is not loaded again
+	withdrawn           // the SSTable is closed, or the part is pinned
+)
+
+// partState is what a Budget knows of a part.
+type partState struct {
+	size int64         // bytes in memory
+	used atomic.Uint64 // Budget.clock at the last use
+	// Budget.mu guards the rest.
+	since    uint64 // Budget.clock at the first of misses
+	misses   int32  // since the part has last competed for room
+	missedIn uint32 // the last period of shortageWatch in which a read has lacked it
+	slot     int32  // the position in Budget.resident
+	phase    partPhase
+}
+
+// evictable is a part of any type.
+type evictable interface {
+	state() *partState
+	drop()
+}
+
+// part is a piece of an SSTable's metadata that is in memory as far as the Budget allows. Its value is immutable.
+type part[T any] struct {
+	value atomic.Pointer[T] // nil unless it is resident or pinned
+	partState
+}
+
+func (p *part[T]) state() *partState { return &p.partState }
+func (p *part[T]) drop()             { p.value.Store(nil) }
+
+// touch notes that the part has served a read.
+func (s *partState) touch(b *Budget) {
+	if b != nil {
+		if now := b.clock.Load(); s.used.Load() != now {
+			s.used.Store(now)
+		}
+	}
+}
+
+// bytes returns the memory that the part takes now.
+func (p *part[T]) bytes() int64 {
+	if p.value.Load() == nil {
+		return 0
+	}
+	return p.size
+}
+
+// preload loads the part if there is room for it.
+func (p *part[T]) preload(r *Reader, load func() (*T, error)) error {
+	if !r.budget.reserve(&p.partState) {
+		return nil
+	}
+	_, err := p.load(r, load)
+	return err
+}
+
+// offer keeps a value that was read anyway, if there is room for it.
+func (p *part[T]) offer(r *Reader, v *T) { _ = p.preload(r, func() (*T, error) { return v, nil }) }
+
+// load loads a part whose room is reserved.
+func (p *part[T]) load(r *Reader, load func() (*T, error)) (*T, error) {
+	v, err := load()
+	switch {
+	case err == nil:
+		r.budget.finish(p, func() { p.value.Store(v) }, absent)
+		return v, nil
+	case isDamage(err):
+		r.budget.finish(p, nil, unusable)
+	default:
+		r.budget.finish(p, nil, absent)
+	}
+	return nil, err
+}
+
+// isDamage reports whether an error says that a file is damaged or missing, rather than that the disk has failed.
+func isDamage(err error) bool { return errors.Is(err, ErrCorrupt) || isMissing(err) }
+
+// awaitedPart is the size in bytes up to which a read waits for the load of a part.
+const awaitedPart = 1 << 20
+
+// missed tells the Budget that a read lacks the part, and loads the part if the Budget says so. It returns nil if the
+// read has to do without it. That read meets any error of the load by itself, as far as the error matters.
+func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
+	if !r.budget.missed(&p.partState) {
+		return nil
+	}
+	if p.touch(r.budget); p.size <= awaitedPart {
+		v, _ := p.load(r, load)
+		return v
+	}
+	if r.Ref() {
+		go func() {
+			defer r.Unref()
+			_, _ = p.load(r, load)
+			p.touch(r.budget)
+		}()
+	}
+	return nil
+}
+
+// pin keeps a value until the SSTable is closed. It is for values that were rebuilt from a whole file.
+func (p *part[T]) pin(r *Reader, v *T, size int64) {
+	r.budget.withdraw(p)
+	p.value.Store(v)
+	r.charge(size)
+}

@@ -1,0 +1,130 @@
+package sstable
+
+import (
+	"bytes"
+	"sync"
+	"unique"
+	"weak"
+
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// The SSTables of a table mostly have the same columns. What follows from the columns takes kilobytes, so thousands of
+// SSTables share it.
+
+// sharedColumns is the columns of a header, and what is derived from them. It is safe for concurrent use.
+type sharedColumns struct {
+	header Header // without its minimums
+	table  func() (*schema.Table, error)
+
+	mu sync.Mutex // guards projections
+	// projections holds a Projection without reader and table for each schema that the columns were lately read with.
+	projections map[weak.Pointer[schema.Table]]*Projection
+}
+
+// The memos are emptied when they reach these sizes. SSTables keep what they have.
+const (
+	mostColumnBytes = 1 << 20
+	mostProjections = 256
+)
+
+// columnMemo holds the columns of the headers that this process has parsed, by their encoding.
+var columnMemo struct {
+	sync.Mutex
+	known map[string]*sharedColumns
+	bytes int // of the keys of known
+}
+
+// parseShared parses the columns of a header, which are the rest of c, unless they are known already.
+func (h *Header) parseShared(c *cursor) {
+	if c.err != nil {
+		return
+	}
+	m, encoded := &columnMemo, c.b[c.i:]
+	m.Lock()
+	defer m.Unlock()
+	s := m.known[string(encoded)]
+	if s == nil {
+		s = &sharedColumns{}
+		if s.header.parseColumns(c); c.err != nil {
+			return
+		}
+		s.table = sync.OnceValues(s.header.table)
+		if m.bytes += len(encoded); m.known == nil || m.bytes > mostColumnBytes {
+			m.known, m.bytes = map[string]*sharedColumns{}, len(encoded)
+		}
+		m.known[string(encoded)] = s
+	}
+	h.KeyType, h.ClusteringTypes, h.Static, h.Regular, h.shared = s.header.KeyType, s.header.ClusteringTypes, s.header.Static, s.header.Regular, s
+}
+
+// ownTable returns the schema that the header describes.
+func (h *Header) ownTable() (*schema.Table, error) {
+	if h.shared == nil {
+		return h.table()
+	}
+	return h.shared.table()
+}
+
+// projection returns a copy of the Projection that was kept for a schema, or nil.
+func (s *sharedColumns) projection(t *schema.Table) *Projection {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if v := s.projections[weak.Make(t)]; v != nil {
+		return new(*v)
+	}
+	return nil
+}
+
+// keep remembers a Projection for other SSTables with these columns.
+func (s *sharedColumns) keep(v Projection) {
+	if s == nil {
+		return
+	}
+	key := weak.Make(v.table)
+	v.r, v.table = nil, nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.projections == nil || len(s.projections) >= mostProjections {
+		s.projections = map[weak.Pointer[schema.Table]]*Projection{}
+	}
+	s.projections[key] = &v
+}
+
+// slim drops what a node does not need of the statistics, and all references to the bytes of the file. It returns the
+// bytes that remain in slices.
+func (s *Statistics) slim() int64 {
+	st := &s.Stats
+	s.Cardinality, s.Partitioner = nil, unique.Make(s.Partitioner).Value()
+	st.PartitionSizes, st.PartitionCells = usedBuckets(st.PartitionSizes), usedBuckets(st.PartitionCells)
+	st.FirstKey, st.LastKey = bytes.Clone(st.FirstKey), bytes.Clone(st.LastKey)
+	values := [][][]byte{st.MinClustering, st.MaxClustering}
+	size := 16*(cap(st.PartitionSizes)+cap(st.PartitionCells)+cap(st.DropTimes)) + 32*cap(st.LogIntervals) + len(st.FirstKey) + len(st.LastKey)
+	if c := st.Covered; c != nil {
+		c.encoded, values = bytes.Clone(c.encoded), append(values, c.Start.Values, c.End.Values)
+		size += 2 * len(c.encoded)
+	}
+	for _, list := range values {
+		cloneValues(list)
+		for _, v := range list {
+			size += 24 + len(v)
+		}
+	}
+	return int64(size)
+}
+
+// usedBuckets returns the buckets that count something, each with the one after it, which has its upper bound.
+func usedBuckets(all []Bucket) []Bucket {
+	used := all[:0]
+	follows := false
+	for _, b := range all {
+		if b.Count != 0 || follows {
+			used = append(used, b)
+		}
+		follows = b.Count != 0
+	}
+	return append([]Bucket(nil), used...)
+}

@@ -1,0 +1,107 @@
+package sstable
+
+import (
+	"fmt"
+	"log/slog"
+	"time"
+)
+
+// Above a memory limit of twice othersShare, the memtables, the requests and the least of the cache no longer grow, and
+// take at most othersShare together. A quarter of the limit is always left for garbage.
+const othersShare = 8 << 30
+
+// ShareOf returns the part of a node's memory limit that is the Budget of its SSTables.
+func ShareOf(limit int64) int64 { return max(limit/4, limit/4*3-othersShare) }
+
+// limitFor is the inverse of ShareOf.
+func limitFor(share int64) int64 { return min(4*share, (share+othersShare+2)/3*4) }
+
+// Shortage says how much memory the SSTables of a node lack. It is zero unless reads suffer, or the limit is exceeded.
+type Shortage struct {
+	// Misses counts the times that reads have lacked a part in the last ten to twenty minutes.
+	Misses int64
+	// Bytes is the size of the parts that they have lacked, plus what the SSTables take beyond their budget.
+	Bytes int64
+	// Raise is the number of bytes by which memory_limit has to grow so that the budget grows by Bytes.
+	Raise int64
+}
+
+const (
+	// Misses are counted in periods of shortagePeriod. From harmfulMisses on they are a Shortage.
+	shortagePeriod = 10 * time.Minute
+	harmfulMisses  = 1000
+	// The log is told of a Shortage once in warnPeriod. It waits for warnDelay first, or the advice would only cover the
+	// parts that were missed first.
+	warnPeriod = time.Hour
+	warnDelay  = 10 * time.Second
+)
+
+// shortageWatch counts the misses of parts for which there was no room. Budget.mu guards it.
+type shortageWatch struct {
+	period      uint32 // the number of the current period, from 1
+	began       time.Time
+	now, before Shortage  // of the current and of the previous period, without Raise
+	warnAt      time.Time // the earliest time of the next warning; zero until misses are harmful
+}
+
+// turn begins a new period when it is time.
+func (w *shortageWatch) turn(now time.Time) {
+	if age := now.Sub(w.began); age >= shortagePeriod {
+		if w.before = w.now; age >= 2*shortagePeriod {
+			w.before = Shortage{}
+		}
+		w.period, w.began, w.now = w.period+1, now, Shortage{}
+	}
+}
+
+// note counts a miss. Each part counts once in a period for the bytes that are lacking.
+func (w *shortageWatch) note(s *partState, now time.Time) {
+	if w.turn(now); s.missedIn != w.period {
+		s.missedIn, w.now.Bytes = w.period, w.now.Bytes+s.size
+	}
+	w.now.Misses++
+}
+
+// due reports whether the log is to be warned now.
+func (w *shortageWatch) due(now time.Time) bool {
+	if w.now.Misses < harmfulMisses {
+		return false
+	}
+	if w.warnAt.IsZero() {
+		w.warnAt = now.Add(warnDelay)
+	}
+	if now.Before(w.warnAt) {
+		return false
+	}
+	w.warnAt = now.Add(warnPeriod)
+	return true
+}
+
+func (b *Budget) shortageLocked(now time.Time) (s Shortage) {
+	w, limit := &b.shortage, b.opts.Limit
+	if w.turn(now); w.now.Misses+w.before.Misses >= harmfulMisses {
+		s.Misses, s.Bytes = w.now.Misses+w.before.Misses, min(max(w.now.Bytes, w.before.Bytes), b.wanted-b.loaded)
+	}
+	if s.Bytes += max(b.fixed+b.loaded-limit, 0); s.Bytes <= 0 || b.opts.Restless {
+		return Shortage{}
+	}
+	s.Raise = limitFor(limit+s.Bytes) - limitFor(limit)
+	return s
+}
+
+// Warn logs the Shortage, if there is one. Reads do so by themselves; a start calls it for what is fixed.
+func (b *Budget) Warn() {
+	if b != nil {
+		b.Stats().Shortage.log(b.opts.Log)
+	}
+}
+
+// log warns of the Shortage unless it is zero.
+func (s Shortage) log(to *slog.Logger) {
+	if s.Bytes == 0 {
+		return
+	}
+	mib := func(bytes int64) string { return fmt.Sprintf("%dMiB", ceilDiv(bytes, 1<<20)) }
+	to.Warn("The filters, summaries and offsets of the SSTables do not fit into their part of memory_limit, so reads go to the disk more often",
+		slog.Int64("misses", s.Misses), slog.String("lacking", mib(s.Bytes)), slog.String("raise_memory_limit_by", mib(s.Raise)))
+}

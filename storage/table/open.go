@@ -1,0 +1,87 @@
+package table
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// A start loads the filters and summaries of at most eagerSSTables SSTables, and stops at eagerBytes. Reads load the
+// others, so the time of a start does not follow the number of partitions.
+const (
+	eagerSSTables = 1000
+	eagerBytes    = 64 << 20
+)
+
+// Opening opens the live SSTables of stores that are not in use yet. For one goroutine.
+type Opening struct {
+	set     *Set
+	pending []pendingFile // those of a store are adjacent
+}
+
+// pendingFile is an SSTable of an Opening, with the result of opening it.
+type pendingFile struct {
+	store *Store
+	manifest.Written
+	table SSTable
+	err   error
+}
+
+// NewOpening returns an Opening without stores.
+func (ts *Set) NewOpening() *Opening { return &Opening{set: ts} }
+
+// Add cleans the folder of a store and notes its live SSTables. With meant it gives up those that are missing.
+func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
+	live, err := st.Recover(st.Schema(), meant, found)
+	if err != nil {
+		return err
+	}
+	newestFirst := func(a, b sstable.Descriptor) int {
+		return cmp.Compare(manifest.GenerationOf(b), manifest.GenerationOf(a))
+	}
+	for _, d := range slices.SortedFunc(maps.Keys(live), newestFirst) {
+		o.pending = append(o.pending, pendingFile{store: st, Written: live[d]})
+	}
+	return nil
+}
+
+// Finish opens the SSTables side by side, and gives them to their stores. unopenable is told of an SSTable that cannot be
+// opened, and returns nil to go on without it.
+func (o *Opening) Finish(unopenable func(*Store, sstable.Descriptor, error) error) error {
+	ts := o.set
+	vfs.Each(ts.root.FS, len(o.pending), func(i int) {
+		p := &o.pending[i]
+		var f *File
+		if f, p.err = ts.openFile(p.store, p.Written, i >= eagerSSTables || ts.opts.Budget.Stats().Loaded >= eagerBytes); p.err == nil {
+			p.table = sstableOf(f, p.store.Schema())
+		}
+	})
+	defer func() {
+		for _, p := range o.pending {
+			if p.err == nil {
+				p.table.unref()
+			}
+		}
+	}()
+	var tables []SSTable
+	for i, p := range o.pending {
+		if p.err == nil {
+			if tables = append(tables, p.table); p.store.OfIndex {
+				ts.tick.Store(max(ts.tick.Load(), p.table.MaxTimestamp()))
+			}
+		} else if err := unopenable(p.store, p.Descriptor, p.err); err != nil {
+			return err
+		}
+		if i+1 == len(o.pending) || o.pending[i+1].store != p.store {
+			p.store.swap(func(v *State) { v.SSTables = sorted(tables) })
+			tables = nil
+		}
+	}
+	ts.opts.Budget.Warn()
+	return nil
+}
