@@ -1,6 +1,7 @@
 package compaction
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -18,13 +19,14 @@ type purgeBounds struct {
 	inputs map[string]bool
 	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must
 	// be requested in order: next is the first of others that was not reached yet, and active holds those whose range
-	// has not ended.
-	others []other
-	next   int
-	active []*other
-	// first and last limit the inputs' keys; oldest is their lowest timestamp.
-	first, last Key
-	oldest      int64
+	// has not ended, ordered by lowest timestamp. soonest is the one of these whose range ends first, or nil.
+	others  []other
+	next    int
+	active  []*other
+	soonest *other
+	// first and last limit the inputs' keys; oldest and newest limit their timestamps.
+	first, last    Key
+	oldest, newest int64
 }
 
 // other is an SSTable outside of the task.
@@ -38,10 +40,10 @@ type other struct {
 
 // newPurgeBounds returns the bounds for at least one input. The caller closes them.
 func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
-	b := &purgeBounds{store: s, inputs: map[string]bool{}, first: inputs[0].First, last: inputs[0].Last, oldest: inputs[0].MinTimestamp}
+	b := &purgeBounds{store: s, inputs: map[string]bool{}, first: inputs[0].First, last: inputs[0].Last, oldest: math.MaxInt64, newest: math.MinInt64}
 	for _, t := range inputs {
 		b.inputs[t.ID] = true
-		b.oldest = min(b.oldest, t.MinTimestamp)
+		b.oldest, b.newest = min(b.oldest, t.MinTimestamp), max(b.newest, t.MaxTimestamp)
 		if t.First.Compare(b.first) < 0 {
 			b.first = t.First
 		}
@@ -64,7 +66,7 @@ func (b *purgeBounds) refresh() {
 		}
 	}
 	slices.SortFunc(b.others, func(x, y other) int { return x.first.Compare(y.first) })
-	b.next, b.active = 0, b.active[:0]
+	b.next, b.active, b.soonest = 0, b.active[:0], nil
 }
 
 // at returns the other SSTables whose range contains k, which must not be before earlier keys. It first calls refresh
@@ -73,23 +75,32 @@ func (b *purgeBounds) at(k Key) []*other {
 	if !b.moment.Current() {
 		b.refresh()
 	}
+	known := len(b.active)
 	for ; b.next < len(b.others) && b.others[b.next].first.Compare(k) <= 0; b.next++ {
 		b.active = append(b.active, &b.others[b.next])
 	}
-	b.active = slices.DeleteFunc(b.active, func(o *other) bool { return o.last.Compare(k) < 0 })
+	if len(b.active) == known && (b.soonest == nil || k.Compare(b.soonest.last) <= 0) {
+		return b.active
+	}
+	b.active, b.soonest = slices.DeleteFunc(b.active, func(o *other) bool { return o.last.Compare(k) < 0 }), nil
+	if len(b.active) > 0 {
+		slices.SortFunc(b.active, func(x, y *other) int { return cmp.Compare(x.minTimestamp, y.minTimestamp) })
+		b.soonest = slices.MinFunc(b.active, func(x, y *other) int { return x.last.Compare(y.last) })
+	}
 	return b.active
 }
 
 // of returns the lowest timestamp, in microseconds, of data that a partition may have outside of the task, and whether
-// it may have any.
+// it may have any. SSTables that are newer than all inputs do not count, because no input can hide their data.
 func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	least = math.MaxInt64
 	for _, o := range b.at(Key{tok, key}) {
-		if any && o.minTimestamp >= least {
-			continue
+		if o.minTimestamp > b.newest {
+			break
 		}
 		if o.reader.MayContain(key) {
-			least, any = min(least, o.minTimestamp), true
+			least, any = o.minTimestamp, true
+			break
 		}
 	}
 	if m, ok := b.moment.MemtableBound(tok, key); ok {

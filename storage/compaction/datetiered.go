@@ -111,3 +111,16 @@ func (s *dateTiered) Pending(v *Inventory) int {
 	}
 	return n
 }
+
+func (s *dateTiered) Backlog(v *Inventory) int {
+	windows, first := s.windows(v, v.free())
+	var waiting []*Table
+	for _, tables := range windows {
+		least := 2
+		if first.holds(tables[0].MinTimestamp) {
+			least = s.o.minThreshold
+		}
+		waiting = append(waiting, s.o.mergeable(tables, least)...)
+	}
+	return depth(waiting)
+}

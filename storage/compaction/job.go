@@ -23,8 +23,14 @@ type Job struct {
 	store   Store
 	tables  []string
 	started time.Time
-	// total and completed count bytes of the inputs on disk.
-	total, completed atomic.Int64
+	// total and completed count bytes of the current step's inputs on disk. past counts those of the steps that have
+	// ended, and planned those of all steps.
+	total, completed, past, planned atomic.Int64
+	// outputs and removed are the ids of the SSTables that the job has written and replaced. Its outputs stay claimed until
+	// it ends. The manager's mutex guards both.
+	outputs, removed []string
+	// reduced says that the job has left out inputs for lack of disk space. The manager's mutex guards it.
+	reduced bool
 	// cancel is nil until the job starts. stopped is the reason why it must not start. The manager's mutex guards both.
 	cancel  context.CancelCauseFunc
 	stopped error
@@ -53,10 +59,10 @@ type Info struct {
 }
 
 func (j *Job) info() Info {
-	t := j.store.Schema()
+	t, past, step := j.store.Schema(), j.past.Load(), j.total.Load()
 	return Info{
-		ID: j.id, Kind: j.kind, Keyspace: t.Keyspace, Table: t.Name, Completed: min(j.completed.Load(), j.total.Load()),
-		Total: j.total.Load(), Unit: "bytes", Started: j.started, Tables: j.tables,
+		ID: j.id, Kind: j.kind, Keyspace: t.Keyspace, Table: t.Name, Completed: past + min(j.completed.Load(), step),
+		Total: max(j.planned.Load(), past+step), Unit: "bytes", Started: j.started, Tables: j.tables,
 		Directory: j.store.Dir(),
 	}
 }

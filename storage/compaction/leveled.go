@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
@@ -20,6 +21,13 @@ const (
 	fullScore = 1.001
 )
 
+const (
+	// Level 0 goes up once it has a l1Ratio-th of the bytes of level 1 that this rewrites, or has reached its target size.
+	l1Ratio = 4
+	// An SSTable of level 0 is tiny up to a tinyPart-th of sstable_size_in_mb.
+	tinyPart = 128
+)
+
 // leveled keeps SSTables of a fixed size in levels. SSTables in one level do not overlap, and each level is fanout
 // times as large as the previous one. Source: LeveledCompactionStrategy, LeveledManifest, LeveledGenerations.
 type leveled struct {
@@ -34,21 +42,43 @@ type levels [maxLevels][]*Table
 // split distributes SSTables over their levels, older ones first. One that overlaps others of its level counts as level
 // 0.
 func split(tables []*Table) *levels {
-	sorted := slices.Clone(tables)
-	slices.SortFunc(sorted, func(a, b *Table) int { return cmp.Or(cmp.Compare(a.CreationMs, b.CreationMs), compareIDs(a, b)) })
 	var l levels
-	for _, t := range sorted {
+	for _, t := range tables {
 		n := min(max(t.Level, 0), maxLevels-1)
-		if n > 0 {
-			at, _ := slices.BinarySearchFunc(l[n], t, func(a, b *Table) int { return a.First.Compare(b.First) })
-			if (at == 0 || l[n][at-1].Last.Compare(t.First) < 0) && (at == len(l[n]) || t.Last.Compare(l[n][at].First) < 0) {
-				l[n] = slices.Insert(l[n], at, t)
-				continue
+		l[n] = append(l[n], t)
+	}
+	for n := 1; n < maxLevels; n++ {
+		slices.SortFunc(l[n], byFirst)
+		var level []*Table
+		for rest := l[n]; len(rest) > 0; {
+			count, end := 1, rest[0].Last
+			for ; count < len(rest) && rest[count].First.Compare(end) <= 0; count++ {
+				if end.Compare(rest[count].Last) < 0 {
+					end = rest[count].Last
+				}
 			}
+			level, l[0] = appendDisjoint(level, l[0], rest[:count])
+			rest = rest[count:]
 		}
-		l[0] = append(l[0], t)
+		l[n] = level
 	}
 	return &l
+}
+
+// appendDisjoint sorts out a chain of overlapping SSTables that all come after those of level. Older ones go to level
+// first, in key order. Those that would overlap there go to rejected.
+func appendDisjoint(level, rejected, chain []*Table) (_, _ []*Table) {
+	slices.SortFunc(chain, func(a, b *Table) int { return cmp.Or(cmp.Compare(a.CreationMs, b.CreationMs), compareIDs(a, b)) })
+	from := len(level)
+	for _, t := range chain {
+		at, _ := slices.BinarySearchFunc(level[from:], t, func(a, b *Table) int { return a.First.Compare(b.First) })
+		if at += from; (at == from || level[at-1].Last.Compare(t.First) < 0) && (at == len(level) || t.Last.Compare(level[at].First) < 0) {
+			level = slices.Insert(level, at, t)
+		} else {
+			rejected = append(rejected, t)
+		}
+	}
+	return level, rejected
 }
 
 // target returns the target size of a level in bytes.
@@ -148,9 +178,11 @@ func lastWritten(tables []*Table) *Key {
 	return &newest.Last
 }
 
-// meeting returns the SSTables that have tokens in [first, last].
-func meeting(first, last token.Token, tables []*Table) []*Table {
-	return lists.Filter(tables, func(t *Table) bool { return t.First.Token.Compare(last) <= 0 && first.Compare(t.Last.Token) <= 0 })
+// meeting returns the SSTables of a level above 0 that have tokens in [first, last].
+func meeting(first, last token.Token, level []*Table) []*Table {
+	from := sort.Search(len(level), func(i int) bool { return !level[i].Last.Token.Less(first) })
+	to := sort.Search(len(level), func(i int) bool { return last.Less(level[i].First.Token) })
+	return level[from:to:to]
 }
 
 // span returns the first and last token of one or more SSTables. The output of a task may have tokens anywhere between
@@ -168,61 +200,71 @@ func span(tables []*Table) (first, last token.Token) {
 	return first, last
 }
 
-// pickL0 returns level 0 SSTables, oldest first, each with those that overlap it. If they are larger than one output,
-// it adds the overlapping SSTables of level 1. It returns nil for fewer than two, or if running or suspect SSTables
-// prevent it.
+// pickL0 returns the inputs of a task for level 0, or nil. If level 0 has gathered enough, they include the overlapping
+// SSTables of level 1. Running or suspect SSTables can prevent that task.
 func (s *leveled) pickL0(v *Inventory, l *levels) []*Table {
-	var busy, rest []*Table
-	for _, t := range l[0] {
-		switch {
-		case v.Running[t.ID]:
-			busy = append(busy, t)
-			fallthrough
-		case !t.Suspect:
-			rest = append(rest, t)
-		}
+	busy := lists.Filter(l[0], func(t *Table) bool { return v.Running[t.ID] })
+	running := newOverlapIndex(busy)
+	picked := oldestL0((&Inventory{Tables: l[0], Running: v.Running}).free(), running)
+	size := totalSize(picked)
+	if size <= s.o.tableSize {
+		return s.smallest(picked)
 	}
-	slices.SortFunc(rest, byMaxTimestamp)
-	var picked []*Table
-	taken := map[string]bool{}
-	for _, t := range rest {
-		if taken[t.ID] {
+	first, last := span(picked)
+	below := meeting(first, last, l[1])
+	if float64(size) < min(float64(totalSize(below))/l1Ratio, s.target(0)) {
+		return s.smallest(picked)
+	}
+	if slices.ContainsFunc(below, func(t *Table) bool { return v.Running[t.ID] || t.Suspect }) ||
+		running.meets(&Table{First: Key{Token: first}, Last: Key{Token: last}}) || len(picked)+len(below) < 2 {
+		return nil
+	}
+	return append(picked, below...)
+}
+
+// oldestL0 returns up to maxL0 of the free SSTables of level 0, oldest first, each with those that overlap it. It leaves
+// out those within the span of the running ones.
+func oldestL0(free []*Table, running *overlapIndex) (picked []*Table) {
+	slices.SortFunc(free, byMaxTimestamp)
+	index, taken := newOverlapIndex(free), idSet{}
+	spanned := func(*Table) bool { return false }
+	if len(running.tables) > 0 {
+		first, last := span(running.tables)
+		spanned = func(t *Table) bool { return !last.Less(t.First.Token) && !t.Last.Token.Less(first) }
+	}
+	for _, t := range free {
+		if taken[t.ID] || running.meets(t) {
 			continue
 		}
-		group := meeting(t.First.Token, t.Last.Token, rest)
-		group = slices.DeleteFunc(group, func(o *Table) bool { return taken[o.ID] })
-		if slices.ContainsFunc(group, func(o *Table) bool { return v.Running[o.ID] }) {
-			continue
-		}
-		for _, o := range group {
-			taken[o.ID] = true
-			if len(busy) > 0 {
-				first, last := span(busy)
-				if len(meeting(first, last, []*Table{o})) > 0 {
-					continue
-				}
+		for o := range index.meeting(t.First.Token, t.Last.Token) {
+			if !taken[o.ID] && !spanned(o) {
+				picked = append(picked, o)
 			}
-			picked = append(picked, o)
+			taken[o.ID] = true
 		}
 		if len(picked) > maxL0 {
 			slices.SortFunc(picked, byMaxTimestamp)
-			picked = picked[:maxL0]
-			break
+			return picked[:maxL0]
 		}
-	}
-	if totalSize(picked) > s.o.tableSize {
-		first, last := span(picked)
-		below := meeting(first, last, l[1])
-		if slices.ContainsFunc(below, func(t *Table) bool { return v.Running[t.ID] || t.Suspect }) ||
-			len(meeting(first, last, busy)) > 0 {
-			return nil
-		}
-		picked = append(picked, below...)
-	}
-	if len(picked) < 2 {
-		return nil
 	}
 	return picked
+}
+
+// smallest returns the SSTables of level 0 that are worth merging into one that stays there, or nil. An SSTable takes part
+// only if it is tiny, or if the smaller ones together are about as large. So each byte is written again a logarithmic
+// number of times.
+//
+// Deviation: Cassandra merges all of a small level 0 after each flush.
+func (s *leveled) smallest(tables []*Table) (worth []*Table) {
+	slices.SortFunc(tables, bySize)
+	smaller := int64(0)
+	for i, t := range tables {
+		if i > 0 && smaller+t.Size <= s.o.tableSize && t.Size <= max(smaller+smaller/4, s.o.tableSize/tinyPart) {
+			worth = tables[:i+1]
+		}
+		smaller += t.Size
+	}
+	return worth
 }
 
 // nextLevel returns the output level of picked: the next level if all are from the same one, otherwise the highest of
@@ -298,7 +340,7 @@ func (s *leveled) Major(v *Inventory, _ bool) []*Task {
 		return nil
 	}
 	t := s.o.task(v, Major, tables)
-	t.Level, t.MaxSize = 1, s.o.tableSize
+	t.Level, t.MaxSize, t.Sliced = 1, s.o.tableSize, true
 	if len(v.Running) > 0 && len(tables) < len(v.sound()) {
 		// A running task may write SSTables that overlap this output, and only level 0 allows overlaps.
 		t.Level = 0
@@ -327,4 +369,9 @@ func (s *leveled) Pending(v *Inventory) int {
 		n += math.Ceil(max(0, over) / float64(s.o.tableSize))
 	}
 	return int(n)
+}
+
+// Backlog counts level 0 only, because a read meets one SSTable of each other level however large that is.
+func (s *leveled) Backlog(v *Inventory) int {
+	return depth((&Inventory{Tables: split(v.Tables)[0], Running: v.Running}).free())
 }

@@ -53,6 +53,10 @@ type Options struct {
 	Paused bool
 	// Completed, unless nil, is called after each completed task by the goroutine that ran it.
 	Completed func(Entry)
+	// Behind, unless nil, is told the backlog of a table whenever that changes, from when it exceeds BacklogLimit until it
+	// has fallen to three quarters of that. Then it is told 0. It must not block.
+	Behind       func(table schema.UUID, backlog int)
+	BacklogLimit int
 }
 
 // historySize is the number of completed tasks to remember.
@@ -77,6 +81,7 @@ type Manager struct {
 	changed    *sync.Cond
 	stores     map[schema.UUID]*member
 	due        map[schema.UUID]bool // the stores that may have work
+	behind     map[schema.UUID]int  // what Options.Behind was last told, unless that is 0
 	jobs       map[*Job]bool
 	concurrent int
 	// active counts the slots in use. waiting counts the operations that wait for a slot; they go before background
@@ -95,7 +100,7 @@ type Manager struct {
 type member struct {
 	Store
 	auto bool
-	// held counts the operations that suspend background tasks.
+	// held counts the operations that wait for the store's jobs to end. No other job starts meanwhile.
 	held int
 	// schema is the definition for which strategies were created.
 	schema     *schema.Table
@@ -106,6 +111,11 @@ type member struct {
 	turn uint64
 	// written counts the bytes of outputs.
 	written int64
+	// background counts the running background tasks. failing says that the last one has failed or lacked disk space.
+	background int
+	failing    bool
+	backlog    backlog
+	cleanups   []*cleanup // those that are under way
 }
 
 // NewManager returns a manager without stores. Start enables background compaction, and Close stops everything.
@@ -120,8 +130,8 @@ func NewManager(o Options) *Manager {
 	m := &Manager{
 		opts: o, limit: NewLimiter(o.Throughput), wake: make(chan struct{}, 1), stores: map[schema.UUID]*member{},
 		due: map[schema.UUID]bool{}, jobs: map[*Job]bool{}, concurrent: o.Concurrent, running: map[schema.UUID]map[string]bool{},
-		damaged: map[schema.UUID]map[string]bool{},
-		rand:    rand.New(rand.NewPCG(uint64(o.Now().UnixNano()), 1)),
+		damaged: map[schema.UUID]map[string]bool{}, behind: map[schema.UUID]int{},
+		rand: rand.New(rand.NewPCG(uint64(o.Now().UnixNano()), 1)),
 	}
 	m.changed = sync.NewCond(&m.mu)
 	m.ctx, m.stop = context.WithCancelCause(context.Background())
@@ -171,6 +181,7 @@ func (m *Manager) Remove(table schema.UUID) {
 	defer m.mu.Unlock()
 	delete(m.stores, table)
 	delete(m.damaged, table)
+	wake.Up(m.wake) // the table may be behind
 	m.stopJobsLocked(table, fmt.Errorf("%w: the table was dropped", ErrStopped))
 }
 
@@ -220,7 +231,11 @@ func (m *Manager) loop() {
 	timer := time.NewTicker(lookEvery)
 	defer timer.Stop()
 	for {
+		watched := m.watched()
 		for m.background() {
+		}
+		for _, table := range watched {
+			m.checkBacklog(table)
 		}
 		select {
 		case <-m.wake:
@@ -268,11 +283,16 @@ func (m *Manager) background() bool {
 		if job == nil {
 			continue
 		}
+		m.mu.Lock()
+		st.background++
+		m.mu.Unlock()
 		m.wait.Go(func() {
 			err := m.execute(job, task)
 			m.mu.Lock()
 			m.active--
-			if err != nil && !errors.Is(err, ErrStopped) && !errors.Is(err, ErrGone) {
+			st.background--
+			failed := err != nil && !errors.Is(err, ErrStopped) && !errors.Is(err, ErrGone)
+			if st.failing = failed || job.reduced; failed {
 				st.retry = time.AfterFunc(retryAfter, func() { m.resume(st) })
 			}
 			m.changed.Broadcast()
@@ -309,6 +329,7 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 	}
 	task := m.strategiesLocked(st).Next(m.inventoryLocked(st))
 	if task == nil {
+		st.failing = false
 		return nil, nil
 	}
 	m.turns++
@@ -397,8 +418,14 @@ func (m *Manager) execute(job *Job, t *Task) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, id := range job.tables {
+	for _, id := range slices.Concat(job.tables, job.outputs) {
 		delete(m.running[table.ID], id)
+	}
+	if st := m.stores[table.ID]; st != nil {
+		for _, c := range st.cleanups {
+			c.follow(job)
+		}
+		m.due[table.ID] = true // the SSTables of the job are free again
 	}
 	delete(m.jobs, job)
 	if err != nil {
@@ -423,10 +450,6 @@ func (m *Manager) finished(s Store, e Entry) {
 	e.At = m.now()
 	m.mu.Lock()
 	m.stats.Completed++
-	m.stats.Bytes += e.BytesIn
-	if st := m.stores[t.ID]; st != nil {
-		st.written += e.BytesOut
-	}
 	if len(m.history) == historySize {
 		m.history = slices.Delete(m.history, 0, 1)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -55,76 +54,45 @@ func (m *Manager) free() {
 	wake.Up(m.wake)
 }
 
-// hold suspends background tasks of a table until release is called. It stops running ones and waits until they have
-// ended.
-func (m *Manager) hold(table schema.UUID) (st *member, release func(), err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.closed {
-		return nil, nil, context.Cause(m.ctx)
-	}
-	if st = m.stores[table]; st == nil {
-		return nil, nil, ErrUnknownStore
-	}
-	st.held++
-	m.stopJobsLocked(table, fmt.Errorf("%w in favour of another operation on the table", ErrStopped))
-	return st, func() {
-		m.mu.Lock()
-		st.held--
-		m.due[table] = true
-		m.mu.Unlock()
-		wake.Up(m.wake)
-	}, nil
-}
-
 // plan returns the tasks of an operation.
 type plan func(v *Inventory, s *Strategies) []*Task
 
 // operate runs the tasks of a plan, at most parallel at a time (0 means as many as there are slots), and waits for all
-// of them. With exclusive set, it first stops the table's background tasks. If one task fails, the others still run.
+// of them. With exclusive set, it first stops the table's jobs, so that the plan can have all SSTables. Background
+// compaction goes on with the SSTables that the plan has not taken. If one task fails, the others still run.
 func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool, parallel int, p plan) error {
-	m.mu.Lock()
-	st := m.stores[table]
-	m.mu.Unlock()
-	if st == nil {
-		return ErrUnknownStore
+	tasks, jobs, err := m.claimPlan(table, exclusive, p)
+	if err != nil {
+		return err
 	}
-	if exclusive {
-		var release func()
-		var err error
-		if st, release, err = m.hold(table); err != nil {
-			return err
-		}
-		defer release()
-	}
-	m.mu.Lock()
-	if m.closed {
-		m.mu.Unlock()
-		return context.Cause(m.ctx)
-	}
-	tasks := p(m.inventoryLocked(st), m.strategiesLocked(st))
-	jobs := lists.Map(tasks, func(t *Task) *Job { return m.claimLocked(st, t) })
 	if parallel <= 0 {
-		parallel = m.concurrent
+		parallel = m.Concurrent()
 	}
-	m.mu.Unlock()
-	next := make(chan int)
-	var wait sync.WaitGroup
 	errs := make([]error, len(tasks))
-	for range min(parallel, len(tasks)) {
-		wait.Go(func() {
-			for i := range next {
-				errs[i] = m.inSlot(ctx, jobs[i], tasks[i])
-			}
-		})
-	}
-	for i := range tasks {
-		next <- i
-	}
-	close(next)
-	wait.Wait()
+	inParallel(len(tasks), parallel, func(i int) { errs[i] = m.inSlot(ctx, jobs[i], tasks[i]) })
 	m.Notify(table)
 	return errors.Join(errs...)
+}
+
+// claimPlan returns the tasks of a plan, and a job for each that has claimed its inputs.
+func (m *Manager) claimPlan(table schema.UUID, exclusive bool, p plan) ([]*Task, []*Job, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	st := m.stores[table]
+	if st == nil {
+		return nil, nil, ErrUnknownStore
+	}
+	if exclusive && !m.closed {
+		st.held++
+		m.stopJobsLocked(table, fmt.Errorf("%w in favour of another operation on the table", ErrStopped))
+		st.held--
+		wake.Up(m.wake)
+	}
+	if m.closed {
+		return nil, nil, context.Cause(m.ctx)
+	}
+	tasks := p(m.inventoryLocked(st), m.strategiesLocked(st))
+	return tasks, lists.Map(tasks, func(t *Task) *Job { return m.claimLocked(st, t) }), nil
 }
 
 // inSlot waits for a slot and runs a claimed task in it.
@@ -136,6 +104,10 @@ func (m *Manager) inSlot(ctx context.Context, job *Job, t *Task) error {
 		m.changed.Broadcast()
 	})
 	defer end()
+	if t.Kind == Cleanup && m.Concurrent() == 1 && ctx.Err() == nil { // the only slot is left to compactions
+		defer wake.Up(m.wake)
+		return m.execute(job, t)
+	}
 	if err := m.slot(ctx, job); err != nil {
 		m.mu.Lock()
 		job.stop(fmt.Errorf("%w: %w", ErrStopped, err))
@@ -150,7 +122,23 @@ func (m *Manager) inSlot(ctx context.Context, job *Job, t *Task) error {
 // Major compacts a whole table (nodetool compact). With split set, the output of a size-tiered compaction is split into
 // files of a half, a quarter and so on (--split-output).
 func (m *Manager) Major(ctx context.Context, table schema.UUID, split bool) error {
-	return m.operate(ctx, table, true, 0, func(v *Inventory, s *Strategies) []*Task { return s.Major(v, split) })
+	parallel := 0
+	if m.crowded(table) {
+		parallel = 1
+	}
+	return m.operate(ctx, table, true, parallel, func(v *Inventory, s *Strategies) []*Task { return s.Major(v, split) })
+}
+
+// crowded reports whether the disk lacks room for a second copy of a table, so that its tasks would compete for space.
+func (m *Manager) crowded(table schema.UUID) bool {
+	m.mu.Lock()
+	st := m.stores[table]
+	m.mu.Unlock()
+	if st == nil {
+		return false
+	}
+	room, err := m.room(st)
+	return err == nil && totalSize(tablesOf(st)) > room
 }
 
 // UserDefined compacts the given SSTables together, separately for each repair state (nodetool compact --user-defined).
@@ -158,10 +146,9 @@ func (m *Manager) Major(ctx context.Context, table schema.UUID, split bool) erro
 func (m *Manager) UserDefined(ctx context.Context, table schema.UUID, ids []string) error {
 	var missing []string
 	err := m.operate(ctx, table, false, 0, func(v *Inventory, s *Strategies) []*Task {
-		set := map[string]bool{}
+		set, free := map[string]bool{}, setOf(v.free())
 		for _, id := range ids {
-			set[id] = true
-			if !slices.ContainsFunc(v.free(), func(t *Table) bool { return t.ID == id }) {
+			if set[id] = true; !free[id] {
 				missing = append(missing, id)
 			}
 		}
@@ -211,19 +198,13 @@ func (m *Manager) GarbageCollect(ctx context.Context, table schema.UUID, by Prov
 // singles returns one task for each free, undamaged SSTable for which want returns true (nil means all), in the given
 // order.
 func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int, want func(*Table) bool, edit func(*Task)) []*Task {
-	tables := v.free()
+	tables := lists.Filter(v.free(), func(t *Table) bool { return want == nil || want(t) })
 	slices.SortFunc(tables, order)
-	var out []*Task
-	for _, t := range tables {
-		if want != nil && !want(t) {
-			continue
-		}
-		if task := s.Single(v, t.ID, kind); task != nil {
-			edit(task)
-			out = append(out, task)
-		}
+	tasks := s.Singles(v, tables, kind)
+	for _, t := range tasks {
+		edit(t)
 	}
-	return out
+	return tasks
 }
 
 // Rewrite writes the wanted SSTables again, one by one and without purging.
@@ -231,23 +212,6 @@ func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want
 	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
 		return singles(v, s, Upgrade, bySize, want, func(t *Task) { t.NoPurge = true })
 	})
-}
-
-// CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep when the SSTables are
-// chosen, so these have no data of a range that the node gains later.
-func (m *Manager) CleanupBy(ctx context.Context, table schema.UUID, keep func() []token.Range, jobs int) error {
-	var skipped error
-	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
-		ranges := keep()
-		for _, t := range without(v.Tables, v.free()) {
-			if !inside(t, ranges) {
-				skipped = fmt.Errorf("%s is damaged, or in use by another operation", t.ID)
-			}
-		}
-		// Small SSTables first, because they free disk space soonest.
-		return singles(v, s, Cleanup, bySize, func(t *Table) bool { return !inside(t, ranges) }, func(t *Task) { t.Ranges = ranges })
-	})
-	return errors.Join(err, skipped)
 }
 
 // Anticompact marks the data in the ranges of some SSTables as repaired at a time in Unix milliseconds. whole has their
@@ -261,17 +225,6 @@ func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[
 			}
 		}
 		return tasks
-	})
-}
-
-// inside reports whether all of an SSTable lies in one of the ranges.
-func inside(t *Table, ranges []token.Range) bool {
-	return slices.ContainsFunc(ranges, func(r token.Range) bool {
-		if !r.Contains(t.First.Token) || !r.Contains(t.Last.Token) {
-			return false
-		}
-		// A range that wraps around the ring may contain both ends of the SSTable, but not everything between.
-		return r.Start.Less(r.End) || r.Start == r.End || t.Last.Token.Compare(r.End) <= 0 || r.Start.Less(t.First.Token)
 	})
 }
 

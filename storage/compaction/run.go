@@ -17,65 +17,112 @@ import (
 // ErrSpace is wrapped if the disk has too little space for a task's outputs.
 var ErrSpace = errors.New("not enough space on the disk for the compaction")
 
-// run executes a task: it reads, merges and purges the inputs, writes the outputs, and replaces the inputs by them in
-// the store. After an error nothing has changed and no files remain. A damaged input ends the task and is marked as
-// suspect. Source: org.apache.cassandra.db.compaction.CompactionTask.runMayThrow.
-func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) error {
+// run executes a task, in one step or in slices, and records it in the history.
+func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) (err error) {
+	entry := Entry{ID: job.id, Kind: t.Kind, Merged: map[int]int64{}}
+	if t.Sliced {
+		job.planned.Store(totalSize(t.Inputs))
+		err = (&slicer{m: m, job: job, store: s, task: *t, entry: &entry}).compact(ctx, t.Inputs, 0)
+	} else {
+		_, err = m.step(ctx, job, s, t, &entry)
+	}
+	if err == nil && entry.Inputs > 0 {
+		m.finished(s, entry)
+	}
+	return err
+}
+
+// step reads, merges and purges the inputs of a task, writes the outputs, replaces the inputs by them in the store, and
+// adds its figures to entry. The result is nil if no input had to be read. After an error nothing has changed and no
+// files remain. A damaged input ends the task and is marked as suspect. Source:
+// org.apache.cassandra.db.compaction.CompactionTask.runMayThrow.
+func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *Entry) (out *output, err error) {
 	if err := context.Cause(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	moment := s.Acquire()
 	defer moment.Release()
 	live, err := find(moment, t.Inputs)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	entry := Entry{ID: job.id, Kind: t.Kind, At: m.now(), Inputs: len(live), Merged: map[int]int64{}}
-	expired := stillExpired(moment, t, m.grace(s.Schema()))
-	dropped := setOf(expired)
+	unread := stillExpired(moment, t, m.grace(s.Schema()))
+	if t.Kind == Cleanup {
+		switch all, none := keptOf(live[0], t.Ranges); {
+		case all:
+			return nil, nil
+		case none:
+			unread = t.Inputs
+		}
+	}
+	dropped := setOf(unread)
 	read := slices.DeleteFunc(slices.Clone(live), func(l Live) bool { return dropped[l.ID] })
-	if t.Relabel && len(read) == 1 && len(expired) == 0 {
-		return s.Relabel([]Output{{read[0].Reader.Descriptor(), t.Level, max(read[0].RepairedAt, t.RepairedAt)}})
+	if t.Relabel && len(read) == 1 && len(unread) == 0 {
+		return nil, s.Relabel([]Output{{read[0].Reader.Descriptor(), t.Level, max(read[0].RepairedAt, t.RepairedAt)}})
 	}
 	kept, err := m.fit(job, t, read)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if n := len(read) - len(kept); n > 0 {
 		m.mu.Lock()
+		job.reduced = true
 		m.stats.Reduced++
 		m.stats.Dropped += int64(n)
 		m.mu.Unlock()
 		read = kept
 	}
-	removed := lists.Map(read, func(l Live) string { return l.ID })
-	removed = lists.Append(removed, expired, func(x *Table) string { return x.ID })
+	removed := append(lists.Map(read, func(l Live) *Table { return l.Table }), unread...)
 	if len(removed) == 0 {
-		return nil
+		return nil, nil
 	}
 	var outputs []Output
+	var bytesOut int64
 	if len(read) > 0 {
-		out, err := m.rewrite(ctx, job, s, t, read, entry.Merged)
-		if err == nil {
-			err = context.Cause(ctx)
+		if out, err = m.rewrite(ctx, job, s, t, read, entry.Merged); err == nil {
+			outputs, bytesOut, err = out.outputs(), out.size(), context.Cause(ctx)
 		}
-		if err == nil {
-			outputs = out.outputs()
-			err = s.Exchange(removed, outputs)
+	}
+	if err == nil {
+		err = m.exchange(job, s, removed, outputs)
+	}
+	if err != nil {
+		if out != nil {
+			err = errors.Join(err, out.abort())
 		}
-		if err != nil {
-			if out != nil {
-				err = errors.Join(err, out.abort())
-			}
-			return err
-		}
-		entry.BytesOut = out.size()
-	} else if err := s.Exchange(removed, nil); err != nil {
+		return nil, err
+	}
+	bytesIn := lists.Sum(read, func(l Live) int64 { return l.Size })
+	entry.BytesIn, entry.BytesOut = entry.BytesIn+bytesIn, entry.BytesOut+bytesOut
+	entry.Inputs, entry.Outputs = entry.Inputs+len(removed), entry.Outputs+len(outputs)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	job.past.Add(job.total.Swap(0))
+	job.completed.Store(0)
+	m.stats.Bytes += bytesIn
+	if st := m.stores[s.Schema().ID]; st != nil {
+		st.written += bytesOut
+	}
+	return out, nil
+}
+
+// exchange replaces SSTables of a store by the outputs of a job. The job claims these before any other can see them.
+func (m *Manager) exchange(job *Job, s Store, removed []*Table, added []Output) error {
+	ids := lists.Map(removed, func(t *Table) string { return t.ID })
+	m.mu.Lock()
+	before := len(job.outputs)
+	job.outputs = lists.Append(job.outputs, added, func(o Output) string { return o.Descriptor.String() })
+	running := m.running[s.Schema().ID]
+	for _, id := range job.outputs[before:] {
+		running[id] = true
+	}
+	m.mu.Unlock()
+	if err := s.Exchange(ids, added); err != nil {
 		return err
 	}
-	entry.BytesIn += lists.Sum(read, func(l Live) int64 { return l.Size })
-	entry.Inputs, entry.Outputs = len(removed), len(outputs)
-	m.finished(s, entry)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	job.removed = append(job.removed, ids...)
 	return nil
 }
 
@@ -112,6 +159,18 @@ func stillExpired(moment Moment, t *Task, p merge.Purger) []*Table {
 // usable is the part of the free disk space that compactions may use (max_space_usable_for_compactions_in_percentage).
 const usable = 0.95
 
+// room returns the bytes of disk space that the compactions of a store may use.
+func (m *Manager) room(s Store) (int64, error) {
+	free, _, err := m.opts.FS.Space(s.Dir())
+	if err != nil {
+		return 0, fmt.Errorf("space of %s: %w", s.Dir(), err)
+	}
+	if m.opts.Owed != nil {
+		free = max(0, free-m.opts.Owed())
+	}
+	return int64(float64(free) * usable), nil
+}
+
 // fit returns as many inputs as the disk has space for, besides the outputs of running jobs, and reserves that space.
 // The inputs left out restrict purging like any other SSTable (CASSANDRA-18507), so create the purge bounds after this
 // call.
@@ -119,18 +178,13 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 	if len(inputs) == 0 {
 		return nil, nil
 	}
-	dir := job.store.Dir()
-	free, _, err := m.opts.FS.Space(dir)
+	room, err := m.room(job.store)
 	if err != nil {
-		return nil, fmt.Errorf("space of %s: %w", dir, err)
-	}
-	if m.opts.Owed != nil {
-		free = max(0, free-m.opts.Owed())
+		return nil, err
 	}
 	inputs = slices.Clone(inputs)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	room := int64(float64(free) * usable)
 	for j := range m.jobs {
 		room -= max(0, j.total.Load()-j.completed.Load())
 	}

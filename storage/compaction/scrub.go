@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -78,13 +79,11 @@ func (m *Manager) isDamagedLocked(table schema.UUID, l Live) bool {
 func (m *Manager) scrub(ctx context.Context, table schema.UUID, jobs int, onlyDamaged bool) ([]Damage, error) {
 	var tasks []*Task
 	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
-		sorted := slices.Clone(v.Tables)
+		sorted := lists.Filter(v.Tables, func(t *Table) bool { return !v.Running[t.ID] && (t.Suspect || !onlyDamaged) })
 		slices.SortFunc(sorted, bySize)
-		for _, t := range sorted {
-			if task := s.Single(v, t.ID, Scrub); task != nil && !v.Running[t.ID] && (t.Suspect || !onlyDamaged) {
-				task.NoPurge = true
-				tasks = append(tasks, task)
-			}
+		tasks = s.Singles(v, sorted, Scrub)
+		for _, t := range tasks {
+			t.NoPurge = true
 		}
 		return tasks
 	})

@@ -97,3 +97,17 @@ func (o *options) interesting(buckets []*bucket, least, most int) []*Table {
 	}
 	return slices.Clone(best)
 }
+
+func (s *sizeTiered) Backlog(v *Inventory) int {
+	return depth(s.o.mergeable(v.free(), s.o.minThreshold))
+}
+
+// mergeable returns the SSTables of the buckets that have at least least.
+func (o *options) mergeable(tables []*Table, least int) (out []*Table) {
+	for _, b := range o.buckets(tables) {
+		if len(b.tables) >= least {
+			out = append(out, b.tables...)
+		}
+	}
+	return out
+}

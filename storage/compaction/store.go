@@ -58,6 +58,8 @@ type Store interface {
 	// is not live, or after any other error, nothing has changed and the files of the others still belong to the
 	// caller.
 	Exchange(removed []string, added []Output) error
+	// Reclaim deletes the files of the SSTables that Exchange has removed, unless they are still being read.
+	Reclaim()
 	// Relabel changes the level and repair time of live SSTables without touching their data.
 	Relabel(tables []Output) error
 	// FlushBytes returns the average size of flushed SSTables on disk, or 0.

@@ -93,6 +93,8 @@ func (s *memStore) Schema() *schema.Table { return s.table }
 func (s *memStore) Dir() string           { return s.dir }
 func (s *memStore) FlushBytes() int64     { return 0 }
 
+func (s *memStore) Reclaim() {}
+
 func (s *memStore) Forget(sstable.Descriptor) {}
 
 func (s *memStore) Next(sstable.Needs) (sstable.Descriptor, error) {

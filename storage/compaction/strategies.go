@@ -3,6 +3,7 @@ package compaction
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/lists"
@@ -128,19 +129,17 @@ func meetsRange(t *Table, r token.Range) bool {
 	return t.First.Token.Less(r.End) && r.End.Less(t.Last.Token)
 }
 
-// Single returns a task that rewrites one SSTable of v, with outputs shaped as its strategy prefers; nil if it is
-// missing.
-func (s *Strategies) Single(v *Inventory, id string, kind Kind) *Task {
-	for _, g := range s.groups(v) {
-		for _, t := range g.inventory.Tables {
-			if t.ID == id {
-				task := g.strategy.Rewrite(g.inventory, []*Table{t})
-				task.Kind, task.Reducible, task.Expired = kind, false, nil
-				return task
-			}
-		}
-	}
-	return nil
+// Singles returns a task for each of some SSTables of v, which rewrites it alone, with outputs shaped as its strategy
+// prefers.
+func (s *Strategies) Singles(v *Inventory, tables []*Table, kind Kind) []*Task {
+	s.groups(v) // creates the strategies
+	return lists.Map(tables, func(t *Table) *Task {
+		alone := *v
+		alone.Tables, alone.All, alone.GCBefore = []*Table{t}, nil, math.MinInt64 // nothing is dropped unread
+		task := s.byState[stateOf(t)].Rewrite(&alone, alone.Tables)
+		task.Kind, task.Reducible = kind, false
+		return task
+	})
 }
 
 // Pending estimates the number of background tasks.

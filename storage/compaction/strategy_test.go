@@ -280,7 +280,7 @@ func TestShards(t *testing.T) {
 			t.Errorf("%s: density %g MiB: %d shards, want %d", c.opts, c.density/mib, got, c.want)
 		}
 	}
-	b := bounds(4)
+	b := bounds(4, token.Token{}, token.Token{Prefix: math.MaxUint64})
 	if len(b) != 3 || b[0].Int64() != math.MinInt64/2 || b[1].Int64() != 0 || b[2].Int64() != math.MaxInt64/2+1 {
 		t.Errorf("bounds %v", b)
 	}

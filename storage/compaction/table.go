@@ -4,8 +4,9 @@
 //
 // Strategies do no I/O, read no clock and start no goroutines, so each decision can be reproduced from its input.
 //
-// Outputs are split by size, level or shard, and all become live at the same time, when the inputs are removed.
-// Cassandra's early opening does not exist here. Source: org.apache.cassandra.db.compaction.
+// Outputs are split by size, level or shard, and all become live at the same time, when the inputs are removed. A major
+// compaction with levels or shards does that once for each slice of the token range. Cassandra's early opening does not
+// exist here. Source: org.apache.cassandra.db.compaction.
 package compaction
 
 import (
@@ -174,15 +175,11 @@ func byFirst(a, b *Table) int {
 	return cmp.Or(a.First.Compare(b.First), compareIDs(a, b))
 }
 
+func byLast(a, b *Table) int { return a.Last.Compare(b.Last) }
+
 // compareIDs orders ids with the same prefix by number.
 func compareIDs(a, b *Table) int {
 	return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID))
-}
-
-// overlapping returns those of others that overlap any of tables and are not in tables.
-func overlapping(tables, others []*Table) []*Table {
-	set := setOf(tables)
-	return lists.Filter(others, func(o *Table) bool { return !set[o.ID] && slices.ContainsFunc(tables, o.overlaps) })
 }
 
 // fullyExpired returns the candidates that can be dropped without being read. All their data was deleted or has expired

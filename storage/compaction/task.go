@@ -98,6 +98,8 @@ type Task struct {
 	LevelBytes []int64
 	// Bounds are tokens after which a new output begins.
 	Bounds []token.Token
+	// Sliced says that the task may replace its inputs slice by slice, to need less disk space: see slicer.
+	Sliced bool
 
 	// NoPurge keeps every tombstone.
 	NoPurge bool
@@ -155,7 +157,7 @@ func (v *Inventory) sound() []*Table {
 
 // expired returns those of the candidates that are fully expired.
 func (v *Inventory) expired(candidates []*Table) []*Table {
-	if len(candidates) == 0 {
+	if !slices.ContainsFunc(candidates, func(t *Table) bool { return t.MaxLocal < v.GCBefore }) {
 		return nil
 	}
 	return fullyExpired(candidates, overlapping(candidates, v.All), v.purger(), v.MemtableMin)
@@ -177,6 +179,8 @@ type Strategy interface {
 	Rewrite(v *Inventory, tables []*Table) *Task
 	// Pending estimates how many tasks Next would return in a row.
 	Pending(v *Inventory) int
+	// Backlog returns the greatest number of free SSTables that overlap at one key and that Next would merge.
+	Backlog(v *Inventory) int
 }
 
 // New returns the strategy of a table. Its options were checked when the table was created or altered, so invalid ones

@@ -128,3 +128,20 @@ func (s *timeWindow) Pending(v *Inventory) int {
 	}
 	return n
 }
+
+func (s *timeWindow) Backlog(v *Inventory) int {
+	windows, newest := map[int64][]*Table{}, s.newest
+	for _, t := range v.free() {
+		w := s.window(t)
+		windows[w], newest = append(windows[w], t), max(newest, w)
+	}
+	var waiting []*Table
+	for w, tables := range windows {
+		if w == newest {
+			waiting = append(waiting, s.o.mergeable(tables, s.o.minThreshold)...)
+		} else if len(tables) >= 2 {
+			waiting = append(waiting, tables...)
+		}
+	}
+	return depth(waiting)
+}

@@ -1,11 +1,15 @@
 package compaction
 
-import "github.com/helenusdb/helenus/cql/lists"
+import (
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/lists"
+)
 
 // worthDropping reports whether compacting one SSTable alone would purge enough tombstones: it is older than the
 // interval, the share of purgeable cells is above the threshold, and other SSTables do not prevent purging too many of
-// them. Source: AbstractCompactionStrategy.worthDroppingTombstones.
-func (o *options) worthDropping(v *Inventory, t *Table) bool {
+// them. all returns the index of v.All. Source: AbstractCompactionStrategy.worthDroppingTombstones.
+func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex) bool {
 	if o.onlyRepaired && !t.Repaired() {
 		return false
 	}
@@ -24,23 +28,35 @@ func (o *options) worthDropping(v *Inventory, t *Table) bool {
 	if o.uncheckedTombstone {
 		return true
 	}
-	alone := []*Table{t}
-	others := overlapping(alone, v.All)
-	if len(others) == 0 || len(v.expired(alone)) > 0 {
-		return true
+	enoughOutside := func(others []*Table) bool {
+		return t.Keys > 0 && float64(t.keysOutside(others))/float64(t.Keys)*ratio > o.tombstoneThreshold
 	}
-	if t.Keys == 0 {
-		return false
+	expiredBeside := func(others []*Table) bool {
+		return len(fullyExpired([]*Table{t}, others, v.purger(), v.MemtableMin)) > 0
 	}
-	return float64(t.keysOutside(others))/float64(t.Keys)*ratio > o.tombstoneThreshold
+	var others []*Table
+	expired := expiredBeside(nil)
+	for x := range all().meeting(t.First.Token, t.Last.Token) {
+		if x.ID == t.ID || !x.overlaps(t) {
+			continue
+		}
+		others = append(others, x)
+		// Among many wide SSTables the first one usually settles it.
+		one := others[len(others)-1:]
+		if expired = expired && expiredBeside(one); !expired && !enoughOutside(one) {
+			return false
+		}
+	}
+	return len(others) == 0 || expired || enoughOutside(others)
 }
 
 // tombstoneTask returns a task that compacts one SSTable for its tombstones, or nil. better reports which of two
 // candidates to prefer.
 func (o *options) tombstoneTask(v *Inventory, candidates []*Table, better func(a, b *Table) bool) *Task {
 	var best *Table
+	all := sync.OnceValue(func() *overlapIndex { return newOverlapIndex(v.All) })
 	for _, t := range candidates {
-		if o.worthDropping(v, t) && (best == nil || better(t, best)) {
+		if (best == nil || better(t, best)) && o.worthDropping(v, t, all) {
 			best = t
 		}
 	}

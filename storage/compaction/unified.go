@@ -137,11 +137,17 @@ func overlapSets(tables []*Table) [][]*Table {
 	slices.SortFunc(sorted, byFirst)
 	var out [][]*Table
 	var active []*Table
+	var soonest *Table // the active SSTable that ends first
 	for _, t := range sorted {
 		ended := func(o *Table) bool { return o.Last.Compare(t.First) < 0 }
-		if slices.ContainsFunc(active, ended) {
+		switch {
+		case soonest != nil && ended(soonest):
 			out = append(out, slices.Clone(active))
-			active = slices.DeleteFunc(active, ended)
+			active = append(slices.DeleteFunc(active, ended), t)
+			soonest = slices.MinFunc(active, byLast)
+			continue
+		case soonest == nil || byLast(t, soonest) < 0:
+			soonest = t
 		}
 		active = append(active, t)
 	}
@@ -265,12 +271,15 @@ func leadingZeros(n int64) int {
 	return z + 1
 }
 
-// bounds divides the token space into n equal parts and returns the last token of each, except of the last part.
-func bounds(n int) []token.Token {
+// bounds divides the token space into n equal parts, and returns the last token of each part that ends between first and
+// last.
+func bounds(n int, first, last token.Token) []token.Token {
 	var out []token.Token
 	step := uint64(math.MaxUint64)/uint64(n) + 1 // n is a power of two times a small number; the last part takes the remainder
-	for i := 1; i < n; i++ {
-		out = append(out, token.Token{Prefix: uint64(i) * step})
+	for i := max(1, first.Prefix/step); i < uint64(n) && i*step <= last.Prefix; i++ {
+		if end := (token.Token{Prefix: i * step}); !end.Less(first) && end.Less(last) {
+			out = append(out, end)
+		}
 	}
 	return out
 }
@@ -288,7 +297,7 @@ func (s *unified) sharded(v *Inventory, kind Kind, tables []*Table) *Task {
 		d /= c
 	}
 	if n := s.shards(d); n > 1 {
-		t.Bounds = bounds(n)
+		t.Bounds = bounds(n, first, last)
 	}
 	return t
 }
@@ -297,10 +306,14 @@ func (s *unified) sharded(v *Inventory, kind Kind, tables []*Table) *Task {
 func (s *unified) Major(v *Inventory, _ bool) []*Task {
 	var out []*Task
 	var group []*Table
-	has := idSet{}
+	has, all := idSet{}, newOverlapIndex(v.All)
 	flush := func() {
 		if len(group) > 0 {
-			out = append(out, s.sharded(v, Major, group))
+			near := *v
+			near.All = slices.Collect(all.meeting(span(group)))
+			t := s.sharded(&near, Major, group)
+			t.Sliced = true
+			out = append(out, t)
 		}
 		group = nil
 	}
@@ -325,6 +338,15 @@ func (s *unified) Pending(v *Inventory) int {
 	n := 0
 	for level, tables := range s.tiers(v, v.free()) {
 		n += lists.Sum(s.groups(overlapSets(tables), s.threshold(level)), func(b [][]*Table) int { return deepest(b) / s.threshold(level) })
+	}
+	return n
+}
+
+func (s *unified) Backlog(v *Inventory) (n int) {
+	for level, tables := range s.tiers(v, v.free()) {
+		if d := depth(tables); d >= s.threshold(level) {
+			n += d
+		}
 	}
 	return n
 }

@@ -53,6 +53,9 @@ func (s Compactable) Exchange(removed []string, added []compaction.Output) error
 	return err
 }
 
+// Reclaim implements compaction.Store.
+func (s Compactable) Reclaim() { s.Store.set.DeleteObsolete() }
+
 // Relabel implements compaction.Store.
 func (s Compactable) Relabel(tables []compaction.Output) error {
 	return s.Store.set.Relabel(s.Store, writtenBy(tables))

@@ -1,0 +1,82 @@
+package compaction
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// The backlog of a table is the number of SSTables that overlap at one key and wait for a compaction. Each of them makes
+// reads of that key dearer. The manager tells Options.Behind when writes let a backlog grow, so that they can be slowed.
+//
+// Slower writes help only while compaction works on the table. And a node must not throttle its clients for hours because
+// of SSTables that they have not written. So a table *inherits* the backlog that it has at the start, that an import or a
+// stream brings, and that grows while its compaction is disabled, fails, or finds nothing to do. That part does not count.
+
+// leap is the most that flushes and compactions add to a backlog between two looks. A larger rise is inherited.
+const leap = 8
+
+// backlog is what the manager knows of one table's backlog.
+type backlog struct {
+	// last is the backlog at the last look, and inherited the part of it that does not count.
+	last, inherited int
+	// known says that there was a look since the table was added or its compaction was resumed.
+	known bool
+}
+
+// update takes the result of a look, and returns the backlog that counts. working says that compaction makes progress.
+func (b *backlog) update(now int, working bool) int {
+	switch {
+	case !working || !b.known:
+		b.inherited = now
+	case now > b.last+leap:
+		b.inherited += now - b.last
+	}
+	b.last, b.inherited, b.known = now, min(b.inherited, now), true
+	return now - b.inherited
+}
+
+// watched returns the stores whose backlog may have changed: those that are due, and those that are behind.
+func (m *Manager) watched() []schema.UUID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.opts.Behind == nil {
+		return nil
+	}
+	return slices.AppendSeq(slices.Collect(maps.Keys(m.due)), maps.Keys(m.behind))
+}
+
+// checkBacklog tells Options.Behind if the backlog of a table has changed. Only the manager's loop calls it.
+func (m *Manager) checkBacklog(table schema.UUID) {
+	m.mu.Lock()
+	st, was := m.stores[table], m.behind[table]
+	n := 0
+	if st != nil {
+		n = m.backlogLocked(st)
+	}
+	if n <= m.opts.BacklogLimit*3/4 || n <= m.opts.BacklogLimit && was == 0 {
+		n = 0
+	}
+	if m.behind[table] = n; n == 0 {
+		delete(m.behind, table)
+	}
+	m.mu.Unlock()
+	if n != was {
+		m.opts.Behind(table, n)
+	}
+}
+
+// backlogLocked returns the part of a store's backlog that counts.
+func (m *Manager) backlogLocked(st *member) int {
+	t := st.Schema()
+	if !st.auto || st.failing || !AutoCompaction(t) {
+		st.backlog.known = false
+		return 0
+	}
+	// A store stays due while it waits for a slot, but not once its strategies have found nothing to do.
+	working := m.due[t.ID] || st.background > 0
+	v, strategies := m.inventoryLocked(st), m.strategiesLocked(st)
+	return st.backlog.update(lists.Sum(strategies.groups(v), func(g group) int { return g.strategy.Backlog(g.inventory) }), working)
+}

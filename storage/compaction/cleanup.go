@@ -1,0 +1,156 @@
+package compaction
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// cleanup is the progress of one call of CleanupBy. The manager's mutex guards its fields.
+type cleanup struct {
+	// left holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges
+	// one of them, its outputs take that place.
+	left idSet
+	// stopped says that one of the cleanup's tasks was stopped, which ends the cleanup.
+	stopped bool
+	errs    []error
+}
+
+// CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep when the SSTables are
+// chosen, so these have no data of a range that the node gains later. jobs limits the concurrent tasks, unless it is 0.
+//
+// A cleanup can take many hours, so the table's compactions go on meanwhile. A first pass claims one SSTable after the
+// other, and leaves out those that a compaction has taken. A second pass claims what has become of those, all at once.
+func (m *Manager) CleanupBy(ctx context.Context, table schema.UUID, keep func() []token.Range, jobs int) error {
+	c := &cleanup{left: idSet{}}
+	m.mu.Lock()
+	st := m.stores[table]
+	if st == nil {
+		m.mu.Unlock()
+		return ErrUnknownStore
+	}
+	v, ranges := m.inventoryLocked(st), keep()
+	for _, t := range v.Tables {
+		if !inside(t, ranges) {
+			c.left[t.ID] = true
+		}
+	}
+	tasks := c.tasks(v, m.strategiesLocked(st), v.sound(), ranges)
+	st.cleanups = append(st.cleanups, c)
+	if spare := max(m.concurrent-1, 1); jobs <= 0 || jobs > spare { // one slot is left to compactions
+		jobs = spare
+	}
+	m.mu.Unlock()
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		st.cleanups = slices.DeleteFunc(st.cleanups, func(x *cleanup) bool { return x == c })
+	}()
+	inParallel(len(tasks), jobs, func(i int) { m.cleanIfFree(ctx, st, c, tasks[i]) })
+	m.mu.Lock()
+	more := !c.stopped && len(c.left) > 0
+	m.mu.Unlock()
+	if !more {
+		return errors.Join(c.errs...)
+	}
+	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
+		ranges := keep()
+		for _, t := range without(v.Tables, v.free()) {
+			if c.left[t.ID] && !inside(t, ranges) {
+				c.errs = append(c.errs, fmt.Errorf("%s is damaged, or in use by another operation", t.ID))
+			}
+		}
+		return c.tasks(v, s, v.free(), ranges)
+	})
+	return errors.Join(append(c.errs, err)...)
+}
+
+// tasks returns a task for each candidate that may have data outside of the ranges. Small SSTables come first, because
+// they free disk space soonest.
+func (c *cleanup) tasks(v *Inventory, s *Strategies, candidates []*Table, ranges []token.Range) []*Task {
+	candidates = slices.DeleteFunc(candidates, func(t *Table) bool { return !c.left[t.ID] || inside(t, ranges) })
+	slices.SortFunc(candidates, bySize)
+	tasks := s.Singles(v, candidates, Cleanup)
+	for _, t := range tasks {
+		t.Ranges = ranges
+	}
+	return tasks
+}
+
+// cleanIfFree runs a task of a cleanup's first pass, unless another job has taken its SSTable.
+func (m *Manager) cleanIfFree(ctx context.Context, st *member, c *cleanup, t *Task) {
+	id := t.Inputs[0].ID
+	m.mu.Lock()
+	if c.stopped || m.closed || !c.left[id] || st.held > 0 || m.running[st.Schema().ID][id] {
+		m.mu.Unlock()
+		return
+	}
+	delete(c.left, id)
+	job := m.claimLocked(st, t)
+	m.mu.Unlock()
+	err := m.inSlot(ctx, job, t)
+	if err == nil || errors.Is(err, ErrGone) { // a truncation has removed the data
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c.errs, c.stopped = append(c.errs, err), c.stopped || errors.Is(err, ErrStopped)
+}
+
+// follow notes which SSTables a job that has ended has replaced by which.
+func (c *cleanup) follow(job *Job) {
+	if !slices.ContainsFunc(job.tables, func(id string) bool { return c.left[id] }) {
+		return
+	}
+	for _, id := range job.outputs {
+		c.left[id] = true
+	}
+	for _, id := range job.removed {
+		delete(c.left, id)
+	}
+}
+
+// inside reports whether the key range of an SSTable lies in one of the ranges.
+func inside(t *Table, ranges []token.Range) bool {
+	return slices.ContainsFunc(ranges, func(r token.Range) bool {
+		if !r.Contains(t.First.Token) || !r.Contains(t.Last.Token) {
+			return false
+		}
+		// A range that wraps around the ring may contain both ends of the SSTable, but not everything between.
+		return r.Start.Less(r.End) || r.Start == r.End || t.Last.Token.Compare(r.End) <= 0 || r.Start.Less(t.First.Token)
+	})
+}
+
+// keptOf asks the index of an SSTable whether all of its partitions are in the ranges, or none. With many tokens for each
+// node the key range of an SSTable spans the ranges of other nodes, although it has nothing of them.
+func keptOf(l Live, ranges []token.Range) (all, none bool) {
+	p, err := token.ByClass(l.Reader.Statistics().Partitioner)
+	if err != nil || l.First.Token == p.Min() { // token.Ranges cannot say whether they have the least token
+		return false, false
+	}
+	share, err := l.Reader.Share(slices.DeleteFunc(token.Union(p, ranges...), func(r token.Range) bool { return !meetsRange(l.Table, r) }))
+	return err == nil && share == 1, err == nil && share == 0
+}
+
+// inParallel calls f for each number below n, in order, on at most workers goroutines. It returns when all calls have.
+func inParallel(n, workers int, f func(i int)) {
+	next := make(chan int)
+	var wait sync.WaitGroup
+	for range min(workers, n) {
+		wait.Go(func() {
+			for i := range next {
+				f(i)
+			}
+		})
+	}
+	for i := range n {
+		next <- i
+	}
+	close(next)
+	wait.Wait()
+}

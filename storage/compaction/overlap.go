@@ -1,0 +1,97 @@
+package compaction
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// overlapIndex finds the SSTables whose token ranges meet a given one, without a walk of all of them. It is an interval
+// tree in a slice: the SSTable in the middle of a part of the slice is the root of that part.
+type overlapIndex struct {
+	tables []*Table // ordered by first key
+	// reach[i] is the greatest last token in the subtree whose root is tables[i].
+	reach []token.Token
+}
+
+func newOverlapIndex(tables []*Table) *overlapIndex {
+	x := &overlapIndex{tables: slices.Clone(tables), reach: make([]token.Token, len(tables))}
+	slices.SortFunc(x.tables, byFirst)
+	x.fill(0, len(tables))
+	return x
+}
+
+// fill sets reach for the subtree of tables[from:to], and returns the reach of its root.
+func (x *overlapIndex) fill(from, to int) token.Token {
+	if from == to {
+		return token.Token{}
+	}
+	root := (from + to) / 2
+	x.reach[root] = later(x.tables[root].Last.Token, later(x.fill(from, root), x.fill(root+1, to)))
+	return x.reach[root]
+}
+
+func later(a, b token.Token) token.Token {
+	if a.Less(b) {
+		return b
+	}
+	return a
+}
+
+// meeting yields the SSTables that have tokens in [first, last], ordered by first key.
+func (x *overlapIndex) meeting(first, last token.Token) iter.Seq[*Table] {
+	return func(yield func(*Table) bool) { x.visit(0, len(x.tables), first, last, yield) }
+}
+
+// visit is meeting for the subtree of tables[from:to]. It returns false when the search is over.
+func (x *overlapIndex) visit(from, to int, first, last token.Token, yield func(*Table) bool) bool {
+	root := (from + to) / 2
+	if from == to || x.reach[root].Less(first) {
+		return true
+	}
+	t := x.tables[root]
+	return x.visit(from, root, first, last, yield) && !last.Less(t.First.Token) &&
+		(t.Last.Token.Less(first) || yield(t)) && x.visit(root+1, to, first, last, yield)
+}
+
+// meets reports whether any SSTable has tokens in the range of t.
+func (x *overlapIndex) meets(t *Table) bool {
+	for range x.meeting(t.First.Token, t.Last.Token) {
+		return true
+	}
+	return false
+}
+
+// overlapping returns those of others that overlap any of tables and are not in tables.
+func overlapping(tables, others []*Table) []*Table {
+	set, index := setOf(tables), newOverlapIndex(tables)
+	return lists.Filter(others, func(o *Table) bool {
+		if set[o.ID] {
+			return false
+		}
+		for t := range index.meeting(o.First.Token, o.Last.Token) {
+			if t.overlaps(o) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// depth returns the greatest number of SSTables that overlap at one key. A read of that key must consider them all.
+func depth(tables []*Table) (most int) {
+	firsts := lists.Map(tables, func(t *Table) Key { return t.First })
+	lasts := lists.Map(tables, func(t *Table) Key { return t.Last })
+	slices.SortFunc(firsts, Key.Compare)
+	slices.SortFunc(lasts, Key.Compare)
+	ended := 0
+	for i, first := range firsts {
+		for ended < i && lasts[ended].Compare(first) < 0 {
+			ended++
+		}
+		most = max(most, i+1-ended)
+	}
+	return most
+}

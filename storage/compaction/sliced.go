@@ -1,0 +1,186 @@
+package compaction
+
+import (
+	"context"
+	"slices"
+	"sort"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// A sliced task compacts one slice of the token range after the other, so it needs disk space for one slice only.
+//
+// It cannot simply drop each input that the merge has passed. That input may have a purged tombstone whose row is still
+// in an input that reaches further. So the task first splits each SSTable that crosses the border of a slice, and purges
+// nothing in doing so. After that no two slices share an SSTable, and each is compacted by itself. Every step is an
+// ordinary compaction with one edit of the manifest, so a power cut between any two leaves a correct table.
+
+const (
+	// usualSlices is the number of slices of a large table, and mostSlices the number on a disk that is nearly full.
+	usualSlices, mostSlices = 16, 256
+	// A slice holds at least sliceOutputs outputs of a limited size, because its last output is smaller than the others.
+	sliceOutputs = 4
+	// The sizes of slices are estimates. A slice that does not fit on the disk is sliced again, up to sliceRounds times.
+	sliceRounds = 3
+)
+
+// slicer is the progress of a sliced task.
+type slicer struct {
+	m     *Manager
+	job   *Job
+	store Store
+	// task is the pattern for the next slice. Its Level and LevelBytes go on where the last slice has ended.
+	task  Task
+	entry *Entry
+}
+
+// compact merges some SSTables of the task, in slices if that is of use. round is 0 for all inputs of the task.
+func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error {
+	room, err := s.m.room(s.store)
+	if err != nil {
+		return err
+	}
+	var cuts []token.Token
+	if round == 0 || round < sliceRounds && totalSize(inputs) > room {
+		cuts = cutsOf(&s.task, inputs, room)
+	}
+	sliceOf := func(at token.Token) int {
+		i, _ := slices.BinarySearchFunc(cuts, at, token.Token.Compare)
+		return i
+	}
+	crossing := lists.Filter(inputs, func(t *Table) bool { return sliceOf(t.First.Token) != sliceOf(t.Last.Token) })
+	if len(cuts) == 0 || slices.ContainsFunc(crossing, func(t *Table) bool { return t.Size > room }) {
+		return s.merge(ctx, inputs)
+	}
+	s.job.planned.Add(totalSize(crossing))
+	parts := setOf(inputs)
+	for _, t := range crossing {
+		split := &Task{Kind: s.task.Kind, Inputs: []*Table{t}, Level: t.Level, NoPurge: true, Bounds: cuts[sliceOf(t.First.Token):sliceOf(t.Last.Token)]}
+		out, err := s.step(ctx, split, &Entry{Merged: map[int]int64{}})
+		if err != nil {
+			return err
+		}
+		for _, o := range out.outputs() {
+			parts[o.Descriptor.String()] = true
+		}
+	}
+	bySlice := make([][]*Table, len(cuts)+1)
+	for _, t := range tablesOf(s.store) {
+		if i := sliceOf(t.First.Token); parts[t.ID] {
+			bySlice[i] = append(bySlice[i], t)
+		}
+	}
+	for _, tables := range bySlice {
+		if len(tables) == 0 {
+			continue
+		}
+		if err := s.compact(ctx, tables, round+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// merge compacts the SSTables of one slice.
+func (s *slicer) merge(ctx context.Context, inputs []*Table) error {
+	t, set := s.task, setOf(inputs)
+	t.Inputs, t.Bounds = inputs, boundsWithin(t.Bounds, inputs)
+	t.Expired = lists.Filter(t.Expired, func(x *Table) bool { return set[x.ID] })
+	out, err := s.step(ctx, &t, s.entry)
+	if err != nil || out == nil {
+		return err
+	}
+	s.task.Level, s.task.LevelBytes = out.level, slices.Clone(t.LevelBytes[out.level-t.Level:])
+	if len(s.task.LevelBytes) > 0 {
+		s.task.LevelBytes[0] -= out.onLevel
+	}
+	return nil
+}
+
+// step runs one step of the task, and has its inputs deleted, because the next step counts on their space.
+func (s *slicer) step(ctx context.Context, t *Task, entry *Entry) (*output, error) {
+	defer s.store.Reclaim()
+	return s.m.step(ctx, s.job, s.store, t, entry)
+}
+
+// tablesOf describes the live SSTables of a store.
+func tablesOf(s Store) []*Table {
+	moment := s.Acquire()
+	defer moment.Release()
+	return lists.Map(moment.Tables(), func(l Live) *Table { return l.Table })
+}
+
+// boundsWithin returns those of the sorted bounds that separate some tokens of the SSTables.
+func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
+	first, last := span(tables)
+	from, _ := slices.BinarySearchFunc(bounds, first, token.Token.Compare)
+	to, _ := slices.BinarySearchFunc(bounds, last, token.Token.Compare)
+	return bounds[from:to]
+}
+
+// cutsOf returns the last token of each slice but the last one, in order. room is the usable disk space in bytes. While
+// there is room, slices end where an output would end anyway.
+func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
+	total, shardEnds := totalSize(inputs), boundsWithin(t.Bounds, inputs)
+	size := max(total/usualSlices, sliceOutputs*t.MaxSize)
+	if t.MaxSize == 0 {
+		size = max(size, total/int64(len(shardEnds)+1))
+	}
+	if size > room/2 {
+		size, shardEnds = max(room/2, total/mostSlices), nil
+	}
+	first, last := span(inputs)
+	count := (total + size - 1) / max(size, 1)
+	for i := int64(1); i < count; i++ {
+		cut := token.Token{Prefix: prefixAt(inputs, first.Prefix, last.Prefix, float64(total)*float64(i)/float64(count))}
+		if len(shardEnds) > 0 {
+			cut = nearest(shardEnds, cut)
+		} else {
+			cut = fileEndNear(inputs, cut, (last.Prefix-first.Prefix)/uint64(2*count))
+		}
+		cuts = append(cuts, cut)
+	}
+	slices.SortFunc(cuts, token.Token.Compare)
+	return boundsWithin(slices.Compact(cuts), inputs)
+}
+
+// prefixAt returns the token prefix between low and high up to which the SSTables have so many bytes. It assumes that
+// each SSTable is spread evenly over its tokens.
+func prefixAt(tables []*Table, low, high uint64, bytes float64) uint64 {
+	for low < high {
+		middle, below := low+(high-low)/2, 0.0
+		for _, t := range tables {
+			switch first, last := t.First.Token.Prefix, t.Last.Token.Prefix; {
+			case last <= middle:
+				below += float64(t.Size)
+			case first < middle:
+				below += float64(t.Size) * float64(middle-first) / float64(last-first)
+			}
+		}
+		if below < bytes {
+			low = middle + 1
+		} else {
+			high = middle
+		}
+	}
+	return low
+}
+
+// nearest returns the one of the sorted tokens whose prefix is closest to that of at.
+func nearest(tokens []token.Token, at token.Token) token.Token {
+	i := sort.Search(len(tokens)-1, func(i int) bool { return tokens[i].Prefix/2+tokens[i+1].Prefix/2 >= at.Prefix })
+	return tokens[i]
+}
+
+// fileEndNear moves a cut to the last token of the narrowest SSTable that it would split, which spares that SSTable. Only
+// an SSTable whose token prefixes span at most width counts.
+func fileEndNear(tables []*Table, cut token.Token, width uint64) token.Token {
+	end := cut
+	for _, t := range tables {
+		if w := t.Last.Token.Prefix - t.First.Token.Prefix; w <= width && !cut.Less(t.First.Token) && cut.Less(t.Last.Token) {
+			end, width = t.Last.Token, w
+		}
+	}
+	return end
+}
