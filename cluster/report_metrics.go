@@ -87,6 +87,8 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("cdc_limit_bytes", "Space for captured changes; 0 if that is off.", changes.Space)
 	m.Own("ready", "1 if the node serves clients.", metrics.One(rep.Ready() == nil))
 	m.Own("writes_refused", "1 while a full disk or failing flushes stop writes.", metrics.One(engine.WritesRefused != nil))
+	m.Own("compaction_slowed_tables", "Tables whose writes are slowed because their compaction is behind.", int64(engine.TablesSlowed))
+	m.Own("compaction_write_delay_milliseconds_total", "Time that writes have waited because compaction was behind.", engine.WritesDelayed.Milliseconds())
 	m.Own("clock_error_seconds", "How far the clock is ahead of the time that the node trusts.", int64(rep.clock.Error()/time.Second))
 	m.Own("metadata_epoch", "Changes of schema and ring that the node knows.", int64(rep.state.Load().epoch))
 	m.Own("memtable_limit_bytes", "Memory for all memtables.", engine.MemtableSpace)

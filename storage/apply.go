@@ -96,6 +96,9 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 			return Commit{}, false, err
 		}
 	}
+	if brakes := e.throttle.backlogs.brakes.Load(); brakes != nil {
+		e.throttle.backlogs.delay(*brakes, ms)
+	}
 	var captured []byte
 	if e.changes != nil {
 		if captured, err = e.capture(ms, kind); err != nil {

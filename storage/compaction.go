@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"runtime"
 	"time"
 
@@ -30,7 +31,19 @@ func (e *Engine) newCompactions() *compaction.Manager {
 		o.Now = time.Now
 	}
 	e.history = manifest.NewHistory(e.opts.FS, e.dir, e.opts.latest, e.bg.Report)
+	var behind func(schema.UUID, int)
+	if p := &e.throttle.backlogs; o.BacklogLimit >= 0 {
+		p.bg, p.limit = e.bg, cmp.Or(o.BacklogLimit, defaultBacklogLimit)
+		behind = func(table schema.UUID, backlog int) {
+			name := table.String() // it may have been dropped
+			if st := e.tables.GetOrIndex(table); st != nil {
+				name = st.Schema().Keyspace + "." + st.Schema().Name
+			}
+			p.set(table, name, backlog, cmp.Or(e.compactions.Throughput(), defaultThroughput))
+		}
+	}
 	return compaction.NewManager(compaction.Options{
+		Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
 		Completed: e.history.Add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
 		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
 		LongestTTL: func(table schema.UUID) int32 {

@@ -18,9 +18,11 @@ import (
 // throttles or refuses writes. Writes, flushes and a timer wake it. It never waits for the disk. A second goroutine,
 // the cleaner, deletes log segments and SSTables that are no longer needed.
 
-// Pressed reports whether writes are throttled, because memtables fill faster than they are flushed or because the disk
-// is full.
-func (e *Engine) Pressed() bool { return e.throttle.pressure.Load() != nil }
+// Pressed reports whether writes are throttled, because memtables fill faster than they are flushed, because the disk is
+// full, or because compaction is behind.
+func (e *Engine) Pressed() bool {
+	return e.throttle.pressure.Load() != nil || e.throttle.backlogs.brakes.Load() != nil
+}
 
 // kick wakes the maintenance loop and the cleaner.
 func (e *Engine) kick() {
@@ -30,7 +32,7 @@ func (e *Engine) kick() {
 
 // relieved is kick for a memtable that has gone. That is news for the maintenance loop only if it holds writes back.
 func (e *Engine) relieved() {
-	if wake.Up(e.wakeCleaner); e.Pressed() {
+	if wake.Up(e.wakeCleaner); e.throttle.pressure.Load() != nil {
 		wake.Up(e.throttle.wake)
 	}
 }

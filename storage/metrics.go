@@ -21,6 +21,10 @@ type EngineStats struct {
 	RowCache                     RowCacheStats
 	// WritesRefused is the reason why writes are refused now, or nil.
 	WritesRefused error
+	// TablesSlowed is the number of tables whose writes are slowed now because their compaction is behind. WritesDelayed is
+	// the sum of these delays since the start.
+	TablesSlowed  int
+	WritesDelayed time.Duration
 }
 
 // RowCacheStats holds the size of the row cache, in bytes and partitions, and its requests and hits since the start.
@@ -36,6 +40,7 @@ func (e *Engine) Stats() EngineStats {
 		s.CommitLogBytes, s.LogRecords = e.log.Size(), int64(e.log.LastSequence())
 	}
 	s.Cache, s.SSTableMemory = e.cache.Stats(), e.budget.Stats()
+	s.TablesSlowed, s.WritesDelayed = e.throttle.backlogs.tables(), time.Duration(e.throttle.backlogs.delayed.Load())
 	if c := e.rows; c != nil {
 		held := c.Stats()
 		s.RowCache = RowCacheStats{held.Budget, held.PageBytes, held.Pages, c.Requests.Load(), c.Hits.Load()}

@@ -202,6 +202,9 @@ type CompactionOptions struct {
 	// Concurrent is the number of compactions at a time (concurrent_compactors). 0 means one per processor, but at
 	// least 2 and at most 8.
 	Concurrent int
+	// BacklogLimit is how many overlapping SSTables of a table may wait for compaction before its writes are slowed
+	// (compaction_backlog_limit). 0 means 40, and a negative value no limit.
+	BacklogLimit int
 	// Paused disables background compaction until it is enabled for a table (autocompaction_on_startup_enabled: false).
 	Paused bool
 	// Bootstrapping reports whether the node is still receiving the data of its token ranges; nil means never.

@@ -21,6 +21,7 @@ type writeThrottle struct {
 	turn     atomic.Int64 // earliest time of the next write while writes are throttled, in Unix nanoseconds
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
+	backlogs backPressure
 }
 
 // pressure says how writes are throttled; nil means not at all. It is replaced, never changed.

@@ -70,6 +70,7 @@ type Config struct {
 	MemtableFlushWriters      int
 	CompactionBytes           int64 // per second, 0 means no limit
 	ConcurrentCompactors      int   // 0 means the number of processors, but 2 to 8
+	CompactionBacklog         int   // compaction_backlog_limit; 0 means no limit
 	AutoCompaction            bool
 	ColumnIndexBytes          int64 // 0 means 64 KiB
 	FileCacheBytes            int64 // plus KeyCacheBytes limits the cached SSTable data; if both are 0, it is a part of the memory limit
@@ -135,7 +136,7 @@ func Default() *Config {
 		DiskPolicy: "ignore", CommitPolicy: "stop",
 		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(), Superuser: Superuser{Name: "cassandra"},
 		CommitlogSync: "periodic", CommitlogSyncPeriod: 10 * time.Second, CommitlogGroupWindow: 10 * time.Millisecond,
-		CommitlogSegmentBytes: 32 << 20, MemtableFlushWriters: 2, CompactionBytes: 64 << 20, AutoCompaction: true,
+		CommitlogSegmentBytes: 32 << 20, MemtableFlushWriters: 2, CompactionBytes: 64 << 20, CompactionBacklog: 40, AutoCompaction: true,
 		ReadTimeout: 5 * time.Second, RangeTimeout: 10 * time.Second, WriteTimeout: 2 * time.Second, CounterTimeout: 5 * time.Second,
 		CASTimeout: 1800 * time.Millisecond, TruncateTimeout: time.Minute, RequestTimeout: 10 * time.Second,
 		BatchWarnBytes: 5 << 10, BatchFailBytes: 50 << 10, UnloggedBatchPartitions: 10, TombstonesWarn: 1000, TombstonesFail: 100000,

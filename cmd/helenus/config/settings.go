@@ -111,6 +111,7 @@ var settings = slices.Concat([]setting{
 		}
 		return err
 	}},
+	number("compaction_backlog_limit", func(c *Config) *int { return &c.CompactionBacklog }),
 	truth("autocompaction_on_startup_enabled", func(c *Config) *bool { return &c.AutoCompaction }),
 	number("memtable_flush_writers", func(c *Config) *int { return &c.MemtableFlushWriters }),
 	size("column_index_size", "column_index_size_in_kb", "KiB", func(c *Config) *int64 { return &c.ColumnIndexBytes }),

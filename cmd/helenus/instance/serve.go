@@ -230,6 +230,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 // compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
 	o := storage.CompactionOptions{Throughput: cfg.CompactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
+	o.BacklogLimit = cmp.Or(cfg.CompactionBacklog, -1)
 	o.Throughput = cmp.Or(o.Throughput, -1)
 	return o
 }

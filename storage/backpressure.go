@@ -1,0 +1,104 @@
+package storage
+
+import (
+	"log/slog"
+	"maps"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/background"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// backPressure slows the writes of the tables whose compaction is behind, so that the SSTables for one read stay bounded.
+// The compaction manager says which tables these are. Back pressure never refuses or stops a write.
+type backPressure struct {
+	bg    *background.Group
+	limit int // compaction_backlog_limit
+	// brakes has an entry for each table that is behind, and is nil if there is none. The map is replaced, never changed.
+	brakes atomic.Pointer[map[schema.UUID]*brake]
+	// delayed is the sum of all delays, in nanoseconds.
+	delayed atomic.Int64
+}
+
+// brake paces the writes of one table.
+type brake struct {
+	rate atomic.Int64 // bytes of mutations per second
+	turn atomic.Int64 // earliest time of the next write, in nanoseconds since paceBase
+}
+
+const (
+	// defaultBacklogLimit is the default of compaction_backlog_limit. It lies above the 32 SSTables that one task merges.
+	defaultBacklogLimit = 40
+	// At the limit a table takes firstShare times compaction_throughput in writes. The rate halves with each halvingPart-th
+	// of the limit that the backlog grows, down to leastShare times. Somewhere in between, compaction keeps up.
+	firstShare, leastShare, halvingPart = 4.0, 1.0 / 32, 5
+	// maxBrake is the longest delay of one write. It is well below write_request_timeout.
+	maxBrake = 500 * time.Millisecond
+)
+
+// set takes the backlog of a table, or 0 once its compaction has caught up. name is for the log, and throughput is
+// compaction_throughput in bytes per second. One goroutine calls it.
+func (p *backPressure) set(table schema.UUID, name string, backlog int, throughput int64) {
+	next := map[schema.UUID]*brake{}
+	if old := p.brakes.Load(); old != nil {
+		maps.Copy(next, *old)
+	}
+	if backlog == 0 {
+		delete(next, table)
+		p.bg.Log.Info("Writes to a table are no longer slowed for its compaction", slog.String("table", name))
+	} else {
+		if next[table] == nil {
+			next[table] = new(brake)
+			p.bg.Log.Warn("Compaction is behind, so writes to the table are slowed. If that lasts, raise compaction_throughput or concurrent_compactors",
+				slog.String("table", name), slog.Int("waiting_sstables", backlog))
+		}
+		share := firstShare * math.Exp2(-halvingPart*float64(backlog-p.limit)/float64(p.limit))
+		next[table].rate.Store(int64(max(share, leastShare)*float64(throughput)) + 1)
+	}
+	if len(next) == 0 {
+		p.brakes.Store(nil)
+	} else {
+		p.brakes.Store(&next)
+	}
+}
+
+// delay waits as long as the brakes demand for a write.
+func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutation) {
+	var wait time.Duration
+	for i := range ms {
+		if b := brakes[ms[i].Table.ID]; b != nil {
+			wait = max(wait, b.take(len(ms[i].Data)))
+		}
+	}
+	if wait < minSleep {
+		return
+	}
+	p.delayed.Add(int64(wait))
+	select {
+	case <-time.After(wait):
+	case <-p.bg.Done():
+	}
+}
+
+// take gives a write of so many bytes its turn, and returns the time until then.
+func (b *brake) take(bytes int) time.Duration {
+	now := int64(time.Since(paceBase))
+	took := int64(float64(bytes) / float64(b.rate.Load()) * float64(time.Second))
+	for {
+		turn := b.turn.Load()
+		if b.turn.CompareAndSwap(turn, min(max(turn, now)+took, now+int64(maxBrake))) {
+			return min(time.Duration(turn-now), maxBrake)
+		}
+	}
+}
+
+// tables returns how many tables are slowed.
+func (p *backPressure) tables() int {
+	if brakes := p.brakes.Load(); brakes != nil {
+		return len(*brakes)
+	}
+	return 0
+}
