@@ -21,6 +21,8 @@ const (
 	usualSlices, mostSlices = 16, 256
 	// A slice holds at least sliceOutputs outputs of a limited size, because its last output is smaller than the others.
 	sliceOutputs = 4
+	// Slices below leastSlice bytes are worth their steps only on a disk that is nearly full.
+	leastSlice = 1 << 20
 	// The sizes of slices are estimates. A slice that does not fit on the disk is sliced again, up to sliceRounds times.
 	sliceRounds = 3
 )
@@ -123,7 +125,7 @@ func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
 // there is room, slices end where an output would end anyway.
 func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	total, shardEnds := totalSize(inputs), boundsWithin(t.Bounds, inputs)
-	size := max(total/usualSlices, sliceOutputs*t.MaxSize)
+	size := max(total/usualSlices, sliceOutputs*t.MaxSize, leastSlice)
 	if t.MaxSize == 0 {
 		size = max(size, total/int64(len(shardEnds)+1))
 	}
