@@ -54,6 +54,8 @@ type PeerOptions struct {
 	Batchlog string
 	// RepairWindow bounds the bytes of rows that one repair, rebuild or move has on their way; 0 means 32 MiB.
 	RepairWindow int64
+	// FullRepairInterval is auto_repair_full_interval; 0 means 30 days. If it is negative, each round compares all data.
+	FullRepairInterval time.Duration
 	// NoSchedule is auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
 	Limits     messaging.Limits

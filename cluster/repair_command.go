@@ -36,6 +36,8 @@ type repairCommand struct {
 	// started is by the monotonic clock, and begun by the trusted time.
 	started, begun time.Time
 	rest           int // see coordinator.Sweep
+	// since has the tables of which only the changes are compared, each with its coordinator.Part.Since.
+	since map[schema.UUID]int64
 }
 
 // begin runs the command and reports its result.
@@ -227,7 +229,7 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 	differ, sent, fetched, compared := tally.Elements.Load(), tally.Sent.Load(), tally.Fetched.Load(), tally.Compared.Load()
 	c.rs.opts.Log.Info("Repaired", slog.String("keyspace", c.ks), slog.Bool("scheduled", c.run.scheduled), slog.Bool("preview", c.o.Preview), slog.Int64("pieces", tally.Pieces.Load()),
 		slog.Int64("differing", tally.Differing.Load()), slog.Int64("rows", differ), slog.Int64("compared_bytes", compared),
-		slog.Int64("fetched_bytes", fetched), slog.Int64("sent_bytes", sent))
+		slog.Int64("fetched_bytes", fetched), slog.Int64("sent_bytes", sent), slog.Int("tables_in_full", len(c.tables)-len(c.since)))
 	switch {
 	case !c.o.Preview:
 		return "Repair completed successfully", nil

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -31,6 +32,8 @@ const (
 	syncing   int32 = 3
 	finalized int32 = 4
 	abandoned int32 = 5
+	// beginning opens a scheduled repair, and asks for the replica's baselines. Cassandra has no such state.
+	beginning int32 = 100
 )
 
 // pendingFor is how long a replica waits for the end of an incremental repair. Its coordinator may have died.
@@ -46,6 +49,8 @@ type repairNote struct {
 	Participants []netip.AddrPort `json:"participants"` // the coordinator first
 	// Took is the time since Begun, by the coordinator's monotonic clock. Earlier versions do not tell.
 	Took time.Duration `json:"took,omitempty"`
+	// Changed lists the tables of which a scheduled repair has compared only the changes.
+	Changed []schema.UUID `json:"changed,omitempty"`
 
 	// prepared is when this replica had flushed for an incremental repair, by its monotonic clock.
 	prepared time.Time
@@ -56,7 +61,15 @@ func (rs *repairService) serveRepairNote(q *messaging.Request, reply func([]byte
 	if reply == nil || json.Unmarshal(q.Body, note) != nil || len(note.Participants) == 0 {
 		return
 	}
-	rs.awaitEpoch(q.Epoch, q.Deadline, func() { rs.crew.Go(func() { reply(nil, rs.takeRepairNote(rs.life, note)) }) })
+	rs.awaitEpoch(q.Epoch, q.Deadline, func() {
+		rs.crew.Go(func() {
+			if note.State == beginning {
+				reply(rs.beginRound(rs.life, note))
+			} else {
+				reply(nil, rs.takeRepairNote(rs.life, note))
+			}
+		})
+	})
 }
 
 func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (err error) {
@@ -92,6 +105,11 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			return err
 		}
 		rs.ledger.Record(id, done)
+		full := note.Begun
+		if slices.Contains(note.Changed, id) {
+			full = time.Time{}
+		}
+		rs.engine.Arrivals().Finish(id, note.ID, full)
 		grace = min(grace, cmp.Or(t.Options.GCGraceSeconds, usualGrace))
 		if incremental {
 			err = errors.Join(err, unlessDropped(rs.engine.MarkRepaired(ctx, id, ranges, pending.(*repairNote).prepared)))
@@ -214,8 +232,14 @@ func (rs *repairService) eachRepaired(f func(key []byte, r upkeep.Repaired, tabl
 }
 
 // notify tells the replicas about the sessions that have all replicas of their ranges.
-func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) (err error) {
-	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started)}
+func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) error {
+	_, err := c.ask(ctx, sessions, state)
+	return err
+}
+
+// ask is notify, and returns the replies in any order.
+func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
+	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
 	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
 	ranges, hosts := map[netip.AddrPort][]token.Range{}, map[netip.AddrPort]schema.UUID{}
 	for _, s := range sessions {
@@ -229,21 +253,27 @@ func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, s
 			ranges[x.Internode], hosts[x.Internode] = append(ranges[x.Internode], s.ranges...), x.ID
 		}
 	}
-	answers := make(chan error, len(ranges))
+	type answer struct {
+		body []byte
+		err  error
+	}
+	answers := make(chan answer, len(ranges))
 	for _, to := range note.Participants {
 		note.Ranges = ranges[to]
 		body, _ := json.Marshal(&note) // it has nothing that could fail
-		c.rs.net.Call(to, messaging.Message{Verb: messaging.RepairNote, To: hosts[to], Body: body, Timeout: time.Hour}, func(_ []byte, err error) { answers <- err })
+		c.rs.net.Call(to, messaging.Message{Verb: messaging.RepairNote, To: hosts[to], Body: body, Timeout: time.Hour}, func(b []byte, err error) {
+			answers <- answer{slices.Clone(b), err}
+		})
 	}
 	for range ranges {
 		select {
 		case one := <-answers:
-			err = errors.Join(err, one)
+			replies, err = append(replies, one.body), errors.Join(err, one.err)
 		case <-ctx.Done():
-			return ctx.Err()
+			return nil, ctx.Err()
 		}
 	}
-	return err
+	return replies, err
 }
 
 // conclude tells the replicas how the repair ended. It counts only if no data have moved since before: a new replica

@@ -42,6 +42,9 @@ func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSessi
 			return err
 		}
 	}
+	if c.run.scheduled {
+		c.findChanges(ctx, sessions)
+	}
 	finished := 0
 	for left := sessions; len(left) > 0; {
 		n, ranges := 0, 0
@@ -69,7 +72,7 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 		for _, t := range c.tables {
 			j := &repairJob{session: s, table: t, open: len(ranges)}
 			for _, r := range ranges {
-				what.Parts, jobOf = append(what.Parts, coordinator.Part{Table: t, Range: r, Among: c.among}), append(jobOf, j)
+				what.Parts, jobOf = append(what.Parts, coordinator.Part{Table: t, Range: r, Since: c.since[t.ID], Among: c.among}), append(jobOf, j)
 			}
 			jobs = append(jobs, j)
 			open[s] += len(ranges)

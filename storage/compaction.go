@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -43,6 +44,9 @@ func (e *Engine) newCompactions() *compaction.Manager {
 		}
 	}
 	return compaction.NewManager(compaction.Options{
+		Replacing: func(table schema.UUID, t *compaction.Task, removed []*compaction.Table, added []compaction.Output) func(bool) {
+			return e.arrivals.Replacing(table, t, removed, added)
+		},
 		Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
 		Completed: e.history.Add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
 		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
@@ -61,8 +65,12 @@ func (e *Engine) newCompactions() *compaction.Manager {
 // Compactions returns the compaction manager, or nil for an engine in memory.
 func (e *Engine) Compactions() *compaction.Manager { return e.compactions }
 
+// Arrivals returns the part that knows what has reached each table since its last scheduled repair.
+func (e *Engine) Arrivals() *arrivals.Tracker { return e.arrivals }
+
 // startCompactions registers all tables with the compaction manager and starts it.
 func (e *Engine) startCompactions() {
+	e.arrivals.Load(e.opts.FS, e.dir)
 	for st := range e.tables.All().Values() {
 		for _, s := range append(st.Current().IndexStores(), st) {
 			e.compactions.Add(table.Compactable{Store: s})

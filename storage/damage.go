@@ -27,6 +27,7 @@ type Loss struct {
 var wholeRing = []token.Range{{}}
 
 func (e *Engine) losing(st *table.Store, l Loss) error {
+	e.arrivals.Forget(st.ID)
 	if h := e.hooks.Load().Losing; h != nil && !st.OfIndex && len(l.Ranges) > 0 {
 		return h(st.Schema(), l)
 	}

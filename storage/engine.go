@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/archive"
+	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/cache"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -84,6 +85,7 @@ type Engine struct {
 	changes *cdc.Log           // nil without change data capture
 	// compactions is nil in memory. The only engine lock that may be held while calling it is change.
 	compactions *compaction.Manager
+	arrivals    *arrivals.Tracker
 
 	ready       atomic.Bool   // Replay has finished
 	taking      atomic.Bool   // writes are accepted: from the end of Replay until Drain
@@ -160,6 +162,7 @@ func (e *Engine) assemble() {
 			Flushed: e.flushedHook, Freed: e.relieved, Due: e.kick, Damaged: o.Damaged,
 		},
 	})
+	e.arrivals = arrivals.New(e.tables, o.Partitioner)
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.reader = reading.New(e.tables, e.indexer, &e.samplers, reading.Options{
 		Partitioner: o.Partitioner, Tombstones: o.Tombstones, Guardrails: o.Guardrails, Log: o.Log, Memory: o.Memory,
@@ -284,6 +287,7 @@ func (e *Engine) Close() error {
 	e.bg.Wait()
 	if e.manifest != nil {
 		e.tables.DeleteObsolete()
+		e.bg.Report(e.arrivals.Save(e.opts.FS, e.dir), "record of the changes since the last repair")
 	}
 	var errs []error
 	if e.log != nil {

@@ -19,6 +19,11 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 // Answer appends the stored data that r asks for to dst, for a coordinator. See reading.Reader.Answer.
 func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byte, error) {
 	if st := e.tables.Serving(r.Table); st != nil {
+		if r.Since > 0 {
+			var release func()
+			st, release = st.Since(r)
+			defer release()
+		}
 		return e.reader.Answer(ctx, dst, r, st)
 	}
 	return dst, unknownTable(r.Table)

@@ -24,11 +24,19 @@ const (
 // asIs is added to the RepairState for request.Read.AsIs. Only a replica that has answered ErrLacking knows it.
 const asIs = 0x80
 
+// withSince is added to the step if request.Read.Since follows the RepairState, as a uvarint. An earlier version fails on
+// such a step.
+const withSince = 0x80
+
 // Compare answers one step of a repair. The reply is empty if the data has grown since the outline step and no longer
 // fits into one reply.
 func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table) ([]byte, error) {
 	in := row.Reader{B: body}
-	step, only, numbers := in.Byte(), in.Byte(), in.Uvarints()
+	step, only, since := in.Byte(), in.Byte(), int64(0)
+	if step&withSince != 0 {
+		step, since = step&^withSince, int64(in.Uvarint())
+	}
+	numbers := in.Uvarints()
 	if in.Bad {
 		return nil, row.ErrEncoding
 	}
@@ -39,6 +47,7 @@ func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID
 	if rd.Table == nil {
 		return nil, errNoTable
 	}
+	rd.Since = since
 	rd.ForRepair, rd.Only, rd.AsIs = true, request.RepairState(only&^asIs), only&asIs != 0
 	return compare(ctx, r, step, numbers, rd)
 }
@@ -49,7 +58,12 @@ func appendCompare(dst []byte, step byte, numbers []uint64, rd *request.Read) []
 	if rd.AsIs {
 		only |= asIs
 	}
-	dst = binary.AppendUvarint(append(dst, step, only), uint64(len(numbers)))
+	if rd.Since > 0 {
+		dst = binary.AppendUvarint(append(dst, step|withSince, only), uint64(rd.Since))
+	} else {
+		dst = append(dst, step, only)
+	}
+	dst = binary.AppendUvarint(dst, uint64(len(numbers)))
 	for _, n := range numbers {
 		dst = binary.AppendUvarint(dst, n)
 	}
@@ -66,10 +80,19 @@ func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *re
 		return nil, err
 	}
 	if step == askOutline {
-		return outlineOf(b, a).append(nil), nil
+		p := outlineOf(b, a)
+		if rd.Since > 0 {
+			p.restrict(a.Since(rd.Since))
+		}
+		return p.append(nil), nil
 	}
 	if !reaches(a, rd) {
 		return nil, nil
+	}
+	if rd.Since > 0 {
+		if a = a.Since(rd.Since); step == askAll {
+			b = a.Encode(nil)
+		}
 	}
 	if step == askAll {
 		return b, nil
@@ -139,6 +162,16 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 		}
 	}
 	return p
+}
+
+// restrict makes the digest and the count stand for a part of the answer. Replicas read different SSTables for that part, so
+// their answers end at different places. The digest therefore covers only the elements.
+func (p *outline) restrict(part *answer.Answer) {
+	var names []byte
+	for _, e := range part.Elements() {
+		names = binary.LittleEndian.AppendUint64(names, uint64(e))
+	}
+	p.digest, p.count = answer.DigestOf(names), len(names)/8
 }
 
 func (p *outline) append(dst []byte) []byte {

@@ -41,6 +41,8 @@ type Repair struct {
 	Pull bool
 	// Only restricts where differences are looked for.
 	Only request.RepairState
+	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one.
+	Since int64
 	// Tally may be read while the repair runs.
 	Tally *Tally
 
@@ -186,7 +188,7 @@ func (r *repair) next() (more bool, err error) {
 			return false, err
 		}
 	}
-	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only}
+	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
 	last := false // the piece's range is the last one
 	if r.within != nil {
 		rd.Keys = [][]byte{r.within.Key}

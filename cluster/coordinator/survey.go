@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -17,7 +18,8 @@ import (
 // survey asks a replica for the checksums of many ranges, of any tables. The replica cuts each range at marks that follow
 // from the data alone. So equal replicas choose the same marks, and after a difference they soon do so again.
 //
-// The body of a Survey request has a request.RepairState, the numbers below as uvarints, and each read with its length.
+// The body of a Survey request has a request.RepairState, the numbers below as uvarints, and each read with its length. A
+// read with Since has before it a length of 0 and that timestamp as a uvarint. An earlier version fails on it.
 type survey struct {
 	only request.RepairState
 	asIs bool
@@ -26,7 +28,7 @@ type survey struct {
 	// The replica stops at the first mark after so much weight or time.
 	weight int64
 	time   time.Duration
-	reads  []*request.Read // only their tables, ranges and times count
+	reads  []*request.Read // only their tables, ranges, times and Since count
 }
 
 // profile is a replica's answer for one range of a survey.
@@ -70,6 +72,9 @@ func (s *survey) append(dst []byte) []byte {
 	}
 	var one []byte
 	for _, rd := range s.reads {
+		if rd.Since > 0 {
+			dst = binary.AppendUvarint(append(dst, 0), uint64(rd.Since))
+		}
 		one = request.AppendRead(one[:0], rd)
 		dst = append(binary.AppendUvarint(dst, uint64(len(one))), one...)
 	}
@@ -86,10 +91,16 @@ func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID)
 		weight: number(maxSurveyWeight), time: time.Duration(number(time.Hour.Microseconds())) * time.Microsecond,
 	}
 	for len(in.B) > 0 && len(s.reads) < maxStretches {
-		rd, err := request.DecodeRead(in.Bytes(), table)
+		encoded, since := in.Bytes(), int64(0)
+		if len(encoded) == 0 {
+			since = int64(in.Uvarint())
+			encoded = in.Bytes()
+		}
+		rd, err := request.DecodeRead(encoded, table)
 		if err != nil {
 			return nil, err
 		}
+		rd.Since = since
 		s.reads = append(s.reads, rd)
 	}
 	if in.Bad || len(in.B) > 0 {
@@ -168,7 +179,7 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	if of.Table == nil {
 		return nil
 	}
-	whole := request.Read{Table: of.Table, Range: of.Range, Now: of.Now, RowLimit: x.rows, ForRepair: true, Only: x.only, AsIs: x.asIs}
+	whole := request.Read{Table: of.Table, Range: of.Range, Now: of.Now, RowLimit: x.rows, ForRepair: true, Only: x.only, AsIs: x.asIs, Since: of.Since}
 	var m marker
 	for rd := whole; ; {
 		begun := x.now()
@@ -187,25 +198,32 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			}
 			parts[0].Deletion, parts[0].Static = row.Live, nil
 		}
-		from := 0
+		counted, from := parts, 0
+		if of.Since > 0 {
+			counted = lists.Map(parts, func(p answer.Partition) answer.Partition { return p.Since(of.Since) })
+		}
 		for i := range parts {
 			p := &parts[i]
-			x.spent += m.weigh(p)
-			if !p.Whole && m.partition > mostWeight && len(p.Key) > 0 && x.late() {
+			if of.Since <= 0 || !counted[i].Empty() {
+				x.spent += m.weigh(&counted[i])
+			}
+			// Among much older data the next mark may be far away, so the survey then sets one of its own.
+			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
+			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true
 				m.total.skipped++
 			}
-			if !p.Whole || !m.endsAt(p.Key) {
+			if !p.Whole || !m.endsAt(p.Key) && !overdue {
 				continue
 			}
-			m.add(parts[from : i+1])
+			m.add(counted[from : i+1])
 			m.mark(p.Key)
 			x.spent += keyCost * int64(len(p.Key))
 			if from = i + 1; x.tired() {
 				return m.marks
 			}
 		}
-		m.add(parts[from:])
+		m.add(counted[from:])
 		if x.pause(ctx, x.now().Sub(begun)) != nil {
 			return nil
 		}

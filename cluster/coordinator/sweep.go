@@ -43,6 +43,9 @@ type Sweep struct {
 type Part struct {
 	Table *schema.Table
 	Range token.Range
+	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one. No replica may have an
+	// earlier version then.
+	Since int64
 	// Among selects the replicas that take part. Nil selects all.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
 }
@@ -259,7 +262,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 		}
 		now := g.c.trusted().Unix()
 		for i := 0; i < min(g.stretches, len(g.left)) && g.holds(&g.left[i], i == 0); i++ {
-			q.reads = append(q.reads, &request.Read{Table: g.Parts[g.left[i].part].Table, Range: g.left[i].keys, Now: now})
+			part := &g.Parts[g.left[i].part]
+			q.reads = append(q.reads, &request.Read{Table: part.Table, Range: g.left[i].keys, Now: now, Since: part.Since})
 		}
 		if len(q.reads) == 0 {
 			break
@@ -357,7 +361,7 @@ func (s *sweep) mend(ctx context.Context, j job, hasty bool) error {
 	part, at := &s.Parts[j.part], j.keys.Start.Token
 	what := &Repair{
 		Table: part.Table, Range: j.keys, Among: part.Among, Lane: s.Lane, Preview: s.Preview, Pull: s.Pull, Only: s.Only, Tally: s.Tally,
-		hasty: hasty, heard: s.window.heard,
+		Since: part.Since, hasty: hasty, heard: s.window.heard,
 	}
 	reach := func(to token.Token) {
 		s.reach(at, to)

@@ -53,6 +53,8 @@ type Options struct {
 	Paused bool
 	// Completed, unless nil, is called after each completed task by the goroutine that ran it.
 	Completed func(Entry)
+	// Replacing, unless nil, is called before a task replaces SSTables of a table. done is then told whether it has.
+	Replacing func(table schema.UUID, t *Task, removed []*Table, added []Output) (done func(replaced bool))
 	// Behind, unless nil, is told the backlog of a table whenever that changes, from when it exceeds BacklogLimit until it
 	// has fallen to three quarters of that. Then it is told 0. It must not block.
 	Behind       func(table schema.UUID, backlog int)

@@ -84,7 +84,7 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 		}
 	}
 	if err == nil {
-		err = m.exchange(job, s, removed, outputs)
+		err = m.exchange(job, s, t, removed, outputs)
 	}
 	if err != nil {
 		if out != nil {
@@ -107,8 +107,8 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 }
 
 // exchange replaces SSTables of a store by the outputs of a job. The job claims these before any other can see them.
-func (m *Manager) exchange(job *Job, s Store, removed []*Table, added []Output) error {
-	ids := lists.Map(removed, func(t *Table) string { return t.ID })
+func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added []Output) (err error) {
+	ids := lists.Map(removed, func(x *Table) string { return x.ID })
 	m.mu.Lock()
 	before := len(job.outputs)
 	job.outputs = lists.Append(job.outputs, added, func(o Output) string { return o.Descriptor.String() })
@@ -117,6 +117,10 @@ func (m *Manager) exchange(job *Job, s Store, removed []*Table, added []Output) 
 		running[id] = true
 	}
 	m.mu.Unlock()
+	if m.opts.Replacing != nil {
+		done := m.opts.Replacing(s.Schema().ID, t, removed, added)
+		defer func() { done(err == nil) }()
+	}
 	if err := s.Exchange(ids, added); err != nil {
 		return err
 	}

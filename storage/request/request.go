@@ -99,6 +99,9 @@ type Read struct {
 	// ForRepair lifts the limits on tombstones, and Only restricts the answer. AppendRead encodes neither.
 	ForRepair bool
 	Only      RepairState
+	// Since, if positive, lets an answer leave out the SSTables whose timestamps are all lower. The reader then drops the older
+	// data that remain (answer.Answer.Since). AppendRead does not encode it.
+	Since int64
 	// AsIs lets a replica answer although it has lost rows. AppendRead does not encode it.
 	AsIs bool
 	// Scratch, unless nil, holds the read's iterators. Neither AppendRead nor Clone takes it along.

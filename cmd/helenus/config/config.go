@@ -130,7 +130,10 @@ func Default() *Config {
 		Tables:      schema.Defaults{Dialect: cql.Dialect5},
 		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: 3, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
-		Internode: Internode{Compression: "dc", BatchlogStrategy: "dynamic_remote", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true},
+		Internode: Internode{
+			Compression: "dc", BatchlogStrategy: "dynamic_remote", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true,
+			FullRepairInterval: 30 * 24 * time.Hour,
+		},
 		Streaming: defaultStreaming,
 		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1", CDC: CDC{BlockWrites: true},
 		DiskPolicy: "ignore", CommitPolicy: "stop",

@@ -22,7 +22,8 @@ type Internode struct {
 	SecretOptional                                  bool // nodes without the secret are accepted too
 	Hints                                           Hints
 	BatchlogStrategy                                string
-	AutoRepair                                      bool // whether nodes repair each range in time by themselves
+	AutoRepair                                      bool          // whether nodes repair each range in time by themselves
+	FullRepairInterval                              time.Duration // auto_repair_full_interval
 }
 
 // Hints holds the settings for hinted handoff.
@@ -86,6 +87,7 @@ var internodeSettings = []setting{
 		}
 		return err
 	}, shown: func(c *Config) string { return strconv.FormatBool(c.Internode.AutoRepair) }},
+	duration("auto_repair_full_interval", "", func(c *Config) *time.Duration { return &c.Internode.FullRepairInterval }),
 	text("internode_secret_file", func(c *Config) *string { return &c.Internode.SecretFile }),
 	truth("internode_secret_optional", func(c *Config) *bool { return &c.Internode.SecretOptional }),
 	encryption("server_encryption_options", func(c *Config) *Encryption { return &c.Internode.Encryption }),

@@ -167,6 +167,7 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
+		FullRepairInterval: cmp.Or(cfg.Internode.FullRepairInterval, -1),
 	}
 	if err := connections(&cfg.Internode, p, log); err != nil {
 		return nil, ConfigError{err}

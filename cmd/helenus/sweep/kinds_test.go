@@ -38,6 +38,7 @@ var kinds = []kind{
 	{name: "run", pattern: "run.journal"},
 	{name: "compactions", pattern: "compactions.journal"},
 	{name: "longest-ttl", pattern: "longest-ttl.json"},
+	{name: "arrivals", pattern: "arrivals.json", beyond: "only a stop after a scheduled repair writes it; TestSavedBaselines in storage damages it"},
 	{name: "key-cache", pattern: "keys.cache"},
 	{name: "row-cache", pattern: "rows.cache"},
 	{name: "cdc-changes", pattern: "changes-*.log"},

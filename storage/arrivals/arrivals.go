@@ -1,0 +1,235 @@
+// Package arrivals tracks what has reached a table since a range of it was last repaired, so that the next scheduled
+// repair compares only that. Main type: Tracker.
+//
+// For each range it keeps one number: the lowest timestamp among the data that have arrived since the last round of
+// repair began. Data with lower timestamps were here before that round, so all replicas have them. It goes by arrival
+// and not by the clock, so a hint, an import or a write with an old timestamp only lowers the number.
+//
+// The tracker is not on the write path. It looks at the memtables and at the list of SSTables. An SSTable has arrived
+// unless the tracker knows it or a compaction has written it. If a known SSTable is gone and no compaction has replaced
+// it, rows may be lost, and the tracker forgets the table. A table that it does not know is compared in full.
+package arrivals
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Nothing is Baseline.Oldest while no data have arrived.
+const Nothing = math.MaxInt64
+
+// Baseline is what a replica knows of a range since its last scheduled repair.
+type Baseline struct {
+	Range token.Range `json:"range"`
+	// Round identifies that repair. Baselines of several replicas can be combined only if they name the same round.
+	Round schema.UUID `json:"round"`
+	// Oldest is the lowest timestamp of the data that have arrived since the round began, in any range of the table.
+	Oldest int64 `json:"oldest"`
+	// Full is when the last round began that compared all data of the range.
+	Full time.Time `json:"full"`
+}
+
+// Tracker holds the baselines of all tables of an engine. It is safe for concurrent use.
+type Tracker struct {
+	tables      *table.Set
+	partitioner token.Partitioner
+
+	mu      sync.Mutex // guards records and all that they hold
+	records map[schema.UUID]*record
+}
+
+// record is the state of a table that has had a scheduled repair.
+type record struct {
+	// The record is valid for this store, while that has had so many truncations.
+	store       *table.Store
+	truncations int64
+	// known has the ids of the SSTables whose data the baselines account for. The value is true if the SSTable must be
+	// live, and false while a compaction is about to add or remove it.
+	known map[string]bool
+	// settled has the baselines of finished rounds, and begun those of the rounds under way. Ranges overlap in neither.
+	settled, begun []Baseline
+}
+
+// New returns a tracker that knows no table.
+func New(tables *table.Set, p token.Partitioner) *Tracker {
+	return &Tracker{tables: tables, partitioner: p, records: map[schema.UUID]*record{}}
+}
+
+// Begin starts a round of repair for a range of a table, and returns the baseline of the last one. ok is false if there
+// is none. What arrives from now on counts for the next round. A memtable that is older than stale may be flushed first.
+func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, round schema.UUID, stale time.Duration) (last Baseline, ok bool) {
+	st := t.tables.Get(id)
+	if st == nil || st.Dir == "" {
+		return Baseline{}, false
+	}
+	if holdsBack(st, stale) {
+		_ = t.tables.Flush(ctx, []*table.Store{st}) // a failure is logged, and only makes the next round read more
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, rec := range t.records {
+		if rec.store.Gone() {
+			delete(t.records, id)
+		}
+	}
+	rec := t.observeLocked(st)
+	rec.begun = append(outside(rec.begun, r), Baseline{Range: r, Round: round, Oldest: Nothing})
+	if i := slices.IndexFunc(rec.settled, func(b Baseline) bool { return b.Range == r }); i >= 0 {
+		return rec.settled[i], true
+	}
+	return Baseline{}, false
+}
+
+// worthFlushing is the bytes of SSTables that a memtable must make each round read again before it is flushed for that.
+const worthFlushing = 1 << 20
+
+// holdsBack reports whether a store's memtable is older than stale and makes each round read SSTables again. All that is
+// in a memtable counts as just arrived, so the memtable of an idle table would do that for ever.
+func holdsBack(st *table.Store, stale time.Duration) bool {
+	v := st.Acquire()
+	defer v.Release()
+	if v.Mem.Clean() || time.Since(v.Mem.Born) < stale {
+		return false
+	}
+	var size int64
+	for i, oldest := 0, v.Mem.MinTimestamp(); i < len(v.SSTables) && v.SSTables[i].MaxTimestamp() >= oldest; i++ {
+		size += v.SSTables[i].Size()
+	}
+	return size > worthFlushing
+}
+
+// Finish records that a round has made all replicas of its range equal. full is when the round began if it has compared
+// all data, else zero.
+func (t *Tracker) Finish(id, round schema.UUID, full time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rec := t.records[id]
+	if rec == nil {
+		return
+	}
+	i := slices.IndexFunc(rec.begun, func(b Baseline) bool { return b.Round == round })
+	if i < 0 {
+		return
+	}
+	next := rec.begun[i]
+	next.Full = full
+	if last := slices.IndexFunc(rec.settled, func(b Baseline) bool { return b.Range == next.Range }); last >= 0 && full.IsZero() {
+		next.Full = rec.settled[last].Full
+	}
+	rec.begun, rec.settled = slices.Delete(rec.begun, i, i+1), append(outside(rec.settled, next.Range), next)
+}
+
+// outside deletes the baselines that overlap a range.
+func outside(list []Baseline, r token.Range) []Baseline {
+	return slices.DeleteFunc(list, func(b Baseline) bool { return b.Range.Contains(r.End) || r.Contains(b.Range.End) })
+}
+
+// Forget drops the baselines of a table that has lost rows.
+func (t *Tracker) Forget(id schema.UUID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.records, id)
+}
+
+// observeLocked accounts for all data that a store has now, and returns its record.
+func (t *Tracker) observeLocked(st *table.Store) *record {
+	truncations := st.Truncations()
+	moment := table.Compactable{Store: st}.Acquire()
+	defer moment.Release()
+	rec := t.records[st.ID]
+	if rec == nil || rec.store != st || rec.truncations != truncations || rec.misses(moment.Tables()) {
+		rec = &record{store: st, truncations: truncations, known: map[string]bool{}}
+		t.records[st.ID] = rec
+	}
+	rec.lower(moment.MemtableMin())
+	for _, l := range moment.Tables() {
+		rec.account(l.Table)
+	}
+	return rec
+}
+
+// misses reports whether a known SSTable is not among the live ones, although no compaction replaces it.
+func (rec *record) misses(live []compaction.Live) bool {
+	missing := 0
+	for _, mustLive := range rec.known {
+		if mustLive {
+			missing++
+		}
+	}
+	for _, l := range live {
+		if rec.known[l.ID] {
+			missing--
+		}
+	}
+	return missing > 0
+}
+
+// account counts an SSTable as arrived, unless it is known.
+func (rec *record) account(x *compaction.Table) {
+	if _, known := rec.known[x.ID]; !known {
+		rec.known[x.ID] = true
+		rec.lower(x.MinTimestamp)
+	}
+}
+
+// lower notes that data with a timestamp have arrived.
+func (rec *record) lower(timestamp int64) {
+	for _, list := range [...][]Baseline{rec.settled, rec.begun} {
+		for i := range list {
+			list[i].Oldest = min(list[i].Oldest, timestamp)
+		}
+	}
+}
+
+// Replacing implements compaction.Options.Replacing. The outputs of a compaction have no data that its inputs lack, so
+// they do not count as arrived.
+func (t *Tracker) Replacing(id schema.UUID, task *compaction.Task, removed []*compaction.Table, added []compaction.Output) (done func(replaced bool)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rec := t.records[id]
+	if rec == nil {
+		return func(bool) {}
+	}
+	for _, x := range removed {
+		rec.account(x)
+		rec.known[x.ID] = false
+	}
+	for _, o := range added {
+		rec.known[o.Descriptor.String()] = false
+	}
+	rec.dropLosing(task, t.partitioner)
+	return func(replaced bool) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		rec.dropLosing(task, t.partitioner) // a round may have begun meanwhile
+		settle := func(id string, live bool) {
+			if rec.known[id] = true; !live {
+				delete(rec.known, id)
+			}
+		}
+		for _, x := range removed {
+			settle(x.ID, !replaced)
+		}
+		for _, o := range added {
+			settle(o.Descriptor.String(), replaced)
+		}
+	}
+}
+
+// dropLosing drops the baselines of the ranges in which a task may leave out rows.
+func (rec *record) dropLosing(task *compaction.Task, p token.Partitioner) {
+	if task.Kind != compaction.Cleanup && task.Kind != compaction.Scrub {
+		return
+	}
+	kept := token.Union(p, task.Ranges...) // a scrub has none
+	loses := func(b Baseline) bool { return len(token.Union(p, b.Range).Without(kept)) > 0 }
+	rec.settled, rec.begun = slices.DeleteFunc(rec.settled, loses), slices.DeleteFunc(rec.begun, loses)
+}

@@ -1,0 +1,83 @@
+package arrivals
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"path"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/table"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// fileName is the file in the engine's folder that carries the baselines over a stop, as sealed JSON. Without it, or if
+// it is damaged, the next round compares all data.
+const fileName = "arrivals.json"
+
+// saved is the entry of a table in the file.
+type saved struct {
+	// SSTables is a checksum of the list of SSTables. The baselines hold only for exactly these. So they lapse after a
+	// restore, and after a run that has ended in a crash or was made by an earlier version, unless that changed no SSTable.
+	SSTables  uint64     `json:"sstables"`
+	Baselines []Baseline `json:"baselines"`
+}
+
+// checksumOf returns the checksum of a store's SSTables. It does not depend on their order.
+func checksumOf(st *table.Store) (sum uint64) {
+	moment := table.Compactable{Store: st}.Acquire()
+	defer moment.Release()
+	for _, l := range moment.Tables() {
+		h := sha256.Sum256(fmt.Appendln(nil, l.ID, l.Size, l.Keys, l.MinTimestamp, l.MaxTimestamp))
+		sum += binary.LittleEndian.Uint64(h[:])
+	}
+	return sum
+}
+
+// Save writes the baselines of the tables whose data are all in SSTables. Call it when no SSTables change any more.
+func (t *Tracker) Save(fsys vfs.FS, dir string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := map[schema.UUID]saved{}
+	for id, rec := range t.records {
+		if v := rec.store.Current(); rec.store.Gone() || !v.Mem.Empty() || len(v.Frozen) > 0 {
+			continue
+		}
+		if rec = t.observeLocked(rec.store); len(rec.settled) > 0 {
+			out[id] = saved{checksumOf(rec.store), rec.settled}
+		}
+	}
+	if len(out) == 0 {
+		return nil
+	}
+	b, err := json.Marshal(out)
+	if err != nil {
+		return err
+	}
+	return vfs.ReplaceFile(fsys, path.Join(dir, fileName), vfs.Seal(b))
+}
+
+// Load takes over the saved baselines of the tables whose SSTables are unchanged. Call it before compactions start.
+func (t *Tracker) Load(fsys vfs.FS, dir string) {
+	b, err := vfs.ReadFile(fsys, path.Join(dir, fileName), 1<<30)
+	if err == nil {
+		b, err = vfs.Unseal(b)
+	}
+	var in map[schema.UUID]saved
+	if err != nil || json.Unmarshal(b, &in) != nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, s := range in {
+		st := t.tables.Get(id)
+		if st == nil {
+			continue
+		}
+		// The checksum comes second: if a flush comes between the two, the checksums differ.
+		if rec := t.observeLocked(st); checksumOf(st) == s.SSTables {
+			rec.settled = s.Baselines
+		}
+	}
+}
