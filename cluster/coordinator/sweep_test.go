@@ -33,6 +33,7 @@ type sweptRing struct {
 	table    *schema.Table
 	replicas []*sweptReplica
 	coord    *Coordinator
+	since    int64 // Part.Since of the sweeps
 
 	mu sync.Mutex // guards the rest
 	// linkFree is when the link has sent the answers so far, at byteTime for each byte.
@@ -162,7 +163,7 @@ func (r *sweptRing) sweep(what Sweep) time.Duration {
 	r.t.Helper()
 	by, share, ended, begun := token.Murmur3{}, 0.0, 0, time.Now()
 	for _, rg := range token.Union(by, token.Range{}) {
-		what.Parts = append(what.Parts, Part{Table: r.table, Range: rg})
+		what.Parts = append(what.Parts, Part{Table: r.table, Range: rg, Since: r.since})
 	}
 	what.Reached, what.Ended = func(rg token.Range) { share += by.Share(rg) }, func(int) { ended++ }
 	if err := r.coord.Sweep(r.t.Context(), &what); err != nil || ended != len(what.Parts) || math.Abs(share-1) > 1e-6 {
@@ -197,8 +198,8 @@ func (r *sweptRing) expect(replicas []*sweptReplica, model *sweptReplica, partit
 }
 
 // TestSweepFindsAll lets replicas miss a few changes of all kinds, in narrow partitions and in two wide ones. Some replicas
-// are so slow that surveys end early, also inside a partition, and some know no surveys. Afterwards each must equal a model
-// that has missed nothing.
+// are so slow that surveys end early, also inside a partition, and some know no surveys. Some sweeps compare only the
+// timestamps of the changes. Afterwards each replica must equal a model that has missed nothing.
 func TestSweepFindsAll(t *testing.T) {
 	first, count := simulator.Seeds(12)
 	for seed := first; seed < first+count; seed++ {
@@ -236,7 +237,9 @@ func TestSweepFindsAll(t *testing.T) {
 				}
 			}
 			r.replicas[random.IntN(3)].readTime = []time.Duration{0, 500 * time.Millisecond, 2 * time.Second}[seed%3]
-			r.replicas[2].elder = seed%6 == 0
+			if r.replicas[2].elder = seed%6 == 0; seed%4 == 1 || seed%12 == 2 {
+				r.since = 2
+			}
 			r.sweep(Sweep{Window: int64(seed/3%2) << 25})
 			r.expect(r.replicas, model, partitions)
 			var again Tally
