@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vector"
 )
 
-// searchedTable is one SSTable on a real disk, so that its index file is mapped, and searches that find all its rows.
+// searchedTable is one SSTable on a real disk, and searches that find all its rows.
 type searchedTable struct {
 	e     *Engine
 	table *schema.Table
@@ -79,8 +79,8 @@ func (s *searchedTable) answers(t *testing.T) (texts []string) {
 	return texts
 }
 
-// damage zeroes a KiB of the index file, or cuts the file there. A silent one keeps the file's time, as a bad disk does.
-func (s *searchedTable) damage(t *testing.T, at int64, cut, silent bool) os.FileInfo {
+// damage zeroes a KiB of the index file, or cuts the file there. It empties the cache, which has the sound pages.
+func (s *searchedTable) damage(t *testing.T, at int64, cut bool) os.FileInfo {
 	f, err := os.OpenFile(indexFileOf(s.file()), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -94,12 +94,11 @@ func (s *searchedTable) damage(t *testing.T, at int64, cut, silent bool) os.File
 	} else {
 		_, err = f.WriteAt(make([]byte, min(1024, before.Size()-at)), at)
 	}
-	if silent {
-		err = errors.Join(err, os.Chtimes(f.Name(), time.Time{}, before.ModTime()))
-	}
+	err = errors.Join(err, os.Chtimes(f.Name(), time.Time{}, before.ModTime())) // a bad disk keeps the time too
 	if err = errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
+	s.e.cache.Clear()
 	return before
 }
 
@@ -107,18 +106,13 @@ func (s *searchedTable) damage(t *testing.T, at int64, cut, silent bool) os.File
 // file must be built again without a call for that.
 func TestDamagedIndexFile(t *testing.T) {
 	t.Parallel()
-	for _, how := range []string{"write", "cut", "rot", "rot and copy", "rot and verify"} {
+	for _, how := range []string{"cut", "rot", "rot and copy", "rot and verify"} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			s := newSearchedTable(t, 500, 40, 3)
 			want, ix, size := s.answers(t), s.e.Indexer(), s.file().Size()-s.file().SizeWithoutIndexes()
 			for at := int64(0); at < size; at += 1024 {
-				if how == "rot" { // no search has read the new file yet
-					if err := ix.Rebuild(t.Context(), s.e.tables.Get(s.table.ID)); err != nil {
-						t.Fatal(err)
-					}
-				}
-				damaged := s.damage(t, at, how == "cut", how != "write" && how != "cut")
+				damaged := s.damage(t, at, how == "cut")
 				switch how {
 				case "rot and copy":
 					s.copyIndexes(t)
@@ -131,10 +125,10 @@ func TestDamagedIndexFile(t *testing.T) {
 				}
 				for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
 					now, err := os.Stat(indexFileOf(s.file()))
-					if err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime()) && how != "write" && how != "cut") {
+					if err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime())) {
 						break
 					}
-					if how == "rot" || how == "rot and verify" { // no search reads the directory, and a build may hold off Verify
+					if how != "rot and copy" { // no search reads the directory again, and a build may hold off Verify
 						ix.Verify(t.Context(), s.table.ID)
 					}
 					if time.Now().After(end) {
@@ -160,22 +154,19 @@ func (s *searchedTable) copyIndexes(t *testing.T) {
 	}
 }
 
-func BenchmarkSearch(b *testing.B) {
-	s := newSearchedTable(b, 20_000, 2000, 64)
-	for i, name := range []string{"term", "vector"} {
-		b.Run(name, func(b *testing.B) {
-			b.ReportAllocs()
-			for n := i; b.Loop(); n += 2 {
-				it, err := s.e.Read(b.Context(), s.reads[n%len(s.reads)])
-				if err != nil {
-					b.Fatal(err)
-				}
-				for it.NextPartition() {
-					for it.NextRow() != nil {
-					}
-				}
-				it.Close()
-			}
-		})
+// TestDamageWithinSearch damages an index file after a search has handed out rows. The search must find the others too.
+func TestDamageWithinSearch(t *testing.T) {
+	t.Parallel()
+	const rows = 5000
+	s := newSearchedTable(t, rows, 5, 2)
+	it, err := s.e.Read(t.Context(), s.reads[0])
+	if err != nil || !it.NextPartition() || it.NextRow() == nil {
+		t.Fatal("the search finds nothing: ", err)
+	}
+	searched := s.file().Indexes()
+	s.damage(t, 0, true)
+	want := filtered(t, s.e, s.reads[0])[1:]
+	if got := collect(t, it, s.table, 0); !slices.EqualFunc(got, want, func(a, b foundRow) bool { return a.text == b.text }) || searched.Damage() == nil {
+		t.Errorf("the search finds %d more rows, want %d; its damage: %v", len(got), len(want), searched.Damage())
 	}
 }

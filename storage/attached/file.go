@@ -1,27 +1,14 @@
 package attached
 
 import (
-	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/vfs"
-)
-
-// A file is a run of blobs, a directory as JSON, and a footer: the directory's offset in 8 bytes, the magic, and the CRC-32C of
-// all before. Numbers have the byte order of the machine, so the magic also tells a file from another kind of machine.
-const (
-	magic      = 0x48415801 // the last byte counts the changes of the format
-	footerSize = 16
-	// alignment is that of a blob: a cache line.
-	alignment = 64
 )
 
 // ErrUnusable is wrapped by the errors about a file that has to be built again.
@@ -35,6 +22,8 @@ type directory struct {
 	Sum  uint32
 	// Indexes has the parts of each index, by its signature.
 	Indexes map[string][]part
+	// Pages is nil in the files of earlier versions.
+	Pages *pageSums `json:",omitempty"`
 }
 
 // part is a piece of an index or of the row map, for the ids from First to before End. Parts come in the order of their ids.
@@ -42,6 +31,9 @@ type part struct {
 	First, End uint32
 	Count      int // of entries
 	Blobs      []blob
+	// Guide belongs to terms, and Tokens to the row map. The parts that earlier versions wrote have neither.
+	Guide  *guide        `json:",omitempty"`
+	Tokens *tokenSamples `json:",omitempty"`
 	// The rest belongs to vectors. Flat says that a graph was tried and would not help.
 	Vectors *shape      `json:",omitempty"`
 	Graph   *graphBlobs `json:",omitempty"`
@@ -51,17 +43,16 @@ type part struct {
 // blob is an offset and a length.
 type blob [2]int64
 
-// File holds the indexes of one SSTable. It is safe for concurrent use. It is mapped until the last of its holders
+// File holds the indexes of one SSTable. It is safe for concurrent use. It is open until the last of its holders
 // calls Release; its description stays valid after that.
 type File struct {
 	directory
-	checked
-	name        string
+	pages
 	partitioner token.Partitioner
-	vectors     map[*part]*vectorPart
-	damage      atomic.Pointer[error]
-	holders     atomic.Int64
-	unmap       func()
+	// size is that of the file, and memory estimates that of its description. Both are in bytes.
+	size, memory int64
+	damage       atomic.Pointer[error]
+	holders      atomic.Int64
 }
 
 // Hold adds a holder. It reports false if the last one has released the file.
@@ -77,88 +68,21 @@ func (f *File) Hold() bool {
 // Release ends a hold. f may be nil.
 func (f *File) Release() {
 	if f != nil && f.holders.Add(-1) == 0 {
-		f.unmap()
+		_ = f.in.Close() // only read
+		f.cache.Forget(f.id)
+		f.cache.Hold(-f.memory)
 	}
 }
 
-// Open reads and checks the file for the SSTable that of identifies. The caller holds it.
-func Open(fsys vfs.FS, name, of string, p token.Partitioner) (*File, error) {
-	in, err := fsys.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	f := &File{name: name, partitioner: p}
-	release, err := f.load(in)
-	if err != nil {
-		_ = in.Close() // only read
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	var end func()
-	f.changed, end = vfs.WatchMapped(in)
-	f.unmap = func() { release(); end() }
-	f.holders.Store(1)
-	if err := f.describe(of); err != nil {
-		f.Release()
-		return nil, err
-	}
-	return f, nil
-}
+// window returns a window on the file.
+func (f *File) window(u use) window { return window{pages: &f.pages, use: u} }
 
-// describe reads what the file holds.
-func (f *File) describe(of string) error {
-	var invalid error
-	switch err := f.guard(func() { invalid = f.readDirectory() }); {
-	case err != nil:
-		return err
-	case invalid != nil:
-		return fmt.Errorf("%s: %w: %w", f.name, ErrUnusable, invalid)
-	case f.Of != of:
-		return fmt.Errorf("%s: %w: it belongs to another SSTable", f.name, ErrUnusable)
-	}
-	return f.guard(f.openVectors)
-}
-
-// load checks the whole file and maps it.
-func (f *File) load(in vfs.File) (release func(), err error) {
-	size, err := in.Size()
-	if err != nil {
-		return nil, err
-	}
-	var footer [footerSize]byte
-	if size < footerSize {
-		return nil, fmt.Errorf("%w: it is too short", ErrUnusable)
-	}
-	sum, err := f.sumBlocks(in, size)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := io.ReadFull(io.NewSectionReader(in, size-footerSize, footerSize), footer[:]); err != nil {
-		return nil, err
-	}
-	if order := binary.NativeEndian; order.Uint32(footer[8:]) != magic || order.Uint32(footer[12:]) != sum {
-		return nil, fmt.Errorf("%w: it is damaged or of another version", ErrUnusable)
-	}
-	f.data, release, err = vfs.Map(in)
-	if err == nil && int64(len(f.data)) != size {
-		release()
-		return nil, fmt.Errorf("%w: its size has changed", ErrUnusable)
-	}
-	return release, err
-}
-
-func (f *File) readDirectory() error {
-	end := len(f.data) - footerSize
-	at := binary.NativeEndian.Uint64(need(&f.checked, f.data[end:]))
-	return json.Unmarshal(need(&f.checked, f.data[at:end]), &f.directory)
-}
-
-// guard runs work, which reads the mapped bytes. A checksum that does not match, a disk that fails and a file that was
-// cut all panic. That must fail the work and not the process.
+// guard runs work, which reads the file. A checksum that does not match, a disk that fails and a file that was cut all
+// panic. That must fail the work and not the process.
 func (f *File) guard(work func()) (err error) {
-	if f.holders.Load() <= 0 { // another file may be mapped at its address by now
+	if f.holders.Load() <= 0 {
 		return ErrDropped
 	}
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if fault := recover(); fault != nil {
 			damage := fmt.Errorf("%s: %w: %v", f.name, ErrUnusable, fault)
@@ -179,7 +103,14 @@ func (f *File) Damage() error {
 }
 
 // Size returns the bytes of the file.
-func (f *File) Size() int64 { return int64(len(f.data)) }
+func (f *File) Size() int64 { return f.size }
+
+// outdatedBytes is the size from which it pays to write the file of an earlier version again.
+const outdatedBytes = 1 << 20
+
+// Outdated reports whether an earlier version wrote the file, and it is so large that a start should not read it whole. f
+// may be nil.
+func (f *File) Outdated() bool { return f != nil && f.taken != nil && f.size > outdatedBytes }
 
 // Has reports whether searches can use an index. f may be nil.
 func (f *File) Has(x *Index) bool {
@@ -222,23 +153,43 @@ func (p *part) blobs() (list []*blob) {
 	if g := p.Graph; g != nil {
 		list = append(list, &g.Center, &g.Codes, &g.Links, &g.Twins)
 	}
+	if g := p.Guide; g != nil {
+		for i := range g.Levels {
+			list = append(list, &g.Levels[i])
+		}
+	}
+	if p.Tokens != nil {
+		list = append(list, &p.Tokens.Blob)
+	}
 	return list
+}
+
+// clone returns a copy whose blobs can be changed.
+func (p part) clone() part {
+	if p.Blobs = slices.Clone(p.Blobs); p.Graph != nil {
+		p.Graph = new(*p.Graph)
+	}
+	if p.Guide != nil {
+		p.Guide = new(*p.Guide)
+		p.Guide.Levels = slices.Clone(p.Guide.Levels)
+	}
+	if p.Tokens != nil {
+		p.Tokens = new(*p.Tokens)
+	}
+	return p
 }
 
 func (p *part) size() (n int64) {
 	return lists.Sum(p.blobs(), func(b *blob) int64 { return b[1] })
 }
 
-func (f *File) bytes(b blob) []byte { return f.data[b[0]:][:b[1]:b[1]] }
+type number interface {
+	int8 | uint32 | uint64 | float32
+}
 
-type number interface{ int8 | uint32 | float32 }
-
-// numbers returns a blob as a slice of numbers, nil if it is empty.
-func numbers[T number](f *File, b blob) []T {
-	if b[1] == 0 {
-		return nil
-	}
-	return unsafe.Slice((*T)(unsafe.Pointer(&f.bytes(b)[0])), uintptr(b[1])/unsafe.Sizeof(T(0)))
+// numbers returns the whole numbers that some bytes of a blob hold.
+func numbers[T number](b []byte) []T {
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))/unsafe.Sizeof(T(0)))
 }
 
 func bytesOf[T number](list []T) []byte {

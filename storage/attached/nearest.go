@@ -64,6 +64,8 @@ func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []inde
 	l := &leaders{vectorKind: vectorKind{x}, wanted: wanted, query: vector.AppendFloats(nil, s.read.Nearest.Query)}
 	s.use(x)
 	s.siftFirst()
+	s.vectors = vectorReaders.Get().(*vectorReader)
+	defer s.vectors.release()
 	rankings, seen := s.rankings(l.vectorKind, l.query), map[[2]string]bool{}
 	for {
 		h, more := s.nextHit(rankings, wanted)
@@ -71,8 +73,7 @@ func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []inde
 			return nil, false, s.err
 		}
 		if !more || l.areSafeFrom(h.score) {
-			err := s.confirm()
-			return l.entries(), err == nil, err
+			return l.entries(), true, nil
 		}
 		key := [2]string{string(h.Key), string(h.Clustering)}
 		if seen[key] {
@@ -193,7 +194,7 @@ func (s *Search) rankings(k vectorKind, query []float32) (list []*ranking) {
 		parts := f.Indexes[k.signature]
 		for j := range parts {
 			if w, p := s.windows[i], &parts[j]; p.End > w[0] && p.First < w[1] {
-				list = append(list, s.rankPart(f, f.vectors[p], w, query))
+				list = append(list, s.rankPart(f, p, w, query))
 			}
 		}
 	}
@@ -203,56 +204,56 @@ func (s *Search) rankings(k vectorKind, query []float32) (list []*ranking) {
 func (s *Search) rankMemory(m *vectorMemory, query []float32) *ranking {
 	set, positions, chunks := m.view()
 	entry := func(at uint32) index.Entry { return stored(chunks.At(positions[at])).Entry }
-	var pass func(uint32) bool
+	var subset vector.Subset
 	if !s.span.Start.Open || !s.span.End.Open || len(s.sieves) > 0 {
-		pass = func(at uint32) bool {
+		subset = vector.Where(func(at uint32) bool {
 			b := chunks.At(positions[at])
 			if !s.sieves.pass(storedPrint(b)) {
 				return false
 			}
 			p := stored(b)
 			return !s.span.Before(p.Token, p.Key) && !s.span.Behind(p.Token, p.Key)
-		}
+		})
 	}
 	return &ranking{entry: entry, best: func(limit int) ([]vector.Hit, bool) {
 		top := vector.Top{Limit: limit}
-		set.Scan(query, 0, uint32(len(positions)), pass, &top)
+		set.Scan(query, 0, uint32(len(positions)), subset, &top)
 		return top.Hits(), len(top.Hits()) < limit
 	}}
 }
 
-// rankPart walks the graph if the read leaves most of the vectors. Otherwise it compares those that are left.
-func (s *Search) rankPart(f *File, p *vectorPart, window [2]uint32, query []float32) *ranking {
-	rows := rowMap{File: f}
-	id := func(at uint32) uint32 { return need(&f.checked, p.ids[at:at+1])[0] }
-	from := func(low uint32) int { return sort.Search(len(p.ids), func(i int) bool { return id(uint32(i)) >= low }) }
-	entry := func(at uint32) index.Entry { return rows.entry(id(at)) }
-	var pass func(uint32) bool
-	if len(s.sieves) > 0 {
-		run := rowMap{File: f, whole: true}
-		pass = func(at uint32) bool { i := run.seek(p.ids[at]); return s.sieves.pass(run.prints[i]) }
-	}
+func (s *Search) rankPart(f *File, p *part, window [2]uint32, query []float32) *ranking {
+	rows, ids := f.rowMap(), f.window(searching)
+	entry := func(at uint32) index.Entry { return rows.entry(p.idOf(&ids, at)) }
 	return &ranking{file: f, entry: entry, best: func(limit int) ([]vector.Hit, bool) {
-		first, end := 0, len(p.ids)
-		if window[0] > id(0) || window[1] <= id(uint32(end-1)) {
-			first, end = from(window[0]), from(window[1])
+		r := s.vectors
+		r.open(f, p, searching)
+		hits, all := s.bestOfPart(r, r.firstFrom(window[0]), r.firstFrom(window[1]), query, limit)
+		if r.loaded {
+			s.charge(&s.vectorBytes, r.memory())
 		}
-		top, left := vector.Top{Limit: limit}, end-first
-		if len(s.sieves) > 0 {
-			need(&f.checked, p.ids[first:end]) // for pass
-			left = min(left, int(s.expected()))
-		} else if p.graph != nil && p.graph.WidthFor(limit, left) > 0 && !isFew(left, p.set.Dim) {
-			p.graph.Search(query, p.graph.WidthFor(limit, left), uint32(first), uint32(end), &top)
-			if hits := top.Hits(); len(hits) >= limit/2 {
-				return hits, false
-			}
-			top = vector.Top{Limit: limit}
-		}
-		if p.graph != nil && p.graph.Codes != nil && !isFew(left, p.set.Dim) && limit < left/8 {
-			p.graph.Sift(query, uint32(first), uint32(end), pass, &top)
-		} else {
-			p.set.Scan(query, uint32(first), uint32(end), pass, &top)
-		}
-		return top.Hits(), len(top.Hits()) < limit
+		return hits, all
 	}}
+}
+
+// bestOfPart returns the best of the vectors from first to before end, and whether those are all. It walks the graph if the
+// read leaves most of the vectors. Otherwise it compares those that are left.
+func (s *Search) bestOfPart(r *vectorReader, first, end uint32, query []float32, limit int) (hits []vector.Hit, all bool) {
+	var subset vector.Subset
+	g, top, left := r.graph(), vector.Top{Limit: limit}, int(end-first)
+	if len(s.sieves) > 0 {
+		subset, left = r.sifted(s.sieves), min(left, int(s.expected()))
+	} else if g != nil && g.WidthFor(limit, left) > 0 && !isFew(left, r.set.Dim) {
+		g.Search(query, g.WidthFor(limit, left), first, end, &top)
+		if hits := top.Hits(); len(hits) >= limit/2 {
+			return hits, false
+		}
+		top = vector.Top{Limit: limit}
+	}
+	if g != nil && g.Quantizer != nil && !isFew(left, r.set.Dim) && limit < left/8 {
+		g.Sift(query, first, end, subset, &top)
+	} else {
+		r.set.Scan(query, first, end, subset, &top)
+	}
+	return top.Hits(), len(top.Hits()) < limit
 }

@@ -5,10 +5,8 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"sort"
-	"unsafe"
 
 	"github.com/helenusdb/helenus/storage/index"
-	"github.com/helenusdb/helenus/storage/prefetch"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -21,7 +19,16 @@ const (
 	blockRows = 16
 	// rowPartBytes is the size at which a part ends.
 	rowPartBytes = 1 << 20
+	// sampleRows is the number of rows for which tokenSamples has one token.
+	sampleRows = 16 * blockRows
 )
+
+// tokenSamples leads to the rows of a token in a few reads. Blob has the token's prefix of the part's first row and of every
+// sampleRows-th after it. First is the first of them.
+type tokenSamples struct {
+	First uint64
+	Blob  blob
+}
 
 type rowWriter struct {
 	*writer
@@ -30,12 +37,16 @@ type rowWriter struct {
 	parts           []part
 	entries, key    []byte
 	offsets, prints []uint32
+	tokens          []uint64
 }
 
 func (w *rowWriter) add(p *position) {
 	begins := len(w.prints)%blockRows == 0
 	if begins && len(w.entries)+4*len(w.prints) >= rowPartBytes {
 		w.flush()
+	}
+	if len(w.prints)%sampleRows == 0 {
+		w.tokens = append(w.tokens, p.Token.Prefix)
 	}
 	if begins {
 		w.offsets = append(w.offsets, uint32(len(w.entries)))
@@ -54,21 +65,27 @@ func (w *rowWriter) add(p *position) {
 func (w *rowWriter) flush() {
 	if n := len(w.prints); n > 0 {
 		blobs := []blob{w.blob(w.entries), w.blob(bytesOf(w.offsets)), w.blob(bytesOf(w.prints))}
-		w.parts = append(w.parts, part{First: w.count - uint32(n), End: w.count, Count: n, Blobs: blobs})
+		tokens := &tokenSamples{w.tokens[0], w.blob(bytesOf(w.tokens))}
+		w.parts = append(w.parts, part{First: w.count - uint32(n), End: w.count, Count: n, Blobs: blobs, Tokens: tokens})
 		w.sum = crc32.Update(w.sum, castagnoli, bytesOf(w.prints))
 	}
-	w.entries, w.offsets, w.prints = w.entries[:0], w.offsets[:0], w.prints[:0]
+	w.entries, w.offsets, w.prints, w.tokens = w.entries[:0], w.offsets[:0], w.prints[:0], w.tokens[:0]
 }
 
 // rowMap reads the row map of a file, under its guard. It remembers the last part.
 type rowMap struct {
-	*File
-	// whole has seek check all prints of a part. That is cheaper for a reader of most rows.
-	whole           bool
-	first           uint32
-	entries         []byte
-	offsets, prints []uint32
+	file                     *File
+	part                     *part
+	entries, offsets, prints window
 }
+
+func (f *File) rowMap() rowMap {
+	w := f.window(searching)
+	return rowMap{file: f, entries: w, offsets: w, prints: w}
+}
+
+// memory returns the bytes of the buffers, which only grow with reads from the disk.
+func (m *rowMap) memory() int { return cap(m.entries.run) + cap(m.offsets.run) + cap(m.prints.run) }
 
 func (f *File) rowCount() uint32 {
 	if len(f.Rows) == 0 {
@@ -79,53 +96,76 @@ func (f *File) rowCount() uint32 {
 
 // seek returns the place of a row in its part.
 func (m *rowMap) seek(id uint32) uint32 {
-	if id-m.first >= uint32(len(m.prints)) {
-		p := &m.Rows[sort.Search(len(m.Rows), func(i int) bool { return m.Rows[i].End > id })]
-		m.first, m.entries, m.offsets, m.prints = p.First, m.bytes(p.Blobs[0]), numbers[uint32](m.File, p.Blobs[1]), numbers[uint32](m.File, p.Blobs[2])
-		if m.whole {
-			need(&m.checked, m.prints)
+	if m.part == nil || id < m.part.First || id >= m.part.End {
+		parts := m.file.Rows
+		m.part = &parts[sort.Search(len(parts), func(i int) bool { return parts[i].End > id })]
+	}
+	return id - m.part.First
+}
+
+// printsFrom returns the print of a row and of any number of rows after it. If that takes a read, it reads those up to
+// before the row end too.
+func (m *rowMap) printsFrom(id, end uint32) []uint32 {
+	i := m.seek(id)
+	at, left := m.part.Blobs[2][0]+4*int64(i), m.part.End-id
+	prints := numbers[uint32](must(m.prints.read(at, 4, at+4*int64(min(left, end-id)))))
+	return prints[:min(uint32(len(prints)), left)]
+}
+
+// gather sets out[i] to the print of the row base+ids[i]. The ids are in order. Its inner loop only loads, so that the
+// processor waits for many prints at once.
+func (m *rowMap) gather(base uint32, ids, out []uint32) {
+	for i := 0; i < len(ids); {
+		first := ids[i]
+		for prints := m.printsFrom(base+first, base+first+1); i < len(ids) && ids[i]-first < uint32(len(prints)); i++ {
+			out[i] = prints[ids[i]-first]
 		}
 	}
-	return id - m.first
 }
 
-func (m *rowMap) print(id uint32) uint32 {
-	i := m.seek(id)
-	m.needBytes(unsafe.Pointer(&m.prints[i]), 4)
-	return m.prints[i]
-}
-
-// expect asks for the prints of some rows at once. One after the other, each would wait for memory.
-func (m *rowMap) expect(base uint32, ids []uint32) {
-	for _, id := range ids {
-		i := m.seek(base + id)
-		prefetch.At(&m.prints[i])
-	}
-}
-
-// entry returns a row's position, which shares the file's memory.
+// entry returns a row's position, which is valid until the next call.
 func (m *rowMap) entry(id uint32) (e index.Entry) {
 	i := m.seek(id)
-	bounds, block := m.offsets[i/blockRows:], m.entries
-	if bounds = need(&m.checked, bounds[:min(len(bounds), 2)]); len(bounds) == 2 {
-		block = block[:bounds[1]]
+	entries, offsets := m.part.Blobs[0], m.part.Blobs[1]
+	from, to := int64(m.offsets.uint32(offsets, i/blockRows)), entries[1]
+	if next := i/blockRows + 1; 4*int64(next) < offsets[1] {
+		to = int64(m.offsets.uint32(offsets, next))
 	}
-	r := row.Reader{B: need(&m.checked, block[bounds[0]:])}
+	r := row.Reader{B: m.entries.bytes(entries[0]+from, int(to-from))}
 	for range i%blockRows + 1 {
 		if n := r.Uvarint(); n > 0 {
 			e.Key, r.B = r.B[:n-1], r.B[n-1:]
 		}
 		e.Clustering = r.Bytes()
 	}
-	if e.Token = m.partitioner.Token(e.Key); len(e.Clustering) == 0 {
+	if e.Token = m.file.partitioner.Token(e.Key); len(e.Clustering) == 0 {
 		e.Clustering = nil
 	}
 	return e
 }
 
-// search returns the first id for which reached is true. It is true for all later ones.
-func (m *rowMap) search(reached func(index.Entry) bool) uint32 {
-	low, high := uint32(0), m.rowCount()
+// samplesAround returns the row of the last sample whose token's prefix is not above, and the row of the next sample.
+func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
+	parts := m.file.Rows
+	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })
+	if n == 0 {
+		return 0, 0
+	}
+	p := &parts[n-1]
+	b := p.Tokens.Blob
+	samples := numbers[uint64](m.prints.bytes(b[0], int(b[1]))[:b[1]])
+	before = p.First + uint32(sort.Search(len(samples), func(i int) bool { return above(samples[i]) })-1)*sampleRows
+	return before, before + min(sampleRows, p.End-before)
+}
+
+// search returns the first id for which reached is true. It is true for all later ones. It must be false for the rows whose
+// tokens have a lower prefix than the given one, and true for those with a higher one.
+func (m *rowMap) search(prefix uint64, reached func(index.Entry) bool) uint32 {
+	low, high := uint32(0), m.file.rowCount()
+	if high > 0 && m.file.Rows[0].Tokens != nil {
+		low, _ = m.samplesAround(func(p uint64) bool { return p >= prefix })
+		_, high = m.samplesAround(func(p uint64) bool { return p > prefix })
+	}
 	for low < high {
 		if mid := low + (high-low)/2; reached(m.entry(mid)) {
 			high = mid

@@ -67,8 +67,11 @@ type Search struct {
 	last    index.Entry
 	yielded int
 	err     error
-	// unconfirmed says that files were read since the last call of confirm.
-	unconfirmed bool
+	// terms and vectors read one part after the other. vectors is nil until it is needed.
+	terms   termReader
+	vectors *vectorReader
+	// vectorBytes is what paid has taken for the buffers of vectors.
+	vectorBytes int
 }
 
 // NewSearch plans a read of a range or of one partition. It takes over the holds of sources. The caller must call Close.
@@ -87,9 +90,6 @@ func NewSearch(sources Sources, r *request.Read) *Search {
 	probes := slices.DeleteFunc(probesOf(sources.Indexes, r), func(p *probe) bool { return !sources.Have(p.index) })
 	if len(probes) == 0 && r.Nearest == nil || slices.Contains(sources.Files, nil) {
 		return s
-	}
-	for _, f := range sources.Files {
-		f.expire()
 	}
 	s.findWindows()
 	if r.Keys != nil && s.windowRows() < pageSize { // the partition is read faster than searched
@@ -123,32 +123,34 @@ func (s *Search) Close() {
 }
 
 func (s *Search) guard(f *File, work func()) {
-	s.err, s.unconfirmed = cmp.Or(s.err, f.guard(work)), true
+	if err := f.guard(work); s.err == nil {
+		s.err = err
+	}
 }
 
-// confirm returns the search's error, which says so if a file has changed since the search read it.
-func (s *Search) confirm() error {
-	if s.unconfirmed {
-		for _, f := range s.sources.Files {
-			s.guard(f, f.confirm)
-		}
+// charge pays for buffers that have grown from paid bytes to size.
+func (s *Search) charge(paid *int, size int) {
+	if size > *paid {
+		s.err, *paid = cmp.Or(s.err, s.paid.Take(size-*paid)), size
 	}
-	s.unconfirmed = false
-	return s.err
 }
 
 func (s *Search) findWindows() {
 	s.windows = make([][2]uint32, len(s.sources.Files))
 	for i, f := range s.sources.Files {
 		s.guard(f, func() {
-			rows, w := rowMap{File: f}, &s.windows[i]
+			rows, w := f.rowMap(), &s.windows[i]
 			if w[1] = f.rowCount(); !s.span.Start.Open || s.read.After != nil {
-				w[0] = rows.search(func(e index.Entry) bool {
+				prefix := s.start.Token.Prefix
+				if !s.span.Start.Open {
+					prefix = max(prefix, s.span.Start.Token.Prefix)
+				}
+				w[0] = rows.search(prefix, func(e index.Entry) bool {
 					return !s.span.Before(e.Token, e.Key) && index.Compare(s.read.Table, e, s.start) >= 0
 				})
 			}
 			if !s.span.End.Open {
-				w[1] = max(w[0], rows.search(func(e index.Entry) bool { return s.span.Behind(e.Token, e.Key) }))
+				w[1] = max(w[0], rows.search(s.span.End.Token.Prefix, func(e index.Entry) bool { return s.span.Behind(e.Token, e.Key) }))
 			}
 		})
 	}
@@ -166,7 +168,7 @@ func (s *Search) count(p *probe) {
 		s.guard(f, func() {
 			for j := range parts {
 				if x := &parts[j]; x.End > w[0] && x.First < w[1] {
-					p.count += f.termPart(x).count(p.spans)
+					p.count += s.terms.open(f, x).entries(p.spans)
 				}
 			}
 		})
@@ -248,7 +250,7 @@ func (s *Search) sift(p *probe, tested int) {
 		s.termMemory(m, p).prints(p.spans, into)
 	}
 	for i, f := range s.sources.Files {
-		s.guard(f, func() { f.prints(p, s.windows[i][0], s.windows[i][1], into) })
+		s.guard(f, func() { s.terms.addPrints(f, p, s.windows[i][0], s.windows[i][1], into) })
 	}
 	s.sieves = append(s.sieves, into)
 	s.use(p.index)
@@ -275,7 +277,7 @@ func (s *Search) open() {
 		s.cursors.add(&memoryCursor{termMemory: s.termMemory(m, p), search: s, spans: p.spans, shard: shardOf(s.start), from: s.start})
 	}
 	for i, f := range s.sources.Files {
-		s.cursors.add(&fileCursor{rowMap: rowMap{File: f}, search: s, spans: p.spans, parts: f.Indexes[p.index.signature], at: s.windows[i][0], end: s.windows[i][1]})
+		s.cursors.add(&fileCursor{rows: f.rowMap(), search: s, spans: p.spans, parts: f.Indexes[p.index.signature], at: s.windows[i][0], end: s.windows[i][1]})
 	}
 	heap.Init(&s.cursors)
 }
@@ -309,5 +311,5 @@ func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 			n, s.yielded = n+1, s.yielded+1
 		}
 	}
-	return dst, s.confirm()
+	return dst, s.err
 }

@@ -18,14 +18,16 @@ import (
 //	        other bytes, as a half byte each, where 15 means that a byte with the number follows; these bytes; and its rows
 //	blocks  for each block its offset and the number of entries before it, and the same for the end
 //
+// Only a part without a guide is searched by its blocks. They are still written, because earlier versions need them.
+//
 // The ids of rows count from the part's first. They begin with a uvarint. If that is even, its half is the only id. Otherwise
 // its half is the number of ids, and they follow with their size: as uvarints of differences, or as a Roaring bitmap.
 const (
 	blockTerms = 32
 	// listedRows is the most ids that are no bitmap.
 	listedRows = 256
-	// maxHead is more than the bytes of a term before the ids of its rows. checkAhead more are checked with them.
-	maxHead, checkAhead = maxTerm + 32, 256
+	// maxHead is more than the bytes of a term before the ids of its rows.
+	maxHead = maxTerm + 32
 	// batchRows is the number of prints that are asked for at once.
 	batchRows = 32
 )
@@ -73,6 +75,11 @@ func (w *termWriter) flush() {
 	})
 	var out, last []byte
 	var blocks, ids []uint32
+	longest := 0
+	for _, e := range w.entries {
+		longest = max(longest, len(w.term(e)))
+	}
+	guide := newGuideWriter(longest)
 	for rest, n := w.entries, 0; len(rest) > 0; n++ {
 		term := w.term(rest[0])
 		for ids = ids[:0]; len(rest) > 0 && bytes.Equal(w.term(rest[0]), term); rest = rest[1:] {
@@ -81,11 +88,13 @@ func (w *termWriter) flush() {
 		if n%blockTerms == 0 {
 			blocks, last = append(blocks, uint32(len(out)), uint32(p.Count)), nil
 		}
+		guide.add(term, len(out), p.Count)
 		ids = slices.Compact(ids)
 		out, last = appendRows(appendSuffix(out, last, term), ids), term
 		p.Count += len(ids)
 	}
 	p.Blobs = []blob{w.blob(out), w.blob(bytesOf(append(blocks, uint32(len(out)), uint32(p.Count))))}
+	p.Guide = guide.finish(w.writer)
 	w.parts, w.arena, w.entries = append(w.parts, p), nil, nil
 }
 
@@ -127,130 +136,145 @@ func appendRows(dst []byte, ids []uint32) []byte {
 	return append(binary.AppendUvarint(binary.AppendUvarint(dst, 2*uint64(len(ids))+1), uint64(len(b))), b...)
 }
 
-// termPart reads a part, under the guard of its file.
-type termPart struct {
-	*part
-	file   *checked
-	terms  []byte
-	blocks []uint32
-}
-
-func (f *File) termPart(p *part) termPart {
-	return termPart{p, &f.checked, f.bytes(p.Blobs[0]), numbers[uint32](f, p.Blobs[1])}
-}
-
-// termReader is at one term of a part.
+// termReader reads parts of one file, under its guard. It is at one term of a part.
 type termReader struct {
-	in   row.Reader
-	file *checked
-	// recheck is the length of in.B at which the next term may reach beyond the bytes that were checked.
-	recheck int
+	*part
+	// terms reads that blob, and leads the guide or the blocks.
+	terms, leads window
+	// at is where the next term begins in the file, and end where the part's terms end.
+	at, end int64
 	buf     [maxTerm]byte
 	n       int // bytes of the term
 	// before is the number of entries before the term, and count its own.
 	before, count int
-	// rows holds the ids, unless there is only one.
-	rows []byte
+	// ids is where the ids are, unless there is only one.
+	ids  blob
 	only uint32
+}
+
+// open points the reader at a part, and returns it. It keeps its buffers.
+func (r *termReader) open(f *File, p *part) *termReader {
+	if r.terms.pages != &f.pages {
+		r.terms.open(&f.pages, searching)
+		r.leads.open(&f.pages, searching)
+	}
+	r.part, r.end = p, p.Blobs[0][0]+p.Blobs[0][1]
+	return r
 }
 
 func (r *termReader) term() []byte { return r.buf[:r.n] }
 
 func (r *termReader) next() bool {
 	r.before, r.count = r.before+r.count, 0
-	if len(r.in.B) == 0 {
+	if r.at >= r.end {
 		return false
 	}
-	if left := len(r.in.B); left <= r.recheck {
-		need(r.file, r.in.B[:min(left, maxHead+checkAhead)])
-		r.recheck = left - checkAhead
-	}
-	head := r.in.Byte()
+	in := row.Reader{B: r.terms.bytes(r.at, int(min(maxHead, r.end-r.at)))}
+	had, head := len(in.B), in.Byte()
 	shared, own := int(head>>4), int(head&15)
 	if shared == 15 {
-		shared = int(r.in.Byte())
+		shared = int(in.Byte())
 	}
 	if own == 15 {
-		own = int(r.in.Byte())
+		own = int(in.Byte())
 	}
-	r.n = shared + copy(r.buf[shared:], r.in.B[:own])
-	r.in.B = r.in.B[own:]
-	if v := r.in.Uvarint(); v%2 == 0 {
+	r.n = shared + copy(r.buf[shared:], in.B[:own])
+	in.B = in.B[own:]
+	size := int64(0)
+	if v := in.Uvarint(); v%2 == 0 {
 		r.count, r.only = 1, uint32(v/2)
 	} else {
-		r.count, r.rows = int(v/2), r.in.Bytes()
+		r.count, size = int(v/2), int64(in.Uvarint())
 	}
+	r.ids = blob{r.at + int64(had-len(in.B)), size}
+	r.at = r.ids[0] + size
 	return true
 }
 
-// seek puts r at the first term that is not below low, and reports whether there is one.
-func (p termPart) seek(r *termReader, low []byte) bool {
-	begin := func(block int) bool {
-		start := need(p.file, p.blocks[2*block:][:2])
-		r.in.B, r.before, r.count = p.terms[start[0]:], int(start[1]), 0
-		r.file, r.recheck = p.file, len(r.in.B)
-		return r.next()
+// begin goes to the term at an offset in the part. Unless that begins a block, buf must hold the term already.
+func (r *termReader) begin(offset, before uint32) bool {
+	r.at, r.before, r.count = r.Blobs[0][0]+int64(offset), int(before), 0
+	return r.next()
+}
+
+// seek goes to the first term that is not below low, and reports whether there is one.
+func (r *termReader) seek(low []byte) (ok bool) {
+	if g := r.Guide; g != nil {
+		term, offset, before := g.find(&r.leads, low)
+		copy(r.buf[:], term)
+		r.terms.expect(r.Blobs[0][0]+int64(offset), guideShare*g.Width+maxHead)
+		ok = r.begin(offset, before)
+	} else {
+		blocks := r.Blobs[1]
+		block := func(i int) bool {
+			return r.begin(r.leads.uint32(blocks, uint32(2*i)), r.leads.uint32(blocks, uint32(2*i+1)))
+		}
+		above := sort.Search(int(blocks[1]/8)-1, func(i int) bool { return block(i) && bytes.Compare(r.term(), low) > 0 })
+		ok = block(max(above-1, 0))
 	}
-	above := sort.Search(len(p.blocks)/2-1, func(i int) bool { return begin(i) && bytes.Compare(r.term(), low) > 0 })
-	ok := begin(max(above-1, 0))
 	for ok && bytes.Compare(r.term(), low) < 0 {
 		ok = r.next()
 	}
 	return ok
 }
 
-// count returns the entries in spans.
-func (p termPart) count(spans []span) (sum int) {
-	var r termReader
+// entries returns the number of entries in spans.
+func (r *termReader) entries(spans []span) (sum int) {
 	for _, in := range spans {
-		p.seek(&r, in.low)
-		low, high := r.before, p.Count
-		if in.high != nil {
-			p.seek(&r, in.high)
-			high = r.before
+		if r.Guide.excludes(in) || !r.seek(in.low) || in.endsBefore(r.term()) {
+			continue
 		}
-		sum += max(high-low, 0)
+		switch low := r.before; {
+		case in.isPoint():
+			sum += r.count
+		case in.high == nil || r.Guide.excludes(span{low: in.high}):
+			sum += r.Count - low
+		default:
+			r.seek(in.high)
+			sum += r.before - low
+		}
 	}
 	return sum
 }
 
 // each yields the rows of the terms in spans, in no order and perhaps repeated: single ids, and bitmaps.
-func (p termPart) each(spans []span, one func(id uint32), many func(*roaring.Bitmap)) {
-	var r termReader
+func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.Bitmap)) {
 	for _, in := range spans {
-		for ok := p.seek(&r, in.low); ok && !in.endsBefore(r.term()); ok = r.next() {
-			switch {
-			case r.count == 1:
+		for ok := !r.Guide.excludes(in) && r.seek(in.low); ok && !in.endsBefore(r.term()); ok = !in.isPoint() && r.next() {
+			if r.count == 1 {
 				one(r.only)
-			case r.count <= listedRows:
-				id, ids := uint32(0), row.Reader{B: need(p.file, r.rows)}
+				continue
+			}
+			b := r.terms.bytes(r.ids[0], int(r.ids[1]))[:r.ids[1]]
+			if r.count <= listedRows {
+				id, ids := uint32(0), row.Reader{B: b}
 				for range r.count {
 					id += uint32(ids.Uvarint())
 					one(id)
 				}
-			default:
-				set := roaring.New()
-				if err := set.UnmarshalBinary(need(p.file, r.rows)); err != nil {
-					panic(err) // for the guard
-				}
-				many(set)
+				continue
 			}
+			set := roaring.New()
+			if err := set.UnmarshalBinary(b); err != nil {
+				panic(err) // for the guard
+			}
+			many(set)
 		}
 	}
 }
 
 // rows returns the ids of the terms in spans.
-func (p termPart) rows(spans []span) *roaring.Bitmap {
+func (r *termReader) rows(spans []span) *roaring.Bitmap {
 	var sets []*roaring.Bitmap
 	var few []uint32
 	var dense []uint64 // once sorting would take longer than clearing and reading it
-	p.each(spans, func(id uint32) {
-		if dense == nil && len(few) < int(p.End-p.First)>>9 {
+	r.each(spans, func(id uint32) {
+		if dense == nil && len(few) < int(r.End-r.First)>>9 {
 			few = append(few, id)
 			return
 		}
 		if dense == nil {
-			dense = make([]uint64, (p.End-p.First)/64+1)
+			dense = make([]uint64, (r.End-r.First)/64+1)
 		}
 		dense[id/64] |= 1 << (id % 64)
 	}, func(set *roaring.Bitmap) {
@@ -272,19 +296,25 @@ func (p termPart) rows(spans []span) *roaring.Bitmap {
 
 // fileCursor yields the positions of an SSTable that a probe finds.
 type fileCursor struct {
-	rowMap
+	rows   rowMap
 	search *Search
 	spans  []span
 	parts  []part // those that were not begun
 	// batch and then ids have the rest of the current part, from its first id, base. at and end bound the ids that are left.
-	ids           roaring.IntPeekable
-	batch         []uint32
-	buf           [batchRows]uint32
+	ids   roaring.IntPeekable
+	batch []uint32
+	buf   [batchRows]uint32
+	// prints has those of the rows in buf, if sifted says that they were read.
+	prints        [batchRows]uint32
+	sifted        bool
+	filled        int // of buf
+	paid          int // for the buffers of rows
 	base, at, end uint32
 }
 
 func (c *fileCursor) next() (p position, ok bool) {
-	c.search.guard(c.File, func() { p, ok = c.advance() })
+	c.search.guard(c.rows.file, func() { p, ok = c.advance() })
+	c.search.charge(&c.paid, c.rows.memory())
 	return p, ok
 }
 
@@ -292,8 +322,20 @@ func (c *fileCursor) refill() bool {
 	for c.batch = c.buf[:0]; c.ids != nil && c.ids.HasNext() && len(c.batch) < batchRows; {
 		c.batch = append(c.batch, c.ids.Next())
 	}
-	c.expect(c.base, c.batch)
+	c.filled, c.sifted = len(c.batch), false
 	return len(c.batch) > 0
+}
+
+// passes reports whether the i-th row of buf passes the search's sieves.
+func (c *fileCursor) passes(i int) bool {
+	if len(c.search.sieves) == 0 {
+		return true
+	}
+	if !c.sifted {
+		c.rows.gather(c.base, c.buf[:c.filled], c.prints[:])
+		c.sifted = true
+	}
+	return c.search.sieves.pass(c.prints[i])
 }
 
 func (c *fileCursor) advance() (p position, ok bool) {
@@ -303,8 +345,8 @@ func (c *fileCursor) advance() (p position, ok bool) {
 			if c.batch = c.batch[1:]; id >= c.end {
 				return p, false
 			}
-			if c.at = id + 1; len(c.search.sieves) == 0 || c.search.sieves.pass(c.print(id)) {
-				return position{detach(c.entry(id)), c.print(id)}, true
+			if c.at = id + 1; c.passes(c.filled - len(c.batch) - 1) {
+				return position{Entry: detach(c.rows.entry(id))}, true
 			}
 		}
 		for len(c.parts) > 0 && c.parts[0].End <= c.at {
@@ -313,28 +355,34 @@ func (c *fileCursor) advance() (p position, ok bool) {
 		if len(c.parts) == 0 || c.parts[0].First >= c.end {
 			return p, false
 		}
-		c.ids, c.base, c.parts = c.termPart(&c.parts[0]).rows(c.spans).Iterator(), c.parts[0].First, c.parts[1:]
-		c.ids.AdvanceIfNeeded(max(c.at, c.base) - c.base)
+		if x := &c.parts[0]; x.mayHave(c.spans) {
+			c.ids, c.base = c.search.terms.open(c.rows.file, x).rows(c.spans).Iterator(), x.First
+			c.ids.AdvanceIfNeeded(max(c.at, c.base) - c.base)
+		}
+		c.parts = c.parts[1:]
 	}
 }
 
-// prints adds the prints of the rows that a probe finds among some ids.
-func (f *File) prints(p *probe, first, end uint32, into *sieve) {
-	rows, parts := rowMap{File: f}, f.Indexes[p.index.signature]
+// mayHave reports whether the bounds of a part allow for a term in spans.
+func (p *part) mayHave(spans []span) bool {
+	return slices.ContainsFunc(spans, func(in span) bool { return !p.Guide.excludes(in) })
+}
+
+// addPrints adds the prints of the rows that a probe finds among some ids of a file.
+func (r *termReader) addPrints(f *File, p *probe, first, end uint32, into *sieve) {
+	rows, parts := f.rowMap(), f.Indexes[p.index.signature]
+	var ids, prints [batchRows]uint32
 	for i := range parts {
 		x := &parts[i]
-		if x.End <= first || x.First >= end {
+		if x.End <= first || x.First >= end || !x.mayHave(p.spans) {
 			continue
 		}
-		f.termPart(x).each(p.spans, func(id uint32) { into.add(rows.print(x.First + id)) }, func(set *roaring.Bitmap) {
-			var ids [batchRows]uint32
-			all := set.ManyIterator()
-			for n := all.NextMany(ids[:]); n > 0; n = all.NextMany(ids[:]) {
-				rows.expect(x.First, ids[:n])
-				for _, id := range ids[:n] {
-					into.add(rows.print(x.First + id))
-				}
+		all := r.open(f, x).rows(p.spans).ManyIterator()
+		for n := all.NextMany(ids[:]); n > 0; n = all.NextMany(ids[:]) {
+			rows.gather(x.First, ids[:n], prints[:])
+			for _, found := range prints[:n] {
+				into.add(found)
 			}
-		})
+		}
 	}
 }

@@ -1,13 +1,9 @@
 package attached
 
 import (
-	"bufio"
-	"cmp"
-	"io"
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/slab"
 	"github.com/helenusdb/helenus/storage/vector"
@@ -22,6 +18,8 @@ type graphBlobs struct {
 	Center, Codes, Links, Twins blob
 	Scale, Longest              float32
 	Width                       int
+	// NoTwins says that Twins holds only zeros, so that a search need not read it.
+	NoTwins bool `json:",omitempty"`
 }
 
 // shape is what a file must know of a part with vectors.
@@ -128,38 +126,6 @@ func (w *vectorWriter) finish() []part {
 	return w.parts
 }
 
-// vectorPart is a part with its slices in the file.
-type vectorPart struct {
-	ids   []uint32
-	set   vector.Set
-	graph *vector.Graph // may be nil
-}
-
-func (f *File) openVectors() {
-	f.vectors = map[*part]*vectorPart{}
-	for _, parts := range f.Indexes {
-		for i := range parts {
-			if p := &parts[i]; p.Vectors != nil {
-				f.vectors[p] = f.openVectorPart(p)
-			}
-		}
-	}
-}
-
-func (f *File) openVectorPart(p *part) *vectorPart {
-	v := &vectorPart{ids: numbers[uint32](f, p.Blobs[0]), set: vector.Set{Metric: p.Vectors.Metric, Dim: p.Vectors.Dim, Check: f.needBytes}}
-	v.set.Chunks = lists.Append(v.set.Chunks, p.Blobs[1:], func(b blob) []float32 { return numbers[float32](f, b) })
-	if g := p.Graph; g != nil {
-		v.graph = &vector.Graph{
-			Set: &v.set, Width: g.Width, Codes: numbers[int8](f, g.Codes), Links: numbers[uint32](f, g.Links), Twins: numbers[uint32](f, g.Twins),
-		}
-		if v.graph.Codes != nil {
-			v.graph.Quantizer = &vector.Quantizer{Center: numbers[float32](f, g.Center), Scale: g.Scale, Longest: g.Longest}
-		}
-	}
-	return v
-}
-
 // flatFloats is the work, in floats, up to which comparing all vectors is about as fast as a graph. Each vector costs
 // vectorOverhead more.
 const flatFloats, vectorOverhead = 1 << 20, 32
@@ -176,11 +142,13 @@ func (f *File) Graphs() (linked, waiting int) {
 	if f == nil {
 		return 0, 0
 	}
-	for p := range f.vectors {
-		if p.Graph != nil {
-			linked += p.Count
-		} else if p.lacksGraph() {
-			waiting += p.Count
+	for _, parts := range f.Indexes {
+		for i := range parts {
+			if p := &parts[i]; p.Graph != nil {
+				linked += p.Count
+			} else if p.lacksGraph() {
+				waiting += p.Count
+			}
 		}
 	}
 	return linked, waiting
@@ -189,50 +157,4 @@ func (f *File) Graphs() (linked, waiting int) {
 // Waits reports whether an index still lacks a graph.
 func (f *File) Waits(x *Index) bool {
 	return slices.ContainsFunc(f.Indexes[x.signature], func(p part) bool { return p.lacksGraph() })
-}
-
-// WriteGraphs writes a copy of Old that has all graphs.
-func (b *Build) WriteGraphs(to io.Writer) (err error) {
-	w := &writer{Build: b, out: bufio.NewWriterSize(to, writeBuffer)}
-	d := &directory{Of: b.Old.Of, Sum: b.Old.Sum, Indexes: map[string][]part{}}
-	if d.Rows, err = w.copyParts(b.Old.Rows); err != nil {
-		return err
-	}
-	for signature, old := range b.Old.Indexes {
-		parts, err := w.copyParts(old)
-		for i := 0; i < len(parts) && err == nil; i++ {
-			if parts[i].lacksGraph() {
-				err = w.addGraph(&parts[i], &old[i])
-			}
-		}
-		if d.Indexes[signature] = parts; err != nil {
-			return err
-		}
-	}
-	return w.finish(d)
-}
-
-// addGraph gives p the graph of old, of which it is a copy.
-func (w *writer) addGraph(p, old *part) (err error) {
-	var g *vector.Graph
-	set := w.Old.vectors[old].set
-	set.Check = nil // the copy has checked all vectors, and so does the end of the build
-	fault := w.Old.guard(func() {
-		if g, err = vector.Build(&set, w.Step); err == nil {
-			for _, b := range old.Blobs {
-				w.Old.recheck(w.Old.bytes(b))
-			}
-		}
-	})
-	if fault != nil || err != nil {
-		return cmp.Or(fault, err)
-	}
-	if p.Flat = g == nil; p.Flat {
-		return nil
-	}
-	p.Graph = &graphBlobs{Width: g.Width, Codes: w.blob(bytesOf(g.Codes)), Links: w.blob(bytesOf(g.Links)), Twins: w.blob(bytesOf(g.Twins))}
-	if z := g.Quantizer; z != nil {
-		p.Graph.Center, p.Graph.Scale, p.Graph.Longest = w.blob(bytesOf(z.Center)), z.Scale, z.Longest
-	}
-	return nil
 }

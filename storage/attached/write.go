@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/lists"
@@ -42,22 +43,39 @@ type writer struct {
 	*Build
 	out *bufio.Writer
 	at  int64
-	sum uint32
+	sum uint32 // of all bytes so far
+	// summer has the checksums of pages that are not in the file yet, and written says where the others are.
+	summer  summer
+	written []blob
+}
+
+func (b *Build) newWriter(to io.Writer) *writer {
+	return &writer{Build: b, out: bufio.NewWriterSize(to, writeBuffer), summer: summer{seed: rand.Uint32()}}
 }
 
 func (w *writer) write(b []byte) {
-	// Copying through the buffer makes a fault of mapped bytes happen here, and not in the system.
-	for piece := range slices.Chunk(b, w.out.Size()/2) {
-		if len(piece) > w.out.Available() {
-			_ = w.out.Flush() // the last one tells
-		}
-		_, _ = w.out.Write(piece)
-	}
+	_, _ = w.out.Write(b) // Flush tells
+	w.summer.add(b)
 	w.at, w.sum = w.at+int64(len(b)), crc32.Update(w.sum, castagnoli, b)
 }
 
-func (w *writer) blob(b []byte) blob {
+// align pads the file for the next blob. It writes the checksums of pages whenever they fill a blob.
+func (w *writer) align() {
 	w.write(make([]byte, -w.at&(alignment-1)))
+	for len(w.summer.sums) >= sumsPerBlob {
+		w.writeSums(sumsPerBlob)
+	}
+}
+
+// writeSums writes the first n checksums of summer as a blob.
+func (w *writer) writeSums(n int) {
+	b := slices.Clone(bytesOf(w.summer.sums[:n]))
+	w.summer.sums, w.written = slices.Delete(w.summer.sums, 0, n), append(w.written, blob{w.at, int64(len(b))})
+	w.write(b)
+}
+
+func (w *writer) blob(b []byte) blob {
+	w.align()
 	at := w.at
 	w.write(b)
 	return blob{at, int64(len(b))}
@@ -65,28 +83,37 @@ func (w *writer) blob(b []byte) blob {
 
 // copyParts copies parts of the old file.
 func (w *writer) copyParts(parts []part) (list []part, err error) {
-	list = slices.Clone(parts)
+	list = lists.Map(parts, part.clone)
 	err = w.Old.guard(func() {
+		old := w.Old.window(building)
 		for i := range list {
-			p := &list[i]
-			if p.Blobs = slices.Clone(p.Blobs); p.Graph != nil {
-				p.Graph = new(*p.Graph)
-			}
-			for _, b := range p.blobs() {
-				old := w.Old.bytes(*b)
-				*b = w.blob(old)
-				w.Old.recheck(old)
+			for _, b := range list[i].blobs() {
+				w.align()
+				at, end := b[0], b[0]+b[1]
+				for b[0] = w.at; at < end; {
+					piece := must(old.read(at, 1, end))
+					piece = piece[:min(int64(len(piece)), end-at)]
+					w.write(piece)
+					at += int64(len(piece))
+				}
 			}
 		}
-		w.Old.confirm()
 	})
 	return list, err
 }
 
 func (w *writer) finish(d *directory) error {
+	w.align()
+	d.Pages = &pageSums{Length: w.at, Seed: w.summer.seed}
+	w.summer.endPage()
+	w.writeSums(len(w.summer.sums))
+	d.Pages.Blobs = w.written
 	b, err := json.Marshal(d)
 	order := binary.NativeEndian
-	w.write(order.AppendUint32(order.AppendUint64(nil, uint64(w.blob(b)[0])), magic))
+	w.write(order.AppendUint32(nil, crc32.Checksum(b, castagnoli)))
+	at := w.at
+	w.write(b)
+	w.write(order.AppendUint32(order.AppendUint64(nil, uint64(at)), magic))
 	w.write(order.AppendUint32(nil, w.sum))
 	return cmp.Or(err, w.out.Flush())
 }
@@ -96,7 +123,7 @@ var ErrRenumbered = errors.New("the rows have other numbers than in the former i
 
 // Write writes the file. Vectors get no new graph, which takes much longer than the rest; see WriteGraphs.
 func (b *Build) Write(to io.Writer) error {
-	w := &writer{Build: b, out: bufio.NewWriterSize(to, writeBuffer)}
+	w := b.newWriter(to)
 	d := &directory{Of: b.Of, Indexes: map[string][]part{}}
 	var fresh []*Index
 	copied := false
@@ -105,7 +132,9 @@ func (b *Build) Write(to io.Writer) error {
 		if _, twice := d.Indexes[x.signature]; twice {
 			continue
 		}
-		if d.Indexes[x.signature] = nil; !b.Old.Has(x) {
+		// The terms of an outdated file lack guides, and are soon gathered again. Its graphs would take long.
+		_, terms := x.kind.(termKind)
+		if d.Indexes[x.signature] = nil; !b.Old.Has(x) || terms && b.Old.Outdated() {
 			fresh = append(fresh, x)
 			continue
 		}

@@ -28,7 +28,7 @@ func (ix *Indexer) updateLocked(f *table.File, how updating) error {
 	if how.anew || b.Old.Damage() != nil {
 		ix.forsake(b)
 	}
-	if !b.Old.HasOnly(b.Indexes) {
+	if !b.Old.HasOnly(b.Indexes) || b.Old.Outdated() {
 		if err := ix.writeIndexes(f, b, how); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package reading
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -87,12 +88,11 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 	if !a.search.Worthwhile() {
 		return nil, nil
 	}
-	// Until a row is handed out, a search that meets damage can still test all rows. Later it fails.
 	first, err := a.search.Page(nil)
 	if errors.Is(err, attached.ErrUnusable) {
 		return nil, nil
 	}
-	return rd.newIndexScan(a.ctx, r, a.store, &searched{a, sources, first, err}), nil
+	return rd.newIndexScan(a.ctx, r, a.store, &searched{attachedRead: a, sources: sources, first: first, err: err}), nil
 }
 
 func isDamaged(f *attached.File) bool { return f.Damage() != nil }
@@ -168,19 +168,61 @@ type searched struct {
 	// first is the first page until it is handed out, and err its error.
 	first []index.Entry
 	err   error
+	// last is the last candidate that was handed out.
+	last index.Entry
+	// rest is nil until the search meets a damaged index file. It then finds the other candidates by testing all rows.
+	rest row.Iterator
+	// inPartition says that rest may have more rows of its current partition, and ended that it has no more partitions.
+	inPartition, ended bool
 }
 
-func (s *searched) page(dst []index.Entry) ([]index.Entry, error) {
-	if first := s.first; first != nil || s.err != nil {
-		s.first = nil
-		return first, s.err
+func (s *searched) page(dst []index.Entry) (_ []index.Entry, err error) {
+	switch {
+	case s.rest != nil:
+		return s.pageOfRest(dst)
+	case s.first != nil || s.err != nil:
+		dst, s.first, err = s.first, nil, s.err
+	default:
+		dst, err = s.search.Page(dst)
 	}
-	return s.search.Page(dst)
+	if r := s.read; errors.Is(err, attached.ErrUnusable) {
+		s.noteDamage(s.sources)
+		s.rest = request.Matching(row.LiveFilter(s.reader.ReadStore(s.ctx, r, s.store), r.Table, r.Now), r, r.Filter)
+		return s.pageOfRest(dst[:0])
+	}
+	if len(dst) > 0 {
+		s.last = dst[len(dst)-1]
+	}
+	return dst, err
+}
+
+// pageOfRest appends the next matches after last.
+func (s *searched) pageOfRest(dst []index.Entry) ([]index.Entry, error) {
+	for len(dst) < entryPage && !s.ended {
+		if s.ended = !s.inPartition && !s.rest.NextPartition(); s.ended {
+			break
+		}
+		e := index.Entry{Token: s.rest.Token(), Key: bytes.Clone(s.rest.Key())}
+		if !s.ofPartition() {
+			x := s.rest.NextRow()
+			if s.inPartition = x != nil; !s.inPartition {
+				continue
+			}
+			e.Clustering = row.AppendValues(nil, x.Clustering)
+		}
+		if s.last.Key == nil || index.Compare(s.read.Table, e, s.last) > 0 {
+			dst = append(dst, e)
+		}
+	}
+	return dst, s.rest.Err()
 }
 
 func (s *searched) ofPartition() bool { return s.search.OfPartition() }
 
 func (s *searched) close() {
+	if s.rest != nil {
+		s.rest.Close()
+	}
 	s.noteDamage(s.sources)
 	s.end()
 }

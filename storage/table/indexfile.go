@@ -2,6 +2,7 @@ package table
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -14,8 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// fileIndexes is the index file of an SSTable. The manifest does not know it and nothing syncs it: its checksum tells
-// whether it is whole.
+// fileIndexes is the index file of an SSTable. The manifest does not know it, because it can be built again.
 type fileIndexes struct {
 	once    sync.Once  // opens the file that was there
 	writing sync.Mutex // held while the file is replaced
@@ -23,7 +23,7 @@ type fileIndexes struct {
 	size    atomic.Int64
 }
 
-// set replaces the open file, which is unmapped as soon as no search holds it. x may be nil.
+// set replaces the open file, which is closed as soon as no search holds it. x may be nil.
 func (i *fileIndexes) set(x *attached.File) { i.file.Swap(x).Release() }
 
 func (f *File) indexName() string { return path.Join(f.dir, f.Descriptor().File(sstable.CompAttached)) }
@@ -32,7 +32,7 @@ func (f *File) indexName() string { return path.Join(f.dir, f.Descriptor().File(
 func (f *File) Indexes() *attached.File {
 	f.indexes.once.Do(func() {
 		if f.indexes.size.Load() > 0 {
-			f.reopenIndexes()
+			f.forsakeIndexes(f.openIndexes())
 		}
 	})
 	return f.indexes.file.Load()
@@ -47,14 +47,12 @@ func (f *File) HoldIndexes() *attached.File {
 	}
 }
 
-// reopenIndexes checks the file on disk, and reports whether it is sound.
-func (f *File) reopenIndexes() bool {
-	err := f.openIndexes()
+// forsakeIndexes closes the index file if there is an error, so that it is built again.
+func (f *File) forsakeIndexes(err error) {
 	if err != nil {
 		f.indexes.set(nil)
 		f.store.set.bg.Log.Warn("The index file of an SSTable is built again", slog.Any("reason", err))
 	}
-	return err == nil
 }
 
 func (f *File) openIndexes() error {
@@ -62,7 +60,12 @@ func (f *File) openIndexes() error {
 	if err != nil {
 		return err
 	}
-	x, err := attached.Open(f.fs, f.indexName(), of, f.store.set.opts.Partitioner)
+	in, err := f.fs.Open(f.indexName())
+	if err != nil {
+		return err
+	}
+	o := &f.store.set.opts
+	x, err := attached.Open(in, f.indexName(), attached.Options{Of: of, Partitioner: o.Partitioner, Cache: o.Cache, Waits: o.Waits})
 	if err == nil {
 		f.indexes.set(x)
 		f.indexes.size.Store(x.Size())
@@ -78,7 +81,11 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(write(io.NewOffsetWriter(out, 0)), out.Close()); err == nil {
+	// A start does not read the whole file, so without a sync only a search would find what a power cut has torn.
+	if err = write(io.NewOffsetWriter(out, 0)); err == nil {
+		err = out.Sync()
+	}
+	if err = errors.Join(err, out.Close()); err == nil {
 		err = f.fs.Rename(name, f.indexName())
 	}
 	if err != nil {
@@ -125,5 +132,15 @@ func (f *File) VerifyIndexes() bool {
 		return true
 	}
 	defer f.indexes.writing.Unlock()
-	return f.Indexes() == nil || f.reopenIndexes()
+	if f.Indexes() == nil {
+		return true
+	}
+	in, err := f.fs.Open(f.indexName())
+	if err == nil {
+		if err = errors.Join(attached.Verify(in), in.Close()); err != nil {
+			err = fmt.Errorf("%s: %w", f.indexName(), err)
+		}
+	}
+	f.forsakeIndexes(err)
+	return err == nil
 }

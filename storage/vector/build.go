@@ -2,6 +2,7 @@ package vector
 
 import (
 	"cmp"
+	"errors"
 	"hash/maphash"
 	"math/bits"
 	"math/rand/v2"
@@ -19,13 +20,24 @@ const (
 // GraphBytes returns the memory that Build needs for each vector.
 func (s *Set) GraphBytes() int { return s.CodeSize() + 4*Degree*16/15 + 32 }
 
+// ErrNotInMemory is returned by Build for a set with a Source whose vectors cannot be told apart by codes. Their graph
+// is built by comparing the vectors themselves, in no order, so they must be in memory.
+var ErrNotInMemory = errors.New("the graph of these vectors needs them in memory")
+
 // Build returns the graph of a set that is not empty, or nil if none would serve it. The same set gives the same graph.
 // step is told how many more vectors are done, and ends the build with its error.
+// The graph of a set with a Source lacks the vectors, so it is only good for being stored.
 func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
 	if g.Quantizer, g.Codes = quantize(s); g.Codes == nil && s.Metric == DotProduct {
 		return nil, step(n) // without the lift it is no distance
+	}
+	if s.Source != nil {
+		if g.Codes == nil {
+			return nil, ErrNotInMemory
+		}
+		g.Set = &Set{Metric: s.Metric, Dim: s.Dim} // the build only reads the arrays of the graph
 	}
 	b := builder{walker: g.walker()}
 	g.Links = slices.Repeat([]uint32{none}, b.starts[len(b.starts)-1]*Degree)

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/prefetch"
 )
 
 // Graph is a hierarchy of small worlds (HNSW, by Malkov and Yashunin) over a Set. Every 16th vector of a level is also on
-// the next, so no table of levels is needed, and vector 0 is the entrance. A Graph holds no pointers, so its slices can
-// lie in a file. It is safe for concurrent use.
+// the next, so no table of levels is needed, and vector 0 is the entrance. If the Set has a Source, that has the
+// arrays, and Codes, Links and Twins are nil. Otherwise a Graph is safe for concurrent use.
 type Graph struct {
 	Set *Set
 	// Quantizer and Codes are nil if the graph compares the vectors themselves.
@@ -58,8 +59,12 @@ type near struct {
 // walker holds the memory of one search.
 type walker struct {
 	*Graph
-	starts []int
-	size   int // of a code
+	starts   []int
+	codeSize int
+	source   Source // nil if the arrays are in memory
+	// asked and measured hold the argument of a call of source and the result of distances.
+	asked    [1]uint32
+	measured [Batch]float32
 	// beam holds the nearest vectors so far, in order.
 	beam    []near
 	seen    []uint64 // a bit for each vector
@@ -70,9 +75,17 @@ type walker struct {
 
 var walkers = sync.Pool{New: func() any { return new(walker) }}
 
+// size returns the number of vectors.
+func (g *Graph) size() int {
+	if g.Set.Source != nil {
+		return g.Set.Len()
+	}
+	return len(g.Twins)
+}
+
 func (g *Graph) walker() *walker {
-	w, n := walkers.Get().(*walker), len(g.Twins)
-	w.Graph, w.starts, w.size = g, levelStarts(n), g.Set.CodeSize()
+	w, n := walkers.Get().(*walker), g.size()
+	w.Graph, w.starts, w.codeSize, w.source = g, levelStarts(n), g.Set.CodeSize(), g.Set.Source
 	if len(w.seen) <= n/64 {
 		w.seen = make([]uint64, n/64+1)
 	}
@@ -80,15 +93,35 @@ func (g *Graph) walker() *walker {
 }
 
 func (w *walker) release() {
-	w.Graph = nil
+	w.Graph, w.source = nil, nil
 	walkers.Put(w)
 }
 
 func (w *walker) links(level int, at uint32) []uint32 {
-	return w.Links[(w.starts[level]+int(at>>(levelBits*level)))*Degree:][:Degree]
+	list := w.starts[level] + int(at>>(levelBits*level))
+	if w.source != nil {
+		return as[uint32](w.item(LinkArray, uint32(list)))
+	}
+	return w.Links[list*Degree:][:Degree]
 }
 
-func (w *walker) codeOf(at uint32) []int8 { return w.Codes[int(at)*w.size:][:w.size] }
+// twinOf returns the next vector of a chain, or 0.
+func (w *walker) twinOf(at uint32) uint32 {
+	switch {
+	case w.source == nil:
+		return w.Twins[at]
+	case w.source.Has(TwinArray):
+		return as[uint32](w.item(TwinArray, at))[0]
+	}
+	return 0
+}
+
+func (w *walker) item(a Array, at uint32) []byte {
+	w.asked[0] = at
+	return w.source.Items(a, w.asked[:])[0]
+}
+
+func (w *walker) codeOf(at uint32) []int8 { return w.Codes[int(at)*w.codeSize:][:w.codeSize] }
 
 // pointOf returns a vector of the set.
 func (w *walker) pointOf(at uint32) point {
@@ -101,11 +134,8 @@ func (w *walker) pointOf(at uint32) point {
 // query returns a vector from outside. It gets no code if it is far from all, as it also is where the lift has made up
 // for many lengths.
 func (w *walker) query(v []float32) point {
-	if w.Quantizer != nil {
-		checked(w.Set, w.Quantizer.Center)
-	}
-	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.size-1]*z.Scale < 4) {
-		w.lifted, w.code = slices.Grow(w.lifted[:0], w.size)[:w.size], slices.Grow(w.code[:0], w.size)[:w.size]
+	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.codeSize-1]*z.Scale < 4) {
+		w.lifted, w.code = slices.Grow(w.lifted[:0], w.codeSize)[:w.codeSize], slices.Grow(w.code[:0], w.codeSize)[:w.codeSize]
 		if z.lift(w.lifted, v, w.Set.Metric, true); z.encode(w.code, w.lifted) {
 			return point{code: w.code}
 		}
@@ -113,24 +143,43 @@ func (w *walker) query(v []float32) point {
 	return point{floats: v}
 }
 
-// check passes to Set.Check what distance reads of a vector.
-func (w *walker) check(p *point, at uint32) {
-	if p.code != nil {
-		checked(w.Set, w.codeOf(at))
-	} else {
-		checked(w.Set, w.Set.At(at))
+// distances returns how far up to Batch vectors are from p. The result is valid until the next call.
+func (w *walker) distances(p *point, at []uint32) []float32 {
+	out := w.measured[:len(at)]
+	switch {
+	case w.source == nil:
+		for i := 0; i < len(at) && p.code != nil; i++ {
+			prefetch.All(w.codeOf(at[i]))
+		}
+		for i, x := range at {
+			out[i] = w.distance(p, x)
+		}
+	case p.code != nil:
+		for i, b := range itemsOf(w.source, CodeArray, at) {
+			out[i] = float32(best.Codes(p.code, as[int8](b)))
+		}
+	default:
+		for i, b := range itemsOf(w.source, VectorArray, at) {
+			out[i] = w.between(p.floats, as[float32](b))
+		}
 	}
+	return out
 }
 
+// distance returns how far a vector in memory is from p.
 func (w *walker) distance(p *point, at uint32) float32 {
-	var d float32
-	switch {
-	case p.code != nil:
+	if p.code != nil {
 		return float32(best.Codes(p.code, w.codeOf(at)))
-	case w.Set.Metric == Euclidean:
-		d = best.Distance(p.floats, w.Set.At(at))
-	default:
-		d = 1 - w.Set.Metric.Score(p.floats, w.Set.At(at))
+	}
+	return w.between(p.floats, w.Set.At(at))
+}
+
+// between returns the distance of two vectors without codes.
+func (w *walker) between(a, b []float32) (d float32) {
+	if w.Set.Metric == Euclidean {
+		d = best.Distance(a, b)
+	} else {
+		d = 1 - w.Set.Metric.Score(a, b)
 	}
 	if math.IsNaN(float64(d)) {
 		return math.MaxFloat32
@@ -140,8 +189,8 @@ func (w *walker) distance(p *point, at uint32) float32 {
 
 // enter puts the entrance into the beam, and moves it toward p on the levels above one.
 func (w *walker) enter(p *point, level int) {
-	w.check(p, 0)
-	w.beam = append(w.beam[:0], near{distance: w.distance(p, 0)})
+	w.asked[0] = 0
+	w.beam = append(w.beam[:0], near{distance: w.distances(p, w.asked[:])[0]})
 	for l := len(w.starts) - 2; l > level; l-- {
 		w.walk(p, l, 2)
 	}
@@ -160,23 +209,19 @@ func (w *walker) walk(p *point, level, width int) {
 		}
 		from.expanded = true
 		first := len(w.visited)
-		for _, at := range checked(w.Set, w.links(level, from.at)) {
+		for _, at := range w.links(level, from.at) {
 			if at == none {
 				break
 			}
-			if w.visit(at) && p.code != nil {
-				prefetch.All(w.codeOf(at))
-			}
+			w.visit(at)
 		}
-		if w.Set.Check != nil { // while the codes are on their way from memory
-			for _, at := range w.visited[first:] {
-				w.check(p, at)
+		reached := w.visited[first:]
+		for j, d := range w.distances(p, reached) {
+			if len(w.beam) >= width && d >= w.beam[width-1].distance {
+				continue
 			}
-		}
-		for _, at := range w.visited[first:] {
-			if d := w.distance(p, at); len(w.beam) < width || d < w.beam[width-1].distance {
-				i = min(i, w.admit(near{at: at, distance: d}, width))
-				prefetch.All(w.links(level, at))
+			if i = min(i, w.admit(near{at: reached[j], distance: d}, width)); w.source == nil {
+				prefetch.All(w.links(level, reached[j]))
 			}
 		}
 	}
@@ -186,15 +231,12 @@ func (w *walker) walk(p *point, level, width int) {
 	w.visited = w.visited[:0]
 }
 
-// visit reports whether a vector is new to this walk.
-func (w *walker) visit(at uint32) bool {
-	word, bit := &w.seen[at/64], uint64(1)<<(at%64)
-	if *word&bit != 0 {
-		return false
+// visit adds a vector to visited if it is new to this walk.
+func (w *walker) visit(at uint32) {
+	if word, bit := &w.seen[at/64], uint64(1)<<(at%64); *word&bit == 0 {
+		*word |= bit
+		w.visited = append(w.visited, at)
 	}
-	*word |= bit
-	w.visited = append(w.visited, at)
-	return true
 }
 
 // admit puts x into the beam and returns its place.
@@ -223,7 +265,7 @@ const walkCost = 100
 
 // WidthFor returns the beam for the limit best vectors among a run of count. It is 0 if Sift is faster.
 func (g *Graph) WidthFor(limit, count int) int {
-	width := max(g.Width*(limit+24)/48, g.Width, 2*limit) * (len(g.Twins) / max(count, 1))
+	width := max(g.Width*(limit+24)/48, g.Width, 2*limit) * (g.size() / max(count, 1))
 	if width >= count/walkCost {
 		return 0
 	}
@@ -234,7 +276,7 @@ func (g *Graph) WidthFor(limit, count int) int {
 func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) {
 	w := g.walker()
 	p := w.query(query)
-	if p.code == nil && g.Codes != nil {
+	if p.code == nil && g.Quantizer != nil {
 		width *= 3 // the links were not made for such a point
 	}
 	w.enter(&p, 0)
@@ -244,38 +286,45 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 		for at := x.at; len(found) < cap(found); {
 			if at >= first && at < end {
 				found = append(found, at)
-				prefetch.All(g.Set.At(at))
 			}
-			if at = checked(g.Set, g.Twins[at:at+1])[0]; at == 0 {
+			if at = w.twinOf(at); at == 0 {
 				break
 			}
 		}
 	}
-	for _, at := range found {
-		top.Offer(at, g.Set.Metric.Score(query, checked(g.Set, g.Set.At(at))))
-	}
+	g.Set.score(query, found, top)
 	w.release()
 }
 
-// Sift offers top the best of the vectors from first to before end that pass; nil passes all. It compares their codes
-// first, which touches less memory.
-func (g *Graph) Sift(query []float32, first, end uint32, pass func(uint32) bool, top *Top) {
+// Sift offers top the best of the vectors of a subset from first to before end. It compares their codes first, which
+// touches less memory.
+func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w := g.walker()
 	p, rough := w.query(query), Top{Limit: 2 * reranked(top.Limit)}
-	atOnce := pass == nil && p.code != nil && first < end
-	if atOnce {
-		checked(g.Set, g.Codes[int(first)*w.size:int(end)*w.size])
-	}
-	for at := first; at < end; at++ {
-		if pass == nil || pass(at) {
-			if !atOnce {
-				w.check(&p, at)
+	switch {
+	case of != nil:
+		of(first, end, func(at []uint32) {
+			for i, d := range w.distances(&p, at) {
+				rough.Offer(at[i], -d)
 			}
-			rough.Offer(at, -w.distance(&p, at))
+		})
+	case p.code != nil:
+		for at := first; at < end; {
+			for codes := w.codesFrom(at, end); len(codes) > 0; codes, at = codes[w.codeSize:], at+1 {
+				rough.Offer(at, -float32(best.Codes(p.code, codes)))
+			}
 		}
+	default:
+		g.Set.Scan(query, first, end, nil, top)
 	}
-	for _, x := range rough.Hits() {
-		top.Offer(x.At, g.Set.Metric.Score(query, checked(g.Set, g.Set.At(x.At))))
-	}
+	g.Set.score(query, lists.Map(rough.Hits(), func(h Hit) uint32 { return h.At }), top)
 	w.release()
+}
+
+// codesFrom returns the code first and any number of those after it, up to before end.
+func (w *walker) codesFrom(first, end uint32) []int8 {
+	if w.source != nil {
+		return as[int8](w.source.Run(CodeArray, first, end))
+	}
+	return w.Codes[int(first)*w.codeSize : int(end)*w.codeSize]
 }

@@ -114,7 +114,7 @@ func quantize(s *Set) (*Quantizer, []int8) {
 	coarse := 0
 	for p := range probes {
 		at := int(int64(p) * int64(n) / probes)
-		near, v := Top{Limit: 10}, s.At(uint32(at))
+		near, v := Top{Limit: 10}, slices.Clone(s.At(uint32(at)))
 		for i := range n {
 			if d := best.Codes(codes[at*size:][:size], codes[i*size:]); d > 0 || !slices.Equal(v, s.At(uint32(i))) {
 				near.Offer(uint32(i), -float32(d))

@@ -5,7 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
-	"unsafe"
+
+	"github.com/helenusdb/helenus/storage/prefetch"
 )
 
 // Metric is a similarity function of Cassandra, by its name.
@@ -44,17 +45,9 @@ type Set struct {
 	Dim    int
 	// Chunks hold PerChunk vectors each, but for the last.
 	Chunks [][]float32
-	// Check, unless nil, is called with the memory of the set and its Graph before a search reads it. It panics if that is
-	// damaged.
-	Check func(p unsafe.Pointer, size uintptr)
-}
-
-// checked passes a list that is not empty to the Check of a set, and returns it.
-func checked[T any](s *Set, list []T) []T {
-	if s.Check != nil {
-		s.Check(unsafe.Pointer(&list[0]), uintptr(len(list))*unsafe.Sizeof(list[0]))
-	}
-	return list
+	// Source, unless nil, has the vectors in place of Chunks, and the arrays of the set's Graph. The set is then for one
+	// goroutine, and cannot grow.
+	Source Source
 }
 
 // shift is the logarithm of PerChunk. A chunk has less than 2 MiB, unless one vector has more.
@@ -65,14 +58,20 @@ func (s *Set) PerChunk() int { return 1 << s.shift() }
 
 // Len returns the number of vectors.
 func (s *Set) Len() int {
+	if s.Source != nil {
+		return s.Source.Len()
+	}
 	if len(s.Chunks) == 0 {
 		return 0
 	}
 	return (len(s.Chunks)-1)<<s.shift() + len(s.Chunks[len(s.Chunks)-1])/s.Dim
 }
 
-// At returns a vector.
+// At returns a vector. With a Source it is valid until the next call.
 func (s *Set) At(i uint32) []float32 {
+	if s.Source != nil {
+		return as[float32](s.Source.Run(VectorArray, i, i+1))
+	}
 	shift := s.shift()
 	return s.Chunks[i>>shift][int(i&(1<<shift-1))*s.Dim:][:s.Dim]
 }
@@ -89,22 +88,42 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
-// checkedRun is the most vectors that Scan checks at once. They stay in the processor's cache.
-const checkedRun = 32
+// run returns the vector first and any number of those after it, up to before end.
+func (s *Set) run(first, end uint32) []float32 {
+	if s.Source != nil {
+		return as[float32](s.Source.Run(VectorArray, first, end))
+	}
+	chunk := s.Chunks[first>>s.shift()][int(first)%s.PerChunk()*s.Dim:]
+	return chunk[:min(len(chunk)/s.Dim, int(end-first))*s.Dim]
+}
 
-// Scan offers top the vectors from first to before end that pass; nil passes all.
-func (s *Set) Scan(query []float32, first, end uint32, pass func(uint32) bool, top *Top) {
-	step := uint32(min(checkedRun, s.PerChunk())) // a power of two
+// Scan offers top the vectors of a subset from first to before end.
+func (s *Set) Scan(query []float32, first, end uint32, of Subset, top *Top) {
+	if of != nil {
+		of(first, end, func(at []uint32) { s.score(query, at, top) })
+		return
+	}
 	for at := first; at < end; {
-		run := uint32(1) // vectors that are checked at once
-		if pass == nil {
-			run = min(end-at, step-at&(step-1))
-		} else if !pass(at) {
-			at++
+		for v := s.run(at, end); len(v) > 0; v, at = v[s.Dim:], at+1 {
+			top.Offer(at, s.Metric.Score(query, v[:s.Dim]))
+		}
+	}
+}
+
+// score offers top some vectors that lie scattered.
+func (s *Set) score(query []float32, list []uint32, top *Top) {
+	for at := range slices.Chunk(list, Batch) {
+		if s.Source != nil {
+			for i, b := range itemsOf(s.Source, VectorArray, at) {
+				top.Offer(at[i], s.Metric.Score(query, as[float32](b)))
+			}
 			continue
 		}
-		for v := checked(s, s.At(at)[:int(run)*s.Dim]); len(v) > 0; v, at = v[s.Dim:], at+1 {
-			top.Offer(at, s.Metric.Score(query, v[:s.Dim]))
+		for _, x := range at {
+			prefetch.All(s.At(x)[:min(s.Dim, prefetchedBytes/4)])
+		}
+		for _, x := range at {
+			top.Offer(x, s.Metric.Score(query, s.At(x)))
 		}
 	}
 }

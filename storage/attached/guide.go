@@ -1,0 +1,91 @@
+package attached
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"sort"
+)
+
+// guide leads to a term of a part in one read for each level. A binary search in the blocks would read twenty pages.
+//
+// An entry has Width bytes: the length of a term, the term with padding, its offset in the blob of terms, and the number of
+// entries of the index before it. The first level samples the terms. Each further level has the first entry of every node
+// of the level before it, where a node is the entries that fit into a page. The last level is one node.
+type guide struct {
+	// Low and High are the first and the last term. A search for other terms reads nothing of the part.
+	Low, High []byte
+	Width     int
+	Levels    []blob
+}
+
+const (
+	// entryNumbers is the size of the two numbers that end an entry.
+	entryNumbers = 8
+	// guideShare is how many bytes of terms there are at least for each byte of the first level.
+	guideShare = 40
+)
+
+// excludes reports whether the part has no term in a span. g may be nil.
+func (g *guide) excludes(in span) bool {
+	return g != nil && (in.endsBefore(g.Low) || bytes.Compare(in.low, g.High) > 0)
+}
+
+// guideWriter takes the terms of a part in order.
+type guideWriter struct {
+	guide
+	entries []byte
+	due     int // the offset from which on the next term gets an entry
+}
+
+func newGuideWriter(longestTerm int) *guideWriter {
+	return &guideWriter{guide: guide{Width: 1 + longestTerm + entryNumbers}}
+}
+
+// add takes a term, whose bytes must stay as they are until finish.
+func (g *guideWriter) add(term []byte, offset, before int) {
+	if g.High = term; offset == 0 {
+		g.Low = term
+	}
+	if offset < g.due {
+		return
+	}
+	g.due = offset + guideShare*g.Width
+	g.entries = append(append(g.entries, byte(len(term))), term...)
+	g.entries = append(g.entries, make([]byte, g.Width-1-len(term)-entryNumbers)...)
+	g.entries = binary.NativeEndian.AppendUint32(binary.NativeEndian.AppendUint32(g.entries, uint32(offset)), uint32(before))
+}
+
+func (g *guideWriter) finish(w *writer) *guide {
+	done := guide{Low: slices.Clone(g.Low), High: slices.Clone(g.High), Width: g.Width}
+	node := pageBytes / g.Width * g.Width
+	for level := g.entries; ; {
+		if done.Levels = append(done.Levels, w.blob(level)); len(level) <= node {
+			return &done
+		}
+		var above []byte
+		for entries := range slices.Chunk(level, node) {
+			above = append(above, entries[:g.Width]...)
+		}
+		level = above
+	}
+}
+
+// find returns the last sampled term that is not above low, or else the first term. The term is valid until w moves.
+func (g *guide) find(w *window, low []byte) (term []byte, offset, before uint32) {
+	var entry []byte
+	width, perNode, i := int64(g.Width), int64(pageBytes/g.Width), int64(0)
+	for _, level := range slices.Backward(g.Levels) {
+		first := i * perNode
+		count, node := min(perNode, level[1]/width-first), level[0]+first*width
+		w.expect(node, int(count*width))
+		above := sort.Search(int(count), func(j int) bool {
+			e := w.bytes(node+int64(j)*width, g.Width)
+			return bytes.Compare(e[1:][:e[0]], low) > 0
+		})
+		i = first + int64(max(above-1, 0))
+		entry = w.bytes(level[0]+i*width, g.Width)
+	}
+	numbers := entry[g.Width-entryNumbers:]
+	return entry[1:][:entry[0]], binary.NativeEndian.Uint32(numbers), binary.NativeEndian.Uint32(numbers[4:])
+}

@@ -1,0 +1,255 @@
+package attached
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+const (
+	// pageBytes is the size of a page: the unit that is read, checked and cached.
+	pageBytes = 4 << 10
+	// maxRun is the most pages in one read from the disk.
+	maxRun = 64
+	// The checksums are read in pages too. A blob of them has at most sumsPerBlob, so that a writer holds few.
+	sumsPerPage, sumsPerBlob = pageBytes / 4, 16 * sumsPerPage
+)
+
+// pageSums says where the checksums of a file's pages are. A damaged checksum fails its page, so checksums need none of
+// their own.
+type pageSums struct {
+	// Length is the number of bytes that the pages cover. It leaves out the last blob of checksums, and the directory.
+	Length int64
+	// Seed is the value from which the CRC-32C of each page starts. It is drawn for each file, so that no page of another
+	// index file passes as a page of this one.
+	Seed  uint32
+	Blobs []blob
+}
+
+// pages is a file that is read through the node's cache. It is not mapped: a goroutine that waits in a page fault keeps its
+// processor, so a few cold searches would stop all requests. It is safe for concurrent use.
+type pages struct {
+	in    vfs.File
+	name  string
+	cache *cache.Cache
+	id    uint64 // in the cache, where page -1-n is the n-th page of checksums
+	waits *sstable.DiskWaits
+	pageSums
+	// taken has all checksums if the file has none. They were taken when the whole file was checked.
+	taken []uint32
+}
+
+// stretch is some checked bytes of a file.
+type stretch struct {
+	base int64
+	b    []byte
+}
+
+// from returns the bytes from a position to the end of the stretch, or nil if it does not have that position.
+func (s *stretch) from(at int64) []byte {
+	if i := uint64(at - s.base); i < uint64(len(s.b)) {
+		return s.b[i:]
+	}
+	return nil
+}
+
+// use says what a window does about the cache.
+type use uint8
+
+const (
+	// searching puts the pages into the cache, because a search comes back to them. Reads ahead are treated as by sampling.
+	searching use = iota
+	// sampling only adds the pages that the cache wants, and never reads ahead. It is for the scattered items of vectors.
+	sampling
+	// building leaves the cache alone, and its reads do not count as waits of requests.
+	building
+)
+
+// window reads a file at any position. It remembers its last page, and reads ahead once it has missed pages in a row. What
+// it returns is valid until its next call. It is for one goroutine.
+type window struct {
+	*pages
+	use use
+	// last is a page of the cache or the pages in run. joined has bytes that cross from one page to the next.
+	last, joined stretch
+	run          []byte
+	// next is the page after the last read from the disk, and ahead the number of pages in that read.
+	next, ahead int64
+	// sums has the checksums of the pages from firstSum on.
+	sums     []uint32
+	firstSum int64
+}
+
+// open points the window at a file. It keeps its buffers.
+func (w *window) open(p *pages, u use) {
+	*w = window{pages: p, use: u, run: w.run[:0], joined: stretch{b: w.joined.b[:0]}}
+}
+
+// bytes returns n or more bytes from a position. It panics if they are damaged, so it belongs under File.guard.
+func (w *window) bytes(at int64, n int) []byte {
+	if b := w.last.from(at); len(b) >= n {
+		return b
+	}
+	return must(w.read(at, n, at+int64(n)))
+}
+
+// expect makes sure that bytes which will be looked at in any order take one read from the disk.
+func (w *window) expect(at int64, n int) { must(w.read(at, 1, at+int64(n))) }
+
+// uint32 returns the i-th number of a blob.
+func (w *window) uint32(of blob, i uint32) uint32 {
+	return numbers[uint32](w.bytes(of[0]+4*int64(i), 4))[0]
+}
+
+func must(b []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return b
+}
+
+// read is bytes with an error. If it has to ask the disk, it asks for all up to until. With an until of 0 it returns nil
+// instead.
+func (w *window) read(at int64, n int, until int64) ([]byte, error) {
+	if at < 0 || n < 0 || int64(n) > w.Length-at {
+		return nil, fmt.Errorf("%d bytes at %d lie outside of the file", n, at)
+	}
+	b := w.joined.from(at)
+	if len(b) >= n {
+		return b, nil
+	}
+	var err error
+	if b == nil {
+		if b, err = w.piece(at, until); b == nil || len(b) >= n {
+			return b, err
+		}
+	}
+	for w.joined = (stretch{at, append(slices.Grow(w.joined.b[:0], n), b...)}); len(w.joined.b) < n; {
+		if b, err = w.piece(at+int64(len(w.joined.b)), until); b == nil {
+			return nil, err
+		}
+		w.joined.b = append(w.joined.b, b[:min(len(b), n-len(w.joined.b))]...)
+	}
+	return w.joined.b, nil
+}
+
+// piece returns the bytes from a position to the end of its page, or of a run of pages.
+func (w *window) piece(at, until int64) ([]byte, error) {
+	if b := w.last.from(at); b != nil {
+		return b, nil
+	}
+	page := at / pageBytes
+	if w.use != building {
+		if b := w.cache.Page(w.id, page); b != nil {
+			w.last = stretch{page * pageBytes, b}
+			return w.last.from(at), nil
+		}
+	}
+	if until == 0 {
+		return nil, nil
+	}
+	if err := w.load(page, (min(until, w.Length)-1)/pageBytes-page+1); err != nil {
+		return nil, err
+	}
+	return w.last.from(at), nil
+}
+
+// load reads and checks the needed pages from first on, and more if the window moves through the file in order.
+func (w *window) load(first, needed int64) error {
+	inOrder := w.ahead > 0 && first == w.next && w.use != sampling
+	if w.ahead *= 2; !inOrder {
+		w.ahead = 1
+	}
+	w.ahead = min(max(w.ahead, needed), maxRun)
+	base := first * pageBytes
+	size := int(min(w.ahead*pageBytes, w.Length-base))
+	w.next, w.last, w.run = first+w.ahead, stretch{}, slices.Grow(w.run[:0], size)[:size]
+	if err := w.readAt(w.run, base); err != nil {
+		return err
+	}
+	page := first
+	for b := range slices.Chunk(w.run, pageBytes) {
+		sum, err := w.sumOf(page)
+		if err != nil {
+			return err
+		}
+		if crc32.Update(w.Seed, castagnoli, b) != sum {
+			return fmt.Errorf("the page at %d does not match its checksum", page*pageBytes)
+		}
+		if w.use != building && w.cache != nil && (w.use == searching && w.ahead <= 2 || w.cache.Wants(w.id, page, pageBytes)) {
+			w.cache.PutPage(w.id, page, aligned(b))
+		}
+		page++
+	}
+	w.last = stretch{base, w.run}
+	return nil
+}
+
+// aligned returns a copy of b whose address suits all numbers.
+func aligned(b []byte) []byte { return append(make([]byte, 0, (len(b)+15)&^15), b...) }
+
+func (w *window) readAt(p []byte, at int64) error {
+	waits := w.waits
+	if w.use == building {
+		waits = nil
+	}
+	return waits.ReadAt(w.in, w.name, p, at)
+}
+
+// sumOf returns the checksum of a page.
+func (w *window) sumOf(page int64) (uint32, error) {
+	if w.taken != nil {
+		return w.taken[page], nil
+	}
+	if i := uint64(page - w.firstSum); i < uint64(len(w.sums)) {
+		return w.sums[i], nil
+	}
+	c, key := w.cache, -1-page/sumsPerPage
+	if w.use == building {
+		c = nil
+	}
+	first, b := page-page%sumsPerPage, c.Page(w.id, key)
+	if b == nil {
+		of, skip := w.Blobs[page/sumsPerBlob], 4*(first%sumsPerBlob)
+		b = make([]byte, min(pageBytes, of[1]-skip))
+		if err := w.readAt(b, of[0]+skip); err != nil {
+			return 0, err
+		}
+		c.PutPage(w.id, key, b)
+	}
+	w.sums, w.firstSum = numbers[uint32](b), first
+	return w.sums[page-first], nil
+}
+
+// summer takes the checksums of the pages of a file that is written or read from its beginning.
+type summer struct {
+	seed uint32
+	// sums has those of the whole pages. open is the checksum of the filled bytes of the next page.
+	sums   []uint32
+	open   uint32
+	filled int
+}
+
+func (s *summer) add(b []byte) {
+	for len(b) > 0 {
+		if s.filled == 0 {
+			s.open = s.seed
+		}
+		n := min(len(b), pageBytes-s.filled)
+		s.open, s.filled, b = crc32.Update(s.open, castagnoli, b[:n]), s.filled+n, b[n:]
+		if s.filled == pageBytes {
+			s.endPage()
+		}
+	}
+}
+
+// endPage ends the open page, if there is one. Only the last page of a file may be short.
+func (s *summer) endPage() {
+	if s.filled > 0 {
+		s.sums, s.filled = append(s.sums, s.open), 0
+	}
+}

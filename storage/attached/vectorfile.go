@@ -1,0 +1,244 @@
+package attached
+
+import (
+	"math/bits"
+	"sort"
+	"sync"
+
+	"github.com/helenusdb/helenus/storage/vector"
+)
+
+// vectorReader reads the vectors and the graph of one part at a time, under the guard of its file. It implements
+// vector.Source, and is for one goroutine.
+type vectorReader struct {
+	file *File
+	part *part
+	set  vector.Set
+	// sizes has the bytes of an item of each array. shift is the logarithm of the vectors in a chunk.
+	sizes [vector.TwinArray + 1]int
+	shift int
+	// inOrder serves Run. Each item of a batch has a window of scattered, so that all of them are valid at once.
+	inOrder, ids, center window
+	scattered            [vector.Batch]window
+	items                [vector.Batch][]byte
+	rows                 rowMap
+	// loaded says that a batch was read from the disk, so that the windows hold memory.
+	loaded bool
+}
+
+// vectorReaders keeps the buffers of readers for the next search.
+var vectorReaders = sync.Pool{New: func() any { return new(vectorReader) }}
+
+// open points the reader at a part.
+func (r *vectorReader) open(f *File, p *part, u use) {
+	r.file, r.part, r.set = f, p, vector.Set{Metric: p.Vectors.Metric, Dim: p.Vectors.Dim, Source: r}
+	r.sizes = [...]int{vector.VectorArray: 4 * r.set.Dim, vector.CodeArray: r.set.CodeSize(), vector.LinkArray: 4 * vector.Degree, vector.TwinArray: 4}
+	r.shift = bits.TrailingZeros(uint(r.set.PerChunk()))
+	r.point(&f.pages, u)
+}
+
+func (r *vectorReader) point(p *pages, u use) {
+	for _, w := range [...]*window{&r.inOrder, &r.ids, &r.center, &r.rows.entries, &r.rows.offsets, &r.rows.prints} {
+		w.open(p, u)
+	}
+	for i := range r.scattered {
+		r.scattered[i].open(p, max(u, sampling))
+	}
+	r.rows.file, r.rows.part = r.file, nil
+}
+
+// release puts the reader back, without what would keep a file or its pages alive.
+func (r *vectorReader) release() {
+	r.file, r.part, r.loaded = nil, nil, false
+	r.point(nil, searching)
+	clear(r.items[:])
+	vectorReaders.Put(r)
+}
+
+// memory returns the bytes of the buffers.
+func (r *vectorReader) memory() int {
+	n := cap(r.inOrder.run) + r.rows.memory()
+	for i := range r.scattered {
+		n += cap(r.scattered[i].run) + cap(r.scattered[i].joined.b)
+	}
+	return n
+}
+
+// graph returns the graph of the part, or nil.
+func (r *vectorReader) graph() *vector.Graph {
+	stored := r.part.Graph
+	if stored == nil {
+		return nil
+	}
+	g := &vector.Graph{Set: &r.set, Width: stored.Width}
+	if r.Has(vector.CodeArray) {
+		center := r.center.bytes(stored.Center[0], int(stored.Center[1]))[:stored.Center[1]]
+		g.Quantizer = &vector.Quantizer{Center: numbers[float32](center), Scale: stored.Scale, Longest: stored.Longest}
+	}
+	return g
+}
+
+// Len implements vector.Source.
+func (r *vectorReader) Len() int { return r.part.Count }
+
+// Has implements vector.Source.
+func (r *vectorReader) Has(a vector.Array) bool {
+	switch g := r.part.Graph; {
+	case a == vector.VectorArray || g == nil:
+		return a == vector.VectorArray
+	case a == vector.TwinArray:
+		return !g.NoTwins
+	default:
+		return a != vector.CodeArray || g.Codes[1] > 0
+	}
+}
+
+// place returns where an item is in the file, and where its blob ends.
+func (r *vectorReader) place(a vector.Array, i uint32) (at, end int64) {
+	var b blob
+	switch a {
+	case vector.VectorArray:
+		b, i = r.part.Blobs[1+i>>r.shift], i&(1<<r.shift-1)
+	case vector.CodeArray:
+		b = r.part.Graph.Codes
+	case vector.LinkArray:
+		b = r.part.Graph.Links
+	default:
+		b = r.part.Graph.Twins
+	}
+	return b[0] + int64(i)*int64(r.sizes[a]), b[0] + b[1]
+}
+
+// Run implements vector.Source.
+func (r *vectorReader) Run(a vector.Array, first, end uint32) []byte {
+	size := int64(r.sizes[a])
+	at, limit := r.place(a, first)
+	limit = min(limit, at+int64(end-first)*size)
+	b := must(r.inOrder.read(at, int(size), limit))
+	return b[:min(int64(len(b)), limit-at)/size*size]
+}
+
+// gap is some items of a batch that the cache lacks, and that lie so close together that one read gets them.
+type gap struct {
+	first, last int // in the batch
+	from, to    int64
+	bytes       []byte
+	err         error
+}
+
+// gapBytes bounds a gap of several items. A disk reads that much as fast as one page.
+const gapBytes = 4 * pageBytes
+
+// Items implements vector.Source.
+func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
+	size, items, whole := r.sizes[a], r.items[:len(at)], true
+	for i, x := range at {
+		from, _ := r.place(a, x)
+		if items[i] = must(r.scattered[i].read(from, size, 0)); items[i] == nil {
+			whole = false
+		} else {
+			items[i] = items[i][:size]
+		}
+	}
+	if !whole {
+		r.loadItems(a, at, items)
+	}
+	return items
+}
+
+// loadItems reads the items that are nil from the disk.
+func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
+	size, gaps := int64(r.sizes[a]), make([]gap, 0, len(at))
+	for i, x := range at {
+		if items[i] != nil {
+			continue
+		}
+		from, _ := r.place(a, x)
+		if n := len(gaps) - 1; n >= 0 && from >= gaps[n].to && from+size-gaps[n].from <= gapBytes {
+			gaps[n].last, gaps[n].to = i, from+size
+		} else {
+			gaps = append(gaps, gap{first: i, last: i, from: from, to: from + size})
+		}
+	}
+	load := func(g *gap) { g.bytes, g.err = r.scattered[g.first].read(g.from, int(g.to-g.from), g.to) }
+	// Goroutines only pay if the reads wait for a disk.
+	cold := r.file.waits != nil && r.file.waits.Cold()
+	var loading sync.WaitGroup
+	for i := range gaps {
+		if cold && i < len(gaps)-1 {
+			loading.Go(func() { load(&gaps[i]) })
+		} else {
+			load(&gaps[i])
+		}
+	}
+	loading.Wait()
+	r.loaded = true
+	for _, g := range gaps {
+		for i := g.first; i <= g.last; i++ {
+			if from, _ := r.place(a, at[i]); items[i] == nil {
+				items[i] = must(g.bytes, g.err)[from-g.from:][:size]
+			}
+		}
+	}
+}
+
+// dense reports whether each row of the part has a vector, so that the blob of ids need not be read.
+func (p *part) dense() bool { return int64(p.Count) == int64(p.End-p.First) }
+
+// idOf returns the row id of a part's vector.
+func (p *part) idOf(ids *window, at uint32) uint32 {
+	if p.dense() {
+		return p.First + at
+	}
+	return ids.uint32(p.Blobs[0], at)
+}
+
+// firstFrom returns the first vector whose row id is not below id.
+func (r *vectorReader) firstFrom(id uint32) uint32 {
+	switch p := r.part; {
+	case id <= p.First:
+		return 0
+	case id >= p.End:
+		return uint32(p.Count)
+	default:
+		return uint32(sort.Search(p.Count, func(i int) bool { return p.idOf(&r.ids, uint32(i)) >= id }))
+	}
+}
+
+// sifted returns the vectors whose rows pass some sieves. It tests all rows of a part, so its inner loop is kept short.
+func (r *vectorReader) sifted(list sieves) vector.Subset {
+	return func(first, end uint32, take func([]uint32)) {
+		p, batch, lead, rest := r.part, make([]uint32, 0, vector.Batch), *list[0], list[1:]
+		add := func(at uint32) {
+			if batch = append(batch, at); len(batch) == vector.Batch {
+				take(batch)
+				batch = batch[:0]
+			}
+		}
+		for at := first; at < end; {
+			id := p.idOf(&r.ids, at)
+			prints := r.rows.printsFrom(id, p.End)
+			if p.dense() {
+				prints = prints[:min(uint32(len(prints)), end-at)]
+				for i, x := range prints {
+					if lead.has(x) && rest.pass(x) {
+						add(at + uint32(i))
+					}
+				}
+				at += uint32(len(prints))
+				continue
+			}
+			ids := numbers[uint32](r.ids.bytes(p.Blobs[0][0]+4*int64(at), 4))
+			for _, next := range ids[:min(uint32(len(ids)), end-at)] {
+				if next-id >= uint32(len(prints)) {
+					break
+				}
+				if x := prints[next-id]; lead.has(x) && rest.pass(x) {
+					add(at)
+				}
+				at++
+			}
+		}
+		take(batch)
+	}
+}

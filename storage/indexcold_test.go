@@ -1,0 +1,274 @@
+package storage
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vector"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// indexDisk counts what is read of index files, and how many of them are open.
+type indexDisk struct {
+	vfs.FS
+	reads, bytes, open atomic.Int64
+}
+
+func (d *indexDisk) Open(name string) (vfs.File, error) {
+	f, err := d.FS.Open(name)
+	if err != nil || !strings.HasSuffix(name, sstable.CompAttached) {
+		return f, err
+	}
+	d.open.Add(1)
+	return &countedIndex{f, d}, nil
+}
+
+type countedIndex struct {
+	vfs.File
+	disk *indexDisk
+}
+
+func (f *countedIndex) ReadAt(p []byte, at int64) (int, error) {
+	f.disk.reads.Add(1)
+	f.disk.bytes.Add(int64(len(p)))
+	return f.File.ReadAt(p, at)
+}
+
+func (f *countedIndex) Close() error {
+	f.disk.open.Add(-1)
+	return f.File.Close()
+}
+
+// cost returns the reads and bytes of some work.
+func (d *indexDisk) cost(work func()) (reads, bytes int64) {
+	reads, bytes = d.reads.Load(), d.bytes.Load()
+	work()
+	return d.reads.Load() - reads, d.bytes.Load() - bytes
+}
+
+// rewriteAsFirstRelease takes all out of an index file's directory that the first release did not write.
+func rewriteAsFirstRelease(t *testing.T, disk vfs.FS, name string) {
+	b, err := vfs.ReadFile(disk, name, 1<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
+	order, footer := binary.NativeEndian, slices.Clone(b[len(b)-16:len(b)-4])
+	at := order.Uint64(footer)
+	var d struct {
+		Of      string
+		Rows    []map[string]json.RawMessage
+		Sum     uint32
+		Indexes map[string][]map[string]json.RawMessage
+	}
+	if err := json.Unmarshal(b[at:len(b)-16], &d); err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range d.Rows {
+		delete(p, "Tokens")
+	}
+	for _, parts := range d.Indexes {
+		for _, p := range parts {
+			delete(p, "Guide")
+		}
+	}
+	text, err := json.Marshal(d)
+	b = slices.Concat(b[:at], text, footer)
+	if err = errors.Join(err, vfs.WriteFile(disk, name, order.AppendUint32(b, crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))))); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestColdSearches counts what a start and each kind of search read of an index file that is not in the cache. Then it
+// gives the file the form of the first release, which must be searched as it is, and be replaced once.
+func TestColdSearches(t *testing.T) {
+	t.Parallel()
+	s, disk := newEmbeddedTable(12_000), &indexDisk{FS: vfs.NewMem()}
+	options := Options{FS: disk, MemtableSpace: 256 << 20}
+	e, _ := mustOpen(t, "/d", options, s.Table)
+	s.fill(t, e)
+	file := e.tables.Get(s.ID).Current().Files()[0]
+	name, size := indexFileOf(file), file.Indexes().Size()
+	restart := func() (bytes int64) {
+		e.Close()
+		_, bytes = disk.cost(func() {
+			e, _ = mustOpen(t, "/d", options, s.Table)
+			if err := e.Indexer().Await(t.Context(), s.ID); err != nil {
+				t.Fatal(err)
+			}
+		})
+		return bytes
+	}
+	defer func() { e.Close() }()
+	if bytes := restart(); bytes > 16<<10 {
+		t.Errorf("a start reads %d of %d bytes", bytes, size)
+	}
+	inRange, outside := s.search("equal"), s.search("equal")
+	at := token.Murmur3{}.Token(inRange.Filter[0].Value)
+	inRange.Range = request.KeyRange{Start: request.KeyBound{Token: token.Token{Prefix: at.Prefix / 2}}, End: request.KeyBound{Token: at, Inclusive: true}}
+	outside.Filter[0].Value = int32Value(s.rows)
+	searches := []struct {
+		name             string
+		read             *request.Read
+		rows             int
+		reads, kibibytes int64
+	}{
+		{"equal", s.search("equal"), 1, 6, 40},
+		{"equal in a range of tokens", inRange, 1, 14, 80},
+		{"beyond the last term", outside, 0, 0, 0},
+		{"range", s.search("range"), 20, 28, 200},
+		{"range and equal", s.search("range and equal"), 20, 40, 300},
+		{"nearest", s.search("nearest"), 10, 700, 3500},
+		{"nearest of 1%", s.search("nearest of 1%"), 10, 160, 1000},
+	}
+	for _, c := range searches {
+		search := func() {
+			if n := countRows(t, e, c.read); n != c.rows {
+				t.Errorf("%s: %d rows, want %d", c.name, n, c.rows)
+			}
+		}
+		e.cache.Clear()
+		reads, bytes := disk.cost(search)
+		t.Logf("%s: %d reads, %d of %d KiB", c.name, reads, bytes>>10, size>>10)
+		if reads > c.reads || bytes>>10 > c.kibibytes {
+			t.Errorf("%s: want at most %d reads and %d KiB", c.name, c.reads, c.kibibytes)
+		}
+		if reads, _ = disk.cost(search); reads > 0 {
+			t.Errorf("%s: the second search makes %d reads", c.name, reads)
+		}
+	}
+
+	e.Close()
+	rewriteAsFirstRelease(t, disk, name)
+	// As long as no new file can be made, the old one serves the searches.
+	options.FS = &vfs.Faulty{FS: disk, Hook: func(op vfs.Op, name string) error {
+		if op == vfs.OpCreate && strings.Contains(name, sstable.CompAttached) {
+			return errors.New("no new index file")
+		}
+		return nil
+	}}
+	e, _ = mustOpen(t, "/d", options, s.Table)
+	for _, c := range searches {
+		var notes request.Notes
+		c.read.Notes = notes.Open()
+		if n := countRows(t, e, c.read); n != c.rows || len(c.read.Notes.Cost().Indexes) == 0 {
+			t.Errorf("%s in a file of the first release: %d rows by the indexes %v", c.name, n, c.read.Notes.Cost().Indexes)
+		}
+	}
+	options.FS = disk
+	if first, second := restart(), restart(); first < size/2 || second > 16<<10 {
+		t.Errorf("with a file of the first release one start reads %d bytes, and the next %d", first, second)
+	}
+	if linked, _ := e.tables.Get(s.ID).Current().Files()[0].Indexes().Graphs(); linked != s.rows {
+		t.Errorf("the new file has %d vectors in graphs", linked)
+	}
+}
+
+// TestGraphsWithoutCodes searches vectors in clusters that are too tight for codes. Their graphs are built in memory, so
+// the part is split. Only some rows have a vector, and the cache holds a few pages.
+func TestGraphsWithoutCodes(t *testing.T) {
+	t.Parallel()
+	s := newEmbeddedTable(12_000)
+	var centers [][]float32
+	for range 20 {
+		centers = append(centers, vector.AppendFloats(nil, s.draw()))
+	}
+	draw := func() (v []byte) {
+		var noise [4]float32
+		for i := range noise {
+			noise[i] = float32(s.random.NormFloat64() / 50)
+		}
+		for i, x := range centers[s.random.IntN(len(centers))] {
+			v = types.AppendFloat32(v, x+noise[i%len(noise)]/2)
+		}
+		return v
+	}
+	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), MemtableSpace: 14 << 20, CacheSize: 64 << 10}, s.Table)
+	defer e.Close()
+	for k := range s.rows {
+		key := int32Value(k)
+		ms := []request.Mutation{put(s.Table, key, [][]byte{key}, row.Cell{Column: s.ByName["tag"].ID, Timestamp: 1, Local: row.NoLocal, Value: int32Value(k % 100)})}
+		if k%7 > 0 {
+			ms = append(ms, put(s.Table, key, [][]byte{key}, row.Cell{Column: s.ByName["v"].ID, Timestamp: 1, Local: row.NoLocal, Value: draw()}))
+		}
+		if _, err := e.Apply(ms); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := errors.Join(e.Flush(t.Context()), e.Compactions().Major(t.Context(), s.ID, false), e.Indexer().Await(t.Context(), s.ID)); err != nil {
+		t.Fatal(err)
+	}
+	state := e.Indexer().State(s.ID, "v")
+	if linked, _ := state.SSTables[0].File.Indexes().Graphs(); state.Building || linked == 0 || len(state.SSTables[0].Segments) < 2 {
+		t.Fatalf("%d vectors are in graphs, in the parts %v", linked, state.SSTables[0].Segments)
+	}
+	for _, kind := range []string{"nearest", "nearest of 1%"} {
+		rd := s.search(kind)
+		rd.Nearest.Query = draw()
+		it, err := e.Read(t.Context(), rd)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, query := bestOf(collect(t, it, s.Table, 0), rd.Nearest, vector.Cosine), vector.AppendFloats(nil, rd.Nearest.Query)
+		want := bestOf(filtered(t, e, rd), rd.Nearest, vector.Cosine)
+		score := func(r foundRow) float32 { return vector.Cosine.Score(query, vector.AppendFloats(nil, r.vector)) }
+		if len(got) != 10 || score(got[7]) < score(want[9]) {
+			t.Errorf("%s: %d rows, of which fewer than 8 are among the best", kind, len(got))
+		}
+	}
+}
+
+// TestDeletedIndexIsClosed follows the open files and the memory of an index file to their end.
+func TestDeletedIndexIsClosed(t *testing.T) {
+	t.Parallel()
+	s, disk := newEmbeddedTable(2100), &indexDisk{FS: vfs.NewMem()}
+	e, _ := mustOpen(t, "/d", Options{FS: disk}, s.Table)
+	defer e.Close()
+	s.fill(t, e)
+	expect := func(n int64, when string) {
+		t.Helper()
+		if got := disk.open.Load(); got != n {
+			t.Errorf("%s the file is open %d times, want %d", when, got, n)
+		}
+	}
+	rd := s.search("equal")
+	rd.Filter, rd.RowLimit = []request.Filter{{Column: s.ByName["number"], Op: request.OpLT, Value: int32Value(1000)}}, 0
+	var notes request.Notes
+	rd.Notes = notes.Open()
+	searched := e.tables.Get(s.ID).Current().Files()[0].Indexes()
+	it, err := e.Read(t.Context(), rd)
+	if err = errors.Join(err, e.RebuildIndex(t.Context(), s.ID, s.Indexes[0].Name)); err != nil {
+		t.Fatal(err)
+	}
+	expect(2, "while a search holds the former one,")
+	if e.cache.Clear(); len(collect(t, it, s.Table, 0)) != 1000 || searched.Damage() != nil {
+		t.Error("the search has lost its file: ", searched.Damage())
+	}
+	expect(1, "after a rebuild")
+	for n, next := range []*schema.Table{indexedBy(s.Table), s.Table} {
+		e.SetSchema(schemaAt(uint64(2+n), next))
+		if err := e.Indexer().Await(t.Context(), s.ID); err != nil {
+			t.Fatal(err)
+		}
+		expect(int64(n), "after DROP INDEX or CREATE INDEX")
+	}
+	e.SetSchema(schemaAt(4))
+	for end := time.Now().Add(time.Minute); (disk.open.Load() > 0 || e.cache.Stats().HeldBytes > 0) && time.Now().Before(end); {
+		time.Sleep(time.Millisecond) // the files go in the background
+	}
+	if expect(0, "after DROP TABLE"); e.cache.Stats().HeldBytes != 0 {
+		t.Errorf("%d bytes of the cache stay reserved", e.cache.Stats().HeldBytes)
+	}
+}

@@ -1,0 +1,72 @@
+package vector
+
+import (
+	"unsafe"
+
+	"github.com/helenusdb/helenus/storage/prefetch"
+)
+
+// Array names one of the arrays of a Set and its Graph.
+type Array int
+
+// The arrays. An item of them is a vector, a code, a list of Degree links, and the number of a twin.
+const (
+	VectorArray Array = iota
+	CodeArray
+	LinkArray
+	TwinArray
+)
+
+// Batch is the most items that a Source is asked for at once. It is what one step of a walk needs.
+const Batch = Degree
+
+// Source reads the arrays of a Set and its Graph where they are not in memory. It is for one goroutine. A result is valid
+// until the next call. A Source that cannot read panics, and its owner recovers.
+type Source interface {
+	// Len returns the number of vectors.
+	Len() int
+	// Has reports whether there is an array. A graph may lack codes, and has no twins if all its vectors differ.
+	Has(a Array) bool
+	// Items returns up to Batch items. They are asked for together so that a disk can read them side by side.
+	Items(a Array, at []uint32) [][]byte
+	// Run returns the item first and any number of those after it, up to before end.
+	Run(a Array, first, end uint32) []byte
+}
+
+// as returns the numbers that some bytes hold.
+func as[T int8 | uint32 | float32](b []byte) []T {
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))/unsafe.Sizeof(T(0)))
+}
+
+// prefetchedBytes is how much of an item is asked for ahead. The processor foresees the rest by itself.
+const prefetchedBytes = 1 << 10
+
+// itemsOf is Source.Items, and has the processor load the items side by side.
+func itemsOf(s Source, a Array, at []uint32) [][]byte {
+	items := s.Items(a, at)
+	for _, b := range items {
+		prefetch.All(b[:min(len(b), prefetchedBytes)])
+	}
+	return items
+}
+
+// Subset selects vectors of a Set. It passes those from first to before end to take, in order and at most Batch at a time.
+// A nil Subset has all vectors.
+type Subset func(first, end uint32, take func(at []uint32))
+
+// Where returns the Subset of the vectors that pass a test.
+func Where(pass func(at uint32) bool) Subset {
+	return func(first, end uint32, take func([]uint32)) {
+		batch := make([]uint32, 0, Batch)
+		for at := first; at < end; at++ {
+			if !pass(at) {
+				continue
+			}
+			if batch = append(batch, at); len(batch) == Batch {
+				take(batch)
+				batch = batch[:0]
+			}
+		}
+		take(batch)
+	}
+}
