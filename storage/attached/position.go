@@ -69,27 +69,43 @@ func sameRow(t *schema.Table, a, b index.Entry) bool {
 	return bytes.Equal(a.Key, b.Key) && index.Compare(t, a, b) == 0
 }
 
-// sieve is a set of prints that may have a few too many.
+// sieve is a set of prints that may have a few too many. A print sets three bits of one word. So a sieve can be small
+// enough to stay in the processor's cache, and a test is one load.
 type sieve struct {
 	words []uint64
-	shift int
+	shift uint8
 }
 
-// sieveBits is the logarithm of a sieve's greatest size in bits.
-const sieveBits = 26
+// sieveBits is the logarithm of a sieve's greatest number of words.
+const sieveBits = 20
 
-// newSieve returns a sieve with 32 to 64 bits for each of count prints.
+// newSieve returns a sieve with 32 to 64 bits for each of count prints. About one in a thousand other prints passes it.
 func newSieve(count int) *sieve {
-	n := 12
-	for n < sieveBits && 1<<(n-5) < count {
+	n := uint8(6)
+	for n < sieveBits && 2<<n < count {
 		n++
 	}
-	return &sieve{make([]uint64, 1<<(n-6)), 32 - n}
+	return &sieve{make([]uint64, 1<<n), 32 - n}
 }
 
-func (s *sieve) add(p uint32) { p >>= s.shift; s.words[p/64] |= 1 << (p % 64) }
+func bitsOf(p uint32) uint64 { return 1<<(p&63) | 1<<(p>>6&63) | 1<<(p>>12&63) }
 
-func (s *sieve) has(p uint32) bool { p >>= s.shift; return s.words[p/64]&(1<<(p%64)) != 0 }
+func (s *sieve) add(p uint32) { s.words[p>>(s.shift&31)] |= bitsOf(p) }
+
+func (s *sieve) has(p uint32) bool { return bitsOf(p)&^s.words[p>>(s.shift&31)] == 0 }
+
+// index returns the place of the first of some prints that the sieve has, or their number.
+//
+//go:noinline
+func (s *sieve) index(prints []uint32) int { // on its own the loop keeps all in registers
+	words, shift := s.words, s.shift&31
+	for i, p := range prints {
+		if w := words[p>>shift]; w>>(p&63)&(w>>(p>>6&63))&(w>>(p>>12&63))&1 != 0 {
+			return i
+		}
+	}
+	return len(prints)
+}
 
 // sieves lets the prints pass that all have.
 type sieves []*sieve

@@ -242,7 +242,7 @@ func (s *Search) use(x *Index) {
 
 // sift adds the sieve of a probe. The more rows are tested, the larger it must be to let few pass by chance.
 func (s *Search) sift(p *probe, tested int) {
-	into := newSieve(max(p.count, tested/2))
+	into := newSieve(max(p.count, tested/64))
 	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {
 		return
 	}

@@ -162,7 +162,7 @@ func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
 	}
 	load := func(g *gap) { g.bytes, g.err = r.scattered[g.first].read(g.from, int(g.to-g.from), g.to) }
 	// Goroutines only pay if the reads wait for a disk.
-	cold := r.file.waits != nil && r.file.waits.Cold()
+	cold := r.file.waits.Cold()
 	var loading sync.WaitGroup
 	for i := range gaps {
 		if cold && i < len(gaps)-1 {
@@ -208,7 +208,7 @@ func (r *vectorReader) firstFrom(id uint32) uint32 {
 // sifted returns the vectors whose rows pass some sieves. It tests all rows of a part, so its inner loop is kept short.
 func (r *vectorReader) sifted(list sieves) vector.Subset {
 	return func(first, end uint32, take func([]uint32)) {
-		p, batch, lead, rest := r.part, make([]uint32, 0, vector.Batch), *list[0], list[1:]
+		p, batch, lead, rest := r.part, make([]uint32, 0, vector.Batch), list[0], list[1:]
 		add := func(at uint32) {
 			if batch = append(batch, at); len(batch) == vector.Batch {
 				take(batch)
@@ -220,8 +220,8 @@ func (r *vectorReader) sifted(list sieves) vector.Subset {
 			prints := r.rows.printsFrom(id, p.End)
 			if p.dense() {
 				prints = prints[:min(uint32(len(prints)), end-at)]
-				for i, x := range prints {
-					if lead.has(x) && rest.pass(x) {
+				for i := lead.index(prints); i < len(prints); i += 1 + lead.index(prints[i+1:]) {
+					if rest.pass(prints[i]) {
 						add(at + uint32(i))
 					}
 				}
