@@ -207,9 +207,6 @@ type file struct {
 	node *inode
 }
 
-// Unwrap lets vfs.Map map the real file.
-func (f *file) Unwrap() vfs.File { return f.File }
-
 // grow takes the room for a file to reach a size. If the disk lacks that, it takes all room and returns the size that fits.
 func (f *file) grow(size int64) (fits int64, err error) {
 	if f.m.condition != Full {

@@ -113,17 +113,3 @@ func TestPowerCut(t *testing.T) {
 		t.Errorf("power cuts leave %q, want %q", got, want)
 	}
 }
-
-func TestFilesAreMapped(t *testing.T) {
-	d, name := new(Machine).Disk(vfs.OS{}), t.TempDir()+"/a"
-	must(t, vfs.WriteFile(d, name, []byte("a")))
-	f, err := (&vfs.Watched{FS: d}).Open(name)
-	must(t, err)
-	data, release, err := vfs.Map(f)
-	must(t, err)
-	defer release()
-	_, err = f.WriteAt([]byte("b"), 0)
-	if must(t, err); data[0] != 'b' {
-		t.Error("the file was copied")
-	}
-}

@@ -1,5 +1,0 @@
-//go:build unix && !linux
-
-package vfs
-
-func quickStat(fd int) (fileStamp, error) { return stat(fd) }
