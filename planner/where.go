@@ -289,6 +289,9 @@ func (r *Restrictions) KeyIN() bool {
 	return slices.ContainsFunc(r.partition, func(x *restriction) bool { return x != nil && x.kind == isIN })
 }
 
+// Scans reports whether the statement reads a range of partitions without an index.
+func (r *Restrictions) Scans() bool { return r.KeyRange && !r.usesIndex && !r.near }
+
 // ClusteringIN reports whether a clustering column has an IN restriction that can have several values.
 func (r *Restrictions) ClusteringIN() bool {
 	return slices.ContainsFunc(r.clustering, func(x *restriction) bool { return x != nil && x.kind == isIN })

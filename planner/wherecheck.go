@@ -247,6 +247,11 @@ func (r *Restrictions) plan() {
 			continue
 		}
 		r.slices = append(r.slices, x)
+		if r.KeyRange && r.usesIndex && r.searchable(x) { // slices alone would be applied to every partition
+			single := *x
+			single.multi = false
+			r.filters = append(r.filters, single.asFilters()...)
+		}
 		sliced = x.kind == isSlice
 		position += len(x.columns)
 	}
@@ -273,6 +278,12 @@ func (r *Restrictions) plan() {
 			}
 		}
 	}
+}
+
+// searchable reports whether a storage-attached or SASI index finds the rows of a restriction on one column.
+func (r *Restrictions) searchable(x *restriction) bool {
+	bySASI := func(index *schema.Index) bool { return index.SASI != nil && x.servedBy(index) }
+	return len(x.columns) == 1 && (r.attachedTo(x) != nil || slices.ContainsFunc(r.Table.Indexes, bySASI))
 }
 
 // asFilters converts the restriction to row filters. If that is impossible, the statement fails at execution.
