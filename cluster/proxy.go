@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // proxy takes the reads and writes of clients to the coordinator. Source: org.apache.cassandra.service.StorageProxy.
@@ -96,8 +97,8 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
 }
 
-// Cold reports whether reads are likely to wait for the disk.
-func (px *proxy) Cold() bool { return px.engine.Cold() }
+// DiskWaits tells whether reads wait for the disk. It is nil for a node in memory.
+func (px *proxy) DiskWaits() *sstable.DiskWaits { return px.engine.DiskWaits() }
 
 // Split implements exec.Splitter, for scans that this node answers alone.
 func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {

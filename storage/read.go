@@ -6,6 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // Read returns the stored data that r asks for. See reading.Reader.Read.
@@ -37,8 +38,8 @@ func (e *Engine) Split(r *request.Read) *request.Split {
 	return nil
 }
 
-// Cold reports whether reads are likely to wait for the disk.
-func (e *Engine) Cold() bool { return e.waits != nil && e.waits.Cold() }
+// DiskWaits tells whether reads wait for the disk. It is nil for an engine in memory.
+func (e *Engine) DiskWaits() *sstable.DiskWaits { return e.waits }
 
 // ReadAll returns everything that is stored of a table, as Read does. No limit on tombstones applies.
 func (e *Engine) ReadAll(ctx context.Context, table schema.UUID) (row.Iterator, error) {

@@ -68,6 +68,8 @@ type Conn struct {
 	async               sync.WaitGroup
 	watches             watches
 
+	shift atomic.Pointer[shift] // of the connection's goroutine
+
 	// The following fields belong to the connection's goroutine.
 	handler   ConnHandler
 	seated    bool // holds a handshake slot
@@ -178,9 +180,27 @@ func (c *Conn) Close() {
 	_ = c.net.Close()
 }
 
-// serve is the connection's goroutine.
+// serve is the connection's first goroutine.
 func (c *Conn) serve() {
-	linger := c.loop()
+	if c.seated = c.group.enter(c.ctx.Done()); !c.seated {
+		c.srv.leave(c)
+		c.end(false)
+		return
+	}
+	c.work()
+}
+
+// work is the connection's goroutine, until the connection ends or another goroutine relieves this one.
+func (c *Conn) work() {
+	own := c.shift.Load()
+	if linger := c.loop(); !own.relieved {
+		c.leaveHandshake()
+		c.end(linger)
+	}
+}
+
+// end closes the connection when its requests are answered.
+func (c *Conn) end(linger bool) {
 	if !linger {
 		c.cancel() // nobody waits for the running requests
 	}
@@ -198,12 +218,6 @@ func (c *Conn) serve() {
 
 // loop handles requests until the connection ends. It reports whether to wait for the client to read the last answers.
 func (c *Conn) loop() (linger bool) {
-	if !c.group.enter(c.ctx.Done()) {
-		c.srv.leave(c)
-		return false
-	}
-	c.seated = true
-	defer c.leaveHandshake()
 	var e wire.Envelope
 	for {
 		var in []byte

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// dispatch handles one message and reports whether the connection stays open.
+// dispatch handles one message and reports whether this goroutine goes on with the next.
 func (c *Conn) dispatch(e *wire.Envelope) bool {
 	if stage(c.stage.Load()) != stageReady {
 		return c.handshake(e)
@@ -57,7 +57,11 @@ func (c *Conn) request(e *wire.Envelope) bool {
 	if c.srv.rate != nil && !c.pace(r) || c.full() && !c.admit(r) {
 		return c.ctx.Err() == nil
 	}
+	own := c.shift.Load()
 	c.call(r)
+	if own.end(r); own.relieved {
+		return false
+	}
 	if c.detached {
 		c.detached, c.req = false, nil
 		return true

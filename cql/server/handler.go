@@ -11,7 +11,7 @@ type Handler interface {
 type ConnHandler interface {
 	// Serve handles a QUERY, PREPARE, EXECUTE or BATCH. It is called on the connection's goroutine, one request after
 	// another. Before it returns it must either answer r (with Begin and Reply, or Error), or take it over with Detach
-	// or Go. A panic is answered with a server error.
+	// or Go. After MayStall, the next call can begin before this one has returned. A panic is answered with a server error.
 	Serve(r *Request)
 	// Closed is called once, after the connection has ended and all its requests were answered.
 	Closed()

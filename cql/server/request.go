@@ -41,6 +41,13 @@ type Request struct {
 	moved    bool // moved with Go, which reuses the request afterwards
 	watched  *watched
 	done     bool
+	// stalling is the shift that the request has opened to relief, see MayStall. relieved is set once the request knows that
+	// the connection has gone on without it. The request is then detached, and stays on its goroutine.
+	stalling, relieved *shift
+	// mixed says that out is the connection's former buffer, which begins with answers that are sent from a copy. The
+	// request's own body begins at bodyStart.
+	mixed     bool
+	bodyStart int
 }
 
 // requests pools Requests. Each connection uses one until it ends; a detached one is returned after its answer.
@@ -75,6 +82,10 @@ func (r *Request) AddWarning(text string) { r.prefix.Warnings = append(r.prefix.
 // relative to its current end. Nothing is sent before Reply. Calling Begin again starts over. Detach invalidates the
 // buffer.
 func (r *Request) Begin() []byte {
+	stalling := r.resume()
+	if r.mixed {
+		r.dropOutput()
+	}
 	if r.out == nil {
 		if r.detached {
 			r.out = r.conn.newOutput()
@@ -82,13 +93,31 @@ func (r *Request) Begin() []byte {
 			r.out = r.conn.output()
 		}
 	}
-	return r.out.Begin()
+	buf := r.out.Begin()
+	if r.bodyStart = len(buf); stalling {
+		r.MayStall()
+	}
+	return buf
+}
+
+// dropOutput forgets what was written since Begin.
+func (r *Request) dropOutput() {
+	if r.detached && r.out != nil {
+		putOutput(r.out)
+	}
+	r.out, r.mixed = nil, false
 }
 
 // Reply answers with message op, whose body was appended to Begin's buffer.
 func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	if r.done {
 		return
+	}
+	if r.resume(); r.mixed {
+		own := r.conn.newOutput()
+		buf = append(own.Begin(), buf[r.bodyStart:]...)
+		r.dropOutput()
+		r.out = own
 	}
 	h := wire.Header{Version: r.Version, Response: true, Stream: r.Stream, Opcode: op}
 	var p *wire.Prefix
@@ -103,6 +132,10 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	out := r.out
 	r.out = nil
 	c := r.conn
+	if r.relieved != nil { // it is reused when Serve has returned
+		c.enqueue(out)
+		return
+	}
 	if r.moved {
 		if r.watched.end.CompareAndSwap(unanswered, answered) {
 			c.enqueue(out)
@@ -137,16 +170,15 @@ func (r *Request) Compressed() bool {
 
 // DropAnswer forgets the warnings and what was written since Begin.
 func (r *Request) DropAnswer() {
-	if r.detached && r.out != nil {
-		putOutput(r.out)
-	}
-	r.out, r.prefix.Warnings = nil, r.prefix.Warnings[:0]
+	r.resume()
+	r.dropOutput()
+	r.prefix.Warnings = r.prefix.Warnings[:0]
 }
 
 // Flush sends the connection's earlier answers, before a request waits on the connection's goroutine. It invalidates
 // Begin's buffer.
 func (r *Request) Flush() {
-	if !r.detached {
+	if r.resume(); !r.detached {
 		r.out = nil
 		r.conn.flush()
 	}
@@ -165,12 +197,20 @@ func (r *Request) Error(err error) {
 // Detach allows Serve to return before r is answered; then any goroutine can answer it. Data decoded from Body stays
 // valid. Serve must call it on the connection's goroutine.
 func (r *Request) Detach() {
+	if r.resume(); r.relieved != nil && !r.done {
+		r.dropOutput()
+		r.relieved.passedOn, r.relieved = true, nil
+	}
 	if r.detached || r.done {
 		return
 	}
-	c := r.conn
-	r.detached = true
-	r.out = nil
+	r.detached, r.out = true, nil
+	r.conn.letGo(r)
+	r.conn.detached = true
+}
+
+// letGo counts a request that continues beside the connection's goroutine, and keeps its body valid.
+func (c *Conn) letGo(r *Request) {
 	switch {
 	case r.copied:
 		c.dec.Abandon()
@@ -182,7 +222,6 @@ func (r *Request) Detach() {
 	c.flying.Add(1)
 	c.flyingBytes.Add(int64(len(r.Body)))
 	c.srv.budget.take(r.cost())
-	c.detached = true
 }
 
 // cost is what a detached request takes from the server's budget.
@@ -229,7 +268,7 @@ var errUnanswered = fmt.Errorf("the request was not answered")
 func (r *Request) panicked(p any) {
 	r.conn.srv.log.Error("panic in a request", slog.String("client", r.conn.remote.String()),
 		slog.String("opcode", r.Opcode.String()), slog.Any("panic", p), slog.String("stack", string(debug.Stack())))
-	if !r.done && (!r.detached || r.moved) {
+	if !r.done && (!r.detached || r.moved || r.relieved != nil) {
 		r.Reply(wire.OpError, wire.AppendError(r.Begin(), r.Version, cql.Serverf("Internal error: %v", p)))
 	}
 }

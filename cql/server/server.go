@@ -180,6 +180,7 @@ func (s *Server) start(nc net.Conn) {
 	}
 	group.conns++
 	c.group = group
+	c.shift.Store(newShift())
 	s.conns[c] = struct{}{}
 	s.deaf.Add(1)
 	s.places[c] = s.handshaking.PushBack(c)

@@ -43,6 +43,9 @@ func (k *call) serveBatch() {
 		k.move(k.h.late(conditionalBatch.plan, p.Consistency), func() { k.finish(answer()) })
 		return
 	}
+	if slices.ContainsFunc(k.parts, (*statement).readsData) {
+		k.r.MayStall()
+	}
 	k.finish(answer())
 }
 
@@ -92,7 +95,7 @@ func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 		k.values = appendValues(k.values, it.Values)
 		env.Values = slices.Clip(k.values[len(k.values)-len(it.Values):])
 		k.items[i] = exec.BatchItem{Plan: st.plan, Env: env}
-		waits = waits || k.h.heavy(st) || k.h.waits(st)
+		waits = waits || k.h.heavy(st) || k.h.waits(st) || k.h.cold(st)
 	}
 	return k.items, waits, nil
 }

@@ -151,6 +151,9 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 			k.finish(err)
 		})
 	default:
+		if st.readsData() {
+			k.r.MayStall()
+		}
 		err := k.answerSmall(st, prepared, p)
 		if errors.Is(err, errTooLong) {
 			k.move(k.watch(st, p.Consistency), func() { k.finish(k.answerInTurn(st, prepared, p)) })
@@ -176,7 +179,8 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 
 // answerInTurn executes st independently of the connection's other requests. A read waits for its turn, and for
 // memory for a large answer. It fails if no memory comes; its client can retry later. If other nodes are involved there
-// are no turns, because a turn would be occupied while waiting for them.
+// are no turns, because a turn would be occupied while waiting for them. The same holds for a read that seeks on a
+// slow disk.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:
@@ -188,10 +192,11 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 	if !k.c.c.PrefersRefusal() {
 		k.r.Account().Queue(k.r.Context(), int(st.memory.Load()), giveUp)
 	}
+	turnless := k.h.waits(st) || st.seeks() && k.h.cold(st)
 	if k.trace == nil && k.h.scans.last != nil && k.deadline.IsZero() {
-		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: k.h.waits(st)}
+		k.opts.Cores = &loan{s: k.h.scans, r: k.r, turnless: turnless}
 	}
-	if k.h.waits(st) {
+	if turnless {
 		if err := k.r.AwaitRoom(giveUp); err != nil {
 			return err
 		}
@@ -200,7 +205,11 @@ func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) e
 	if k.h.scans.crowded() && k.c.c.PrefersRefusal() {
 		return server.ErrBacklog
 	}
-	t, err := k.h.scans.enter(k.r.Context(), k.turnPatience(st))
+	var cold func() bool
+	if st.seeks() {
+		cold = k.h.o.Cold
+	}
+	t, err := k.h.scans.enter(k.r.Context(), k.turnPatience(st), cold)
 	defer t.leave()
 	for err == nil && (k.c.c.Clogged() || !k.r.HasRoom()) { // other requests may have had their turn in the meantime
 		t.leave()

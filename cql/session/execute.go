@@ -51,10 +51,24 @@ func (h *Handler) waits(st *statement) bool {
 	return h.o.Waits(true)
 }
 
-// cold reports whether st is a read that is likely to wait for the disk.
-func (h *Handler) cold(st *statement) bool {
-	_, reads := st.plan.Body.(*planner.SelectPlan)
-	return reads && h.o.Cold != nil && h.o.Cold()
+// readsData reports whether st may have to wait for SSTables. An increment reads the counter first.
+func (s *statement) readsData() bool {
+	switch body := s.plan.Body.(type) {
+	case *planner.SelectPlan:
+		return true
+	case *planner.ModificationPlan:
+		return body.Table.Counter
+	}
+	return false
+}
+
+// cold reports whether st is likely to wait for the disk.
+func (h *Handler) cold(st *statement) bool { return h.o.Cold != nil && st.readsData() && h.o.Cold() }
+
+// seeks reports whether st is a read that jumps from key to key. On a slow disk it mostly waits, unlike a scan or a user function.
+func (s *statement) seeks() bool {
+	p, reads := s.plan.Body.(*planner.SelectPlan)
+	return reads && p.Where != nil && !p.Where.Scans() && !s.plan.CallsUsers
 }
 
 // conditional reports whether st is a conditional write. The columns of its result depend on the outcome.

@@ -28,10 +28,13 @@ type scans struct {
 	last  chan struct{}
 	short atomic.Int64
 	born  time.Time
+	// stalled is closed and replaced when the disk stalls.
+	stalled atomic.Pointer[chan struct{}]
 }
 
 func newScans() *scans {
 	s := &scans{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)), born: time.Now().Add(-quietTime)}
+	s.stalled.Store(new(make(chan struct{})))
 	if runtime.GOMAXPROCS(0) > 1 {
 		s.last = make(chan struct{}, 1)
 		s.last <- struct{}{}
@@ -41,6 +44,10 @@ func newScans() *scans {
 	}
 	return s
 }
+
+// DiskStalled says that a read is waiting for the disk, and that Options.Cold has become true. The read may have a turn, so
+// the reads that need none on a slow disk stop waiting for theirs.
+func (h *Handler) DiskStalled() { close(*h.scans.stalled.Swap(new(make(chan struct{})))) }
 
 // noteShort records a request that takes no turn. It seldom writes, because all cores call it.
 func (s *scans) noteShort(arrived time.Time) {
@@ -58,9 +65,10 @@ func (s *scans) crowded() bool { return int(s.waiting.Load()) >= crowd*cap(s.slo
 // errNoTurn ends a read that has waited for others longer than its timeout.
 var errNoTurn = &cql.Error{Code: cql.CodeOverloaded, Message: "The read has waited longer than its timeout for other long reads. Try again"}
 
-// enter waits for a turn, or returns the context's error. patience bounds the sum of all waits of the read.
-func (s *scans) enter(ctx context.Context, patience time.Duration) (*turn, error) {
-	t := &turn{Context: ctx, s: s, patience: patience}
+// enter waits for a turn, or returns the context's error. patience bounds the sum of all waits of the read. For cold see
+// turn.
+func (s *scans) enter(ctx context.Context, patience time.Duration, cold func() bool) (*turn, error) {
+	t := &turn{Context: ctx, s: s, patience: patience, cold: cold}
 	return t, t.take()
 }
 
@@ -73,9 +81,11 @@ type turn struct {
 	over  bool // does not hold a slot
 	// patience is how much longer it may wait; negative when it has given up.
 	patience time.Duration
+	// cold, unless nil, reports whether the read mostly waits for the disk now, and so needs no turn.
+	cold func() bool
 }
 
-// take waits for a turn.
+// take waits for a turn, or until the read needs none.
 func (t *turn) take() error {
 	t.over = true
 	if err := t.Context.Err(); err != nil {
@@ -84,6 +94,12 @@ func (t *turn) take() error {
 	select {
 	case <-t.s.slots:
 	default:
+		var stalled chan struct{}
+		if t.cold != nil {
+			if stalled = *t.s.stalled.Load(); t.cold() {
+				return nil
+			}
+		}
 		t.s.waiting.Add(1)
 		defer t.s.waiting.Add(-1)
 		began, timer := time.Now(), time.NewTimer(t.patience)
@@ -91,6 +107,8 @@ func (t *turn) take() error {
 		select {
 		case <-t.s.slots:
 			t.patience = max(t.patience-time.Since(began), 0)
+		case <-stalled:
+			return nil
 		case <-timer.C:
 			t.patience = -1
 			return errNoTurn
@@ -99,6 +117,7 @@ func (t *turn) take() error {
 		}
 	}
 	t.over, t.since = false, time.Now()
+	t.leaveIfCold()
 	return nil
 }
 
@@ -110,6 +129,13 @@ func (t *turn) leave() {
 	}
 }
 
+// leaveIfCold gives up the turn if the read mostly waits for the disk, so that the disk gets the reads of others too.
+func (t *turn) leaveIfCold() {
+	if t.cold != nil && !t.over && t.cold() {
+		t.leave()
+	}
+}
+
 // Err implements context.Context. It may let others run first.
 func (t *turn) Err() error {
 	if err := t.Context.Err(); err != nil {
@@ -118,7 +144,7 @@ func (t *turn) Err() error {
 	if t.patience < 0 {
 		return errNoTurn
 	}
-	if t.over || t.s.waiting.Load() == 0 || time.Since(t.since) < scanTurn {
+	if t.leaveIfCold(); t.over || t.s.waiting.Load() == 0 || time.Since(t.since) < scanTurn {
 		return nil
 	}
 	t.leave()

@@ -20,7 +20,7 @@ func scansTakeTurns(t *testing.T) {
 	var running, most atomic.Int32
 	run := func(d time.Duration) time.Duration {
 		began := time.Now()
-		turn, err := s.enter(t.Context(), time.Hour)
+		turn, err := s.enter(t.Context(), time.Hour, nil)
 		if err != nil {
 			t.Error(err)
 			return 0
@@ -59,7 +59,7 @@ func scansTakeTurns(t *testing.T) {
 
 	var all []*turn
 	for range cap(s.slots) {
-		turn, err := s.enter(t.Context(), time.Hour)
+		turn, err := s.enter(t.Context(), time.Hour, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +67,7 @@ func scansTakeTurns(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	turn, err := s.enter(ctx, time.Hour)
+	turn, err := s.enter(ctx, time.Hour, nil)
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v", err)
 	}
@@ -93,7 +93,7 @@ func TestLoans(t *testing.T) {
 	a, b, turnless := &loan{s: s}, &loan{s: s}, &loan{s: s, turnless: true}
 	borrow(turnless, 9, 3)
 	turnless.Return()
-	if _, err := s.enter(t.Context(), time.Hour); err != nil {
+	if _, err := s.enter(t.Context(), time.Hour, nil); err != nil {
 		t.Fatal(err)
 	}
 	borrow(a, 1, 1)
@@ -109,11 +109,11 @@ func TestLoans(t *testing.T) {
 func TestNoTurn(t *testing.T) {
 	s := newScans()
 	for range cap(s.slots) {
-		if _, err := s.enter(t.Context(), time.Hour); err != nil {
+		if _, err := s.enter(t.Context(), time.Hour, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if late, err := s.enter(t.Context(), time.Millisecond); !errors.Is(err, errNoTurn) || !errors.Is(late.Err(), errNoTurn) {
+	if late, err := s.enter(t.Context(), time.Millisecond, nil); !errors.Is(err, errNoTurn) || !errors.Is(late.Err(), errNoTurn) {
 		t.Errorf("%v, then %v", err, late.Err())
 	}
 }

@@ -44,7 +44,7 @@ func (c *functionCaller) Pause(ran time.Duration) (err error) {
 	case c.own != nil:
 		return c.own.Err()
 	}
-	c.own, err = k.h.scans.enter(c.ctx, k.h.timeouts().Read)
+	c.own, err = k.h.scans.enter(c.ctx, k.h.timeouts().Read, nil)
 	return err
 }
 

@@ -16,6 +16,8 @@ const (
 	coldScore  = 8 * slowWeight
 	// coldTime is how long the files count as cold after the last slow load.
 	coldTime = time.Second
+	// A load that takes stallTime has stalled. While one does, the files count as cold.
+	stallTime = time.Millisecond
 	// mostLoads bounds the loads in progress. Each takes a thread while it waits, and Go ends a process with 10,000.
 	mostLoads = 256
 )
@@ -26,6 +28,13 @@ type DiskWaits struct {
 	score atomic.Int32
 	until atomic.Pointer[time.Time]
 	loads chan struct{} // an element for each in progress
+
+	// While loads are in progress, a timer ticks once in stallTime. running counts the loads by whether they began after
+	// an even or an odd number of ticks.
+	onStall atomic.Pointer[func()]
+	ticking atomic.Bool
+	ticks   atomic.Uint32
+	running [2]atomic.Int32
 }
 
 // NewDiskWaits returns one for the tables of a node.
@@ -34,11 +43,67 @@ func NewDiskWaits() *DiskWaits { return &DiskWaits{loads: make(chan struct{}, mo
 // read is readFull in its turn, with a look at the clock. A nil DiskWaits only reads.
 func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
-		d.loads <- struct{}{}
-		defer func() { <-d.loads }()
+		defer d.end(d.begin())
 		defer d.note(time.Now())
 	}
 	return readFull(f, name, p, off)
+}
+
+// ReadAt fills p from a file that another package reads for a request, such as an index file. The read counts as the load
+// of a page does. A nil DiskWaits only reads.
+func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
+	if d != nil {
+		defer d.end(d.begin())
+		// Copying many pages from the memory of the operating system takes long too, up to a nanosecond for each byte.
+		defer d.note(time.Now().Add(time.Duration(len(p))))
+	}
+	return readFull(f, name, p, off)
+}
+
+// OnStall has f called when a load stalls while the files do not count as cold yet. Requests that were not expected to
+// wait may then be holding up others. d may be nil.
+func (d *DiskWaits) OnStall(f func()) {
+	if d != nil {
+		d.onStall.Store(&f)
+	}
+}
+
+// begin waits for the turn of a load, and returns the counter that has it.
+func (d *DiskWaits) begin() *atomic.Int32 {
+	d.loads <- struct{}{}
+	n := &d.running[d.ticks.Load()%2]
+	n.Add(1)
+	d.keepTicking()
+	return n
+}
+
+func (d *DiskWaits) end(n *atomic.Int32) {
+	n.Add(-1)
+	<-d.loads
+}
+
+func (d *DiskWaits) keepTicking() {
+	if !d.ticking.Load() && d.onStall.Load() != nil && !d.ticking.Swap(true) {
+		time.AfterFunc(stallTime, d.tick)
+	}
+}
+
+// tick looks for loads that began before the previous tick.
+func (d *DiskWaits) tick() {
+	if d.running[(d.ticks.Load()+1)%2].Load() > 0 {
+		// A long stall is seen at every second tick. A thread that only lost its processor must not leave the files cold.
+		cold, until := d.Cold(), time.Now().Add(4*stallTime)
+		if old := d.until.Load(); old == nil || old.Before(until) {
+			d.until.CompareAndSwap(old, &until)
+		}
+		if !cold {
+			(*d.onStall.Load())()
+		}
+	}
+	d.ticks.Add(1)
+	if d.ticking.Store(false); len(d.loads) > 0 {
+		d.keepTicking()
+	}
 }
 
 // note records a load that has just ended.
@@ -54,8 +119,11 @@ func (d *DiskWaits) note(begun time.Time) {
 	}
 }
 
-// Cold reports whether many pages have lately come from the disk.
+// Cold reports whether many pages have lately come from the disk, or a load has stalled. d may be nil.
 func (d *DiskWaits) Cold() bool {
+	if d == nil {
+		return false
+	}
 	until := d.until.Load()
 	if until != nil && time.Until(*until) <= 0 {
 		d.until.CompareAndSwap(until, nil)

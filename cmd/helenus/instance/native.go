@@ -121,6 +121,14 @@ func (t *nativeTransport) Quiesce(on bool) {
 	}
 }
 
+// relieve lets other requests go on beside those that wait for the disk.
+func (t *nativeTransport) relieve() {
+	t.sessions.DiskStalled()
+	if s := t.server.Load(); s != nil {
+		s.Relieve()
+	}
+}
+
 // kill ends all connections at once.
 func (t *nativeTransport) kill() error { return t.end((*server.Server).Close) }
 

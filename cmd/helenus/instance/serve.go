@@ -275,7 +275,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Migration: native.migration,
 		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
-		Clock: node.Clock().Request, Cold: node.Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
+		Clock: node.Clock().Request, Cold: node.DiskWaits().Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
 		BatchLimits: exec.BatchLimits{
@@ -287,6 +287,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Trace: func(s session.TraceStart) session.Trace { return node.NewTrace(s.Client, s.Request, s.Parameters) },
 	})
 	native.sessions, native.roles = sessions, roles
+	node.DiskWaits().OnStall(native.relieve)
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
