@@ -11,12 +11,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vector"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -234,7 +237,7 @@ func TestGraphsWithoutCodes(t *testing.T) {
 func TestDeletedIndexIsClosed(t *testing.T) {
 	t.Parallel()
 	s, disk := newEmbeddedTable(2100), &indexDisk{FS: vfs.NewMem()}
-	e, _ := mustOpen(t, "/d", Options{FS: disk}, s.Table)
+	e, _ := mustOpen(t, "/d", Options{FS: disk, Handles: vfs.NewHandles(100)}, s.Table)
 	defer e.Close()
 	s.fill(t, e)
 	expect := func(n int64, when string) {
@@ -270,5 +273,32 @@ func TestDeletedIndexIsClosed(t *testing.T) {
 	}
 	if expect(0, "after DROP TABLE"); e.cache.Stats().HeldBytes != 0 {
 		t.Errorf("%d bytes of the cache stay reserved", e.cache.Stats().HeldBytes)
+	}
+}
+
+// TestIndexesShareDescriptors searches more SSTables than the node may have descriptors, and replaces their index files
+// during the search.
+func TestIndexesShareDescriptors(t *testing.T) {
+	t.Parallel()
+	s, disk, options := newEmbeddedTable(300), &indexDisk{FS: vfs.NewMem()}, Options{Handles: vfs.NewHandles(2), CacheSize: -1}
+	options.FS, options.Compaction.Paused = disk, true
+	e, _ := mustOpen(t, "/d", options, s.Table)
+	defer e.Close()
+	for range 6 {
+		s.fill(t, e)
+	}
+	open := request.KeyBound{Open: true}
+	rd := &request.Read{Table: s.Table, Now: 1000, Range: request.KeyRange{Start: open, End: open}}
+	rd.Filter = []request.Filter{{Column: s.ByName["number"], Op: request.OpLT, Value: int32Value(160)}}
+	if n := countRows(t, e, rd); n != 160 || disk.open.Load() > 2 {
+		t.Errorf("%d rows, with %d open index files", n, disk.open.Load())
+	}
+	searched := lists.Map(e.tables.Get(s.ID).Current().Files(), (*table.File).Indexes)
+	it, err := e.Read(t.Context(), rd)
+	if err = errors.Join(err, e.RebuildIndex(t.Context(), s.ID, s.Indexes[0].Name)); err != nil {
+		t.Fatal(err)
+	}
+	if len(collect(t, it, s.Table, 0)) != 160 || slices.ContainsFunc(searched, func(f *attached.File) bool { return f.Damage() != nil }) {
+		t.Error("the search has lost its files")
 	}
 }

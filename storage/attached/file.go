@@ -65,6 +65,17 @@ func (f *File) Hold() bool {
 	return false
 }
 
+// Pin keeps the file readable for its holders when its name goes. If that fails, their searches go on without it. f may be
+// nil.
+func (f *File) Pin() {
+	if f != nil {
+		_ = f.in.Pin()
+	}
+}
+
+// Shared reports whether the file has more than one holder. f may be nil.
+func (f *File) Shared() bool { return f != nil && f.holders.Load() > 1 }
+
 // Release ends a hold. f may be nil.
 func (f *File) Release() {
 	if f != nil && f.holders.Add(-1) == 0 {

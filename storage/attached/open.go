@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"path"
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/cache"
@@ -35,14 +36,26 @@ type Options struct {
 	// Of identifies the SSTable that the file must belong to.
 	Of          string
 	Partitioner token.Partitioner
-	// Cache and Waits may be nil.
-	Cache *cache.Cache
-	Waits *sstable.DiskWaits
+	// The rest may be nil.
+	Cache   *cache.Cache
+	Waits   *sstable.DiskWaits
+	Handles *vfs.Handles
 }
 
-// Open reads the directory of a file, and takes in over even if it fails. The caller holds the result. A file of an earlier
+// anyFile lets a Handle go on with whatever file has its name now. Each page is checked as it is read.
+type anyFile struct{}
+
+// Unchanged implements vfs.Witness.
+func (anyFile) Unchanged() error { return nil }
+
+// Open reads the directory of a file. The caller holds the result. A file of an earlier
 // version has only one checksum, so Open reads all of it.
-func Open(in vfs.File, name string, o Options) (*File, error) {
+func Open(fsys vfs.FS, dir, name string, o Options) (*File, error) {
+	in, err := o.Handles.Open(fsys, dir, name, anyFile{})
+	if err != nil {
+		return nil, err
+	}
+	name = path.Join(dir, name)
 	f := &File{pages: pages{in: in, name: name, cache: o.Cache, id: o.Cache.NewFile(), waits: o.Waits}, partitioner: o.Partitioner}
 	if err := f.describe(o.Of); err != nil {
 		_ = in.Close() // only read

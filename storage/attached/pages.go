@@ -33,7 +33,7 @@ type pageSums struct {
 // pages is a file that is read through the node's cache. It is not mapped: a goroutine that waits in a page fault keeps its
 // processor, so a few cold searches would stop all requests. It is safe for concurrent use.
 type pages struct {
-	in    vfs.File
+	in    *vfs.Handle
 	name  string
 	cache *cache.Cache
 	id    uint64 // in the cache, where page -1-n is the n-th page of checksums

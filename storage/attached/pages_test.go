@@ -22,11 +22,7 @@ func writeFile(t *testing.T, c *cache.Cache, write func(*writer)) *File {
 	if err := vfs.WriteFile(mem, "/f", out.Bytes()); err != nil {
 		t.Fatal(err)
 	}
-	in, err := mem.Open("/f")
-	if err != nil {
-		t.Fatal(err)
-	}
-	f, err := Open(in, "/f", Options{Cache: c})
+	f, err := Open(mem, "/", "f", Options{Cache: c})
 	if err != nil {
 		t.Fatal(err)
 	}

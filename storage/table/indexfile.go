@@ -24,7 +24,13 @@ type fileIndexes struct {
 }
 
 // set replaces the open file, which is closed as soon as no search holds it. x may be nil.
-func (i *fileIndexes) set(x *attached.File) { i.file.Swap(x).Release() }
+func (i *fileIndexes) set(x *attached.File) {
+	old := i.file.Swap(x)
+	if old.Shared() { // a search does not hold the SSTable, whose files may be deleted next
+		old.Pin()
+	}
+	old.Release()
+}
 
 func (f *File) indexName() string { return path.Join(f.dir, f.Descriptor().File(sstable.CompAttached)) }
 
@@ -60,12 +66,10 @@ func (f *File) openIndexes() error {
 	if err != nil {
 		return err
 	}
-	in, err := f.fs.Open(f.indexName())
-	if err != nil {
-		return err
-	}
 	o := &f.store.set.opts
-	x, err := attached.Open(in, f.indexName(), attached.Options{Of: of, Partitioner: o.Partitioner, Cache: o.Cache, Waits: o.Waits})
+	x, err := attached.Open(f.fs, f.dir, f.Descriptor().File(sstable.CompAttached), attached.Options{
+		Of: of, Partitioner: o.Partitioner, Cache: o.Cache, Waits: o.Waits, Handles: o.Handles,
+	})
 	if err == nil {
 		f.indexes.set(x)
 		f.indexes.size.Store(x.Size())
@@ -86,6 +90,7 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 		err = out.Sync()
 	}
 	if err = errors.Join(err, out.Close()); err == nil {
+		f.indexes.file.Load().Pin()
 		err = f.fs.Rename(name, f.indexName())
 	}
 	if err != nil {
@@ -100,6 +105,7 @@ func (f *File) RemoveIndexes() error {
 	if f.indexes.size.Load() == 0 {
 		return nil
 	}
+	f.indexes.file.Load().Pin()
 	if err := f.fs.Remove(f.indexName()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
