@@ -59,6 +59,9 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 		keys += in.Keys
 		size += in.Size
 	}
+	if keys > exactKeys && len(inputs) > 1 {
+		keys = sstable.DistinctKeys(lists.Map(inputs, func(in Live) *sstable.Reader { return in.Reader }))
+	}
 	if parts := int64(len(t.Bounds) + 1); t.MaxSize == 0 && parts > 1 {
 		keys = keys/parts + 1
 	}

@@ -101,14 +101,19 @@ func (h *hyperLogLog) merge() {
 func (h *hyperLogLog) normal() {
 	h.registers = make([]byte, hllRegisters)
 	for _, e := range h.set {
-		x := prefix(e)
-		r := uint32(bits.LeadingZeros32(x<<(32-hllSP+hllP))) + 1
-		if e&1 == 1 {
-			r = e>>1&63 ^ 63
-		}
-		h.raise(x>>(hllSP-hllP), r)
+		h.raiseBy(e)
 	}
 	h.set, h.buffer = nil, nil
+}
+
+// raiseBy adds an entry of the sparse form to the registers.
+func (h *hyperLogLog) raiseBy(e uint32) {
+	x := prefix(e) & (1<<hllSP - 1)
+	r := uint32(bits.LeadingZeros32(x<<(32-hllSP+hllP))) + 1
+	if e&1 == 1 {
+		r = e>>1&63 ^ 63
+	}
+	h.raise(x>>(hllSP-hllP), r)
 }
 
 // appendTo appends the encoding for the component COMPACTION.
