@@ -108,7 +108,7 @@ bench-index: build ## indexes and vector searches beside Cassandra and faiss in 
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)
 
-restart: build ## time from start to ready with 10 GiB of tables and a full commit log (BENCHFLAGS=-gib=2 for less, -schema=5000 for many tables)
+restart: build ## time from start to ready with 10 GiB of tables and a full commit log (BENCHFLAGS=-gib=2 for less, -schema=5000 for many tables, -many=25000 for many SSTables)
 	cd integration && $(GO) run ./restart $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: how much memory that takes

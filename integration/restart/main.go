@@ -1,10 +1,12 @@
 // Command restart measures the time from a node's start until clients can connect, with many SSTables and a full commit
 // log: make restart. It writes the SSTables itself and drives the helenus command from outside. With -schema it
-// measures a node with many tables instead: its schema changes, its reads of the schema and its start.
+// measures a node with many tables instead: its schema changes, its reads of the schema and its start. With -many it
+// measures a node with very many SSTables, few descriptors and little memory.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"flag"
 	"fmt"
@@ -41,6 +43,8 @@ func main() {
 	flag.IntVar(&m.schema, "schema", 0, "measure a node with so many empty tables instead, beside one with 100")
 	flag.IntVar(&m.perKeyspace, "per-keyspace", math.MaxInt, "with -schema: tables in each keyspace")
 	flag.BoolVar(&m.idle, "idle", false, "with -schema: also watch the idle node for a minute")
+	flag.IntVar(&m.many, "many", 0, "start and load a node with so many SSTables instead, under ulimit -n 1024 and a memory_limit of 256 MiB")
+	flag.IntVar(&m.keys, "keys", 100, "with -many: rows in each SSTable")
 	flag.Parse()
 	if flag.NArg() != 1 {
 		fmt.Fprintln(os.Stderr, "usage: restart [flags] path/of/helenus")
@@ -61,6 +65,8 @@ type measure struct {
 	load                time.Duration
 	keep, idle          bool
 	schema, perKeyspace int
+	many, keys          int
+	descriptors         int // the node's limit on open files; 0 for that of this process
 }
 
 func (m *measure) run() error {
@@ -77,8 +83,11 @@ func (m *measure) run() error {
 	if m.schema > 0 {
 		return m.runSchema()
 	}
+	if m.many > 0 {
+		return m.runMany()
+	}
 	if _, err := os.Stat(filepath.Join(m.dir, "data")); err != nil {
-		if err := m.fill(); err != nil {
+		if err := m.fill(m.writeRandom); err != nil {
 			return err
 		}
 	}
@@ -103,12 +112,13 @@ func (m *measure) run() error {
 	return nil
 }
 
-// fill writes the SSTables and has a node import them.
-func (m *measure) fill() error {
+// fill has write put SSTables into a folder, and a node import them.
+func (m *measure) fill(write func(dir string) error) error {
 	n, err := m.start()
 	if err != nil {
 		return err
 	}
+	defer func() { _ = n.cmd.Process.Kill() }() // it has ended unless something has failed
 	if err := m.command("bench", "write", "--addr", n.address, "--duration", "100ms", "--rows", "100", "--quiet"); err != nil {
 		return err
 	}
@@ -117,12 +127,10 @@ func (m *measure) fill() error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for i := range m.tables {
-		if err := m.write(dir, i+1); err != nil {
-			return err
-		}
+	if err := write(dir); err != nil {
+		return err
 	}
-	fmt.Printf("made %d tables in %s\n", m.tables, time.Since(began).Round(time.Second))
+	fmt.Printf("made the SSTables in %s\n", time.Since(began).Round(time.Second))
 	if err := m.command("nodetool", "-p", n.admin, "import", "-q", "bench", "data", dir); err != nil {
 		return err
 	}
@@ -143,44 +151,58 @@ func (m *measure) fillLog() error {
 }
 
 func (m *measure) command(args ...string) error {
+	_, err := m.output(args...)
+	return err
+}
+
+func (m *measure) output(args ...string) (string, error) {
 	out, err := exec.Command(m.bin, args...).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
+		return "", fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
 	}
-	return nil
+	return string(out), nil
 }
 
 // rowCost is about how many bytes a row takes in addition to its value.
 const rowCost = 40
 
-// write writes one SSTable: partitions of one row with random keys and values.
-func (m *measure) write(dir string, generation int) error {
+// place is a partition key with the prefix of its token.
+type place struct{ token, key uint64 }
+
+func sortPlaces(places []place) {
+	slices.SortFunc(places, func(a, b place) int { return cmp.Compare(a.token, b.token) })
+}
+
+// writeRandom writes m.tables SSTables with random keys.
+func (m *measure) writeRandom(dir string) error {
+	places := make([]place, int(m.gib*(1<<30)/float64(m.tables*(m.value+rowCost))))
+	var key [8]byte
+	for generation := 1; generation <= m.tables; generation++ {
+		random := rand.New(rand.NewPCG(uint64(generation), 1))
+		for i := range places {
+			k := random.Uint64()
+			binary.BigEndian.PutUint64(key[:], k)
+			places[i] = place{token.Murmur3{}.Token(key[:]).Prefix, k}
+		}
+		sortPlaces(places)
+		if err := m.write(dir, generation, places); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// write writes one SSTable: partitions of one row with random values.
+func (m *measure) write(dir string, generation int, places []place) error {
 	t := tables.New("bench", "data", tables.Column{Name: "pk", Kind: schema.PartitionKey, Type: types.TBigint}, // the table that helenus bench creates
 		tables.Column{Name: "ck", Kind: schema.Clustering, Type: types.TBigint}, tables.Column{Name: "v", Kind: schema.Regular, Type: types.TBlob})
-	keys := int(m.gib * (1 << 30) / float64(m.tables*(m.value+rowCost)))
 	w, err := sstable.NewWriter(vfs.OS{}, dir, sstable.Descriptor{Version: "nb", ID: strconv.Itoa(generation), Format: "big"},
-		sstable.WriterOptions{Table: t, ExpectedKeys: int64(keys)})
+		sstable.WriterOptions{Table: t, ExpectedKeys: int64(len(places))})
 	if err != nil {
 		return err
 	}
-	type place struct {
-		token uint64
-		key   uint64
-	}
-	random := rand.New(rand.NewPCG(uint64(generation), 1))
-	places := make([]place, keys)
+	random := rand.New(rand.NewPCG(uint64(generation), 2))
 	var key, ck [8]byte
-	for i := range places {
-		k := random.Uint64()
-		binary.BigEndian.PutUint64(key[:], k)
-		places[i] = place{token.Murmur3{}.Token(key[:]).Prefix, k}
-	}
-	slices.SortFunc(places, func(a, b place) int {
-		if a.token < b.token {
-			return -1
-		}
-		return 1
-	})
 	value := make([]byte, m.value+8)
 	for i := 0; i < len(value)-7; i += 8 {
 		binary.BigEndian.PutUint64(value[i:], random.Uint64())
@@ -238,6 +260,9 @@ func (m *measure) start() (*node, error) {
 	n := &node{log: &bytes.Buffer{}}
 	n.cmd = exec.Command(m.bin, "start", "--data-dir", filepath.Join(m.dir, "data"), "--port", "0", "--admin-port", "0",
 		"--ready-file", ready)
+	if m.descriptors > 0 {
+		n.cmd = exec.Command("sh", append([]string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, m.descriptors), "sh"}, n.cmd.Args...)...)
+	}
 	n.cmd.Env = append(os.Environ(), "HELENUS_AUTOCOMPACTION_ON_STARTUP_ENABLED=false")
 	n.cmd.Env = append(n.cmd.Env, strings.FieldsFunc(m.env, func(r rune) bool { return r == ',' })...)
 	n.cmd.Stdout, n.cmd.Stderr = n.log, n.log
