@@ -144,8 +144,12 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 			wanted[0] = row.Slice{Start: b, End: b}
 		}
 	}
-	for i := range l.state.SSTables {
-		t := &l.state.SSTables[i]
+	tables := l.state.SSTables
+	if len(tables) > table.FewSSTables {
+		tables = new(table.Excerpt).At(l.state, m.Token).SSTables
+	}
+	for i := range tables {
+		t := &tables[i]
 		if t.Err != nil {
 			return t.Err
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/index"
-	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -35,9 +34,7 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	if st == nil {
 		return ErrUnknownTable
 	}
-	v := st.Acquire()
-	defer v.Release()
-	x := v.Index(name)
+	x := st.Current().Index(name)
 	if def := st.Schema().Index(name); x == nil && def != nil && !def.IsClassic() {
 		return nil
 	}
@@ -49,9 +46,7 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	}
 	// Writes that began before the index existed are in the read state, because SetSchema waited for them at the gate.
 	t := st.Schema()
-	open := request.KeyBound{Open: true}
-	everything := request.Read{Table: t, Range: request.KeyRange{Start: open, End: open}}
-	it := e.reader.ReadState(ctx, &everything, st, v)
+	it := e.reader.Walk(ctx, st, 0)
 	defer it.Close()
 	var encoded []byte
 	for it.NextPartition() {
@@ -74,6 +69,9 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	}
 	if err := it.Err(); err != nil {
 		return err
+	}
+	if st.Gone() { // the walk has ended early
+		return ErrUnknownTable
 	}
 	x.SetBuilt()
 	e.bg.Report(e.tables.KeepBuilt(ctx, st), "flush of an index") // without this the next start builds it again

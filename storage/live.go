@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -15,7 +16,7 @@ import (
 type Live struct {
 	Table *schema.Table
 	Files []*table.File
-	v     *table.State
+	held  table.Held
 }
 
 // Live returns a table's live SSTables. The caller must call Release.
@@ -25,11 +26,13 @@ func (e *Engine) Live(table schema.UUID) (*Live, error) {
 		return nil, ErrUnknownTable
 	}
 	v := st.Acquire()
-	return &Live{v.Layout.Table, v.Files(), v}, nil
+	defer v.Release()
+	held := v.Hold()
+	return &Live{v.Layout.Table, slices.Clone(held), held}, nil
 }
 
 // Release releases the SSTables. Call it once.
-func (l *Live) Release() { l.v.Release() }
+func (l *Live) Release() { l.held.Release() }
 
 // Tables returns the tables of the schema, in no order. It leaves out those whose files only wait for their table.
 func (e *Engine) Tables() []*schema.Table {

@@ -41,12 +41,11 @@ func (e *Engine) Split(r *request.Read) *request.Split {
 // DiskWaits tells whether reads wait for the disk. It is nil for an engine in memory.
 func (e *Engine) DiskWaits() *sstable.DiskWaits { return e.waits }
 
-// ReadAll returns everything that is stored of a table, as Read does. No limit on tombstones applies.
+// ReadAll returns everything that is stored of a table, as reading.Reader.Walk does. No limit on tombstones applies.
 func (e *Engine) ReadAll(ctx context.Context, table schema.UUID) (row.Iterator, error) {
 	st := e.tables.Get(table)
 	if st == nil {
 		return nil, ErrUnknownTable
 	}
-	open := request.KeyBound{Open: true}
-	return e.reader.ReadStore(ctx, &request.Read{Table: st.Schema(), Range: request.KeyRange{Start: open, End: open}}, st), nil
+	return e.reader.Walk(ctx, st, 0), nil
 }

@@ -155,29 +155,27 @@ func (e *Engine) buildView(ctx context.Context, view schema.UUID) error {
 		return ErrUnknownTable
 	}
 	e.change.Lock()
-	v, truncations := st.Acquire(), st.Truncations()
+	truncations := st.Truncations()
 	e.change.Unlock()
-	defer v.Release()
 	base := st.Schema()
 	views := []*materialized.View{materialized.New(base, into.Schema(), e.opts.Partitioner.Token)}
-	open := request.KeyBound{Open: true}
-	rd := request.Read{Table: base, Range: request.KeyRange{Start: open, End: open}, Now: e.opts.now().Unix()}
-	it := e.reader.ReadState(ctx, &rd, st, v)
+	now := e.opts.now().Unix()
+	it := e.reader.Walk(ctx, st, now)
 	defer it.Close()
-	d := deriver{viewHost: e.views, now: rd.Now}
-	d.apply = func(updates []request.Mutation, then []func()) error { // v has rows that a truncation may have deleted since
+	d := deriver{viewHost: e.views, now: now}
+	d.apply = func(updates []request.Mutation, then []func()) error { // a truncation may have deleted the rows since they were read
 		return e.unlessTruncated(st, truncations, func() error { return e.applyDerived(updates, then) })
 	}
 	for warned := false; it.NextPartition(); {
 		over := deletions{partition: it.PartitionDeletion()}
 		for r := it.NextRow(); r != nil; r = it.NextRow() {
 			if !warned {
-				if err := views[0].CheckKey(it.Key(), r, rd.Now); err != nil {
+				if err := views[0].CheckKey(it.Key(), r, now); err != nil {
 					warned = true
 					e.opts.Log.Warn(leftOutOfView, slog.String("table", base.Keyspace+"."+base.Name), slog.Any("reason", err))
 				}
 			}
-			d.row(views, materialized.Change{Key: it.Key(), After: r, Now: rd.Now}, over)
+			d.row(views, materialized.Change{Key: it.Key(), After: r, Now: now}, over)
 			if err := d.applyPending(it.Token(), maxDerived); err != nil {
 				return err
 			}

@@ -26,6 +26,7 @@ func (rd *Reader) Answer(ctx context.Context, dst []byte, r *request.Read, st *t
 	a := answerings.Get().(*answering)
 	defer a.release()
 	a.read = *r
+	a.read.BypassCache = r.BypassCache || r.ForRepair && r.Keys == nil // a repair reads whole ranges in the background
 	if a.read.Scratch = &a.scratch; r.Memory != (ram.Account{}) {
 		return a.run(ctx, rd, st, dst)
 	}

@@ -120,11 +120,12 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 			continue
 		}
 		v := st.Acquire()
-		if sn.Tables.GetOrIndex(id) == st { // else v may be what the drop has left, and the table would pass for empty
-			made = append(made, path.Join(folder.Dir(sn.Root.Dir, v.Layout.Table), folder.SnapshotsDir, tag))
-			err = sn.takeFiles(ctx, tag, o, v.Layout.Table, v.Files())
+		def, files := v.Layout.Table, v.Hold()
+		if v.Release(); sn.Tables.GetOrIndex(id) == st { // else v may be what the drop has left, and the table would pass for empty
+			made = append(made, path.Join(folder.Dir(sn.Root.Dir, def), folder.SnapshotsDir, tag))
+			err = sn.takeFiles(ctx, tag, o, def, files)
 		}
-		if v.Release(); err != nil {
+		if files.Release(); err != nil {
 			for _, dir := range made { // a part must neither pass for the whole nor keep the tag from being used again
 				_ = sn.removeSnapshot(dir) // the first error is the one to tell
 			}

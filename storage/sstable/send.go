@@ -78,15 +78,18 @@ func (r *Reader) Share(ranges token.Ranges) (float64, error) {
 	for _, x := range ranges {
 		var at [2]int64
 		for i, t := range []token.Token{x.Start, x.End} {
-			if after(t).Open {
+			if after(t).Open || t.Less(r.firstToken) {
+				continue
+			}
+			if at[i] = r.data.length; !t.Less(r.lastToken) { // most ranges end outside of a small SSTable, which takes no read
 				continue
 			}
 			pos, ok, err := r.index.seek(&Range{Start: after(t)})
 			if err != nil {
 				return 0, r.note(err)
 			}
-			if at[i] = pos; !ok {
-				at[i] = r.data.length
+			if ok {
+				at[i] = pos
 			}
 		}
 		bytes += at[1] - at[0]

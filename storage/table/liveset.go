@@ -82,22 +82,22 @@ func (v *State) Depth() float64 {
 	return v.live.depth
 }
 
-// fewSSTables are checked one by one as fast as a search finds them.
-const fewSSTables = 8
+// FewSSTables are checked one by one as fast as a search finds them, so an Excerpt of them has them all.
+const FewSSTables = 8
 
 // Excerpt is the memory of a state that has only some SSTables of another. The zero value is ready. It must not be copied.
 type Excerpt struct {
 	state     State
 	positions []int32
 	// Most excerpts fit into these arrays, and then allocate nothing.
-	tablesRoom    [2 * fewSSTables]SSTable
-	positionsRoom [2 * fewSSTables]int32
+	tablesRoom    [2 * FewSSTables]SSTable
+	positionsRoom [2 * FewSSTables]int32
 }
 
 // Around returns a state that reads like v for some partition keys, but lacks most SSTables that cannot have them. It
 // is valid as long as v and scratch, and must not be released.
 func (v *State) Around(p token.Partitioner, keys [][]byte, scratch *row.Scratch) *State {
-	if len(v.SSTables) <= fewSSTables || v.live == nil {
+	if len(v.SSTables) <= FewSSTables || v.live == nil {
 		return v
 	}
 	x := row.New[Excerpt](scratch)
@@ -113,7 +113,7 @@ func (v *State) Around(p token.Partitioner, keys [][]byte, scratch *row.Scratch)
 
 // At is State.Around for one token. The result is valid until the next call.
 func (x *Excerpt) At(v *State, tok token.Token) *State {
-	if len(v.SSTables) <= fewSSTables || v.live == nil {
+	if len(v.SSTables) <= FewSSTables || v.live == nil {
 		return v
 	}
 	if x.positions == nil {

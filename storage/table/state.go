@@ -76,6 +76,25 @@ func (v *State) Files() []*File {
 	return out
 }
 
+// Held is SSTables that stay readable until Release. Unlike a State, it keeps no memtable and no other SSTable alive.
+type Held []*File
+
+// Hold returns the SSTables of v. The caller holds v during the call.
+func (v *State) Hold() Held {
+	files := v.Files()
+	for _, f := range files {
+		f.refs.Add(1)
+	}
+	return files
+}
+
+// Release lets go of the SSTables. Call it once.
+func (h Held) Release() {
+	for _, f := range h {
+		f.unref()
+	}
+}
+
 // OnlyMemory reports whether the active memtable is the only one and there are no SSTables.
 func (v *State) OnlyMemory() bool { return len(v.SSTables) == 0 && len(v.Frozen) == 0 }
 

@@ -183,18 +183,14 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 	if err != nil || stay {
 		return err
 	}
-	var errs []error
-	for _, w := range list {
-		one := folder.RemoveSSTables(tr.root.FS, dir, w.Descriptor)
-		if one == nil && len(void) > 0 {
-			tr.root.Manifest.Forget(st.ID, w.Descriptor)
+	err = folder.RemoveSSTables(tr.root.FS, dir, lists.Map(list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })...)
+	if err == nil && len(void) > 0 {
+		for _, d := range void {
+			tr.root.Manifest.Forget(st.ID, d)
 		}
-		errs = append(errs, one)
+		err = tr.root.Manifest.Commit(nil)
 	}
-	if len(void) > 0 {
-		errs = append(errs, tr.root.Manifest.Commit(nil))
-	}
-	if err := errors.Join(errs...); err != nil {
+	if err != nil {
 		tr.root.Background.Report(fmt.Errorf("delete the imported files: %w", err), "removal")
 	}
 	return nil

@@ -26,8 +26,7 @@ type Outgoing struct {
 	Parts []Part
 
 	service *Service
-	state   *table.State
-	tables  []*table.SSTable // of Parts
+	tables  []table.SSTable // of Parts; each is held
 	ranges  token.Ranges
 }
 
@@ -41,9 +40,10 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	if err := tr.host.Flush(ctx, id); err != nil {
 		return nil, err
 	}
-	o := &Outgoing{service: tr, state: st.Acquire(), ranges: ranges}
+	o, v := &Outgoing{service: tr, ranges: ranges}, st.Acquire()
+	defer v.Release()
 	// The largest go first, so that several connections finish together.
-	tables := slices.SortedFunc(slices.Values(o.state.SSTables), func(a, b table.SSTable) int {
+	tables := slices.SortedFunc(slices.Values(v.SSTables), func(a, b table.SSTable) int {
 		return cmp.Or(cmp.Compare(b.SizeWithoutIndexes(), a.SizeWithoutIndexes()), cmp.Compare(a.Descriptor().ID, b.Descriptor().ID))
 	})
 	for i := range tables {
@@ -63,7 +63,8 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 			needs := t.Reader().Needs() // the receiver may keep late expiry times, even if this node does not
 			p.Descriptor.Version, p.Descriptor.Format = needs.Version(tr.root.VersionFor(needs)), "big"
 		}
-		o.Parts, o.tables = append(o.Parts, p), append(o.tables, t)
+		t.Hold() // it succeeds, because v has the SSTable
+		o.Parts, o.tables = append(o.Parts, p), append(o.tables, *t)
 	}
 	return o, nil
 }
@@ -84,4 +85,8 @@ func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
 }
 
 // Release lets go of the files. Call it once, after the last Send has returned.
-func (o *Outgoing) Release() { o.state.Release() }
+func (o *Outgoing) Release() {
+	for _, t := range o.tables {
+		t.Release()
+	}
+}

@@ -90,21 +90,15 @@ func (tr *Service) holds(id schema.UUID) bool {
 // makeLive calls publish, which makes SSTables in the store's folder live, and adds their rows to the indexes. If they do
 // not become live, it removes them.
 func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manifest.Written, publish func() error) error {
-	// These readers stay usable if a compaction replaces the SSTables before they are indexed.
-	var readers []*sstable.Reader
-	for _, w := range added {
-		r, err := sstable.Open(tr.root.FS, st.Dir, w.Descriptor, sstable.OpenOptions{Table: st.Schema()})
-		if err != nil {
-			return errors.Join(err, st.RemoveUnused(added))
-		}
-		defer r.Close()
-		readers = append(readers, r)
-	}
 	return st.Adopt(ctx, func() error {
+		older := map[*table.File]bool{}
+		for _, f := range st.Current().Files() {
+			older[f] = true
+		}
 		if err := publish(); err != nil {
 			return errors.Join(err, st.RemoveUnused(added))
 		}
-		err := tr.indexTables(ctx, st, readers)
+		err := tr.indexTables(ctx, st, older)
 		if err != nil { // the rows are live, and some have no entries
 			tr.host.RebuildIndexes(st)
 		}
@@ -112,22 +106,28 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 	})
 }
 
-// indexTables adds the rows of live SSTables to the indexes.
-func (tr *Service) indexTables(ctx context.Context, st *table.Store, readers []*sstable.Reader) error {
+// indexTables adds the rows of the live SSTables to the indexes, except for the older ones. If a compaction has replaced a new
+// SSTable already, its output has the rows.
+func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()
-	defer v.Release()
-	if len(v.Indexes) == 0 {
-		return nil
+	indexes, def := v.Indexes, v.Layout.Table
+	var fresh table.Held
+	for _, f := range v.Files() {
+		if len(indexes) > 0 && !older[f] && f.Hold() {
+			fresh = append(fresh, f)
+		}
 	}
-	for _, r := range readers {
-		projection, err := r.Project(v.Layout.Table)
+	v.Release()
+	defer fresh.Release()
+	for _, f := range fresh {
+		projection, err := f.Reader().Project(def)
 		if err != nil {
 			return err
 		}
 		src := projection.Stream(sstable.All())
 		for p := src.Next(); p != nil && ctx.Err() == nil; p = src.Next() {
 			tr.tables.AsWrite(func() {
-				for _, x := range v.Indexes {
+				for _, x := range indexes {
 					x.AddPartition(p.Token, p.Key)
 					if p.Static != nil {
 						x.AddRow(p.Token, p.Key, true, nil, p.Static)
@@ -141,7 +141,7 @@ func (tr *Service) indexTables(ctx context.Context, st *table.Store, readers []*
 				}
 				encoded = row.AppendValues(encoded[:0], u.Row.Clustering)
 				tr.tables.AsWrite(func() {
-					for _, x := range v.Indexes {
+					for _, x := range indexes {
 						x.AddRow(p.Token, p.Key, false, encoded, u.Row)
 					}
 				})
