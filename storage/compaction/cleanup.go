@@ -86,7 +86,8 @@ func (c *cleanup) tasks(v *Inventory, s *Strategies, candidates []*Table, ranges
 func (m *Manager) cleanIfFree(ctx context.Context, st *member, c *cleanup, t *Task) {
 	id := t.Inputs[0].ID
 	m.mu.Lock()
-	if c.stopped || m.closed || !c.left[id] || st.held > 0 || m.running[st.Schema().ID][id] {
+	table := st.Schema().ID
+	if c.stopped || m.closed || m.stores[table] != st || !c.left[id] || st.held > 0 || m.running[table][id] {
 		m.mu.Unlock()
 		return
 	}
