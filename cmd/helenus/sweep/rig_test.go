@@ -62,6 +62,8 @@ type node struct {
 	log   logBuffer
 	// failWrites names a keyspace whose writes the node refuses from its next start.
 	failWrites string
+	// wrap, unless nil, wraps the node's file system from its next start.
+	wrap func(vfs.FS) vfs.FS
 
 	// The rest belongs to one run. run is nil while the node is down.
 	run    *instance.Instance
@@ -197,7 +199,7 @@ func (n *node) start() error {
 	n.peers = cable.New()
 	options := &instance.Options{
 		NewCluster: true, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
-		FS: &vfs.Faulty{FS: n.disk, Hook: n.before},
+		FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
