@@ -15,7 +15,7 @@ import (
 // org.apache.cassandra.db.compaction.CompactionController.getPurgeEvaluator.
 type purgeBounds struct {
 	store  Store
-	moment Moment
+	moment Moment // nil until a key is requested, and after letGo
 	inputs map[string]bool
 	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must
 	// be requested in order: next is the first of others that was not reached yet, and active holds those whose range
@@ -51,7 +51,6 @@ func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
 			b.last = t.Last
 		}
 	}
-	b.refresh()
 	return b
 }
 
@@ -59,20 +58,18 @@ func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
 func (b *purgeBounds) refresh() {
 	b.close()
 	b.moment = b.store.Acquire()
-	b.others = b.others[:0]
 	for _, t := range b.moment.Tables() {
 		if !b.inputs[t.ID] && t.First.Compare(b.last) <= 0 && b.first.Compare(t.Last) <= 0 {
 			b.others = append(b.others, other{t.First, t.Last, t.MinTimestamp, t.MaxTimestamp, t.Reader, t.Projection})
 		}
 	}
 	slices.SortFunc(b.others, func(x, y other) int { return x.first.Compare(y.first) })
-	b.next, b.active, b.soonest = 0, b.active[:0], nil
 }
 
 // at returns the other SSTables whose range contains k, which must not be before earlier keys. It first calls refresh
 // if the store has changed.
 func (b *purgeBounds) at(k Key) []*other {
-	if !b.moment.Current() {
+	if b.moment == nil || !b.moment.Current() {
 		b.refresh()
 	}
 	known := len(b.active)
@@ -109,10 +106,18 @@ func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	return least, any
 }
 
+// letGo releases the store's state if that has changed, so that its memtables and replaced SSTables can go. Call it between
+// two partitions.
+func (b *purgeBounds) letGo() {
+	if b.moment != nil && !b.moment.Current() {
+		b.close()
+	}
+}
+
 // close releases the store's state.
 func (b *purgeBounds) close() {
 	if b.moment != nil {
 		b.moment.Release()
-		b.moment = nil
+		b.moment, b.others, b.next, b.active, b.soonest = nil, nil, 0, nil, nil
 	}
 }

@@ -40,13 +40,11 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	moment := s.Acquire()
-	defer moment.Release()
-	live, err := find(moment, t.Inputs)
+	live, unread, release, err := m.open(s, t)
 	if err != nil {
 		return nil, err
 	}
-	unread := stillExpired(moment, t, m.grace(s.Schema()))
+	defer release()
 	if t.Kind == Cleanup {
 		switch all, none := keptOf(live[0], t.Ranges); {
 		case all:
@@ -128,6 +126,17 @@ func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added [
 	defer m.mu.Unlock()
 	job.removed = append(job.removed, ids...)
 	return nil
+}
+
+// open returns the inputs of a task, and those of them that have fully expired. They are readable until release is called.
+// A task can take hours, so it must not keep the table's memtables and other SSTables of this moment alive.
+func (m *Manager) open(s Store, t *Task) (inputs []Live, expired []*Table, release func(), err error) {
+	moment := s.Acquire()
+	defer moment.Release()
+	if inputs, err = find(moment, t.Inputs); err != nil {
+		return nil, nil, nil, err
+	}
+	return inputs, stillExpired(moment, t, m.grace(s.Schema())), moment.Keep(inputs), nil
 }
 
 // find returns the inputs as live SSTables of a moment. It fails if one is missing or unreadable.
@@ -244,10 +253,10 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	bounds := newPurgeBounds(s, tables)
 	defer bounds.close()
 	var src row.Source = metered{mt}
+	// These bounds are separate, because what is read from other SSTables must stay valid as long as the partition.
+	others := newPurgeBounds(s, tables)
+	defer others.close()
 	if t.Provide != ProvideNone {
-		// Use separate bounds here, because what is read from other SSTables must stay valid as long as the partition.
-		others := newPurgeBounds(s, tables)
-		defer others.close()
 		src = newGarbage(layout, src, others, t.Provide == ProvideCell)
 	}
 	if m.opts.Obsolete != nil {
@@ -258,7 +267,12 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	if !t.NoPurge {
 		src = merge.Purge(src, m.purger(t, table, tables, bounds))
 	}
-	for p := src.Next(); p != nil; p = src.Next() {
+	next := func() *row.Partition {
+		bounds.letGo()
+		others.letGo()
+		return src.Next()
+	}
+	for p := next(); p != nil; p = next() {
 		to := out
 		if len(t.Ranges) > 0 && !slices.ContainsFunc(t.Ranges, func(r token.Range) bool { return r.Contains(p.Token) }) {
 			if to = out.unrepaired; to == nil {

@@ -33,6 +33,8 @@ type Moment interface {
 	MemtableBound(tok token.Token, key []byte) (min int64, ok bool)
 	// Current reports whether the set of SSTables and memtables is still the same.
 	Current() bool
+	// Keep lets some of the SSTables be read after Release, until release is called. That keeps nothing else alive.
+	Keep(tables []Live) (release func())
 	Release()
 }
 

@@ -210,6 +210,13 @@ func (m *memMoment) Current() bool {
 	return m.changes == m.s.changes
 }
 
+func (m *memMoment) Keep(tables []Live) func() {
+	for _, l := range tables {
+		l.Reader.Ref()
+	}
+	return (&memMoment{tables: tables}).Release
+}
+
 func (m *memMoment) Release() {
 	for _, l := range m.tables {
 		l.Reader.Unref()

@@ -138,5 +138,15 @@ func (m *compactionMoment) MemtableBound(tok token.Token, key []byte) (least int
 // Current implements compaction.Moment.
 func (m *compactionMoment) Current() bool { return m.st.Current() == m.v }
 
+// Keep implements compaction.Moment.
+func (m *compactionMoment) Keep(tables []compaction.Live) (release func()) {
+	wanted := make(map[*sstable.Reader]bool, len(tables))
+	for _, l := range tables {
+		wanted[l.Reader] = true
+	}
+	part := State{SSTables: lists.Filter(m.v.SSTables, func(t SSTable) bool { return wanted[t.reader] })}
+	return part.Hold().Release
+}
+
 // Release implements compaction.Moment.
 func (m *compactionMoment) Release() { m.v.Release() }
