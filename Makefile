@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -104,6 +104,9 @@ bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and t
 
 bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; about four hours (needs Linux and FUSE)
+	cd integration && $(GO) run ./bench -dense 30 -memory 128 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -far, -transfers, -burst and -cores select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst and -cores select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -44,9 +44,12 @@ var (
 	bank    = flag.Int("transfers", 0, "measure transactions on so many nodes, beside Cassandra 6.0")
 	value   = flag.Int("value", 100, "bytes of a value")
 	scans   = flag.Bool("scans", false, "measure reads of many rows")
-	only    = flag.String("only", "", "the names of the loads, shapes, scans or indexes to measure, with commas between")
+	only    = flag.String("only", "", "the names of the loads, shapes, scans, indexes or compaction strategies to measure, with commas between")
 	sizes   = flag.String("sizes", "", "measure tables of so many rows, such as 1e5,1e6,1e7")
-	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes")
+	limit   = flag.Int("memory", 4096, "memory_limit in MiB for -sizes and -dense")
+	dense   = flag.Float64("dense", 0, "measure nodes on a slow disk whose data are so many times -memory")
+	writing = flag.Duration("writing", 20*time.Minute, "with -dense: how long each server is written to with each compaction strategy")
+	rate    = flag.Int("rate", 3000, "with -dense: the writes a second")
 	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")
 	cores   = flag.Bool("cores", false, "measure with 1, 2, 4 and more cores")
 	shaped  = flag.Bool("shapes", false, "measure many shapes of work, each also at ten times its size")
@@ -92,7 +95,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *dense > 0 || *burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -127,6 +130,8 @@ func run(bin string) error {
 		return runRings(bin, dir)
 	case *sizes != "":
 		return runSizes(bin, dir)
+	case *dense > 0:
+		return runDense(bin, dir)
 	case *burst > 0:
 		return runBurst(bin, dir)
 	case *indexes:
