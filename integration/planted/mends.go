@@ -88,8 +88,7 @@ var mends = []mend{
 		{"cluster/truncate.go", "defer tr.disks.lendReserve(ids...)()", "_ = tr.engine.Truncate(table, nil)"},
 	}},
 	{"week: searches believe a damaged index file", "badindex", "alone:45 badindex:989", []edit{
-		{"storage/attached/checked.go", "if crc32.Checksum(b[:min(len(b), checkedBlock)], castagnoli) != c.sums[i] {", "if len(b) == 0 {"},
-		{"storage/attached/checked.go", "if c.changed() {", "if false {"},
+		{"storage/attached/pages.go", "if crc32.Update(w.Seed, castagnoli, b) != sum {", "if crc32.Update(w.Seed, castagnoli, b) != sum && len(b) == 0 {"},
 	}},
 }
 
