@@ -99,7 +99,7 @@ func rewriteAsFirstRelease(t *testing.T, disk vfs.FS, name string) {
 func TestColdSearches(t *testing.T) {
 	t.Parallel()
 	s, disk := newEmbeddedTable(12_000), &indexDisk{FS: vfs.NewMem()}
-	options := Options{FS: disk, MemtableSpace: 256 << 20}
+	options := Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 20}
 	e, _ := mustOpen(t, "/d", options, s.Table)
 	s.fill(t, e)
 	file := e.tables.Get(s.ID).Current().Files()[0]
@@ -133,8 +133,8 @@ func TestColdSearches(t *testing.T) {
 		{"beyond the last term", outside, 0, 0, 0},
 		{"range", s.search("range"), 20, 28, 200},
 		{"range and equal", s.search("range and equal"), 20, 40, 300},
-		{"nearest", s.search("nearest"), 10, 700, 3500},
-		{"nearest of 1%", s.search("nearest of 1%"), 10, 160, 1000},
+		{"nearest", s.search("nearest"), 10, 1100, 6000},
+		{"nearest of 1%", s.search("nearest of 1%"), 10, 170, 1300},
 	}
 	for _, c := range searches {
 		search := func() {
@@ -142,14 +142,20 @@ func TestColdSearches(t *testing.T) {
 				t.Errorf("%s: %d rows, want %d", c.name, n, c.rows)
 			}
 		}
+		// The cache of a node with far more data than memory is full of other pages.
 		e.cache.Clear()
+		for other, page, n := e.cache.NewFile(), make([]byte, 4<<10), int64(0); n < 2*options.CacheSize>>12; n++ {
+			e.cache.PutPage(other, n, page)
+		}
 		reads, bytes := disk.cost(search)
 		t.Logf("%s: %d reads, %d of %d KiB", c.name, reads, bytes>>10, size>>10)
 		if reads > c.reads || bytes>>10 > c.kibibytes {
 			t.Errorf("%s: want at most %d reads and %d KiB", c.name, c.reads, c.kibibytes)
 		}
+		e.cache.Clear()
+		search()
 		if reads, _ = disk.cost(search); reads > 0 {
-			t.Errorf("%s: the second search makes %d reads", c.name, reads)
+			t.Errorf("%s: with room in the cache the second search makes %d reads", c.name, reads)
 		}
 	}
 

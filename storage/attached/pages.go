@@ -15,6 +15,12 @@ const (
 	pageBytes = 4 << 10
 	// maxRun is the most pages in one read from the disk.
 	maxRun = 64
+	// The cache holds vectors and graphs in sheets of sheetPages pages. A search looks up thousands of scattered items, and
+	// the fewer entries the cache has for them, the fewer of these lookups wait for memory.
+	sheetPages = 8
+	sheetBytes = sheetPages * pageBytes
+	// In the cache the n-th page has the number n, the n-th sheet firstSheet+n, and the n-th page of checksums -1-n.
+	firstSheet = 1 << 60
 	// The checksums are read in pages too. A blob of them has at most sumsPerBlob, so that a writer holds few.
 	sumsPerPage, sumsPerBlob = pageBytes / 4, 16 * sumsPerPage
 )
@@ -36,7 +42,7 @@ type pages struct {
 	in    *vfs.Handle
 	name  string
 	cache *cache.Cache
-	id    uint64 // in the cache, where page -1-n is the n-th page of checksums
+	id    uint64 // in the cache
 	waits *sstable.DiskWaits
 	pageSums
 	// taken has all checksums if the file has none. They were taken when the whole file was checked.
@@ -61,9 +67,12 @@ func (s *stretch) from(at int64) []byte {
 type use uint8
 
 const (
-	// searching puts the pages into the cache, because a search comes back to them. Reads ahead are treated as by sampling.
+	// searching puts the pages into the cache, because a search comes back to them. Of those that it reads ahead, it only
+	// adds what the cache wants.
 	searching use = iota
-	// sampling only adds the pages that the cache wants, and never reads ahead. It is for the scattered items of vectors.
+	// scanning is for vectors and graphs. It adds the sheets that the cache wants. Of the others it reads single pages.
+	scanning
+	// sampling is scanning without reading ahead, for scattered items.
 	sampling
 	// building leaves the cache alone, and its reads do not count as waits of requests.
 	building
@@ -143,9 +152,19 @@ func (w *window) piece(at, until int64) ([]byte, error) {
 		return b, nil
 	}
 	page := at / pageBytes
-	if w.use != building {
+	switch w.use {
+	case searching:
 		if b := w.cache.Page(w.id, page); b != nil {
 			w.last = stretch{page * pageBytes, b}
+			return w.last.from(at), nil
+		}
+	case scanning, sampling:
+		b, err := w.sheet(at/sheetBytes, until > 0)
+		if err != nil {
+			return nil, err
+		}
+		if b != nil {
+			w.last = stretch{at / sheetBytes * sheetBytes, b}
 			return w.last.from(at), nil
 		}
 	}
@@ -158,6 +177,19 @@ func (w *window) piece(at, until int64) ([]byte, error) {
 	return w.last.from(at), nil
 }
 
+// sheet returns a sheet from the cache, or nil. With mayRead it reads a missing one that the cache wants.
+func (w *window) sheet(n int64, mayRead bool) ([]byte, error) {
+	if b := w.cache.Page(w.id, firstSheet+n); b != nil || !mayRead || !w.cache.Wants(w.id, firstSheet+n, sheetBytes) {
+		return b, nil
+	}
+	b := alignedBytes(int(min(sheetBytes, w.Length-n*sheetBytes)))
+	if err := w.readPages(b, n*sheetPages); err != nil {
+		return nil, err
+	}
+	w.cache.PutPage(w.id, firstSheet+n, b)
+	return b, nil
+}
+
 // load reads and checks the needed pages from first on, and more if the window moves through the file in order.
 func (w *window) load(first, needed int64) error {
 	inOrder := w.ahead > 0 && first == w.next && w.use != sampling
@@ -168,11 +200,44 @@ func (w *window) load(first, needed int64) error {
 	base := first * pageBytes
 	size := int(min(w.ahead*pageBytes, w.Length-base))
 	w.next, w.last, w.run = first+w.ahead, stretch{}, slices.Grow(w.run[:0], size)[:size]
-	if err := w.readAt(w.run, base); err != nil {
+	if err := w.readPages(w.run, first); err != nil {
 		return err
 	}
-	page := first
-	for b := range slices.Chunk(w.run, pageBytes) {
+	if w.last = (stretch{base, w.run}); w.cache != nil {
+		w.offerRun()
+	}
+	return nil
+}
+
+// offerRun puts what was just read into the cache, as far as the window's use says so.
+func (w *window) offerRun() {
+	unit, first := int64(pageBytes), int64(0)
+	switch w.use {
+	case searching:
+	case scanning:
+		unit, first = sheetBytes, firstSheet
+	default:
+		return
+	}
+	end := w.last.base + int64(len(w.run))
+	for n := (w.last.base + unit - 1) / unit; n*unit < end && min((n+1)*unit, w.Length) <= end; n++ {
+		if w.use == searching && w.ahead <= 2 || w.cache.Wants(w.id, first+n, unit) {
+			b := alignedBytes(int(min(unit, end-n*unit)))
+			copy(b, w.last.from(n*unit))
+			w.cache.PutPage(w.id, first+n, b)
+		}
+	}
+}
+
+// alignedBytes returns memory whose address suits all numbers.
+func alignedBytes(n int) []byte { return make([]byte, n, (n+15)&^15) }
+
+// readPages fills p with the pages from one on, and checks them.
+func (w *window) readPages(p []byte, page int64) error {
+	if err := w.readAt(p, page*pageBytes); err != nil {
+		return err
+	}
+	for b := range slices.Chunk(p, pageBytes) {
 		sum, err := w.sumOf(page)
 		if err != nil {
 			return err
@@ -180,17 +245,10 @@ func (w *window) load(first, needed int64) error {
 		if crc32.Update(w.Seed, castagnoli, b) != sum {
 			return fmt.Errorf("the page at %d does not match its checksum", page*pageBytes)
 		}
-		if w.use != building && w.cache != nil && (w.use == searching && w.ahead <= 2 || w.cache.Wants(w.id, page, pageBytes)) {
-			w.cache.PutPage(w.id, page, aligned(b))
-		}
 		page++
 	}
-	w.last = stretch{base, w.run}
 	return nil
 }
-
-// aligned returns a copy of b whose address suits all numbers.
-func aligned(b []byte) []byte { return append(make([]byte, 0, (len(b)+15)&^15), b...) }
 
 func (w *window) readAt(p []byte, at int64) error {
 	waits := w.waits

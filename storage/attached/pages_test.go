@@ -43,7 +43,7 @@ func TestWindows(t *testing.T) {
 	if len(f.Pages.Blobs) < 2 || f.taken != nil {
 		t.Fatalf("the checksums are in %v", f.Pages.Blobs)
 	}
-	for _, u := range []use{searching, sampling, building} {
+	for _, u := range []use{searching, scanning, sampling, building} {
 		w, of, at := f.window(u), blobs[0], 0
 		for range 5000 {
 			n := 1 + random.IntN(1<<random.IntN(20))

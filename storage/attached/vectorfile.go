@@ -22,6 +22,9 @@ type vectorReader struct {
 	scattered            [vector.Batch]window
 	items                [vector.Batch][]byte
 	rows                 rowMap
+	// sheets remembers what the cache has given for this part, so that a search in memory asks it once for each sheet. A
+	// read from the disk empties it, because the cache may be evicting them then.
+	sheets [1024]stretch
 	// loaded says that a batch was read from the disk, so that the windows hold memory.
 	loaded bool
 }
@@ -38,12 +41,14 @@ func (r *vectorReader) open(f *File, p *part, u use) {
 }
 
 func (r *vectorReader) point(p *pages, u use) {
-	for _, w := range [...]*window{&r.inOrder, &r.ids, &r.center, &r.rows.entries, &r.rows.offsets, &r.rows.prints} {
+	for _, w := range [...]*window{&r.ids, &r.center, &r.rows.entries, &r.rows.offsets, &r.rows.prints} {
 		w.open(p, u)
 	}
+	r.inOrder.open(p, max(u, scanning))
 	for i := range r.scattered {
 		r.scattered[i].open(p, max(u, sampling))
 	}
+	clear(r.sheets[:])
 	r.rows.file, r.rows.part = r.file, nil
 }
 
@@ -134,10 +139,20 @@ func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
 	size, items, whole := r.sizes[a], r.items[:len(at)], true
 	for i, x := range at {
 		from, _ := r.place(a, x)
-		if items[i] = must(r.scattered[i].read(from, size, 0)); items[i] == nil {
-			whole = false
+		n := from / sheetBytes
+		known := &r.sheets[uint64(n)%uint64(len(r.sheets))]
+		b := known.from(from)
+		if b == nil {
+			*known = stretch{n * sheetBytes, must(r.scattered[i].sheet(n, false))}
+			b = known.from(from)
+		}
+		if b != nil && len(b) < size { // the item goes on in the next sheet
+			b = must(r.scattered[i].read(from, size, 0))
+		}
+		if b == nil {
+			items[i], whole = nil, false
 		} else {
-			items[i] = items[i][:size]
+			items[i] = b[:size]
 		}
 	}
 	if !whole {
@@ -173,6 +188,7 @@ func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
 	}
 	loading.Wait()
 	r.loaded = true
+	clear(r.sheets[:])
 	for _, g := range gaps {
 		for i := g.first; i <= g.last; i++ {
 			if from, _ := r.place(a, at[i]); items[i] == nil {
