@@ -72,7 +72,7 @@ var floors = map[string]string{
 	"storage/materialized":    "cql cql/schema cql/token storage/request storage/row",
 	"storage/index":           "cql/schema cql/token cql/types storage/request storage/row storage/slab",
 	"storage/vector":          "storage/prefetch",
-	"storage/attached":        "cql/schema cql/token cql/types storage/index storage/prefetch storage/request storage/row storage/slab storage/vector storage/vfs",
+	"storage/attached":        "cql/schema cql/token cql/types storage/cache storage/index storage/request storage/row storage/slab storage/sstable storage/vector storage/vfs",
 	"storage/answer":          "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage/background":      "storage/commitlog",
 	"storage/manifest":        "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/sstable storage/vfs",
