@@ -18,7 +18,7 @@ KUBE      ?= .cache/kube/bin
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
 	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
-	TestRoundTripsOfMoves/48
+	TestRoundTripsOfMoves/48 TestCostsOfLargeTables
 LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -105,10 +105,13 @@ bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and t
 bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
+bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; about four hours (needs Linux and FUSE)
+	cd integration && $(GO) run ./bench -dense 30 -memory 128 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)
 
-restart: build ## time from start to ready with 10 GiB of tables and a full commit log (BENCHFLAGS=-gib=2 for less, -schema=5000 for many tables)
+restart: build ## time from start to ready with 10 GiB of tables and a full commit log (BENCHFLAGS=-gib=2 for less, -schema=5000 for many tables, -many=25000 for many SSTables)
 	cd integration && $(GO) run ./restart $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: how much memory that takes

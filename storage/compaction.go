@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"cmp"
 	"runtime"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -30,7 +32,22 @@ func (e *Engine) newCompactions() *compaction.Manager {
 		o.Now = time.Now
 	}
 	e.history = manifest.NewHistory(e.opts.FS, e.dir, e.opts.latest, e.bg.Report)
+	var behind func(schema.UUID, int)
+	if p := &e.throttle.backlogs; o.BacklogLimit >= 0 {
+		p.bg, p.limit = e.bg, cmp.Or(o.BacklogLimit, defaultBacklogLimit)
+		behind = func(table schema.UUID, backlog int) {
+			name := table.String() // it may have been dropped
+			if st := e.tables.GetOrIndex(table); st != nil {
+				name = st.Schema().Keyspace + "." + st.Schema().Name
+			}
+			p.set(table, name, backlog, cmp.Or(e.compactions.Throughput(), defaultThroughput))
+		}
+	}
 	return compaction.NewManager(compaction.Options{
+		Replacing: func(table schema.UUID, t *compaction.Task, removed []*compaction.Table, added []compaction.Output) func(bool) {
+			return e.arrivals.Replacing(table, t, removed, added)
+		},
+		Behind: behind, BacklogLimit: e.throttle.backlogs.limit,
 		Completed: e.history.Add, FS: e.opts.FS, Throughput: o.Throughput, Concurrent: o.Concurrent, Paused: o.Paused, Bootstrapping: o.Bootstrapping,
 		PurgeLimit: o.PurgeLimit, Now: o.Now, Log: e.opts.Log, Owed: e.MemoryBytes, Obsolete: o.Obsolete, Salvaging: e.salvaging, Damaged: e.opts.Damaged,
 		LongestTTL: func(table schema.UUID) int32 {
@@ -48,8 +65,12 @@ func (e *Engine) newCompactions() *compaction.Manager {
 // Compactions returns the compaction manager, or nil for an engine in memory.
 func (e *Engine) Compactions() *compaction.Manager { return e.compactions }
 
+// Arrivals returns the part that knows what has reached each table since its last scheduled repair.
+func (e *Engine) Arrivals() *arrivals.Tracker { return e.arrivals }
+
 // startCompactions registers all tables with the compaction manager and starts it.
 func (e *Engine) startCompactions() {
+	e.arrivals.Load(e.opts.FS, e.dir)
 	for st := range e.tables.All().Values() {
 		for _, s := range append(st.Current().IndexStores(), st) {
 			e.compactions.Add(table.Compactable{Store: s})

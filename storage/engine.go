@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage/archive"
+	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/cache"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -79,10 +80,12 @@ type Engine struct {
 	log     *commitlog.Log     // nil in memory
 	cache   *cache.Cache       // nil in memory
 	waits   *sstable.DiskWaits // nil in memory
+	budget  *sstable.Budget    // nil in memory
 	rows    *table.RowCache    // nil for none
 	changes *cdc.Log           // nil without change data capture
 	// compactions is nil in memory. The only engine lock that may be held while calling it is change.
 	compactions *compaction.Manager
+	arrivals    *arrivals.Tracker
 
 	ready       atomic.Bool   // Replay has finished
 	taking      atomic.Bool   // writes are accepted: from the end of Replay until Drain
@@ -145,6 +148,7 @@ func (e *Engine) assemble() {
 	o := &e.opts
 	e.tables = table.NewSet(table.Options{
 		Root: e.root, TTLs: &e.ttls, Partitioner: o.Partitioner, Cache: e.cache, Waits: e.waits, Rows: e.rows, Guardrails: o.Guardrails,
+		Budget: e.budget, Handles: o.Handles,
 		FlushWriters: o.FlushWriters, ColumnIndexSize: e.columnIndex.Load, Sequence: e.sequence, SyncLog: e.syncLog,
 		Read: func(ctx context.Context, r *request.Read, st *table.Store) row.Iterator {
 			return e.reader.ReadStore(ctx, r, st)
@@ -158,6 +162,7 @@ func (e *Engine) assemble() {
 			Flushed: e.flushedHook, Freed: e.relieved, Due: e.kick, Damaged: o.Damaged,
 		},
 	})
+	e.arrivals = arrivals.New(e.tables, o.Partitioner)
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.reader = reading.New(e.tables, e.indexer, &e.samplers, reading.Options{
 		Partitioner: o.Partitioner, Tombstones: o.Tombstones, Guardrails: o.Guardrails, Log: o.Log, Memory: o.Memory,
@@ -213,6 +218,7 @@ func (e *Engine) open(dir string) error {
 		return err
 	}
 	e.cache, e.waits = cache.New(e.opts.CacheSize), sstable.NewDiskWaits()
+	e.budget = sstable.NewBudget(sstable.BudgetOptions{Limit: e.opts.SSTableMemory, Cache: e.cache, Log: e.opts.Log, Restless: e.opts.tiny})
 	if e.opts.RowCacheSize > 0 {
 		e.rows = &table.RowCache{Cache: cache.NewPages(e.opts.RowCacheSize)}
 	}
@@ -281,6 +287,7 @@ func (e *Engine) Close() error {
 	e.bg.Wait()
 	if e.manifest != nil {
 		e.tables.DeleteObsolete()
+		e.bg.Report(e.arrivals.Save(e.opts.FS, e.dir), "record of the changes since the last repair")
 	}
 	var errs []error
 	if e.log != nil {

@@ -6,6 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
 )
 
 // Read returns the stored data that r asks for. See reading.Reader.Read.
@@ -19,6 +20,11 @@ func (e *Engine) Read(ctx context.Context, r *request.Read) (row.Iterator, error
 // Answer appends the stored data that r asks for to dst, for a coordinator. See reading.Reader.Answer.
 func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byte, error) {
 	if st := e.tables.Serving(r.Table); st != nil {
+		if r.Since > 0 {
+			var release func()
+			st, release = st.Since(r)
+			defer release()
+		}
 		return e.reader.Answer(ctx, dst, r, st)
 	}
 	return dst, unknownTable(r.Table)
@@ -32,15 +38,14 @@ func (e *Engine) Split(r *request.Read) *request.Split {
 	return nil
 }
 
-// Cold reports whether reads are likely to wait for the disk.
-func (e *Engine) Cold() bool { return e.waits != nil && e.waits.Cold() }
+// DiskWaits tells whether reads wait for the disk. It is nil for an engine in memory.
+func (e *Engine) DiskWaits() *sstable.DiskWaits { return e.waits }
 
-// ReadAll returns everything that is stored of a table, as Read does. No limit on tombstones applies.
+// ReadAll returns everything that is stored of a table, as reading.Reader.Walk does. No limit on tombstones applies.
 func (e *Engine) ReadAll(ctx context.Context, table schema.UUID) (row.Iterator, error) {
 	st := e.tables.Get(table)
 	if st == nil {
 		return nil, ErrUnknownTable
 	}
-	open := request.KeyBound{Open: true}
-	return e.reader.ReadStore(ctx, &request.Read{Table: st.Schema(), Range: request.KeyRange{Start: open, End: open}}, st), nil
+	return e.reader.Walk(ctx, st, 0), nil
 }

@@ -1,6 +1,7 @@
 package compaction
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -14,17 +15,18 @@ import (
 // org.apache.cassandra.db.compaction.CompactionController.getPurgeEvaluator.
 type purgeBounds struct {
 	store  Store
-	moment Moment
+	moment Moment // nil until a key is requested, and after letGo
 	inputs map[string]bool
 	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must
 	// be requested in order: next is the first of others that was not reached yet, and active holds those whose range
-	// has not ended.
-	others []other
-	next   int
-	active []*other
-	// first and last limit the inputs' keys; oldest is their lowest timestamp.
-	first, last Key
-	oldest      int64
+	// has not ended, ordered by lowest timestamp. soonest is the one of these whose range ends first, or nil.
+	others  []other
+	next    int
+	active  []*other
+	soonest *other
+	// first and last limit the inputs' keys; oldest and newest limit their timestamps.
+	first, last    Key
+	oldest, newest int64
 }
 
 // other is an SSTable outside of the task.
@@ -38,10 +40,10 @@ type other struct {
 
 // newPurgeBounds returns the bounds for at least one input. The caller closes them.
 func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
-	b := &purgeBounds{store: s, inputs: map[string]bool{}, first: inputs[0].First, last: inputs[0].Last, oldest: inputs[0].MinTimestamp}
+	b := &purgeBounds{store: s, inputs: map[string]bool{}, first: inputs[0].First, last: inputs[0].Last, oldest: math.MaxInt64, newest: math.MinInt64}
 	for _, t := range inputs {
 		b.inputs[t.ID] = true
-		b.oldest = min(b.oldest, t.MinTimestamp)
+		b.oldest, b.newest = min(b.oldest, t.MinTimestamp), max(b.newest, t.MaxTimestamp)
 		if t.First.Compare(b.first) < 0 {
 			b.first = t.First
 		}
@@ -49,7 +51,6 @@ func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
 			b.last = t.Last
 		}
 	}
-	b.refresh()
 	return b
 }
 
@@ -57,39 +58,46 @@ func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
 func (b *purgeBounds) refresh() {
 	b.close()
 	b.moment = b.store.Acquire()
-	b.others = b.others[:0]
 	for _, t := range b.moment.Tables() {
 		if !b.inputs[t.ID] && t.First.Compare(b.last) <= 0 && b.first.Compare(t.Last) <= 0 {
 			b.others = append(b.others, other{t.First, t.Last, t.MinTimestamp, t.MaxTimestamp, t.Reader, t.Projection})
 		}
 	}
 	slices.SortFunc(b.others, func(x, y other) int { return x.first.Compare(y.first) })
-	b.next, b.active = 0, b.active[:0]
 }
 
 // at returns the other SSTables whose range contains k, which must not be before earlier keys. It first calls refresh
 // if the store has changed.
 func (b *purgeBounds) at(k Key) []*other {
-	if !b.moment.Current() {
+	if b.moment == nil || !b.moment.Current() {
 		b.refresh()
 	}
+	known := len(b.active)
 	for ; b.next < len(b.others) && b.others[b.next].first.Compare(k) <= 0; b.next++ {
 		b.active = append(b.active, &b.others[b.next])
 	}
-	b.active = slices.DeleteFunc(b.active, func(o *other) bool { return o.last.Compare(k) < 0 })
+	if len(b.active) == known && (b.soonest == nil || k.Compare(b.soonest.last) <= 0) {
+		return b.active
+	}
+	b.active, b.soonest = slices.DeleteFunc(b.active, func(o *other) bool { return o.last.Compare(k) < 0 }), nil
+	if len(b.active) > 0 {
+		slices.SortFunc(b.active, func(x, y *other) int { return cmp.Compare(x.minTimestamp, y.minTimestamp) })
+		b.soonest = slices.MinFunc(b.active, func(x, y *other) int { return x.last.Compare(y.last) })
+	}
 	return b.active
 }
 
 // of returns the lowest timestamp, in microseconds, of data that a partition may have outside of the task, and whether
-// it may have any.
+// it may have any. SSTables that are newer than all inputs do not count, because no input can hide their data.
 func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	least = math.MaxInt64
 	for _, o := range b.at(Key{tok, key}) {
-		if any && o.minTimestamp >= least {
-			continue
+		if o.minTimestamp > b.newest {
+			break
 		}
 		if o.reader.MayContain(key) {
-			least, any = min(least, o.minTimestamp), true
+			least, any = o.minTimestamp, true
+			break
 		}
 	}
 	if m, ok := b.moment.MemtableBound(tok, key); ok {
@@ -98,10 +106,18 @@ func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	return least, any
 }
 
+// letGo releases the store's state if that has changed, so that its memtables and replaced SSTables can go. Call it between
+// two partitions.
+func (b *purgeBounds) letGo() {
+	if b.moment != nil && !b.moment.Current() {
+		b.close()
+	}
+}
+
 // close releases the store's state.
 func (b *purgeBounds) close() {
 	if b.moment != nil {
 		b.moment.Release()
-		b.moment = nil
+		b.moment, b.others, b.next, b.active, b.soonest = nil, nil, 0, nil, nil
 	}
 }

@@ -93,6 +93,8 @@ func (s *memStore) Schema() *schema.Table { return s.table }
 func (s *memStore) Dir() string           { return s.dir }
 func (s *memStore) FlushBytes() int64     { return 0 }
 
+func (s *memStore) Reclaim() {}
+
 func (s *memStore) Forget(sstable.Descriptor) {}
 
 func (s *memStore) Next(sstable.Needs) (sstable.Descriptor, error) {
@@ -206,6 +208,13 @@ func (m *memMoment) Current() bool {
 	m.s.mu.Lock()
 	defer m.s.mu.Unlock()
 	return m.changes == m.s.changes
+}
+
+func (m *memMoment) Keep(tables []Live) func() {
+	for _, l := range tables {
+		l.Reader.Ref()
+	}
+	return (&memMoment{tables: tables}).Release
 }
 
 func (m *memMoment) Release() {

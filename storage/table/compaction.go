@@ -53,6 +53,9 @@ func (s Compactable) Exchange(removed []string, added []compaction.Output) error
 	return err
 }
 
+// Reclaim implements compaction.Store.
+func (s Compactable) Reclaim() { s.Store.set.DeleteObsolete() }
+
 // Relabel implements compaction.Store.
 func (s Compactable) Relabel(tables []compaction.Output) error {
 	return s.Store.set.Relabel(s.Store, writtenBy(tables))
@@ -134,6 +137,16 @@ func (m *compactionMoment) MemtableBound(tok token.Token, key []byte) (least int
 
 // Current implements compaction.Moment.
 func (m *compactionMoment) Current() bool { return m.st.Current() == m.v }
+
+// Keep implements compaction.Moment.
+func (m *compactionMoment) Keep(tables []compaction.Live) (release func()) {
+	wanted := make(map[*sstable.Reader]bool, len(tables))
+	for _, l := range tables {
+		wanted[l.Reader] = true
+	}
+	part := State{SSTables: lists.Filter(m.v.SSTables, func(t SSTable) bool { return wanted[t.reader] })}
+	return part.Hold().Release
+}
 
 // Release implements compaction.Moment.
 func (m *compactionMoment) Release() { m.v.Release() }

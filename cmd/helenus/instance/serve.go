@@ -167,6 +167,7 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
+		FullRepairInterval: cmp.Or(cfg.Internode.FullRepairInterval, -1),
 	}
 	if err := connections(&cfg.Internode, p, log); err != nil {
 		return nil, ConfigError{err}
@@ -217,10 +218,11 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
 		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: cfg.MemtableFlushWriters,
 		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
-		SavedCaches: savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
-		Memory:      ram.NewPool(b.work),
-		Archive:     archiver(&cfg.Archiving),
-		Tombstones:  reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
+		SSTableMemory: b.sstables,
+		SavedCaches:   savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
+		Memory:        ram.NewPool(b.work),
+		Archive:       archiver(&cfg.Archiving),
+		Tombstones:    reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
 
 		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode),
 	}
@@ -229,6 +231,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 // compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
 	o := storage.CompactionOptions{Throughput: cfg.CompactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
+	o.BacklogLimit = cmp.Or(cfg.CompactionBacklog, -1)
 	o.Throughput = cmp.Or(o.Throughput, -1)
 	return o
 }
@@ -272,7 +275,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	sessions := session.New(session.Options{
 		Access: roles, Backend: node, Partitioner: node.Partitioner(), Migration: native.migration,
 		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
-		Clock: node.Clock().Request, Cold: node.Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
+		Clock: node.Clock().Request, Cold: node.DiskWaits().Cold, Timeouts: node.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
 		BatchLimits: exec.BatchLimits{
@@ -284,6 +287,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Trace: func(s session.TraceStart) session.Trace { return node.NewTrace(s.Client, s.Request, s.Parameters) },
 	})
 	native.sessions, native.roles = sessions, roles
+	node.DiskWaits().OnStall(native.relieve)
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
