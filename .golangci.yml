@@ -56,14 +56,14 @@ linters:
       checks: ["all", "-QF*", "-ST1005", "-ST1000", "-ST1003", "-ST1016", "-ST1020", "-ST1021", "-ST1022"] # no suggestions; errors begin as Cassandra's do
   exclusions:
     rules:
-      - path: _test\.go|^integration/|^cmd/
+      - path: _test\.go|^integration/|^cmd/|^cluster/(instance|localring)/|^cql/(bench|client/(script|remote|display))/|^storage/faults/ # they print for people
         linters: [forbidigo, errcheck]
       - path: ^integration/ # what is printed for people, and attacks that are meant to fail
         linters: [nilerr]
       - path: ^integration/
         linters: [errorlint]
         text: non-wrapping
-      - path: ^cmd/helenus/bench/load\.go # the end of the load is no error of its
+      - path: ^cql/bench/load\.go # the end of the load is no error of its
         linters: [nilerr]
       - path: ^planner/termassign\.go # a literal that fails its own check does not suit
         linters: [nilerr]

@@ -11,7 +11,7 @@ MOVES     ?= 10
 OLDER     ?= cf1b80d
 EARLIER_CHART ?= eac56afa
 BIN       := bin/helenus
-PAGE      := cmd/helenus/console/page
+PAGE      := cluster/instance/console/page
 RELEASE   ?= bin/release
 KUBE      ?= .cache/kube/bin
 
@@ -23,7 +23,7 @@ LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScrip
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
 	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras TestUserFunctions/^[ar]
-SIMULATED := ./cluster/coordinator ./cluster/metadata ./cluster/replica ./cluster/upkeep
+SIMULATED := ./cluster/internal/coordinator ./cluster/metadata ./cluster/internal/replica ./cluster/internal/autorepair
 empty :=
 space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
@@ -72,7 +72,7 @@ platforms: ## a user's day and the tests of storage, for Windows under Wine and 
 golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository
 	@test -d ../shared/golden-sstables || { echo "../shared/golden-sstables is missing"; exit 1; }
 	$(GO) test -tags invariants,golden -count=1 ./storage/sstable
-	$(GO) test -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster ./cmd/helenus
+	$(GO) test -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
 	./integration/sstables/sample.sh
@@ -127,13 +127,13 @@ powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened 
 	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
 
 sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; make test runs a sample
-	cd cmd/helenus/sweep && HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
+	cd cmd/helenus/internal/sweep && HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
 
 # Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
 simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
 	@for first in $$(seq 1 50 $(SEEDS)); do \
 		echo "seeds from $$first"; SIMULATOR_SEED=$$first SIMULATOR_SEEDS=$$(($(SEEDS) - first < 50 ? $(SEEDS) - first + 1 : 50)) \
-		$(GO) test -tags invariants ./cluster/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
+		$(GO) test -tags invariants ./cluster/internal/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
 	done
 
 badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
@@ -194,7 +194,7 @@ migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left 
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
 
 simulate-migration: ## a live migration in the simulator, SEEDS (2000) runs
-	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cmd/helenus/migration -run TestSimulatedMigrations -count=1 -timeout 0
+	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/migration -run TestSimulatedMigrations -count=1 -timeout 0
 
 bench-migrate: build ## a live migration's two copies beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus"
-	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/bench"
 )
 
 // open opens a database that is closed when the test ends.

@@ -19,7 +19,7 @@ func BenchmarkConditionalWrite(b *testing.B) {
 		if i >= 10000 {
 			s.From = i + 1 - 10000
 		}
-		if ok, err := n.CAS(b.Context(), s, cql.Serial, cql.Quorum); !ok || err != nil {
+		if ok, err := n.Proxy.CAS(b.Context(), s, cql.Serial, cql.Quorum); !ok || err != nil {
 			b.Fatalf("%d: %t, %v", i, ok, err)
 		}
 	}

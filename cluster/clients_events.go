@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/gossip"
-	"github.com/helenusdb/helenus/cluster/loop"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"

@@ -69,11 +69,11 @@ func TestAnnouncedNodes(t *testing.T) {
 
 // TestReach checks that clients get one event when a node starts to serve, and one as soon as it is unreachable.
 func TestReach(t *testing.T) {
-	nodes, cables := openRingWithCables(t, 3)
+	nodes, networks := openRingWithNetworks(t, 3)
 	var mu sync.Mutex
 	told := make([][]string, 3)
 	for i, n := range nodes {
-		n.OnReach(func(native netip.AddrPort, r Reach) {
+		n.Clients.OnReach(func(native netip.AddrPort, r Reach) {
 			mu.Lock()
 			defer mu.Unlock()
 			told[i] = append(told[i], fmt.Sprint(native.Port()-9000, " ", reachNames[r]))
@@ -95,23 +95,23 @@ func TestReach(t *testing.T) {
 		defer mu.Unlock()
 		told[i] = nil
 	}
-	nodes[2].ServeClients(true)
+	nodes[2].Gossiper.ServeClients(true)
 	heard(0, "2 up")
 	heard(1, "2 up")
-	nodes[1].ServeClients(true)
+	nodes[1].Gossiper.ServeClients(true)
 	heard(0, "1 up")
 	heard(2, "1 up")
-	nodes[1].ServeClients(false)
+	nodes[1].Gossiper.ServeClients(false)
 	heard(0, "1 down")
 	heard(2, "1 down")
-	nodes[1].ServeClients(true)
+	nodes[1].Gossiper.ServeClients(true)
 	heard(0, "1 up")
 	heard(2, "1 up")
-	cables[2].Pull()
+	networks[2].Pull()
 	heard(0, "2 down")
 	heard(1, "2 down")
 	heard(2, "1 down")
-	cables[2].Plug()
+	networks[2].Plug()
 	heard(0, "2 up")
 	heard(1, "2 up")
 	heard(2, "1 up")

@@ -36,7 +36,7 @@ func TestStopClients(t *testing.T) {
 	natives := make([]*fakeNative, len(nodes))
 	for i, n := range nodes {
 		natives[i] = new(fakeNative)
-		n.SetNative(natives[i])
+		n.Clients.SetNative(natives[i])
 	}
 	clients := 0
 	nodes[0].SetFacts(Facts{Clients: func() []system.Client { return make([]system.Client, clients) }})
@@ -50,13 +50,13 @@ func TestStopClients(t *testing.T) {
 				}
 			}
 		}
-		if err := nodes[0].StopClients(t.Context()); err != nil || !stopped {
+		if err := nodes[0].Clients.StopClients(t.Context()); err != nil || !stopped {
 			t.Errorf("stopped %v, %v", stopped, err)
 		}
 		if natives[1].quiesced.Load() {
 			t.Error("the clients of another node wait for ever")
 		}
 	}
-	nodes[0].quiesceOthers(true)
+	nodes[0].Clients.quiesceOthers(true)
 	await(t, "clients wait no more", func() bool { return !natives[1].quiesced.Load() })
 }

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/clock"
-	"github.com/helenusdb/helenus/cluster/coordinator"
-	"github.com/helenusdb/helenus/cluster/gossip"
 	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
@@ -86,7 +86,7 @@ func eachClock(t *testing.T, f func(t *testing.T, offsets []time.Duration)) {
 
 func (s *skewed) write(n *Node, k int, cl cql.Consistency) {
 	s.t.Helper()
-	s.must(n.Write(s.t.Context(), s.cell(k, 1, n.clock.Timestamp()), cql.WriteSimple, cl))
+	s.must(n.Proxy.Write(s.t.Context(), s.cell(k, 1, n.clock.Timestamp()), cql.WriteSimple, cl))
 }
 
 func (s *skewed) expectRows(n *Node, cl cql.Consistency, want int) {
@@ -185,7 +185,7 @@ func TestJoinerWithSlowClock(t *testing.T) {
 	s := newSkewed(t, nil, 1, 0, 0)
 	s.change(&schema.RemoveKeyspace{Name: "k"})
 	s.table = testKeyspace(t, s.nodes[0], 1)
-	s.must(s.nodes[0].Truncate(t.Context(), s.table))
+	s.must(s.nodes[0].Truncator.Truncate(t.Context(), s.table))
 	s.next = -time.Hour
 	n := s.add()
 	s.awaitUp()
@@ -219,7 +219,7 @@ func TestCopyWithFastClockMissesTruncate(t *testing.T) {
 	t.Parallel()
 	s := newSkewed(t, nil, 3, 0, 0, year)
 	s.put(0, fewKeys, 1, s.nodes...)
-	n := s.putBackAfter(s.nodes[2], func() { s.must(s.nodes[0].Truncate(t.Context(), s.table)) })
+	n := s.putBackAfter(s.nodes[2], func() { s.must(s.nodes[0].Truncator.Truncate(t.Context(), s.table)) })
 	s.expectRows(n, cql.All, 0)
 }
 
@@ -230,7 +230,7 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 	s := newSkewed(t, func(o *Options) { withoutHints(o); o.Timeouts.Write = time.Second }, 3, 0, 0, 0)
 	grace(t, s.nodes[0], s.table, 1)
 	for k := range fewKeys {
-		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 1, time.Now().Add(year).UnixMicro()), cql.WriteSimple, cql.All))
+		s.must(s.nodes[0].Proxy.Write(t.Context(), s.cell(k, 1, time.Now().Add(year).UnixMicro()), cql.WriteSimple, cql.All))
 	}
 	_, err := s.nodes[2].engine.Apply(s.cell(fewKeys, 1, time.Now().Add(time.Hour).UnixMicro()))
 	s.must(err)
@@ -241,7 +241,7 @@ func TestCopyWithRowsOfFastClock(t *testing.T) {
 		await(t, "the tombstones are old enough", func() bool {
 			time.Sleep(200 * time.Millisecond)
 			s.repair(admin.RepairOptions{Full: true}, "successfully")
-			from, _ := s.nodes[0].purgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID))
+			from, _ := s.nodes[0].Repairs.purgeLimit(s.nodes[0].Schema().ByID.At(s.table.ID))
 			return from > deleted+1
 		})
 		s.compact(s.nodes...)
@@ -255,12 +255,12 @@ func TestCopyWithTimelessRows(t *testing.T) {
 	s := newSkewed(t, func(o *Options) { withoutHints(o); o.Timeouts.Write = time.Second }, 3, 0, 0, 0)
 	grace(t, s.nodes[0], s.table, 1)
 	for k := range fewKeys {
-		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 1, timeless.UnixMicro()), cql.WriteSimple, cql.All))
+		s.must(s.nodes[0].Proxy.Write(t.Context(), s.cell(k, 1, timeless.UnixMicro()), cql.WriteSimple, cql.All))
 	}
 	n := s.putBackAfter(s.nodes[2], func() { s.purgeAt(fewKeys, timeless) })
 	s.expectRows(n, cql.All, 0)
 	for k := range fewKeys { // what has removed the rows must not hide later ones
-		s.must(s.nodes[0].Write(t.Context(), s.cell(k, 2, time.Now().UnixMicro()), cql.WriteSimple, cql.All))
+		s.must(s.nodes[0].Proxy.Write(t.Context(), s.cell(k, 2, time.Now().UnixMicro()), cql.WriteSimple, cql.All))
 	}
 	s.expect(0, fewKeys, 2, n)
 }
@@ -311,7 +311,7 @@ func TestCounterOutlivesItsFile(t *testing.T) {
 	t.Parallel()
 	for name, keep := range map[string]func(s *skewed, keeper *Node){
 		"hint": func(s *skewed, keeper *Node) {
-			keeper.onHints(func(h *hint.Keeper) {
+			keeper.Hints.onHints(func(h *hint.Keeper) {
 				h.Keep(s.nodes[2].self.ID, request.EncodeMutations(nil, s.cell(0, 1, 1)))
 				h.Flush()
 			})
@@ -325,7 +325,7 @@ func TestCounterOutlivesItsFile(t *testing.T) {
 			t.Parallel()
 			s := newSkewed(t, nil, 3, 0, 0, 0)
 			keeper := s.nodes[0]
-			s.must(keeper.PauseHints(true))
+			s.must(keeper.Hints.PauseHints(true))
 			lead := time.Now().Add(time.Hour).UnixMicro()
 			keeper.clock.Pass(lead)
 			keep(s, keeper)
@@ -344,19 +344,19 @@ func TestKeptWritesAroundTruncate(t *testing.T) {
 	eachClock(t, func(t *testing.T, offsets []time.Duration) {
 		s := newSkewed(t, func(o *Options) { o.Timeouts.Write = time.Second }, 3, offsets...)
 		keeper, target := s.nodes[0], s.nodes[2]
-		s.must(keeper.PauseHints(true))
+		s.must(keeper.Hints.PauseHints(true))
 		keep := func(k int) {
 			ms := request.EncodeMutations(nil, s.cell(k, 1, 1))
-			keeper.onHints(func(h *hint.Keeper) { h.Keep(target.self.ID, ms); h.Flush() })
+			keeper.Hints.onHints(func(h *hint.Keeper) { h.Keep(target.self.ID, ms); h.Flush() })
 			s.must(keeper.replica.KeepBatch(target.TimeUUID(), request.EncodeMutations(nil, s.cell(k+1, 1, 1))))
 		}
 		keep(0)
-		s.must(s.nodes[1].Truncate(t.Context(), s.table))
+		s.must(s.nodes[1].Truncator.Truncate(t.Context(), s.table))
 		s.set(0, s.nodes...)
 		keep(2)
-		s.must(keeper.PauseHints(false))
+		s.must(keeper.Hints.PauseHints(false))
 		await(t, "the hints and batches are delivered", func() bool {
-			left := len(keeper.PendingHints())
+			left := len(keeper.Hints.PendingHints())
 			s.must(keeper.coord.ReplayBatches(), keeper.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
 			return left == 0
 		})
@@ -369,7 +369,7 @@ func TestKeptWritesAroundTruncate(t *testing.T) {
 func TestRepairAfterTruncate(t *testing.T) {
 	eachClock(t, func(t *testing.T, offsets []time.Duration) {
 		s := newSkewed(t, nil, 3, offsets...)
-		s.must(s.nodes[0].Truncate(t.Context(), s.table))
+		s.must(s.nodes[0].Truncator.Truncate(t.Context(), s.table))
 		s.set(0, s.nodes...)
 		s.put(0, 2, 1, s.nodes[1])
 		await(t, "a read repairs", func() bool {
@@ -388,14 +388,14 @@ func TestPaxosWithWrongClocks(t *testing.T) {
 		count := func() {
 			for i, n := range s.nodes {
 				step := linear.Step{Key: string(keyOf(fewKeys)), From: i, To: i + 1}
-				if ok, err := n.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.All); !ok || err != nil {
+				if ok, err := n.Proxy.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.All); !ok || err != nil {
 					t.Fatalf("through node %d: applied %t, %v", i, ok, err)
 				}
 			}
 		}
 		s.insertWithout()
 		count()
-		s.must(s.nodes[1].Truncate(t.Context(), s.table))
+		s.must(s.nodes[1].Truncator.Truncate(t.Context(), s.table))
 		s.set(0, s.nodes...)
 		s.next = 0
 		s.add()
@@ -413,7 +413,7 @@ func TestConditionalWritesAloneAcrossJump(t *testing.T) {
 	for i, offset := range []time.Duration{0, year, 0, -year, 0} {
 		s.set(offset, n)
 		step := linear.Step{Key: string(keyOf(0)), From: i, To: i + 1}
-		if ok, err := n.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.One); !ok || err != nil {
+		if ok, err := n.Proxy.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.One); !ok || err != nil {
 			t.Fatalf("step %d: applied %t, %v", i, ok, err)
 		}
 	}
@@ -428,9 +428,9 @@ func TestRepairUnderFastClock(t *testing.T) {
 		s.repair(admin.RepairOptions{Full: true}, "successfully")
 		s.set(0, s.nodes...)
 		for _, n := range s.nodes {
-			n.AcceptClock()
+			n.Clocks.AcceptClock()
 		}
-		await(t, "the nodes agree on the time", func() bool { return all(s.nodes, func(n *Node) bool { return len(n.clockWarnings()) == 0 }) })
+		await(t, "the nodes agree on the time", func() bool { return all(s.nodes, func(n *Node) bool { return len(n.Clocks.clockWarnings()) == 0 }) })
 		n := s.nodes[0]
 		var b request.Builder
 		b.Reset(s.table, keyOf(0), token.Murmur3{}.Token(keyOf(0)))
@@ -474,7 +474,7 @@ func TestFastClockDropsNothing(t *testing.T) {
 			jump(s)
 			fast := s.nodes[0]
 			s.compact(fast)
-			it, err := fast.Read(t.Context(), &request.Read{Table: s.table, Keys: [][]byte{keyOf(0)}, Now: fast.clock.Wall().Unix()}, cql.All)
+			it, err := fast.Proxy.Read(t.Context(), &request.Read{Table: s.table, Keys: [][]byte{keyOf(0)}, Now: fast.clock.Wall().Unix()}, cql.All)
 			s.must(err)
 			if it.NextPartition() {
 				t.Error("the row has not expired by the wall clock")
@@ -493,16 +493,16 @@ func TestWrongClockIsTold(t *testing.T) {
 	s := newSkewed(t, nil, 3, 0, 0, 2*year)
 	right, fast := s.nodes[0], s.nodes[2]
 	says := func(n *Node, part string) bool {
-		status, err := n.Status("")
+		status, err := n.Reporter.Status("")
 		return err == nil && strings.Contains(strings.Join(status.Clocks, " "), part)
 	}
-	fast.ServeClients(true)
+	fast.Gossiper.ServeClients(true)
 	await(t, "the nodes tell of the clock, and hear each other's gossip", func() bool {
 		return says(right, fast.self.Internode.String()+" is 730.0 days ahead") && says(fast, "ahead of the cluster's") &&
-			right.gossipValue(fast.self.Internode, gossip.RPCReady) == "true"
+			right.Gossiper.gossipValue(fast.self.Internode, gossip.RPCReady) == "true"
 	})
 	var most time.Duration
-	for _, e := range right.Metrics().Endpoints {
+	for _, e := range right.Reporter.Metrics().Endpoints {
 		most = max(most, e.ClockOffset)
 	}
 	if (most - 2*year).Abs() > time.Second {
@@ -522,11 +522,11 @@ func TestBootIn1970(t *testing.T) {
 		disk := s.stop(n)
 		s.set(time.Until(time.Unix(60, 0)), n)
 		n = s.resume(n, disk)
-		s.must(n.Write(t.Context(), s.cell(0, 9-v, n.Timestamp(n.clock.Wall().UnixMicro())), cql.WriteSimple, cql.One))
+		s.must(n.Proxy.Write(t.Context(), s.cell(0, 9-v, n.Timestamp(n.clock.Wall().UnixMicro())), cql.WriteSimple, cql.One))
 		s.expect(0, 1, int64(9-v), n)
-		n.saveClock()
+		n.Clocks.saveClock()
 	}
-	if said := strings.Join(n.clockWarnings(), " "); !strings.Contains(said, "clock is wrong") {
+	if said := strings.Join(n.Clocks.clockWarnings(), " "); !strings.Contains(said, "clock is wrong") {
 		t.Errorf("the node says: %s", said)
 	}
 }

@@ -7,21 +7,21 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/clock"
-	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/clock"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/replica"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
+	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cluster/refill"
-	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/tableevents"
-	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/crew"
 	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/workers"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
 )
@@ -67,7 +67,7 @@ type core struct {
 	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
 	background sync.WaitGroup
-	crew       crew.Crew // runs peer requests that may block
+	workers    workers.Pool // runs peer requests that may block
 }
 
 func newCore(o Options, random *rand.Rand) *core {
@@ -107,10 +107,10 @@ func (n *core) TimeUUID() schema.UUID { return n.uuids.Next() }
 // Timestamp implements exec.Writer.
 func (n *core) Timestamp(now int64) int64 { return n.clock.TimestampAt(now) }
 
-// Settle waits until all writes so far would survive a kill of the process. Every message to a client or peer waits for
+// FlushLog waits until all writes so far would survive a kill of the process. Every message to a client or peer waits for
 // it, so nobody sees a write, Paxos promise or counter value that a restart would lose. An error means that the commit
 // log has failed and nothing may be sent.
-func (n *core) Settle() error {
+func (n *core) FlushLog() error {
 	if e := n.opened.Load(); e != nil {
 		return e.FlushLog()
 	}

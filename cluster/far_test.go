@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -50,7 +50,7 @@ func openFar(t testing.TB, sides []byte, copies, tables int) *farCluster {
 
 // newFar returns a cluster without nodes.
 func newFar(t testing.TB) *farCluster {
-	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*cable.Pipes{}}, t: t}
+	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*faultnet.Pipes{}}, t: t}
 	t.Cleanup(func() {
 		var closing sync.WaitGroup
 		for _, n := range c.nodes {
@@ -111,7 +111,7 @@ func (c *farCluster) add(side byte) *Node {
 }
 
 func (c *farCluster) alter(change schema.Change) {
-	_, err := c.nodes[0].ApplySchema(context.Background(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: change}, nil })
+	_, err := c.nodes[0].Schemas.ApplySchema(context.Background(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: change}, nil })
 	c.must(err)
 }
 
@@ -189,7 +189,7 @@ func TestFarWrite(t *testing.T) {
 		commit := func() {
 			for k := writes; k < 2*writes; k++ {
 				step := largeStep{newRegisterStep(c.tables[0], linear.Step{Key: string(keyOf(k))}), size}
-				_, err := c.nodes[0].CAS(t.Context(), step, cql.LocalSerial, cql.All)
+				_, err := c.nodes[0].Proxy.CAS(t.Context(), step, cql.LocalSerial, cql.All)
 				c.must(err)
 			}
 		}
@@ -230,15 +230,15 @@ func TestFarRepair(t *testing.T) {
 		}
 		c.within("a repair of empty tables, with new connections", 15, 0, repair(false))
 		c.fill(slices.Delete(slices.Clone(c.nodes), 1, 2), *farRows)
-		crossed := c.within("a rebuild at 10 MB/s", 30, 100*time.Nanosecond, func() { c.must(late.Rebuild(t.Context(), admin.RebuildOptions{DataCenter: "dc1"})) })
+		crossed := c.within("a rebuild at 10 MB/s", 30, 100*time.Nanosecond, func() { c.must(late.Members.Rebuild(t.Context(), admin.RebuildOptions{DataCenter: "dc1"})) })
 		if c.expect(late, *farRows); crossed[1] > *farRows*200 {
 			t.Errorf("the rebuild has fetched %d bytes", crossed[1])
 		}
 		c.within("a full repair of equal replicas", 15, 0, repair(true))
 		c.within("an incremental repair of equal replicas", 15, 0, repair(false))
-		for part := range n.ownedRepairRanges() {
+		for part := range n.Repairs.ownedRepairRanges() {
 			if part.Keyspace == "k" {
-				c.within("a scheduled repair of a range", 8, 0, func() { c.must(n.repairPart(t.Context(), part, false)) })
+				c.within("a scheduled repair of a range", 8, 0, func() { c.must(n.Repairs.repairPart(t.Context(), part, false)) })
 				break
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 )
 
 // linkTrip is the round trip between the two data centers of a farLink.
@@ -22,7 +22,7 @@ type farLink struct {
 	apart atomic.Bool
 
 	mu        sync.Mutex // guards the rest
-	listeners map[netip.AddrPort]*cable.Pipes
+	listeners map[netip.AddrPort]*faultnet.Pipes
 	// byteTime is how long the link takes for a byte. free is when it has sent all, and crossed how many bytes, by the data
 	// center that they come from.
 	byteTime time.Duration
@@ -35,7 +35,7 @@ func sideOf(a netip.AddrPort) int { return int(a.Addr().As4()[2]) }
 func (f *farLink) listen(at netip.AddrPort) net.Listener {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.listeners[at] = cable.NewPipes(at)
+	f.listeners[at] = faultnet.NewPipes(at)
 	return f.listeners[at]
 }
 

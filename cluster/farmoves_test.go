@@ -50,7 +50,7 @@ func (c *farCluster) costs(what string, mostTrips, mostRequests int, move func()
 		c.t.Errorf("%s may take %d round trips and %d requests", what, mostTrips, mostRequests)
 	}
 	for _, n := range c.nodes {
-		if !n.decommissioned.Load() {
+		if !n.Members.decommissioned.Load() {
 			c.must(n.awaitMetadata(c.t.Context(), func(s *metadata.State) bool { return s.AtRest() && len(s.Unclean) == 0 }))
 		}
 	}
@@ -92,10 +92,10 @@ func movesOn(t *testing.T, nodes, tokens int) {
 	// A survey goes to each pair of other replicas. A rebuild also fetches each range that has rows.
 	first, pairs := c.nodes[0], (nodes-1)*(nodes-2)/2
 	trips, each := 90+nodes/2, 70*nodes
-	c.costs("rebuild", 25, 20*nodes+4*pairs+rows, func() { c.must(first.Rebuild(ctx, admin.RebuildOptions{})) })
+	c.costs("rebuild", 25, 20*nodes+4*pairs+rows, func() { c.must(first.Members.Rebuild(ctx, admin.RebuildOptions{})) })
 	c.expect(first, rows)
 	if tokens == 1 {
-		c.costs("move", 60, 20*nodes, func() { c.must(first.Move(ctx, fmt.Sprint(int64(random.Uint64())))) })
+		c.costs("move", 60, 20*nodes, func() { c.must(first.Members.Move(ctx, fmt.Sprint(int64(random.Uint64())))) })
 		c.expect(first, rows)
 		return
 	}
@@ -105,13 +105,13 @@ func movesOn(t *testing.T, nodes, tokens int) {
 		}
 	})
 	c.costs("join", trips, each, func() { c.add(0) })
-	c.costs("decommission", trips, each, func() { c.must(c.nodes[nodes].Decommission(ctx, false)) })
+	c.costs("decommission", trips, each, func() { c.must(c.nodes[nodes].Members.Decommission(ctx, false)) })
 	c.stop()
 	dead := c.stop()
 	c.tune = func(o *Options) { o.NumTokens, o.Peers.Replace = tokens, dead.self.Internode }
 	c.costs("replace", trips, each+2*pairs, func() { c.add(0) })
 	dead = c.stop()
-	c.costs("removenode", trips, each+2*pairs, func() { c.must(first.RemoveNode(ctx, uuidText(dead.self.ID))) })
+	c.costs("removenode", trips, each+2*pairs, func() { c.must(first.Members.RemoveNode(ctx, uuidText(dead.self.ID))) })
 	for _, n := range c.nodes {
 		c.expect(n, rows)
 	}

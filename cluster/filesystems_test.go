@@ -36,7 +36,7 @@ func TestNoHardLinks(t *testing.T) {
 		}
 		return nil
 	})
-	d.must(n.Truncate(t.Context(), d.table))
+	d.must(n.Truncator.Truncate(t.Context(), d.table))
 	d.expectSnapshot(n, "truncated")
 	d.put(0, fewKeys, 2, n)
 	d.change(&schema.RemoveKeyspace{Name: "k"})
@@ -52,7 +52,7 @@ func TestNoRoomForSnapshot(t *testing.T) {
 		}
 		return nil
 	})
-	if err := n.Truncate(t.Context(), d.table); err == nil || !strings.Contains(err.Error(), "allow_auto_snapshot = false") {
+	if err := n.Truncator.Truncate(t.Context(), d.table); err == nil || !strings.Contains(err.Error(), "allow_auto_snapshot = false") {
 		t.Errorf("TRUNCATE: %v", err)
 	}
 	d.expect(0, fewKeys, 1, n)

@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
+	"github.com/helenusdb/helenus/cluster/foreign"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -96,7 +96,7 @@ func (o *Options) inspect(r *nodeRestore) error {
 
 // foreignFolderError returns the error for a data folder with foreign files. The error says what the folder is and what to do.
 func (o *Options) foreignFolderError(names []string) error {
-	switch data := foreignData(o.FS, o.Dir); {
+	switch data := foreign.DataDir(o.FS, o.Dir); {
 	case slices.Contains(names, "manifest.journal"):
 		return fmt.Errorf("%s holds the data of a node, but its %s is missing or empty. That file holds the schema: put back a copy of it, "+
 			"or a snapshot of all keyspaces. Nothing was changed", o.Dir, metadataName)
@@ -115,24 +115,6 @@ func firstNames(names []string) string {
 		return strings.Join(names[:few], ", ") + ", ..."
 	}
 	return strings.Join(names, ", ")
-}
-
-// cassandraTable is the name of a table's folder in a data directory of Cassandra.
-var cassandraTable = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^[a-z_]+-[0-9a-f]{32}$`)
-})
-
-// foreignData returns the Cassandra data directory at or below dir, or "" if there is none.
-func foreignData(fsys vfs.FS, dir string) string {
-	for _, data := range []string{dir, path.Join(dir, "data")} {
-		for _, keyspace := range []string{"system", "system_schema"} {
-			tables, err := fsys.List(path.Join(data, keyspace))
-			if err == nil && slices.ContainsFunc(tables, cassandraTable().MatchString) {
-				return data
-			}
-		}
-	}
-	return ""
 }
 
 // externalFolder is a folder of the node outside its data folder.

@@ -238,14 +238,14 @@ func (n *Node) restoreSchema(ctx context.Context, parcel []byte) error {
 		} else if ok {
 			tables = append(tables, put.Table)
 		} else if err == nil {
-			err = n.CreateMissing(ctx, c)
+			err = n.Schemas.CreateMissing(ctx, c)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	for _, t := range append(tables, views...) {
-		if err := n.CreateMissing(ctx, &schema.PutTable{Table: t}); err != nil {
+		if err := n.Schemas.CreateMissing(ctx, &schema.PutTable{Table: t}); err != nil {
 			return err
 		}
 		if n.Schema().ByID.At(t.ID) == nil {

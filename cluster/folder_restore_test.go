@@ -57,7 +57,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 	}
 	write(1)
 	saved := []*schema.Table{table, nodeCarrier(n.Schema()), schemaCarrier(n.Schema())}
-	must(n.Snapshot(t.Context(), "s", false, 0, saved))
+	must(n.Tables.Snapshot(t.Context(), "s", false, 0, saved))
 	reader, err := n.engine.Live(table.ID)
 	must(errors.Join(err, n.engine.Truncate(table.ID, nil)))
 	write(2)
@@ -96,7 +96,7 @@ func TestRestoreThroughPowerCuts(t *testing.T) {
 		}
 		for i, cut := range cuts {
 			n := open(cut)
-			got, err := n.tally(t.Context(), table, 0, row.LastExpiry)
+			got, err := n.Tables.tally(t.Context(), table, 0, row.LastExpiry)
 			if err != nil || got.Rows != 1 || (n.self.ID == host) != withNode || exists(cut, "/d/"+restoreMark) {
 				t.Errorf("with the node %v, cut %d of %d: %d rows, host id %v, was %v: %v", withNode, i, len(cuts), got.Rows, n.self.ID, host, err)
 			}

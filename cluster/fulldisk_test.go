@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/stream"
-	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -83,7 +83,7 @@ func metadataFault(failing vfs.Op) *diskFault {
 }
 
 func applyChange(ctx context.Context, n *Node, c schema.Change) error {
-	_, err := n.ApplySchema(ctx, func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil })
+	_, err := n.Schemas.ApplySchema(ctx, func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil })
 	return err
 }
 
@@ -149,7 +149,7 @@ func TestOneFullDiskOfThree(t *testing.T) {
 			d.expect(k, k+1, 2, d.nodes[0], d.nodes[1])
 		}
 		batch := append(d.mutation(100+k, 3), d.mutation(200+k, 3)...)
-		d.must(d.nodes[k%3].Write(t.Context(), batch, cql.WriteBatch, cql.Quorum))
+		d.must(d.nodes[k%3].Proxy.Write(t.Context(), batch, cql.WriteBatch, cql.Quorum))
 	}
 	d.put(300, 301, 4, d.nodes[0], d.nodes[1])
 	if v, err := d.read(full, 300, cql.Quorum); v != 4 || err != nil {
@@ -181,7 +181,7 @@ func TestPartlyRefusedWrite(t *testing.T) {
 			m.Table = tables[k[0]]
 			ms = append(ms, m)
 		}
-		if e, ok := errors.AsType[*cql.Error](full.Write(t.Context(), ms, cql.WriteUnloggedBatch, cql.One)); ok {
+		if e, ok := errors.AsType[*cql.Error](full.Proxy.Write(t.Context(), ms, cql.WriteUnloggedBatch, cql.One)); ok {
 			return e.Code
 		}
 		return 0
@@ -212,9 +212,9 @@ func TestJoinGoesOnWhenThereIsRoom(t *testing.T) {
 	disk := d.machines[joiner.self.Internode].fs
 	fillUp(disk)
 	entered := make(chan error, 1)
-	go func() { entered <- joiner.EnterRing(t.Context()) }()
+	go func() { entered <- joiner.Members.EnterRing(t.Context()) }()
 	await(t, "the joiner has no room for a stream", func() bool {
-		return slices.ContainsFunc(joiner.data.Streams.Sessions(), func(p stream.Progress) bool { return strings.Contains(p.Failure, "room") })
+		return slices.ContainsFunc(joiner.Members.data.Streams.Sessions(), func(p stream.Progress) bool { return strings.Contains(p.Failure, "room") })
 	})
 	disk.SetCapacity(0)
 	await(t, "the join ends", func() bool { return len(entered) > 0 })
@@ -232,10 +232,10 @@ func TestAddressOfReplacedNode(t *testing.T) {
 	successor := d.resume(old, vfs.NewMem())
 	await(t, "the replacement is known", func() bool { return first.metadata().IsLost(old.self.ID) })
 	d.kill(successor)
-	status, err := first.Status("k")
-	ranges, failed := first.Ranges("k")
+	status, err := first.Reporter.Status("k")
+	ranges, failed := first.Reporter.Ranges("k")
 	d.must(err, failed)
-	if text := fmt.Sprint(status, ranges, first.Describe(), first.DescribeCluster()); strings.Contains(text, "invalid") {
+	if text := fmt.Sprint(status, ranges, first.Proxy.Describe(), first.Reporter.DescribeCluster()); strings.Contains(text, "invalid") {
 		t.Error(text)
 	}
 }
@@ -245,12 +245,12 @@ func withSnapshots(o *Options) { o.Snapshots.Auto = true }
 // expectSnapshot checks that a node has an automatic snapshot with SSTables, and removes it.
 func (d *diverging) expectSnapshot(n *Node, prefix string) {
 	d.t.Helper()
-	list, err := n.ListSnapshots()
+	list, err := n.Tables.ListSnapshots()
 	// True and Tables leave out an SSTable that a reader still keeps in the table's folder, so only their difference is certain.
 	if err != nil || len(list) != 1 || !strings.HasPrefix(list[0].Tag, prefix) || list[0].Size == list[0].True-list[0].Tables {
 		d.t.Fatalf("snapshots: %+v, %v", list, err)
 	}
-	d.must(n.ClearSnapshots(func(*admin.Snapshot) bool { return true }))
+	d.must(n.Tables.ClearSnapshots(func(*admin.Snapshot) bool { return true }))
 }
 
 // TestMakingRoom starts, truncates, drops and clears snapshots on a disk without a free byte.
@@ -271,7 +271,7 @@ func TestMakingRoom(t *testing.T) {
 			d.awaitUp()
 			disk := d.machines[n.self.Internode].fs
 			fillUp(disk)
-			d.must(d.nodes[0].Truncate(t.Context(), d.table))
+			d.must(d.nodes[0].Truncator.Truncate(t.Context(), d.table))
 			fillUp(disk)
 			d.expectSnapshot(n, "truncated")
 
@@ -302,12 +302,12 @@ func TestRefusedTruncate(t *testing.T) {
 		n := d.nodes[0]
 		d.put(0, fewKeys, 1, n)
 		fault.node.Store(&n.self.Internode)
-		if n.Truncate(t.Context(), d.table) == nil {
+		if n.Truncator.Truncate(t.Context(), d.table) == nil {
 			t.Errorf("TRUNCATE succeeds without writing %s", file)
 		}
 		d.expect(0, fewKeys, 1, n)
 		fault.node.Store(nil)
-		d.must(n.Truncate(t.Context(), d.table))
+		d.must(n.Truncator.Truncate(t.Context(), d.table))
 		d.expect(0, fewKeys, 0, n)
 	}
 }
@@ -353,7 +353,7 @@ func TestJoinOnFailingDisk(t *testing.T) {
 	d.put(0, manyKeys, 1, d.nodes...)
 	joiner := d.add()
 	fault.node.Store(&joiner.self.Internode)
-	d.must(joiner.EnterRing(t.Context()))
+	d.must(joiner.Members.EnterRing(t.Context()))
 	for k := range manyKeys {
 		if v, err := d.read(joiner, k, cql.One); v != 1 || err != nil {
 			t.Fatalf("key %d: %d, %v", k, v, err)

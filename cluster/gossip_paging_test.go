@@ -3,16 +3,16 @@ package cluster
 import (
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
 )
 
 // TestPagingStatesBesideEarlierRelease lets one node gossip as earlier releases do, which refuse Cassandra's paging states. The other
 // node must issue none of them meanwhile.
 func TestPagingStatesBesideEarlierRelease(t *testing.T) {
 	nodes := openRing(t, 2)
-	await(t, "both take them", nodes[0].TakeCassandraPages)
+	await(t, "both take them", nodes[0].Gossiper.TakeCassandraPages)
 	nodes[1].peers.gossip.Set(gossip.PagingForms, "")
-	await(t, "the earlier release is noticed", func() bool { return !nodes[0].TakeCassandraPages() })
-	nodes[1].gossipStates()
-	await(t, "both take them after the upgrade", nodes[0].TakeCassandraPages)
+	await(t, "the earlier release is noticed", func() bool { return !nodes[0].Gossiper.TakeCassandraPages() })
+	nodes[1].Gossiper.gossipStates()
+	await(t, "both take them after the upgrade", nodes[0].Gossiper.TakeCassandraPages)
 }

@@ -3,7 +3,7 @@ package cluster
 import (
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -15,19 +15,19 @@ func TestVersionBesideEarlierRelease(t *testing.T) {
 	agree := func(version schema.UUID) func() bool {
 		return func() bool {
 			return all(nodes[:2], func(n *Node) bool {
-				return len(n.DescribeCluster().Schemas[version.String()]) == 3 && systemSource{n.reporter}.Local().SchemaVersion == version
+				return len(n.Reporter.DescribeCluster().Schemas[version.String()]) == 3 && systemSource{n.Reporter}.Local().SchemaVersion == version
 			})
 		}
 	}
 	s, old := nodes[0].Schema(), nodes[2]
 	await(t, "all agree", agree(s.Version))
 	func() {
-		old.announcing.Lock()
-		defer old.announcing.Unlock()
+		old.Gossiper.announcing.Lock()
+		defer old.Gossiper.announcing.Unlock()
 		old.peers.gossip.Set(gossip.SchemaDigest, "")
 		old.peers.gossip.Set(gossip.Schema, s.WholeVersion().String())
 		await(t, "the others follow the earlier release", agree(s.WholeVersion()))
 	}()
-	old.gossipSchema()
+	old.Gossiper.gossipSchema()
 	await(t, "all agree after the upgrade", agree(s.Version))
 }

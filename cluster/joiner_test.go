@@ -25,7 +25,7 @@ func TestDeadJoiner(t *testing.T) {
 			joiner := g.add()
 			ctx, cancel := context.WithCancel(t.Context())
 			entered := make(chan error)
-			go func() { entered <- joiner.EnterRing(ctx) }()
+			go func() { entered <- joiner.Members.EnterRing(ctx) }()
 			await(t, "the phase begins", func() bool {
 				m := first.metadata().MoveOf(joiner.self.ID)
 				return m != nil && m.Phase >= phase
@@ -38,10 +38,10 @@ func TestDeadJoiner(t *testing.T) {
 				return
 			}
 			await(t, "the wait is told", func() bool {
-				s, _ := first.Status("")
+				s, _ := first.Reporter.Status("")
 				return strings.Contains(strings.Join(s.Waits, ""), "nodetool removenode "+joiner.self.ID.String())
 			})
-			await(t, "the join is taken back", func() bool { return first.metadata().Node(joiner.self.ID) == nil && len(first.waits()) == 0 })
+			await(t, "the join is taken back", func() bool { return first.metadata().Node(joiner.self.ID) == nil && len(first.Reporter.waits()) == 0 })
 			for k := range 50 {
 				if err := write(t.Context(), first, table, keyOf(k), []byte{1}, cql.All); err != nil {
 					t.Fatal(err)

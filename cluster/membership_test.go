@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/spareport"
@@ -42,9 +42,9 @@ type growing struct {
 
 // machine is the part of a node that survives a kill.
 type machine struct {
-	fs     *vfs.Mem
-	cable  *cable.Cable
-	closed bool
+	fs       *vfs.Mem
+	faultnet *faultnet.Network
+	closed   bool
 }
 
 // add starts a new node and returns when it is in the ring.
@@ -64,7 +64,7 @@ func (g *growing) start(ctx context.Context, at netip.AddrPort, fs *vfs.Mem) (*N
 		return nil, err
 	}
 	addr := l.Addr().(*net.TCPAddr).AddrPort()
-	m := &machine{fs: fs, cable: cable.New()}
+	m := &machine{fs: fs, faultnet: faultnet.New()}
 	g.mu.Lock()
 	if g.machines == nil {
 		g.machines = map[netip.AddrPort]*machine{}
@@ -82,7 +82,7 @@ func (g *growing) start(ctx context.Context, at netip.AddrPort, fs *vfs.Mem) (*N
 	o := Options{
 		FS: fs, Dir: "data", ClusterName: "c", DC: "datacenter1", Rack: "rack1", NumTokens: 16, Partitioner: token.Murmur3{},
 		Internode: addr, Native: netip.AddrPortFrom(addr.Addr(), addr.Port()-1), Log: log,
-		Peers: &PeerOptions{Listener: m.cable.Listener(l), Dial: m.cable.Dial, Seeds: []netip.AddrPort{seed}, Replace: g.replace},
+		Peers: &PeerOptions{Listener: m.faultnet.Listener(l), Dial: m.faultnet.Dial, Seeds: []netip.AddrPort{seed}, Replace: g.replace},
 	}
 	if g.adjust != nil {
 		g.adjust(&o)
@@ -109,7 +109,7 @@ func (g *growing) kill(n *Node) *vfs.Mem {
 	g.mu.Lock()
 	m := g.machines[n.self.Internode]
 	g.mu.Unlock()
-	m.cable.Pull()
+	m.faultnet.Pull()
 	m.closed = true
 	disk := m.fs.CrashClone(rand.New(rand.NewPCG(rand.Uint64(), 0)))
 	g.remove(n)
@@ -218,7 +218,7 @@ func TestGrow(t *testing.T) {
 			}
 			for range 2 {
 				n := g.any()
-				if err := n.Decommission(t.Context(), false); err != nil {
+				if err := n.Members.Decommission(t.Context(), false); err != nil {
 					t.Error(err)
 				}
 				g.remove(n)
@@ -299,7 +299,7 @@ func TestRemoveDead(t *testing.T) {
 	dead := g.any()
 	g.kill(dead)
 	await(t, "the others miss it", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 }) })
-	if err := g.any().RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
+	if err := g.any().Members.RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
 		t.Fatal(err)
 	}
 	m.check()
@@ -332,7 +332,7 @@ func TestRemoveDead(t *testing.T) {
 
 func valueAt(t testing.TB, n *Node, tb *schema.Table, key []byte, cl cql.Consistency) int64 {
 	t.Helper()
-	it, err := n.Read(t.Context(), &request.Read{Table: tb, Keys: [][]byte{key}, Now: time.Now().Unix()}, cl)
+	it, err := n.Proxy.Read(t.Context(), &request.Read{Table: tb, Keys: [][]byte{key}, Now: time.Now().Unix()}, cl)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -369,12 +369,12 @@ func TestRemovedUnawares(t *testing.T) {
 	d := newDiverging(t, nil)
 	n := d.nodes[2]
 	d.remove(n)
-	d.machines[n.self.Internode].cable.Pull()
+	d.machines[n.self.Internode].faultnet.Pull()
 	d.awaitUp()
-	d.must(d.nodes[0].RemoveNode(t.Context(), uuidText(n.self.ID)))
+	d.must(d.nodes[0].Members.RemoveNode(t.Context(), uuidText(n.self.ID)))
 	time.Sleep(3 * time.Second) // the leader stops sending it the log
-	d.machines[n.self.Internode].cable.Plug()
-	await(t, "it has noticed", func() bool { return n.mode() == "DECOMMISSIONED" })
+	d.machines[n.self.Internode].faultnet.Plug()
+	await(t, "it has noticed", func() bool { return n.Members.mode() == "DECOMMISSIONED" })
 	if _ = write(t.Context(), n, d.table, keyOf(1), []byte{7: 1}, cql.One); localValue(t, n, d.table, keyOf(1)) != 0 {
 		t.Error("it still takes writes")
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -65,7 +65,7 @@ func (p MigrationPort) Serve(f func(ctx context.Context, body []byte) ([]byte, e
 		}
 		body, deadline := r.Body, r.Deadline
 		p.n.awaitEpoch(r.Epoch, deadline, func() {
-			p.n.crew.Go(func() {
+			p.n.workers.Go(func() {
 				ctx, cancel := context.WithDeadline(p.n.life, deadline)
 				defer cancel()
 				reply(f(ctx, body))

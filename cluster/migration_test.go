@@ -13,7 +13,7 @@ func TestBarRefusesWrites(t *testing.T) {
 	t.Parallel()
 	d := newDiverging(t, func(o *Options) { o.Peers.NoSchedule = true })
 	n := d.nodes[0]
-	write := func() error { return n.Write(t.Context(), d.cell(1, 7, 1), cql.WriteSimple, cql.All) }
+	write := func() error { return n.Proxy.Write(t.Context(), d.cell(1, 7, 1), cql.WriteSimple, cql.All) }
 	d.must(n.MigrationPort().Bar(t.Context(), []string{"other"}, time.Hour))
 	d.must(write())
 	d.must(n.MigrationPort().Bar(t.Context(), []string{d.table.Keyspace}, time.Hour))

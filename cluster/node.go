@@ -15,34 +15,35 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/refill"
-	"github.com/helenusdb/helenus/cluster/sampling"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/sampling"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/system"
-	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
-// Node is one member of a cluster. It starts and stops its parts, and passes changes of the metadata on to them. Its
-// other methods are theirs. All methods are safe for concurrent use, except Close.
+// Node is one member of a cluster. It starts and stops its parts, and passes changes of the metadata on to them. Each part owns
+// its state and its locks, and ARCHITECTURE.md says what that state is. All methods are safe for concurrent use, except Close.
 type Node struct {
+	// core is what all parts share: the options, the metadata, the network and the storage engine.
 	*core
-	*proxy
-	*schemaService
-	*truncator
-	*viewBuilder
-	*gossipService
-	*hintService
-	*clientService
-	*membership
-	*refillService
-	*repairService
-	*clockService
-	*tableOps
-	*settingsService
-	*reporter
-	*sampling.Service
+
+	Proxy     *proxy
+	Schemas   *schemaService
+	Truncator *truncator
+	Views     *viewBuilder
+	Gossiper  *gossipService
+	Hints     *hintService
+	Clients   *clientService
+	Members   *membership
+	Refills   *refillService
+	Repairs   *repairService
+	Clocks    *clockService
+	Tables    *tableOps
+	Settings  *settingsService
+	Reporter  *reporter
+	Sampling  *sampling.Service
 	Inspector *Inspector
 
 	transactions *transactionHost
@@ -53,52 +54,36 @@ type Node struct {
 	earlyDrops []tableevents.Drop // those that came before the engine was open
 }
 
-// A Node answers each group of verbs.
-var _ interface {
-	admin.Archiver
-	admin.Capturer
-	admin.Changer
-	admin.Compactor
-	admin.HintKeeper
-	admin.Maintainer
-	admin.Meter
-	admin.Mover
-	admin.Repairer
-	admin.Reporter
-	admin.Ringer
-	admin.Sampler
-	admin.Snapshotter
-	admin.Switches
-	admin.Timekeeper
-} = (*Node)(nil)
-
 // newNode makes all parts, because peers may call before the engine is open. A part gets only those above it here.
 func newNode(o Options, random *rand.Rand) *Node {
 	c := newCore(o, random)
-	n := &Node{core: c, proxy: newProxy(c), schemaService: &schemaService{core: c}, truncator: &truncator{c}}
-	n.viewBuilder = newViewBuilder(c, n.proxy)
-	n.gossipService = &gossipService{core: c}
-	n.hintService = &hintService{core: c, reported: o.Handoff}
-	n.clientService = &clientService{core: c, gossiper: n.gossipService}
-	n.membership = &membership{core: c, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService, views: n.viewBuilder}
-	n.transactions = &transactionHost{core: c, schemas: n.schemaService, hints: n.hintService, members: n.membership}
-	n.refillService = newRefillService(c, n.membership)
-	n.repairService = &repairService{core: c, proxy: n.proxy}
-	n.clockService = &clockService{core: c, repairs: n.repairService}
-	n.tableOps = &tableOps{core: c, schemas: n.schemaService, views: n.viewBuilder, members: n.membership, refills: n.refillService, imports: newImportRepairs(n.repairService)}
-	n.settingsService = &settingsService{c}
-	n.reporter = &reporter{
-		core: c, proxy: n.proxy, views: n.viewBuilder, gossiper: n.gossipService, hints: n.hintService, clients: n.clientService,
-		members: n.membership, refills: n.refillService, tableOps: n.tableOps, clocks: n.clockService,
+	n := &Node{core: c, Proxy: newProxy(c), Schemas: &schemaService{core: c}, Truncator: &truncator{c}}
+	n.Views = newViewBuilder(c, n.Proxy)
+	n.Gossiper = &gossipService{core: c}
+	n.Hints = &hintService{core: c, reported: o.Handoff}
+	n.Clients = &clientService{core: c, gossiper: n.Gossiper}
+	n.Members = &membership{core: c, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients, views: n.Views}
+	n.transactions = &transactionHost{core: c, schemas: n.Schemas, hints: n.Hints, members: n.Members}
+	n.Refills = newRefillService(c, n.Members)
+	n.Repairs = &repairService{core: c, proxy: n.Proxy}
+	n.Clocks = &clockService{core: c, repairs: n.Repairs}
+	n.Tables = &tableOps{core: c, schemas: n.Schemas, views: n.Views, members: n.Members, refills: n.Refills, imports: newImportRepairs(n.Repairs)}
+	n.Settings = &settingsService{c}
+	n.Reporter = &reporter{
+		core: c, proxy: n.Proxy, views: n.Views, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients,
+		members: n.Members, refills: n.Refills, tableOps: n.Tables, clocks: n.Clocks,
 	}
-	n.Inspector = &Inspector{rep: n.reporter, repairs: n.repairService}
-	n.Service = &sampling.Service{
+	n.Inspector = &Inspector{rep: n.Reporter, repairs: n.Repairs}
+	n.Sampling = &sampling.Service{
 		Samplers: func() *sampler.Set { return c.engine.Samplers() }, Log: o.Log,
 		Go: func(f func(context.Context)) { c.background.Go(func() { f(c.life) }) },
 	}
-	n.tables = system.New(systemSource{n.reporter}, o.Partitioner)
+	n.Proxy.tables = system.New(systemSource{n.Reporter}, o.Partitioner)
 	return n
 }
+
+// DefaultTokensForRF is the default of allocate_tokens_for_local_replication_factor.
+const DefaultTokensForRF = 3
 
 const (
 	// metadataName is the file of the node's identity and of the cluster's metadata, in the node's folder.
@@ -110,7 +95,7 @@ const (
 // Open loads a node's identity, metadata and data, so that it can serve requests. It creates a missing folder and
 // refuses a foreign one without changing it. A new node waits for its cluster until ctx ends.
 func Open(ctx context.Context, o Options) (*Node, error) {
-	o.Timeouts, o.TokensForRF = o.Timeouts.WithDefaults(), cmp.Or(o.TokensForRF, 3)
+	o.Timeouts, o.TokensForRF = o.Timeouts.WithDefaults(), cmp.Or(o.TokensForRF, DefaultTokensForRF)
 	if err := o.ResolvePaths(); err != nil {
 		return nil, err
 	}
@@ -133,7 +118,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 			return nil, errors.Join(err, n.Close())
 		}
 		n.end()
-		n.stopClockWatch()
+		n.Clocks.stopClockWatch()
 		n.disks.reserve.Close()
 		if n.peers != nil {
 			err = errors.Join(err, n.peers.Close())
@@ -143,7 +128,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 		}
 		return nil, errors.Join(err, n.unlock())
 	}
-	n.allowLateExpiry(ctx)
+	n.Gossiper.allowLateExpiry(ctx)
 	return n, nil
 }
 
@@ -177,15 +162,15 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 	if err := n.publish(s); err != nil {
 		return err
 	}
-	n.ledger = n.newLedger()
-	n.watchClocks(ctx)
-	if err := n.checkAbsence(); err != nil {
+	n.Repairs.ledger = n.Repairs.newLedger()
+	n.Clocks.watchClocks(ctx)
+	if err := n.Repairs.checkAbsence(); err != nil {
 		return err
 	}
 	if err := n.openEngine(s.Schema); err != nil {
 		return err
 	}
-	defer n.awaitRefill(ctx)
+	defer n.Refills.awaitRefill(ctx)
 	if n.peers == nil {
 		return nil
 	}
@@ -196,33 +181,33 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 	case p.StayOutside && !n.Joining():
 		return errors.New("join_ring: false is only for a new node of an existing cluster, and this node is in the ring")
 	case p.StayOutside || p.EnterLater:
-		n.outside.Store(p.StayOutside)
+		n.Members.outside.Store(p.StayOutside)
 		return nil
 	}
-	return n.EnterRing(ctx)
+	return n.Members.EnterRing(ctx)
 }
 
 // Close makes what was written durable and closes the node. No other call may be in flight or follow.
 func (n *Node) Close() error {
 	n.end()
-	if s := n.schedule.Load(); s != nil {
+	if s := n.Repairs.schedule.Load(); s != nil {
 		s.loop.Close()
 	}
-	if m := n.moves.Load(); m != nil {
+	if m := n.Members.moves.Load(); m != nil {
 		m.loop.Close()
 	}
-	n.stopClockWatch()
+	n.Clocks.stopClockWatch()
 	n.background.Wait()
-	n.closeHints()
-	if h := n.notifier.Load(); h != nil {
+	n.Hints.closeHints()
+	if h := n.Clients.notifier.Load(); h != nil {
 		h.Close()
 	}
 	var err error
 	if n.peers != nil {
 		err = n.peers.Close()
 	}
-	n.crew.Close()
-	n.saveClock()
+	n.workers.Close()
+	n.Clocks.saveClock()
 	err = errors.Join(err, n.meta.Close(), n.engine.Close())
 	n.disks.reserve.Close()
 	return errors.Join(err, n.unlock())
@@ -233,10 +218,10 @@ func (n *Node) Drain(ctx context.Context) error {
 	n.opts.Log.Info("DRAINING: starting drain process")
 	n.drained.Store(true)
 	n.beginDrain()
-	if err := n.StopClients(ctx); err != nil {
+	if err := n.Clients.StopClients(ctx); err != nil {
 		return err
 	}
-	n.Leave()
+	n.Gossiper.Leave()
 	if p := n.peers; p != nil {
 		if err := p.gossip.Switch(false); err != nil {
 			return err

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/coordinator"
-	"github.com/helenusdb/helenus/cluster/refill"
-	"github.com/helenusdb/helenus/cluster/replica"
-	"github.com/helenusdb/helenus/cluster/stuck"
-	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/replica"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
@@ -29,7 +29,7 @@ const clocksDiffer = 2 * time.Second
 func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	o := n.opts.Storage
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
-	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.purgeLimit, n.Joining
+	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.Repairs.purgeLimit, n.Joining
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
 	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
 	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
@@ -55,7 +55,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	n.events = &tableevents.Log{
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 	}
-	engine.SetHooks(n.engineHooks(engine))
+	engine.SetHooks(n.Tables.engineHooks(engine))
 	stats, err := n.replay(engine, last)
 	if err != nil {
 		return errors.Join(err, engine.Close())
@@ -70,8 +70,8 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	options := replica.Options{
 		Engine: engine, Host: n.self.ID, Micros: n.clock.Timestamp, Count: n.clock.Count, Now: n.clock.Trusted, Token: token,
 		Table: func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) }, Placement: n.placementOf, DC: n.self.DC,
-		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.sendViewUpdates, FailWrites: n.opts.FailWrites,
-		TruncatedOn: n.emptiedOn, CountOn: n.countOn, HasElders: n.clock.HasElders, Remade: n.remade, Alive: n.alive,
+		TruncatedAt: n.events.EmptiedAt, Purged: n.purged, Gaps: n.gaps, NewID: n.uuids.Next, Send: n.Truncator.sendViewUpdates, FailWrites: n.opts.FailWrites,
+		TruncatedOn: n.Truncator.emptiedOn, CountOn: n.countOn, PeerRoundsOutlastTruncate: n.clock.PeerLacksClockReports, Remade: n.Truncator.remade, Alive: n.alive,
 		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
 	}
 	if n.opts.Peers == nil {
@@ -83,7 +83,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	maxMessage := 0
 	if n.peers != nil {
 		batchlog, maxMessage = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog), n.opts.Peers.Limits.MaxMessage
-		if hints, err = n.openHints(); err != nil {
+		if hints, err = n.Hints.openHints(); err != nil {
 			return errors.Join(err, engine.Close())
 		}
 	}
@@ -94,23 +94,23 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },
 		Timeouts:  n.opts.Timeouts,
 		Table:     func(id schema.UUID) *schema.Table { return n.Schema().ByID.At(id) },
-		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, HasElders: n.clock.HasElders,
-		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.fence,
+		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
+		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.Members.fence,
 	})
 	n.following.Lock()
 	n.engine, n.replica = engine, local
 	n.transactions.assemble()
-	n.data, n.filler = n.newMoverData(n.checkNoGaps), n.newFiller()
+	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller()
 	n.opened.Store(engine)
 	err = n.loadSystemTables()
 	n.following.Unlock()
 	if err != nil {
 		return err
 	}
-	n.buildViews(n.Schema())
+	n.Views.buildViews(n.Schema())
 	n.meta.Reapply() // catch up with changes made during the start
 	n.following.Lock()
-	err, n.earlyDrops = n.catchUpDrops(n.earlyDrops, last), nil
+	err, n.earlyDrops = n.Truncator.catchUpDrops(n.earlyDrops, last), nil
 	n.following.Unlock()
 	if err != nil {
 		return err
@@ -119,30 +119,30 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	n.loaded.Store(true)
 	n.transactions.follow(nil)
 	n.following.Unlock()
-	n.lowerRepairs()
+	n.Repairs.lowerRepairs()
 	if n.peers != nil {
 		n.serve()
 		if !n.opts.Peers.NoSchedule {
-			if err := n.openSchedule(); err != nil {
+			if err := n.Repairs.openSchedule(); err != nil {
 				return err
 			}
 		}
 	}
-	n.showHandoff()
-	n.showThroughputs()
+	n.Hints.showHandoff()
+	n.Members.showThroughputs()
 	if m := engine.Compactions(); m != nil {
 		n.settings.Show("concurrent_compactors", strconv.Itoa(m.Concurrent()))
 	}
 	for _, t := range stats.ToRefresh {
-		n.refreshAtStart(t)
+		n.Tables.refreshAtStart(t)
 	}
-	if n.startRefills(); n.peers != nil {
-		n.background.Go(n.dropAllForeign)
-		n.background.Go(n.imports.run)
+	if n.Refills.startRefills(); n.peers != nil {
+		n.background.Go(n.Tables.dropAllForeign)
+		n.background.Go(n.Tables.imports.run)
 	}
 	if n.opts.Dir != "" {
 		n.disks.reserve.Fill()
-		n.background.Go(n.expireSnapshots)
+		n.background.Go(n.Tables.expireSnapshots)
 		n.background.Go(func() { n.clock.Keep(n.life, n.opts.FS, n.opts.Dir, n.opts.Log) })
 		n.background.Go(func() { n.disks.dropLostSSTables(n.life, engine) })
 	}
@@ -161,7 +161,7 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 	}
 	stats, err := engine.Replay(first)
 	if err == nil {
-		n.forgetViews(engine, s, last.Epoch)
+		n.Views.forgetViews(engine, s, last.Epoch)
 	}
 	if err == nil && first != s.Schema {
 		engine.SetSchema(s.Schema)
@@ -172,7 +172,7 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 // watchLosses prepares an engine's options for damage and for expiry.
 func (n *Node) watchLosses(o *storage.Options) error {
 	if o.Damaged == nil { // else disk_failure_policy stops the node
-		o.Damaged = n.salvager.damaged
+		o.Damaged = n.Refills.salvager.damaged
 	}
 	o.LogLost = func() error { return n.gaps.LoseAll(refill.LostLog, n.lastRan) }
 	o.Compaction.Obsolete = func(t *schema.Table) func([]byte, *row.Row) bool {
@@ -191,12 +191,12 @@ func (n *Node) watchLosses(o *storage.Options) error {
 func (n *Node) loadSystemTables() error {
 	// The timestamps of these tables are counts. A snapshot has them and not the clock's own file, which may also be lost.
 	n.clock.Pass(max(n.engine.MaxTimestamp(paxosID), n.engine.MaxTimestamp(schema.TableID("system", "batches"))))
-	load := func() error { return errors.Join(n.loadViews(), n.events.Load(n.life), n.loadRepaired()) }
+	load := func() error { return errors.Join(n.Views.loadViews(), n.events.Load(n.life), n.Repairs.loadRepaired()) }
 	for err := load(); err != nil; err = load() {
 		if !slices.ContainsFunc(n.engine.Damaged(), func(t *schema.Table) bool { return t.Keyspace == "system" }) {
 			return err
 		}
-		if failed := n.salvager.salvage(n.life, n.engine); failed != nil {
+		if failed := n.Refills.salvager.salvage(n.life, n.engine); failed != nil {
 			return errors.Join(err, failed)
 		}
 	}

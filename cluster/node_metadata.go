@@ -27,14 +27,14 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		gone[i] = d.Table
 	}
 	defer n.disks.lendReserve(gone...)()
-	n.noteDrops(drops)
+	n.Truncator.noteDrops(drops)
 	old := n.state.Load().snapshot
 	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next) // when nodetool status shows it too
 	if old != next.Schema {
 		if remade := remadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.metadata().Generation {
 			n.engine.SetSchema(without(old, remade, old.Epoch))
 		}
-		n.forgetViews(n.engine, next, old.Epoch)
+		n.Views.forgetViews(n.engine, next, old.Epoch)
 		n.engine.SetGeneration(next.Generation)
 		n.engine.SetSchema(next.Schema) // first: whoever sees the new schema must find its tables
 	}
@@ -50,19 +50,19 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		n.opts.Log.Error("The cluster's metadata cannot be followed: " + err.Error())
 		return
 	}
-	n.noteGone(drops)
+	n.Truncator.noteGone(drops)
 	n.transactions.follow(old)
-	n.buildIndexes(old, next.Schema)
-	n.buildViews(next.Schema)
-	n.gossipSchema()
+	n.Schemas.buildIndexes(old, next.Schema)
+	n.Views.buildViews(next.Schema)
+	n.Gossiper.gossipSchema()
 	if len(drops) > 0 {
-		n.ledger.Forget(next.Schema.ByID.Has)
+		n.Repairs.ledger.Forget(next.Schema.ByID.Has)
 	}
-	n.checkNodeEvents()
-	if m := n.moves.Load(); m != nil {
+	n.Clients.checkNodeEvents()
+	if m := n.Members.moves.Load(); m != nil {
 		m.loop.Post(m.Look)
 	}
-	if x := n.schedule.Load(); x != nil && old != next.Schema && next.AtRest() {
+	if x := n.Repairs.schedule.Load(); x != nil && old != next.Schema && next.AtRest() {
 		x.loop.Post(x.lookSoon)
 	} else if x != nil {
 		x.loop.Post(x.Look)
@@ -74,8 +74,8 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 }
 
-// SettledSchema implements admin.Changer. The engine drops a table before Schema shows that.
-func (n *Node) SettledSchema() *schema.Snapshot {
+// SchemaAfterChange implements admin.Changer. The engine drops a table before Schema shows that.
+func (n *Node) SchemaAfterChange() *schema.Snapshot {
 	n.following.Lock()
 	defer n.following.Unlock()
 	return n.Schema()

@@ -6,10 +6,10 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/coordinator"
-	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/replica"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -18,24 +18,24 @@ import (
 func (n *Node) newPeers() *peers {
 	o := n.opts.Peers
 	p := &peers{Messenger: messaging.New(messaging.Options{
-		Address: n.opts.Internode, Limits: o.Limits, Dial: o.Dial, Distance: n.distance, Compression: o.Compression, Encryption: o.Encryption, Settle: n.Settle,
+		Address: n.opts.Internode, Limits: o.Limits, Dial: o.Dial, Distance: n.distance, Compression: o.Compression, Encryption: o.Encryption, FlushLog: n.FlushLog,
 		HostAt: n.hostAt, ClusterName: n.opts.ClusterName, Knocked: func(from netip.AddrPort, sameName bool) { n.meta.Knock(from, sameName) },
 		Log: n.opts.Log,
 	})}
 	p.gossip = gossip.New(p.Messenger, gossip.Options{
 		Self: n.opts.Internode, Peers: n.directory, Started: n.clock.Wall(), Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
 		Changed: func(e gossip.Event) {
-			n.gossipSchema()
-			if n.peerChanged(e); e.Up {
-				n.askClock(e.Peer)
-				n.deliverHints()
+			n.Gossiper.gossipSchema()
+			if n.Clients.peerChanged(e); e.Up {
+				n.Clocks.askClock(e.Peer)
+				n.Hints.deliverHints()
 			}
 		},
 		StateChanged: func(c gossip.Change) {
 			if c.State == gossip.RPCReady {
-				n.checkNodeEvents()
+				n.Clients.checkNodeEvents()
 			} else if c.State == gossip.Schema || c.State == gossip.SchemaDigest {
-				n.gossipSchema()
+				n.Gossiper.gossipSchema()
 			}
 		},
 	})
@@ -49,7 +49,7 @@ func (n *Node) newPeers() *peers {
 		p.Messenger.Handle(v, func(r *messaging.Request, reply func([]byte, error)) {
 			if h := p.late[v].Load(); h != nil {
 				if r.Trace != [16]byte{} && reply != nil {
-					reply = n.tracer.Serve(v, r, reply)
+					reply = n.Proxy.tracer.Serve(v, r, reply)
 				}
 				(*h)(r, reply)
 			} else if reply != nil {
@@ -57,10 +57,10 @@ func (n *Node) newPeers() *peers {
 			}
 		})
 	}
-	p.Messenger.Handle(messaging.TraceEvents, n.tracer.Receive)
+	p.Messenger.Handle(messaging.TraceEvents, n.Proxy.tracer.Receive)
 	p.Messenger.Handle(messaging.ReadClock, n.clock.Serve)
-	p.HandleStreams(n.serveStream)
-	p.Messenger.Handle(messaging.Quiesce, n.serveQuiesce)
+	p.HandleStreams(n.Members.serveStream)
+	p.Messenger.Handle(messaging.Quiesce, n.Clients.serveQuiesce)
 	p.Messenger.Handle(messaging.Sees, func(r *messaging.Request, reply func([]byte, error)) {
 		if reply != nil && p.gossip.Alive(r.From) {
 			reply([]byte{1}, nil)
@@ -73,22 +73,22 @@ func (n *Node) newPeers() *peers {
 
 // serve answers the requests of other nodes for data.
 func (n *Node) serve() {
-	p, spawn := n.peers, n.crew.Go
+	p, spawn := n.peers, n.workers.Go
 	late := lateNetwork{p}
-	late.Handle(messaging.TruncateStep, n.serveTruncationStep)
+	late.Handle(messaging.TruncateStep, n.Truncator.serveTruncationStep)
 	n.replica.Serve(replica.Peers{
-		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.fence,
+		Net: late, Await: n.awaitEpoch, Spawn: spawn, Fence: n.Members.fence,
 		Context: func(d time.Time) (context.Context, context.CancelFunc) { return withDeadline(n.life, d) },
 	})
 	n.coord.Serve(late, spawn)
-	late.Handle(messaging.RepairNote, n.serveRepairNote)
-	n.startMover()
+	late.Handle(messaging.RepairNote, n.Repairs.serveRepairNote)
+	n.Members.startMover()
 	if n.opts.PurgeByTime && n.opts.Dir != "" {
-		n.background.Go(n.renewHeartbeat)
+		n.background.Go(n.Repairs.renewHeartbeat)
 	}
-	n.gossipStates()
-	n.background.Go(n.gossipLoad)
-	n.background.Go(n.logWaits)
+	n.Gossiper.gossipStates()
+	n.background.Go(n.Gossiper.gossipLoad)
+	n.background.Go(n.Reporter.logWaits)
 	defer p.gossip.Return()
 	n.background.Go(func() {
 		for backoff.Sleep(n.life, coordinator.ReplayEvery) == nil {
@@ -101,6 +101,6 @@ func (n *Node) serve() {
 		if reply == nil || len(q.Body) != len(schema.UUID{}) {
 			return
 		}
-		spawn(func() { reply(nil, unlessDropped(n.truncate(schema.UUID(q.Body)))) }) // a drop has removed the rows too
+		spawn(func() { reply(nil, unlessDropped(n.Truncator.truncate(schema.UUID(q.Body)))) }) // a drop has removed the rows too
 	})
 }

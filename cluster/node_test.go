@@ -29,7 +29,6 @@ func TestNoPartHoldsNode(t *testing.T) {
 			case f != nil && f.Recv != nil && mention(f.Recv, "Node") != nil:
 				methods++
 			case f != nil && (f.Name.Name == "Open" || f.Name.Name == "newNode"):
-			case f == nil && d.(*ast.GenDecl).Tok == token.VAR: // what it implements
 			case mention(d, "Node") != nil:
 				t.Errorf("%v: a part holds the Node", positions.Position(mention(d, "Node").Pos()))
 			}

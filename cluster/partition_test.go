@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -13,15 +13,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// openRingWithCables opens a ring whose nodes can be cut off from each other.
-func openRingWithCables(t testing.TB, n int) ([]*Node, []*cable.Cable) {
+// openRingWithNetworks opens a ring whose nodes can be cut off from each other.
+func openRingWithNetworks(t testing.TB, n int) ([]*Node, []*faultnet.Network) {
 	t.Helper()
-	cables := make([]*cable.Cable, n)
+	networks := make([]*faultnet.Network, n)
 	nodes := openRingWith(t, n, func(i int, o *Options) {
-		c := cable.New()
-		cables[i], o.Peers.Dial, o.Peers.Listener = c, c.Dial, c.Listener(o.Peers.Listener)
+		c := faultnet.New()
+		networks[i], o.Peers.Dial, o.Peers.Listener = c, c.Dial, c.Listener(o.Peers.Listener)
 	})
-	return nodes, cables
+	return nodes, networks
 }
 
 // writeByte writes a row with one byte for a key.
@@ -39,7 +39,7 @@ func write(ctx context.Context, n *Node, t *schema.Table, key, value []byte, cl 
 	m.Reset(t, key, token.Murmur3{}.Token(key))
 	m.Row(nil)
 	m.Cell(row.Cell{Column: 2, Value: value, Timestamp: n.Timestamp(time.Now().UnixMicro()), Local: row.NoLocal})
-	return n.Write(ctx, []request.Mutation{m.Borrow()}, cql.WriteSimple, cl)
+	return n.Proxy.Write(ctx, []request.Mutation{m.Borrow()}, cql.WriteSimple, cl)
 }
 
 // await waits until something holds.
@@ -56,9 +56,9 @@ func await(t testing.TB, what string, holds func() bool) {
 // replica, and the ring must heal afterwards.
 func TestPartition(t *testing.T) {
 	t.Parallel()
-	nodes, cables := openRingWithCables(t, 3)
+	nodes, networks := openRingWithNetworks(t, 3)
 	tb := testKeyspace(t, nodes[0], 3)
-	cables[0].Pull()
+	networks[0].Pull()
 	await(t, "all see that node 1 is cut off", func() bool {
 		return len(nodes[0].livePeers()) == 0 && len(nodes[1].livePeers()) == 1 && len(nodes[2].livePeers()) == 1
 	})
@@ -71,7 +71,7 @@ func TestPartition(t *testing.T) {
 	if err := writeByte(nodes[1], tb, 2, 2, cql.Quorum); err != nil {
 		t.Errorf("a write at QUORUM to the majority: %v", err)
 	}
-	cables[0].Plug()
+	networks[0].Plug()
 	await(t, "all see each other again", func() bool { return all(nodes, func(x *Node) bool { return len(x.livePeers()) == 2 }) })
 	if err := writeByte(nodes[0], tb, 3, 3, cql.All); err != nil {
 		t.Errorf("a write at ALL to the ring that is whole again: %v", err)
@@ -80,11 +80,11 @@ func TestPartition(t *testing.T) {
 
 // TestChangeWithoutNode checks that a schema change waits for a vanished node only until it is marked down.
 func TestChangeWithoutNode(t *testing.T) {
-	nodes, cables := openRingWithCables(t, 3)
+	nodes, networks := openRingWithNetworks(t, 3)
 	testKeyspace(t, nodes[0], 3)
-	cables[2].Pull()
+	networks[2].Pull()
 	begun := time.Now()
-	res, err := nodes[0].ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
+	res, err := nodes[0].Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 		return schema.Result{Change: &schema.PutKeyspace{Name: "late", Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": "1"}}}, nil
 	})
 	if err != nil || len(res.Warnings) > 0 || len(nodes[0].livePeers()) != 1 || time.Since(begun) > 8*time.Second {
@@ -93,6 +93,6 @@ func TestChangeWithoutNode(t *testing.T) {
 	if nodes[1].Schema().Keyspaces.At("late") == nil {
 		t.Error("a node that is up does not have it")
 	}
-	cables[2].Plug()
+	networks[2].Plug()
 	await(t, "the node has the change when it is back", func() bool { return nodes[2].Schema().Keyspaces.At("late") != nil })
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/helenusdb/helenus/cluster/transaction"
+	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/refill"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"

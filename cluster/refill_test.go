@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/refill"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -66,7 +66,7 @@ func (d *diverging) awaitWhole(n *Node) {
 
 // read is valueAt for a read that may fail.
 func (d *diverging) read(n *Node, k int, cl cql.Consistency) (v int64, err error) {
-	it, err := n.Read(d.t.Context(), &request.Read{Table: d.table, Keys: [][]byte{keyOf(k)}, Now: time.Now().Unix()}, cl)
+	it, err := n.Proxy.Read(d.t.Context(), &request.Read{Table: d.table, Keys: [][]byte{keyOf(k)}, Now: time.Now().Unix()}, cl)
 	if err != nil {
 		return 0, err
 	}
@@ -81,14 +81,14 @@ func (d *diverging) read(n *Node, k int, cl cql.Consistency) (v int64, err error
 
 func (d *diverging) verify(n *Node) {
 	d.t.Helper()
-	if n.VerifyTables(d.t.Context(), admin.Verify{}, []*schema.Table{d.table}) == nil {
+	if n.Tables.VerifyTables(d.t.Context(), admin.Verify{}, []*schema.Table{d.table}) == nil {
 		d.t.Fatal("the damage is not found")
 	}
 }
 
 const manyKeys = 3000 // they fill several chunks
 
-func TestDamageIsMended(t *testing.T) {
+func TestDamageIsRepaired(t *testing.T) {
 	t.Parallel()
 	for name, meet := range map[string]func(d *diverging, n *Node) *Node{
 		"read": func(d *diverging, n *Node) *Node {
@@ -163,7 +163,7 @@ func TestLostRowsWait(t *testing.T) {
 	b = d.resume(b, d.stop(b))
 	d.awaitUp()
 	await(t, "the node says for whom it waits", func() bool {
-		return strings.Contains(strings.Join(b.filler.Waits(), ""), "nodetool removenode "+c.self.ID.String())
+		return strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool removenode "+c.self.ID.String())
 	})
 	failed := 0
 	for k := range manyKeys {
@@ -232,7 +232,7 @@ func TestDamageWithOneReplica(t *testing.T) {
 	d.spoil(b.opts.FS, d.flushed(b, d.table, sstable.CompData))
 	d.verify(b)
 	await(t, "the node names the command", func() bool {
-		return len(b.engine.Damaged()) == 0 && strings.Contains(strings.Join(b.filler.Waits(), ""), "nodetool scrub k t")
+		return len(b.engine.Damaged()) == 0 && strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool scrub k t")
 	})
 	count := func() (failed, missing int) {
 		for k := range keys {
@@ -248,7 +248,7 @@ func TestDamageWithOneReplica(t *testing.T) {
 	if lost == 0 || lost > keys/4 || missing > 0 {
 		t.Errorf("%d reads fail, and %d miss their row", lost, missing)
 	}
-	d.must(b.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{d.table}))
+	d.must(b.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{d.table}))
 	if failed, missing := count(); failed > 0 || missing > lost {
 		t.Errorf("after the scrub %d reads fail, and %d miss their row", failed, missing)
 	}

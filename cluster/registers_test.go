@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -58,10 +58,10 @@ func registerValue(it row.Iterator) int {
 // run carries out the step at a node.
 func (s *registerStep) run(n *Node) (linear.Result, error) {
 	if !s.Step.Read {
-		applied, err := n.CAS(context.Background(), s, cql.Serial, cql.Quorum)
+		applied, err := n.Proxy.CAS(context.Background(), s, cql.Serial, cql.Quorum)
 		return linear.Result{Applied: applied, Value: s.found}, err
 	}
-	it, err := n.Read(context.Background(), &s.read, cql.Serial)
+	it, err := n.Proxy.Read(context.Background(), &s.read, cql.Serial)
 	if err != nil {
 		return linear.Result{}, err
 	}
@@ -84,7 +84,7 @@ func TestRegistersThroughPartitions(t *testing.T) {
 }
 
 func registersThroughPartitions(t *testing.T, copies, partitions int) {
-	nodes, cables := openRingWithCables(t, 3)
+	nodes, networks := openRingWithNetworks(t, 3)
 	tb := testKeyspace(t, nodes[0], copies)
 	seed := uint64(time.Now().UnixNano())
 	var history linear.History
@@ -119,7 +119,7 @@ func registersThroughPartitions(t *testing.T, copies, partitions int) {
 	random := rand.New(rand.NewPCG(seed, 100))
 	for range partitions {
 		time.Sleep(time.Duration(random.IntN(500)) * time.Millisecond)
-		cutOff(random, cables)
+		cutOff(random, networks)
 	}
 	time.Sleep(time.Second)
 	stop.Store(true)
@@ -131,12 +131,12 @@ func registersThroughPartitions(t *testing.T, copies, partitions int) {
 }
 
 // cutOff cuts some nodes off from the others for a while.
-func cutOff(random *rand.Rand, cables []*cable.Cable) {
-	first, times := random.IntN(len(cables)), 1
-	some := cables[first : first+1]
+func cutOff(random *rand.Rand, networks []*faultnet.Network) {
+	first, times := random.IntN(len(networks)), 1
+	some := networks[first : first+1]
 	switch random.IntN(4) {
 	case 0:
-		some = []*cable.Cable{cables[first], cables[(first+1)%len(cables)]}
+		some = []*faultnet.Network{networks[first], networks[(first+1)%len(networks)]}
 	case 1:
 		times = 10
 	}

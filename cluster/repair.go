@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
@@ -34,7 +34,7 @@ type repairService struct {
 	*core
 	proxy    *proxy
 	repairs  repairs
-	ledger   *upkeep.Ledger           // set before the engine opens
+	ledger   *autorepair.Ledger       // set before the engine opens
 	schedule atomic.Pointer[schedule] // nil without peers or with auto_repair off
 }
 

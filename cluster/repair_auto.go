@@ -10,16 +10,16 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/loop"
+	"github.com/helenusdb/helenus/cluster/internal/autorepair"
+	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 )
 
 // schedule holds this node's repair schedule and the goroutine that runs it.
 type schedule struct {
-	*upkeep.Scheduler
+	*autorepair.Scheduler
 	loop *loop.Loop
 	due  bool // lookSoon has set its timer
 }
@@ -58,9 +58,9 @@ func (rs *repairService) openSchedule() error {
 		rs.opts.Log.Warn("Scheduled repairs are paused: nodetool resumeautorepair lets them go on")
 	}
 	l := loop.New(nil, newRandom())
-	s := &schedule{loop: l, Scheduler: upkeep.New(l, upkeep.Options{
+	s := &schedule{loop: l, Scheduler: autorepair.New(l, autorepair.Options{
 		Parts: rs.ownedRepairRanges, Ready: rs.partReady, Log: rs.opts.Log,
-		Repair: func(ctx context.Context, p upkeep.Part, late bool, done func(error)) {
+		Repair: func(ctx context.Context, p autorepair.Part, late bool, done func(error)) {
 			rs.background.Go(func() {
 				err := rs.repairPart(ctx, p, late)
 				l.Post(func() { done(err) })
@@ -75,12 +75,12 @@ func (rs *repairService) openSchedule() error {
 
 // ownedRepairRanges returns the ranges that this node repairs and their intervals. A range belongs to its first replica. During a
 // move there are none, because two nodes could claim the same range.
-func (rs *repairService) ownedRepairRanges() map[upkeep.Part]time.Duration {
+func (rs *repairService) ownedRepairRanges() map[autorepair.Part]time.Duration {
 	s, m := rs.state.Load(), rs.meta.State()
 	if !m.AtRest() || s.topology.Size() < 2 {
 		return nil
 	}
-	out := map[upkeep.Part]time.Duration{}
+	out := map[autorepair.Part]time.Duration{}
 	for name, ks := range s.snapshot.Keyspaces.All() {
 		p := s.placements.Of(name)
 		if p == nil || p.Strategy.Kind == ring.Local || ks.Tables.Len() == 0 || slices.Contains(unscheduled, name) {
@@ -93,7 +93,7 @@ func (rs *repairService) ownedRepairRanges() map[upkeep.Part]time.Duration {
 		for _, r := range s.topology.Ranges() {
 			if replicas := p.Replicas(r.End); len(replicas) > 1 && replicas[0].ID == rs.self.ID {
 				for grace := range graces {
-					out[upkeep.Part{Keyspace: name, Grace: grace, Range: r.Range}] = time.Duration(grace) * time.Second / 2
+					out[autorepair.Part{Keyspace: name, Grace: grace, Range: r.Range}] = time.Duration(grace) * time.Second / 2
 				}
 			}
 		}
@@ -105,13 +105,13 @@ func (rs *repairService) ownedRepairRanges() map[upkeep.Part]time.Duration {
 func graceOf(t *schema.Table) int32 { return cmp.Or(t.Options.GCGraceSeconds, usualGrace) }
 
 // tablesOfPart returns the tables that a part stands for.
-func tablesOfPart(s *schema.Snapshot, p upkeep.Part) []*schema.Table {
+func tablesOfPart(s *schema.Snapshot, p autorepair.Part) []*schema.Table {
 	return slices.DeleteFunc(tablesOf(s, p.Keyspace), func(t *schema.Table) bool { return graceOf(t) != p.Grace })
 }
 
 // lastRepairs returns when all tables of each part of this node were last repaired, by the monotonic clock.
-func (rs *repairService) lastRepairs() map[upkeep.Part]time.Time {
-	out := map[upkeep.Part]time.Time{}
+func (rs *repairService) lastRepairs() map[autorepair.Part]time.Time {
+	out := map[autorepair.Part]time.Time{}
 	for p := range rs.ownedRepairRanges() {
 		for i, t := range tablesOfPart(rs.Schema(), p) {
 			if at, _ := rs.ledger.Times(t.ID, token.Union(rs.opts.Partitioner, p.Range)); i == 0 || at.Before(out[p]) {
@@ -125,13 +125,13 @@ func (rs *repairService) lastRepairs() map[upkeep.Part]time.Time {
 	return out
 }
 
-func (rs *repairService) partReady(p upkeep.Part) bool {
+func (rs *repairService) partReady(p autorepair.Part) bool {
 	x := rs.state.Load().placements.Of(p.Keyspace)
 	return x != nil && !slices.ContainsFunc(x.Replicas(p.Range.End), func(r *ring.Node) bool { return !rs.alive(r) })
 }
 
 // repairPart repairs the tables of a part in its range.
-func (rs *repairService) repairPart(ctx context.Context, p upkeep.Part, late bool) error {
+func (rs *repairService) repairPart(ctx context.Context, p autorepair.Part, late bool) error {
 	if rs.life.Err() != nil {
 		return rs.life.Err()
 	}

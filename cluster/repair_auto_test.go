@@ -22,7 +22,7 @@ func grace(t *testing.T, n *Node, table *schema.Table, seconds int32) {
 	t.Helper()
 	x := *table
 	x.Options.GCGraceSeconds = seconds
-	_, err := n.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
+	_, err := n.Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 		return schema.Result{Change: &schema.PutTable{Table: &x}}, nil
 	})
 	if err != nil {
@@ -34,7 +34,7 @@ func grace(t *testing.T, n *Node, table *schema.Table, seconds int32) {
 func scheduled(t *testing.T, nodes []*Node) (parts []admin.ScheduledRepair) {
 	t.Helper()
 	for _, n := range nodes {
-		s, err := n.RepairSchedule(t.Context())
+		s, err := n.Repairs.RepairSchedule(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +107,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 		}
 		return len(before) > 0
 	})
-	if err := n.PauseRepairs(true); err != nil {
+	if err := n.Repairs.PauseRepairs(true); err != nil {
 		t.Fatal(err)
 	}
 	m := g.machines[n.self.Internode]
@@ -121,7 +121,7 @@ func TestScheduleAfterRestart(t *testing.T) {
 	}
 	var after admin.RepairSchedule
 	await(t, "the schedule is there again", func() bool {
-		after, err = again.RepairSchedule(t.Context())
+		after, err = again.Repairs.RepairSchedule(t.Context())
 		return err == nil && len(after.Parts) > 0
 	})
 	if after.State != "paused" {
@@ -136,11 +136,11 @@ func TestScheduleAfterRestart(t *testing.T) {
 			t.Errorf("%+v is not known any more: %+v", b, after.Parts)
 		}
 	}
-	if err := again.PauseRepairs(false); err != nil {
+	if err := again.Repairs.PauseRepairs(false); err != nil {
 		t.Fatal(err)
 	}
 	await(t, "it goes on", func() bool {
-		after, err = again.RepairSchedule(t.Context())
+		after, err = again.Repairs.RepairSchedule(t.Context())
 		return err == nil && after.State == "running"
 	})
 }
@@ -162,11 +162,11 @@ func TestNoSchedule(t *testing.T) {
 	}()
 	told := openRingWith(t, 2, func(_ int, o *Options) { o.Peers.NoSchedule = true })
 	for _, n := range []*Node{alone, told[0]} {
-		s, err := n.RepairSchedule(t.Context())
+		s, err := n.Repairs.RepairSchedule(t.Context())
 		if err != nil || s.State != "off" || len(s.Parts) > 0 {
 			t.Errorf("%+v, %v", s, err)
 		}
-		if err := n.PauseRepairs(true); err == nil || !strings.Contains(err.Error(), "no schedule") {
+		if err := n.Repairs.PauseRepairs(true); err == nil || !strings.Contains(err.Error(), "no schedule") {
 			t.Errorf("pausing it: %v", err)
 		}
 	}
@@ -184,15 +184,15 @@ func TestScheduledGivesWay(t *testing.T) {
 	}
 	ended := make(chan error, 1)
 	var parts int
-	for p := range n.ownedRepairRanges() {
+	for p := range n.Repairs.ownedRepairRanges() {
 		parts++
-		go func() { ended <- n.repairPart(t.Context(), p, false) }()
+		go func() { ended <- n.Repairs.repairPart(t.Context(), p, false) }()
 		break
 	}
 	if parts == 0 {
 		t.Fatal("it is nobody's turn")
 	}
-	await(t, "it has begun", func() bool { return len(n.Repairs()) == 1 })
+	await(t, "it has begun", func() bool { return len(n.Repairs.Repairs()) == 1 })
 	if text, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}); err != "" {
 		t.Errorf("%s\n%s", text, err)
 	}

@@ -16,8 +16,8 @@ import (
 // (package arrivals). If all name the same last round, they were equal after it. Then only data with timestamps from the
 // lowest one that any replica has received since can differ.
 
-// defaultFullRepair is the default of auto_repair_full_interval.
-const defaultFullRepair = 30 * 24 * time.Hour
+// DefaultFullRepair is the default of auto_repair_full_interval.
+const DefaultFullRepair = 30 * 24 * time.Hour
 
 // baselines is a replica's answer to a repairNote in the state beginning. It lacks the tables that have no baseline.
 type baselines map[schema.UUID]arrivals.Baseline
@@ -52,7 +52,7 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 		}
 	}
 	c.since = map[schema.UUID]int64{}
-	due := c.begun.Add(-fullAfter(cmp.Or(c.rs.opts.Peers.FullRepairInterval, defaultFullRepair), c.ranges[0]))
+	due := c.begun.Add(-fullAfter(cmp.Or(c.rs.opts.Peers.FullRepairInterval, DefaultFullRepair), c.ranges[0]))
 	for _, t := range c.tables {
 		if since := changedSince(t, all, due, c.begun); since > 0 {
 			c.since[t.ID] = since

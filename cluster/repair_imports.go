@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/wake"

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/upkeep"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -62,7 +62,7 @@ func (rs *repairService) serveRepairNote(q *messaging.Request, reply func([]byte
 		return
 	}
 	rs.awaitEpoch(q.Epoch, q.Deadline, func() {
-		rs.crew.Go(func() {
+		rs.workers.Go(func() {
 			if note.State == beginning {
 				reply(rs.beginRound(rs.life, note))
 			} else {
@@ -100,7 +100,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 		if t == nil {
 			continue
 		}
-		done := upkeep.Repaired{Ranges: ranges, At: note.Begun}
+		done := autorepair.Repaired{Ranges: ranges, At: note.Begun}
 		if err := rs.events.NoteRepairs(id, done); err != nil { // first: the ledger lets tombstones go
 			return err
 		}
@@ -129,7 +129,7 @@ func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error
 	}
 	ranges := rs.ledger.Shared(p)
 	oldest, _ := rs.ledger.Times(t.ID, ranges)
-	return rs.engine.MarkRepaired(ctx, t.ID, ranges, rs.monotonic(oldest).Add(-upkeep.Slack(t)))
+	return rs.engine.MarkRepaired(ctx, t.ID, ranges, rs.monotonic(oldest).Add(-autorepair.Slack(t)))
 }
 
 // monotonic converts a trusted time that has passed to one of the monotonic clock.
@@ -148,7 +148,7 @@ func (rs *repairService) lowerRepairs() {
 	}
 	var err error
 	if _, by := rs.ledger.Lower(lowest); by > time.Second { // less comes from measuring the peers' clocks
-		err = rs.eachRepaired(func(key []byte, r upkeep.Repaired, _ []schema.UUID) error {
+		err = rs.eachRepaired(func(key []byte, r autorepair.Repaired, _ []schema.UUID) error {
 			if !r.At.After(lowest) {
 				return nil
 			}
@@ -184,7 +184,7 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 
 // loadRepaired fills the ledger from system.repairs.
 func (rs *repairService) loadRepaired() error {
-	return rs.eachRepaired(func(_ []byte, r upkeep.Repaired, tables []schema.UUID) error {
+	return rs.eachRepaired(func(_ []byte, r autorepair.Repaired, tables []schema.UUID) error {
 		for _, id := range tables {
 			rs.events.Recall(id, r) // for those of an earlier version
 			rs.ledger.Record(id, r)
@@ -194,7 +194,7 @@ func (rs *repairService) loadRepaired() error {
 }
 
 // eachRepaired calls f for each row of system.repairs.
-func (rs *repairService) eachRepaired(f func(key []byte, r upkeep.Repaired, tables []schema.UUID) error) error {
+func (rs *repairService) eachRepaired(f func(key []byte, r autorepair.Repaired, tables []schema.UUID) error) error {
 	t := rs.Schema().Table("system", "repairs")
 	now := rs.clock.Earliest().Unix()
 	open := request.KeyBound{Open: true}
@@ -210,7 +210,7 @@ func (rs *repairService) eachRepaired(f func(key []byte, r upkeep.Repaired, tabl
 			if len(at) == 0 || len(at[0].Value) != 8 {
 				continue
 			}
-			r := upkeep.Repaired{At: time.UnixMilli(int64(binary.BigEndian.Uint64(at[0].Value)))}
+			r := autorepair.Repaired{At: time.UnixMilli(int64(binary.BigEndian.Uint64(at[0].Value)))}
 			for _, c := range x.CellsOf(t.ByName["ranges"].ID) {
 				if one, ok := rs.decodeRange(c.Path); ok {
 					r.Ranges = append(r.Ranges, one)
@@ -344,8 +344,8 @@ func (rs *repairService) decodeRange(b []byte) (r token.Range, ok bool) {
 }
 
 // newLedger returns a ledger that knows of no repair, so it lets no replicated tombstone go.
-func (rs *repairService) newLedger() *upkeep.Ledger {
-	return &upkeep.Ledger{Self: rs.self.ID, Partitioner: rs.opts.Partitioner, ByTime: func(t *schema.Table) bool {
+func (rs *repairService) newLedger() *autorepair.Ledger {
+	return &autorepair.Ledger{Self: rs.self.ID, Partitioner: rs.opts.Partitioner, ByTime: func(t *schema.Table) bool {
 		return rs.opts.PurgeByTime || t.Options.GCGraceSeconds == 0 || slices.Contains(unscheduled, t.Keyspace)
 	}}
 }

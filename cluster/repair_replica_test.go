@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -195,16 +195,16 @@ func TestRebuild(t *testing.T) {
 	a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
 	d.put(0, 100, 1, a)
 	d.put(100, 200, 1, b)
-	d.must(c.Rebuild(t.Context(), admin.RebuildOptions{Keyspace: "k", Tokens: "(5,-5], (-5,5]", Sources: []string{a.self.Internode.String()}}))
+	d.must(c.Members.Rebuild(t.Context(), admin.RebuildOptions{Keyspace: "k", Tokens: "(5,-5], (-5,5]", Sources: []string{a.self.Internode.String()}}))
 	d.expect(0, 100, 1, c)
 	d.expect(100, 200, 0, c)
-	d.must(c.Rebuild(t.Context(), admin.RebuildOptions{DataCenter: "datacenter1"}))
+	d.must(c.Members.Rebuild(t.Context(), admin.RebuildOptions{DataCenter: "datacenter1"}))
 	d.expect(100, 200, 1, c)
 	d.expect(100, 200, 0, a)
 	for want, o := range map[string]admin.RebuildOptions{
 		"not a valid datacenter": {DataCenter: "x"}, "sufficient sources": {ExcludeLocalDC: true}, "Unexpected string": {Keyspace: "k", Tokens: "1,2"},
 	} {
-		if err := c.Rebuild(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {
+		if err := c.Members.Rebuild(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v", o, err)
 		}
 	}
@@ -217,16 +217,16 @@ func TestJoinLater(t *testing.T) {
 	d.put(0, 300, 1, d.nodes...)
 	d.adjust = func(o *Options) { o.Dir, o.Peers.StayOutside = "", true }
 	n := d.add()
-	if d.awaitUp(); n.mode() != "STARTING" || valueAt(t, n, d.table, keyOf(1), cql.One) != 1 {
-		t.Errorf("mode %s", n.mode())
+	if d.awaitUp(); n.Members.mode() != "STARTING" || valueAt(t, n, d.table, keyOf(1), cql.One) != 1 {
+		t.Errorf("mode %s", n.Members.mode())
 	}
-	d.must(n.Join(t.Context()))
+	d.must(n.Members.Join(t.Context()))
 	for k := range 300 {
 		if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
 			d.expect(k, k+1, 1, n)
 		}
 	}
-	if err := n.Join(t.Context()); err == nil || n.mode() != "NORMAL" {
-		t.Errorf("a second join: %v, mode %s", err, n.mode())
+	if err := n.Members.Join(t.Context()); err == nil || n.Members.mode() != "NORMAL" {
+		t.Errorf("a second join: %v, mode %s", err, n.Members.mode())
 	}
 }

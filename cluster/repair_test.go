@@ -20,13 +20,13 @@ func repaired(t *testing.T, n *Node, o admin.RepairOptions) (text string, err st
 	for _, x := range n.Schema().Keyspaces.At(o.Keyspace).Tables.All() {
 		tables = append(tables, x)
 	}
-	id, refused := n.Repair(o, tables)
+	id, refused := n.Repairs.Repair(o, tables)
 	if refused != nil {
 		return "", refused.Error()
 	}
 	var lines []string
 	for {
-		p, err := n.RepairProgress(t.Context(), id, len(lines))
+		p, err := n.Repairs.RepairProgress(t.Context(), id, len(lines))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -102,28 +102,28 @@ func TestRepairCancelled(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	id, err := n.Repair(admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}, []*schema.Table{table})
+	id, err := n.Repairs.Repair(admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}, []*schema.Table{table})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var list []admin.RepairSession
 	await(t, "the repair has begun", func() bool {
-		list = n.Repairs()
+		list = n.Repairs.Repairs()
 		return len(list) == 1
 	})
 	if _, err := repaired(t, n, admin.RepairOptions{Names: admin.Names{Keyspace: "k"}}); !strings.Contains(err, "k.t is being repaired by "+list[0].ID) {
 		t.Errorf("a second repair: %q", err)
 	}
-	if err := n.CancelRepair("50000000-0000-1000-8000-000000000000"); err == nil {
+	if err := n.Repairs.CancelRepair("50000000-0000-1000-8000-000000000000"); err == nil {
 		t.Error("a repair that is not there was cancelled")
 	}
-	if err := n.CancelRepair(list[0].ID); err != nil {
+	if err := n.Repairs.CancelRepair(list[0].ID); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	for lines := 0; ; {
-		p, err := n.RepairProgress(ctx, id, lines)
+		p, err := n.Repairs.RepairProgress(ctx, id, lines)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +134,7 @@ func TestRepairCancelled(t *testing.T) {
 			break
 		}
 	}
-	if left := n.Repairs(); len(left) > 0 {
+	if left := n.Repairs.Repairs(); len(left) > 0 {
 		t.Errorf("%+v", left)
 	}
 }

@@ -19,7 +19,7 @@ func TestEstimates(t *testing.T) {
 	}
 	found, whole := map[string]int64{}, map[string]float64{}
 	for _, n := range nodes {
-		for _, e := range (systemSource{n.reporter}).Estimates() {
+		for _, e := range (systemSource{n.Reporter}).Estimates() {
 			if e.Table != tb.Name || e.Keyspace != tb.Keyspace {
 				continue
 			}

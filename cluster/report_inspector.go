@@ -60,7 +60,7 @@ func (in *Inspector) serve(r *messaging.Request, reply func([]byte, error)) {
 		return
 	}
 	question, deadline := string(r.Body), r.Deadline
-	in.rep.crew.Go(func() {
+	in.rep.workers.Go(func() {
 		ctx, cancel := context.WithDeadline(in.rep.life, deadline)
 		defer cancel()
 		reply(in.answer(ctx, question))

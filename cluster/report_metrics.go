@@ -100,7 +100,7 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("transactions_unknown_total", "Transactions whose clients were not told the result.", counts.Unknown.Load())
 	m.Own("transaction_retries_total", "Further ballots that transactions have needed.", counts.Retries.Load())
 	m.Own("transactions_rescued_total", "Transactions that a later ballot than their own has committed.", counts.Rescued.Load())
-	m.Own("transaction_marks", "Partitions in which this node has voted for a transaction that is not over.", int64(rep.replica.Voter().Marks()))
+	m.Own("transaction_marks", "Partitions in which this node has voted for a transaction that is not over.", int64(rep.replica.Voter().Intents()))
 
 	writes := rep.replica.Stuck().Writes()
 	m.Own("stuck_writes", "Decided writes that this node cannot carry out. nodetool checkup names their keys and causes.", int64(len(writes)))

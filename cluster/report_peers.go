@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/stream"

@@ -24,12 +24,12 @@ func TestTableStatsLeaveSnapshotsAlone(t *testing.T) {
 	})
 	n := d.nodes[0]
 	d.put(0, fewKeys, 1, n)
-	d.must(n.Truncate(t.Context(), d.table))
+	d.must(n.Truncator.Truncate(t.Context(), d.table))
 	watch.node.Store(&n.self.Internode)
-	if _, err := n.TableStats(d.table); err != nil || touched.Load() > 0 {
+	if _, err := n.Reporter.TableStats(d.table); err != nil || touched.Load() > 0 {
 		t.Errorf("%d operations on snapshots: %v", touched.Load(), err)
 	}
-	if space, err := n.SnapshotSpace(); err != nil || space[[2]string{"k", "t"}] == 0 {
+	if space, err := n.Reporter.SnapshotSpace(); err != nil || space[[2]string{"k", "t"}] == 0 {
 		t.Errorf("the snapshots take %v: %v", space, err)
 	}
 }

@@ -86,7 +86,7 @@ func testKeyspace(t testing.TB, n *Node, copies int) *schema.Table {
 		&schema.PutKeyspace{Name: "k", DurableWrites: true, Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(copies)}},
 		&schema.PutTable{Table: tb},
 	} {
-		if _, err := n.ApplySchema(context.Background(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil }); err != nil {
+		if _, err := n.Schemas.ApplySchema(context.Background(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -122,12 +122,12 @@ func BenchmarkQuorum(b *testing.B) {
 			m.Reset(t, key(i), token.Murmur3{}.Token(key(i)))
 			m.Row(nil)
 			m.Cell(row.Cell{Column: 2, Value: make([]byte, 100), Timestamp: n.Timestamp(1), Local: row.NoLocal})
-			return n.Write(context.Background(), []request.Mutation{m.Borrow()}, cql.WriteSimple, cql.Quorum)
+			return n.Proxy.Write(context.Background(), []request.Mutation{m.Borrow()}, cql.WriteSimple, cql.Quorum)
 		})
 	})
 	b.Run("read", func(b *testing.B) {
 		run(b, func(n *Node, i int) error {
-			it, err := n.Read(context.Background(), &request.Read{Table: t, Keys: [][]byte{key(i)}, Now: 1 << 30}, cql.Quorum)
+			it, err := n.Proxy.Read(context.Background(), &request.Read{Table: t, Keys: [][]byte{key(i)}, Now: 1 << 30}, cql.Quorum)
 			if err != nil {
 				return err
 			}

@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// TestSettle checks that, with the default commitlog_sync, a write survives a kill right after it is acknowledged, on a
+// TestFlushLog checks that, with the default commitlog_sync, a write survives a kill right after it is acknowledged, on a
 // replica and on the coordinator.
-func TestSettle(t *testing.T) {
+func TestFlushLog(t *testing.T) {
 	disks := make([]*vfs.Mem, 3)
 	nodes := openRingWith(t, 3, func(i int, o *Options) {
 		disks[i] = vfs.NewMem()
@@ -26,7 +26,7 @@ func TestSettle(t *testing.T) {
 		}
 		for j, d := range disks {
 			if j == 0 {
-				nodes[0].Settle()
+				nodes[0].FlushLog()
 			}
 			if killed := d.KillClone(); !onDisk(t, killed, "data", value) {
 				t.Fatalf("write %d is lost when node %d is killed", i, j+1)

@@ -85,7 +85,7 @@ func readTimes(t *testing.T, nodes []*Node, tb *schema.Table) []time.Duration {
 	var took []time.Duration
 	for i := range 3000 {
 		begun := time.Now()
-		it, err := nodes[i%len(nodes)].Read(context.Background(), &request.Read{Table: tb, Keys: [][]byte{{0, 0, 0, byte(i % 100)}}, Now: begun.Unix()}, cql.Quorum)
+		it, err := nodes[i%len(nodes)].Proxy.Read(context.Background(), &request.Read{Table: tb, Keys: [][]byte{{0, 0, 0, byte(i % 100)}}, Now: begun.Unix()}, cql.Quorum)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ import (
 
 // splitting runs statements on a node. It lends a random number of cores, and picks the sizes of pieces at random.
 type splitting struct {
-	*Node
+	*Backend
 	t          *testing.T
 	rand       *rand.Rand
 	lent, owed int
@@ -31,7 +31,7 @@ type splitting struct {
 }
 
 func (s *splitting) Split(rd *request.Read, cl cql.Consistency) *request.Split {
-	x := s.Node.Split(rd, cl)
+	x := s.Backend.Split(rd, cl)
 	if x != nil && s.rand.IntN(4) > 0 {
 		x.Least = math.MaxUint64 >> (3 + s.rand.IntN(10))
 		x.Most = max(x.Least, math.MaxUint64>>(2+s.rand.IntN(6)))
@@ -91,7 +91,7 @@ func (s *splitting) change(format string, args ...any) {
 }
 
 func (s *splitting) flush() {
-	if err := s.Flush(s.t.Context(), []*schema.Table{s.Schema().Table("k", "x")}); err != nil {
+	if err := s.Tables.Flush(s.t.Context(), []*schema.Table{s.Schema().Table("k", "x")}); err != nil {
 		s.t.Error(err)
 	}
 }
@@ -117,7 +117,7 @@ func (s *splitting) pages(text string, o exec.Options) []string {
 // openSplitting fills SSTables and a memtable with all kinds of rows and deletions.
 func openSplitting(t *testing.T, limits reading.TombstoneLimits) *splitting {
 	n := openRingWith(t, 1, func(_ int, o *Options) { o.Dir, o.Storage.Tombstones = "data", limits })[0]
-	s := &splitting{Node: n, t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
+	s := &splitting{Backend: n.Backend(), t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
 	testKeyspace(t, n, 1)
 	s.change("CREATE TABLE x (k int, c int, s int STATIC, n bigint, f double, d decimal, e text, pad text, PRIMARY KEY (k, c))")
 	for i := range 4500 {

@@ -17,7 +17,7 @@ import (
 // replicate changes the replication factor of the test keyspace.
 func replicate(t *testing.T, n *Node, copies int) error {
 	t.Helper()
-	_, err := n.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
+	_, err := n.Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 		return schema.Result{Change: &schema.PutKeyspace{
 			Name: "k", DurableWrites: true, Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(copies)},
 		}}, nil
@@ -99,6 +99,6 @@ func TestSpreadWithoutNode(t *testing.T) {
 			t.Fatalf("key %d with %d copies", k, copies())
 		}
 	}
-	d.must(n.Assassinate(t.Context(), victim.self.Internode.String()))
+	d.must(n.Members.Assassinate(t.Context(), victim.self.Internode.String()))
 	await(t, "the keyspace follows", func() bool { return n.metadata().AtRest() && copies() == 3 })
 }

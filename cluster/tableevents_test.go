@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -32,7 +32,7 @@ const fewKeys = 30
 func (d *diverging) insertIf(n *Node) {
 	d.t.Helper()
 	for k := range fewKeys {
-		ok, err := n.CAS(d.t.Context(), newRegisterStep(d.table, linear.Step{Key: string(keyOf(k)), To: 7}), cql.Serial, cql.Quorum)
+		ok, err := n.Proxy.CAS(d.t.Context(), newRegisterStep(d.table, linear.Step{Key: string(keyOf(k)), To: 7}), cql.Serial, cql.Quorum)
 		if !ok || err != nil {
 			d.t.Fatalf("key %d: applied %t, %v", k, ok, err)
 		}
@@ -57,7 +57,7 @@ func (d *diverging) accept() {
 func (d *diverging) count(n *Node, rd request.Read, cl cql.Consistency) (rows int) {
 	d.t.Helper()
 	rd.Table, rd.Now = d.table, time.Now().Unix()
-	it, err := n.Read(d.t.Context(), &rd, cl)
+	it, err := n.Proxy.Read(d.t.Context(), &rd, cl)
 	d.must(err)
 	defer it.Close()
 	for it.NextPartition() {
@@ -85,7 +85,7 @@ func (d *diverging) expectEmpty() {
 }
 
 func (d *diverging) change(c schema.Change) {
-	_, err := d.nodes[0].ApplySchema(d.t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil })
+	_, err := d.nodes[0].Schemas.ApplySchema(d.t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) { return schema.Result{Change: c}, nil })
 	d.must(err)
 }
 
@@ -106,7 +106,7 @@ func TestPaxosAfterTruncate(t *testing.T) {
 	d := newDiverging(t, withoutHints)
 	d.insertWithout()
 	d.accept()
-	d.must(d.nodes[0].Truncate(t.Context(), d.table))
+	d.must(d.nodes[0].Truncator.Truncate(t.Context(), d.table))
 	d.add()
 	d.awaitUp()
 	d.expectEmpty()
@@ -189,7 +189,7 @@ func TestTruncateBesideWrites(t *testing.T) {
 				}
 			})
 		}
-		err := d.nodes[i%3].Truncate(t.Context(), d.table)
+		err := d.nodes[i%3].Truncator.Truncate(t.Context(), d.table)
 		stop.Store(true)
 		writers.Wait()
 		d.must(err)
@@ -255,7 +255,7 @@ func (d *diverging) deleteAt(keys int, timestamp time.Time) {
 		var b request.Builder
 		b.Reset(d.table, keyOf(k), token.Murmur3{}.Token(keyOf(k)))
 		b.DeletePartition(row.Deletion{Timestamp: timestamp.UnixMicro(), Local: time.Now().Unix()})
-		d.must(d.nodes[0].Write(d.t.Context(), []request.Mutation{b.Mutation()}, cql.WriteSimple, cql.All))
+		d.must(d.nodes[0].Proxy.Write(d.t.Context(), []request.Mutation{b.Mutation()}, cql.WriteSimple, cql.All))
 	}
 }
 
@@ -292,7 +292,7 @@ func TestBatchAfterPurge(t *testing.T) {
 	d.purge(2)
 	await(t, "the batch is replayed", func() bool {
 		left := 0
-		d.must(n.ReplayBatches(), n.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
+		d.must(n.Tables.ReplayBatches(), n.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
 		return left == 0
 	})
 	d.expectEmpty()
@@ -317,7 +317,7 @@ func TestTruncateBesideReads(t *testing.T) {
 		for k := range fewKeys {
 			d.must(write(ctx, d.nodes[1], d.table, keyOf(k), []byte{7: 1}, cql.One))
 		}
-		d.must(d.nodes[i%3].Truncate(ctx, d.table))
+		d.must(d.nodes[i%3].Truncator.Truncate(ctx, d.table))
 		if rows := d.count(d.nodes[0], allKeys, cql.All); rows > 0 {
 			t.Fatalf("%d rows are back after TRUNCATE %d", rows, i)
 		}
@@ -328,7 +328,7 @@ func TestTruncateBesideReads(t *testing.T) {
 func TestOldCopyStaysDeleted(t *testing.T) {
 	t.Parallel()
 	for name, remove := range map[string]func(*diverging){
-		"truncate": func(d *diverging) { d.must(d.nodes[0].Truncate(d.t.Context(), d.table)) },
+		"truncate": func(d *diverging) { d.must(d.nodes[0].Truncator.Truncate(d.t.Context(), d.table)) },
 		"drop":     func(d *diverging) { d.recreate() },
 		"purge":    func(d *diverging) { d.purge(fewKeys) },
 	} {
@@ -369,9 +369,9 @@ func TestCopyFromTimeAlone(t *testing.T) {
 	d.awaitUp()
 	d.put(0, fewKeys, 1, d.nodes...)
 	d.stop(n)
-	d.adjust = func(o *Options) { d.machines[o.Internode].cable.Slow(20 * time.Millisecond) }
+	d.adjust = func(o *Options) { d.machines[o.Internode].faultnet.Slow(20 * time.Millisecond) }
 	n = d.resume(n, old)
-	d.machines[n.self.Internode].cable.Slow(0)
+	d.machines[n.self.Internode].faultnet.Slow(0)
 	d.awaitUp()
 	d.awaitWhole(n)
 	d.expect(0, fewKeys, 1, n)
@@ -403,7 +403,7 @@ func TestReplaceBesideDead(t *testing.T) {
 	n, err := d.start(ctx, netip.MustParseAddrPort("127.0.0.1:0"), vfs.NewMem())
 	d.must(err)
 	d.replace = netip.AddrPort{}
-	if waits := strings.Join(n.waits(), " "); !strings.Contains(waits, "nodetool removenode "+down.self.ID.String()) {
+	if waits := strings.Join(n.Reporter.waits(), " "); !strings.Contains(waits, "nodetool removenode "+down.self.ID.String()) {
 		t.Errorf("the node says: %s", waits)
 	}
 	if slices.ContainsFunc(keys, func(k int) bool { _, err := d.read(n, k, cql.Quorum); return err == nil }) {

@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/tableevents"
+	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/folder"
@@ -58,7 +59,7 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 		var left []string
 		from, err := ops.disks.importSource(dir)
 		if err == nil {
-			left, err = leftOutOf(ops.opts.FS, from)
+			left, err = foreign.LeftOutOf(ops.opts.FS, from)
 		}
 		if err == nil {
 			notes = append(notes, left...)
@@ -149,13 +150,13 @@ func (ops *tableOps) dropAllForeign() {
 	}
 }
 
-// ImportForeign imports the schema and the SSTables that ReadForeign found. Tables keep their ids. It resumes an
+// ImportForeign imports the schema and the SSTables that foreign.Read has found. Tables keep their ids. It resumes an
 // interrupted import of the same tables.
-func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOptions) error {
+func (ops *tableOps) ImportForeign(ctx context.Context, f *foreign.Data, o foreign.Options) error {
 	var tables []*schema.Table
 	var changes []schema.Change
 	before := ops.Schema()
-	for _, c := range f.changes {
+	for _, c := range f.Changes {
 		put, ok := c.(*schema.PutTable)
 		if !ok {
 			changes = append(changes, c)
@@ -197,8 +198,8 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 		}
 	}
 	if o.Roles {
-		for _, folder := range f.folders {
-			if t := before.ByID.At(folder.ID); t != nil && t.Keyspace == authKeyspace && !slices.Contains(tables, t) {
+		for _, folder := range f.Tables {
+			if t := before.ByID.At(folder.ID); t != nil && t.Keyspace == foreign.AuthKeyspace && !slices.Contains(tables, t) {
 				tables = append(tables, t)
 			}
 		}
@@ -206,7 +207,7 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *Foreign, o ForeignOpt
 	for _, t := range tables {
 		count := 0
 		o.Import.Again = before.ByID.At(t.ID) != nil
-		for _, folder := range f.folders {
+		for _, folder := range f.Tables {
 			if folder.ID != t.ID {
 				continue
 			}

@@ -21,13 +21,13 @@ func TestTombstones(t *testing.T) {
 		m.Reset(table, key, token.Murmur3{}.Token(key))
 		m.Row(nil)
 		m.Cell(row.Cell{Column: 2, Timestamp: nodes[0].Timestamp(1), Local: 5000})
-		if err := nodes[0].Write(t.Context(), []request.Mutation{m.Borrow()}, cql.WriteSimple, cql.All); err != nil {
+		if err := nodes[0].Proxy.Write(t.Context(), []request.Mutation{m.Borrow()}, cql.WriteSimple, cql.All); err != nil {
 			t.Fatal(err)
 		}
 	}
 	open := request.KeyBound{Open: true}
 	for _, cl := range []cql.Consistency{cql.One, cql.Quorum} {
-		it, err := nodes[1].Read(t.Context(), &request.Read{Table: table, Range: request.KeyRange{Start: open, End: open}, Now: 6000}, cl)
+		it, err := nodes[1].Proxy.Read(t.Context(), &request.Read{Table: table, Range: request.KeyRange{Start: open, End: open}, Now: 6000}, cl)
 		if err == nil {
 			for it.NextPartition() {
 				t.Errorf("%v: a partition that is deleted", cl)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/tracing"
+	"github.com/helenusdb/helenus/cluster/internal/tracing"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
@@ -18,7 +18,7 @@ func traced(t *testing.T, n *Node, id schema.UUID) (events []string, duration bo
 	t.Helper()
 	for _, name := range []string{"sessions", "events"} {
 		table := n.Schema().Table("system_traces", name)
-		it, err := n.Read(t.Context(), &request.Read{Table: table, Keys: [][]byte{id[:]}, Now: time.Now().Unix()}, cql.One)
+		it, err := n.Proxy.Read(t.Context(), &request.Read{Table: table, Keys: [][]byte{id[:]}, Now: time.Now().Unix()}, cql.One)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -41,16 +41,16 @@ func traced(t *testing.T, n *Node, id schema.UUID) (events []string, duration bo
 
 // TestTrace checks that a traced request shows what all replicas did for it, and is not held up by one that is gone.
 func TestTrace(t *testing.T) {
-	nodes, cables := openRingWithCables(t, 3)
+	nodes, networks := openRingWithNetworks(t, 3)
 	tb := testKeyspace(t, nodes[0], 3)
 	trace := func(cl cql.Consistency) (*tracing.Trace, time.Duration) {
 		t.Helper()
-		x := nodes[0].NewTrace("127.0.0.1", "Execute CQL3 query", map[string]string{"query": "..."})
+		x := nodes[0].Proxy.NewTrace("127.0.0.1", "Execute CQL3 query", map[string]string{"query": "..."})
 		ctx := x.Context(t.Context())
 		if err := writeByteIn(ctx, nodes[0], tb, 1, 1, cl); err != nil {
 			t.Fatal(err)
 		}
-		it, err := nodes[0].Read(ctx, &request.Read{Table: tb, Keys: [][]byte{{0, 0, 0, 1}}, Now: time.Now().Unix()}, cl)
+		it, err := nodes[0].Proxy.Read(ctx, &request.Read{Table: tb, Keys: [][]byte{{0, 0, 0, 1}}, Now: time.Now().Unix()}, cl)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestTrace(t *testing.T) {
 		}
 	}
 
-	cables[2].Pull() // nobody knows yet
+	networks[2].Pull() // nobody knows yet
 	x, took := trace(cql.Quorum)
 	if took > time.Second {
 		t.Errorf("the trace was held up for %v", took)
@@ -91,7 +91,7 @@ func TestTrace(t *testing.T) {
 	if !slices.ContainsFunc(events, func(e string) bool { return strings.HasPrefix(e, nodes[1].opts.Internode.String()) }) {
 		t.Errorf("the second node tells nothing:\n%s", strings.Join(events, "\n"))
 	}
-	cables[2].Plug()
+	networks[2].Plug()
 	late := nodes[2].opts.Internode.String() + " Appending to commitlog"
 	await(t, "what the third node did late is told", func() bool {
 		events, _ := traced(t, nodes[0], x.ID())

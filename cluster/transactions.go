@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/transaction"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -36,7 +36,7 @@ func (h *transactionHost) voterOptions() transaction.Options {
 		Clock: timers{}, Epoch: func() uint64 { return h.state.Load().epoch }, Fence: h.members.fence, Keep: time.Minute, Land: h.land,
 		Spawn: func(f func()) {
 			if h.life.Err() == nil { // timers outlive the engine
-				h.crew.Go(f)
+				h.workers.Go(f)
 			}
 		},
 		Nodes: func() []*ring.Node {

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/tableevents"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -104,7 +104,7 @@ func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []b
 
 func (tr *truncator) serveTruncationStep(q *messaging.Request, reply func([]byte, error)) {
 	if reply != nil && len(q.Body) == stepSize {
-		tr.crew.Go(func() { reply(nil, tr.truncationStep(q.Body, q.Epoch)) })
+		tr.workers.Go(func() { reply(nil, tr.truncationStep(q.Body, q.Epoch)) })
 	}
 }
 
@@ -138,7 +138,7 @@ func (tr *truncator) truncate(table schema.UUID) error {
 		defer tr.replica.AwaitReplays()
 		return note()
 	})
-	if errors.Is(err, storage.ErrUnsettled) && tr.settleTruncation() {
+	if errors.Is(err, storage.ErrNotDurable) && tr.awaitDurableTruncation() {
 		err = nil
 	}
 	if err != nil {
@@ -156,15 +156,15 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	return nil
 }
 
-// settleEvery is how often a truncation that the disk has refused is written again.
-const settleEvery = 100 * time.Millisecond
+// rewriteEvery is how often a truncation that the disk has refused is written again.
+const rewriteEvery = 100 * time.Millisecond
 
-// settleTruncation reports whether a truncation that has happened in memory becomes durable within the timeout.
-func (tr *truncator) settleTruncation() bool {
+// awaitDurableTruncation reports whether a truncation that has happened in memory becomes durable within the timeout.
+func (tr *truncator) awaitDurableTruncation() bool {
 	ctx, cancel := context.WithTimeout(tr.life, tr.coord.Timeouts().Truncate)
 	defer cancel()
 	for tr.engine.Sync() != nil || tr.engine.SyncManifest() != nil {
-		if tr.Healthy() != nil || backoff.Sleep(ctx, settleEvery) != nil {
+		if tr.Healthy() != nil || backoff.Sleep(ctx, rewriteEvery) != nil {
 			return false
 		}
 	}

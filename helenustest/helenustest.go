@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
-	"github.com/helenusdb/helenus/cmd/helenus/localring"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/localring"
 )
 
 // maxNodes is how many nodes a cluster may have.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/helenustest"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/materialized"
-	"github.com/helenusdb/helenus/storage/memtable"
+	"github.com/helenusdb/helenus/storage/internal/materialized"
+	"github.com/helenusdb/helenus/storage/internal/memtable"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
 	"github.com/helenusdb/helenus/storage/sstable"

@@ -120,13 +120,15 @@ type Options struct {
 // Defaults of Options.
 const (
 	defaultMemtableSpace    = 512 << 20
-	defaultFlushWriters     = 2
 	defaultCleanupThreshold = 0.5
 	defaultLogSpace         = 8 << 30
 	leastLogSpace           = 1 << 30
 	defaultCacheSize        = 64 << 20
 	defaultSSTableMemory    = 1 << 30
 )
+
+// DefaultFlushWriters is the default of memtable_flush_writers.
+const DefaultFlushWriters = 2
 
 func (o Options) withDefaults() Options {
 	if o.Partitioner == nil {
@@ -140,7 +142,7 @@ func (o Options) withDefaults() Options {
 		o.MaxMutation = o.SegmentSize / 2
 	}
 	o.MemtableSpace = cmp.Or(o.MemtableSpace, defaultMemtableSpace)
-	o.FlushWriters = cmp.Or(o.FlushWriters, defaultFlushWriters)
+	o.FlushWriters = cmp.Or(o.FlushWriters, DefaultFlushWriters)
 	o.CleanupThreshold = cmp.Or(o.CleanupThreshold, defaultCleanupThreshold)
 	o.CacheSize = cmp.Or(o.CacheSize, defaultCacheSize)
 	if tinyBudgetAllowed && os.Getenv(TinyBudgetVariable) == "1" {

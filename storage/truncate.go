@@ -11,15 +11,15 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ErrUnsettled is wrapped by the error of a truncation that has happened, but that a crash could still undo. It is durable
+// ErrNotDurable is wrapped by the error of a truncation that has happened, but that a crash could still undo. It is durable
 // once Sync and SyncManifest have succeeded. The engine goes on trying by itself.
-var ErrUnsettled = errors.New("the rows are gone, but may return after a crash")
+var ErrNotDurable = errors.New("the rows are gone, but may return after a crash")
 
 // Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data back.
 //
 // With a nil ready, an error leaves the data gone from memory, but they may return at the next start. A caller who can be
 // refused gives ready. That is called when the Discard hook has succeeded and the disk has taken a write, and what it
-// writes is durable before the truncation is. After an error the data are then still there, unless it wraps ErrUnsettled.
+// writes is durable before the truncation is. After an error the data are then still there, unless it wraps ErrNotDurable.
 func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -46,7 +46,7 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 		}
 	}
 	if err = e.tables.Empty(list, false); err != nil {
-		err = fmt.Errorf("%w: %w", ErrUnsettled, err)
+		err = fmt.Errorf("%w: %w", ErrNotDurable, err)
 	}
 	if e.manifest != nil {
 		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")

@@ -229,7 +229,7 @@ func sendSnapshotFile(s *Server, w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	f, size, err := s.node.(Archiver).OpenSnapshotFile(a)
+	f, size, err := mustPart[Archiver](s.node).OpenSnapshotFile(a)
 	if err != nil {
 		return err
 	}
@@ -248,7 +248,7 @@ func receiveStagedFile(s *Server, w http.ResponseWriter, r *http.Request) error 
 	if r.ContentLength < 0 {
 		return Argument("a file needs a Content-Length")
 	}
-	return s.node.(Archiver).Stage(a, r.ContentLength, patient{r.Body, http.NewResponseController(w).SetReadDeadline})
+	return mustPart[Archiver](s.node).Stage(a, r.ContentLength, patient{r.Body, http.NewResponseController(w).SetReadDeadline})
 }
 
 // stallTime is how long the transfer of a file may make no progress.

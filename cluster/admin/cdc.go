@@ -66,7 +66,7 @@ func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
 	if badAfter != nil || badFollow != nil {
 		return Argument("after is a position, and follow is true or false")
 	}
-	log, err := s.node.(Capturer).Changes()
+	log, err := mustPart[Capturer](s.node).Changes()
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type Check struct {
 type Finding struct {
 	Verdict Verdict `json:"verdict"`
 	Problem string  `json:"problem"`
-	Mend    string  `json:"mend,omitempty"`
+	Fix     string  `json:"mend,omitempty"`
 	Command string  `json:"command,omitempty"`
 }
 

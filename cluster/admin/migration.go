@@ -78,8 +78,8 @@ type MigrationProgress struct {
 	SecondsLeft int64   `json:"seconds_left"`
 	Rows        int64   `json:"rows"`
 	// OpenKeys counts the rows and partitions that may differ, and Mended the repairs of rows since the node's start.
-	OpenKeys int64 `json:"open_keys"`
-	Mended   int64 `json:"mended"`
+	OpenKeys   int64 `json:"open_keys"`
+	Reconciled int64 `json:"mended"`
 }
 
 // MigrationNode is a node's line in the status.

@@ -17,8 +17,8 @@ type Changer interface {
 	Undrained() context.Context
 	// Reachable reports whether other nodes can see this one. A node without peers needs no gossip for that.
 	Reachable() bool
-	// SettledSchema returns the schema after the change that the node is carrying out, if any.
-	SettledSchema() *schema.Snapshot
+	// SchemaAfterChange returns the schema after the change that the node is carrying out, if any.
+	SchemaAfterChange() *schema.Snapshot
 }
 
 // call carries out a verb unless the state of the node rules that out.
@@ -31,7 +31,7 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 
 // whileAble calls a verb if the node has what its traits need, and ends it when the node is drained.
 func whileAble[R any](ctx context.Context, node any, name string, needs traits, call func(context.Context) (R, error)) (none R, _ error) {
-	n, ok := node.(Changer)
+	n, ok := partOf[Changer](node)
 	if !ok || needs&(undrained|reachable) == 0 {
 		return call(ctx)
 	}
@@ -60,7 +60,7 @@ func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Tabl
 
 // pastDrops calls a verb, and once more if it has failed while a table that it names, or an index of that table, was dropped or replaced.
 func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
-	n, changes := node.(Changer)
+	n, changes := partOf[Changer](node)
 	a, names := arguments.(naming)
 	if !changes || !names {
 		return call()
@@ -74,7 +74,7 @@ func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	if len(tables) == 0 {
 		return r, err
 	}
-	after := n.SettledSchema()
+	after := n.SchemaAfterChange()
 	if slices.ContainsFunc(tables, func(was *schema.Table) bool {
 		is := after.ByID.At(was.ID)
 		return is == nil || is != was && slices.ContainsFunc(was.Indexes, func(x *schema.Index) bool { return is.Index(x.Name) != x })

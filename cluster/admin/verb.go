@@ -58,7 +58,7 @@ func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R,
 	v := declare[A, R](name, t)
 	v.onNode = func(node any) Handler {
 		return v.By(func(ctx context.Context, a A) (r R, err error) {
-			if n, ok := node.(N); ok {
+			if n, ok := partOf[N](node); ok {
 				return pastDrops(node, a, func() (R, error) { return f(ctx, n, a) })
 			}
 			return r, Unsupported("this node is no %v", reflect.TypeFor[N]())

@@ -1,7 +1,7 @@
 // Package checkup judges whether a cluster is fit for production. Judge takes what the nodes have told, and names what is
 // unsafe and how to mend it. It is pure. docs/production.md lists the checks.
 //
-// Floor: above cluster/admin, cluster/ring and cluster/stuck.
+// Floor: above cluster/admin, cluster/ring and cluster/internal/stuck.
 package checkup
 
 import (
@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/stuck"
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
@@ -139,8 +139,8 @@ func worse(a, b admin.Verdict) admin.Verdict {
 	return b
 }
 
-func unsafe(problem, mend, command string) admin.Finding {
-	return admin.Finding{Verdict: admin.Unsafe, Problem: problem, Mend: mend, Command: command}
+func unsafe(problem, fix, command string) admin.Finding {
+	return admin.Finding{Verdict: admin.Unsafe, Problem: problem, Fix: fix, Command: command}
 }
 
 // answered returns the nodes that have told their facts.
@@ -149,12 +149,12 @@ func (c *Cluster) answered() []Node {
 }
 
 // onNodes returns one finding for all nodes whose facts are unsafe, or none. problem has a %s for their addresses.
-func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, mend, command string) []admin.Finding {
+func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, fix, command string) []admin.Finding {
 	nodes := lists.Filter(c.answered(), func(n Node) bool { return isUnsafe(n.Facts) })
 	if len(nodes) == 0 {
 		return nil
 	}
-	return []admin.Finding{unsafe(fmt.Sprintf(problem, inWords(addresses(nodes))), mend, command)}
+	return []admin.Finding{unsafe(fmt.Sprintf(problem, inWords(addresses(nodes))), fix, command)}
 }
 
 func addresses(nodes []Node) []string {

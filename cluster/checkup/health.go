@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// clockTolerance is that of cluster/clock.
+	// clockTolerance is that of cluster/internal/clock.
 	clockTolerance = time.Second
 	// A disk has little room if less than 1/lowShare of it and less than lowBytes are free.
 	lowShare = 10
@@ -25,11 +25,11 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 			found = append(found, unsafe(fmt.Sprintf("Node %s is down.", n.Address), "Start the node. If it is lost for good, replace or remove it.", "nodetool removenode "+n.HostID))
 		case admin.EarlierVersion:
 			found = append(found, admin.Finding{
-				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s runs an earlier version, which cannot be asked.", n.Address), Mend: "Upgrade the node.",
+				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s runs an earlier version, which cannot be asked.", n.Address), Fix: "Upgrade the node.",
 			})
 		case admin.NoAnswer:
 			found = append(found, admin.Finding{
-				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s is up, but has not answered.", n.Address), Mend: "Try again, and look into the node's log.",
+				Verdict: admin.Unknown, Problem: fmt.Sprintf("Node %s is up, but has not answered.", n.Address), Fix: "Try again, and look into the node's log.",
 			})
 		}
 	}
@@ -38,10 +38,10 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 
 // clocks believes a node that finds its own clock wrong. Of two nodes that only disagree, neither can tell which is right.
 func clocks(c *Cluster) (found []admin.Finding) {
-	const mend = "Keep all clocks right with NTP."
+	const fix = "Keep all clocks right with NTP."
 	for _, n := range c.answered() {
 		if n.Facts.Clock != "" {
-			found = append(found, unsafe(fmt.Sprintf("Node %s says: %s", n.Address, n.Facts.Clock), mend, ""))
+			found = append(found, unsafe(fmt.Sprintf("Node %s says: %s", n.Address, n.Facts.Clock), fix, ""))
 		}
 	}
 	if len(found) > 0 {
@@ -49,7 +49,7 @@ func clocks(c *Cluster) (found []admin.Finding) {
 	}
 	for _, n := range c.Nodes {
 		if off := n.ClockAhead.Abs(); off > clockTolerance {
-			found = append(found, unsafe(fmt.Sprintf("The clock of node %s is %v off this node's.", n.Address, off.Round(100*time.Millisecond)), mend, ""))
+			found = append(found, unsafe(fmt.Sprintf("The clock of node %s is %v off this node's.", n.Address, off.Round(100*time.Millisecond)), fix, ""))
 		}
 	}
 	return found
@@ -60,7 +60,7 @@ func repairs(c *Cluster) []admin.Finding {
 		"Scheduled repairs are paused on %s.", "Resume the schedule on each of these nodes.", "nodetool resumeautorepair")
 	if c.Moving {
 		found = append(found, admin.Finding{
-			Verdict: admin.Unknown, Problem: "Scheduled repairs wait while data move, and late ones are not known.", Mend: "Let the move end.", Command: "nodetool status",
+			Verdict: admin.Unknown, Problem: "Scheduled repairs wait while data move, and late ones are not known.", Fix: "Let the move end.", Command: "nodetool status",
 		})
 	}
 	var late []string
@@ -71,11 +71,11 @@ func repairs(c *Cluster) []admin.Finding {
 		return found
 	}
 	slices.Sort(late)
-	mend := "Bring all replicas up, and repair on each node. nodetool autorepairstatus tells why a repair has failed."
+	fix := "Bring all replicas up, and repair on each node. nodetool autorepairstatus tells why a repair has failed."
 	if slices.ContainsFunc(c.answered(), func(n Node) bool { return n.Facts.Schedule == "off" && len(n.Facts.Unrepaired) > 0 }) {
-		mend = "Set auto_repair: true, or repair on each node within gc_grace_seconds."
+		fix = "Set auto_repair: true, or repair on each node within gc_grace_seconds."
 	}
-	return append(found, unsafe(fmt.Sprintf("Ranges of %s were not repaired in time, so their replicas may differ.", inWords(slices.Compact(late))), mend, "nodetool repair --full"))
+	return append(found, unsafe(fmt.Sprintf("Ranges of %s were not repaired in time, so their replicas may differ.", inWords(slices.Compact(late))), fix, "nodetool repair --full"))
 }
 
 func stuckWrites(c *Cluster) (found []admin.Finding) {
@@ -88,16 +88,16 @@ func stuckWrites(c *Cluster) (found []admin.Finding) {
 }
 
 func disks(c *Cluster) []admin.Finding {
-	const mend, command = "Enlarge the disk, add a node, or clear the snapshots that you no longer need.", "nodetool listsnapshots"
+	const fix, command = "Enlarge the disk, add a node, or clear the snapshots that you no longer need.", "nodetool listsnapshots"
 	found := c.onNodes(func(f *Facts) bool { return f.InMemory },
 		"The data on %s are in memory, and end with the process.", "Start the nodes with --data-dir.", "")
 	for _, n := range c.answered() {
 		f := n.Facts
 		if i := slices.IndexFunc(f.Disks, func(d Disk) bool { return d.Free < min(d.Total/lowShare, lowBytes) }); i >= 0 {
 			d := f.Disks[i]
-			found = append(found, unsafe(fmt.Sprintf("Node %s has %s of %s free in %s.", n.Address, size(d.Free), size(d.Total), d.Dir), mend, command))
+			found = append(found, unsafe(fmt.Sprintf("Node %s has %s of %s free in %s.", n.Address, size(d.Free), size(d.Total), d.Dir), fix, command))
 		} else if f.Room < f.LargestBytes {
-			found = append(found, unsafe(fmt.Sprintf("Node %s has %s free, and a compaction of %s may need %s.", n.Address, size(f.Room), f.Largest, size(f.LargestBytes)), mend, command))
+			found = append(found, unsafe(fmt.Sprintf("Node %s has %s free, and a compaction of %s may need %s.", n.Address, size(f.Room), f.Largest, size(f.LargestBytes)), fix, command))
 		}
 	}
 	return found

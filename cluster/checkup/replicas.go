@@ -79,7 +79,7 @@ func racks(c *Cluster) (found []admin.Finding) {
 				f := unsafe(fmt.Sprintf("Rack %s of %s holds %d of the %d replicas of some rows of %s. LOCAL_QUORUM fails without that rack.", rack, dc, held, of, name),
 					"Spread the nodes over as many racks as there are replicas. A node keeps its rack, so add new nodes and decommission old ones.", "")
 				if p.Strategy.Kind == ring.Simple && len(sizes) >= factor {
-					f.Mend, f.Command = "SimpleStrategy ignores racks. "+changeReplication, alter(name, p)
+					f.Fix, f.Command = "SimpleStrategy ignores racks. "+changeReplication, alter(name, p)
 				}
 				found = append(found, f)
 			case p.Strategy.Kind == ring.NetworkTopology && len(sizes) == factor && counts[len(counts)-1] >= 2*counts[0]:

@@ -88,14 +88,14 @@ func (h *History) known() []porcupine.Operation {
 	}
 	for i := range list {
 		if list[i].Output.(Result).unknown {
-			list[i].Return = h.settledAt(&list[i])
+			list[i].Return = h.knownAt(&list[i])
 		}
 	}
 	return list
 }
 
-// settledAt returns the first end of a step that has begun on the same register after op has failed, and has succeeded.
-func (h *History) settledAt(op *porcupine.Operation) int64 {
+// knownAt returns the first end of a step that has begun on the same register after op has failed, and has succeeded.
+func (h *History) knownAt(op *porcupine.Operation) int64 {
 	at := int64(math.MaxInt64)
 	for _, later := range h.ops {
 		if later.Call > op.Return && !later.Output.(Result).unknown && later.Input.(Step).Key == op.Input.(Step).Key {

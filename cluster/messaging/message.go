@@ -4,7 +4,7 @@
 // A node is its host id; its address is only where to look for it. A message may be lost, late or reordered, but is never duplicated;
 // counters and Paxos rely on that. A caller gets exactly one result. Timeouts use the caller's clock.
 //
-// Real nodes use a Messenger. For tests, cluster/simulator has a Host with the same methods.
+// Real nodes use a Messenger. For tests, cluster/internal/simulator has a Host with the same methods.
 //
 // Floor: above cql. Source: org.apache.cassandra.net.
 package messaging

@@ -37,9 +37,9 @@ type Options struct {
 	// says that its cluster has the name ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
-	// Settle, if set, is called before each send, so that peers never see state that a kill would lose. After an error
+	// FlushLog, if set, is called before each send, so that peers never see state that a kill would lose. After an error
 	// nothing is sent.
-	Settle func() error
+	FlushLog func() error
 	// Log records refused and lost connections. It may be nil.
 	Log *slog.Logger
 }
@@ -96,8 +96,8 @@ func New(o Options) *Messenger {
 		began: time.Now(), stall: stallTime, inbound: map[*inbound]struct{}{},
 	}
 	m.log = cmp.Or(m.log, slog.New(slog.DiscardHandler))
-	if m.opts.Settle == nil {
-		m.opts.Settle = func() error { return nil }
+	if m.opts.FlushLog == nil {
+		m.opts.FlushLog = func() error { return nil }
 	}
 	if m.opts.HostAt == nil {
 		m.opts.HostAt = func(netip.AddrPort) (host [16]byte) { return host }

@@ -101,11 +101,11 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestSettle checks that questions and answers wait for Options.Settle.
-func TestSettle(t *testing.T) {
+// TestFlushLog checks that questions and answers wait for Options.Settle.
+func TestFlushLog(t *testing.T) {
 	var asked, answered atomic.Int64
-	a := node(t, func(o *setup) { o.Settle = func() error { asked.Add(1); return nil } }, nil)
-	b := node(t, func(o *setup) { o.Settle = func() error { answered.Add(1); return nil } }, nil)
+	a := node(t, func(o *setup) { o.FlushLog = func() error { asked.Add(1); return nil } }, nil)
+	b := node(t, func(o *setup) { o.FlushLog = func() error { answered.Add(1); return nil } }, nil)
 	for i := range int64(3) {
 		if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
 			t.Fatal(err)

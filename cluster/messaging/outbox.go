@@ -85,7 +85,7 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 	defer e.free()
 	flush := func() {
 		if b := e.bytes(); err == nil && len(b) > 0 {
-			if err = m.opts.Settle(); err == nil {
+			if err = m.opts.FlushLog(); err == nil {
 				_, err = c.Write(b)
 			}
 			now = m.clock()

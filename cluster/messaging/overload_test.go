@@ -155,15 +155,15 @@ func TestPausedReceiver(t *testing.T) {
 		m.Handle(Hint, func(*Request, func([]byte, error)) { paused <- struct{}{}; <-resume }) // block to imitate a paused machine; real handlers must not
 	})
 	a := node(t, nil, nil)
-	// settle returns the number of dropped requests, once the receiver has read all that were sent.
-	settle := func() int64 {
+	// flushLog returns the number of dropped requests, once the receiver has read all that were sent.
+	flushLog := func() int64 {
 		if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
 			t.Fatal(err)
 		}
 		return b.Peers()[0].Inbound[Small].Expired.Count
 	}
 	eventually(t, func() bool {
-		dropped := settle()
+		dropped := flushLog()
 		served.Store(0)
 		a.Call(b.opts.Address, Message{Verb: Hint, Timeout: time.Minute}, nil)
 		<-paused
@@ -175,6 +175,6 @@ func TestPausedReceiver(t *testing.T) {
 		calls.Wait()
 		time.Sleep(timeout) // the receiver's estimate of their age may be low
 		resume <- struct{}{}
-		return settle()-dropped == requests && served.Load() == 0
+		return flushLog()-dropped == requests && served.Load() == 0
 	})
 }

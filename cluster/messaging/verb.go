@@ -6,7 +6,7 @@ type Verb uint16
 
 // The verbs, grouped by the package that handles them.
 const (
-	// Liveness and what nodes tell about themselves: cluster/gossip.
+	// Liveness and what nodes tell about themselves: cluster/internal/gossip.
 	Echo Verb = 1 // a reachability probe, answered at once
 	// GossipPacket and GossipStream carry what memberlist sends.
 	GossipPacket Verb = 2
@@ -18,7 +18,7 @@ const (
 	Quiesce   Verb = 8 // briefly hold back answers while the sender disconnects its clients
 	Sees      Verb = 9 // is the sender up, as far as you know
 
-	// ReadClock asks what a node's clocks say: cluster/clock.
+	// ReadClock asks what a node's clocks say: cluster/internal/clock.
 	ReadClock Verb = 10
 
 	// The metadata log: cluster/metadata.
@@ -28,7 +28,7 @@ const (
 	LogAwait    Verb = 23 // answer when you have applied an epoch
 	LogFetch    Verb = 24 // how far is your log, and a copy of it
 
-	// Data: cluster/coordinator asks, cluster/replica answers. 41, 43, 54 and 55 are retired.
+	// Data: cluster/internal/coordinator asks, cluster/internal/replica answers. 41, 43, 54 and 55 are retired.
 	Write        Verb = 40
 	Read         Verb = 42
 	ReadRange    Verb = 44
@@ -49,15 +49,15 @@ const (
 	ReadParts    Verb = 61 // a read of several ranges, or with a limit on its size
 	PaxosRead    Verb = 62 // a prepare, or only a look at the state, with a read of the partition
 
-	// A far data center: cluster/coordinator.
+	// A far data center: cluster/internal/coordinator.
 	Relay   Verb = 70 // pass this write on to some replicas; without a body, do you pass writes on
 	Relayed Verb = 71 // what one of those replicas has answered
 	Survey  Verb = 72 // checksums of many ranges and tables, for a repair
 
-	// Migration asks for a node's part in a live migration: cmd/helenus/migration.
+	// Migration asks for a node's part in a live migration: cluster/migration.
 	Migration Verb = 80
 
-	// Transactions: cluster/transaction.
+	// Transactions: cluster/internal/transaction.
 	TransactionPrepare Verb = 90 // a promise, or only a look at the state, with reads
 	TransactionAccept  Verb = 91
 	TransactionCommit  Verb = 92

@@ -36,8 +36,8 @@ func (m *Machine) mayHaveForked(member uint64) bool {
 		slices.ContainsFunc(slices.Collect(maps.Keys(m.life.Seen)), func(id schema.UUID) bool { return raftID(id) == member })
 }
 
-// mendFork ends the silence of a node whose log has forked from that of the others.
-func (m *Machine) mendFork(round int, others []*position) {
+// endFork ends the silence of a node whose log has forked from that of the others.
+func (m *Machine) endFork(round int, others []*position) {
 	others = slices.DeleteFunc(others, func(p *position) bool { return p.Generation != m.state.Generation })
 	if len(others) == 0 {
 		m.conclude(round, nil, false)

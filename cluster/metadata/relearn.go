@@ -156,7 +156,7 @@ func (m *Machine) relearn(round int) {
 			return
 		}
 		if m.life.Unwitnessed && slices.MaxFunc(heard, (*position).compare).Generation == m.state.Generation {
-			m.mendFork(round, heard[1:])
+			m.endFork(round, heard[1:])
 			return
 		}
 		if best := slices.MaxFunc(heard, (*position).compare); best.compare(m.position()) > 0 {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/simulator"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 

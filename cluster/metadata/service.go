@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/loop"
+	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"

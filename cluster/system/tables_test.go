@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/storage/compaction"
 

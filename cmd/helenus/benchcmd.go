@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/bench"
 )
 
 func benchCommand() *cobra.Command {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
 )
 
 // This file has the variables of Bitnami's image. Source: bitnami/containers, cassandra-env.sh and libcassandra.sh.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // containerSettings are the variables that map to cassandra.yaml settings, in the order in which they are applied.

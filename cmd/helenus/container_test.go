@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // settled returns what `helenus start` makes of arguments and variables, and its log.

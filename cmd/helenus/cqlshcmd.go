@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cmd/helenus/cqlsh"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh"
 )
 
 // cqlshCommand is the shell. Its command line is cqlsh's own.

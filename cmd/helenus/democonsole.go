@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/localring"
+	"github.com/helenusdb/helenus/cluster/localring"
 )
 
 // demoConsolePort is the first port that a demo tries for its console.

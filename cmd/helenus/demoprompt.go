@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/cqlsh"
-	"github.com/helenusdb/helenus/cmd/helenus/localring"
+	"github.com/helenusdb/helenus/cluster/localring"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh"
 	"github.com/helenusdb/helenus/cql/lists"
 )
 

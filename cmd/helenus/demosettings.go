@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // chosenByDemo lists the settings that would make the nodes of a demo collide, or hide them from its prompt.
@@ -62,7 +62,7 @@ func (s demoSettings) apply(cfg *config.Config) error {
 			return err
 		}
 	}
-	if err := cmp.Or(cfg.Check(), cfg.SettleLogins(), cfg.Locate("")); err != nil {
+	if err := cmp.Or(cfg.Check(), cfg.ResolveLogins(), cfg.Locate("")); err != nil {
 		return err
 	}
 	if password, _ := cfg.Logins(); password {

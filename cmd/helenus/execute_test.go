@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // inProcess starts a node in this process and returns its address.

@@ -2,7 +2,7 @@
 
 package main
 
-import "github.com/helenusdb/helenus/cmd/helenus/instance"
+import "github.com/helenusdb/helenus/cluster/instance"
 
 // takeFaults does nothing outside the test build.
 func takeFaults(*instance.Options) error { return nil }

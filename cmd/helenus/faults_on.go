@@ -3,8 +3,8 @@
 package main
 
 import (
-	"github.com/helenusdb/helenus/cmd/helenus/faults"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/storage/faults"
 )
 
 // takeFaults lets the parent process make the node's clock and disk fail.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 

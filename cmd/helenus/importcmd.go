@@ -15,10 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster"
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
-	"github.com/helenusdb/helenus/cmd/helenus/migration"
-	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
+	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -28,7 +29,7 @@ const skipUnsupportedHelp = "leave out what Helenus does not have: functions out
 // importCommand imports a Cassandra node's data into the folder of a stopped node.
 func importCommand() *cobra.Command {
 	var f startFlags
-	var o cluster.ForeignOptions
+	var o foreign.Options
 	def := config.Default()
 	cmd := &cobra.Command{
 		Use:   "import DIR...",
@@ -65,7 +66,7 @@ func importCommand() *cobra.Command {
 			return err
 		}
 		// Check the source first, so that a failed import creates no folder.
-		found, err := cluster.ReadForeign(ctx, vfs.OS{}, dirs, o)
+		found, err := foreign.Read(ctx, vfs.OS{}, dirs, o)
 		if err != nil {
 			return err
 		}
@@ -99,7 +100,7 @@ func importCommand() *cobra.Command {
 			bar.Set(done, total)
 			fmt.Fprintf(bar, "%s.%s: %d sstables\n", t.Keyspace, t.Name, n)
 		}
-		if err := node.ImportForeign(ctx, found, o); err != nil {
+		if err := node.Tables.ImportForeign(ctx, found, o); err != nil {
 			return fmt.Errorf("%w\nWhat was imported stays; the same command goes on from there", err)
 		}
 		bar.Close()
@@ -109,7 +110,7 @@ func importCommand() *cobra.Command {
 			}
 		}
 		for _, c := range functions {
-			if err := node.CreateMissing(ctx, c); err != nil {
+			if err := node.Schemas.CreateMissing(ctx, c); err != nil {
 				return fmt.Errorf("all tables were imported, but not a function: %w", err)
 			}
 		}
@@ -159,7 +160,7 @@ func dataSizes(dirs []string) (sizes map[string]int64, total int64) {
 func makeView(ctx context.Context, node *cluster.Node, text string) error {
 	change, err := migration.PlanChange(node.Schema(), node.Partitioner(), text)
 	if err == nil {
-		_, err = node.ApplySchema(ctx, change)
+		_, err = node.Schemas.ApplySchema(ctx, change)
 	}
 	return err
 }

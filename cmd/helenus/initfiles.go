@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster"
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/cqlsh"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -105,7 +105,7 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func()
 		return err
 	}
 	if !begun {
-		if r.Node.HasPeers() && !r.Node.Founded() { // others may have joined already
+		if r.Node.HasPeers() && !r.Node.Members.Founded() { // others may have joined already
 			i.log.Info("The files for the first start are not run: the cluster already exists")
 			return i.finish()
 		}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cmd/helenus/loader"
-	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/loader"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/storage/sstable"

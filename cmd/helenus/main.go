@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
 )
 
 // exitUsage is the exit code of a call that cannot be understood, exitConfig that of a configuration that is refused.

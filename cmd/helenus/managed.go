@@ -12,10 +12,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
-	"github.com/helenusdb/helenus/cmd/helenus/management"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 )
 
 // This file has what the image does under cass-operator. Source: k8ssandra/cass-operator, construct_podtemplatespec.go.

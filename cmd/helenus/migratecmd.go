@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cluster"
-	"github.com/helenusdb/helenus/cmd/helenus/backup"
-	"github.com/helenusdb/helenus/cmd/helenus/migration"
-	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
+	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -21,7 +21,7 @@ import (
 func migrateCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.MigrateOptions
-	var foreign cluster.ForeignOptions
+	var reading foreign.Options
 	var tag string
 	cmd := &cobra.Command{
 		Use:   "migrate DIR...",
@@ -41,10 +41,10 @@ func migrateCommand() *cobra.Command {
 	fs := cmd.Flags()
 	fs.StringVar(&tag, "snapshot", "", "take the snapshot of this name in each directory")
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces")
-	fs.BoolVar(&foreign.Roles, "roles", false, "also copy roles, their passwords and their permissions")
+	fs.BoolVar(&reading.Roles, "roles", false, "also copy roles, their passwords and their permissions")
 	fs.StringToIntVar(&o.Replication, "replication", nil, "replicas of the keyspaces that are created, DC=N,... (default: as in Cassandra)")
-	fs.BoolVar(&foreign.Skip, "skip-unsupported", false, skipUnsupportedHelp)
-	fs.BoolVar(&foreign.IgnoreLog, "ignore-commitlog", false, "ignore commit logs that hold writes")
+	fs.BoolVar(&reading.Skip, "skip-unsupported", false, skipUnsupportedHelp)
+	fs.BoolVar(&reading.IgnoreLog, "ignore-commitlog", false, "ignore commit logs that hold writes")
 	fs.BoolVar(&o.CompareOnly, "compare-only", false, "copy nothing, and compare the cluster with the directories")
 	fs.StringVar(&o.TempDir, "temp-dir", "", "folder for the SSTables on their way (default: the system's)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -64,11 +64,11 @@ func migrateCommand() *cobra.Command {
 				return err
 			}
 		}
-		from, err := cluster.ReadForeignCluster(ctx, vfs.OS{}, nodes, tag, foreign)
+		from, err := foreign.ReadCluster(ctx, vfs.OS{}, nodes, tag, reading)
 		if err != nil {
 			return err
 		}
-		s, err := migration.WholeSchema(from.Foreign, foreign)
+		s, err := migration.WholeSchema(from.Data, reading)
 		if err != nil {
 			return err
 		}
@@ -80,14 +80,14 @@ func migrateCommand() *cobra.Command {
 		for _, what := range slices.Concat(from.Left, from.Notes) {
 			fmt.Fprintf(out, "left out: %s\n", what)
 		}
-		if foreign.Roles && len(o.Keyspaces) > 0 {
+		if reading.Roles && len(o.Keyspaces) > 0 {
 			o.Keyspaces = append(o.Keyspaces, "system_auth")
-		} else if !foreign.Roles && from.HasRoles() {
+		} else if !reading.Roles && from.HasRoles() {
 			fmt.Fprintln(out, "left out: roles and permissions, which --roles copies")
 		}
 		bar := progressbar.New(out, progressbar.Bytes)
 		defer bar.Close()
-		o.NoRoles, o.Jobs, o.Report = !foreign.Roles, f.jobs, &backup.Report{Out: bar}
+		o.NoRoles, o.Jobs, o.Report = !reading.Roles, f.jobs, &backup.Report{Out: bar}
 		return backup.Migrate(ctx, c, from, s, o)
 	}
 	return cmd

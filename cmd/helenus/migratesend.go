@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cmd/helenus/backup"
+	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
-	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -59,7 +59,7 @@ func (f *sendFlags) send(ctx context.Context, c *backup.Cluster, dirs []string, 
 		return err
 	}
 	tag, named := res.Shipment.Tag, res.Shipment.Host
-	found, err := cluster.ReadForeignSnapshot(ctx, vfs.OS{}, dirs, tag)
+	found, err := foreign.ReadSnapshot(ctx, vfs.OS{}, dirs, tag)
 	if err == nil && found.Self != nil {
 		err = step(admin.MigrationStep{Step: "send", Sender: found.Self.ID.String()})
 	}

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cmd/helenus/migration"
+	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
-	"github.com/helenusdb/helenus/cmd/helenus/progressbar"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/lists"
 )
@@ -93,7 +93,7 @@ func printMigration(out io.Writer, st *admin.MigrationStatus) error {
 		if n.SecondsLeft > 0 {
 			left = (time.Duration(n.SecondsLeft) * time.Second).String()
 		}
-		fmt.Fprintf(w, "%s\t%d%%\t%d\t%s\t%d\t%d\n", n.Address, int(100*n.Done), n.Rows, left, n.OpenKeys, n.Mended)
+		fmt.Fprintf(w, "%s\t%d%%\t%d\t%s\t%d\t%d\n", n.Address, int(100*n.Done), n.Rows, left, n.OpenKeys, n.Reconciled)
 	}
 	if st.KeyOnly > 0 {
 		fmt.Fprintf(w, "Rows that had only a key, and got their table's default TTL: %d\n", st.KeyOnly)

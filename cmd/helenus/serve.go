@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -67,7 +67,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 		return err
 	}
 	if f.image {
-		if probes, err := answerProbes(r.Node.Ready); err != nil {
+		if probes, err := answerProbes(r.Node.Reporter.Ready); err != nil {
 			log.Warn("The image's health check cannot ask this node", slog.String("error", err.Error()))
 		} else {
 			defer probes.Close()

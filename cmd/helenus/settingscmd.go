@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // settingsIntro begins the page of settings, docs/configuration.md.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/bench"
 )
 
 // TestSmallNode writes enough to a 128 MiB node to fill its memtables repeatedly. It may exceed the limit by at most 10

@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cmd/helenus/config"
-	"github.com/helenusdb/helenus/cmd/helenus/instance"
-	"github.com/helenusdb/helenus/cmd/helenus/management"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -237,7 +237,7 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 			}
 		}
 	}
-	if err := cmp.Or(cfg.Check(), cfg.SettleLogins(), cfg.Locate(dir)); err != nil {
+	if err := cmp.Or(cfg.Check(), cfg.ResolveLogins(), cfg.Locate(dir)); err != nil {
 		return nil, err
 	}
 	given := func(flag, value string) string {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/helenusdb/helenus/cmd/helenus/config"
+	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
 // containerPrefix begins the environment variables of the container images of Cassandra.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/helenusdb/helenus/cql/lexicon"
+	"github.com/helenusdb/helenus/cql/internal/lexicon"
 )
 
 // Analysis turns a text into the terms by which an index finds it. The steps come in the order of the fields.

@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lexicon"
+	"github.com/helenusdb/helenus/cql/internal/lexicon"
 )
 
 const (

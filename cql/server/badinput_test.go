@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
 )
@@ -226,7 +226,7 @@ func TestTooBig(t *testing.T) {
 func TestSlowFrame(t *testing.T) { synctest.Test(t, slowFrame) }
 
 func slowFrame(t *testing.T) {
-	l := cable.NewPipes(netip.AddrPort{})
+	l := faultnet.NewPipes(netip.AddrPort{})
 	s := startOn(t, l, Options{Limits: Limits{FrameTimeout: 200 * time.Millisecond}})
 	for _, v := range []cql.Version{cql.V4, cql.V5} {
 		c := connectByPipe(t, l, v)

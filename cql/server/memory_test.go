@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/cable"
+	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
@@ -79,7 +79,7 @@ func TestLargeProgress(t *testing.T) {
 }
 
 // connectByPipe is connect for a test that runs in fake time.
-func connectByPipe(t *testing.T, l *cable.Pipes, v cql.Version) *client {
+func connectByPipe(t *testing.T, l *faultnet.Pipes, v cql.Version) *client {
 	t.Helper()
 	nc, err := l.Connect(t.Context(), netip.AddrPort{})
 	if err != nil {
@@ -93,7 +93,7 @@ func TestLargeQueue(t *testing.T) { synctest.Test(t, largeQueue) }
 
 func largeQueue(t *testing.T) {
 	const clients, pause = 12, 300 * time.Millisecond
-	l := cable.NewPipes(netip.AddrPort{})
+	l := faultnet.NewPipes(netip.AddrPort{})
 	startOn(t, l, Options{Limits: Limits{MaxLargeBytes: 2 << 20, FrameTimeout: clients * pause / 2}})
 	text := strings.Repeat("x", 3<<20) // a pipe holds nothing, so a client pauses only when it is read
 	body := queryBody(cql.V4, text)

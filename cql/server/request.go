@@ -233,7 +233,7 @@ func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true
 	r.watched = &watched{Context: r.conn.ctx, srv: r.conn.srv, request: r, watch: w}
-	r.conn.srv.crew.Go(func() { r.run(f) })
+	r.conn.srv.workers.Go(func() { r.run(f) })
 }
 
 func (r *Request) run(f func()) {

@@ -19,9 +19,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/crew"
 	"github.com/helenusdb/helenus/cql/socket"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/cql/workers"
 )
 
 // Options configure a Server.
@@ -38,9 +38,9 @@ type Options struct {
 	MirrorPayloads bool
 	// History records connections and logins. It may be nil.
 	History *History
-	// Settle, unless nil, is called before anything is sent. It must make sure that a kill of the process does not lose
+	// FlushLog, unless nil, is called before anything is sent. It must make sure that a kill of the process does not lose
 	// data that clients are told about. If it returns an error, the connection is closed instead.
-	Settle func() error
+	FlushLog func() error
 	// Logger receives messages about connections; nil discards them.
 	Logger *slog.Logger
 }
@@ -50,7 +50,7 @@ type Server struct {
 	handler   Handler
 	auth      Authenticator
 	mirror    bool
-	settle    func() error
+	flushLog  func() error
 	limits    Limits
 	onlyV5    *atomic.Bool
 	history   *History
@@ -60,7 +60,7 @@ type Server struct {
 	large     budget        // for large incoming messages
 	largeRead atomic.Int64  // when the last of them was complete
 	draft     draft         // for large
-	crew      crew.Crew     // runs requests outside of their connections' goroutines
+	workers   workers.Pool  // runs requests outside of their connections' goroutines
 
 	lastID    atomic.Uint32
 	coarse    atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
@@ -92,14 +92,14 @@ var ErrClosed = errors.New("server closed")
 // New returns a server without listeners.
 func New(o Options) *Server {
 	s := &Server{
-		handler: o.Handler, auth: o.Auth, mirror: o.MirrorPayloads, settle: o.Settle, limits: o.Limits.withDefaults(), log: o.Logger,
+		handler: o.Handler, auth: o.Auth, mirror: o.MirrorPayloads, flushLog: o.FlushLog, limits: o.Limits.withDefaults(), log: o.Logger,
 		listeners: make(map[net.Listener]struct{}), conns: make(map[*Conn]struct{}), places: make(map[*Conn]*list.Element),
 		addresses: make(map[netip.Addr]*address), done: make(chan struct{}), ended: make(chan struct{}),
 	}
 	s.onlyV5, s.history = cmp.Or(o.OnlyV5, new(atomic.Bool)), cmp.Or(o.History, new(History))
 	s.log = cmp.Or(s.log, slog.New(slog.DiscardHandler))
-	if s.settle == nil {
-		s.settle = func() error { return nil }
+	if s.flushLog == nil {
+		s.flushLog = func() error { return nil }
 	}
 	s.budget.limit, s.large.limit, s.draft = s.limits.MaxBytes, s.limits.MaxLargeBytes, newDraft()
 	if n := s.limits.RequestsPerSecond; n > 0 {
@@ -297,10 +297,10 @@ func (s *Server) wait() {
 	s.mu.Unlock()
 	s.janitors.Wait()
 	if s.lost.Load() > 0 { // they may never finish
-		go s.crew.Close()
+		go s.workers.Close()
 		return
 	}
-	s.crew.Close()
+	s.workers.Close()
 }
 
 // stop closes the listeners.

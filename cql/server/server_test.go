@@ -53,19 +53,19 @@ func TestEcho(t *testing.T) {
 	}
 }
 
-// TestSettle checks that every answer waits for Options.Settle, including answers from other goroutines.
-func TestSettle(t *testing.T) {
-	var settled atomic.Int64
+// TestFlushLog checks that every answer waits for Options.Settle, including answers from other goroutines.
+func TestFlushLog(t *testing.T) {
+	var flushed atomic.Int64
 	h := &echo{release: make(chan struct{})}
-	_, addr := start(t, Options{Handler: h, Settle: func() error { settled.Add(1); return nil }})
+	_, addr := start(t, Options{Handler: h, FlushLog: func() error { flushed.Add(1); return nil }})
 	c := connect(t, addr, cql.V5, wire.NoCompression)
 	for _, text := range []string{"void", "text", strings.Repeat("x", 5<<20), "wait"} {
-		before := settled.Load()
+		before := flushed.Load()
 		c.query(1, text)
 		if text == "wait" {
 			h.release <- struct{}{}
 		}
-		if c.read(); settled.Load() == before {
+		if c.read(); flushed.Load() == before {
 			t.Errorf("an answer to %.10q did not wait", text)
 		}
 	}

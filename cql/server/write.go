@@ -205,7 +205,7 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 		c.srv.limits.Memory.Add(unread(last))
 		c.writing += unread(last)
 	}
-	ok := c.ctx.Err() == nil && c.srv.settle() == nil
+	ok := c.ctx.Err() == nil && c.srv.flushLog() == nil
 	if ok {
 		if len(queue) == 1 {
 			ok = c.writeBytes(queue[0].Bytes())

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cmd/helenus/faults"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/faults"
 )
 
 // This file has the steps in which disks are full, fail or stall for a while.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/faults"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/storage/faults"
 )
 
 // This file gives orders to the clock and the disk of a node.

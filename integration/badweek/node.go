@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cmd/helenus/faults"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/faults"
 )
 
 // node is a data folder and the process that runs on it, if any.

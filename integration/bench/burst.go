@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/helenusdb/helenus/cmd/helenus/bench"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/bench"
 )
 
 // runBurst offers a node ten times its peak, and measures it again one second later.

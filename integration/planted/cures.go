@@ -12,10 +12,10 @@ type cure struct {
 	edits []edit
 }
 
-const migration = "cmd/helenus/migration/"
+const migration = "cluster/migration/"
 
 var cures = []cure{
-	{"migration: each side stamps a write itself", []edit{{"cmd/helenus/origin/write.go", "timestamp != 0\n", "timestamp != 0 && w.Level == cql.All\n"}}},
+	{"migration: each side stamps a write itself", []edit{{"cluster/internal/origin/write.go", "timestamp != 0\n", "timestamp != 0 && w.Level == cql.All\n"}}},
 	{"migration: a write that one side has missed is forgotten", []edit{{migration + "mirror.go", "err != nil || oneSided ||", "oneSided ||"}}},
 	{"migration: what the origin has decided is not fetched", []edit{{migration + "mirror.go", "p.note(w, true, cmp.Or(", "p.note(w, false, cmp.Or("}}},
 	{"migration: tombstones are purged during the copy", []edit{{"cluster/repair_replica.go", "m.Phase != metadata.Mirroring", "m.Phase == metadata.Mirroring"}}},

@@ -29,31 +29,31 @@ type bug struct {
 const and = "\x00"
 
 const (
-	mover       = "cluster/mover/"
+	mover       = "cluster/internal/mover/"
 	shift       = "cluster/ring/shift.go"
-	coordinator = "cluster/coordinator/"
-	replica     = "./cluster/replica"
+	coordinator = "cluster/internal/coordinator/"
+	replica     = "./cluster/internal/replica"
 	metadata    = "./cluster/metadata"
 )
 
 var bugs = []bug{
 	{"a write is acknowledged before a quorum has it", coordinator + "acks.go", "if left == 0 {", "if left <= 1 {", replica, "TestRegisters"},
-	{"a write is acknowledged before it is on disk", "cluster/replica/apply.go",
+	{"a write is acknowledged before it is on disk", "cluster/internal/replica/apply.go",
 		"return durable(r.apply(ms))", "_, err := r.apply(ms); return err", replica, "TestRegisters"},
-	{"a write is acknowledged before a killed process would keep it", "cluster/messaging/outbox.go", "m.opts.Settle()", "error(nil)", "./cluster", "TestSettle"},
+	{"a write is acknowledged before a killed process would keep it", "cluster/messaging/outbox.go", "m.opts.FlushLog()", "error(nil)", "./cluster", "TestFlushLog"},
 	{"no hint is kept for a replica that did not answer", coordinator + "write.go",
 		"&& w.c.hints.Keep(n, w.body, w.made)", "&& w == nil", replica, "TestHints"},
 	{"a hint goes to another replica", coordinator + "write.go",
 		"&& w.c.hints.Keep(n, w.body, w.made)", "&& w.c.hints.Keep(w.c.self, w.body, w.made)", replica, "TestHints"},
-	{"an acceptor breaks its promise", "cluster/paxos/paxos.go",
+	{"an acceptor breaks its promise", "cluster/internal/paxos/paxos.go",
 		"return b == promised || b.Time > promised.Time", "return true || b == promised", replica, "TestConditionalWrites"},
 	{"a ballot is used again", coordinator + "round.go", "Time: max(r.c.micros(), r.seen.Load()+1), Node: r.c.author()", "Time: now.UnixMicro() / 50000 * 50000", replica, "TestConditionalWrites"},
-	{"an acceptor does not check who votes", "cluster/replica/paxos.go", "!a.elects(q)", "a == nil", replica, "TestElectorate"},
-	{"a node decides alone while other nodes run rounds", "cluster/replica/paxos.go", "if a.asked.Load() {", "if a == nil {", replica, "TestFirstNode"},
-	{"other nodes' rounds may use older ballots than a node that decided alone", "cluster/replica/paxos.go", "q.Ballot.Time <= at {", "q.Ballot.Time < 0 {", replica, "TestFirstNode"},
-	{"a read or a failed condition overlooks an open promise", "cluster/paxos/paxos.go", "r.Seen.Before.Time > decided", "decided < 0", replica, "TestLoneProposals"},
-	{"an empty change that one acceptor has taken counts as decided", "cluster/paxos/paxos.go", "if r.Accepted != first.Accepted {", "if r == nil {", "./cluster/paxos", "TestSettled"},
-	{"a read at SERIAL overlooks an accepted change", coordinator + "shortround.go", "if isSettled(replies) {", "if replies != nil {", replica, "TestConditionalWrites"},
+	{"an acceptor does not check who votes", "cluster/internal/replica/paxos.go", "!a.elects(q)", "a == nil", replica, "TestElectorate"},
+	{"a node decides alone while other nodes run rounds", "cluster/internal/replica/paxos.go", "if a.asked.Load() {", "if a == nil {", replica, "TestFirstNode"},
+	{"other nodes' rounds may use older ballots than a node that decided alone", "cluster/internal/replica/paxos.go", "q.Ballot.Time <= at {", "q.Ballot.Time < 0 {", replica, "TestFirstNode"},
+	{"a read or a failed condition overlooks an open promise", "cluster/internal/paxos/paxos.go", "r.Seen.Before.Time > decided", "decided < 0", replica, "TestLoneProposals"},
+	{"an empty change that one acceptor has taken counts as decided", "cluster/internal/paxos/paxos.go", "if r.Accepted != first.Accepted {", "if r == nil {", "./cluster/internal/paxos", "TestNoOpenRound"},
+	{"a read at SERIAL overlooks an accepted change", coordinator + "shortround.go", "if noOpenRound(replies) {", "if replies != nil {", replica, "TestConditionalWrites"},
 	{"a round takes the rows of one voter for those of all", coordinator + "shortround.go", "i > 0 && d != digest {", "i < 0 && d != digest {", replica, "TestPlainWriteAtSerial"},
 	{"a list of keys begins again with its last partition", coordinator + "scan.go", "s.keys[covered:], nil,", "s.keys[min(covered, 1):], nil,", replica, "TestRows"},
 	{"a block goes on where a replica's answer has ended", coordinator + "join.go", "case c.Short():", "case c.Err() != nil:", replica, "TestRows"},
@@ -63,16 +63,16 @@ var bugs = []bug{
 		"if p == nil || p.Whole {", "if p == nil || len(parts) > 1 {", replica, "TestRows"},
 	{"the older deletion wins", "storage/row/reconcile.go", "if e.Supersedes(d) {", "if d.Supersedes(e) && !e.IsLive() {", replica, "TestRows"},
 	{"digests leave out timestamps and expiry", "storage/answer/answer.go", "h1, h2 := murmur3.Sum128(encoded)", valuesOnly, replica, "TestRows"},
-	{"a read does not wait for the repair of replicas", coordinator + "mend.go",
+	{"a read does not wait for the repair of replicas", coordinator + "readrepair.go",
 		"if err != nil || m.rd.Table.Options.ReadRepair == \"NONE\" ||", "if err != nil || m != nil ||", replica, "TestRegisters"},
 	{"a batch is forgotten before it is written", coordinator + "batch.go",
 		"c.writeAll(ms, cl, made, func(err error) {\n\t\t\tif err == nil {\n\t\t\t\tb.remove()\n\t\t\t}", "b.remove()\n\t\tc.writeAll(ms, cl, made, func(err error) {",
 		replica, "TestBatches"},
 	{"a batch is forgotten before its hints are on disk", coordinator + "batch.go", "c.hints.Save(drop)", "drop(true)", replica, "TestBatches"},
 	{"a counter's leader forgets what it counted in memory", "storage/counter.go", "if mem.Raw(", "if false && mem.Raw(", replica, "TestCounters"},
-	{"view updates for other nodes are not stored until those nodes have them", "cluster/replica/views.go",
+	{"view updates for other nodes are not stored until those nodes have them", "cluster/internal/replica/views.go",
 		"here = append(here, r.batch(ids[i], records[i]))", "_ = i", replica, "TestViews"},
-	{"a row that leaves a view gets no expired row marker there", "storage/materialized/view.go", "at > c.Deleted.Timestamp {", "at < c.Deleted.Timestamp {", replica, "TestViews"},
+	{"a row that leaves a view gets no expired row marker there", "storage/internal/materialized/view.go", "at > c.Deleted.Timestamp {", "at < c.Deleted.Timestamp {", replica, "TestViews"},
 	{"two writes to a row compute its view updates at the same time", "storage/views.go", "defer e.lockBases(ms)()", "", "./storage", "TestViewsOfManyWriters"},
 	{"move: writes go only to the old replicas", shift, "q.other, q.lost = other, lost", "", replica, "TestMoves"},
 	{"move: a write does not wait for the new replicas", shift, "c == cql.Any ||", "!c.IsSerial() ||", replica, "TestMoves"},
@@ -85,8 +85,8 @@ var bugs = []bug{
 	{"move: writes leave out old replicas that still answer reads", mover + "mover.go", "p.complete() && fenced(", "p.complete() || fenced(", replica, "TestMoves"},
 	{"move: a late file of a cancelled move arrives after the cleanup", mover + "mover.go", "j.cancel()\n" + and + "j.cancel = m.opts.Work(run, func(err error) {",
 		"j.cancel = nil\n" + and + "j.cancel = m.opts.Work(run, func(err error) {\nif j.step != step {\nreturn\n}", replica, "TestMoves"},
-	{"move: a tombstone is purged while its range is pending", "cluster/upkeep/ledger.go", "if l.copies(p) {", "if p == nil {", replica, "TestMoves"},
-	{"move: a tombstone is purged before all replicas have it", "cluster/upkeep/ledger.go", "!l.ByTime(t)", "l.ByTime(t)", replica, "TestMoves"},
+	{"move: a tombstone is purged while its range is pending", "cluster/internal/autorepair/ledger.go", "if l.copies(p) {", "if p == nil {", replica, "TestMoves"},
+	{"move: a tombstone is purged before all replicas have it", "cluster/internal/autorepair/ledger.go", "!l.ByTime(t)", "l.ByTime(t)", replica, "TestMoves"},
 	{"move: the sender does not flush", "storage/transfer/outgoing.go", "tr.host.Flush(ctx, id)", "ctx.Err()", replica, "TestMoves"},
 	{"move: a received file is not synced", "storage/transfer/incoming.go", "err = f.Sync()", "", replica, "TestMoves"},
 	{"move: a cancelled move leaves its rows", "cluster/metadata/step.go", "surplus := (*ring.Shift).Gainers", "surplus := (*ring.Shift).Losers", replica, "TestMoves"},
@@ -104,17 +104,17 @@ var bugs = []bug{
 	{"after a repair the older version of a cell wins", "storage/row/reconcile.go",
 		"if a.Timestamp > b.Timestamp {", "if a.Timestamp < b.Timestamp {", replica, "TestRepairOfLoss"},
 	{"far: a forwarder's own result counts for all replicas", coordinator + "relay.go",
-		"r.reported(0, decodeResult(reply))", "for i := range r.legs {\nr.reported(i, decodeResult(reply))\n}", "./cluster/coordinator", "TestRelayFaults"},
+		"r.reported(0, decodeResult(reply))", "for i := range r.legs {\nr.reported(i, decodeResult(reply))\n}", "./cluster/internal/coordinator", "TestRelayFaults"},
 	{"far: no hint is kept for the replicas behind a lost forwarder", coordinator + "relay.go",
-		"!l.resent || l.missed {", "l.missed {", "./cluster/coordinator", "TestRelayFaults"},
+		"!l.resent || l.missed {", "l.missed {", "./cluster/internal/coordinator", "TestRelayFaults"},
 	{"far: a survey overlooks the rest of a partition that it has skipped", coordinator + "segments.go",
-		"at.skipped == since[i].skipped && ", "", "./cluster/coordinator", "TestSweepOfSkippedPartition"},
+		"at.skipped == since[i].skipped && ", "", "./cluster/internal/coordinator", "TestSweepOfSkippedPartition"},
 	{"far: a survey that has stopped early counts for the whole range", coordinator + "segments.go",
-		"if guide.last().key == nil {", "if guide.last().key == nil || len(out) > 0 {", "./cluster/coordinator", "TestSweepFindsAll"},
-	{"the repair schedule lets a range wait too long", "cluster/upkeep/upkeep.go", "p.Last.Add(p.Every/2)", "p.Last.Add(2*p.Every)", "./cluster/upkeep", "TestUpkeep"},
-	{"a node repairs a range while another node is still repairing it", "cluster/upkeep/upkeep.go",
-		"first := p.since.Add(min(settleTime, p.Every/16))", "first := p.since", "./cluster/upkeep", "TestUpkeep"},
-	{"deletions are purged before scheduled repairs have sent them to all replicas", "cluster/upkeep/upkeep.go",
+		"if guide.last().key == nil {", "if guide.last().key == nil || len(out) > 0 {", "./cluster/internal/coordinator", "TestSweepFindsAll"},
+	{"the repair schedule lets a range wait too long", "cluster/internal/autorepair/scheduler.go", "p.Last.Add(p.Every/2)", "p.Last.Add(2*p.Every)", "./cluster/internal/autorepair", "TestScheduler"},
+	{"a node repairs a range while another node is still repairing it", "cluster/internal/autorepair/scheduler.go",
+		"first := p.since.Add(min(handoverTime, p.Every/16))", "first := p.since", "./cluster/internal/autorepair", "TestScheduler"},
+	{"deletions are purged before scheduled repairs have sent them to all replicas", "cluster/internal/autorepair/scheduler.go",
 		"s.parts[key] = p\n", "s.parts[key] = p\np.again = now.Add(24 * time.Hour)\n", replica, "TestDays"},
 	{"a schema change is applied to a schema other than the one it was made for", "cluster/metadata/command.go",
 		"if c.Base != s.Schema.Epoch {", "if c.Base > s.Schema.Epoch {", metadata, "TestFaults"},
@@ -212,7 +212,7 @@ func trials(root, dir string, seeds int) (all []trial) {
 	for _, b := range slices.Concat(bugs, migrationBugs, transactionBugs) {
 		all = append(all, trial{b.name, b.edits(), func() (string, string, error) { return b.plant(root, dir, seeds) }})
 	}
-	for _, m := range mends {
+	for _, m := range safeguards {
 		all = append(all, trial{m.name, m.edits, func() (string, string, error) { return m.takeOut(root, dir, seeds) }})
 	}
 	for _, c := range cures {

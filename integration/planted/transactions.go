@@ -1,37 +1,37 @@
 package main
 
 const (
-	transaction = "cluster/transaction/"
+	transaction = "cluster/internal/transaction/"
 	histories   = "TestHistories"
 	refusals    = "TestRefusals"
-	instance    = "./cmd/helenus/instance"
+	instance    = "./cluster/instance"
 )
 
-// transactionBugs break the rules of cluster/transaction/DESIGN.md, take a shortcut too far, or leave a decided write stuck.
+// transactionBugs break the rules of cluster/internal/transaction/DESIGN.md, take a shortcut too far, or leave a decided write stuck.
 var transactionBugs = []bug{
-	{"transaction: it is committed when one partition has accepted", transaction + "settle.go",
-		"func (x *run) propose(m *mark, sites []site) {\n", "func (x *run) propose(m *mark, sites []site) {\nsites[len(sites)-1].quotas = nil\n", replica, histories},
+	{"transaction: it is committed when one partition has accepted", transaction + "recovery.go",
+		"func (x *run) propose(m *intent, replicaSets []replicaSet) {\n", "func (x *run) propose(m *intent, replicaSets []replicaSet) {\nreplicaSets[len(replicaSets)-1].quotas = nil\n", replica, histories},
 	{"transaction: it is proposed again under a new ballot, without a new read", transaction + "run.go",
-		"x.settle(x.proposed.mark)", "x.prepare(x.proposed.sites, func(*poll) { x.propose(x.proposed.mark, x.proposed.sites) })", replica, histories},
+		"x.recoverIntent(x.proposed.intent)", "x.prepare(x.proposed.replicaSets, func(*poll) { x.propose(x.proposed.intent, x.proposed.replicaSets) })", replica, histories},
 	{"transaction: its coordinator starts again without asking what became of it", transaction + "run.go",
-		"x.settle(x.proposed.mark)", "x.proposed = nil\nx.attempt()", replica, histories},
+		"x.recoverIntent(x.proposed.intent)", "x.proposed = nil\nx.attempt()", replica, histories},
 	{"transaction: a partition that is only read gets no mark", transaction + "attempt.go",
-		"x.proposed = &proposal{&mark{id: x.ballot, epoch: x.epoch, places: x.places}",
-		"sites = lists.Filter(sites, func(s site) bool { return s.written })\n" +
-			"x.proposed = &proposal{&mark{id: x.ballot, epoch: x.epoch, places: x.places[:len(sites)]}", replica, histories},
+		"x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions}",
+		"replicaSets = lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })\n" +
+			"x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions[:len(replicaSets)]}", replica, histories},
 	{"transaction: a request reads past a mark", transaction + "attempt.go", "m := p.top(i); m != nil {", "m := p.top(i); m != nil && x.request == nil {", replica, histories},
-	{"transaction: one that may be committed is buried", transaction + "settle.go", "case whole:", "case whole && x.isOwn(m):", replica, histories},
-	{"transaction: one mark is enough to commit it", transaction + "settle.go", "whole = whole && top != nil && sites[i].of.Transactional(); whole {", "top != nil {", replica, histories},
+	{"transaction: one that may be committed is buried", transaction + "recovery.go", "case whole:", "case whole && x.isOwn(m):", replica, histories},
+	{"transaction: one mark is enough to commit it", transaction + "recovery.go", "whole = whole && top != nil && replicaSets[i].of.Transactional(); whole {", "top != nil {", replica, histories},
 	{"transaction: a late finish removes a newer mark", transaction + "state.go",
-		"if b.Time < s.accepted.Time || b.Time == s.accepted.Time && s.mark == nil {", "if b.Time < s.accepted.Time {\nb = s.accepted\n}\nif b == s.accepted && s.mark == nil {", replica, histories},
-	{"transaction: its marks go before it is applied", transaction + "settle.go",
-		"x.commit(m, sites, func() { x.finish(m, sites) })", "x.commit(m, sites, func() {})\nx.finish(m, sites)", replica, histories},
+		"if b.Time < s.accepted.Time || b.Time == s.accepted.Time && s.intent == nil {", "if b.Time < s.accepted.Time {\nb = s.accepted\n}\nif b == s.accepted && s.intent == nil {", replica, histories},
+	{"transaction: its marks go before it is applied", transaction + "recovery.go",
+		"x.commit(m, replicaSets, func() { x.finish(m, replicaSets) })", "x.commit(m, replicaSets, func() {})\nx.finish(m, replicaSets)", replica, histories},
 	{"transaction: its timestamp is from the clock", transaction + "attempt.go", "x.decide(r, timestamp)", "x.decide(r, x.voter.Micros())", replica, "TestTransactions"},
 	{"transaction: votes expire by time alone", transaction + "chores.go",
-		"v.command(c, nodes, order{Raise: horizon{Bar: settled}}, func(" + and + "if v.horizon.Load().Bar > settled",
-		"v.command(c, nodes, order{Raise: horizon{Settled: settled}}, func(" + and + "if v.horizon.Load().Bar-1e9 > settled", replica, histories},
-	{"transaction: a voter breaks its promise", transaction + "voter.go", "e := &entries[i]; !e.allows(s.ballot) {", "e := &entries[i]; !e.allows(s.ballot) && s.mark == nil {", replica, histories},
-	{"transaction: a rescue is not recorded", transaction + "voter.go", "entries[i].rescue(s.mark.id)", "_ = i", replica, histories},
+		"v.command(c, nodes, order{Raise: horizon{Bar: overUpTo}}, func(" + and + "if v.horizon.Load().Bar > overUpTo",
+		"v.command(c, nodes, order{Raise: horizon{Over: overUpTo}}, func(" + and + "if v.horizon.Load().Bar-1e9 > overUpTo", replica, histories},
+	{"transaction: a voter breaks its promise", transaction + "voter.go", "e := &entries[i]; !e.allows(s.ballot) {", "e := &entries[i]; !e.allows(s.ballot) && s.intent == nil {", replica, histories},
+	{"transaction: a rescue is not recorded", transaction + "voter.go", "entries[i].rescue(s.intent.id)", "_ = i", replica, histories},
 	{"transaction: one look is enough for several partitions", transaction + "attempt.go", "case first.simultaneous():", "case first != nil:", replica, histories},
 	{"transaction: a late answer changes what the first look has found", transaction + "run.go", "if p.then == nil { // a poll", "if p == nil { // a poll", replica, histories},
 	{"transaction: a refused poll waits for a silent voter", transaction + "run.go", "p.then != nil && c.refused()", "false", replica, histories},
@@ -48,11 +48,11 @@ var transactionBugs = []bug{
 	{"decided: a conditional write is proposed although no replica would take it", coordinator + "cas.go", "c.CheckProposal(ms); err != nil", "c.CheckProposal(nil); err != nil", replica, refusals},
 	{"decided: a write gets a hint although no replica would take it", coordinator + "check.go", "if c.check(ms, limit) == nil {", "if limit > 0 {", replica, refusals},
 	{"decided: a voter promises although it cannot write the table", transaction + "voter.go", "p.written && t != nil {", "p.written && t == nil {", replica, refusals},
-	{"decided: a replica refuses it like a new write", "cluster/replica/apply.go", "r.engine.ApplyDecided(ms)", "r.engine.Apply(ms)", replica, refusals},
+	{"decided: a replica refuses it like a new write", "cluster/internal/replica/apply.go", "r.engine.ApplyDecided(ms)", "r.engine.Apply(ms)", replica, refusals},
 	{"decided: a batch is replayed as a new write", coordinator + "batch.go", "replayer.replaying = true", "replayer.replaying = false", replica, refusals},
-	{"decided: a view update of a peer is a new write", "cluster/replica/serve.go", "return stuck.ViewUpdate", "return ofVerb", replica, "TestViewUpdateOfPeer"},
+	{"decided: a view update of a peer is a new write", "cluster/internal/replica/serve.go", "return stuck.ViewUpdate", "return ofVerb", replica, "TestViewUpdateOfPeer"},
 	{"decided: the failure of the coordinator's own replica counts as a vote", transaction + "voter.go", "\t\t\tr = nil\n", "", replica, "TestOwnFailureIsNoVote"},
-	{"decided: nobody is told that it is stuck", "cluster/replica/apply.go", "if err != nil && isRoutine(err) {", "if err != nil {", replica, "TestRefusedAfterDecision"},
+	{"decided: nobody is told that it is stuck", "cluster/internal/replica/apply.go", "if err != nil && isRoutine(err) {", "if err != nil {", replica, "TestRefusedAfterDecision"},
 	{"decided: a hold waits for all its time", transaction + "drain.go", "limit := min(d, abandoned+drainTimeouts*c.Timeouts().CAS)", "limit := d", replica, "TestHoldGivesUp"},
 
 	{"transaction: DISTINCT is content with a static row that is deleted", transaction + "rows.go",
@@ -63,7 +63,7 @@ var transactionBugs = []bug{
 	{"transaction: a single node forgets an expiry", transaction + "alone.go", "newExpiry := !t.FixedNow &&", "newExpiry := t.FixedNow &&", replica, "TestExpiryNeverGoesBack"},
 	{"transaction: a ballot from the future is its timestamp", transaction + "timestamps.go", "x.ballot.Time <= now+farAhead ||", "now > 0 ||", replica, "TestFutureTimestampStays"},
 	{"transaction: a timestamp below its ballot need not beat the rows", transaction + "timestamps.go", "r.beat = max(r.beat, newest)", "_ = newest", replica, "TestTransactions"},
-	{"transaction: a later conditional write need not beat its timestamp", "cluster/replica/paxos.go", "return r.voter.Left(t, key, ballot)", "return 0, nil", replica, "TestConditionalWriteAfterMode"},
+	{"transaction: a later conditional write need not beat its timestamp", "cluster/internal/replica/paxos.go", "return r.voter.Left(t, key, ballot)", "return 0, nil", replica, "TestConditionalWriteAfterMode"},
 	{"transaction: turns go by the nodes' own clocks", transaction + "tickets.go", "lead := ticket - t.clock.Now().UnixMicro()", "lead := min(ticket, 0)", replica, "TestClocksGiveNoAdvantage"},
 	{"transaction: all requests for a hot row go to its voters", transaction + "queues.go", "const seatsEach = 4", "const seatsEach = 4096", replica, "TestHotRowUnderOverload"},
 	{"transaction: a majority meets every level", transaction + "levels.go", "DataCenters()) > 1", "DataCenters()) < 1", replica, "TestLevelsOfTransactions"},

@@ -57,8 +57,8 @@ func (r *release) collectLicences(systems []string) ([]byte, error) {
 		return nil, fmt.Errorf("the licence of Go is not in %s: %w", strings.TrimSpace(goroot), err)
 	}
 	files["The Go standard library"] = own
-	files["The libraries of the web console"] = []string{filepath.Join(r.root, "cmd/helenus/console/dist/LICENSES.txt")}
-	files["The stop words and ASCII forms of indexes"] = []string{filepath.Join(r.root, "cql/lexicon/data/LICENSES.txt")}
+	files["The libraries of the web console"] = []string{filepath.Join(r.root, "cluster/instance/console/dist/LICENSES.txt")}
+	files["The stop words and ASCII forms of indexes"] = []string{filepath.Join(r.root, "cql/internal/lexicon/data/LICENSES.txt")}
 	var b bytes.Buffer
 	b.WriteString("Helenus contains these modules. Each stands under its own terms, which follow.\n\n")
 	names := make([]string, 0, len(files))

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/planner/java"
+	"github.com/helenusdb/helenus/planner/internal/java"
 )
 
 // matcher runs regular expressions as Java does, with its steps counted.

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/planner/java"
-	"github.com/helenusdb/helenus/planner/java/syntax"
+	"github.com/helenusdb/helenus/planner/internal/java"
+	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
 // UserSettings are the settings user_defined_functions_enabled, _warn_timeout and _fail_timeout. A zero time never ends.

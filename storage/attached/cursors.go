@@ -4,7 +4,7 @@ import (
 	"container/heap"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/internal/index"
 )
 
 // cursor yields the candidates of one source in order. Their bytes stay valid.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 

@@ -6,9 +6,9 @@ import (
 	"hash/crc32"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/internal/slab"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/slab"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"sort"
 
-	"github.com/helenusdb/helenus/storage/index"
+	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/row"
 )
 

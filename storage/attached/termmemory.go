@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/storage/index"
-	"github.com/helenusdb/helenus/storage/slab"
+	"github.com/helenusdb/helenus/storage/internal/index"
+	"github.com/helenusdb/helenus/storage/internal/slab"
 )
 
 // shardBits is how many bits of the token choose the shard. So writers rarely meet, and a search sorts a shard at a time.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/helenusdb/helenus/storage/internal/slab"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/slab"
 	"github.com/helenusdb/helenus/storage/vector"
 )
 

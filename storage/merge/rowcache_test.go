@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/rowcache"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/rowcache"
 )
 
 // TestRowCache compares entries of the row cache with the same model as merges: read completely, in slices and in

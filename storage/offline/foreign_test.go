@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/internal/tabletest"
 	"github.com/helenusdb/helenus/storage/offline"
-	"github.com/helenusdb/helenus/storage/table/tabletest"
 )
 
 // TestReadFolders merges two SSTables without a schema. The later value of a row wins.

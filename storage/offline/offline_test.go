@@ -7,8 +7,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/internal/tabletest"
 	"github.com/helenusdb/helenus/storage/offline"
-	"github.com/helenusdb/helenus/storage/table/tabletest"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 

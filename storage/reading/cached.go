@@ -6,10 +6,10 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/rowcache"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
-	"github.com/helenusdb/helenus/storage/rowcache"
 )
 
 // maxCachedPartition limits the bytes that the row cache keeps of one partition. Of a larger one it keeps the first

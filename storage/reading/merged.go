@@ -6,7 +6,7 @@ import (
 	"math"
 	"sort"
 
-	"github.com/helenusdb/helenus/storage/interval"
+	"github.com/helenusdb/helenus/storage/internal/interval"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"

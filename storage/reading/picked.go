@@ -35,7 +35,7 @@ func readPicked(ctx context.Context, rd *Reader, r *request.Read, st *table.Stor
 			p.found = false
 			return p
 		}
-		if p.picker.Settles(p.row, r.Now) {
+		if p.picker.Decides(p.row, r.Now) {
 			return p
 		}
 		p.Iterator.Close()

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/compaction"
-	"github.com/helenusdb/helenus/storage/indexing"
+	"github.com/helenusdb/helenus/storage/internal/indexing"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"

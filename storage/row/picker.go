@@ -108,8 +108,8 @@ func (p *Picker) wants(c *Cell) bool {
 	return slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, c) == 0 })
 }
 
-// Settles reports whether the merged row, which may be nil, is enough to tell whether the stored row is live at now.
-func (p *Picker) Settles(r *Row, now int64) bool {
+// Decides reports whether the merged row, which may be nil, is enough to tell whether the stored row is live at now.
+func (p *Picker) Decides(r *Row, now int64) bool {
 	return len(p.witnesses) == 0 ||
 		r != nil && (r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.IsLive(now) && p.wants(&c) }))
 }

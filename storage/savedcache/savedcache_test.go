@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
+	"github.com/helenusdb/helenus/storage/internal/tabletest"
 	"github.com/helenusdb/helenus/storage/savedcache"
-	"github.com/helenusdb/helenus/storage/table/tabletest"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/internal/tabletest"
 	"github.com/helenusdb/helenus/storage/snapshot"
-	"github.com/helenusdb/helenus/storage/table/tabletest"
 )
 
 // TestTake takes a snapshot, lists it, and refuses its tag a second time.

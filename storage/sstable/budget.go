@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 )
 
 // Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost, and up to four parts that

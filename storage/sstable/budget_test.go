@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/prefetch"
+	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
 // maxFilter limits the size of Filter.db, which is read as a whole. Cassandra writes at most 2 GiB.

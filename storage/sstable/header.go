@@ -179,7 +179,7 @@ func sortColumns(list []HeaderColumn) {
 
 // freeze returns the header with FrozenType added to the user type columns for which frozen returns true.
 func (h Header) freeze(frozen func(c *HeaderColumn, kind schema.ColumnKind) bool) Header {
-	mend := func(list []HeaderColumn, kind schema.ColumnKind) []HeaderColumn {
+	correct := func(list []HeaderColumn, kind schema.ColumnKind) []HeaderColumn {
 		mended := slices.Clone(list)
 		changed := false
 		for i := range mended {
@@ -194,7 +194,7 @@ func (h Header) freeze(frozen func(c *HeaderColumn, kind schema.ColumnKind) bool
 		h.shared = nil
 		return mended
 	}
-	h.Static, h.Regular = mend(h.Static, schema.Static), mend(h.Regular, schema.Regular)
+	h.Static, h.Regular = correct(h.Static, schema.Static), correct(h.Regular, schema.Regular)
 	return h
 }
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 )
 

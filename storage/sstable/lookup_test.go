@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/storage/cache"
+	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/prefetch"
+	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
 // samples is a summary in memory, with what makes searches in it fast.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/storage/cache"
-	"github.com/helenusdb/helenus/storage/prefetch"
+	"github.com/helenusdb/helenus/storage/internal/cache"
+	"github.com/helenusdb/helenus/storage/internal/prefetch"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/internal/background"
 )
 
 // flushQueue holds the stores with frozen memtables, and counts the goroutines that flush them. Only one goroutine

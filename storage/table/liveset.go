@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/storage/interval"
+	"github.com/helenusdb/helenus/storage/internal/interval"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )

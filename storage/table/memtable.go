@@ -6,7 +6,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/attached"
-	"github.com/helenusdb/helenus/storage/memtable"
+	"github.com/helenusdb/helenus/storage/internal/memtable"
 )
 
 // Memtable is a memtable and the range of the log that it covers.

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/invariant"
-	"github.com/helenusdb/helenus/storage/background"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 )

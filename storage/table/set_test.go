@@ -3,9 +3,9 @@ package table_test
 import (
 	"testing"
 
+	"github.com/helenusdb/helenus/storage/internal/tabletest"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
-	"github.com/helenusdb/helenus/storage/table/tabletest"
 )
 
 // TestReaderKeepsFiles checks that the SSTable of an emptied table stays until its last reader has finished.

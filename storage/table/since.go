@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/helenusdb/helenus/storage/interval"
+	"github.com/helenusdb/helenus/storage/internal/interval"
 	"github.com/helenusdb/helenus/storage/request"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/storage/prefetch"
+	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
 // Graph is a hierarchy of small worlds (HNSW, by Malkov and Yashunin) over a Set. Every 16th vector of a level is also on

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/helenusdb/helenus/storage/prefetch"
+	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
 // Metric is a similarity function of Cassandra, by its name.

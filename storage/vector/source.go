@@ -3,7 +3,7 @@ package vector
 import (
 	"unsafe"
 
-	"github.com/helenusdb/helenus/storage/prefetch"
+	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
 // Array names one of the arrays of a Set and its Graph.

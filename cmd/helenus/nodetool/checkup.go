@@ -46,8 +46,8 @@ func printCheckup(c *call, result admin.Checkup) {
 		for _, f := range check.Findings {
 			line(verdict, name, f.Problem)
 			verdict, name = "", ""
-			if f.Mend != "" {
-				line("", "", "Mend: "+f.Mend)
+			if f.Fix != "" {
+				line("", "", "Mend: "+f.Fix)
 			}
 			if f.Command != "" {
 				line("", "", "      "+f.Command)

@@ -1,0 +1,26 @@
+package admin
+
+// Parts is a node that consists of several parts. Each group of verbs declares an interface, such as Repairer, and the first
+// part that implements that interface carries out the verbs of the group.
+type Parts []any
+
+// partOf returns the part of a node that implements the interface N. A node that is not of the type Parts is its own only part.
+func partOf[N any](node any) (part N, ok bool) {
+	parts, several := node.(Parts)
+	if !several {
+		part, ok = node.(N)
+		return part, ok
+	}
+	for _, p := range parts {
+		if part, ok = p.(N); ok {
+			break
+		}
+	}
+	return part, ok
+}
+
+// mustPart is partOf for a caller that cannot do without the part.
+func mustPart[N any](node any) N {
+	part, _ := partOf[N](node)
+	return part
+}

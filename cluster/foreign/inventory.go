@@ -1,0 +1,165 @@
+package foreign
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// maxForeignDepth is deeper than any file of Cassandra lies in a data directory. It ends a loop of links.
+const maxForeignDepth = 8
+
+// inventory accounts for every Data.db below the data directories of a node: it is taken, or left out for a stated reason, or
+// an error. It walks the directories itself, so that it also meets what the import's own listing passes over.
+type inventory struct {
+	*Data
+	fs vfs.FS
+	// tag is the snapshot that is taken, or "".
+	tag string
+	// left counts the files that are left out, by their reason.
+	left map[string]int
+	// void holds the SSTables that the transaction logs in the folder voidIn have ended.
+	void   map[sstable.Descriptor]bool
+	voidIn string
+}
+
+// account gives the folders without an id that of their table, and adds what is left out to Left and Notes.
+func (f *Data) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag string) error {
+	c := &inventory{Data: f, fs: fsys, tag: tag, left: map[string]int{}}
+	if err := c.identify(folders); err != nil {
+		return err
+	}
+	for _, dir := range dirs {
+		if err := c.walk(path.Clean(dir), nil, folders); err != nil {
+			return err
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(c.left)) {
+		f.Notes = append(f.Notes, fmt.Sprintf("%d sstables in %s: %s", c.left[reason], dirs[0], reason))
+	}
+	return nil
+}
+
+// identify sets the ids of the folders that Cassandra made before 2.1. It still uses such a folder if there is one. Source:
+// org.apache.cassandra.db.Directories.
+func (c *inventory) identify(folders []folder.Listed) error {
+	for i, f := range folders {
+		if f.ID != (schema.UUID{}) {
+			continue
+		}
+		id := c.tables[[2]string{f.Keyspace, f.Table}]
+		if f.Keyspace == AuthKeyspace {
+			id = schema.TableID(f.Keyspace, f.Table)
+		}
+		for _, other := range folders {
+			if other.ID == id && id != (schema.UUID{}) && path.Base(other.Dir) != path.Base(f.Dir) && c.hasData(other.Dir) && c.hasData(f.Dir) {
+				return fmt.Errorf("%s and %s both have SSTables of %s.%s, and Cassandra reads only the first: move one of the folders away",
+					f.Dir, other.Dir, f.Keyspace, f.Table)
+			}
+		}
+		folders[i].ID = id
+	}
+	return nil
+}
+
+func (c *inventory) hasData(dir string) bool {
+	names, _ := c.fs.List(dir) // the walk reports an error
+	return slices.ContainsFunc(names, isDataFile)
+}
+
+func isDataFile(name string) bool {
+	return strings.HasSuffix(name, "-"+sstable.CompData) && !vfs.IsClutter(name)
+}
+
+// walk judges the files in a folder and below it. within is its path below the data directory.
+func (c *inventory) walk(dir string, within []string, folders []folder.Listed) error {
+	names, err := c.fs.List(dir)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		file := path.Join(dir, name)
+		if isDataFile(name) {
+			if err := c.judge(file, within, folders); err != nil {
+				return err
+			}
+		} else if info, err := c.fs.Stat(file); err == nil && info.Dir && !vfs.IsClutter(name) && name != "lost+found" && len(within) < maxForeignDepth {
+			if err := c.walk(file, append(slices.Clip(within), name), folders); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c *inventory) judge(file string, within []string, folders []folder.Listed) error {
+	i := slices.IndexFunc(folders, func(f folder.Listed) bool { return f.Dir == path.Dir(file) })
+	switch below := within[min(len(within), 2):]; {
+	case len(within) == 2 && within[0] == "system" && strings.HasPrefix(within[1], "tablets-"):
+		return fmt.Errorf("%s: these are folders of ScyllaDB with tablets. The tokens of its nodes do not say which rows each one owns", path.Dir(file))
+	case len(within) >= 2 && schema.IsSystem(within[0]) && within[0] != AuthKeyspace: // the schema is read, and the rest is the node's own
+	case i >= 0:
+		c.judgeInTable(file, folders[i])
+	case len(below) > 0 && strings.HasPrefix(below[len(below)-1], "."):
+		c.left["they are of indexes, which are built again"]++
+	case len(below) > 0 && (below[0] == "snapshots" || below[0] == "backups"):
+		c.left["they are in snapshots and incremental backups"]++
+	case len(within) == 2 && c.tag != "":
+		c.left["they are not in snapshot "+c.tag]++
+	default:
+		c.Left = append(c.Left, file+" is not in the folder of a table")
+	}
+	return nil
+}
+
+// judgeInTable judges a file in a folder that the import reads.
+func (c *inventory) judgeInTable(file string, f folder.Listed) {
+	table, name := [2]string{f.Keyspace, f.Table}, path.Base(file)
+	id, known := c.tables[table]
+	d, _, _ := sstable.ParseFile(name) // the import refuses a version that it cannot read
+	if c.voidIn != f.Dir {
+		c.voidIn = f.Dir
+		c.void, _ = sstable.Void(c.fs, f.Dir) // the import reports an error
+	}
+	switch {
+	case c.views[table]:
+		c.left["they are of materialized views, which are built again"]++
+	case f.Keyspace != AuthKeyspace && (!known || id != f.ID):
+		c.left["the schema has no table for the folder "+path.Join(f.Keyspace, c.folderName(f))]++
+	case c.void[d] || strings.Contains(name, "-tmp-") || strings.Contains(name, "-tmplink-") || strings.HasPrefix(name, "tmp"):
+		c.left["they are unfinished, or a compaction has replaced them"]++
+	case d == sstable.Descriptor{}:
+		c.Left = append(c.Left, file+" has no name of Cassandra 3.0 or later: run nodetool upgradesstables there first")
+	}
+}
+
+// folderName returns the name of a table's own folder, also for a snapshot in it.
+func (c *inventory) folderName(f folder.Listed) string {
+	return path.Base(strings.TrimSuffix(f.Dir, path.Join("/snapshots", c.tag)))
+}
+
+// LeftOutOf returns a line for each SSTable of a single folder that an import leaves out. An SSTable that it would not even
+// see is an error.
+func LeftOutOf(fsys vfs.FS, dir string) (lines []string, err error) {
+	if err := sstable.CheckNames(fsys, dir); err != nil {
+		return nil, err
+	}
+	void, err := sstable.Void(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	found, err := sstable.List(fsys, dir)
+	for _, d := range found {
+		if void[d] {
+			lines = append(lines, path.Join(dir, d.String())+" is left out: "+sstable.VoidReason)
+		}
+	}
+	return lines, err
+}

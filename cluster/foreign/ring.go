@@ -1,0 +1,205 @@
+package foreign
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Node is a node of a Cassandra cluster, as its folders show it.
+type Node struct {
+	// Dir is its first data directory.
+	Dir     string
+	Folders []folder.Listed
+	// Self is nil if the folders do not say which tokens the node has. Peers are the others that it knows.
+	Self  *ring.Node
+	Peers []*ring.Node
+	// Cluster is the name of its cluster, and Partitioner is nil without Self.
+	Cluster     string
+	Partitioner token.Partitioner
+}
+
+// Cluster is what was found in the folders of several Cassandra nodes.
+type Cluster struct {
+	*Data
+	Nodes []*Node
+}
+
+// ReadCluster inspects the data directories of each node of a Cassandra cluster without changing them. With a
+// tag it takes their snapshots of that name. The schema is merged from all nodes.
+func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, tag string, o Options) (*Cluster, error) {
+	c := &Cluster{Data: &Data{}}
+	for _, dirs := range nodes {
+		folders, err := tableFolders(fsys, dirs)
+		switch {
+		case err != nil:
+		case len(folders) == 0:
+			err = noSchema(fsys, dirs)
+		case tag != "":
+			folders, err = snapshotFolders(fsys, dirs[0], folders, tag)
+		case !o.IgnoreLog:
+			err = checkLogs(fsys, dirs)
+		}
+		if err != nil {
+			return nil, err
+		}
+		n, err := readNode(ctx, fsys, dirs[0], folders)
+		if err == nil {
+			err = c.add(n)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", dirs[0], err)
+		}
+	}
+	if err := c.readSchema(ctx, fsys, slices.Concat(nodes...)); err != nil {
+		return nil, err
+	}
+	for i, n := range c.Nodes {
+		if err := c.account(fsys, nodes[i], n.Folders, tag); err != nil {
+			return nil, err
+		}
+	}
+	return c, c.CheckSupported(o)
+}
+
+func (c *Cluster) add(n *Node) error {
+	for _, other := range c.Nodes {
+		switch {
+		case n.Self == nil || other.Self == nil:
+		case n.Cluster != other.Cluster || n.Partitioner != other.Partitioner:
+			return fmt.Errorf("it is of cluster %q, but %s is of cluster %q", n.Cluster, other.Dir, other.Cluster)
+		case n.Self.ID == other.Self.ID || shareToken(n.Self, other.Self):
+			return fmt.Errorf("it has the host id or a token of %s: name each node once, and none that was replaced", other.Dir)
+		}
+	}
+	c.Nodes, c.Tables = append(c.Nodes, n), append(c.Tables, n.Folders...)
+	return nil
+}
+
+func shareToken(a, b *ring.Node) bool {
+	return slices.ContainsFunc(a.Tokens, func(t token.Token) bool { return slices.Contains(b.Tokens, t) })
+}
+
+// Missing returns the nodes that the given ones know and whose folders were not given.
+func (c *Cluster) Missing() (missing []*ring.Node) {
+	var seen []*ring.Node
+	for _, n := range c.Nodes {
+		if n.Self != nil {
+			seen = append(seen, n.Self)
+		}
+	}
+	for _, n := range c.Nodes {
+		for _, p := range n.Peers {
+			if !slices.ContainsFunc(seen, func(x *ring.Node) bool { return x.ID == p.ID || shareToken(x, p) }) {
+				seen, missing = append(seen, p), append(missing, p)
+			}
+		}
+	}
+	return missing
+}
+
+// ReadSnapshot finds the folders of a snapshot in the data directories of one Cassandra node, and what they tell of that node.
+func ReadSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (*Node, error) {
+	folders, err := tableFolders(fsys, dirs)
+	if err == nil {
+		folders, err = snapshotFolders(fsys, dirs[0], folders, tag)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return readNode(ctx, fsys, dirs[0], folders)
+}
+
+// snapshotFolders returns the folders of a snapshot. The live ones stand in for tables of the node's own that it lacks.
+func snapshotFolders(fsys vfs.FS, dir string, live []folder.Listed, tag string) (out []folder.Listed, err error) {
+	found := false
+	for _, f := range live {
+		if in := path.Join(f.Dir, "snapshots", tag); folder.IsDir(fsys, in) {
+			f.Dir, found = in, true
+		} else if !schema.IsOwnSystem(f.Keyspace) {
+			continue
+		}
+		out = append(out, f)
+	}
+	if !found {
+		return nil, fmt.Errorf("%s has no snapshot %s: take it on each node with nodetool snapshot -t %[2]s", dir, tag)
+	}
+	return out, nil
+}
+
+// readNode reads system.local and the table of peers.
+func readNode(ctx context.Context, fsys vfs.FS, dir string, folders []folder.Listed) (*Node, error) {
+	n := &Node{Dir: dir, Folders: folders}
+	read := func(table string, keys ...string) ([]schema.Record, error) {
+		var dirs []string
+		for _, f := range folders {
+			if f.Keyspace == "system" && f.Table == table {
+				dirs = append(dirs, f.Dir)
+			}
+		}
+		records, err := readRecords(ctx, fsys, dirs, keys, time.Now().Unix())
+		if err != nil {
+			err = fmt.Errorf("system.%s: %w", table, err)
+		}
+		return records, err
+	}
+	local, err := read("local", "key")
+	if err != nil || len(local) == 0 || local[0]["tokens"] == nil {
+		return n, err
+	}
+	if string(local[0]["bootstrapped"]) == "DECOMMISSIONED" {
+		return nil, errors.New("this node has left its cluster, and may have rows that were deleted since: leave it out")
+	}
+	n.Cluster = string(local[0]["cluster_name"])
+	if n.Partitioner, err = token.ByClass(string(local[0]["partitioner"])); err != nil {
+		return nil, err
+	}
+	if n.Self, err = memberOf(local[0], n.Partitioner); err != nil {
+		return nil, err
+	}
+	peers, err := read("peers_v2", "peer", "peer_port")
+	if err == nil && len(peers) == 0 { // Cassandra 3
+		peers, err = read("peers", "peer")
+	}
+	for _, r := range peers {
+		if r["tokens"] == nil {
+			continue
+		}
+		p, err := memberOf(r, n.Partitioner)
+		if err != nil {
+			return nil, err
+		}
+		n.Peers = append(n.Peers, p)
+	}
+	return n, err
+}
+
+// memberOf converts a row of system.local or of the peers.
+func memberOf(r schema.Record, p token.Partitioner) (*ring.Node, error) {
+	n := &ring.Node{DC: string(r["data_center"]), Rack: string(r["rack"])}
+	copy(n.ID[:], r["host_id"])
+	peer, _ := netip.AddrFromSlice(r["peer"])
+	own, _ := netip.AddrFromSlice(r["broadcast_address"])
+	n.Internode = netip.AddrPortFrom(cmp.Or(peer, own), 0)
+	texts, err := types.Texts(r["tokens"])
+	for _, text := range texts {
+		t, bad := p.Parse(text)
+		n.Tokens, err = append(n.Tokens, t), cmp.Or(err, bad)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("tokens of %v: %w", n.Internode.Addr(), err)
+	}
+	return n, nil
+}

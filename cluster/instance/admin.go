@@ -1,0 +1,80 @@
+package instance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+)
+
+// adminEndpoint is a running admin endpoint, or none: its address is "" then.
+type adminEndpoint struct {
+	address string
+	server  *admin.Server
+	serving sync.WaitGroup
+	log     *slog.Logger
+}
+
+// startAdmin starts the admin endpoint of a node. If the default port is busy, the node runs without the endpoint.
+func startAdmin(f *Options, node *cluster.Node, o admin.Options, certs *clientCerts) (*adminEndpoint, error) {
+	log := o.Log
+	a := &adminEndpoint{log: log}
+	var err error
+	if o.Token, err = readSecret(f.AdminTokenFile, adminToken); err != nil {
+		return nil, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}
+	}
+	host := cmp.Or(f.AdminAddress, "127.0.0.1")
+	address, err := Resolve(host, f.AdminPort)
+	if err == nil {
+		err = o.Check(address.Addr())
+	}
+	if err != nil {
+		return nil, ConfigError{fmt.Errorf("admin endpoint: %w", err)}
+	}
+	l, err := f.listen(address.String(), "admin-port", "admin-address")
+	if portIsTaken(err) && !f.AdminGiven {
+		log.Warn("The admin endpoint is off: its port is taken. Give --admin-port to use another one", slog.String("address", address.String()))
+		return a, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("admin endpoint: %w", err)
+	}
+	if o.TLS = certs != nil; o.TLS {
+		l, o.OnlyTLS = &certListener{l, certs, true}, !certs.optional // probes stay plain
+	}
+	a.address, a.server = l.Addr().String(), admin.New(node.AdminParts(), o)
+	a.serving.Go(func() {
+		if err := a.server.Serve(l); err != nil {
+			log.Error("Admin endpoint", slog.String("error", err.Error()))
+		}
+	})
+	log.Info("Starting listening for nodetool on " + a.address)
+	return a, nil
+}
+
+// newAdminCerts reads the certificates that admin_encryption_options name, nil when these are off.
+func newAdminCerts(e *config.Encryption, log *slog.Logger) (*clientCerts, error) {
+	if e.Enabled && cmp.Or(e.RequireClientAuth, "false") != "false" {
+		return nil, errors.New("admin_encryption_options.require_client_auth is not supported: callers give the token or a login")
+	}
+	return newClientCerts("admin_encryption_options", e, log)
+}
+
+// stop closes the endpoint and cancels its requests.
+func (a *adminEndpoint) stop() {
+	if a.server == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTime)
+	defer cancel()
+	if err := a.server.Close(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		a.log.Error("Admin endpoint", slog.String("error", err.Error()))
+	}
+	a.serving.Wait()
+}

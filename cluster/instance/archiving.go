@@ -1,0 +1,108 @@
+package instance
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// maxOutput is how many bytes of a command's output an error shows.
+const maxOutput = 1 << 10
+
+// runCommand runs a program after substituting placeholders in its arguments. An error includes its output.
+func runCommand(ctx context.Context, command []string, names ...string) error {
+	args := make([]string, len(command))
+	r := strings.NewReplacer(names...)
+	for i, arg := range command {
+		args[i] = r.Replace(arg)
+	}
+	out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("%s: %w: %s", strings.Join(args, " "), err, bytes.TrimSpace(out[:min(len(out), maxOutput)]))
+	}
+	return nil
+}
+
+// archiver returns the function that runs archive_command on a commit log segment, or nil if there is no command.
+func archiver(a *config.Archiving) func(ctx context.Context, path, name string) error {
+	if len(a.Archive) == 0 {
+		return nil
+	}
+	return func(ctx context.Context, path, name string) error {
+		full, err := filepath.Abs(path)
+		if err != nil {
+			return err
+		}
+		return runCommand(ctx, a.Archive, "%path", full, "%name", name)
+	}
+}
+
+// restoreArchive restores what restore_directories hold, before clients are let in.
+func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node, log *slog.Logger) error {
+	a := &cfg.Archiving
+	if len(a.RestoreDirs) == 0 {
+		return nil
+	}
+	log.Info("Restoring archived segments of the commit log", slog.Any("directories", a.RestoreDirs))
+	s, err := node.Tables.RestoreLog(ctx, a.Until, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, "restoring")))
+	if err != nil {
+		return fmt.Errorf("restore of archived segments: %w", err)
+	}
+	log.Info("Restored archived segments of the commit log", slog.Int("segments", s.Segments), slog.Int("mutations", s.Mutations),
+		slog.Int("later", s.Later), slog.Int("unknown_table", s.Unknown))
+	if s.Skipped > 0 {
+		log.Warn("Some archived segments were restored to this time before: take restore_directories out of commitlog_archiving.properties",
+			slog.Int("segments", s.Skipped))
+	}
+	return nil
+}
+
+// archivedFiles yields each file in restore_directories. With a restore_command, it yields the copy that the command
+// writes to the folder to.
+func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		for _, dir := range a.RestoreDirs {
+			entries, err := os.ReadDir(dir)
+			if err != nil {
+				yield("", err)
+				return
+			}
+			for _, entry := range entries {
+				if entry.IsDir() || vfs.IsClutter(entry.Name()) {
+					continue
+				}
+				if name := filepath.Join(dir, entry.Name()); !fetched(ctx, a, name, to, yield) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// fetched gives one file, and removes the copy that the command has made.
+func fetched(ctx context.Context, a *config.Archiving, name, to string, yield func(string, error) bool) bool {
+	if len(a.Restore) == 0 {
+		return yield(name, nil)
+	}
+	err := os.MkdirAll(to, 0o700)
+	at := filepath.Join(to, filepath.Base(name))
+	if err == nil {
+		err = runCommand(ctx, a.Restore, "%from", name, "%to", at)
+	}
+	more := yield(at, err)
+	if err := os.RemoveAll(to); err != nil && more {
+		return yield("", err)
+	}
+	return more && !errors.Is(err, context.Canceled)
+}

@@ -1,0 +1,49 @@
+package instance
+
+import (
+	"context"
+	"log/slog"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// authLook is how often a node compares the replication of system_auth with the size of the ring.
+const authLook = time.Second
+
+// followRing gives system_auth a replica for each node, up to a limit. A fixed number would not do: a quorum of three
+// is never met by one node, and a single replica is lost with its volume.
+func followRing(ctx context.Context, node *cluster.Node, limit int, log *slog.Logger) {
+	for backoff.Sleep(ctx, authLook) == nil {
+		_, err := node.Schemas.ApplySchema(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
+			now, want := s.Keyspaces.At("system_auth").Replication, strconv.Itoa(min(limit, ringSize(node.Reporter.View())))
+			if want == "0" || want == now["replication_factor"] || !strings.HasSuffix(now["class"], "SimpleStrategy") {
+				return schema.Result{NoOp: true}, nil
+			}
+			return schema.AlterKeyspace(s, env, schema.KeyspaceDef{Name: "system_auth", With: []schema.Property{{
+				Name: "replication", IsMap: true, Keys: []string{"class", "replication_factor"}, Values: []string{"SimpleStrategy", want},
+			}}})
+		})
+		if err != nil && ctx.Err() == nil {
+			log.Warn("system_auth does not follow the ring yet", slog.String("error", err.Error()))
+			_ = backoff.Sleep(ctx, 10*authLook)
+		}
+	}
+}
+
+// ringSize counts the nodes that have tokens. It returns 0 on a node that joins or leaves, whose view may be old.
+func ringSize(v cluster.View) (count int) {
+	if v.Mode != "NORMAL" {
+		return 0
+	}
+	for x := range v.Members {
+		if len(x.Tokens) > 0 {
+			count++
+		}
+	}
+	return count
+}

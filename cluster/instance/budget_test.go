@@ -1,0 +1,107 @@
+package instance
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/helenusdb/helenus/cluster/instance/config"
+)
+
+// TestDivide checks default budgets, explicit settings and impossible combinations.
+func TestDivide(t *testing.T) {
+	const mib, gib = int64(1 << 20), int64(1 << 30)
+	for _, v := range []struct {
+		name           string
+		set            map[string]string
+		machine, group int64
+		limit          int64
+		memtables      int64
+		cache          int64
+		requests       int64
+		err            string
+	}{
+		{name: "half of the machine", machine: 16 * gib, limit: 8 * gib, memtables: 1 * gib, cache: 2 * gib, requests: 256 * mib},
+		{name: "bounds", machine: 256 * gib, limit: 128 * gib, memtables: 1 * gib, cache: 8 * gib, requests: 256 * mib},
+		{name: "a group", machine: 16 * gib, group: 2 * gib, limit: 1536 * mib, memtables: 384 * mib, cache: 384 * mib,
+			requests: 192 * mib},
+		{name: "a group as large as the machine", machine: gib, group: 2 * gib,
+			limit: 512 * mib, memtables: 128 * mib, cache: 128 * mib,
+			requests: 64 * mib},
+		{name: "unknown", limit: 2 * gib, memtables: 512 * mib, cache: 512 * mib, requests: 256 * mib},
+		{name: "small", set: map[string]string{"memory_limit": "128MiB"}, machine: 16 * gib, limit: 128 * mib, memtables: 32 * mib,
+			cache: 16 * mib, requests: 16 * mib},
+		{name: "by their names", machine: 16 * gib, limit: 8 * gib, memtables: 100 * mib, cache: 60 * mib, requests: 5 * mib,
+			set: map[string]string{
+				"memtable_heap_space": "64MiB", "memtable_offheap_space": "36MiB", "file_cache_size": "50MiB", "key_cache_size": "10MiB",
+				"native_transport_max_request_data_in_flight": "5MiB",
+			}},
+		{name: "with a row cache", set: map[string]string{"memory_limit": "4GiB", "row_cache_size": "2GiB"}, limit: 4 * gib,
+			memtables: 512 * mib, cache: 512 * mib, requests: 256 * mib},
+		{name: "more by its name than there is", set: map[string]string{"memtable_heap_space": "3GiB"}, machine: 4 * gib,
+			limit: 4608 * mib, memtables: 3 * gib, cache: 1152 * mib, requests: 256 * mib},
+		{name: "nearly all by its name", set: map[string]string{"memory_limit": "128MiB", "memtable_heap_space": "80MiB", "file_cache_size": "16MiB"},
+			limit: 128 * mib, memtables: 80 * mib, cache: 16 * mib, requests: 16 * mib},
+		{name: "no room", set: map[string]string{"memory_limit": "1GiB", "memtable_heap_space": "1GiB"}, err: "no room"},
+		{name: "too little", set: map[string]string{"memory_limit": "10MiB"}, err: "at least 64MiB"},
+	} {
+		t.Run(v.name, func(t *testing.T) {
+			cfg := config.Default()
+			for name, value := range v.set {
+				if known, err := cfg.Set("a test", name, value); !known || err != nil {
+					t.Fatal(name, known, err)
+				}
+			}
+			b, err := divide(cfg, v.machine, v.group)
+			if v.err != "" {
+				if err == nil || !strings.Contains(err.Error(), v.err) {
+					t.Errorf("%v, want %q", err, v.err)
+				}
+				return
+			}
+			if err != nil || b.limit != v.limit || b.memtables != v.memtables || b.cache != v.cache || b.requests != v.requests {
+				t.Errorf("%+v %v", b, err)
+			}
+			if b.prepared <= 0 || b.prepared > b.limit/preparedPart || b.compactors < 1 || b.heap >= b.limit || b.heap <= b.memtables+b.cache {
+				t.Errorf("%+v", b)
+			}
+		})
+	}
+}
+
+// TestCgroupLimit reads the files of both versions of control groups.
+func TestCgroupLimit(t *testing.T) {
+	for _, v := range []struct {
+		name, groups string
+		files        map[string]string
+		want         int64
+	}{
+		{"version 2", "0::/a/b\n", map[string]string{"a/b/memory.max": "max\n", "a/memory.max": "1048576\n"}, 1 << 20},
+		{"the least", "0::/a/b\n", map[string]string{"a/b/memory.max": "4096\n", "a/memory.max": "1048576\n"}, 4096},
+		{"in a container", "0::/\n", map[string]string{"memory.max": "2048\n"}, 2048},
+		{"version 1", "5:cpu,memory:/x\n2:cpu:/\n", map[string]string{"memory/x/memory.limit_in_bytes": "77\n",
+			"memory.max": "5\n"}, 77},
+		{"the group of the host", "4:memory:/docker/1\n", map[string]string{"memory/memory.limit_in_bytes": "88\n"}, 88},
+		{"none", "4:memory:/x\n0::/\n", map[string]string{"memory/x/memory.limit_in_bytes": "9223372036854771712\n"}, 0},
+		{"other controllers", "4:cpu:/x\n", map[string]string{"memory/x/memory.limit_in_bytes": "1\n"}, 0},
+		{"nonsense", "memory\n", nil, 0},
+	} {
+		dir := t.TempDir()
+		for name, text := range v.files {
+			if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		file := filepath.Join(dir, "cgroup")
+		if err := os.WriteFile(file, []byte(v.groups), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if got := readCgroupLimit(file, dir); got != v.want {
+			t.Errorf("%s: %d, want %d", v.name, got, v.want)
+		}
+	}
+}

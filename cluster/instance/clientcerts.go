@@ -1,0 +1,97 @@
+package instance
+
+import (
+	"cmp"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cql/certs"
+)
+
+// clientCerts encrypts connections with clients. Nil encrypts none.
+type clientCerts struct {
+	*certs.Store
+	optional bool // plain connections are accepted too
+	log      *slog.Logger
+
+	mu   sync.Mutex // guards seen
+	seen time.Time  // when the files were looked at
+}
+
+// newClientCerts reads the certificates that a block of encryption options names, nil when these are off.
+func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clientCerts, error) {
+	if !e.Enabled {
+		return nil, nil
+	}
+	o := certificates(e, log)
+	o.Block, o.ClientAuth = block, cmp.Or(o.ClientAuth, "false")
+	s, err := certs.New(o)
+	if err != nil {
+		return nil, err
+	}
+	return &clientCerts{Store: s, optional: e.Optional, log: log, seen: time.Now()}, nil
+}
+
+// policy names what clients have to do. Source: org.apache.cassandra.config.EncryptionOptions.TlsEncryptionPolicy.
+func (c *clientCerts) policy(optional bool) string {
+	switch {
+	case c == nil:
+		return "unencrypted"
+	case optional:
+		return "optionally encrypted"
+	}
+	return "encrypted"
+}
+
+// certsFresh is the least time between two checks of the certificate files.
+const certsFresh = 10 * time.Second
+
+// refresh reads files that have changed.
+func (c *clientCerts) refresh() {
+	c.mu.Lock()
+	due := time.Since(c.seen) > certsFresh
+	if due {
+		c.seen = time.Now()
+	}
+	c.mu.Unlock()
+	if !due {
+		return
+	}
+	changed, err := c.Reload()
+	switch {
+	case err != nil:
+		c.log.Error("the new certificates for clients cannot be used: the old ones stay", slog.Any("reason", err))
+	case changed:
+		c.log.Info("read new certificates for clients", slog.Time("expire", c.Expires()))
+	}
+}
+
+// listener wraps l with TLS.
+func (c *clientCerts) listener(l net.Listener, optional bool) net.Listener {
+	if c == nil {
+		return l
+	}
+	return &certListener{l, c, optional}
+}
+
+type certListener struct {
+	net.Listener
+	certs *clientCerts
+	plain bool // connections without TLS are accepted too
+}
+
+// Accept implements net.Listener. The handshake is made by the first read.
+func (l *certListener) Accept() (net.Conn, error) {
+	nc, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	l.certs.refresh()
+	if l.plain {
+		return l.certs.Either(nc), nil
+	}
+	return l.certs.Conn(nc, nil), nil
+}

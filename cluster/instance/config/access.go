@@ -1,0 +1,195 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/auth"
+)
+
+// The authenticators.
+const (
+	allowAll     = "AllowAllAuthenticator"
+	passwords    = "PasswordAuthenticator"
+	mutualTLS    = "MutualTlsAuthenticator"
+	mutualOrPass = "MutualTlsWithPasswordFallbackAuthenticator"
+)
+
+// Logins reports whether clients can log in with a password, and with a certificate.
+func (c *Config) Logins() (password, certificate bool) {
+	a := c.Authenticator
+	return a == passwords || a == mutualOrPass, a == mutualTLS || a == mutualOrPass
+}
+
+// Superuser is the first role of a cluster with logins.
+type Superuser struct{ Name, Password, PasswordFile string }
+
+// secret keeps the value of a setting out of system_views.settings.
+func secret(s setting) setting {
+	value := s.value
+	s.value, s.shown = nil, func(c *Config) string {
+		if value(c) == "" {
+			return ""
+		}
+		return "<REDACTED>"
+	}
+	return s
+}
+
+// ResolveLogins reads the superuser's password file, and turns on logins if there is a password. Call it after all
+// settings are loaded.
+func (c *Config) ResolveLogins() error {
+	s := &c.Superuser
+	if s.PasswordFile != "" {
+		if s.Password != "" {
+			return errors.New("set superuser_password or superuser_password_file, not both")
+		}
+		var err error
+		if s.Password, err = ReadValue(s.PasswordFile); err != nil {
+			return fmt.Errorf("superuser_password_file: %w", err)
+		}
+	}
+	if s.Password == "" || c.Authenticator != allowAll {
+		return nil
+	}
+	_, err := c.Set("superuser_password", "authenticator", passwords)
+	return err
+}
+
+// accessSettings returns the settings for who may connect.
+func accessSettings() []setting {
+	list := []setting{
+		class("authenticator", setAuthenticator, allowAll, passwords, mutualTLS, mutualOrPass),
+		class("authorizer", func(c *Config, class string, _ map[string]string) error {
+			c.Authorizer = class
+			return nil
+		}, "AllowAllAuthorizer", "CassandraAuthorizer"),
+		class("network_authorizer", func(c *Config, class string, _ map[string]string) error {
+			c.Access.CheckDatacenters = class == "CassandraNetworkAuthorizer"
+			return nil
+		}, "AllowAllNetworkAuthorizer", "CassandraNetworkAuthorizer"),
+		class("cidr_authorizer", setCIDRAuthorizer, "AllowAllCIDRAuthorizer", "CassandraCIDRAuthorizer"),
+		class("role_manager", nil, "CassandraRoleManager"),
+		class("internode_authenticator", nil, "AllowAllInternodeAuthenticator"),
+		consistency("auth_read_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.ReadLevel }),
+		consistency("auth_write_consistency_level", func(c *Config) *cql.Consistency { return &c.Access.WriteLevel }),
+		atLeast(0, "system_auth_replicas", func(c *Config) *int { return &c.AuthReplicas }),
+		text("superuser_name", func(c *Config) *string { return &c.Superuser.Name }),
+		secret(text("superuser_password", func(c *Config) *string { return &c.Superuser.Password })),
+		text("superuser_password_file", func(c *Config) *string { return &c.Superuser.PasswordFile }),
+		truth("admin_allow_local_users", func(c *Config) *bool { return &c.AdminForAllUsers }),
+		truth("console_enabled", func(c *Config) *bool { return &c.Console }),
+		encryption("admin_encryption_options", func(c *Config) *Encryption { return &c.AdminEncryption }),
+		atLeast(0, "native_transport_max_auth_threads", func(c *Config) *int { return &c.Clients.ParallelLogins }),
+	}
+	for i := range auth.CacheCount {
+		name := i.String()
+		update := duration(name+"_update_interval", name+"_update_interval_in_ms", func(c *Config) *time.Duration { return &c.Access.Caches[i].UpdateInterval })
+		set := update.set
+		update.set = func(c *Config, v *yaml.Node, old bool) error {
+			if old && v.Value == "-1" { // the old way to leave it unset
+				return nil
+			}
+			return set(c, v, old)
+		}
+		list = append(list, update,
+			duration(name+"_validity", name+"_validity_in_ms", func(c *Config) *time.Duration { return &c.Access.Caches[i].Validity }),
+			atLeast(0, name+"_cache_max_entries", func(c *Config) *int { return &c.Access.Caches[i].MaxEntries }),
+			truth(name+"_cache_active_update", func(c *Config) *bool { return &c.Access.Caches[i].ActiveUpdate }))
+	}
+	return list
+}
+
+// class returns a setting that is one of Cassandra's classes, by default the first. Other classes are an error, because
+// it would be insecure to ignore them. use, unless nil, must delete the parameters that it knows.
+func class(name string, use func(c *Config, class string, parameters map[string]string) error, supported ...string) setting {
+	s := block(name, func(c *Config, v *yaml.Node) error {
+		class, parameters, err := c.parameterized(name, v)
+		if class = short(class); err != nil || !slices.Contains(supported, class) {
+			return cmp.Or(err, fmt.Errorf("%q is not supported; supported: %s", class, strings.Join(supported, ", ")))
+		}
+		if use != nil {
+			err = use(c, class, parameters)
+		}
+		for _, p := range slices.Sorted(maps.Keys(parameters)) {
+			c.notices = append(c.notices, fmt.Sprintf("%s: the parameter %s has no effect: %s does not use it here", name, p, class))
+		}
+		return err
+	})
+	s.value = func(c *Config) string { return cmp.Or(c.Given[name+".class_name"], supported[0]) }
+	return s
+}
+
+func setAuthenticator(c *Config, class string, parameters map[string]string) error {
+	c.Authenticator = class
+	if _, certificate := c.Logins(); certificate {
+		if v := parameters["validator_class_name"]; v != "" && short(v) != "SpiffeCertificateValidator" {
+			return fmt.Errorf("%q is not supported; supported: SpiffeCertificateValidator", v)
+		}
+		delete(parameters, "validator_class_name")
+	}
+	return nil
+}
+
+func setCIDRAuthorizer(c *Config, class string, parameters map[string]string) error {
+	a := &c.Access
+	if a.CheckCIDRs = class == "CassandraCIDRAuthorizer"; !a.CheckCIDRs {
+		return nil
+	}
+	for name, text := range parameters {
+		var ok bool
+		switch text := strings.ToLower(text); name {
+		case "cidr_authorizer_mode":
+			a.EnforceCIDRs, ok = text == "enforce", text == "enforce" || text == "monitor"
+		case "cidr_checks_for_superusers":
+			a.SuperuserCIDRs, ok = truths[text]
+		case "cidr_groups_cache_refresh_interval":
+			n, err := strconv.ParseUint(text, 10, 20)
+			a.CIDRRefresh, ok = time.Duration(n)*time.Minute, err == nil
+		case "ip_cache_max_size":
+			continue
+		default: // a misspelt mode would leave the node open
+			return fmt.Errorf("%s: %w", name, errUnknownOption)
+		}
+		if !ok {
+			return fmt.Errorf("%s cannot be %q", name, text)
+		}
+		delete(parameters, name)
+	}
+	return nil
+}
+
+func consistency(name string, at func(*Config) *cql.Consistency) setting {
+	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
+		level, ok := cql.ParseConsistency(v.Value)
+		if !ok || level == cql.Any || level == cql.NodeLocal || level.IsSerial() {
+			return fmt.Errorf("expected a consistency level such as ONE or QUORUM, not %s", shown(v))
+		}
+		*at(c) = level
+		return nil
+	}, shown: func(c *Config) string { return at(c).String() }}
+}
+
+// CheckLogins returns an error if the settings ask for checks that the node could not make.
+func (c *Config) CheckLogins() error {
+	_, certificate := c.Logins()
+	e := &c.ClientEncryption
+	switch {
+	case c.Authenticator == allowAll && c.Access.CheckDatacenters:
+		return errors.New("CassandraNetworkAuthorizer can't be used with " + allowAll)
+	case c.Authenticator == allowAll && c.Access.CheckCIDRs:
+		return errors.New("CassandraCIDRAuthorizer can't be used with " + allowAll)
+	case certificate && (!e.Enabled || cmp.Or(e.RequireClientAuth, "false") == "false"):
+		return errors.New(mutualTLS + " requires client_encryption_options.enabled to be true & client_encryption_options.require_client_auth to be true")
+	}
+	return nil
+}

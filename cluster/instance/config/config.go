@@ -1,0 +1,315 @@
+// Package config reads cassandra.yaml into the settings that Helenus supports, with old and new names and their units.
+// For any other name it says whether it is unknown, has no effect here, or requests something that is not supported.
+// Source: org.apache.cassandra.config.Config, YamlConfigurationLoader.
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/commitlog"
+)
+
+// Config holds all settings of a node, including defaults.
+type Config struct {
+	ClusterName               string
+	NumTokens                 int
+	TokensForRF               int      // replication factor for which tokens are distributed evenly
+	InitialToken              []string // empty means random tokens
+	Partitioner               string
+	ListenAddress             string // address for other nodes
+	BroadcastAddress          string // "" means ListenAddress
+	ListenOnBroadcast         bool   // other nodes are accepted at BroadcastAddress too
+	RPCAddress                string // address for clients
+	BroadcastRPCAddress       string // "" means RPCAddress
+	ListenInterface           netInterface
+	RPCInterface              netInterface
+	NativePort, StoragePort   int
+	Seeds                     []string // host or host:port; empty for a node without peers
+	AutoBootstrap             bool
+	ReplaceAddress            string // address of a dead node to replace
+	StableName                string
+	StayInDefaultRack         bool
+	AuthReplicas              int // 0 leaves system_auth alone
+	PhiConvictThreshold       float64
+	Internode                 Internode
+	Streaming                 Streaming
+	DataDir, CommitlogDir     string // CommitlogDir "" means a folder in DataDir
+	MoreDataDirs              []string
+	DiskPolicy, CommitPolicy  string
+	Snitch, DC, Rack          string
+	Authenticator             string // class name without package
+	Authorizer                string
+	Superuser                 Superuser
+	ClientEncryption          Encryption
+	AdminEncryption           Encryption
+	AdminForAllUsers          bool // of the machine, although the node has logins
+	Console                   bool // on the admin port
+	Access                    auth.Settings
+	CommitlogSync             string // periodic, batch or group
+	CommitlogSyncPeriod       time.Duration
+	CommitlogGroupWindow      time.Duration
+	CommitlogSegmentBytes     int64
+	CommitlogTotalBytes       int64 // 0 means the size of the memtables, 1 to 8 GiB, or a quarter of the volume
+	MaxMutationBytes          int64 // 0 means half a segment
+	MemoryLimitBytes          int64 // of resident memory; 0 means a part of the memory of the machine or control group
+	MemtableHeapBytes         int64 // 0 or less means a part of the memory limit
+	MemtableOffheapBytes      int64
+	MemtableCleanupThreshold  float64 // 0 means a half
+	MemtableFlushWriters      int
+	CompactionBytes           int64 // per second, 0 means no limit
+	ConcurrentCompactors      int   // 0 means the number of processors, but 2 to 8
+	CompactionBacklog         int   // compaction_backlog_limit; 0 means no limit
+	AutoCompaction            bool
+	ColumnIndexBytes          int64 // 0 means 64 KiB
+	FileCacheBytes            int64 // plus KeyCacheBytes limits the cached SSTable data; if both are 0, it is a part of the memory limit
+	KeyCacheBytes             int64
+	RowCacheBytes             int64         // 0 means none
+	SavedCachesDir            string        // "" means a folder in DataDir
+	KeyCacheSavePeriod        time.Duration // 0 means never, also for rows
+	RowCacheSavePeriod        time.Duration
+	ReadTimeout, RangeTimeout time.Duration
+	WriteTimeout              time.Duration
+	CounterTimeout            time.Duration
+	CASTimeout                time.Duration
+	TruncateTimeout           time.Duration
+	RequestTimeout            time.Duration
+	BatchWarnBytes            int64
+	BatchFailBytes            int64
+	UnloggedBatchPartitions   int
+	TombstonesWarn            int // per read; -1 means no limit
+	TombstonesFail            int
+	MaxFrameBytes             int64
+	RequestBytes              int64 // of running requests; 0 means a part of the memory limit
+	MaxConnections            int   // -1: no limit
+	MaxConnectionsPerIP       int   // -1: no limit
+	Tuning                    tuning.Values
+	MaterializedViews         bool
+	DefaultIndex              string // default class for CREATE INDEX without USING; "" means regular indexes
+	StorageCompatibilityMode  string // CASSANDRA_4, UPGRADING or NONE
+	ExpirationOverflow        string // REJECT, CAP or CAP_NOWARN
+	UseStatementsEnabled      bool
+	PreparedStatementsBytes   int64
+	AutoSnapshot              bool
+	AutoSnapshotTTL           time.Duration // 0 means never
+	CDC                       CDC
+	Archiving                 Archiving
+	Guardrails                guardrail.Config
+	Clients                   Clients
+	Tables                    schema.Defaults
+	Logs                      Logs
+	Functions                 Functions
+	OlderProtocols            bool // support versions 3 and 4 of the native protocol
+	// Given holds the supported settings that were set, by their new names, with their original text.
+	Given map[string]string
+	// from says where each supported setting was set, by its new name: file and line, an environment variable, or a
+	// flag.
+	from map[string]string
+	// notices and unused, the names of settings, are for Notices.
+	notices, unused []string
+	// rackDC is the cassandra-rackdc.properties that was read, and unnamed the keys that it lacks.
+	rackDC  string
+	unnamed []string
+}
+
+// Default returns the settings of a node without configuration: those in Cassandra's default file, with loopback
+// addresses. If a package also works without settings, it declares the default, and this function refers to that.
+func Default() *Config {
+	timeouts := cql.Timeouts{}.WithDefaults()
+	return &Config{
+		Tables:      schema.Defaults{Dialect: cql.Dialect5},
+		ClusterName: "Test Cluster", NumTokens: 16, TokensForRF: cluster.DefaultTokensForRF, Partitioner: "org.apache.cassandra.dht.Murmur3Partitioner",
+		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
+		Internode: Internode{
+			Compression: "dc", BatchlogStrategy: "dynamic_remote", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true,
+			FullRepairInterval: cluster.DefaultFullRepair,
+		},
+		Streaming: defaultStreaming,
+		DataDir:   "helenus-data", Snitch: "SimpleSnitch", DC: "datacenter1", Rack: "rack1", CDC: CDC{BlockWrites: true},
+		DiskPolicy: "ignore", CommitPolicy: "stop",
+		Authenticator: "AllowAllAuthenticator", Authorizer: "AllowAllAuthorizer", Access: auth.DefaultSettings(), Superuser: Superuser{Name: "cassandra"},
+		CommitlogSync: "periodic", CommitlogSyncPeriod: commitlog.DefaultPeriod, CommitlogGroupWindow: 10 * time.Millisecond,
+		CommitlogSegmentBytes: commitlog.DefaultSegmentSize, MemtableFlushWriters: storage.DefaultFlushWriters, CompactionBytes: 64 << 20, CompactionBacklog: 40, AutoCompaction: true,
+		ReadTimeout: timeouts.Read, RangeTimeout: timeouts.Range, WriteTimeout: timeouts.Write, CounterTimeout: timeouts.Counter,
+		CASTimeout: timeouts.CAS, TruncateTimeout: timeouts.Truncate, RequestTimeout: timeouts.Misc,
+		BatchWarnBytes: 5 << 10, BatchFailBytes: 50 << 10, UnloggedBatchPartitions: 10, TombstonesWarn: 1000, TombstonesFail: 100000,
+		MaxFrameBytes: 16 << 20, MaxConnections: -1, MaxConnectionsPerIP: -1, Tuning: tuning.Values{},
+		StorageCompatibilityMode: "CASSANDRA_4", ExpirationOverflow: "REJECT", UseStatementsEnabled: true, PreparedStatementsBytes: 10 << 20,
+		AutoSnapshot: true, KeyCacheSavePeriod: 4 * time.Hour,
+		Given: map[string]string{}, from: map[string]string{}, OlderProtocols: true, Guardrails: guardrail.Default(), Clients: defaultClients, Logs: defaultLogs,
+		Functions: defaultFunctions, Console: true,
+	}
+}
+
+// knownDefaults maps every setting of Cassandra 5.0 to its default ("null" for none, "?" for a nested map).
+var knownDefaults = readDefaults()
+
+func readDefaults() map[string]string {
+	m := map[string]string{}
+	for name, value := range tuning.Defaults() {
+		switch block, _, nested := strings.Cut(name, "."); {
+		case nested:
+			m[block] = "?"
+		case value == nil:
+			m[name] = "null"
+		default:
+			m[name] = cmp.Or(*value, "(empty)")
+		}
+	}
+	return m
+}
+
+// Load reads the file at path over c. With strict set, an unknown name is an error. Otherwise it causes a warning, as
+// does every setting that requests something unsupported. Errors and warnings contain file and line.
+func (c *Config) Load(path string, strict bool) (warnings []string, err error) {
+	text, err := readFile(path)
+	if err != nil {
+		return nil, err
+	}
+	if warnings, err = c.parse(path, text, strict); err != nil {
+		return nil, err
+	}
+	if c.Archiving, err = loadArchiving(filepath.Join(filepath.Dir(path), "commitlog_archiving.properties")); err != nil {
+		return nil, err
+	}
+	for _, kind := range []string{"listen", "rpc"} {
+		if c.Given[kind+"_address"] != "" && c.Given[kind+"_interface"] != "" {
+			return nil, fmt.Errorf("%s: Set %s_address OR %s_interface, not both", path, kind, kind)
+		}
+	}
+	return warnings, c.Check()
+}
+
+func (c *Config) parse(path string, text []byte, strict bool) (warnings []string, err error) {
+	top, err := parseYAML(path, text)
+	if top == nil || err != nil {
+		return nil, err
+	}
+	if top.Kind != yaml.MappingNode {
+		return nil, fmt.Errorf("%s:%d: expected settings of the form name: value", path, top.Line)
+	}
+	if err := nest(path, top); err != nil {
+		return nil, err
+	}
+	last := map[string]*yaml.Node{} // the last key of each name, which is the one that counts
+	for i := 0; i < len(top.Content); i += 2 {
+		last[top.Content[i].Value] = top.Content[i]
+	}
+	for i := 0; i+1 < len(top.Content); i += 2 {
+		key, value := top.Content[i], top.Content[i+1]
+		at := fmt.Sprintf("%s:%d", path, key.Line)
+		if again := last[key.Value]; again != key {
+			warnings = append(warnings, fmt.Sprintf("%s: %s has no effect: line %d sets it again", at, key.Value, again.Line))
+			continue
+		}
+		s, old := find(key.Value)
+		if old && last[s.name] != nil {
+			return nil, fmt.Errorf("%s: %s is the old name of %s, which line %d sets: keep one of the two", at, key.Value, s.name, last[s.name].Line)
+		}
+		if s == nil && !known(key.Value) && value.Anchor != "" && isUsed(value.Anchor, text) { // it only holds a value for aliases
+			continue
+		}
+		if err := checkIndented(path, key.Value, value); err != nil {
+			return nil, err
+		}
+		if s == nil && value.Tag != "!!null" {
+			if err := CheckUnknown(key.Value, cmp.Or(member(value, "class_name"), member(value, "enabled"), value).Value); err != nil {
+				return nil, fmt.Errorf("%s: %w", at, err)
+			}
+		}
+		switch {
+		case value.Tag == "!!null" && (s == nil || !s.nullable):
+		case s != nil:
+			if err := s.set(c, value, old); err != nil {
+				return nil, fmt.Errorf("%s: %s: %w", at, key.Value, err)
+			}
+			if c.from[s.name] = at; value.Kind == yaml.ScalarNode {
+				c.note(s, at, value.Value, old)
+			}
+		case known(key.Value):
+			if w := c.ignore(key.Value, value); w != "" {
+				warnings = append(warnings, at+": "+w)
+			}
+		case isRemoved(key.Value):
+			if value.Value != removed[key.Value] {
+				warnings = append(warnings, fmt.Sprintf("%s: %s has no effect: Cassandra has removed it", at, key.Value))
+			} else {
+				c.unused = append(c.unused, key.Value)
+			}
+		default:
+			text := fmt.Sprintf("%s: unknown setting %q", at, key.Value)
+			if near := nearest(key.Value); near != "" {
+				text += fmt.Sprintf("; did you mean %q?", near)
+			}
+			if strict {
+				return nil, fmt.Errorf("%s", text)
+			}
+			warnings = append(warnings, text)
+		}
+	}
+	return warnings, nil
+}
+
+// known reports whether name is a setting of Cassandra 5.0 that Helenus does not support.
+func known(name string) bool {
+	_, ok := knownDefaults[name]
+	return ok
+}
+
+// Partly returns a warning for each setting that was set but only has a part of the effect that it has in Cassandra.
+func (c *Config) Partly() []string {
+	return slices.Concat(c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace())
+}
+
+// nearest returns the setting whose name is like name, or "".
+func nearest(name string) string {
+	names := slices.Collect(maps.Keys(knownDefaults))
+	for i := range settings {
+		names = append(names, settings[i].name)
+	}
+	return cql.Nearest(name, names)
+}
+
+// Check returns an error if settings contradict each other, and says where they were set.
+func (c *Config) Check() error {
+	refuse := func(name, format string, args ...any) error {
+		if from := c.from[name]; from != "" {
+			format = "%s: " + format
+			args = append([]any{from}, args...)
+		}
+		return fmt.Errorf(format, args...)
+	}
+	switch {
+	case c.NumTokens < 1 || c.NumTokens > 1536:
+		return refuse("num_tokens", "num_tokens must be between 1 and 1536, not %d", c.NumTokens)
+	case c.Clients.TraceTTL < time.Second || c.Clients.TraceTTL > 365*24*time.Hour:
+		return refuse("trace_type_query_ttl", "trace_type_query_ttl must be between 1s and 365d")
+	case c.TokensForRF < 1:
+		return refuse("allocate_tokens_for_local_replication_factor", "allocate_tokens_for_local_replication_factor must be at least 1, not %d", c.TokensForRF)
+	case len(c.InitialToken) > 0 && c.Given["num_tokens"] != "" && len(c.InitialToken) != c.NumTokens:
+		return refuse("initial_token", "initial_token has %d tokens, num_tokens is %d", len(c.InitialToken), c.NumTokens)
+	case c.CommitlogSegmentBytes < 1<<20 || c.CommitlogSegmentBytes >= 2<<30:
+		return refuse("commitlog_segment_size", "commitlog_segment_size must be between 1MiB and 2048MiB")
+	case c.MaxMutationBytes*2 > c.CommitlogSegmentBytes:
+		return refuse("commitlog_segment_size", "commitlog_segment_size must be at least twice the size of max_mutation_size")
+	case c.MemtableFlushWriters < 1:
+		return refuse("memtable_flush_writers", "memtable_flush_writers must be at least 1, but was %d", c.MemtableFlushWriters)
+	case c.MemtableCleanupThreshold != 0 && (c.MemtableCleanupThreshold < 0.01 || c.MemtableCleanupThreshold > 0.99):
+		return refuse("memtable_cleanup_threshold", "memtable_cleanup_threshold must be >= 0.01 and <= 0.99, but was %v", c.MemtableCleanupThreshold)
+	}
+	return cmp.Or(c.checkEncryption(), c.Guardrails.Check(c.Tuning.Of(tuning.DefaultKeyspaceRF)))
+}

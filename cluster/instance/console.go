@@ -1,0 +1,57 @@
+package instance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/console"
+)
+
+var errNoCQL = errors.New("this node serves no CQL clients now: it starts, stops, or waits for nodetool enablebinary")
+
+func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *console.Console {
+	port := clientPort{address: t.address.Addr()}
+	if port.onlyTLS = t.certs != nil && !t.certs.optional && t.tlsPort == 0; port.onlyTLS {
+		port.onlyCertificates = cfg.ClientEncryption.RequireClientAuth == "true"
+	}
+	o := console.Options{
+		Node: node.Reporter, Inspector: node.Inspector, Repairs: node.Repairs.Repairs, Sample: node.Sampling.Sample,
+		Memory: t.memory, Connect: t.connect, SlowReads: t.sessions.SlowReads, Migration: t.migration.Progress,
+	}
+	o.Reach = func(v admin.Visitor) error {
+		if !t.Running() {
+			return errNoCQL
+		}
+		return port.admit(v)
+	}
+	if l, ok := t.options.Auth.(*logins); ok {
+		o.Superuser = func(ctx context.Context, role string, from netip.Addr) bool {
+			return l.roles.Superuser(ctx, role) && l.roles.Admit(ctx, role, from) == nil
+		}
+	}
+	return console.New(o)
+}
+
+// clientPort is what the CQL port asks of a connection before any login.
+type clientPort struct {
+	address                   netip.Addr
+	onlyTLS, onlyCertificates bool
+}
+
+// admit returns an error if a visitor of the console could not connect to the port.
+func (p clientPort) admit(v admin.Visitor) error {
+	switch {
+	case !v.From.Addr().IsLoopback() && !p.address.IsUnspecified() && (p.address.IsLoopback() || p.address != v.To.Addr()):
+		return fmt.Errorf("the CQL port listens on %s alone, so the console takes no statements at %s", p.address, v.To.Addr())
+	case p.onlyCertificates:
+		return errors.New("CQL clients must show a certificate, so the console takes no statements")
+	case p.onlyTLS && !v.Encrypted:
+		return errors.New("CQL clients must use TLS, so the console takes statements only over https: set admin_encryption_options")
+	}
+	return nil
+}

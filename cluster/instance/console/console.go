@@ -1,0 +1,200 @@
+// Package console is the web page of the admin port, and the calls that the page makes. A call is a POST of a JSON object
+// to /console/ and its name. cluster/admin decides who gets here.
+//
+// The console has no rights of its own. Calls without a session tell what nodetool tells without a login. A session is a
+// connection to the node's CQL server, like that of any client.
+//
+// Nothing runs and nothing is kept while no page is open. The page's source is in page, and `make console` builds dist
+// from it.
+//
+// Floor: below instance, above cqlsh's connection and completion.
+package console
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/planner/session"
+)
+
+const (
+	maxCalls = 16
+	maxBody  = 16 << 20
+	// copies is how often the console holds the bytes of a statement or an answer at once.
+	copies = 5
+	// sendTime is how long a browser may take to read an answer.
+	sendTime = 30 * time.Second
+)
+
+// Options connect a Console to its node.
+type Options struct {
+	Node      Node
+	Inspector Inspector
+	// Repairs returns the repairs that the node leads, and Sample finds its busiest partitions.
+	Repairs func() []admin.RepairSession
+	Sample  func(context.Context, admin.Sampling) (admin.Samples, error)
+	// Memory is charged for the console's copies of statements and answers.
+	Memory *ram.Pool
+	// Reach returns an error if the visitor could not connect to the CQL port now.
+	Reach func(admin.Visitor) error
+	// Connect opens a connection to the CQL server for a client's address.
+	Connect func(ctx context.Context, from netip.AddrPort) (net.Conn, error)
+	// Superuser reports whether a role is one, and may work from an address. It is nil if the node has no logins.
+	Superuser func(ctx context.Context, role string, from netip.Addr) bool
+	SlowReads func() []session.SlowRead
+	// Migration returns the part of this node in a live migration.
+	Migration func() admin.MigrationProgress
+}
+
+// Console implements admin.Console.
+type Console struct {
+	opts     Options
+	sessions sessions
+	calls    atomic.Int32
+}
+
+// New returns a console without sessions.
+func New(o Options) *Console { return &Console{opts: o} }
+
+// Close ends all sessions. No call may follow.
+func (c *Console) Close() { c.sessions.endAll() }
+
+// call is one request of the page.
+type call struct {
+	*Console
+	visitor admin.Visitor
+	key     string // of its session
+	body    []byte
+	account ram.Account
+}
+
+// answer runs the call with a name.
+func (k *call) answer(ctx context.Context, name string) (any, error) {
+	switch name {
+	case "node":
+		return k.node(), nil
+	case "cluster":
+		return with(ctx, k.body, k.cluster)
+	case "load":
+		return k.load(), nil
+	case "vitals":
+		return k.opts.Inspector.Vitals(ctx), nil
+	case "checkup":
+		return k.checkup(ctx)
+	case "sizes":
+		return with(ctx, k.body, k.sizes)
+	case "login":
+		return with(ctx, k.body, k.login)
+	case "logout":
+		k.sessions.end(k.key)
+		return admin.Nothing{}, nil
+	case "query":
+		return with(ctx, k.body, k.query)
+	case "complete":
+		return with(ctx, k.body, k.complete)
+	case "slow":
+		return k.slow(ctx)
+	case "hot":
+		return k.hot(ctx)
+	}
+	return nil, &refusal{http.StatusNotFound, admin.KindArgument, fmt.Sprintf("unknown call %q", name)}
+}
+
+// with decodes the arguments of f and calls it.
+func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A) (R, error)) (any, error) {
+	var a A
+	if err := json.Unmarshal(body, &a); err != nil {
+		return nil, badArguments("%v", err)
+	}
+	return f(ctx, a)
+}
+
+// ServeCall implements admin.Console.
+func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visitor) {
+	k := &call{Console: c, visitor: v, key: r.Header.Get("Console-Session"), account: new(ram.Ledger).Open(c.opts.Memory)}
+	defer func() { k.account.Close() }() // a query may replace it
+	defer c.calls.Add(-1)
+	var result any
+	err := error(&refusal{http.StatusServiceUnavailable, admin.KindFailed, "too many calls of the console at a time"})
+	if c.calls.Add(1) <= maxCalls {
+		k.body, err = io.ReadAll(charged{http.MaxBytesReader(w, r.Body, maxBody), &k.account})
+	}
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		err = &refusal{http.StatusRequestEntityTooLarge, admin.KindArgument, fmt.Sprintf("a call has at most %d MiB", maxBody>>20)}
+	}
+	if err == nil {
+		result, err = k.answer(r.Context(), strings.TrimPrefix(r.URL.Path, "/console/"))
+	}
+	guard(w.Header())
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	http.NewResponseController(w).SetWriteDeadline(time.Now().Add(sendTime))
+	if err != nil {
+		e := asRefusal(err)
+		w.WriteHeader(e.status)
+		result = e
+	}
+	out := json.NewEncoder(w)
+	out.SetEscapeHTML(false)
+	out.Encode(result) // the browser has left if this fails
+}
+
+// charged charges an account for the bytes that are read.
+type charged struct {
+	io.Reader
+	account *ram.Account
+}
+
+// Read implements io.Reader.
+func (c charged) Read(b []byte) (int, error) {
+	n, err := c.Reader.Read(b)
+	if refused := c.account.Take(copies * n); refused != nil {
+		return 0, refused
+	}
+	return n, err
+}
+
+// refusal is the answer to a call that does not succeed. A statement that fails is a usual outcome, so its status is
+// 200, and browsers do not log it.
+type refusal struct {
+	status  int
+	Kind    string `json:"kind"`
+	Message string `json:"error"`
+}
+
+// The kinds of refusals beside those of cluster/admin: the server refuses a statement, or the call needs a new login.
+const (
+	kindStatement = "statement"
+	kindLogin     = "login"
+)
+
+// Error implements error.
+func (r *refusal) Error() string { return r.Message }
+
+func badArguments(format string, args ...any) error {
+	return &refusal{http.StatusBadRequest, admin.KindArgument, "arguments: " + fmt.Sprintf(format, args...)}
+}
+
+func asRefusal(err error) *refusal {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		return r
+	}
+	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeCredentials {
+		return &refusal{http.StatusOK, kindLogin, e.Message}
+	} else if ok {
+		return &refusal{http.StatusOK, kindStatement, e.Message}
+	}
+	return &refusal{http.StatusInternalServerError, admin.KindFailed, err.Error()}
+}

@@ -1,0 +1,181 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/client/script"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/parser/complete"
+)
+
+const (
+	maxPageRows = 5000
+	// maxPageBytes bounds the values of a page that has several rows, because a browser is slow to take more.
+	maxPageBytes = 2 << 20
+	// cellBytes is the memory of a cell beside its texts.
+	cellBytes = 96
+	// maxCompleted bounds the text around the cursor, because it is parsed again for each keyword.
+	maxCompleted = 8 << 10
+)
+
+type statement struct {
+	Text        string
+	Consistency string // "" is ONE
+	Rows        int32  // of a page
+	Page        []byte // Next of the page before
+	Trace       bool
+}
+
+// page is the answer to a statement. It has no columns if the statement returns no rows.
+type page struct {
+	Columns  []column `json:"columns"`
+	Rows     [][]any  `json:"rows"`
+	Next     []byte   `json:"next,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	TraceID  string   `json:"trace,omitempty"`
+	Keyspace string   `json:"keyspace"` // in use
+	// PageRows is the size that the page was read with. It is less than was asked for if the rows are wide.
+	PageRows int32 `json:"page_rows"`
+}
+
+type column struct {
+	Name string `json:"name"`
+	Type string `json:"type"`
+}
+
+// query reads a page again with fewer rows while it is too large. It does that only for statements that change nothing.
+func (k *call) query(ctx context.Context, a statement) (page, error) {
+	for repeatable := onlyReads(a.Text); ; {
+		res, p, err := k.execute(ctx, a)
+		rows := int64(len(res.Rows))
+		bytes := lists.Sum(res.Rows, func(row [][]byte) int64 { return lists.Sum(row, func(v []byte) int64 { return int64(len(v)) }) })
+		if err == nil && repeatable && bytes > maxPageBytes && rows > 1 && rows <= int64(a.Rows) {
+			a.Rows = int32(max(rows*maxPageBytes/bytes, 1))
+		} else {
+			if err == nil {
+				err = p.fill(&res, k.account)
+			}
+			if !repeatable || !lacksMemory(err) || a.Rows == 1 {
+				return p, err
+			}
+			a.Rows = max(a.Rows/4, 1)
+		}
+		k.account.Close()
+		k.account = new(ram.Ledger).Open(k.opts.Memory)
+		if err := k.account.Take(copies * len(k.body)); err != nil {
+			return page{}, err
+		}
+	}
+}
+
+func onlyReads(text string) bool {
+	first := script.Tokens(text[:min(len(text), maxCompleted)])
+	return len(first) > 0 && slices.ContainsFunc([]string{"SELECT", "DESC", "DESCRIBE"}, first[0].Is)
+}
+
+// lacksMemory reports whether the server or the console was refused memory for a request. The protocol has no code for that.
+func lacksMemory(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && strings.Contains(e.Message, "memory_limit leaves for requests")
+}
+
+// execute sends a statement once. The page lacks what fill adds.
+func (k *call) execute(ctx context.Context, a statement) (res client.Result, p page, err error) {
+	level, ok := cql.ParseConsistency(cmp.Or(a.Consistency, "ONE"))
+	if !ok {
+		return res, p, badArguments("there is no such consistency level")
+	}
+	if a.Rows < 1 || a.Rows > maxPageRows {
+		return res, p, badArguments("a page has 1 to %d rows", maxPageRows)
+	}
+	var flags wire.Flags
+	if a.Trace {
+		flags = wire.FlagTracing
+	}
+	p.PageRows = a.Rows
+	err = k.inSession(ctx, func(s *remote.Session) (err error) {
+		res, err = s.Execute(ctx, a.Text, wire.QueryParams{Consistency: level, PageSize: a.Rows, PagingState: a.Page}, flags)
+		p.Keyspace = s.Keyspace()
+		return err
+	})
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || errors.Is(err, net.ErrClosed) {
+		return res, p, fmt.Errorf("the CQL server has closed the connection, so the statement may or may not have run: %w", err)
+	}
+	return res, p, err
+}
+
+func (p *page) fill(res *client.Result, account ram.Account) error {
+	p.Columns, p.Rows, p.Next, p.Warnings = []column{}, make([][]any, len(res.Rows)), res.PagingState, res.Warnings
+	if res.TraceID != nil {
+		p.TraceID = string(types.AppendUUIDText(nil, res.TraceID))
+	}
+	if res.Metadata == nil {
+		return nil
+	}
+	p.Columns = lists.Append(p.Columns, res.Metadata.Columns, func(c wire.ColumnSpec) column { return column{c.Name, c.Type.String()} })
+	for i, row := range res.Rows {
+		p.Rows[i] = make([]any, len(row))
+		for j, v := range row {
+			t := res.Metadata.Columns[j].Type
+			if err := account.Take(cellBytes + ram.Times(copies, t.Measure(v).JSON)); err != nil {
+				return err
+			}
+			p.Rows[i][j] = cell(t, v)
+		}
+	}
+	return nil
+}
+
+// cell returns nil for null, a string for text, and otherwise the value as people read it and as SELECT JSON gives it.
+// Numbers are texts too, because JavaScript would round them.
+func cell(t *types.Type, v []byte) any {
+	if v == nil {
+		return nil
+	}
+	if t.Kind == types.Text || t.Kind == types.Ascii {
+		return string(v)
+	}
+	json := string(t.AppendJSON(nil, v))
+	switch t.Kind {
+	case types.List, types.Set, types.Map, types.Vector, types.Tuple, types.UDT:
+		return [2]string{string(t.AppendCQL(nil, v)), json}
+	case types.Float, types.Double: // JSON has no NaN
+		return [2]string{string(t.AppendText(nil, v)), json}
+	}
+	return [2]string{strings.Trim(json, `"`), json}
+}
+
+// cursor is the text of a statement before and after the place where a word is wanted.
+type cursor struct{ Before, After string }
+
+func (k *call) complete(ctx context.Context, a cursor) (choices []string, err error) {
+	if len(a.Before)+len(a.After) > maxCompleted {
+		return nil, badArguments("completion takes at most %d bytes", maxCompleted)
+	}
+	described := strings.Fields("AGGREGATE CLUSTER FUNCTION INDEX KEYSPACE KEYSPACES MATERIALIZED SCHEMA TABLE TABLES TYPE")
+	err = k.inSession(ctx, func(s *remote.Session) error {
+		c := complete.Completer{
+			Session: s, First: strings.Fields("ALTER APPLY BEGIN CONSISTENCY CREATE DELETE DESCRIBE DROP EXPLAIN GRANT INSERT LIST REVOKE SELECT TRACING TRUNCATE UPDATE USE"),
+			Commands: map[string][]string{
+				"DESC": described, "DESCRIBE": described, "TRACING": {"ON", "OFF"},
+				"CONSISTENCY": strings.Fields("ALL ANY EACH_QUORUM LOCAL_ONE LOCAL_QUORUM LOCAL_SERIAL ONE QUORUM SERIAL THREE TWO"),
+			},
+		}
+		_, choices = c.Complete(ctx, a.Before, a.After)
+		return nil
+	})
+	return append([]string{}, choices...), err
+}

@@ -1,0 +1,228 @@
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/ram"
+)
+
+const (
+	// One more session than maxSessions ends the one that was idle longest.
+	maxSessions = 64
+	idleTime    = 30 * time.Minute
+	// answerTime is a last resort: the server has time-outs of its own.
+	answerTime = 10 * time.Minute
+	// A connection keeps its buffer, so it is closed after an answer of more than keptBytes.
+	keptBytes = 256 << 10
+)
+
+var errNoSession = &refusal{http.StatusOK, kindLogin, "The session has ended."}
+
+// login is a role that has logged in from one address. Its key is the secret by which the page names it.
+type login struct {
+	role string
+	from netip.Addr
+	// life ends with the session, and so does a running statement.
+	life context.Context
+	end  context.CancelFunc
+	used time.Time // guarded by sessions.mu
+	idle *time.Timer
+
+	turn    chan struct{} // full while a call uses the rest
+	cql     remote.Session
+	account ram.Account // of that call
+	read    int         // bytes, during that call
+}
+
+// sessions holds the logins by their keys.
+type sessions struct {
+	mu   sync.Mutex // guards open
+	open map[string]*login
+}
+
+func (s *sessions) add(l *login) (key string) {
+	key = rand.Text()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.open == nil {
+		s.open = map[string]*login{}
+	}
+	if len(s.open) >= maxSessions {
+		s.endLocked(slices.MinFunc(slices.Collect(maps.Keys(s.open)), func(a, b string) int { return s.open[a].used.Compare(s.open[b].used) }))
+	}
+	s.open[key], l.used, l.idle = l, time.Now(), time.AfterFunc(idleTime, func() { s.end(key) })
+	return key
+}
+
+// find returns the login with a key, or nil if there is none from that address.
+func (s *sessions) find(key string, from netip.Addr) *login {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l := s.open[key]; l != nil && l.from == from {
+		return l
+	}
+	return nil
+}
+
+// touch puts off the end of an idle session.
+func (s *sessions) touch(l *login) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l.life.Err() == nil {
+		l.used = time.Now()
+		l.idle.Reset(idleTime)
+	}
+}
+
+func (s *sessions) end(key string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endLocked(key)
+}
+
+func (s *sessions) endAll() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key := range s.open {
+		s.endLocked(key)
+	}
+}
+
+func (s *sessions) endLocked(key string) {
+	if l := s.open[key]; l != nil {
+		delete(s.open, key)
+		l.idle.Stop()
+		l.end()
+	}
+}
+
+// use calls f when no other call uses the connection.
+func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Session) error) error {
+	select {
+	case l.turn <- struct{}{}:
+		defer func() { <-l.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if l.life.Err() != nil {
+		return errNoSession
+	}
+	l.account, l.read = account, 0
+	err := f(&l.cql)
+	if l.read > keptBytes || account.Err() != nil { // the rest of a refused answer is still on its way
+		l.cql.Close()
+	}
+	return err
+}
+
+// metered is a session's connection. It charges what it reads to the running call.
+type metered struct {
+	net.Conn
+	login   *login
+	release func() bool
+}
+
+// Read implements net.Conn.
+func (m metered) Read(b []byte) (int, error) {
+	n, err := charged{m.Conn, &m.login.account}.Read(b)
+	m.login.read += n
+	return n, err
+}
+
+// Close implements net.Conn.
+func (m metered) Close() error {
+	m.release()
+	return m.Conn.Close()
+}
+
+type credentials struct{ Role, Password string }
+
+type loggedIn struct {
+	Key       string `json:"key"`
+	Superuser bool   `json:"superuser"`
+}
+
+// login begins a session. Without logins the credentials do not count.
+func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
+	if err := k.reach(); err != nil {
+		return loggedIn{}, err
+	}
+	if k.opts.Superuser == nil {
+		a = credentials{}
+	}
+	connect, from := k.opts.Connect, k.visitor.From
+	l := &login{role: a.Role, from: from.Addr(), turn: make(chan struct{}, 1)}
+	l.life, l.end = context.WithCancel(context.Background())
+	l.cql.Target = remote.Target{
+		Client: client.Options{User: a.Role, Password: a.Password, Version: cql.V5, Driver: "Helenus console"}, RequestTimeout: answerTime,
+		Connect: func(ctx context.Context) (net.Conn, error) {
+			c, err := connect(ctx, from)
+			if err != nil {
+				return nil, err
+			}
+			return metered{c, l, context.AfterFunc(l.life, func() { c.Close() })}, nil
+		},
+	}
+	err := l.use(ctx, k.account, func(s *remote.Session) error {
+		_, err := s.Lookup(ctx, "SELECT key FROM system.local")
+		return err
+	})
+	if err != nil {
+		l.end()
+		return loggedIn{}, err
+	}
+	return loggedIn{k.sessions.add(l), k.isSuperuser(ctx, l)}, nil
+}
+
+func (k *call) reach() error {
+	if err := k.opts.Reach(k.visitor); err != nil {
+		return &refusal{http.StatusOK, admin.KindRefused, err.Error()}
+	}
+	return nil
+}
+
+// session returns the caller's login, if the caller could reach the CQL port too.
+func (k *call) session() (*login, error) {
+	if err := k.reach(); err != nil {
+		return nil, err
+	}
+	if l := k.sessions.find(k.key, k.visitor.From.Addr()); l != nil {
+		return l, nil
+	}
+	return nil, errNoSession
+}
+
+// inSession calls f with the caller's connection.
+func (k *call) inSession(ctx context.Context, f func(*remote.Session) error) error {
+	l, err := k.session()
+	if err != nil {
+		return err
+	}
+	k.sessions.touch(l)
+	return l.use(ctx, k.account, f)
+}
+
+func (k *call) isSuperuser(ctx context.Context, l *login) bool {
+	return k.opts.Superuser == nil || k.opts.Superuser(ctx, l.role, l.from)
+}
+
+// needSuperuser guards the checklist, and what shows keys and values of all tables, whatever their permissions and masks.
+func (k *call) needSuperuser(ctx context.Context) error {
+	l, err := k.session()
+	if err == nil && !k.isSuperuser(ctx, l) {
+		return &refusal{http.StatusOK, admin.KindRefused, "only a superuser sees the checklist, and the keys and statements of others"}
+	}
+	return err
+}

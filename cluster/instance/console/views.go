@@ -1,0 +1,140 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/metrics"
+)
+
+// Node is what the console asks of a node. Only Sample shows keys, and nothing changes the node.
+type Node interface {
+	Status(keyspace string) (admin.Status, error)
+	Tokens() []admin.RingToken
+	DescribeCluster() admin.Cluster
+	NetStats() admin.NetStats
+	Metrics() *metrics.Node
+}
+
+// Inspector tells how this node and the others are.
+type Inspector interface {
+	OwnVitals() admin.Vitals
+	Vitals(context.Context) admin.ClusterVitals
+	Checkup(context.Context) admin.Checkup
+}
+
+const (
+	// listed is the length of the lists of hot and large partitions.
+	listed     = 8
+	sampleTime = 3 * time.Second
+)
+
+type nodeView struct {
+	Cluster string `json:"cluster"`
+	Address string `json:"address"`
+	Logins  bool   `json:"logins"`
+}
+
+func (k *call) node() nodeView {
+	m := k.opts.Node.Metrics()
+	return nodeView{m.Cluster, m.Self.Address, k.opts.Superuser != nil}
+}
+
+type clusterView struct {
+	admin.Ring
+	Partitioner string                  `json:"partitioner"`
+	Keyspaces   []admin.Replication     `json:"keyspaces"`
+	Streams     []admin.Stream          `json:"streams,omitempty"`
+	Repairs     []admin.RepairSession   `json:"repairs"`
+	Migration   admin.MigrationProgress `json:"migration,omitzero"`
+}
+
+func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterView, error) {
+	n := k.opts.Node
+	status, err := n.Status(a.Keyspace)
+	d := n.DescribeCluster()
+	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, k.opts.Repairs(), k.opts.Migration()}, err
+}
+
+// checkup needs a superuser's login where nodetool does. Without logins it needs no session, so that a visit sends no statement.
+func (k *call) checkup(ctx context.Context) (admin.Checkup, error) {
+	if k.opts.Superuser != nil {
+		if err := k.needSuperuser(ctx); err != nil {
+			return admin.Checkup{}, err
+		}
+	}
+	return k.opts.Inspector.Checkup(ctx), nil
+}
+
+// tableSize is what a table takes on this node, in bytes.
+type tableSize struct {
+	Keyspace string `json:"keyspace"`
+	Table    string `json:"table"`
+	Disk     int64  `json:"disk"`
+	SSTables int64  `json:"sstables"`
+	Memtable int64  `json:"memtable"`
+	// Largest is the largest partition in its SSTables.
+	Largest int64 `json:"largest"`
+}
+
+func sizeOf(t *metrics.Table) tableSize {
+	return tableSize{t.Schema.Keyspace, t.Schema.Name, t.LiveDiskSpaceUsed, t.LiveSSTableCount, t.MemtableLiveDataSize, t.OnDisk.PartitionMax}
+}
+
+func (k *call) sizes(_ context.Context, a admin.KeyspaceArguments) ([]tableSize, error) {
+	out, tables := []tableSize{}, k.opts.Node.Metrics().Tables
+	for i := range tables {
+		if tables[i].Schema.Keyspace == a.Keyspace {
+			out = append(out, sizeOf(&tables[i]))
+		}
+	}
+	return out, nil
+}
+
+// loadView is this node at one moment, with the tables that have the largest partitions.
+type loadView struct {
+	admin.Vitals
+	Large []tableSize `json:"large"`
+}
+
+func (k *call) load() loadView {
+	v, tables := loadView{k.opts.Inspector.OwnVitals(), []tableSize{}}, k.opts.Node.Metrics().Tables
+	for i := range tables {
+		if size := sizeOf(&tables[i]); size.Largest > 0 {
+			v.Large = append(v.Large, size)
+		}
+	}
+	slices.SortStableFunc(v.Large, func(a, b tableSize) int { return cmp.Compare(b.Largest, a.Largest) })
+	v.Large = v.Large[:min(len(v.Large), listed)]
+	return v
+}
+
+type slowRead struct {
+	At    int64  `json:"at"`   // milliseconds since 1970
+	Took  int64  `json:"took"` // milliseconds
+	Plan  string `json:"plan"`
+	Query string `json:"query"`
+}
+
+// slow returns the last slow reads, newest first.
+func (k *call) slow(ctx context.Context) ([]slowRead, error) {
+	if err := k.needSuperuser(ctx); err != nil {
+		return nil, err
+	}
+	out := []slowRead{}
+	for _, r := range slices.Backward(k.opts.SlowReads()) {
+		out = append(out, slowRead{r.At.UnixMilli(), r.Took.Milliseconds(), r.Plan, r.Query})
+	}
+	return out, nil
+}
+
+// hot samples the requests for sampleTime, as nodetool toppartitions does.
+func (k *call) hot(ctx context.Context) (admin.Samples, error) {
+	if err := k.needSuperuser(ctx); err != nil {
+		return nil, err
+	}
+	return k.opts.Sample(ctx, admin.Sampling{Samplers: []string{"READS", "WRITES", "WRITE_SIZE"}, Capacity: 256, Top: listed, Duration: sampleTime.Milliseconds()})
+}

@@ -1,0 +1,93 @@
+package instance
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql/guardrail"
+)
+
+// guardrails connects the guardrails with the node's disks and with nodetool.
+type guardrails struct {
+	*guardrail.Rails
+	node *cluster.Node
+
+	mu sync.Mutex // held during checkDisks
+}
+
+// diskInterval is the time between two checks of the disk usage.
+const diskInterval = 5 * time.Second
+
+// watchDisks calls checkDisks until ctx ends.
+func (g *guardrails) watchDisks(ctx context.Context) {
+	t := time.NewTicker(diskInterval)
+	defer t.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.C:
+			g.checkDisks()
+		}
+	}
+}
+
+// checkDisks measures this node's disk, and reads the states of the other nodes.
+func (g *guardrails) checkDisks() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	own := guardrail.DiskUnknown
+	if g.Config().On(guardrail.DiskUsage) {
+		used, total, err := g.node.Reporter.DiskUsage()
+		if err != nil {
+			return // the last state stays
+		}
+		own = g.LocalDisk(used, total)
+	}
+	g.SetDisks(g.node.Gossiper.ExchangeDisks(own))
+}
+
+func (g *guardrails) settings() map[string]string {
+	all, c := map[string]string{}, g.Config()
+	for _, s := range guardrail.Settings {
+		all[s.Name] = c.Get(s)
+	}
+	return all
+}
+
+func (g *guardrails) verbs() []admin.Handler {
+	return []admin.Handler{
+		admin.GetGuardrailsConfigVerb.By(func(context.Context, admin.Nothing) (admin.Guardrails, error) {
+			return admin.Guardrails{Settings: g.settings()}, nil
+		}),
+		admin.Do(admin.SetGuardrailsConfigVerb, g.set),
+	}
+}
+
+// set changes all given settings, or none.
+func (g *guardrails) set(_ context.Context, a admin.Guardrails) error {
+	err := g.Change(func(c *guardrail.Config) error {
+		for _, name := range slices.Backward(slices.Sorted(maps.Keys(a.Settings))) { // warn before fail
+			s, ok := guardrail.Find(name)
+			if !ok {
+				//lint:ignore ST1005 the text is Cassandra's
+				return fmt.Errorf("Guardrail %s not found.", name)
+			}
+			if err := c.Set(s, a.Settings[name]); err != nil {
+				return err
+			}
+		}
+		return c.Check(g.node.Schemas.KeyspaceRF())
+	})
+	if err != nil {
+		return admin.Argument("%v", err)
+	}
+	g.checkDisks()
+	return nil
+}

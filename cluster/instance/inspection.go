@@ -1,0 +1,42 @@
+package instance
+
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+)
+
+// inspection answers the verbs that ask all nodes.
+type inspection struct{ *cluster.Inspector }
+
+// newInspection lets peers ask for the settings, so the controls must be complete.
+func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node, listens bool, native *nativeTransport) inspection {
+	l, _ := native.options.Auth.(*logins)
+	node.Inspector.Open(cluster.Inspected{
+		Version: f.Version, InMemory: f.Memory, MemoryLimit: b.limit, Spelling: config.Spelling,
+		Guards: func(facts *checkup.Facts) {
+			facts.Logins, facts.Permissions, facts.OpenPort = l != nil, cfg.Authorizer == "CassandraAuthorizer", listens && !guardsPeers(cfg)
+		},
+		FirstPassword: func() (bool, error) {
+			if l == nil || l.password == nil {
+				return false, nil
+			}
+			if _, exists, err := l.roles.Login("cassandra"); !exists {
+				return false, err
+			}
+			_, refusal := l.password.Login([]byte("\x00cassandra\x00cassandra"))
+			return refusal == nil, nil
+		},
+	})
+	return inspection{node.Inspector}
+}
+
+func (in inspection) verbs() []admin.Handler {
+	return []admin.Handler{
+		admin.CheckupVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.Checkup, error) { return in.Checkup(ctx), nil }),
+		admin.VitalsVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.ClusterVitals, error) { return in.Vitals(ctx), nil }),
+	}
+}

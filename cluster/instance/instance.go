@@ -1,0 +1,323 @@
+// Package instance builds a node, its CQL server and its admin endpoint from the settings. An Instance starts and stops
+// them in order.
+//
+// Floor: below the commands and whoever embeds a node, above all that a node consists of.
+package instance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/console"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// After SIGTERM, requests get shutdownTime to finish and memtables get flushTime to flush. Many supervisors kill a
+// process after 10 seconds.
+const (
+	shutdownTime = 10 * time.Second
+	flushTime    = 8 * time.Second
+)
+
+// Options holds the configuration that has no setting in cassandra.yaml.
+type Options struct {
+	// Version is the release of the program, or "" if it is not known.
+	Version string
+	// Memory keeps everything in memory, nothing on disk.
+	Memory bool
+	// Insecure allows listening beyond loopback without authentication, or with the default password.
+	Insecure bool
+	// NewCluster says that no member can be looking for this node's address, so a seed begins a cluster without waiting.
+	NewCluster bool
+	// Listen opens a port; nil means the default. For the client port it is called each time the CQL server starts, and
+	// the caller must refuse clients until then.
+	Listen func(address string) (net.Listener, error)
+	// Dial connects to another node; nil means the default dialer.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// FS, if set, holds the files of an in-memory node, so that it keeps its data across restarts.
+	FS vfs.FS
+	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests make machines fail with them.
+	Wall func() time.Time
+	Disk func(vfs.FS) vfs.FS
+	// Name translates a command-line flag to the caller's name for that option, for error messages. Nil keeps the flag.
+	Name func(flag string) string
+
+	// NoDefaultRole leaves a new cluster without the role cassandra, unless superuser_password is set.
+	NoDefaultRole bool
+	// KeepTokens lets a node start that has other tokens than the settings say.
+	KeepTokens bool
+	// For the tests of drivers: answers carry the custom payload of their request, and the writes to a keyspace fail.
+	MirrorPayloads bool
+	FailWrites     string
+
+	// NoAdmin leaves the operator's endpoint out.
+	NoAdmin bool
+	// AdminAddress and AdminPort are where nodetool is served; port 0 is a free one. AdminTokenFile holds the token
+	// that callers must send.
+	AdminAddress   string
+	AdminPort      int
+	AdminTokenFile string
+	// AdminGiven says that the port was set explicitly. A busy port is then an error.
+	AdminGiven bool
+
+	// MetricsAddress is the host:port for metrics and probes without a token; "" for none. MetricsNames is "exporter", "jmx" or "".
+	MetricsAddress, MetricsNames string
+	// Reconfigure reads the configuration again, and Stop has the process stop the node. Both may be nil.
+	Reconfigure func() (*config.Config, error)
+	Stop        func()
+}
+
+// name returns the user-facing name of a flag. See Options.Name.
+func (f *Options) name(flag string) string {
+	if f.Name != nil {
+		return f.Name(flag)
+	}
+	return "--" + flag
+}
+
+// ConfigError reports a configuration that prevents the start.
+type ConfigError struct{ Err error }
+
+func (e ConfigError) Error() string { return e.Err.Error() }
+
+// Unwrap returns what is wrong.
+func (e ConfigError) Unwrap() error { return e.Err }
+
+// Instance is a node with its CQL server and admin endpoint.
+type Instance struct {
+	Node           *cluster.Node
+	native         *nativeTransport
+	operator       *adminEndpoint
+	console        *console.Console // nil if it is off
+	monitor        monitor
+	accepting      chan struct{} // closed by Accept
+	log            *slog.Logger
+	memory         bool
+	nativeDisabled bool           // until nodetool enablebinary
+	tasks          sync.WaitGroup // background tasks; stop cancels them
+	stop           context.CancelFunc
+}
+
+// Launch brings up a node to the point where clients can be accepted.
+func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log *slog.Logger) (*Instance, error) {
+	for _, line := range cfg.Notices() {
+		log.Info(line)
+	}
+	native, err := Resolve(cfg.RPCAddress, cfg.NativePort)
+	if err != nil {
+		return nil, ConfigError{err}
+	}
+	if !native.Addr().IsLoopback() && cfg.Authenticator == "AllowAllAuthenticator" && !f.Insecure {
+		return nil, ConfigError{fmt.Errorf("%s is reachable from other machines and there is no authentication: give %s if that is meant, "+
+			"or set a first password (superuser_password), which turns on logins", native.Addr(), f.name("insecure"))}
+	}
+	if cfg.Authorizer != "AllowAllAuthorizer" && cfg.Authenticator == "AllowAllAuthenticator" {
+		return nil, ConfigError{fmt.Errorf("%s has authorization enabled which requires AllowAllAuthenticator to enable authentication", cfg.Authorizer)}
+	}
+	if err := cfg.CheckLogins(); err != nil {
+		return nil, ConfigError{err}
+	}
+	encryption, err := newClientCerts("client_encryption_options", &cfg.ClientEncryption, log)
+	if err != nil {
+		return nil, ConfigError{err}
+	}
+	t := &nativeTransport{address: native, open: f.Listen, failed: make(chan error, 1), log: log, certs: encryption}
+	if port := cfg.Clients.TLSPort; encryption != nil && port != 0 && port != cfg.NativePort {
+		second, err := Resolve(cfg.RPCAddress, port)
+		if err != nil {
+			return nil, ConfigError{fmt.Errorf("native_transport_port_ssl: %w", err)}
+		}
+		t.tlsPort = second.Port()
+		log.Warn("With native_transport_port_ssl, native_transport_port accepts clients without TLS, as in Cassandra")
+	}
+	if t.adminCerts, err = newAdminCerts(&cfg.AdminEncryption, log); err != nil {
+		return nil, ConfigError{err}
+	}
+	if h, ok := log.Handler().(*logHandler); ok {
+		t.levels = h.levels
+	}
+	log = t.recent.tap(log)
+	t.log = log
+	if t.open == nil {
+		// The listener comes first: a port that is taken must not leave a half-made folder, and system.local shows the port.
+		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
+			return nil, err
+		}
+		t.stopRefusing = TurnAway(t.listener.(*net.TCPListener))
+		t.address = netip.AddrPortFrom(native.Addr(), uint16(t.listener.Addr().(*net.TCPAddr).Port))
+	}
+	r := &Instance{log: log, native: t, memory: f.Memory, nativeDisabled: !cfg.Clients.Start, stop: func() {}, accepting: make(chan struct{})}
+	if err := r.open(ctx, cfg, f, b); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// Address returns where clients are served.
+func (r *Instance) Address() netip.AddrPort { return r.native.address }
+
+// AdminAddress returns where nodetool is served, "" for nowhere.
+func (r *Instance) AdminAddress() string {
+	if r.operator == nil {
+		return ""
+	}
+	return r.operator.address
+}
+
+// ConsoleURL returns where a browser on this machine finds the console, "" for nowhere.
+func (r *Instance) ConsoleURL() string {
+	at, err := netip.ParseAddrPort(r.AdminAddress())
+	if r.console == nil || err != nil {
+		return ""
+	}
+	if at.Addr().IsUnspecified() {
+		at = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), at.Port())
+	}
+	if r.native.adminCerts != nil {
+		return "https://" + at.String() + "/"
+	}
+	return "http://" + at.String() + "/"
+}
+
+// Failed receives an error if the CQL server stops unexpectedly.
+func (r *Instance) Failed() <-chan error { return r.native.failed }
+
+// Inside begins to serve clients that are in this process.
+func (r *Instance) Inside() *Insider { return r.native.inside() }
+
+// open builds the node bottom-up; Close ends it top-down, also when open has failed.
+func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *Budget) error {
+	if err := r.monitor.start(f, r.native); err != nil {
+		return err
+	}
+	o, err := NodeOptions(cfg, f, b, r.native.address, r.log)
+	if err != nil {
+		return err
+	}
+	r.native.controls.rails, r.native.controls.self, r.native.memory = o.Storage.Guardrails, o.Internode, o.Storage.Memory
+	if r.Node, err = cluster.Open(ctx, *o); err != nil {
+		if o.Peers != nil {
+			_ = o.Peers.Listener.Close() // the node may have closed it already
+		}
+		if errors.Is(err, metadata.ErrRemoved) && o.Dir != "" {
+			return errors.Join(err, migration.DeleteLogin(o.FS, o.Dir))
+		}
+		return err
+	}
+	if !f.Memory {
+		if err := restoreArchive(ctx, cfg, r.Node, r.log); err != nil {
+			return err
+		}
+	}
+	warnOfStemming(r.Node.Schema(), r.log)
+	life, stop := context.WithCancel(context.Background())
+	r.stop = stop
+	r.tasks.Go(func() { r.obeyHalts(life) })
+	r.native.migration = migration.New(migration.Options{Node: r.Node, FS: o.FS, Dir: o.Dir, MaxOpenBytes: max(b.requests/2, 4<<20), Log: r.log})
+	r.tasks.Go(func() { r.native.migration.Run(life) })
+	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
+		return err
+	}
+	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration})
+	inspector := newInspection(cfg, f, b, r.Node, o.Peers != nil, r.native)
+	r.monitor.watch(r.Node)
+	if cfg.AuthReplicas > 0 {
+		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })
+	}
+	if !f.NoAdmin {
+		endpoint := admin.Options{Extra: append(r.native.controls.verbs(), inspector.verbs()...), Monitor: &r.monitor, Log: r.log}
+		if l, ok := r.native.options.Auth.(*logins); ok && !cfg.AdminForAllUsers {
+			endpoint.Login = l.superuser
+		}
+		if cfg.Console {
+			r.console = newConsole(cfg, r.Node, r.native)
+			endpoint.Console = r.console
+		}
+		r.operator, err = startAdmin(f, r.Node, endpoint, r.native.adminCerts)
+	}
+	if err != nil || !cfg.Streaming.JoinRing {
+		return err
+	}
+	return r.Node.Members.EnterRing(ctx) // nodetool shows its progress
+}
+
+// Accept begins to serve clients.
+func (r *Instance) Accept() error {
+	if r.nativeDisabled {
+		r.log.Info("Not starting native transport as requested. Use nodetool enablebinary to start it")
+		return nil
+	}
+	if r.Node.Retiring() {
+		return nil
+	}
+	if err := r.native.Start(); err != nil {
+		return err
+	}
+	r.Node.Gossiper.ServeClients(true)
+	close(r.accepting)
+	return nil
+}
+
+// Finish stops serving clients and flushes all memtables. Other nodes are told when the clients are gone: drivers do
+// not believe that a node is down while they are connected.
+func (r *Instance) Finish() error {
+	r.log.Info("Stopping: finishing requests in flight")
+	stop, cancel := context.WithTimeout(context.Background(), shutdownTime)
+	defer cancel()
+	if err := r.Node.Clients.StopClients(stop); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	r.Node.Gossiper.Leave()
+	if !r.memory {
+		flushAll(r.Node, r.log)
+	}
+	return nil
+}
+
+// Close releases everything that Launch started. Stop serving clients first. After an error some data may not be on
+// disk.
+func (r *Instance) Close() error {
+	r.stop()
+	r.tasks.Wait()
+	r.monitor.stop()
+	if r.operator != nil {
+		r.operator.stop()
+	}
+	if r.console != nil {
+		r.console.Close()
+	}
+	defer r.native.close()
+	if r.Node == nil {
+		return nil
+	}
+	return r.Node.Close()
+}
+
+// flushAll flushes the node's memtables, as far as there is time for it: the next start replays the rest.
+func flushAll(node *cluster.Node, log *slog.Logger) {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(context.Background(), flushTime)
+	defer cancel()
+	if err := node.FlushAll(ctx); err != nil {
+		log.Warn("Not all memtables were flushed: the next start replays the commit log", slog.String("error", err.Error()))
+		return
+	}
+	log.Info("Flushed all memtables", slog.Int64("took_ms", time.Since(began).Milliseconds()))
+}
+
+// Kill stops the node like a killed process, without notifying anybody. The caller has already cut its network.
+func (r *Instance) Kill() error {
+	return errors.Join(r.native.kill(), r.Close())
+}

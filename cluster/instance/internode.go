@@ -1,0 +1,91 @@
+package instance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"strings"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/certs"
+)
+
+// connections applies the internode settings to p.
+func connections(c *config.Internode, p *cluster.PeerOptions, log *slog.Logger) (err error) {
+	p.Limits = messaging.Limits{
+		Send: c.SendBytes, SendPeer: c.SendPeerBytes, SendAll: c.SendAllBytes,
+		Receive: c.ReceiveBytes, ReceivePeer: c.ReceivePeerBytes, ReceiveAll: c.ReceiveAllBytes,
+		MaxMessage: int(c.MaxMessageBytes), ConnectTimeout: c.ConnectTimeout, UserTimeout: c.UserTimeout,
+		SendBuffer: int(c.SendBufferBytes), ReceiveBuffer: int(c.ReceiveBufferBytes),
+	}
+	if p.Compression, err = scope(c.Compression); err != nil {
+		return err
+	}
+	e := &c.Encryption
+	o := messaging.EncryptionOptions{
+		Optional: e.Optional, RequireEndpointVerification: e.RequireEndpointVerification, Options: certificates(e, log),
+	}
+	if o.InternodeEncryption, err = scope(e.InternodeEncryption); err != nil {
+		return err
+	}
+	if c.SecretFile != "" {
+		if o.InternodeEncryption != messaging.ScopeNone {
+			return errors.New("set internode_secret_file or server_encryption_options.internode_encryption, not both")
+		}
+		if o, err = bySecret(c); err != nil {
+			return fmt.Errorf("internode_secret_file: %w", err)
+		}
+	}
+	if o.InternodeEncryption != messaging.ScopeNone || o.Optional {
+		p.Encryption, err = messaging.NewEncryption(o)
+	}
+	return err
+}
+
+// bySecret returns the encryption that follows from the shared secret.
+func bySecret(c *config.Internode) (o messaging.EncryptionOptions, err error) {
+	o = messaging.EncryptionOptions{InternodeEncryption: messaging.ScopeAll, Optional: c.SecretOptional, Fallback: c.SecretOptional}
+	secret, err := readSecret(c.SecretFile, internodeSecret)
+	if err == nil {
+		o.Options, err = certs.FromSecret(secret)
+	}
+	return o, err
+}
+
+// guardsPeers reports whether every node that connects must show the secret or a certificate.
+func guardsPeers(cfg *config.Config) bool {
+	c, e := &cfg.Internode, &cfg.Internode.Encryption
+	return c.SecretFile != "" && !c.SecretOptional || e.InternodeEncryption == "all" && !e.Optional && cmp.Or(e.RequireClientAuth, "true") == "true"
+}
+
+// warnIfOpen tells an operator who relies on logins that strangers can still join.
+func warnIfOpen(cfg *config.Config, at netip.Addr, log *slog.Logger) {
+	if password, certificate := cfg.Logins(); (password || certificate) && !guardsPeers(cfg) && !at.IsLoopback() {
+		log.Warn("Logins do not guard the port for other nodes: whoever reaches it can join and read all data and password hashes. " +
+			"Set internode_secret_file on all nodes, without internode_secret_optional")
+	}
+}
+
+// certificates extracts the certificate options from an encryption block.
+func certificates(e *config.Encryption, log *slog.Logger) certs.Options {
+	if _, dropped := certs.Suites(e.CipherSuites); len(dropped) > 0 {
+		log.Warn("Dropping cipher_suites that are unknown or insecure: " + strings.Join(dropped, ", "))
+	}
+	return certs.Options{
+		Keystore: e.Keystore, Truststore: e.Truststore, OutboundKeystore: e.OutboundKeystore, ClientAuth: e.RequireClientAuth,
+		AcceptedProtocols: e.AcceptedProtocols, CipherSuites: e.CipherSuites,
+		KeystorePassword: e.KeystorePassword, TruststorePassword: e.TruststorePassword, OutboundPassword: e.OutboundPassword,
+	}
+}
+
+// scope returns the scope of a setting; "" is none.
+func scope(text string) (messaging.Scope, error) {
+	if text == "" {
+		return messaging.ScopeNone, nil
+	}
+	return messaging.ParseScope(text)
+}

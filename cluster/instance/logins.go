@@ -1,0 +1,88 @@
+package instance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync"
+
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cql/auth"
+	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/planner/access"
+	"github.com/helenusdb/helenus/planner/session"
+)
+
+// logins authenticates clients by password, by certificate, or by either.
+type logins struct {
+	class        string
+	roles        *access.Manager
+	sessions     *session.Handler
+	password     *auth.Password // nil if only certificates count
+	certificates bool
+}
+
+// startLogins creates the default role and makes clients log in, if the settings ask for it.
+func startLogins(
+	ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, roles *access.Manager, sessions *session.Handler, native *nativeTransport,
+) (err error) {
+	password, certificate := cfg.Logins()
+	if !password && !certificate {
+		return nil
+	}
+	if cfg.Authorizer == "AllowAllAuthorizer" {
+		native.log.Warn("Logins are on and permissions are off, so every role may do everything, also change the superuser's password. " +
+			"Set authorizer: CassandraAuthorizer")
+	}
+	native.superuser = cfg.Superuser.Name
+	if !f.NoDefaultRole || cfg.Superuser.Password != "" {
+		done, err := roles.EnsureSuperuser(ctx, native.address.Addr().IsLoopback() || f.Insecure || !password)
+		if err != nil {
+			return err
+		}
+		if !done {
+			native.log.Info("The default role can't be checked yet: other nodes that hold the roles do not answer")
+			tasks.Go(func() { ensureLater(ctx, roles, native.log) })
+		}
+	}
+	tasks.Go(func() { roles.Refresh(ctx) })
+	l := &logins{class: cfg.Authenticator, roles: roles, sessions: sessions, certificates: certificate}
+	if password {
+		l.password, err = auth.NewPassword(roles.Login, cfg.Clients.ParallelLogins)
+	}
+	native.options.Auth = l
+	return err
+}
+
+// Class implements server.Authenticator.
+func (l *logins) Class() string { return "org.apache.cassandra.auth." + l.class }
+
+// Login implements server.Authenticator. A client that shows a certificate cannot fall back to a password.
+func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
+	if chain := c.Certificates(); l.password == nil || l.certificates && len(chain) > 0 {
+		user, err = auth.CertificateLogin(chain, l.roles.Identity)
+	} else {
+		user, err = l.password.Login(token)
+	}
+	l.sessions.AuditLogin(c, user, err)
+	return user, err
+}
+
+// superuser checks a login at the admin endpoint.
+func (l *logins) superuser(ctx context.Context, role, password string, from netip.Addr) error {
+	switch {
+	case l.password == nil:
+		return errors.New("roles have no passwords on this node")
+	case role == "cassandra" && password == "cassandra" && !from.IsLoopback():
+		return errors.New("the first password counts on this machine alone")
+	}
+	user, err := l.password.Login([]byte("\x00" + role + "\x00" + password))
+	if err != nil {
+		return err
+	}
+	if !l.roles.Superuser(ctx, user) {
+		return fmt.Errorf("%s is not a superuser", user)
+	}
+	return l.roles.Admit(ctx, user, from)
+}

@@ -1,0 +1,124 @@
+package instance
+
+import (
+	"log/slog"
+	"maps"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+)
+
+// The levels that slog has no names for.
+const (
+	levelTrace = slog.LevelDebug - 4
+	levelOff   = slog.LevelError + 4
+)
+
+// levelNames are those that nodetool setlogginglevel takes. An unknown name means DEBUG, as in Cassandra.
+var levelNames = map[string]slog.Level{
+	"ALL": levelTrace, "TRACE": levelTrace, "DEBUG": slog.LevelDebug, "INFO": slog.LevelInfo, "WARN": slog.LevelWarn, "ERROR": slog.LevelError,
+	"OFF": levelOff,
+}
+
+// rootLogger names the logger whose level is the default.
+const rootLogger = "ROOT"
+
+// logLevels holds the default log level and overrides for parts of the server, which go by Cassandra's package names.
+type logLevels struct {
+	least atomic.Int64 // the lowest level of any logger; records below it are not built
+
+	mu    sync.RWMutex // guards the rest
+	names map[string]string
+}
+
+func newLogLevels() *logLevels {
+	l := &logLevels{}
+	l.reset()
+	return l
+}
+
+func (l *logLevels) reset() {
+	l.names = map[string]string{rootLogger: "INFO"}
+	l.least.Store(int64(slog.LevelInfo))
+}
+
+// all returns the levels that are set, by logger.
+func (l *logLevels) all() map[string]string {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return maps.Clone(l.names)
+}
+
+// maxLoggers bounds how many can be named.
+const maxLoggers = 1000
+
+// set sets the level of a logger; two empty names take back all that was set.
+func (l *logLevels) set(logger, level string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if logger == "" {
+		l.reset()
+		return nil
+	}
+	if _, ok := levelNames[level]; !ok {
+		level = "DEBUG"
+	}
+	if len(l.names) < maxLoggers {
+		l.names[logger] = level
+	}
+	least := levelOff
+	for _, name := range l.names {
+		least = min(least, levelNames[name])
+	}
+	l.least.Store(int64(least))
+	return nil
+}
+
+// cassandraPackages maps Helenus packages to the Cassandra package names that operators use.
+var cassandraPackages = map[string]string{
+	"cluster": "service", "cluster/admin": "tools", "cluster/internal/coordinator": "service", "cluster/internal/gossip": "gms", "cluster/hint": "hints",
+	"cluster/messaging": "net", "cluster/metadata": "schema", "cluster/internal/replica": "service", "cluster/ring": "locator", "cql/auth": "auth",
+	"cql/server": "transport", "planner/session": "cql3", "planner/exec": "cql3", "storage": "db", "storage/commitlog": "db.commitlog",
+	"storage/compaction": "db.compaction", "storage/internal/index": "index", "storage/sstable": "io.sstable",
+	"storage/archive": "db", "storage/internal/background": "db", "storage/folder": "db", "storage/internal/indexing": "db", "storage/manifest": "db",
+	"storage/reading": "db", "storage/savedcache": "db", "storage/snapshot": "db", "storage/table": "db", "storage/transfer": "db",
+}
+
+const (
+	ourPackages      = "github.com/helenusdb/helenus/"
+	cassandraPackage = "org.apache.cassandra"
+)
+
+// allows reports whether to log a record that was created at pc.
+func (l *logLevels) allows(level slog.Level, pc uintptr) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	name, logger := l.names[rootLogger], ""
+	if len(l.names) > 1 {
+		logger = loggerOf(pc)
+	}
+	for logger != "" {
+		if set, ok := l.names[logger]; ok {
+			name = set
+			break
+		}
+		logger = logger[:max(strings.LastIndexByte(logger, '.'), 0)]
+	}
+	return level >= levelNames[name]
+}
+
+// loggerOf returns the Cassandra package name for the code at pc.
+func loggerOf(pc uintptr) string {
+	frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
+	path, ok := strings.CutPrefix(frame.Function, ourPackages)
+	if !ok {
+		return cassandraPackage
+	}
+	slash := strings.LastIndexByte(path, '/') + 1
+	name, _, _ := strings.Cut(path[slash:], ".")
+	if p := cassandraPackages[path[:slash]+name]; p != "" {
+		return cassandraPackage + "." + p
+	}
+	return cassandraPackage
+}

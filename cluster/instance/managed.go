@@ -1,0 +1,37 @@
+package instance
+
+import (
+	"context"
+	"errors"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// Managed is an instance as the management API needs it.
+type Managed struct {
+	*cluster.Node
+	instance *Instance
+}
+
+// Managed returns the instance for the management API.
+func (r *Instance) Managed() Managed { return Managed{r.Node, r} }
+
+// View returns what the node knows of its cluster.
+func (m Managed) View() cluster.View { return m.Reporter.View() }
+
+// Ready returns an error unless the node serves clients.
+func (m Managed) Ready() error { return m.Reporter.Ready() }
+
+// Call carries out a verb of nodetool.
+func (m Managed) Call(ctx context.Context, verb *admin.Spec, arguments any) error {
+	if a := m.instance.operator; a != nil && a.server != nil {
+		return a.server.Call(ctx, verb, arguments)
+	}
+	return errors.New("the admin endpoint is off")
+}
+
+// PutRole creates a role, or changes it. The role is stored also while logins are off.
+func (m Managed) PutRole(ctx context.Context, name, password string, login, superuser bool) error {
+	return m.instance.native.roles.PutRole(ctx, name, password, login, superuser)
+}

@@ -1,0 +1,182 @@
+package instance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cluster/faultnet"
+	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/planner/access"
+	"github.com/helenusdb/helenus/planner/session"
+)
+
+// nativeTransport is a CQL server that can be turned on and off.
+type nativeTransport struct {
+	memory     *ram.Pool // of requests
+	address    netip.AddrPort
+	tlsPort    uint16 // a second port, which requires TLS; 0 means none
+	superuser  string // the name of the first role
+	open       func(address string) (net.Listener, error)
+	options    server.Options
+	sessions   *session.Handler
+	migration  *migration.Service
+	roles      *access.Manager
+	controls   controls
+	history    server.History
+	onlyV5     atomic.Bool
+	recent     recentLog
+	levels     *logLevels   // nil if the log belongs to an embedding program
+	certs      *clientCerts // nil when nothing is encrypted
+	adminCerts *clientCerts // those of the admin endpoint, likewise
+	log        *slog.Logger
+	failed     chan error // receives the error of an unexpected stop
+
+	mu           sync.Mutex   // held while it is turned on or off; guards the next four
+	listener     net.Listener // refuses clients until the first start; nil afterwards
+	stopRefusing func()
+	serving      sync.WaitGroup
+	pipes        *faultnet.Pipes               // of the running server, for the console; nil until it is needed
+	server       atomic.Pointer[server.Server] // nil while it is off
+}
+
+// Running implements cluster.NativeTransport.
+func (t *nativeTransport) Running() bool { return t.server.Load() != nil }
+
+// Start implements cluster.NativeTransport.
+func (t *nativeTransport) Start() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.Running() {
+		return nil
+	}
+	l := t.listener
+	if l != nil {
+		t.stopRefusing()
+		t.listener = nil
+	} else {
+		var err error
+		if l, err = t.open(t.address.String()); err != nil {
+			return err
+		}
+	}
+	ports := map[net.Listener]bool{l: t.certs != nil && (t.certs.optional || t.tlsPort != 0)} // whether TLS is optional
+	if t.tlsPort != 0 {
+		second, err := t.open(netip.AddrPortFrom(t.address.Addr(), t.tlsPort).String())
+		if err != nil {
+			return errors.Join(fmt.Errorf("native_transport_port_ssl: %w", err), l.Close())
+		}
+		ports[second] = false
+	}
+	srv := server.New(t.options)
+	t.server.Store(srv)
+	for l, optional := range ports {
+		t.log.Info(fmt.Sprintf("Starting listening for CQL clients on %s (%s)...", l.Addr(), t.certs.policy(optional)))
+		t.serving.Go(func() {
+			if err := srv.Serve(t.certs.listener(l, optional)); !errors.Is(err, server.ErrClosed) {
+				select {
+				case t.failed <- err:
+				default: // one is enough
+				}
+			}
+		})
+	}
+	return nil
+}
+
+// connect opens a connection to the running server for a client that came by another port.
+func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
+	t.mu.Lock()
+	srv := t.server.Load()
+	if srv != nil && t.pipes == nil {
+		l := faultnet.NewPipes(pipesAddress)
+		t.pipes = l
+		t.serving.Go(func() { _ = srv.Serve(l) }) // it ends only with the server
+	}
+	pipes := t.pipes
+	t.mu.Unlock()
+	if pipes == nil {
+		return nil, errNoCQL
+	}
+	return pipes.Connect(ctx, from)
+}
+
+// Stop implements cluster.NativeTransport: it returns when clients have their answers, or ctx ends.
+func (t *nativeTransport) Stop(ctx context.Context) error {
+	return t.end(func(s *server.Server) error { return s.Shutdown(ctx) })
+}
+
+// Quiesce implements cluster.NativeTransport.
+func (t *nativeTransport) Quiesce(on bool) {
+	if s := t.server.Load(); s != nil {
+		s.Quiesce(on)
+	}
+}
+
+// relieve lets other requests go on beside those that wait for the disk.
+func (t *nativeTransport) relieve() {
+	t.sessions.DiskStalled()
+	if s := t.server.Load(); s != nil {
+		s.Relieve()
+	}
+}
+
+// kill ends all connections at once.
+func (t *nativeTransport) kill() error { return t.end((*server.Server).Close) }
+
+func (t *nativeTransport) end(how func(*server.Server) error) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	srv := t.server.Load()
+	if srv == nil {
+		return nil
+	}
+	err := how(srv)
+	t.serving.Wait()
+	t.log.Info("Stop listening for CQL clients")
+	t.server.Store(nil)
+	t.pipes = nil
+	return err
+}
+
+// close gives back the port when clients were never served.
+func (t *nativeTransport) close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.listener != nil {
+		_ = t.listener.Close() // nobody has used it
+	}
+}
+
+// broadcast sends an event to all clients that want it.
+func (t *nativeTransport) broadcast(e *wire.Event) {
+	if s := t.server.Load(); s != nil {
+		s.Broadcast(e)
+	}
+}
+
+// clients returns all connections.
+func (t *nativeTransport) clients() []server.Client {
+	if s := t.server.Load(); s != nil {
+		return s.Clients()
+	}
+	return nil
+}
+
+// requests returns the number of requests running on their own goroutines, and the number completed since the transport
+// started.
+func (t *nativeTransport) requests() (active, completed int64) {
+	if s := t.server.Load(); s != nil {
+		st := s.Stats()
+		return st.Flying, st.Requests - st.Flying
+	}
+	return 0, 0
+}

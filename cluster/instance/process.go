@@ -1,0 +1,154 @@
+package instance
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/netip"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/system"
+)
+
+// process is the control for the verbs about the process, its clients and its seeds.
+type process struct {
+	options *Options
+	native  *nativeTransport
+	self    netip.AddrPort
+	seeds   atomic.Pointer[[]string]
+	source  *seedList // nil without peers
+
+	mu sync.Mutex // guards what gcstats saw last
+	at time.Time
+	gc runtime.MemStats
+}
+
+func newProcess(cfg *config.Config, f *Options, native *nativeTransport, node *cluster.Options) *process {
+	p := &process{options: f, native: native, self: node.Internode, at: time.Now()}
+	if node.Peers != nil {
+		p.source, _ = node.Peers.SeedSource.(*seedList)
+	}
+	p.seeds.Store(&cfg.Seeds)
+	return p
+}
+
+func (p *process) settings() map[string]string {
+	all := map[string]string{"native_transport_allow_older_protocols": strconv.FormatBool(!p.native.onlyV5.Load())}
+	if seeds := *p.seeds.Load(); len(seeds) > 0 {
+		all["seed_provider"] = strings.Join(seeds, ",")
+	}
+	return all
+}
+
+func (p *process) verbs() []admin.Handler {
+	do := func(v admin.Verb[admin.Nothing, admin.Nothing], f func()) admin.Handler {
+		return admin.Do(v, func(context.Context, admin.Nothing) error {
+			f()
+			return nil
+		})
+	}
+	return []admin.Handler{
+		admin.ClientStatsVerb.By(p.clientStats),
+		do(admin.ClearClientHistoryVerb, p.native.history.Clear),
+		do(admin.EnableOldProtocolVersionsVerb, func() { p.native.onlyV5.Store(false) }),
+		do(admin.DisableOldProtocolVersionsVerb, func() { p.native.onlyV5.Store(true) }),
+		admin.GetSeedsVerb.By(p.remote),
+		admin.ReloadSeedsVerb.By(p.reloadSeeds),
+		admin.GCStatsVerb.By(p.gcStats),
+		admin.Do(admin.StopDaemonVerb, p.stop),
+	}
+}
+
+func (p *process) clientStats(context.Context, admin.Nothing) (s admin.ClientStats, _ error) {
+	for _, c := range clientFacts(p.native.clients()) {
+		s.Clients = append(s.Clients, admin.Client{
+			Address: c.Address.String(), Cipher: c.SSLCipher, Protocol: c.SSLProtocol, Version: c.ProtocolVersion, User: c.Username,
+			Keyspace: c.Keyspace, Requests: c.Requests, Options: c.Options,
+		})
+	}
+	for _, c := range p.native.history.Seen() {
+		s.Seen = append(s.Seen, admin.SeenClient{Version: c.Version.String(), Address: c.Address.String(), At: c.At})
+	}
+	return s, nil
+}
+
+// queries returns the rows of system_views.queries.
+func (t *nativeTransport) queries() (out []system.Query) {
+	if s := t.server.Load(); s != nil {
+		for i, r := range s.Running() {
+			out = append(out, system.Query{ID: fmt.Sprint("Native-Transport-Requests-", i+1), Task: r.Task, Micros: time.Since(r.Arrived).Microseconds()})
+		}
+	}
+	return out
+}
+
+// remote returns the seeds that resolve, without this node.
+func (p *process) remote(ctx context.Context, _ admin.Nothing) (out admin.Seeds, _ error) {
+	if p.source == nil {
+		return out, nil
+	}
+	for _, a := range p.source.Resolve(ctx) {
+		if a.IsValid() && a != p.self && !slices.Contains(out.Seeds, a.String()) {
+			out.Seeds = append(out.Seeds, a.String())
+		}
+	}
+	return out, nil
+}
+
+func (p *process) reloadSeeds(ctx context.Context, _ admin.Nothing) (admin.Seeds, error) {
+	if p.options.Reconfigure != nil {
+		cfg, err := p.options.Reconfigure()
+		switch {
+		case err != nil:
+			return admin.Seeds{}, err
+		case len(cfg.Seeds) == 0:
+			return admin.Seeds{}, nil
+		case p.source == nil:
+			return admin.Seeds{}, admin.Refused("the node was started without seeds: it needs a restart to speak with other nodes")
+		}
+		if err := p.source.set(cfg.Seeds); err != nil {
+			return admin.Seeds{}, err
+		}
+		p.seeds.Store(&cfg.Seeds)
+	}
+	return p.remote(ctx, admin.Nothing{})
+}
+
+func (p *process) stop(context.Context, admin.Nothing) error {
+	if p.options.Stop == nil {
+		return admin.Unsupported("this node is part of another program, which has to stop it")
+	}
+	p.options.Stop()
+	return nil
+}
+
+// gcStats computes maximum and deviation from the last 256 pauses at most: the runtime keeps no more.
+func (p *process) gcStats(context.Context, admin.Nothing) (admin.GCStats, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	old, m := p.gc, &p.gc
+	runtime.ReadMemStats(m)
+	s := admin.GCStats{
+		Interval: float64(time.Since(p.at).Milliseconds()), Total: float64(m.PauseTotalNs-old.PauseTotalNs) / 1e6,
+		Collections: m.NumGC - old.NumGC, Reclaimed: m.TotalAlloc - m.Alloc - (old.TotalAlloc - old.Alloc),
+	}
+	p.at = time.Now()
+	const kept = uint32(len(m.PauseNs))
+	n, variance := min(s.Collections, kept), 0.0
+	for i := range n {
+		ms := float64(m.PauseNs[(m.NumGC-1-i)%kept]) / 1e6
+		off := ms - s.Total/float64(s.Collections)
+		s.Max, variance = max(s.Max, ms), variance+off*off/float64(n)
+	}
+	s.Deviation = math.Sqrt(variance)
+	return s, nil
+}

@@ -1,0 +1,29 @@
+package instance
+
+import (
+	"context"
+	"errors"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// certificateFiles lets nodetool reload the certificates of all ports.
+type certificateFiles struct {
+	clients, admin *clientCerts // nil without encryption
+	node           *cluster.Node
+}
+
+func (certificateFiles) settings() map[string]string { return nil }
+
+func (f certificateFiles) verbs() []admin.Handler {
+	return []admin.Handler{admin.Do(admin.ReloadSSLVerb, func(context.Context, admin.Nothing) (err error) {
+		for _, c := range []*clientCerts{f.clients, f.admin} {
+			if c != nil {
+				_, failed := c.Reload()
+				err = errors.Join(err, failed)
+			}
+		}
+		return errors.Join(err, f.node.Settings.ReloadCertificates())
+	})}
+}

@@ -1,0 +1,332 @@
+package instance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/planner/access"
+	"github.com/helenusdb/helenus/planner/exec"
+	"github.com/helenusdb/helenus/planner/function"
+	"github.com/helenusdb/helenus/planner/session"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/cdc"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/reading"
+	"github.com/helenusdb/helenus/storage/savedcache"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// NodeOptions converts cfg to the options of a cluster.Node.
+func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPort, log *slog.Logger) (*cluster.Options, error) {
+	partitioner, err := token.ByClass(cfg.Partitioner)
+	if err != nil {
+		return nil, ConfigError{err}
+	}
+	known, err := Resolve(cmp.Or(cfg.BroadcastAddress, cfg.ListenAddress), cfg.StoragePort)
+	if err != nil {
+		return nil, ConfigError{err}
+	}
+	at, err := Resolve(cfg.ListenAddress, cfg.StoragePort)
+	if err != nil {
+		return nil, ConfigError{err}
+	}
+	if known.Addr().IsUnspecified() && (len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "") { // peers could not connect to a wildcard address
+		return nil, ConfigError{fmt.Errorf("listen_address cannot be a wildcard address (%s)! Set broadcast_address", known.Addr())}
+	}
+	advertised := native
+	if cfg.BroadcastRPCAddress != "" || native.Addr().IsUnspecified() {
+		if advertised, err = Resolve(cmp.Or(cfg.BroadcastRPCAddress, cfg.BroadcastAddress, Outward()), int(native.Port())); err != nil {
+			return nil, ConfigError{err}
+		}
+	}
+	o := &cluster.Options{
+		FS: vfs.OS{}, Dir: cfg.DataDir, DirOption: f.name("data-dir"), Storage: storageOptions(cfg, b),
+		ClusterName: cfg.ClusterName, DC: cfg.DC, Rack: cfg.Rack, NumTokens: cfg.NumTokens, TokensForRF: cfg.TokensForRF, InitialTokens: cfg.InitialToken,
+		Partitioner: partitioner, Internode: known, Native: advertised, Listen: at, MaterializedViews: cfg.MaterializedViews, DefaultIndex: cfg.DefaultIndex, Snitch: cfg.Snitch,
+		Log:       log,
+		Snapshots: cluster.SnapshotOptions{Auto: cfg.AutoSnapshot, AutoTTL: cfg.AutoSnapshotTTL},
+		Timeouts: cluster.Timeouts{
+			Read: cfg.ReadTimeout, Range: cfg.RangeTimeout, Write: cfg.WriteTimeout, Counter: cfg.CounterTimeout,
+			CAS: cfg.CASTimeout, Truncate: cfg.TruncateTimeout, Misc: cfg.RequestTimeout,
+		},
+	}
+	o.KeepTokens, o.FailWrites = f.KeepTokens, f.FailWrites
+	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
+	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
+	if o.Tuning = maps.Clone(cfg.Tuning); cfg.ColumnIndexBytes > 0 {
+		o.Tuning[tuning.ColumnIndexSize] = int(cfg.ColumnIndexBytes >> 10)
+	}
+	s := &cfg.Streaming
+	o.PurgeByTime, o.Streams = s.TombstoneGC == "timeout", stream.Settings{
+		Throughput: [...]int64{s.Outbound, s.InterDC, s.EntireOutbound, s.EntireInterDC}, NoEntire: !s.Entire, Connections: s.Connections, KeepAlive: s.KeepAlive,
+	}
+	if !s.JoinRing && len(cfg.Seeds) == 0 {
+		return nil, ConfigError{errors.New("join_ring: false needs the seeds of a cluster")}
+	}
+	if cfg.StableName != "" && len(cfg.Seeds) == 0 {
+		return nil, ConfigError{errors.New("stable_name needs the seeds of a cluster")}
+	}
+	if cfg.StayInDefaultRack && cfg.StableName == "" {
+		return nil, ConfigError{errors.New("stay_in_default_rack needs a stable_name")}
+	}
+	hints := cfg.Internode.Hints
+	o.Handoff = admin.Handoff{Running: hints.Enabled, WindowMS: cmp.Or(hints.Window, 3*time.Hour).Milliseconds()}
+	switch {
+	case f.FS != nil:
+		o.FS, o.Dir = f.FS, "data"
+	case f.Memory:
+		o.FS, o.Dir = vfs.NewMem(), "" // without a log, as nobody will read it
+	}
+	if o.Wall = f.Wall; f.Disk != nil {
+		o.FS = f.Disk(o.FS)
+	}
+	if o.Dir != "" {
+		o.Disks = cluster.DiskOptions{More: cfg.MoreDataDirs, DiskPolicy: cluster.Policy(cfg.DiskPolicy), CommitPolicy: cluster.Policy(cfg.CommitPolicy)}
+		o.Disks.Probe = f.FS == nil
+	}
+	if c := cfg.CDC; c.Enabled && o.Dir == "" {
+		log.Warn("cdc_enabled has no effect: a node in memory captures no changes")
+	} else if c.Enabled {
+		o.Storage.CDC = &cdc.Options{Dir: c.Dir, Space: c.Bytes, Overwrite: !c.BlockWrites}
+	}
+	if err := o.ResolvePaths(); err != nil {
+		return nil, ConfigError{err}
+	}
+	if len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "" || isMember(o) {
+		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
+			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String()) // an invalid one counts as open
+			if cfg.ListenOnBroadcast && at.Addr().IsLoopback() {
+				at = known
+			}
+			warnIfOpen(cfg, at.Addr(), log)
+			b.boundPeers(o.Peers)
+		}
+	} else {
+		err = f.lookOut(cfg, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// lookOut keeps a member that needed no seeds from beginning a second cluster when its folder is lost. A node at the
+// default address does not wait for that.
+func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
+	if f.NewCluster || o.Dir == "" || o.Internode.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || o.Internode.Addr().IsUnspecified() {
+		return nil
+	}
+	if vacant, _ := cluster.Vacant(o.FS, o.Dir); !vacant { // Open reports errors
+		return nil
+	}
+	if p, err := f.listenForPeers(cfg, o.Internode, o.Log); err == nil { // a node that runs alone does not need the port
+		return cluster.Lookout(o, p)
+	}
+	return nil
+}
+
+// isMember reports whether the folder of a node without seeds is that of a member, whose peers could reach it.
+func isMember(o *cluster.Options) bool {
+	if o.Dir == "" {
+		return false
+	}
+	was, member := cluster.Registered(o.FS, o.Dir)
+	if now := o.Internode.Addr(); member && (now.IsUnspecified() || now.IsLoopback() && !was.Addr().IsLoopback()) {
+		o.Log.Warn("This node is a member of a cluster, but the others cannot reach its address, so it speaks with none of them: set listen_address",
+			slog.Any("address", now))
+		return false
+	}
+	return member
+}
+
+// listenForPeers opens the port for other nodes. own is the address that they know.
+func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
+	p := &cluster.PeerOptions{
+		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
+		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
+		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
+		FullRepairInterval: cmp.Or(cfg.Internode.FullRepairInterval, -1),
+	}
+	if err := connections(&cfg.Internode, p, log); err != nil {
+		return nil, ConfigError{err}
+	}
+	seeds := &seedList{own: own, lookup: net.DefaultResolver.LookupNetIP, log: log}
+	if err := seeds.set(cfg.Seeds); err != nil {
+		return nil, ConfigError{err}
+	}
+	if p.SeedSource = seeds; !f.NewCluster {
+		p.Listen = seeds.listenTime()
+	}
+	if cfg.ReplaceAddress != "" {
+		var err error
+		if p.Replace, err = peerAddress(cfg.ReplaceAddress, cfg.StoragePort); err != nil {
+			return nil, ConfigError{fmt.Errorf("replace_address_first_boot %q: %w", cfg.ReplaceAddress, err)}
+		}
+	}
+	at, err := Resolve(cfg.ListenAddress, cfg.StoragePort)
+	if err != nil {
+		return nil, ConfigError{err}
+	}
+	p.Listener, err = f.listen(at.String(), "internode-port", "internode-address")
+	if err != nil || !cfg.ListenOnBroadcast || at.Addr() == own.Addr() || at.Addr().IsUnspecified() {
+		return p, err
+	}
+	second, err := f.listen(own.String(), "internode-port", "internode-address")
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("listen_on_broadcast_address: %w", err), p.Listener.Close())
+	}
+	p.Listener = listenOnBoth(p.Listener, second)
+	return p, nil
+}
+
+// hintOptions converts the hint settings. "No throttle" is 0 in the settings and negative in the options.
+func hintOptions(h *config.Hints) hint.Options {
+	o := hint.Options{
+		Dir: h.Dir, Window: h.Window, FlushPeriod: h.FlushPeriod, FileBytes: h.FileBytes, MaxBytes: h.PerHostBytes,
+		Throttle: h.Throttle, Disabled: !h.Enabled,
+	}
+	o.Throttle = cmp.Or(o.Throttle, -1)
+	return o
+}
+
+func storageOptions(cfg *config.Config, b *Budget) storage.Options {
+	mode := map[string]storage.SyncMode{"periodic": storage.SyncPeriodic, "batch": storage.SyncBatch, "group": storage.SyncGroup}[cfg.CommitlogSync]
+	return storage.Options{
+		CommitLogDir: cfg.CommitlogDir, Sync: mode, SyncPeriod: cfg.CommitlogSyncPeriod, GroupWindow: cfg.CommitlogGroupWindow,
+		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
+		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: cfg.MemtableFlushWriters,
+		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
+		SSTableMemory: b.sstables,
+		SavedCaches:   savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
+		Memory:        ram.NewPool(b.work),
+		Archive:       archiver(&cfg.Archiving),
+		Tombstones:    reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
+
+		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode),
+	}
+}
+
+// compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
+func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
+	o := storage.CompactionOptions{Throughput: cfg.CompactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
+	o.BacklogLimit = cmp.Or(cfg.CompactionBacklog, -1)
+	o.Throughput = cmp.Or(o.Throughput, -1)
+	return o
+}
+
+// reachEvents maps node events to protocol events.
+var reachEvents = map[cluster.Reach]wire.Event{
+	cluster.NewNode:     {Type: wire.TopologyChange, Change: wire.NewNode},
+	cluster.RemovedNode: {Type: wire.TopologyChange, Change: wire.RemovedNode},
+	cluster.MovedNode:   {Type: wire.TopologyChange, Change: wire.MovedNode},
+	cluster.NodeUp:      {Type: wire.StatusChange, Change: wire.NodeUp},
+	cluster.NodeDown:    {Type: wire.StatusChange, Change: wire.NodeDown},
+}
+
+// ensureLater creates the default role once the replicas of the roles answer. The check for a default password was done
+// when the cluster was created.
+func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
+	for backoff.Sleep(ctx, time.Second) == nil {
+		if done, err := roles.EnsureSuperuser(ctx, true); err != nil && ctx.Err() == nil {
+			log.Error("The default role can't be created", slog.String("error", err.Error()))
+			return
+		} else if done {
+			return
+		}
+	}
+}
+
+// serveCQL creates the session handler that the transport serves. Its background tasks end with ctx.
+func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f *Options, b *Budget, node *cluster.Node, native *nativeTransport) error {
+	synced := cfg.CommitlogSync != "periodic" && !f.Memory
+	passwords, _ := cfg.Logins()
+	roles := access.New(access.Options{
+		Backend: node.Backend(), Partitioner: node.Partitioner(), Passwords: passwords, Datacenter: cfg.DC, Log: native.log,
+		Authorize: cfg.Authorizer == "CassandraAuthorizer", Settings: cfg.Access, Datacenters: node.Datacenters,
+		First: access.FirstRole{Name: cfg.Superuser.Name, Password: cfg.Superuser.Password},
+	})
+	rails := &guardrails{Rails: native.controls.rails, node: node}
+	rails.checkDisks()
+	tasks.Go(func() { rails.watchDisks(ctx) })
+	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, native.adminCerts, node},
+		cidrGroups{roles}, &authCaches{roles: roles, changed: map[string]string{}})
+	sessions := session.New(session.Options{
+		Access: roles, Backend: node.Backend(), Partitioner: node.Partitioner(), Migration: native.migration,
+		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
+		Clock: node.Clock().Request, Cold: node.Proxy.DiskWaits().Cold, Timeouts: node.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
+		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
+		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
+		BatchLimits: exec.BatchLimits{
+			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,
+		},
+		Overflow: map[string]exec.OverflowPolicy{
+			"REJECT": exec.OverflowReject, "CAP": exec.OverflowCap, "CAP_NOWARN": exec.OverflowCapNoWarn,
+		}[cfg.ExpirationOverflow],
+		Trace: func(s session.TraceStart) session.Trace {
+			return node.Proxy.NewTrace(s.Client, s.Request, s.Parameters)
+		},
+	})
+	native.sessions, native.roles = sessions, roles
+	node.Proxy.DiskWaits().OnStall(native.relieve)
+	native.onlyV5.Store(!cfg.OlderProtocols)
+	native.options = server.Options{
+		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
+		Handler: sessions, FlushLog: node.FlushLog, Logger: native.log,
+		Limits: server.Limits{
+			MaxFrame: int(cfg.MaxFrameBytes), MaxBytes: b.requests, MaxLargeBytes: b.large, Memory: native.memory,
+			MaxConnections: max(cfg.MaxConnections, 0), MaxConnectionsPerAddress: max(cfg.MaxConnectionsPerIP, 0),
+		},
+	}
+	limitClients(&native.options.Limits, &cfg.Clients)
+	if err := startRecorders(ctx, tasks, cfg, f, sessions, native); err != nil {
+		return err
+	}
+	if err := startLogins(ctx, tasks, cfg, f, roles, sessions, native); err != nil {
+		return err
+	}
+	node.OnSchemaEvent(func(e schema.Event) {
+		sessions.SchemaChanged(node.Schema())
+		native.broadcast(&wire.Event{Type: wire.SchemaChange, Change: e.Change, Target: e.Target, Keyspace: e.Keyspace, Name: e.Name, ArgTypes: e.Args})
+	})
+	node.Clients.OnReach(func(address netip.AddrPort, r cluster.Reach) {
+		e := reachEvents[r]
+		e.Address = address
+		native.broadcast(&e)
+	})
+	facts := cluster.Facts{
+		Settings: settingsInForce(cfg, b), Changed: native.controls.settings,
+		Access:   func() system.Access { return accessFacts(roles, &cfg.Access) },
+		Clients:  func() []system.Client { return clientFacts(native.clients()) },
+		Prepared: func() []system.Prepared { return preparedFacts(sessions) },
+		Metrics:  func() system.Metrics { return metricFacts(sessions) },
+		Requests: native.requests, Queries: native.queries, Log: native.recent.all, Errors: native.recent.errors.Load,
+	}
+	if l := native.levels; l != nil {
+		facts.LogLevels, facts.SetLogLevel = l.all, l.set
+	}
+	node.SetFacts(facts)
+	node.Clients.SetNative(native)
+	return nil
+}

@@ -1,0 +1,180 @@
+package autorepair
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// Ledger knows when each range of a table was last repaired among all its replicas, and so which tombstones all of
+// them have. It is safe for concurrent use.
+type Ledger struct {
+	Self        schema.UUID
+	Partitioner token.Partitioner
+	// ByTime reports whether a table's tombstones go after gc_grace_seconds, repaired or not.
+	ByTime func(*schema.Table) bool
+
+	mu      sync.Mutex // guards repairs and newest
+	newest  time.Time
+	repairs map[schema.UUID][]Repaired // disjoint
+	limits  sync.Map                   // table id to *limit
+}
+
+// Repaired says that all replicas of some ranges have the data that any of them had at a time.
+type Repaired struct {
+	Ranges token.Ranges `json:"ranges"`
+	At     time.Time    `json:"at"`
+}
+
+// limit is a result of PurgeLimit. It holds until the next repair or the next change of the metadata.
+type limit struct {
+	placement *ring.Placement
+	before    int64
+	shared    bool
+}
+
+// Record notes a successful repair.
+func (l *Ledger) Record(table schema.UUID, r Repaired) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	list := l.repairs[table]
+	l.newest = later(l.newest, r.At)
+	for i := range list {
+		if list[i].At.After(r.At) {
+			r.Ranges = r.Ranges.Without(list[i].Ranges)
+		} else {
+			list[i].Ranges = list[i].Ranges.Without(r.Ranges)
+		}
+	}
+	if l.repairs == nil {
+		l.repairs = map[schema.UUID][]Repaired{}
+	}
+	l.repairs[table] = slices.DeleteFunc(append(list, r), func(x Repaired) bool { return len(x.Ranges) == 0 })
+	l.limits.Delete(table)
+}
+
+// Lower sets the repairs that are after a time back to it, and returns their tables and the longest way back. A clock
+// that was ahead has recorded them, or one that is behind makes tombstones that would pass for repaired.
+func (l *Ledger) Lower(to time.Time) (tables []schema.UUID, by time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.newest.After(to) {
+		return nil, 0
+	}
+	for id, list := range l.repairs {
+		if slices.ContainsFunc(list, func(r Repaired) bool { return r.At.After(to) }) {
+			tables = append(tables, id)
+		}
+		for i := range list {
+			list[i].At = earlier(list[i].At, to)
+		}
+	}
+	by, l.newest = l.newest.Sub(to), to
+	l.limits.Clear()
+	return tables, by
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+// Repairs returns the last repairs of a table.
+func (l *Ledger) Repairs(table schema.UUID) []Repaired {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.repairs[table])
+}
+
+// At returns the last repair of a token, or zero.
+func (l *Ledger) At(table schema.UUID, at token.Token) time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, r := range l.repairs[table] {
+		if slices.ContainsFunc(r.Ranges, func(x token.Range) bool { return x.Contains(at) }) {
+			return r.At
+		}
+	}
+	return time.Time{}
+}
+
+// Times returns the oldest and the newest of the last repairs of some ranges. oldest is zero if a part was never
+// repaired.
+func (l *Ledger) Times(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.timesLocked(table, ranges)
+}
+
+func (l *Ledger) timesLocked(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
+	for _, r := range l.repairs[table] {
+		if len(ranges.Within(r.Ranges)) == 0 {
+			continue
+		}
+		if oldest.IsZero() || r.At.Before(oldest) {
+			oldest = r.At
+		}
+		newest, ranges = later(newest, r.At), ranges.Without(r.Ranges)
+	}
+	if len(ranges) > 0 {
+		oldest = time.Time{}
+	}
+	return oldest, newest
+}
+
+// Shared returns the ranges that this node holds together with others, or will after a move.
+func (l *Ledger) Shared(p *ring.Placement) token.Ranges {
+	return p.Ranges(l.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) > 1 && ring.Has(replicas, l.Self) })
+}
+
+// Slack is how long before a repair a write must have been made to count as repaired. It covers writes that were on
+// their way, and small differences of clocks.
+func Slack(t *schema.Table) time.Duration {
+	return min(time.Duration(t.Options.GCGraceSeconds)*time.Second/4, time.Hour)
+}
+
+// PurgeLimit implements compaction.PurgeLimit.
+func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, shared bool) {
+	if p == nil || p.Strategy.Kind == ring.Local {
+		return math.MaxInt64, false
+	}
+	if known, ok := l.limits.Load(t.ID); ok && known.(*limit).placement == p {
+		return known.(*limit).before, known.(*limit).shared
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	before, ranges := int64(math.MaxInt64), l.Shared(p)
+	if l.copies(p) {
+		before = 0 // the rows that a tombstone hides may still arrive
+	} else if len(ranges) > 0 && !l.ByTime(t) {
+		oldest, _ := l.timesLocked(t.ID, ranges)
+		before = max(oldest.Add(-Slack(t)).Unix(), 0)
+	}
+	l.limits.Store(t.ID, &limit{p, before, len(ranges) > 0})
+	return before, len(ranges) > 0
+}
+
+// copies reports whether a move may bring this node data.
+func (l *Ledger) copies(p *ring.Placement) bool {
+	return p.Other() != nil &&
+		slices.ContainsFunc(ring.Shifts(l.Partitioner, p, p.Other()), func(x ring.Shift) bool { return ring.Has(x.Takers(), l.Self) })
+}
+
+// Forget drops what is known of the tables that no longer exist.
+func (l *Ledger) Forget(exists func(schema.UUID) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id := range l.repairs {
+		if !exists(id) {
+			delete(l.repairs, id)
+		}
+	}
+	l.limits.Clear()
+}

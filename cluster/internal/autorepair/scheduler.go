@@ -1,0 +1,235 @@
+// Package upkeep schedules automatic repairs. Its Scheduler is a state machine that decides which range a node repairs
+// next, and when.
+//
+// A tombstone must reach all replicas before one purges it, after gc_grace_seconds. So each range is repaired within
+// half of that time, by its first replica. No other node stands in, because a repair needs all replicas anyway.
+//
+// Floor: above cql/token.
+package autorepair
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// Env gives a Scheduler its clock. It never runs two callbacks at once.
+type Env interface {
+	Now() time.Time
+	AfterFunc(d time.Duration, f func()) (stop func())
+	Rand() *rand.Rand
+}
+
+// Part is the unit of repair: one range of the tables in a keyspace that have the same gc_grace_seconds.
+type Part struct {
+	Keyspace string
+	Grace    int32
+	Range    token.Range
+}
+
+// Options connect a Scheduler to its node. All must be set. They are called on the Env's goroutine.
+type Options struct {
+	// Parts returns this node's parts and the repair interval of each. There are none during a move or in a single-node
+	// cluster.
+	Parts func() map[Part]time.Duration
+	// Ready reports whether all replicas of a part are up.
+	Ready func(Part) bool
+	// Repair starts to repair a part and calls done on the Env's goroutine. It yields to client traffic unless late is
+	// set.
+	Repair func(ctx context.Context, p Part, late bool, done func(error))
+	Log    *slog.Logger
+}
+
+// State is the repair status of a part.
+type State struct {
+	Part
+	Every time.Duration
+	// Last is the start of the last successful repair, or zero if none is known.
+	Last time.Time
+	// Due is when the next one must have succeeded.
+	Due     time.Time
+	Running bool
+	// Failure is why the last try failed, "" when it did not.
+	Failure string
+}
+
+// Scheduler is the schedule of one node. Call its methods on the Env's goroutine.
+type Scheduler struct {
+	env    Env
+	opts   Options
+	paused bool
+	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
+	parts  map[Part]*part
+	// begun is when the last repair of each interval began. rested is when short intervals have their next turn.
+	begun   map[time.Duration]time.Time
+	rested  time.Time
+	running *part
+	cancel  context.CancelFunc
+	stop    func() // cancels the timer of the next Look
+}
+
+// part is a Part that this node owns.
+type part struct {
+	State
+	since  time.Time // when this node became its owner
+	again  time.Time // the earliest retry after a failure
+	warned bool
+}
+
+const (
+	// handoverTime delays the repair of a newly owned part, because its previous owner may not know of the change yet.
+	handoverTime = 5 * time.Minute
+	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
+	lookEvery, leastLook = time.Minute, time.Second
+	// The repairs of an interval below shortInterval may never keep up. Each is followed by shortRest times as long without
+	// them, so that they neither fill the node's time nor hold back the others.
+	shortInterval, shortRest = time.Hour, 4
+)
+
+// New returns a scheduler. known holds the persisted repair times; the scheduler takes ownership of it.
+func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
+	if known == nil {
+		known = map[Part]time.Time{}
+	}
+	return &Scheduler{env: env, opts: o, known: known, paused: paused, parts: map[Part]*part{}, begun: map[time.Duration]time.Time{}, stop: func() {}}
+}
+
+// Start begins to look for what is due.
+func (s *Scheduler) Start() {
+	s.stop = s.env.AfterFunc(time.Duration(s.env.Rand().Int64N(int64(leastLook))), s.Look)
+}
+
+// Pause cancels the running repair and starts no other until Pause(false).
+func (s *Scheduler) Pause(on bool) {
+	if s.paused = on; on && s.running != nil {
+		s.cancel()
+	}
+}
+
+// Paused reports whether it is paused.
+func (s *Scheduler) Paused() bool { return s.paused }
+
+// States returns the status of each part, the most urgent first.
+func (s *Scheduler) States() []State {
+	return lists.Map(s.sorted(), func(p *part) State { return p.State })
+}
+
+// Look starts the next repair that is due, and cancels one whose part has a new owner. Call it after a metadata change.
+// It also runs periodically.
+func (s *Scheduler) Look() {
+	now := s.env.Now()
+	least := s.take(s.opts.Parts(), now)
+	switch {
+	case s.running != nil:
+		if s.parts[s.running.Part] != s.running {
+			s.cancel()
+		}
+	case !s.paused:
+		s.pick(now)
+	}
+	again := lookEvery
+	if len(s.parts) > 0 {
+		again = min(again, max(s.gap(least)/2, leastLook))
+	}
+	s.stop()
+	s.stop = s.env.AfterFunc(again, s.Look)
+}
+
+// take updates this node's parts and returns their shortest interval.
+func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least time.Duration) {
+	for key, p := range s.parts {
+		if _, ours := parts[key]; !ours {
+			delete(s.parts, key)
+			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every { // it may come back: parts have no owner during a move
+				s.known[key] = p.Last
+			}
+		}
+	}
+	for key, every := range parts {
+		if least == 0 || every < least {
+			least = every
+		}
+		p := s.parts[key]
+		if p == nil {
+			p = &part{State: State{Part: key, Last: s.known[key]}, since: now}
+			delete(s.known, key)
+			s.parts[key] = p
+		}
+		p.Every = every
+		p.Due = p.Last.Add(every)
+		if p.Last.IsZero() { // the previous owner may have used up most of the interval
+			p.Due = p.since.Add(every / 4)
+		}
+	}
+	return least
+}
+
+// gap returns the time between the starts of two repairs, so that all parts together take a quarter of the interval.
+func (s *Scheduler) gap(every time.Duration) time.Duration {
+	return every / 4 / time.Duration(len(s.parts))
+}
+
+// sorted returns the parts in the order in which they are due.
+func (s *Scheduler) sorted() []*part {
+	return slices.SortedFunc(maps.Values(s.parts), func(a, b *part) int {
+		return cmp.Or(a.Due.Compare(b.Due), cmp.Compare(a.Keyspace, b.Keyspace), cmp.Compare(a.Grace, b.Grace), a.Range.Start.Compare(b.Range.Start))
+	})
+}
+
+// pick begins the most urgent repair of those that can be made now.
+func (s *Scheduler) pick(now time.Time) {
+	for _, p := range s.sorted() {
+		late := now.After(p.Due.Add(-p.Every / 8))
+		if now.After(p.Due) && !p.warned {
+			p.warned = true
+			s.opts.Log.Warn("A range was not repaired in time: are all of its replicas up?", slog.String("keyspace", p.Keyspace),
+				slog.Time("due", p.Due), slog.String("failure", p.Failure))
+		}
+		first := p.since.Add(min(handoverTime, p.Every/16))
+		if !p.Last.IsZero() {
+			first = later(first, p.Last.Add(p.Every/2))
+		}
+		if !late {
+			first = later(first, s.begun[p.Every].Add(s.gap(p.Every)))
+		}
+		if p.Every < shortInterval {
+			first = later(first, s.rested)
+		}
+		if !now.Before(later(first, p.again)) && s.opts.Ready(p.Part) {
+			s.begin(p, now, late)
+			return
+		}
+	}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func (s *Scheduler) begin(p *part, now time.Time, late bool) {
+	ctx, cancel := context.WithCancel(context.Background())
+	p.Running, s.running, s.cancel, s.begun[p.Every] = true, p, cancel, now
+	s.opts.Repair(ctx, p.Part, late, func(err error) {
+		cancel()
+		p.Running, s.running, p.Failure = false, nil, ""
+		if end := s.env.Now(); p.Every < shortInterval {
+			s.rested = end.Add(shortRest * end.Sub(now))
+		}
+		if err != nil {
+			p.Failure = err.Error()
+			p.again = s.env.Now().Add(min(p.Every/32, time.Hour))
+			return
+		}
+		p.Last, p.warned = now, false
+	})
+}

@@ -1,0 +1,132 @@
+package clock
+
+import (
+	"encoding/binary"
+	"net/netip"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// Env gives a Watch its timers and its network. It never runs two callbacks at once.
+type Env interface {
+	AfterFunc(d time.Duration, f func()) (stop func())
+	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
+}
+
+// Peer is another node of the cluster.
+type Peer struct {
+	ID      schema.UUID
+	Address netip.AddrPort
+	Up      bool
+}
+
+const (
+	// lookEvery is how often a Watch looks at the clock and asks some peers. A slower answer would tell too little.
+	lookEvery = time.Second
+	// asked is how many peers are asked at a time, and firstAsked how many at the start.
+	asked, firstAsked = 3, 8
+)
+
+// Watch is a state machine that keeps a Clock up to date. Call its methods on the Env's goroutine.
+type Watch struct {
+	Clock *Clock
+	Env   Env
+	Peers func() []Peer
+	// Looked is called after each look, when the clock's readings may have changed.
+	Looked func()
+
+	next int // the peer whose turn it is
+}
+
+// Start asks the first peers, up or not. It calls done when they have answered or stayed silent.
+func (w *Watch) Start(done func()) {
+	peers := w.Peers()
+	w.ask(peers[:min(len(peers), firstAsked)], func() {
+		w.Env.AfterFunc(lookEvery, w.tick)
+		done()
+	})
+}
+
+func (w *Watch) tick() {
+	peers := w.Peers()
+	var some []Peer
+	for i := 0; i < len(peers) && len(some) < asked; i++ {
+		if w.next++; peers[w.next%len(peers)].Up {
+			some = append(some, peers[w.next%len(peers)])
+		}
+	}
+	w.Ask(some...)
+	w.Env.AfterFunc(lookEvery, w.tick)
+}
+
+// Ask asks peers for their clocks now.
+func (w *Watch) Ask(peers ...Peer) { w.ask(peers, func() {}) }
+
+func (w *Watch) ask(peers []Peer, done func()) {
+	left, heard := len(peers)+1, false
+	end := func() {
+		if left--; left > 0 {
+			return
+		}
+		members := lists.Append(nil, w.Peers(), func(p Peer) schema.UUID { return p.ID })
+		w.Clock.look(members, heard || len(members) == 0)
+		w.Looked()
+		done()
+	}
+	for _, p := range peers {
+		sent := w.Clock.now()
+		w.Env.Call(p.Address, messaging.Message{Verb: messaging.ReadClock, To: p.ID, Timeout: lookEvery}, func(b []byte, err error) {
+			if r, ok := decodeReport(b); ok && err == nil && w.Clock.now().Sub(sent) <= lookEvery {
+				w.Clock.note(p.ID, r, sent)
+				heard = true
+			} else if messaging.IsUnserved(err) {
+				w.Clock.noteUnreporting(p.ID)
+				heard = true
+			}
+			end()
+		})
+	}
+	end()
+}
+
+// Serve answers messaging.ReadClock. It is safe on any goroutine.
+func (c *Clock) Serve(_ *messaging.Request, reply func([]byte, error)) {
+	if reply != nil {
+		reply(binary.BigEndian.AppendUint64(c.tell().append(nil), uint64(c.Count())), nil)
+	}
+}
+
+// CountIn returns the peer's counter in its answer to messaging.ReadClock. It follows the report.
+func CountIn(answer []byte) (count int64, ok bool) {
+	if len(answer) < reportSize+8 {
+		return 0, false
+	}
+	return int64(binary.BigEndian.Uint64(answer[reportSize:])), true
+}
+
+// reportSize is that of four big-endian numbers and a flag. Later versions may append to them.
+const reportSize = 4*8 + 1
+
+func (r report) append(dst []byte) []byte {
+	for _, v := range [...]int64{r.wall, r.own, r.trusted, r.steady} {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(v))
+	}
+	if r.unheard {
+		return append(dst, 1)
+	}
+	return append(dst, 0)
+}
+
+func decodeReport(b []byte) (r report, ok bool) {
+	if len(b) < reportSize {
+		return r, false
+	}
+	for i, v := range [...]*int64{&r.wall, &r.own, &r.trusted, &r.steady} {
+		*v = int64(binary.BigEndian.Uint64(b[8*i:]))
+	}
+	r.unheard = b[reportSize-1] == 1
+	return r, true
+}

@@ -1,0 +1,348 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// The first byte of a Read or ReadRange request says what to return. An encoded request.Read follows.
+const (
+	AskData    byte = iota // the answer
+	AskDigest              // its answer.Digest
+	AskMatches             // the live rows that match filters and index, as an answer
+	AskAsIs                // the answer, even if the replica has lost rows
+)
+
+// block is one read request for a partition, or for a range with one set of replicas. One replica sends data and the
+// others send digests. If they differ, read repair runs before the client sees the result.
+//
+// Source: org.apache.cassandra.service.reads.AbstractReadExecutor, DigestResolver.
+type block struct {
+	c   *Coordinator
+	ctx context.Context
+	rd  *request.Read
+	// replicas are the live replicas that count for the level, nearest first. need is how many must agree.
+	replicas []*ring.Node
+	need     int
+	epoch    uint64 // of their placement
+	begun    time.Time
+	doubted  bool
+
+	mu    sync.Mutex // guards the rest
+	acks  *Acks
+	asked []contact // asked[i] belongs to replicas[i]
+	stop  func()    // stops the speculative retry timer; may be nil
+	done  func(*answer.Answer, error)
+
+	// Room for the usual numbers of replicas and contacts.
+	three [3]*ring.Node
+	two   [2]contact
+}
+
+// contact is the state of the request to one replica.
+type contact struct {
+	data, ended bool
+	err         error
+	answer      []byte // nil when only the digest was sent
+	digest      answer.Digest
+}
+
+// startBlock reads rd from replicas and calls done with the merged answer. rd must not use filters or an index.
+func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
+	(&block{c: c, ctx: ctx, rd: rd, done: done}).start(p, replicas, cl)
+}
+
+// startDoubted is startBlock where the replicas are known to differ. All send data, which saves a round trip.
+func (c *Coordinator) startDoubted(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
+	(&block{c: c, ctx: ctx, rd: rd, doubted: true, done: done}).start(p, replicas, cl)
+}
+
+func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consistency) {
+	c, done := b.c, b.done
+	b.epoch, b.begun = p.Epoch, c.clock.Now()
+	b.replicas = c.appendCandidates(b.three[:0], replicas, cl)
+	b.acks = newAcks(p, cl, c.self.DC, b.replicas)
+	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
+		b.replicas = ofEach(b.replicas, b.acks.quotas)
+	}
+	if b.need > len(b.replicas) { // a Paxos majority may be smaller than the level needs, or replicas went down after the check
+		done(nil, cql.UnavailableError(cl, "", b.need, len(b.replicas)))
+		return
+	}
+	b.mu.Lock()
+	for b.asked = b.two[:0]; len(b.asked) < b.need; {
+		b.asked = append(b.asked, contact{data: len(b.asked) == 0 || b.doubted})
+	}
+	b.speculateLocked()
+	b.mu.Unlock()
+	for i := b.need - 1; i >= 0; i-- { // nearest last: a local read blocks, and the others can work meanwhile
+		b.send(i, i == 0 || b.doubted)
+	}
+}
+
+// candidates returns the live replicas whose answers count at a level, the nearest first.
+func (c *Coordinator) candidates(replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
+	return c.appendCandidates(make([]*ring.Node, 0, len(replicas)), replicas, cl)
+}
+
+// appendCandidates is candidates into an empty slice.
+func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
+	for _, n := range replicas {
+		if c.alive(n) && (!cl.IsLocal() || n.DC == c.self.DC) {
+			out = append(out, n)
+		}
+	}
+	if len(out) > 1 {
+		c.order(out)
+	}
+	return out
+}
+
+// ofEach picks the first replicas of each data center, as many as its quota needs.
+func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
+	var out []*ring.Node
+	taken := map[string]int{}
+	for _, r := range replicas {
+		for i := range quotas {
+			if q := &quotas[i]; q.dc == r.DC && taken[q.dc] < q.need {
+				taken[q.dc]++
+				out = append(out, r)
+			}
+		}
+	}
+	return out
+}
+
+// nextLocked picks the next replica and returns a function that sends its request; call that without the lock. It asks
+// for data unless they have arrived, because the replica that owes them may be the one that hangs or fails.
+func (b *block) nextLocked() func() {
+	i := len(b.asked)
+	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
+	b.asked = append(b.asked, contact{data: data})
+	return func() { b.send(i, data) }
+}
+
+// send asks the i-th replica for data, or else for a digest.
+func (b *block) send(i int, data bool) {
+	kind := AskDigest
+	if data {
+		kind = AskData
+	}
+	b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
+}
+
+// ask sends a read to one replica. A local read runs synchronously. epoch is the epoch of the placement.
+func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
+	if c.isSelf(n) {
+		var reply []byte
+		err := c.fenced(epoch, func() (err error) {
+			reply, err = Reply(ctx, c.local, nil, rd, kind)
+			return err
+		})
+		done(reply, err)
+		return
+	}
+	body := request.AppendRead(append(make([]byte, 0, 64), kind), rd)
+	m := messaging.Message{Verb: messaging.Read, Body: body, Timeout: c.timeouts.Load().Read, Epoch: epoch}
+	if rd.Keys == nil {
+		m.Verb, m.Timeout = messaging.ReadRange, c.timeouts.Load().Range
+	}
+	if rd.HasParts() {
+		m.Verb = messaging.ReadParts
+	}
+	begun, large := c.clock.Now(), rd.HasParts() || len(rd.Keys) > 1 // its time says nothing of the node
+	c.call(n, m, func(reply []byte, err error) {
+		if !large || isSilent(err) {
+			c.speeds.add(n, c.clock.Now().Sub(begun), err)
+		}
+		done(reply, err)
+	})
+}
+
+// Reply appends what a replica sends when it is asked for kind.
+func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
+	if rd.Within != nil && (kind != AskMatches || !rd.Searches()) {
+		return replyRanges(ctx, r, dst, rd, kind)
+	}
+	switch kind {
+	case AskMatches:
+		it, err := r.Read(ctx, rd)
+		if err != nil {
+			return dst, err
+		}
+		b, err := answer.AppendRows(dst, rd, it)
+		return b, cmp.Or(rd.Memory.Err(), err) // an iterator that is refused memory may just end
+	case AskDigest:
+		b, err := r.Answer(ctx, nil, rd)
+		d := answer.DigestOf(b)
+		return append(dst, d[:]...), err
+	case AskAsIs:
+		asIs := *rd
+		asIs.AsIs = true
+		rd = &asIs
+	}
+	return r.Answer(ctx, dst, rd)
+}
+
+// errReply reports a reply that this release never sends.
+var errReply = errors.New("malformed reply")
+
+// take handles a replica's reply.
+func (b *block) take(i int, reply []byte, err error) {
+	b.mu.Lock()
+	if b.done == nil {
+		b.mu.Unlock()
+		return
+	}
+	x, n := &b.asked[i], b.replicas[i]
+	switch {
+	case err != nil:
+	case x.data:
+		x.answer, x.digest = reply, answer.DigestOf(reply)
+	case len(reply) == len(x.digest):
+		copy(x.digest[:], reply)
+	default:
+		err = errReply
+	}
+	x.ended, x.err = true, err
+	var next func()
+	switch {
+	case err == nil:
+		b.acks.Ack(n)
+	case isSilent(err):
+		if isEarly(err) && len(b.asked) < len(b.replicas) {
+			next = b.nextLocked() // this replica is unavailable; try another
+		}
+	default:
+		b.acks.Fail(n, failure(n, err))
+	}
+	if next == nil {
+		next = b.judgeLocked()
+	}
+	b.mu.Unlock()
+	if next != nil {
+		next()
+	}
+}
+
+// isSilent reports whether err is a timeout or a temporary refusal. A write that fails in this way gets a hint.
+func isSilent(err error) bool {
+	if f, ok := errors.AsType[*messaging.Failure](err); ok {
+		return f.Reason == cql.ReasonTimeout
+	}
+	return errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrUnreachable)
+}
+
+// isRefusal reports whether a replica has answered with an error, as one with a full or failing disk does. Another node
+// may take the write in its place.
+func isRefusal(err error) bool {
+	_, answered := errors.AsType[*messaging.Failure](err)
+	return answered || err != nil && !isSilent(err)
+}
+
+// isEarly reports whether a request failed before its timeout, so that there is time to ask another replica.
+func isEarly(err error) bool {
+	return !errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrLost)
+}
+
+// judgeLocked returns the next step, or nil if more replies are needed.
+func (b *block) judgeLocked() func() {
+	good, open := 0, 0
+	var data *contact
+	for i := range b.asked {
+		x := &b.asked[i]
+		if !x.ended {
+			open++
+		} else if x.err == nil {
+			if good++; x.answer != nil {
+				data = x
+			}
+		}
+	}
+	switch {
+	case good >= b.need && data != nil:
+		return b.compareLocked(data)
+	case open > 0 && b.acks.Status() != Failed:
+		return nil
+	}
+	return b.endLocked(nil, b.errorLocked(data != nil))
+}
+
+// compareLocked ends the read if all replies agree, and otherwise starts read repair.
+func (b *block) compareLocked(data *contact) func() {
+	differs := func(x contact) bool { return x.ended && x.err == nil && x.digest != data.digest }
+	if !slices.ContainsFunc(b.asked, differs) {
+		return b.endLocked(answer.DecodeFor(b.rd.Memory, data.answer, b.rd.Table))
+	}
+	m := &readRepair{block: b, layout: b.c.layoutOf(b.rd.Table)}
+	for i := range b.asked {
+		if x := &b.asked[i]; x.ended && x.err == nil {
+			m.nodes, m.answers = append(m.nodes, b.replicas[i]), append(m.answers, x.answer)
+		}
+	}
+	m.done = b.done
+	b.endLocked(nil, nil)
+	return m.start
+}
+
+// errorLocked returns the client's error when the level was not met.
+func (b *block) errorLocked(data bool) error {
+	for i := range b.asked {
+		if answer := answerOf(b.asked[i].err); answer != nil {
+			return answer
+		}
+		if err := b.asked[i].err; IsLacking(err) {
+			b.acks.Fail(b.replicas[i], failure(b.replicas[i], err))
+		}
+	}
+	if b.acks.Status() == Failed || b.rd.Keys == nil && len(b.acks.failures) > 0 { // a scan tries again with fewer spans
+		return b.acks.ReadFailure(data)
+	}
+	return b.acks.ReadTimeout(data)
+}
+
+// endLocked ends the read and returns a function that notifies the caller.
+func (b *block) endLocked(a *answer.Answer, err error) func() {
+	done := b.done
+	b.done = nil
+	if b.stop != nil {
+		b.stop()
+	}
+	return func() { done(a, err) }
+}
+
+// StartReadAmong is StartRead at QUORUM for replicas that may differ. It asks only the responsive ones, if they are enough.
+func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd *request.Read, responsive []*ring.Node, done func(*answer.Answer, error)) {
+	replicas := p.Replicas(c.token(rd.Keys[0]))
+	responds := func(n *ring.Node) bool { return c.alive(n) && ring.Has(responsive, n.ID) }
+	if p.Sufficient(cql.Quorum, "", replicas, responds) != nil {
+		c.StartRead(ctx, p, rd, cql.Quorum, done)
+		return
+	}
+	c.startDoubted(ctx, p, rd, lists.Filter(replicas, responds), cql.Quorum, done)
+}
+
+// StartRead reads the first block of one partition asynchronously and calls done with the merged answer.
+func (c *Coordinator) StartRead(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, done func(*answer.Answer, error)) {
+	replicas := p.Replicas(c.token(rd.Keys[0]))
+	if cl.IsSerial() {
+		c.startSerial(ctx, p, rd, replicas, cl, done)
+		return
+	}
+	if err := p.Sufficient(cl, c.self.DC, replicas, c.alive); err != nil {
+		done(nil, err)
+		return
+	}
+	c.startBlock(ctx, p, rd, replicas, cl, done)
+}

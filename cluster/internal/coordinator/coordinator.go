@@ -1,0 +1,315 @@
+// Package coordinator carries a client's request to the replicas that hold its data and waits for as many answers as the
+// consistency level needs.
+//
+// Each operation is a state machine driven by replies and timers. It never blocks or starts a goroutine, so the
+// simulator can replay a run from its seed. Thin wrappers let a client's goroutine wait for the result. Requests that
+// involve no other node go straight to the local replica.
+//
+// Floor: above cluster/ring, cluster/messaging and storage/answer. Source: org.apache.cassandra.service.StorageProxy,
+// service.reads.
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Replica is the local replica. It also leads counter and conditional writes, which read before they write. It is safe
+// for concurrent use.
+type Replica interface {
+	// Apply writes the mutations atomically and returns when they are as durable as commitlog_sync requires. It does
+	// not retain ms.
+	Apply(ms []request.Mutation) error
+	// ApplyDecided is Apply for a write that other replicas have or will get. It is not refused for what it holds. kind names
+	// it in reports if it fails all the same.
+	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
+	// Check returns the error that Apply would return for the mutations whatever the replica holds, such as for their size.
+	Check(ms []request.Mutation) error
+	// Lead turns increments into counter contexts of this node, applies those, and returns them for the other replicas.
+	Lead(ms []request.Mutation) ([]request.Mutation, error)
+	// Agree runs a conditional write in one step, for a partition with no other replica. It is ordered with the Paxos
+	// rounds of other nodes. decide receives the timestamp and returns the mutations, if any.
+	Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error
+	// Read returns the rows, deletions included. The iterator's own errors are failures of the replica.
+	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
+	// Answer appends the answer to a read, as package answer encodes it.
+	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
+	// KeepBatch stores a logged batch until DropBatch. Batches lists those that have been stored for some time.
+	KeepBatch(id schema.UUID, record []byte) error
+	DropBatch(id schema.UUID) error
+	Batches(age time.Duration, f func(KeptBatch)) error
+	// Paxos runs one step of Paxos.
+	Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error)
+}
+
+// Network reaches the other nodes.
+type Network interface {
+	// Call sends a request. It calls done exactly once, and never before Call returns.
+	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
+	// Alive says whether n is believed to be up.
+	Alive(n *ring.Node) bool
+}
+
+// Clock supplies the monotonic time and timers. AfterFunc calls f after d, unless stop is called first.
+type Clock interface {
+	Now() time.Time
+	AfterFunc(d time.Duration, f func()) (stop func())
+}
+
+// Hints keep writes for nodes that missed them.
+type Hints interface {
+	// Keep stores a hint for n and reports whether it did. mutations are one partition's, encoded by
+	// request.EncodeMutations. made is the time of the write by Options.Count.
+	Keep(n *ring.Node, mutations []byte, made time.Time) bool
+	// Save syncs all hints and reports the result to done.
+	Save(done func(ok bool))
+}
+
+// noHints keeps nothing.
+type noHints struct{}
+
+func (noHints) Keep(*ring.Node, []byte, time.Time) bool { return false }
+
+func (noHints) Save(done func(ok bool)) { done(false) }
+
+// Timeouts are how long the coordinator waits for replicas.
+type Timeouts = cql.Timeouts
+
+// Options configure a Coordinator. Self, Replica, Net and Clock must be set.
+type Options struct {
+	// Self is this node. Its address and tokens are not used.
+	Self    *ring.Node
+	Replica Replica
+	Net     Network
+	Clock   Clock
+	// Token returns the token of a partition key.
+	Token func(key []byte) ring.Token
+	// Micros returns a unique write timestamp in microseconds. Random returns a number below n.
+	Micros func() int64
+	Random func(n int64) int64
+	// Count is the node's own counter, and Trusted its best guess of the time: see package clock. Nil means Clock.
+	Count   func() int64
+	Trusted func() time.Time
+	// NewID returns a unique version 1 UUID.
+	NewID func() schema.UUID
+	// Table looks up a table by id. Placement returns its replicas. Both return nil for something that was dropped.
+	Table     func(id schema.UUID) *schema.Table
+	Placement func(t *schema.Table) *ring.Placement
+	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. It may be nil.
+	TruncatedAt func(table schema.UUID) int64
+	// Purged returns the time, in Unix seconds, before which tombstones of a table may have been purged on some node. Nil
+	// means 0.
+	Purged func(*schema.Table) int64
+	// Lacks reports whether the local replica would refuse a read with ErrLacking. Nil means never.
+	Lacks func(*request.Read) bool
+	// Held estimates what the local replica holds of a table. Nil means nothing.
+	Held func(*schema.Table) request.Held
+	// PeerLacksPaxosRead reports whether a peer is known to run a version without messaging.PaxosRead. Nil means never.
+	PeerLacksPaxosRead func() bool
+	// Fence returns the oldest epoch whose requests the local replica accepts. Nil means 0.
+	Fence func() uint64
+	// Contended, unless nil, is told when a Paxos round has to be repeated.
+	Contended func(t *schema.Table, key []byte)
+	// MaxMessage is the largest message between nodes, in bytes. 0 means messaging.DefaultMaxMessage.
+	MaxMessage int
+	// Hints is nil when none are kept.
+	Hints    Hints
+	Batchlog BatchlogStrategy
+	Timeouts Timeouts
+}
+
+// Coordinator sends requests to replicas for the clients of one node. It is safe for concurrent use.
+type Coordinator struct {
+	*state
+	local    Replica
+	net      Network
+	timeouts *atomic.Pointer[Timeouts]
+	// traced says that no write is relayed, because each replica sends its events to the node that has asked it.
+	traced bool
+	// replaying says that the writes are those of a stored batch, which replicas must apply as decided.
+	replaying bool
+}
+
+// state is shared between a Coordinator and the copies that With and Within return.
+type state struct {
+	self               *ring.Node
+	clock              Clock
+	token              func(key []byte) ring.Token
+	micros             func() int64
+	counter            func() int64
+	trusted            func() time.Time
+	random             func(n int64) int64
+	newID              func() schema.UUID
+	turns              turns
+	table              func(id schema.UUID) *schema.Table
+	placed             func(t *schema.Table) *ring.Placement
+	emptied            func(table schema.UUID) int64 // TruncatedAt
+	fence              func() uint64
+	lacks              func(*request.Read) bool
+	hints              Hints
+	speeds             speeds
+	held               func(*schema.Table) request.Held
+	peerLacksPaxosRead func() bool
+	yields             yields
+	paces              sync.Map // by paceKey: *pace
+	layouts            [256]atomic.Pointer[row.Layout]
+	repairs            atomic.Int64
+	rounds             atomic.Uint32 // counts Paxos rounds; does not start at 0
+
+	maxMessage  int
+	relays      relays
+	batchlog    BatchlogStrategy
+	truncations truncations
+	purged      func(*schema.Table) int64
+	contended   func(*schema.Table, []byte)
+}
+
+// New returns the coordinator of a node.
+func New(o Options) *Coordinator {
+	if o.Hints == nil {
+		o.Hints = noHints{}
+	}
+	if o.TruncatedAt == nil {
+		o.TruncatedAt = func(schema.UUID) int64 { return 0 }
+	}
+	if o.Count == nil {
+		o.Count = func() int64 { return o.Clock.Now().UnixMicro() }
+	}
+	if o.Trusted == nil {
+		o.Trusted = func() time.Time { return o.Clock.Now() }
+	}
+	if o.Fence == nil {
+		o.Fence = func() uint64 { return 0 }
+	}
+	if o.Purged == nil {
+		o.Purged = func(*schema.Table) int64 { return 0 }
+	}
+	if o.Held == nil {
+		o.Held = func(*schema.Table) request.Held { return request.Held{} }
+	}
+	if o.PeerLacksPaxosRead == nil {
+		o.PeerLacksPaxosRead = func() bool { return false }
+	}
+	if o.Lacks == nil {
+		o.Lacks = func(*request.Read) bool { return false }
+	}
+	c := &Coordinator{local: o.Replica, net: o.Net, timeouts: new(atomic.Pointer[Timeouts]), state: &state{
+		self: o.Self, clock: o.Clock, token: o.Token, micros: o.Micros, counter: o.Count, trusted: o.Trusted, random: o.Random, newID: o.NewID, hints: o.Hints,
+		table: o.Table, placed: o.Placement, emptied: o.TruncatedAt, fence: o.Fence, lacks: o.Lacks, purged: o.Purged, held: o.Held, peerLacksPaxosRead: o.PeerLacksPaxosRead,
+	}}
+	if o.Random != nil {
+		c.rounds.Store(uint32(o.Random(1 << 32)))
+		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
+	}
+	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
+	c.SetTimeouts(o.Timeouts)
+	return c
+}
+
+// With returns a copy of the coordinator whose replica and network are wrapped, for tracing.
+func (c *Coordinator) With(local func(Replica) Replica, net func(Network) Network) *Coordinator {
+	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts, traced: true}
+}
+
+// Within returns a copy of the coordinator that waits for replicas for d, or c itself if d is 0.
+func (c *Coordinator) Within(d time.Duration) *Coordinator {
+	if d == 0 {
+		return c
+	}
+	own := &Coordinator{state: c.state, local: c.local, net: c.net, timeouts: new(atomic.Pointer[Timeouts]), traced: c.traced}
+	own.SetTimeouts(Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d})
+	return own
+}
+
+// Network returns the coordinator's way to other nodes, which records messages if the request is traced.
+func (c *Coordinator) Network() Network { return c.net }
+
+// Hints returns the keeper of the writes that nodes have missed.
+func (c *Coordinator) Hints() Hints { return c.hints }
+
+// Repairs returns how many reads have found that replicas do not agree.
+func (c *Coordinator) Repairs() int64 { return c.repairs.Load() }
+
+// Timeouts returns how long the coordinator waits for replicas.
+func (c *Coordinator) Timeouts() Timeouts { return *c.timeouts.Load() }
+
+// SetTimeouts sets the timeouts of future requests.
+func (c *Coordinator) SetTimeouts(t Timeouts) {
+	t = t.WithDefaults()
+	c.timeouts.Store(&t)
+}
+
+// made returns the time of a write that may be kept for later. It is in order with TruncatedAt, whatever the wall clock does.
+func (c *Coordinator) made() time.Time { return time.UnixMicro(c.counter()) }
+
+// isSelf reports whether n is this node. It compares ids too, because a ring change creates new Node values.
+func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == c.self.ID }
+
+// ErrOutdated means that a request used an outdated placement. The sender can retry once it has the new metadata.
+var ErrOutdated = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replicas have changed since the request was made"}
+
+// current returns ErrOutdated if epoch is older than the fence.
+func (c *Coordinator) current(epoch uint64) error {
+	if epoch != 0 && epoch < c.fence() {
+		return ErrOutdated
+	}
+	return nil
+}
+
+// call sends a request to a node. It is not sent if another host has taken that node's address.
+func (c *Coordinator) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
+	m.To = n.ID
+	c.net.Call(n.Internode, m, done)
+}
+
+// alive reports whether n is this node or believed to be up.
+func (c *Coordinator) alive(n *ring.Node) bool { return c.isSelf(n) || c.net.Alive(n) }
+
+// answerOf returns the client-facing error that err is or wraps, or nil.
+func answerOf(err error) error {
+	if answer, ok := errors.AsType[*cql.Error](err); ok {
+		return answer
+	}
+	return nil
+}
+
+// failure converts a replica's error to its form in the protocol.
+func failure(n *ring.Node, err error) cql.Failure {
+	if IsLacking(err) {
+		return cql.Failure{Endpoint: n.Internode, Reason: cql.ReasonUnknown}
+	}
+	return cql.Failure{Endpoint: n.Internode, Reason: messaging.FailureOf(err).Reason}
+}
+
+// wait runs an asynchronous operation and waits for its result.
+func wait(start func(done func(error))) error {
+	ended := make(chan error, 1)
+	start(func(err error) { ended <- err })
+	return <-ended
+}
+
+// fenced runs an operation on the local replica unless its epoch is outdated. It looks again afterwards: a stream may
+// have taken its copy meanwhile, or a cleanup may have removed rows.
+func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
+	if err := c.current(epoch); err != nil {
+		return err
+	}
+	if err := operation(); err != nil {
+		return err
+	}
+	return c.current(epoch)
+}

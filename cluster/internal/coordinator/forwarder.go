@@ -1,0 +1,121 @@
+package coordinator
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+)
+
+// forwarder is what a coordinator knows of a far node that may pass its writes on. A node forwards only after it has
+// answered a probe, which is an empty Relay request. So neither an earlier version nor a silent node gets such writes.
+type forwarder struct {
+	mu      sync.Mutex // guards the rest
+	trusted bool
+	took    time.Duration // the moving average of its round trips
+	last    time.Time     // when it last answered or reported
+	probeAt time.Time     // the earliest time of the next probe
+}
+
+const (
+	// probeEvery is the pause between the probes of a node that is silent or slow. askOlderPeerEvery is that for a node of an
+	// earlier version.
+	probeEvery, askOlderPeerEvery = time.Second, 10 * time.Second
+	// A forwarder is slow if it takes a quarter and evenTrip longer than the best one.
+	evenTrip = 5 * time.Millisecond
+	// A relayed write is overdue after two round trips, spareTime, and byteTime for each of its bytes.
+	spareTime, byteTime = 50 * time.Millisecond, time.Microsecond
+)
+
+// pickForwarder returns the first of some nodes that is trusted and not slow, or nil. It probes those that it passes over.
+func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forwarder) {
+	var room [8]*forwarder // enough for most, without an allocation
+	all, best := room[:0], time.Duration(math.MaxInt64/2)
+	for _, n := range nodes {
+		known, ok := c.relays.forwarders.Load(n.Internode)
+		if !ok {
+			known, _ = c.relays.forwarders.LoadOrStore(n.Internode, new(forwarder))
+		}
+		f := known.(*forwarder)
+		if took, trusted := f.state(); trusted {
+			best = min(best, took)
+		}
+		all = append(all, f)
+	}
+	for i, f := range all {
+		if took, trusted := f.state(); !trusted || took > best+best/4+evenTrip {
+			c.probe(nodes[i], f)
+		} else if picked == nil {
+			at, picked = i, f
+		}
+	}
+	return at, picked
+}
+
+// probe asks a node whether it forwards, and measures the round trip, unless it was asked a moment ago.
+func (c *Coordinator) probe(n *ring.Node, f *forwarder) {
+	begun := c.clock.Now()
+	f.mu.Lock()
+	due := !begun.Before(f.probeAt)
+	if due {
+		f.probeAt = begun.Add(probeEvery)
+	}
+	f.mu.Unlock()
+	if !due {
+		return
+	}
+	c.call(n, messaging.Message{Verb: messaging.Relay, Timeout: c.timeouts.Load().Write}, func(_ []byte, err error) {
+		if messaging.IsUnserved(err) {
+			f.distrust(begun.Add(askOlderPeerEvery))
+		} else if err == nil {
+			now := c.clock.Now()
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.trusted, f.took, f.last = true, now.Sub(begun), now
+		}
+	})
+}
+
+func (f *forwarder) state() (took time.Duration, trusted bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.took, f.trusted
+}
+
+// patience returns how long the results of a write of some bytes may take.
+func (f *forwarder) patience(bytes int) time.Duration {
+	took, _ := f.state()
+	return 2*took + spareTime + time.Duration(bytes)*byteTime
+}
+
+// answered notes the round trip of a relayed write.
+func (f *forwarder) answered(now time.Time, took time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.took, f.last = f.took+(took-f.took)/4, now
+}
+
+// heard notes a report.
+func (f *forwarder) heard(now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.last = now
+}
+
+// silentSince reports whether the forwarder has neither answered nor reported since a time.
+func (f *forwarder) silentSince(at time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return !f.last.After(at)
+}
+
+// distrust keeps writes from the forwarder until it has answered a probe. No probe is sent before until.
+func (f *forwarder) distrust(until time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.trusted = false; until.After(f.probeAt) {
+		f.probeAt = until
+	}
+}

@@ -1,0 +1,102 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// ErrLacking is the refusal of a replica that has lost rows which a request needs. It has done nothing, so the
+// coordinator asks another one. Nodes know it by its text.
+var ErrLacking = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replica has lost rows and does not have them back yet; its log says why"}
+
+// IsLacking reports whether err is ErrLacking, from this node or another.
+func IsLacking(err error) bool {
+	f, ok := errors.AsType[*messaging.Failure](err)
+	return ok && *f == *ErrLacking
+}
+
+// Pruning says which rows Prune may remove.
+type Pruning struct {
+	// Before returns the timestamp below which the witnesses have had all rows of a partition, or 0.
+	Before func(token.Token) int64
+	// Timeless also removes the rows whose timestamps do not tell their age: see merge.Timeless.
+	Timeless bool
+	// Begin is called before each removal.
+	Begin func() error
+
+	// doubted holds the timeless data that the witnesses lacked in the first pass. second is set in the next one.
+	doubted map[answer.Element]bool
+	second  bool
+}
+
+// Prune removes old data of this node that none of the witnesses has. The witnesses have had them, so they were deleted
+// and their tombstones purged. Timeless data may as well be new. If there are any, the caller must call finish. That
+// removes those which the witnesses still lack when their write has timed out.
+func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
+	nodes := append([]*ring.Node{c.self}, witnesses...)
+	pass := func() error {
+		return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, prune: &p, Among: func([]*ring.Node) ([]*ring.Node, error) { return nodes, nil }})
+	}
+	p.doubted = map[answer.Element]bool{}
+	if err := pass(); err != nil || len(p.doubted) == 0 {
+		return nil, err
+	}
+	p.second = true
+	due := c.clock.Now().Add(2 * c.timeouts.Load().Write)
+	return func() error {
+		if err := c.sleep(ctx, max(due.Sub(c.clock.Now()), 0)); err != nil {
+			return err
+		}
+		return pass()
+	}, nil
+}
+
+// dropSurplus is the last step of a piece of Prune. This node is the first of the replicas.
+func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
+	var sides [2]*answer.Answer
+	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1
+	if p.second {
+		has, after = slices.Concat([]map[answer.Element]bool{maps.Clone(has[0])}, has[1:]), timeless
+		maps.DeleteFunc(has[0], func(e answer.Element, _ bool) bool { return !p.doubted[e] })
+	}
+	for i, side := range [][]map[answer.Element]bool{has[:1], has[1:]} {
+		var picked []*answer.Answer
+		for _, a := range parts {
+			picked = append(picked, a.Pick(func(e answer.Element) bool {
+				return slices.ContainsFunc(side, func(m map[answer.Element]bool) bool { return m[e] })
+			}))
+		}
+		var err error
+		if sides[i], err = answer.Merge(r.layout, picked, false); err != nil {
+			return err
+		}
+	}
+	if !p.second && p.Timeless && len(answer.Surplus(r.layout, sides[0], sides[1], p.Before, timeless)) > 0 {
+		for e := range has[0] {
+			if !slices.ContainsFunc(has[1:], func(m map[answer.Element]bool) bool { return m[e] }) {
+				p.doubted[e] = true
+			}
+		}
+	}
+	ms := answer.Surplus(r.layout, sides[0], sides[1], p.Before, after)
+	if len(ms) == 0 {
+		return nil
+	}
+	if err := p.Begin(); err != nil {
+		return err
+	}
+	return r.c.fenced(r.p.Epoch, func() error { return r.c.local.ApplyDecided(stuck.BatchOrRepair, ms) })
+}

@@ -1,0 +1,177 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// readRepair is blocking read repair. It merges differing answers and sends each replica what it lacks before the client sees
+// the result, so reads are monotonic. Tables with read_repair = 'NONE' are not written to.
+//
+// Source: org.apache.cassandra.service.reads.repair.BlockingReadRepair.
+type readRepair struct {
+	*block
+	layout  *row.Layout
+	nodes   []*ring.Node
+	answers [][]byte // nil where only the digest came
+	done    func(*answer.Answer, error)
+
+	mu     sync.Mutex // guards the rest
+	left   int        // pending replies or, later, pending repair writes
+	spare  int        // how many of them may fail
+	result *answer.Answer
+	next   func() // runs when none is pending; nil once it was called
+	// standIns are the replicas that got the result because others refused their repairs.
+	standIns []*ring.Node
+}
+
+// start asks for the answers that are missing.
+func (m *readRepair) start() {
+	m.c.repairs.Add(1)
+	m.spare = len(m.nodes) - m.need
+	m.await(m.merge)
+	for i, n := range m.nodes {
+		if m.answers[i] == nil {
+			m.expect()
+			m.c.ask(m.ctx, m.epoch, n, m.rd, AskData, func(reply []byte, err error) {
+				m.mu.Lock()
+				if err == nil {
+					m.answers[i] = reply
+				}
+				m.mu.Unlock()
+				m.end(err)
+			})
+		}
+	}
+	m.end(nil)
+}
+
+// await starts a phase. next runs when all requests of the phase have ended or too many have failed. The caller must
+// call end once after sending them.
+func (m *readRepair) await(next func()) { m.left, m.next = 1, next }
+
+func (m *readRepair) expect() {
+	m.mu.Lock()
+	m.left++
+	m.mu.Unlock()
+}
+
+func (m *readRepair) end(err error) {
+	m.mu.Lock()
+	if m.left--; err != nil {
+		m.spare--
+	}
+	next := m.next
+	switch {
+	case next == nil || m.left > 0 && m.spare >= 0:
+		next = nil
+	case m.spare < 0:
+		m.next = nil
+		next = func() { m.done(nil, m.acks.ReadTimeout(true)) }
+	default:
+		m.next = nil
+	}
+	m.mu.Unlock()
+	if next != nil {
+		next()
+	}
+}
+
+// merged merges answers. The result is no larger than all of them, and shares their bytes, so it takes over their bill.
+func (m *readRepair) merged(answers []*answer.Answer) (*answer.Answer, error) {
+	paid, sum := m.rd.Memory.Tab(), 0
+	for _, a := range answers {
+		sum += a.Paid.Mark()
+		defer a.Paid.Close()
+	}
+	if err := paid.Take(sum); err != nil {
+		return nil, err
+	}
+	merged, err := answer.Merge(m.layout, answers, m.rd.Reversed)
+	if err == nil {
+		merged.Paid = paid
+	}
+	return merged, err
+}
+
+// merge merges the answers and repairs stale replicas. The result must be on as many replicas as the level requires.
+func (m *readRepair) merge() {
+	var answers []*answer.Answer
+	var from []*ring.Node
+	for i, b := range m.answers {
+		if b == nil {
+			continue
+		}
+		a, err := answer.DecodeFor(m.rd.Memory, b, m.rd.Table)
+		if err != nil {
+			m.done(nil, fmt.Errorf("answer of %v: %w", m.nodes[i].Internode, err))
+			return
+		}
+		answers, from = append(answers, a), append(from, m.nodes[i])
+	}
+	merged, err := m.merged(answers)
+	defer m.c.Depart().Add(-1)
+	if err != nil || m.rd.Table.Options.ReadRepair == "NONE" || m.c.truncating(m.rd.Table.ID, m.begun) {
+		m.done(merged, err)
+		return
+	}
+	m.result = merged
+	m.await(func() { m.done(m.result, nil) })
+	for i, a := range answers {
+		ms := answer.Diff(m.layout, merged, a, m.rd.Columns, m.rd.Reversed)
+		if len(ms) == 0 {
+			continue
+		}
+		m.expect()
+		m.write(from[i], ms)
+	}
+	m.end(nil)
+}
+
+// write sends a repair to a replica. If that one refuses it, a replica that was not read gets the whole result instead.
+func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
+	m.c.writeRepair(to, m.epoch, ms, func(err error) {
+		if !isRefusal(err) || !m.writeElsewhere() {
+			m.end(err)
+		}
+	})
+}
+
+// writeRepair sends a read repair to a replica, which may be this node. It counts as a write under way until done has returned.
+func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Mutation, done func(error)) {
+	flying := c.Depart()
+	end := func(_ []byte, err error) {
+		defer flying.Add(-1)
+		done(err)
+	}
+	if c.isSelf(to) {
+		end(nil, c.fenced(epoch, func() error { return c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
+		return
+	}
+	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
+}
+
+// writeElsewhere sends the result to a further replica, and reports whether there was one. Source:
+// BlockingPartitionRepair.maybeSendAdditionalWrites.
+func (m *readRepair) writeElsewhere() bool {
+	defer m.c.Depart().Add(-1)
+	var ms []request.Mutation
+	m.mu.Lock()
+	i := slices.IndexFunc(m.replicas, func(n *ring.Node) bool { return !slices.Contains(m.nodes, n) && !slices.Contains(m.standIns, n) })
+	if i >= 0 && m.next != nil && !m.c.truncating(m.rd.Table.ID, m.begun) { // without next the read is over, and its memory is reused
+		m.standIns, ms = append(m.standIns, m.replicas[i]), answer.Diff(m.layout, m.result, &answer.Answer{}, m.rd.Columns, m.rd.Reversed)
+	}
+	m.mu.Unlock()
+	if len(ms) > 0 {
+		m.write(m.replicas[i], ms)
+	}
+	return len(ms) > 0
+}

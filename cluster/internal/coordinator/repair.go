@@ -1,0 +1,501 @@
+package coordinator
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Repair describes which data to repair and on which replicas.
+type Repair struct {
+	Table *schema.Table
+	Range request.KeyRange
+	// Among selects the replicas that take part. Nil selects all.
+	Among func(replicas []*ring.Node) ([]*ring.Node, error)
+	// Rows is how many live rows are compared at a time; 0 means the default.
+	Rows int
+	// Lane groups the replicas. Those with the same lane name are asked one at a time. Nil asks all in parallel.
+	Lane func(*ring.Node) string
+	// Rest returns the pause after a piece, given how long this node has worked on it. Nil means no pause.
+	Rest func(worked time.Duration) time.Duration
+	// Reached, unless nil, is told after a piece up to which token the range is repaired.
+	Reached func(token.Token)
+	// Preview finds the differences without repairing them.
+	Preview bool
+	// Pull changes only this node.
+	Pull bool
+	// Only restricts where differences are looked for.
+	Only request.RepairState
+	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one.
+	Since int64
+	// Tally may be read while the repair runs.
+	Tally *Tally
+
+	// lacking are the replicas that take part with what they have left. With Pull this node always does.
+	lacking []*ring.Node
+	prune   *Pruning
+	// source, unless nil, has all that a pull needs. Its rows are copied without a comparison, if they fit into one answer.
+	source *ring.Node
+	// hasty says that a timeout ends the repair. heard, unless nil, is told how long each answer took.
+	hasty bool
+	heard func(from *ring.Node, took time.Duration)
+}
+
+// Tally counts what a repair has done. Bytes are those of messages between nodes.
+type Tally struct {
+	Pieces, Differing atomic.Int64
+	Elements          atomic.Int64 // that some replica lacked
+	Compared, Fetched atomic.Int64 // bytes of hashes, and of rows fetched
+	Sent              atomic.Int64 // bytes of rows that replicas lacked
+}
+
+const (
+	// pieceRows is the default number of live rows compared at a time. It is half the limit of an answer, to leave room
+	// for concurrent writes.
+	pieceRows = 5000
+	// groupElements is the number of elements per checksum in a large piece.
+	groupElements = 8
+	// repairTries is the number of attempts per piece. repairPause is the delay between them.
+	repairTries = 4
+	repairPause = 500 * time.Millisecond
+	// lackingTries gives a replica time to fetch rows, because the repair itself may have found them damaged.
+	lackingTries = 20
+)
+
+// errGrown means that a piece grew during the comparison and no longer fits into one reply.
+var errGrown = errors.New("a partition grows faster than it can be compared")
+
+// errTruncating means that the rows of a piece may be from before a truncation, so the piece begins again.
+var errTruncating = errors.New("the table is being truncated")
+
+// Repair repairs a range of a table piece by piece. It compares the replicas' hashes, sends each replica what it lacks,
+// and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending
+// replicas receive the repaired rows too.
+//
+// Source: org.apache.cassandra.repair.RepairJob. Here the depth of the hash trees adapts to the data.
+func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
+	r := &repair{Repair: what, c: c, ctx: ctx, layout: row.NewLayout(what.Table), left: what.Range}
+	usual := cmp.Or(what.Rows, pieceRows)
+	r.rows = usual
+	if r.Tally == nil {
+		r.Tally = new(Tally)
+	}
+	for try := 1; ; try++ {
+		r.begun, r.waited = c.clock.Now(), 0
+		more, err := r.next()
+		switch {
+		case err == nil && !more:
+			return r.rest()
+		case err == nil:
+			try, r.rows = 0, usual
+			r.Tally.Pieces.Add(1)
+			if r.Reached != nil && !r.left.Start.Open {
+				r.Reached(r.left.Start.Token)
+			}
+			if err := r.rest(); err != nil {
+				return err
+			}
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case r.hasty && errors.Is(err, messaging.ErrTimeout):
+			return err
+		case errors.Is(err, errTruncating):
+			try = 0
+			if err := c.sleep(ctx, repairPause/10); err != nil {
+				return err
+			}
+		case try >= lackingTries, try >= repairTries && !IsLacking(err), r.Pull && IsLacking(err), !isSilent(err) && !errors.Is(err, errGrown):
+			return err
+		case errors.Is(err, errGrown):
+			r.rows = max(r.rows/8, 1)
+		default:
+			if err := c.sleep(ctx, repairPause); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// rest pauses after a piece. The time in which this node has only waited for others does not count as work.
+func (r *repair) rest() error {
+	if r.Rest == nil {
+		return nil
+	}
+	return r.c.sleep(r.ctx, r.Rest(r.c.clock.Now().Sub(r.begun)-r.waited))
+}
+
+// sleep returns after a while.
+func (c *Coordinator) sleep(ctx context.Context, d time.Duration) error {
+	over := make(chan struct{})
+	stop := c.clock.AfterFunc(d, func() { close(over) })
+	defer stop()
+	select {
+	case <-over:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// repair is the progress of one Repair.
+type repair struct {
+	*Repair
+	c      *Coordinator
+	ctx    context.Context //nolint:containedctx // of one call
+	layout *row.Layout
+	left   request.KeyRange
+	// within is the position at which to resume a partition that is larger than a piece, or nil. It precedes left.
+	within *request.Position
+	rows   int
+	// rechecked is the last partition that recheck has compared in full.
+	rechecked []byte
+	// begun is when the current piece was begun. waited is how long it has waited for other nodes.
+	begun  time.Time
+	waited time.Duration
+	// copied says that the source was tried.
+	copied bool
+
+	// p and nodes are the placement and the replicas of the current piece.
+	p     *ring.Placement
+	nodes []*ring.Node
+	// sums has for each replica the sum of its elements in the groups that differ.
+	sums []uint64
+}
+
+// next repairs a piece; more says that something may be left.
+func (r *repair) next() (more bool, err error) {
+	if r.p = r.c.placed(r.Table); r.p == nil {
+		return false, nil // there is no such keyspace any more
+	}
+	if r.source != nil && !r.copied {
+		r.copied = true
+		if err := r.copy(); err == nil || r.hasty && errors.Is(err, messaging.ErrTimeout) {
+			return false, err
+		}
+	}
+	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
+	last := false // the piece's range is the last one
+	if r.within != nil {
+		rd.Keys = [][]byte{r.within.Key}
+		if r.within.Clustering != nil {
+			rd.After = r.within
+		}
+		r.nodes = r.p.Replicas(r.c.token(r.within.Key))
+	} else {
+		rd.Range, r.nodes, last = r.span()
+	}
+	if r.Among != nil {
+		if r.nodes, err = r.Among(r.nodes); err != nil {
+			return false, err
+		}
+	}
+	end := &outline{}
+	if len(r.nodes) > 1 {
+		if end, err = r.piece(rd); err != nil {
+			return false, err
+		}
+	}
+	return r.pass(rd, end, last), nil
+}
+
+// span returns the first part of the remaining range that has one set of replicas. last says that nothing follows it.
+func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) {
+	spans := r.p.Spans()
+	for i := range spans {
+		x := &spans[i]
+		if s := r.left.Start; !x.OpenEnd && !s.Open {
+			if c := x.End.Compare(s.Token); c < 0 || c == 0 && s.Key == nil && !s.Inclusive {
+				continue
+			}
+		}
+		if rg, some := cut(r.left, x); some {
+			return rg, x.Replicas, x.OpenEnd || !r.left.End.Open && !x.End.Less(r.left.End.Token)
+		}
+		break
+	}
+	return r.left, nil, true
+}
+
+// pass advances past a piece that stopped at end.
+func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
+	switch {
+	case end.after != nil:
+		r.within = &request.Position{Key: end.key, Clustering: end.after}
+	case r.within != nil:
+		r.left.Start = request.KeyBound{Token: r.c.token(r.within.Key), Key: r.within.Key}
+		r.within = nil
+	case end.key != nil:
+		r.left.Start = request.KeyBound{Token: r.c.token(end.key), Key: end.key, Inclusive: end.before}
+	default:
+		r.left.Start = request.KeyBound{Token: rd.Range.End.Token}
+		return !last
+	}
+	return true
+}
+
+// piece repairs the first piece of rd and returns where it ended.
+func (r *repair) piece(rd *request.Read) (*outline, error) {
+	outlines := make([]*outline, len(r.nodes))
+	err := r.all(askOutline, nil, rd, func(i int, b []byte) (err error) {
+		outlines[i], err = decodeOutline(b, r.Table)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	end, count := outlines[0], 0
+	for _, o := range outlines {
+		count = max(count, o.count)
+		if r.compare(o, end) < 0 {
+			end = o
+		}
+	}
+	if !slices.ContainsFunc(outlines, func(o *outline) bool { return o.digest != end.digest }) {
+		return end, nil
+	}
+	if r.Only != request.AllData {
+		return end, r.recheck(r.until(rd, end), count)
+	}
+	r.Tally.Differing.Add(1)
+	return end, r.reconcile(r.until(rd, end), count)
+}
+
+// compare tells which of two answers ends first.
+func (r *repair) compare(a, b *outline) int {
+	switch {
+	case a.key == nil || b.key == nil:
+		return cmp.Compare(len(b.key), len(a.key)) // nil is the end of the range
+	case !bytes.Equal(a.key, b.key):
+		return cmp.Or(r.c.token(a.key).Compare(r.c.token(b.key)), bytes.Compare(a.key, b.key))
+	case a.after == nil || b.after == nil:
+		return cmp.Compare(len(b.after), len(a.after))
+	}
+	return row.CompareClustering(r.Table, a.after, b.after)
+}
+
+// until returns rd cut off at end. If end is inside a partition, the range stops before that partition, unless it is
+// the first.
+func (r *repair) until(rd *request.Read, end *outline) *request.Read {
+	out := *rd
+	out.RowLimit = 0
+	if end.key == nil {
+		return &out
+	}
+	if end.after == nil {
+		if out.Keys == nil {
+			out.Range.End = request.KeyBound{Token: r.c.token(end.key), Key: end.key, Inclusive: true}
+		}
+		return &out
+	}
+	if first := &rd.Range.Start; rd.Keys == nil && !(first.Inclusive && bytes.Equal(first.Key, end.key)) {
+		out.Range.End = request.KeyBound{Token: r.c.token(end.key), Key: end.key}
+		end.after, end.before = nil, true
+		return &out
+	}
+	out.Keys, out.Range = [][]byte{end.key}, request.KeyRange{}
+	out.Slices = []row.Slice{{Start: row.All.Start, End: row.Bound{Values: end.after, Inclusive: true}}}
+	return &out
+}
+
+// reconcile finds the elements that each replica lacks and sends them. count is the approximate number of elements.
+func (r *repair) reconcile(rd *request.Read, count int) error {
+	differing, err := r.groups(rd, count)
+	if err != nil || len(differing) < 2 {
+		return err
+	}
+	has, parts, err := r.differences(rd, differing)
+	if err != nil || len(parts) == 0 {
+		return err
+	}
+	if r.prune != nil {
+		return r.dropSurplus(has, parts)
+	}
+	merged, err := answer.Merge(r.layout, parts, false)
+	if err != nil {
+		return err
+	}
+	lacks := make([][]request.Mutation, len(r.nodes))
+	for i, n := range r.nodes {
+		if r.Pull && !r.c.isSelf(n) {
+			continue
+		}
+		own := lists.Append(nil, parts, func(a *answer.Answer) *answer.Answer { return a.Pick(func(e answer.Element) bool { return has[i][e] }) })
+		theirs, err := answer.Merge(r.layout, own, false)
+		if err != nil {
+			return err
+		}
+		lacks[i] = answer.Diff(r.layout, merged, theirs, nil, false)
+	}
+	defer r.c.Depart().Add(-1)
+	if r.c.truncating(r.Table.ID, r.begun) {
+		return errTruncating
+	}
+	return r.send(lacks)
+}
+
+// send writes to each replica what it lacks. Pending replicas receive all of these writes.
+func (r *repair) send(lacks [][]request.Mutation) error {
+	nodes := slices.Clone(r.nodes)
+	for _, ms := range lacks[:len(r.nodes)] {
+		for _, m := range ms {
+			for _, n := range r.p.Pending(m.Token) {
+				if r.Pull {
+					break
+				}
+				i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.ID == n.ID })
+				if i < 0 {
+					i, nodes, lacks = len(nodes), append(nodes, n), append(lacks, nil)
+				}
+				lacks[i] = append(lacks[i], m)
+			}
+		}
+	}
+	return r.each(nodes, func(i int, done func([]byte, error)) {
+		ms := lacks[i]
+		switch {
+		case len(ms) == 0:
+			done(nil, nil)
+		case r.c.isSelf(nodes[i]):
+			if !r.Preview {
+				done(nil, r.c.fenced(r.p.Epoch, func() error { return r.c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
+				return
+			}
+			done(nil, nil)
+		default:
+			m := messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}
+			r.Tally.Sent.Add(int64(len(m.Body)))
+			if r.Preview {
+				done(nil, nil)
+				return
+			}
+			r.call(nodes[i], m, done)
+		}
+	}, func(int, []byte) error { return nil })
+}
+
+// all runs a step on all replicas and passes each reply to take.
+func (r *repair) all(step byte, numbers []uint64, rd *request.Read, take func(i int, b []byte) error) error {
+	return r.each(r.nodes, func(i int, done func([]byte, error)) { r.ask(r.nodes[i], step, numbers, rd, done) }, take)
+}
+
+// ask runs a step on one replica.
+func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read, done func([]byte, error)) {
+	if r.Pull && r.c.isSelf(n) || ring.Has(r.lacking, n.ID) {
+		own := *rd
+		own.AsIs = true
+		rd = &own
+	}
+	if r.c.isSelf(n) {
+		if err := r.c.current(r.p.Epoch); err != nil {
+			done(nil, err)
+			return
+		}
+		done(compare(r.ctx, r.c.local, step, numbers, rd))
+		return
+	}
+	m := messaging.Message{Verb: messaging.Compare, Body: appendCompare(nil, step, numbers, rd), Timeout: r.c.timeouts.Load().Range, Epoch: r.p.Epoch}
+	r.Tally.Compared.Add(int64(len(m.Body)))
+	r.call(n, m, func(b []byte, err error) {
+		if step >= askParts {
+			r.Tally.Fetched.Add(int64(len(b)))
+		} else {
+			r.Tally.Compared.Add(int64(len(b)))
+		}
+		done(b, err)
+	})
+}
+
+// call sends a request, and tells heard how long its answer took.
+func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
+	begun := r.c.clock.Now()
+	r.c.call(n, m, func(b []byte, err error) {
+		if err == nil && r.heard != nil {
+			r.heard(n, r.c.clock.Now().Sub(begun))
+		}
+		done(b, err)
+	})
+}
+
+// each calls begin for each node, one at a time per lane, and passes the results to take. This node comes last, so that
+// the others work meanwhile. It returns the first error.
+func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, error)), take func(i int, b []byte) error) error {
+	type reply struct {
+		i   int
+		b   []byte
+		err error
+	}
+	replies := make(chan reply, len(nodes))
+	ask := func(i int) { begin(i, func(b []byte, err error) { replies <- reply{i, b, err} }) }
+	lane := r.Lane
+	if lane == nil {
+		lane = func(n *ring.Node) string { return string(n.ID[:]) }
+	}
+	waiting := map[string][]int{} // the nodes queued in each lane
+	self := -1
+	enter := func(i int) {
+		l := lane(nodes[i])
+		if list, busy := waiting[l]; busy {
+			waiting[l] = append(list, i)
+			return
+		}
+		waiting[l] = nil
+		ask(i)
+	}
+	for i, n := range nodes {
+		if r.c.isSelf(n) {
+			self = i
+			continue
+		}
+		enter(i)
+	}
+	if self >= 0 {
+		enter(self)
+	}
+	for range nodes {
+		idle := r.c.clock.Now()
+		select {
+		case x := <-replies:
+			if r.waited += r.c.clock.Now().Sub(idle); x.err == nil {
+				x.err = take(x.i, x.b)
+			}
+			if x.err != nil {
+				return &ReplicaError{Node: nodes[x.i], Err: x.err}
+			}
+			if l := lane(nodes[x.i]); len(waiting[l]) > 0 {
+				next := waiting[l][0]
+				waiting[l] = waiting[l][1:]
+				ask(next)
+			}
+		case <-r.ctx.Done():
+			return r.ctx.Err()
+		}
+	}
+	return nil
+}
+
+// ReplicaError names the replica that made a repair fail.
+type ReplicaError struct {
+	Node *ring.Node
+	Err  error
+}
+
+// Error implements error.
+func (e *ReplicaError) Error() string { return fmt.Sprintf("%v: %v", e.Node.Internode, e.Err) }
+
+// Unwrap returns the reason.
+func (e *ReplicaError) Unwrap() error { return e.Err }

@@ -1,0 +1,479 @@
+package coordinator
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// round runs Paxos for one operation on a partition: prepare, read, decide, propose, commit. shortround.go joins or leaves out
+// steps where it can. It retries with new ballots. Package paxos explains the protocol. Source: org.apache.cassandra.service.paxos.Paxos.
+type round struct {
+	c   *Coordinator
+	ctx context.Context
+	p   *ring.Placement
+	rd  *request.Read
+	// serial is SERIAL or LOCAL_SERIAL.
+	serial cql.Consistency
+	// replicas serve the read. During a move, pending replicas also vote and receive the commit.
+	replicas            []*ring.Node
+	writers             []*ring.Node
+	electorate          ring.Electorate
+	commitAt            cql.Consistency
+	reading             bool
+	unanimous           bool // every replica must take each step
+	looked              bool // a read has tried to do without a ballot
+	voterLacksPaxosRead bool // a voter does not know PaxosRead
+	decide              func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
+	done                func(a *answer.Answer, applied bool, err error)
+
+	deadline    time.Time
+	ballot      paxos.Ballot
+	seen        atomic.Int64 // the time of the newest ballot that replicas have reported
+	contentions int
+	// flying counts the requests of the present ballot as writes, because they carry changes that a TRUNCATE must wait for.
+	flying atomic.Pointer[atomic.Int64]
+}
+
+func (c *Coordinator) newRound(ctx context.Context, p *ring.Placement, rd *request.Read, serial cql.Consistency) *round {
+	r := &round{c: c, ctx: ctx, p: p, rd: rd, serial: serial}
+	r.elect()
+	r.deadline = c.clock.Now().Add(c.timeouts.Load().CAS)
+	return r
+}
+
+// elect looks up the partition's replicas and voters. They may have changed since the last ballot.
+func (r *round) elect() {
+	if p := r.c.placed(r.rd.Table); p != nil {
+		r.p = p
+	}
+	at := r.c.token(r.rd.Keys[0])
+	r.replicas, r.writers = r.p.Replicas(at), r.p.Writers(at)
+	r.electorate = ring.Elect(r.replicas, r.serial, r.c.self.DC)
+	if r.unanimous {
+		r.electorate.Majority = len(r.replicas)
+	}
+	if len(r.writers) > len(r.replicas) { // ask adds the majority of the other placement
+		r.electorate.Voters = ring.Elect(r.writers, r.serial, r.c.self.DC).Voters
+	}
+}
+
+// votes gathers the replies to one step.
+type votes struct {
+	mu       sync.Mutex // guards the rest
+	acks     *Acks
+	left     int
+	replies  []vote // from the voters that agreed
+	refused  int
+	silent   int  // voters that did not answer and may have agreed
+	unserved bool // a voter does not know the verb
+	// held delays next until this node has voted.
+	held bool
+	next func(*votes) // nil once it was called
+}
+
+type vote struct {
+	from *ring.Node
+	*paxos.Reply
+}
+
+// ask sends a step to the voters. It calls next when a majority has agreed or can no longer agree.
+func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
+	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
+	body := q.Append(nil)
+	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), left: 1, next: next}
+	if v == messaging.PaxosRead {
+		q.Read, s.held = r.readHere, true
+	}
+	s.acks.joint(r.p, r.c.self.DC, r.electorate.Voters, r.c.token(q.Key))
+	var self *ring.Node
+	for _, n := range r.electorate.Voters {
+		switch {
+		case r.c.isSelf(n):
+			self = n
+		case r.c.net.Alive(n):
+			s.mu.Lock()
+			s.left++
+			s.mu.Unlock()
+			r.call(n, v, body, func(b []byte, err error) {
+				var reply *paxos.Reply
+				if err == nil {
+					reply, err = paxos.DecodeReply(b)
+				}
+				r.take(s, n, reply, err)
+			})
+		}
+	}
+	if self != nil {
+		s.mu.Lock()
+		s.left++
+		s.mu.Unlock()
+		var reply *paxos.Reply
+		err := r.c.fenced(r.p.Epoch, func() (err error) {
+			reply, err = r.c.local.Paxos(v, q)
+			return err
+		})
+		r.take(s, self, reply, err)
+	}
+	r.take(s, nil, nil, nil)
+}
+
+// call sends a step to another node.
+func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]byte, error)) {
+	flying := r.flying.Load()
+	flying.Add(1)
+	r.c.call(n, messaging.Message{Verb: v, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(b []byte, err error) {
+		done(b, err)
+		flying.Add(-1)
+	})
+}
+
+func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
+	s.mu.Lock()
+	if s.next == nil && s.unserved { // lost reads the votes without the lock
+		s.mu.Unlock()
+		return
+	}
+	s.left--
+	switch {
+	case from == nil:
+		s.held = false
+	case errors.Is(err, messaging.ErrUnreachable):
+	case messaging.IsUnserved(err):
+		s.unserved = true
+	case err != nil && isSilent(err): // also a replica that found the epoch outdated after it had voted
+		s.silent++
+	case err != nil:
+		s.acks.Fail(from, failure(from, err))
+	case reply.Done:
+		s.replies = append(s.replies, vote{from, reply})
+		s.acks.Ack(from)
+	default:
+		s.refused++
+		r.know(max(reply.Promised.Time, reply.Committed.Time))
+	}
+	next := s.next
+	if next == nil || s.held || s.acks.Status() == Waiting && s.left > 0 && !s.unserved {
+		s.mu.Unlock()
+		return
+	}
+	s.next = nil
+	s.mu.Unlock()
+	next(s)
+}
+
+// know remembers the time of a ballot.
+func (r *round) know(at int64) {
+	for old := r.seen.Load(); at > old && !r.seen.CompareAndSwap(old, at); old = r.seen.Load() {
+	}
+}
+
+// begin begins with a new ballot.
+func (r *round) begin() {
+	now := r.c.clock.Now()
+	if now.After(r.deadline) {
+		r.fail(r.timeout(0))
+		return
+	}
+	if t := r.c.table(r.rd.Table.ID); t != nil && t.Transactional() != r.rd.Table.Transactional() {
+		r.fail(request.ErrModeChanged)
+		return
+	}
+	flying := r.c.Depart()
+	defer flying.Add(-1)
+	if r.reading && r.c.StopsWrites(r.rd.Table.ID) { // it could carry a change to a replica that has truncated
+		r.c.clock.AfterFunc(firstBackoff, r.begin)
+		return
+	}
+	r.flying.Store(flying)
+	short := r.isShort()
+	if short && r.reading && !r.looked {
+		r.look()
+		return
+	}
+	r.ballot = paxos.Ballot{Time: max(r.c.micros(), r.seen.Load()+1), Node: r.c.author()}
+	r.know(r.ballot.Time)
+	if short {
+		r.ask(messaging.PaxosRead, r.question(), r.prepared)
+	} else {
+		r.ask(messaging.PaxosPrepare, nil, r.prepared)
+	}
+}
+
+// author returns the second half of a ballot. It is unique per round, because two rounds may get the same time when
+// this node's clock is behind.
+func (c *Coordinator) author() (id [8]byte) {
+	copy(id[:], c.self.ID[8:])
+	binary.BigEndian.PutUint32(id[4:], c.rounds.Add(1))
+	return id
+}
+
+// again retries after a backoff, because another proposer is competing for the partition.
+func (r *round) again() {
+	r.contentions++
+	if f := r.c.contended; f != nil {
+		f(r.rd.Table, r.rd.Keys[0])
+	}
+	wait := min(firstBackoff<<min(r.contentions, 10), lastBackoff)
+	r.c.clock.AfterFunc(time.Duration(r.c.random(int64(wait))), func() {
+		r.elect()
+		r.begin()
+	})
+}
+
+func (r *round) fail(err error) { r.done(nil, false, err) }
+
+// timeout is the error of a step that too few answered.
+func (r *round) timeout(received int) error {
+	a := Acks{Consistency: r.serial, Need: r.electorate.Majority}
+	if r.reading {
+		return a.ReadTimeout(false) // votes do not count as read responses
+	}
+	a.received = received
+	return a.CASTimeout(cql.WriteCAS, r.contentions)
+}
+
+// unknown is the error of a change that a minority accepted: the next ballot may finish it, or not.
+// Source: CasWriteUnknownResultException.
+func (r *round) unknown(accepted int) error {
+	return &cql.Error{
+		Code: cql.CodeCASUnknown, Message: fmt.Sprintf("CAS operation result is unknown - proposal accepted by %d but not a quorum.", accepted),
+		Detail: &cql.CASUnknown{Consistency: r.serial, Received: accepted, BlockFor: r.electorate.Majority},
+	}
+}
+
+// untouched reports whether it is certain that no voter accepted the step.
+func (s *votes) untouched() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.left == 0 && s.silent == 0 && len(s.replies) == 0 && len(s.acks.failures) == 0
+}
+
+// doubtful is the error of a change that some may have accepted.
+func (r *round) doubtful(s *votes) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.acks.Status() == Failed:
+		return s.acks.WriteFailure(cql.WriteCAS)
+	case s.silent > 0:
+		return r.timeout(len(s.replies))
+	}
+	return r.unknown(len(s.replies))
+}
+
+// lost handles a step without a majority. The cause is either a newer ballot, which a retry can beat, or too few
+// answers.
+func (r *round) lost(s *votes) {
+	switch {
+	case s.unserved:
+		r.voterLacksPaxosRead = true
+		r.begin()
+	case s.refused > 0:
+		r.again()
+	case s.acks.Status() == Failed && r.reading:
+		r.fail(s.acks.ReadFailure(false))
+	case s.acks.Status() == Failed:
+		r.fail(s.acks.WriteFailure(cql.WriteCAS))
+	default:
+		r.fail(r.timeout(len(s.replies)))
+	}
+}
+
+// prepared handles the promises. Before the read, a decided change must be committed on the voters that lack it, and a
+// possibly decided one must be finished.
+func (r *round) prepared(s *votes) {
+	if s.acks.Status() != Met {
+		r.lost(s)
+		return
+	}
+	s.mu.Lock()
+	replies := s.replies
+	s.mu.Unlock()
+	var last, open *paxos.Reply
+	for _, v := range replies {
+		if last == nil || v.Committed.Compare(last.Committed) > 0 {
+			last = v.Reply
+		}
+		if !v.Accepted.IsZero() && (open == nil || v.Accepted.Compare(open.Accepted) > 0) {
+			open = v.Reply
+		}
+	}
+	if open != nil && open.Accepted.Time > last.Committed.Time && len(open.Proposal) > 0 {
+		r.finish(open.Proposal)
+		return
+	}
+	var behind []*ring.Node
+	for _, v := range replies {
+		if v.Committed.Time < last.Committed.Time {
+			behind = append(behind, v.from)
+		}
+	}
+	if len(behind) == 0 {
+		if a := r.agreed(replies); a != nil {
+			r.propose(a, noOpenRound(replies))
+		} else {
+			r.read()
+		}
+		return
+	}
+	r.commit(&paxos.Request{Ballot: last.Committed, Change: last.Update, Electorate: paxos.Repeated}, behind, len(behind), func(ok int) {
+		if ok < len(behind) {
+			r.again()
+			return
+		}
+		r.read()
+	})
+}
+
+// finish completes another proposer's change under this ballot, then starts over.
+func (r *round) finish(change []byte) {
+	r.ask(messaging.PaxosPropose, change, func(s *votes) {
+		if s.acks.Status() != Met {
+			r.lost(s)
+			return
+		}
+		r.commit(&paxos.Request{Ballot: r.ballot, Change: change}, r.electorate.Voters, r.electorate.Majority, func(int) { r.begin() })
+	})
+}
+
+// commit sends a decided change to nodes. It calls next with the number of acknowledgements, once there are need of
+// them or all requests have ended.
+func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func(ok int)) {
+	q.Table, q.Key = r.rd.Table.ID, r.rd.Keys[0]
+	body := q.Append(nil)
+	var mu sync.Mutex
+	left, ok, told := len(nodes), 0, false
+	end := func(err error) {
+		mu.Lock()
+		left--
+		if err == nil {
+			ok++
+		}
+		tell := !told && (ok == need || left == 0)
+		told = told || tell
+		n := ok
+		mu.Unlock()
+		if tell {
+			next(n)
+		}
+	}
+	for _, n := range nodes {
+		if r.c.isSelf(n) {
+			end(r.commitHere(q))
+			continue
+		}
+		r.call(n, messaging.PaxosCommit, body, func(_ []byte, err error) { end(err) })
+	}
+}
+
+// read reads all requested rows from a majority of the voters.
+func (r *round) read() {
+	var all *answer.Answer
+	rd := *r.rd
+	var next func(a *answer.Answer, err error)
+	next = func(a *answer.Answer, err error) {
+		if err != nil {
+			r.fail(err)
+			return
+		}
+		if all == nil {
+			all = a
+		} else if len(a.Partitions) > 0 {
+			p := &all.Partitions[0]
+			p.Items, p.Whole, p.End = append(p.Items, a.Partitions[0].Items...), a.Partitions[0].Whole, a.Partitions[0].End
+		} else {
+			all.Partitions[0].Whole = true
+		}
+		if r.reading || len(all.Partitions) == 0 || all.Partitions[0].Whole {
+			r.propose(all, false)
+			return
+		}
+		p := &all.Partitions[0]
+		rd.After = &request.Position{Key: p.Key, Clustering: p.Last()}
+		r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
+	}
+	r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
+}
+
+// propose evaluates the condition and proposes the result, which is an empty change if there is nothing to write. settled says
+// that no other round is open.
+func (r *round) propose(a *answer.Answer, noneOpen bool) {
+	ms, applied, err := r.decide(a, r.ballot.Time)
+	if err != nil {
+		r.fail(err)
+		return
+	}
+	var change []byte
+	if applied && len(ms) > 0 {
+		change = request.EncodeMutations(nil, ms)
+	}
+	if change == nil && noneOpen { // the empty change only closes this round, for the next one
+		r.ask(messaging.PaxosPropose, nil, func(*votes) {})
+		r.done(a, applied, nil)
+		return
+	}
+	r.ask(messaging.PaxosPropose, change, func(s *votes) {
+		switch {
+		case s.acks.Status() == Met && change == nil:
+			r.done(a, applied, nil)
+		case s.acks.Status() == Met:
+			r.carryOut(change)
+		case change == nil || s.untouched():
+			r.lost(s)
+		default: // another ballot may still finish this proposal, and a retry would mistake it for somebody else's write
+			r.fail(r.doubtful(s))
+		}
+	})
+}
+
+// carryOut commits the round's own change at the level that the client asked for.
+func (r *round) carryOut(change []byte) {
+	acks := newWriteAcks(r.p, r.commitAt, r.c.self.DC, r.writers, r.c.token(r.rd.Keys[0]))
+	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Change: change}
+	w := &writing{c: r.c, kind: cql.WriteSimple, body: change, made: r.c.made(), decided: true, acks: acks, left: len(r.writers) + 1}
+	w.done = func(err error) {
+		if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeWriteTimeout {
+			err = acks.CASTimeout(cql.WriteSimple, r.contentions)
+		}
+		r.done(nil, true, err)
+	}
+	self := ring.Has(r.writers, r.c.self.ID)
+	if self && len(r.rd.Table.Views) > 0 {
+		w.hold(func() error { return r.commitHere(q) })
+		self = false
+	}
+	live := make([]*ring.Node, 0, len(r.writers))
+	for _, n := range r.writers {
+		switch {
+		case r.c.isSelf(n):
+		case r.c.net.Alive(n):
+			live = append(live, n)
+		default:
+			w.end(n, messaging.ErrUnreachable)
+		}
+	}
+	w.spread(live, messaging.Message{Verb: messaging.PaxosCommit, Body: q.Append(nil), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, r.flying.Load())
+	if self {
+		w.end(r.c.self, r.commitHere(q))
+	}
+	w.end(nil, nil)
+}
+
+func (r *round) commitHere(q *paxos.Request) error {
+	return r.c.fenced(r.p.Epoch, func() error {
+		_, err := r.c.local.Paxos(messaging.PaxosCommit, q)
+		return err
+	})
+}

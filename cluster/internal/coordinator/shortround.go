@@ -1,0 +1,91 @@
+package coordinator
+
+import (
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// isShort reports whether the voters may read with their promise. A majority of them must be a quorum for the read, which is
+// not so while data move. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
+func (r *round) isShort() bool {
+	return !r.unanimous && !r.voterLacksPaxosRead && !r.c.peerLacksPaxosRead() && r.p.Other() == nil &&
+		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
+}
+
+// question returns the read for a PaxosRead. If this node votes, it has the data, and the others send digests.
+func (r *round) question() []byte {
+	kind := AskData
+	if r.c.holds(r.electorate.Voters) {
+		kind = AskDigest
+	}
+	return request.AppendRead(append(make([]byte, 0, 64), kind), r.rd)
+}
+
+func (r *round) readHere() ([]byte, error) { return r.c.local.Answer(r.ctx, nil, r.rd) }
+
+// look tries to read without a ballot. That writes nothing, and disturbs no other round.
+func (r *round) look() {
+	r.looked, r.ballot = true, paxos.Ballot{}
+	r.ask(messaging.PaxosRead, r.question(), func(s *votes) {
+		if s.acks.Status() != Met {
+			r.lost(s)
+			return
+		}
+		s.mu.Lock()
+		replies := s.replies
+		s.mu.Unlock()
+		if noOpenRound(replies) {
+			if a := r.agreed(replies); a != nil {
+				r.done(a, false, nil)
+				return
+			}
+		}
+		r.begin()
+	})
+}
+
+func noOpenRound(votes []vote) bool {
+	replies := make([]*paxos.Reply, len(votes))
+	for i, v := range votes {
+		replies[i] = v.Reply
+	}
+	return paxos.NoOpenRound(replies)
+}
+
+// agreed returns the answer that came with the votes, if it is the same in all and is all that the round needs. Otherwise the round
+// reads as any read at a quorum does, which repairs the replicas or tells their errors.
+func (r *round) agreed(votes []vote) *answer.Answer {
+	var data []byte
+	var digest answer.Digest
+	digests := r.c.holds(r.electorate.Voters)
+	for i, v := range votes {
+		if v.Seen == nil || len(v.Seen.Answer) == 0 {
+			return nil
+		}
+		var d answer.Digest
+		if digests && !r.c.isSelf(v.from) {
+			copy(d[:], v.Seen.Answer)
+		} else {
+			data, d = v.Seen.Answer, answer.DigestOf(v.Seen.Answer)
+		}
+		if i > 0 && d != digest {
+			return nil
+		}
+		digest = d
+	}
+	if data == nil {
+		return nil
+	}
+	a, err := answer.DecodeFor(r.rd.Memory, data, r.rd.Table)
+	if err != nil {
+		return nil
+	}
+	if !r.reading && len(a.Partitions) > 0 && !a.Partitions[0].Whole {
+		a.Paid.Close()
+		return nil
+	}
+	return a
+}

@@ -1,0 +1,389 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Sweep describes the repair of many ranges and tables.
+type Sweep struct {
+	Parts []Part
+	// Lane, Preview, Pull, Only and Tally are those of Repair.
+	Lane          func(*ring.Node) string
+	Preview, Pull bool
+	Only          request.RepairState
+	Tally         *Tally
+	// Threads is how many tables are repaired at a time among near nodes; 0 means 1.
+	Threads int
+	// Window bounds the bytes of rows that are on their way from and to far nodes. With 0 the sweep starts no goroutine,
+	// as the simulator needs it.
+	Window int64
+	// Rest, unless 0, makes room for clients: each node works in small steps, and then rests so many times as long.
+	Rest int
+	// Reached is told of each range that is repaired, in any order, and Ended of each part. They may be nil, and are called
+	// one at a time.
+	Reached func(token.Range)
+	Ended   func(part int)
+	// Excused, unless nil, reports whether a table's error does not matter.
+	Excused func(ctx context.Context, t *schema.Table, err error) bool
+}
+
+// Part is a range of a table. The range does not wrap around.
+type Part struct {
+	Table *schema.Table
+	Range token.Range
+	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one. No replica may have an
+	// earlier version then.
+	Since int64
+	// Among selects the replicas that take part. Nil selects all.
+	Among func(replicas []*ring.Node) ([]*ring.Node, error)
+}
+
+const (
+	// maxStretches and leastStretches bound the ranges of a survey.
+	maxStretches, leastStretches = 4096, 64
+	// surveyRows is how many live rows a survey reads at a time. gentleRows is that for a sweep which rests, and keeps the
+	// latency of clients low.
+	surveyRows, gentleRows = 1000, 200
+	// surveyTries is how often a survey is sent to replicas that are silent.
+	surveyTries = 2
+)
+
+// Sweep repairs many ranges with few round trips. A survey finds the segments in which the replicas differ, and Repair
+// mends those. Repair also takes what a survey cannot tell, and all that involves a node of an earlier version.
+func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
+	s := &sweep{Sweep: *what, c: c, window: newWindow(max(what.Threads, 1), what.Window), open: make([]int, len(what.Parts))}
+	if s.Tally == nil {
+		s.Tally = new(Tally)
+	}
+	if s.Lane != nil { // the operator wants little at once
+		s.window.most = 0
+	}
+	ctx, s.fail = context.WithCancelCause(ctx)
+	defer s.fail(nil)
+	for _, g := range s.plan() {
+		leave, err := s.window.enterGroup(ctx, slices.DeleteFunc(slices.Clone(g.nodes), c.isSelf))
+		if err != nil {
+			break
+		}
+		s.spawn(func() {
+			defer leave()
+			g.run(ctx)
+		})
+	}
+	s.running.Wait()
+	return context.Cause(ctx)
+}
+
+// sweep is the progress of one Sweep.
+type sweep struct {
+	Sweep
+	c       *Coordinator
+	window  *window
+	running sync.WaitGroup
+	fail    context.CancelCauseFunc
+
+	mu   sync.Mutex // guards open, and is held during Reached and Ended
+	open []int      // for each part, its stretches and segments that are not repaired yet
+}
+
+// stretch is what is left to survey of a range whose keys have the same replicas.
+type stretch struct {
+	part      int
+	keys      request.KeyRange
+	placement *ring.Placement
+}
+
+// surveyGroup holds the stretches of one keyspace that have the same replicas. One survey covers many of them.
+type surveyGroup struct {
+	*sweep
+	nodes []*ring.Node // nil if they are not known
+	left  []stretch
+	// weight and stretches are the limits of the next survey. elder says that a node knows no surveys.
+	weight    int64
+	stretches int
+	noSurveys bool
+}
+
+// spawn runs f beside the caller, if the sweep has a window.
+func (s *sweep) spawn(f func()) {
+	if s.Window == 0 {
+		f()
+		return
+	}
+	s.running.Go(f)
+}
+
+// plan cuts the parts into stretches and groups them.
+func (s *sweep) plan() (groups []*surveyGroup) {
+	byKey, threads := map[string]*surveyGroup{}, map[schema.UUID]int{}
+	weight := int64(maxSurveyWeight)
+	if s.Pull { // the link is idle during the first survey
+		weight /= 8
+	}
+	for i, part := range s.Parts {
+		if _, ok := threads[part.Table.ID]; !ok {
+			threads[part.Table.ID] = len(threads) % s.window.threads
+		}
+		s.open[i]++
+		r := repair{p: s.c.placed(part.Table), left: request.Between(part.Range)}
+		for last := r.p == nil; !last; {
+			x := stretch{part: i, placement: r.p}
+			var nodes []*ring.Node
+			x.keys, nodes, last = r.span()
+			r.left.Start = request.KeyBound{Token: x.keys.End.Token}
+			nodes = part.among(nodes)
+			key := fmt.Append(nil, part.Table.Keyspace, " ", threads[part.Table.ID], " ")
+			for _, n := range nodes {
+				key = append(key, n.ID[:]...)
+			}
+			g := byKey[string(key)]
+			if g == nil {
+				g = &surveyGroup{sweep: s, nodes: nodes, weight: weight, stretches: maxStretches}
+				byKey[string(key)], groups = g, append(groups, g)
+			}
+			g.left = append(g.left, x)
+			s.open[i]++
+		}
+		s.count(i, -1)
+	}
+	return groups
+}
+
+// among returns the replicas that take part, sorted by id. After an error it returns nil, and Repair reports the error.
+func (p *Part) among(replicas []*ring.Node) []*ring.Node {
+	if p.Among != nil {
+		var err error
+		if replicas, err = p.Among(replicas); err != nil {
+			return nil
+		}
+	}
+	return slices.SortedFunc(slices.Values(replicas), func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
+}
+
+// count changes the number of a part's open stretches and segments.
+func (s *sweep) count(part, by int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.open[part] += by; s.open[part] == 0 && s.Ended != nil {
+		s.Ended(part)
+	}
+}
+
+// reach reports that the keys between two tokens are repaired.
+func (s *sweep) reach(from, to token.Token) {
+	if s.Reached != nil && from != to { // equal ends stand for the whole ring
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.Reached(token.Range{Start: from, End: to})
+	}
+}
+
+// job is a segment that Repair has to look at.
+type job struct {
+	part int
+	segment
+}
+
+// run surveys the stretches, and starts a job for each segment that differs. Far nodes work on the next survey meanwhile.
+func (g *surveyGroup) run(ctx context.Context) {
+	var starting sync.WaitGroup
+	defer starting.Wait()
+	for len(g.left) > 0 && ctx.Err() == nil {
+		jobs := g.next(ctx)
+		start := func() {
+			for _, j := range jobs {
+				g.start(ctx, j)
+			}
+		}
+		if starting.Wait(); g.window.far() {
+			starting.Go(start)
+		} else {
+			start()
+		}
+	}
+}
+
+// next takes some stretches, or a part of the first, and returns their jobs.
+func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
+	profiles := g.survey(ctx)
+	if profiles == nil {
+		x := g.left[0]
+		g.left = g.left[1:]
+		return []job{{x.part, segment{keys: x.keys}}}
+	}
+	done, weight := 0, int64(0)
+	for ; done < len(slices.MinFunc(profiles, func(a, b []profile) int { return cmp.Compare(len(a), len(b)) })); done++ {
+		x, all := &g.left[done], make([]witness, len(g.nodes))
+		for i, n := range g.nodes {
+			all[i] = witness{n, profiles[i][done]}
+		}
+		segments, rest := g.c.segments(x.keys, all, g.Pull)
+		for _, s := range segments {
+			if weight += s.weight; s.equal {
+				g.Tally.Pieces.Add(1)
+				g.reach(s.keys.Start.Token, s.keys.End.Token)
+				continue
+			}
+			g.count(x.part, 1)
+			jobs = append(jobs, job{x.part, s})
+		}
+		if rest != nil {
+			x.keys = *rest
+			break
+		}
+		g.count(x.part, -1)
+	}
+	// What a quick replica reads beyond the others is wasted, so the next survey asks for little more than all have managed.
+	if done < min(g.stretches, len(g.left)) {
+		g.weight = min(max(weight+weight/4, 4*mostWeight), maxSurveyWeight)
+	}
+	g.left, g.stretches = g.left[done:], min(max(2*done, leastStretches), maxStretches)
+	return jobs
+}
+
+// survey returns each node's profiles of the first stretches, or nil if the first one cannot be surveyed.
+func (g *surveyGroup) survey(ctx context.Context) [][]profile {
+	for try := 1; !g.noSurveys && len(g.nodes) > 1; try++ {
+		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.timeouts.Load().Range / 3}
+		if g.Rest > 0 {
+			q.rows = gentleRows
+		}
+		now := g.c.trusted().Unix()
+		for i := 0; i < min(g.stretches, len(g.left)) && g.holds(&g.left[i], i == 0); i++ {
+			part := &g.Parts[g.left[i].part]
+			q.reads = append(q.reads, &request.Read{Table: part.Table, Range: g.left[i].keys, Now: now, Since: part.Since})
+		}
+		if len(q.reads) == 0 {
+			break
+		}
+		profiles, err := g.ask(ctx, q, g.left[0].placement.Epoch)
+		if err == nil {
+			return profiles
+		}
+		if g.noSurveys = messaging.IsUnserved(err); !isSilent(err) || try == surveyTries || g.c.sleep(ctx, repairPause) != nil {
+			break
+		}
+	}
+	return nil
+}
+
+// holds reports whether a stretch still has the nodes of the group. Unless anew is set, an unchanged placement is proof enough.
+func (g *surveyGroup) holds(x *stretch, anew bool) bool {
+	part := &g.Parts[x.part]
+	r := repair{p: g.c.placed(part.Table), left: x.keys}
+	if r.p == nil || r.p == x.placement && !anew {
+		return r.p != nil
+	}
+	_, replicas, last := r.span()
+	nodes := part.among(replicas)
+	if !last || !slices.EqualFunc(nodes, g.nodes, func(a, b *ring.Node) bool { return a.ID == b.ID }) {
+		return false
+	}
+	x.placement, g.nodes = r.p, nodes // an address may have changed
+	return true
+}
+
+// ask sends a survey to the nodes.
+func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]profile, error) {
+	c, nodes, profiles := g.c, g.nodes, make([][]profile, len(g.nodes))
+	m := messaging.Message{Verb: messaging.Survey, Body: q.append(nil), Timeout: c.timeouts.Load().Range, Epoch: epoch}
+	took := make([]time.Duration, len(nodes))
+	r := repair{Repair: &Repair{Lane: g.Lane}, c: c, ctx: ctx}
+	return profiles, r.each(nodes, func(i int, done func([]byte, error)) {
+		if c.isSelf(nodes[i]) {
+			own := *q
+			own.asIs = g.Pull
+			var b []byte
+			g.window.own <- struct{}{} // the surveys before it end with the context
+			defer func() { <-g.window.own }()
+			err := c.fenced(epoch, func() (err error) {
+				b, err = own.answer(ctx, c.local, c.clock.Now)
+				return err
+			})
+			done(b, err)
+			return
+		}
+		begun := c.clock.Now()
+		c.call(nodes[i], m, func(b []byte, err error) {
+			took[i] = c.clock.Now().Sub(begun)
+			g.Tally.Compared.Add(int64(len(m.Body) + len(b)))
+			done(b, err)
+		})
+	}, func(i int, b []byte) (err error) {
+		var worked time.Duration
+		if profiles[i], worked, err = decodeProfiles(b, len(q.reads)); err == nil && !c.isSelf(nodes[i]) {
+			g.window.heard(nodes[i], max(took[i]-worked, 0))
+		}
+		return err
+	})
+}
+
+// start runs a job as soon as the window has room. A job that times out beside others may have been crowded out, so it
+// enters the window again.
+func (s *sweep) start(ctx context.Context, j job) {
+	leave, err := s.window.enter(ctx, j.weight)
+	if err != nil {
+		return
+	}
+	s.spawn(func() {
+		hasty := j.weight > 0 && s.window.far()
+		err := s.reconcile(ctx, j, hasty)
+		timedOut := hasty && errors.Is(err, messaging.ErrTimeout)
+		if leave(timedOut); timedOut {
+			if leave, err = s.window.enter(ctx, j.weight); err == nil {
+				err = s.reconcile(ctx, j, false)
+				leave(false)
+			}
+		}
+		t := s.Parts[j.part].Table
+		if err != nil && (s.Excused == nil || !s.Excused(ctx, t, err)) {
+			s.fail(fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err))
+			return
+		}
+		s.count(j.part, -1)
+	})
+}
+
+// reconcile repairs the segment of a job. With hasty it gives up at the first timeout.
+func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
+	part, at := &s.Parts[j.part], j.keys.Start.Token
+	what := &Repair{
+		Table: part.Table, Range: j.keys, Among: part.Among, Lane: s.Lane, Preview: s.Preview, Pull: s.Pull, Only: s.Only, Tally: s.Tally,
+		Since: part.Since, hasty: hasty, heard: s.window.heard,
+	}
+	reach := func(to token.Token) {
+		s.reach(at, to)
+		at = to
+	}
+	if j.weight == 0 { // it may be large
+		what.Reached = reach
+	}
+	if s.Rest > 0 {
+		what.Rest = func(worked time.Duration) time.Duration {
+			return s.window.rest(s.c.clock.Now(), worked*time.Duration(s.Rest))
+		}
+		if !s.window.far() {
+			what.Rows = gentleRows
+		}
+	}
+	if j.sources != nil && !s.Preview && s.Only == request.AllData {
+		what.source = s.window.nearest(j.sources)
+	}
+	err := s.c.Repair(ctx, what)
+	if err == nil {
+		reach(j.keys.End.Token)
+	}
+	return err
+}

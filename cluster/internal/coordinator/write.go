@@ -1,0 +1,321 @@
+package coordinator
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Write applies ms and returns when each partition has reached level cl. Mutations of partitions that only this node
+// holds are applied atomically. The caller may reuse ms afterwards.
+func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
+	local := c.onlyLocal(p, ms)
+	if local && cl == cql.One { // this node alone satisfies the level
+		return c.writeLocal(p, ms, cl, t)
+	}
+	if err := c.sufficient(p, ms, cl); err != nil {
+		return err
+	}
+	if local {
+		return c.writeLocal(p, ms, cl, t)
+	}
+	if err := c.checkWrite(ms); err != nil {
+		return err
+	}
+	return wait(func(done func(error)) { c.startWrites(p, ms, cl, t, c.made(), done) })
+}
+
+// StartWrite is the asynchronous form of Write.
+func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, done func(error)) {
+	if err := cmp.Or(c.sufficient(p, ms, cl), c.checkWrite(ms)); err != nil {
+		done(err)
+		return
+	}
+	c.startWrites(p, ms, cl, t, c.made(), done)
+}
+
+// SufficientForAll is the check of live replicas for mutations that span keyspaces.
+func (c *Coordinator) SufficientForAll(ms []request.Mutation, cl cql.Consistency) error {
+	for i := range ms {
+		if p := c.placed(ms[i].Table); p != nil { // else the write fails when it gets there
+			if err := c.sufficient(p, ms[i:i+1], cl); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// sufficient checks each partition's live replicas before anything is written.
+func (c *Coordinator) sufficient(p *ring.Placement, ms []request.Mutation, cl cql.Consistency) error {
+	for i := range ms {
+		if err := p.SufficientToWrite(cl, c.self.DC, ms[i].Token, c.alive); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Coordinator) onlyLocal(p *ring.Placement, ms []request.Mutation) bool {
+	for i := range ms {
+		if r := p.Writers(ms[i].Token); len(r) != 1 || !c.isSelf(r[0]) {
+			return false
+		}
+	}
+	return true
+}
+
+// writeLocal is the fast path for a write with no remote replica: no goroutine, timer or allocation.
+func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
+	return c.WriteError(c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }), cl, t)
+}
+
+// WriteError converts an error of the local replica to a WriteFailure. Client-facing errors pass through.
+func (c *Coordinator) WriteError(err error, cl cql.Consistency, t cql.WriteType) error {
+	if err == nil {
+		return nil
+	}
+	if answer := answerOf(err); answer != nil {
+		return answer
+	}
+	a := Acks{Consistency: cl, Need: 1}
+	if errors.Is(err, ErrOutdated) {
+		return a.WriteTimeout(t)
+	}
+	a.Fail(c.self, failure(c.self, err))
+	return a.WriteFailure(t)
+}
+
+// startWrites writes all partitions in parallel. It reports the error of the first partition that has one.
+func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, made time.Time, done func(error)) {
+	if len(ms) == 1 {
+		c.startWrite(p, ms, cl, t, c.timeouts.Load().Write, false, made, done)
+		return
+	}
+	groups := byPartition(ms)
+	all := &joined{errs: make([]error, len(groups)), left: len(groups), done: done, partly: func(err error) error { return c.PartlyApplied(err, cl, t) }}
+	for i, g := range groups {
+		c.startWrite(p, g, cl, t, c.timeouts.Load().Write, false, made, func(err error) { all.end(i, err) })
+	}
+}
+
+// joined waits for several operations.
+type joined struct {
+	mu   sync.Mutex // guards the rest
+	errs []error
+	left int
+	done func(error)
+	// partly converts the error of one operation when another may have been applied.
+	partly func(error) error
+}
+
+func (j *joined) end(i int, err error) {
+	j.mu.Lock()
+	j.errs[i] = err
+	j.left--
+	last := j.left == 0
+	j.mu.Unlock()
+	if !last {
+		return
+	}
+	first := cmp.Or(j.errs...)
+	if first != nil && slices.ContainsFunc(j.errs, func(err error) bool { return !isUnapplied(err) }) {
+		first = j.partly(first)
+	}
+	j.done(first)
+}
+
+// isUnapplied reports whether an error tells the client that nothing was applied.
+func isUnapplied(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
+}
+
+// PartlyApplied returns the error for a write of which one part has ended with err, while another may have been applied.
+// A refusal becomes a WriteFailure, because a client would repeat a refused write, even that of a counter.
+func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
+	if !isUnapplied(err) {
+		return err
+	}
+	a := Acks{Consistency: cl, Need: 1}
+	a.Fail(c.self, cql.Failure{Endpoint: c.self.Internode, Reason: cql.ReasonUnknown})
+	failed := a.WriteFailure(t)
+	failed.Message += ". A part of the write was refused: " + err.Error()
+	return failed
+}
+
+// byPartition splits ms into runs of one partition, keeping their order.
+func byPartition(ms []request.Mutation) [][]request.Mutation {
+	if len(ms) == 1 {
+		return [][]request.Mutation{ms}
+	}
+	var groups [][]request.Mutation
+	index := map[string]int{}
+	for _, m := range ms {
+		i, ok := index[string(m.Key)]
+		if !ok {
+			i = len(groups)
+			index[string(m.Key)] = i
+			groups = append(groups, nil)
+		}
+		groups[i] = append(groups[i], m)
+	}
+	return groups
+}
+
+// writing is a pending write of one partition.
+type writing struct {
+	c    *Coordinator
+	kind cql.WriteType
+	body []byte // the mutations as they are sent
+	made time.Time
+	// shared says that other replicas, their hints or a batch log get the write. Overloaded would say that nobody has it.
+	shared bool
+	// decided says that a majority has accepted the write in Paxos. The next proposer would commit it, so it meets ANY.
+	decided bool
+
+	mu     sync.Mutex // guards the rest
+	acks   *Acks
+	left   int        // replicas that have not ended
+	held   *heldWrite // nil unless the local write has to wait, and once it has ended
+	hinted bool
+	done   func(error) // nil once it was called
+}
+
+// startWrite sends one partition's mutations to all replicas; the local one may have them already. Replicas that are
+// down or silent get hints, which are as old as made. It does not retain ms.
+func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
+	made time.Time, done func(error)) {
+	replicas := p.Writers(ms[0].Token)
+	live := make([]*ring.Node, 0, len(replicas))
+	body := request.EncodeMutations(make([]byte, 0, request.EncodedSize(ms)+c.routeRoom(replicas)), ms)
+	w := &writing{c: c, kind: t, body: body, made: made, shared: len(replicas) > 1 || t == cql.WriteBatch, done: done}
+	self := false
+	for _, n := range replicas {
+		switch {
+		case c.isSelf(n):
+			self = true
+			live = append(live, n)
+		case c.net.Alive(n):
+			live = append(live, n)
+		default:
+			w.hinted = c.hints.Keep(n, w.body, made) || w.hinted
+		}
+	}
+	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
+	if self && !applied && len(live) > 1 && slices.ContainsFunc(ms, func(m request.Mutation) bool { return len(m.Table.Views) > 0 }) {
+		own := request.Clone(ms)
+		w.hold(func() error { return c.applyHere(p, own) })
+		self = false
+	}
+	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}
+	if c.replaying {
+		m.Verb = messaging.ReadRepair
+	}
+	flying := c.Depart()
+	w.spread(slices.DeleteFunc(live, c.isSelf), m, flying)
+	flying.Add(-1)
+	if self && applied {
+		w.end(c.self, nil)
+	} else if self {
+		w.end(c.self, c.applyHere(p, ms))
+	}
+	w.end(nil, nil) // everybody was asked
+}
+
+// applyHere is the local replica's part in startWrite.
+func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error {
+	return c.fenced(p.Epoch, func() error {
+		if c.replaying {
+			return c.local.ApplyDecided(stuck.BatchOrRepair, ms)
+		}
+		return c.local.Apply(ms)
+	})
+}
+
+// send sends the write to one replica. Its result goes to done, or ends the replica's part if done is nil.
+func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
+	c, begun := w.c, w.c.clock.Now()
+	flying.Add(1)
+	c.call(n, m, func(_ []byte, err error) {
+		if c.speeds.add(n, c.clock.Now().Sub(begun), err); done != nil {
+			done(err)
+		} else {
+			w.end(n, err)
+		}
+		flying.Add(-1)
+	})
+}
+
+// awaited reports whether the client still waits for the write.
+func (w *writing) awaited() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.done != nil
+}
+
+// end records a replica's result. With a nil node it records that all replicas were asked.
+func (w *writing) end(n *ring.Node, err error) {
+	silent := isSilent(err)
+	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch // ANY is not met by late hints for a logged batch
+	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
+	w.mu.Lock()
+	w.left--
+	w.hinted = w.hinted || hinted || kept
+	status := w.acks.Status()
+	switch {
+	case n == nil || silent:
+	case err == nil:
+		status = w.acks.Ack(n)
+	default:
+		status = w.acks.Fail(n, failure(n, err))
+	}
+	switch {
+	case w.held == nil:
+	case n != nil && w.c.isSelf(n):
+		w.held = nil
+	case n != nil && err == nil || w.left == 1:
+		w.release()
+	}
+	done := w.done
+	if done == nil || w.held != nil || status == Waiting && w.left > 0 && !kept {
+		w.mu.Unlock()
+		return
+	}
+	w.done = nil
+	out := w.outcome(status, n, err)
+	w.mu.Unlock()
+	done(out)
+}
+
+// hintsRefusal reports whether a replica that has refused the write gets a hint, which meets ANY. A node keeps no hints
+// for itself, and a dropped table would never take one. Source: StorageProxy.mutate.
+func (w *writing) hintsRefusal(n *ring.Node, err error) bool {
+	return err != nil && w.acks.Consistency == cql.Any && !w.decided && !w.c.isSelf(n) &&
+		messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema
+}
+
+// outcome returns the result for the client.
+func (w *writing) outcome(status Status, n *ring.Node, err error) error {
+	switch {
+	case status == Met:
+		return nil
+	case w.acks.Consistency == cql.Any && w.hinted:
+		return nil
+	case status == Failed:
+		if answer := answerOf(err); answer != nil && w.c.isSelf(n) && !(w.shared && isOverloaded(err)) {
+			return answer // the mutation itself is invalid
+		}
+		return w.acks.WriteFailure(w.kind)
+	}
+	return w.acks.WriteTimeout(w.kind)
+}

@@ -1,0 +1,362 @@
+package mover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/stream"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
+)
+
+// Acceptor is this node's part in Paxos.
+type Acceptor interface {
+	// Inherit takes over what another node has promised and accepted in some ranges of a keyspace.
+	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error
+}
+
+// Learner takes over when a source has truncated and dropped tables, and repaired some ranges of a keyspace. It may be
+// called for several sources at once.
+type Learner interface {
+	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
+}
+
+// Data copies and removes the data of one node. All exported fields but Learner and Gaps must be set.
+type Data struct {
+	Self        schema.UUID
+	Partitioner token.Partitioner
+	State       func() *metadata.State
+	// Placement returns nil for a table of a dropped keyspace.
+	Placement   func(*schema.Table) *ring.Placement
+	Alive       func(*ring.Node) bool
+	Engine      *storage.Engine
+	Coordinator *coordinator.Coordinator
+	Acceptor    Acceptor
+	// Gaps lets a replacement end while a replica that it needs is down.
+	Gaps *refill.Gaps
+	// Learner is called for each copy.
+	Learner func() Learner
+	Streams *stream.Service
+	// Sessions is how many streams are open at once.
+	Sessions int
+	// Window is that of coordinator.Sweep. With 0 the sources are asked for their Paxos state one at a time too.
+	Window   int64
+	Receipts Receipts
+	Log      *slog.Logger
+
+	// cleaning lets an operator wait for the automatic cleanup.
+	cleaning sync.Mutex
+}
+
+func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
+	return !s.IsLost(n.ID) && (n.ID == d.Self || d.Alive(n))
+}
+
+// Admit returns an error unless a stream belongs to a move that copies data now.
+func Admit(s *metadata.State, p stream.Plan) error {
+	if m := s.Move(p.ID); m == nil || m.Phase != metadata.Moving {
+		return &stream.Failure{Reason: fmt.Sprintf("move %d is not open in epoch %d", p.ID, s.Epoch), Retry: s.Epoch < p.Epoch}
+	}
+	return nil
+}
+
+// sources returns the old replicas that together have every acknowledged write which this node needs, the best first.
+// That is the node whose place it takes. If there is none, or with majority set, it is all that are up, and these must
+// be a majority. A replacement does with fewer, and is told so by partial: the other node may be dead too. For a
+// system keyspace it even does with none.
+func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
+	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
+	losers, dc := x.Losers(), s.Node(d.Self).DC
+	down := func(n *ring.Node) bool { return !s.IsLost(n.ID) && !ring.Has(up, n.ID) }
+	if x.Swap() && !majority && ring.Has(up, losers[0].ID) {
+		return losers, false, nil
+	}
+	needed := losers // their rows are removed afterwards
+	if len(up) <= len(x.Old)/2 {
+		needed = x.Old
+	} else if near := ring.InDC(x.Old, dc); len(ring.InDC(up, dc)) <= len(near)/2 {
+		needed = append(near, losers...)
+	}
+	if i := slices.IndexFunc(needed, down); i >= 0 {
+		if partial = d.Gaps != nil && s.Replaces(d.Self) && (len(up) > 0 || system); !partial {
+			return nil, false, fmt.Errorf("node %v is down, and its data are needed: start it, or run nodetool removenode %v", needed[i].Internode, needed[i].ID)
+		}
+	}
+	rank := func(n *ring.Node) int { return slices.Index([]bool{n.ID == d.Self, n.DC == dc, true}, true) }
+	slices.SortStableFunc(up, func(a, b *ring.Node) int { return cmp.Compare(rank(a), rank(b)) })
+	return up, partial, nil
+}
+
+// piece is a range of a table and its sources. The first source sends files. The others add the rows that it lacks.
+type piece struct {
+	table   *schema.Table
+	ranges  token.Range
+	sources []*ring.Node
+	// streamed says that the data of the first source are here.
+	streamed bool
+	// partial says that a node which is down may have more.
+	partial bool
+}
+
+// Copy copies the data that this node needs for a move, and returns when they are durable.
+func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) error {
+	pieces, err := d.prepare(ctx, s, m)
+	if err != nil {
+		return err
+	}
+	var group errgroup.Group
+	group.SetLimit(d.Sessions)
+	for _, n := range s.Topology.Nodes() {
+		if mine := slices.DeleteFunc(slices.Clone(pieces), func(p *piece) bool { return len(p.sources) == 0 || p.sources[0].ID != n.ID }); len(mine) > 0 && n.ID != d.Self {
+			group.Go(func() error {
+				return d.stream(ctx, n, stream.Plan{ID: m.ID, Operation: string(m.Kind), Epoch: s.Epoch}, mine)
+			})
+		}
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	rest := &coordinator.Sweep{Pull: true, Window: d.Window}
+	for _, p := range pieces {
+		if p.streamed {
+			p.sources = p.sources[1:]
+		}
+		if len(p.sources) > 0 {
+			rest.Parts = append(rest.Parts, coordinator.Part{Table: p.table, Range: p.ranges, Among: d.Coordinator.PullFrom(p.sources)})
+		}
+	}
+	if err := d.Coordinator.Sweep(ctx, rest); err != nil {
+		return err
+	}
+	if err := errors.Join(d.noteGaps(pieces), d.Engine.Sync()); err != nil {
+		return err
+	}
+	d.Log.Info("This node has its share of the data", slog.String("operation", string(m.Kind)))
+	return nil
+}
+
+// noteGaps keeps the node from answering for partial pieces, until the node that is down is back or removed.
+func (d *Data) noteGaps(pieces []*piece) error {
+	ranges, paxos := map[schema.UUID][]token.Range{}, schema.TableID("system", "paxos")
+	for _, p := range pieces {
+		if p.partial {
+			ranges[p.table.ID], ranges[paxos] = append(ranges[p.table.ID], p.ranges), append(ranges[paxos], p.ranges)
+		}
+	}
+	var gaps []refill.Gap
+	for id, list := range ranges {
+		gaps = append(gaps, refill.Gap{Table: id, Ranges: token.Union(d.Partitioner, list...), Since: math.MaxInt64})
+	}
+	if len(gaps) == 0 {
+		return nil
+	}
+	return d.Gaps.Lose(gaps...)
+}
+
+// prepare chooses the sources and inherits their Paxos state. That comes before the data, so the data include every
+// commit that the state mentions.
+func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move) (pieces []*piece, err error) {
+	shifts, tables := s.Shifts(m), sorted(d.Engine.Tables())
+	var legacies []*legacy
+	for _, keyspace := range slices.Sorted(maps.Keys(shifts)) {
+		of := map[schema.UUID]*legacy{}
+		for _, x := range shifts[keyspace] {
+			if !ring.Has(x.Takers(), d.Self) {
+				continue
+			}
+			var asked []*ring.Node
+			for _, t := range tables {
+				if t.Keyspace != keyspace {
+					continue
+				}
+				// The node may have led a counter in this range before. It must get its own newest shard back.
+				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, schema.IsSystem(keyspace))
+				if err != nil {
+					return nil, err
+				}
+				if len(sources) == 0 && !partial {
+					d.Log.Warn("No replica of a range is left, so it starts empty", slog.String("keyspace", keyspace), slog.String("end", d.Partitioner.Format(x.End)))
+					break
+				}
+				pieces = append(pieces, &piece{table: t, ranges: x.Range, sources: sources, partial: partial})
+				for _, n := range sources {
+					if n.ID == d.Self || ring.Has(asked, n.ID) {
+						continue
+					}
+					if asked = append(asked, n); of[n.ID] == nil {
+						of[n.ID] = &legacy{from: n, keyspace: keyspace}
+						legacies = append(legacies, of[n.ID])
+					}
+					of[n.ID].ranges = append(of[n.ID].ranges, x.Range)
+				}
+			}
+		}
+	}
+	return pieces, d.inherit(ctx, legacies)
+}
+
+// legacy is what a source remembers of some ranges of a keyspace, beside their rows.
+type legacy struct {
+	from     *ring.Node
+	keyspace string
+	ranges   token.Ranges
+}
+
+// Paxos state comes in answers of at most answerBytes, and maxInheriting answers come at once.
+const answerBytes, maxInheriting = 1 << 20, 32
+
+// inherit takes over the sources' events, and then their Paxos state, which has rows that were removed since. One request names
+// many ranges. Few sources get several requests each, so that a large state keeps the link full.
+func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
+	atOnce := int(min(d.Window/answerBytes, maxInheriting))
+	var sources []*ring.Node
+	var parts []legacy
+	for _, l := range legacies {
+		if !ring.Has(sources, l.from.ID) {
+			sources = append(sources, l.from)
+		}
+		l.ranges = token.Union(d.Partitioner, l.ranges...)
+		for some := range slices.Chunk(l.ranges, len(l.ranges)/max(atOnce/len(legacies), 1)+1) {
+			parts = append(parts, legacy{l.from, l.keyspace, some})
+		}
+	}
+	if d.Learner != nil {
+		learner := d.Learner()
+		if err := forEach(ctx, sources, atOnce, func(n *ring.Node) (err error) {
+			for _, l := range legacies {
+				if l.from.ID == n.ID && err == nil {
+					err = learner.Learn(ctx, n, l.keyspace, l.ranges)
+				}
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })
+}
+
+// forEach calls f for each element, for some of them at once. Those that fail beside the others are tried again alone.
+func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) error {
+	done := make([]bool, len(all))
+	if atOnce > 1 {
+		group, crowded := errgroup.WithContext(ctx)
+		group.SetLimit(atOnce)
+		for i, x := range all {
+			group.Go(func() (err error) {
+				if crowded.Err() == nil {
+					err = f(x)
+					done[i] = err == nil
+				}
+				return err
+			})
+		}
+		_ = group.Wait() // an error that stays is returned below
+	}
+	for i, x := range all {
+		if done[i] {
+			continue
+		}
+		if err := f(x); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stream copies the files of some pieces from their first source, except those that an earlier try has brought.
+func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pieces []*piece) error {
+	var wants []stream.Want
+	index := map[schema.UUID]int{}
+	for _, p := range pieces {
+		i, ok := index[p.table.ID]
+		if !ok {
+			i, index[p.table.ID], wants = len(wants), len(wants), append(wants, stream.Want{Table: p.table.ID})
+		}
+		wants[i].Ranges = append(wants[i].Ranges, p.ranges)
+	}
+	for i := range wants {
+		wants[i].Ranges = token.Union(d.Partitioner, wants[i].Ranges...)
+	}
+	wants = slices.DeleteFunc(wants, func(w stream.Want) bool { return d.Receipts.has(plan.ID, from.ID, w) })
+	err := d.Streams.Pull(ctx, from.Internode, from.ID, plan, wants, func(i int) { d.Receipts.add(plan.ID, from.ID, wants[i]) })
+	if errors.Is(err, stream.ErrNoFiles) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("stream from %v: %w", from.Internode, err)
+	}
+	for _, p := range pieces {
+		p.streamed = true
+	}
+	return nil
+}
+
+// Clean removes the partitions whose writes this node does not take. jobs is the number of concurrent compactions, 0
+// for as many as are allowed.
+func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) error {
+	if !d.Engine.HasFiles() {
+		return nil // it has no compaction
+	}
+	d.cleaning.Lock()
+	defer d.cleaning.Unlock()
+	for _, t := range sorted(tables) {
+		if slices.Equal(d.kept(t), wholeRing) {
+			continue
+		}
+		if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) { // a cleanup would stop the salvage
+			return fmt.Errorf("%s.%s has a damaged SSTable, which the node replaces first", t.Keyspace, t.Name)
+		}
+		err := d.Engine.Flush(ctx, t.ID)
+		if err == nil {
+			err = d.Engine.Compactions().CleanupBy(ctx, t.ID, func() []token.Range { return d.kept(t) }, jobs)
+		}
+		if _, dropped := d.Engine.Dir(t.ID); err != nil && dropped == nil {
+			return fmt.Errorf("%s.%s: %w", t.Keyspace, t.Name, err)
+		}
+	}
+	return nil
+}
+
+var wholeRing = []token.Range{{}}
+
+// Foreign returns the ranges of a table that Clean would remove now.
+func (d *Data) Foreign(t *schema.Table) token.Ranges {
+	return token.Union(d.Partitioner, wholeRing...).Without(token.Union(d.Partitioner, d.kept(t)...))
+}
+
+// kept returns the ranges of a table that this node must keep now.
+func (d *Data) kept(t *schema.Table) []token.Range {
+	p := d.Placement(t)
+	if p == nil {
+		return wholeRing
+	}
+	keep := p.Ranges(d.Partitioner, func(replicas []*ring.Node) bool {
+		return ring.Has(replicas, d.Self) || len(replicas) == 0 // without any replica these are the last copies
+	})
+	if len(token.Union(d.Partitioner, wholeRing...).Without(keep)) == 0 {
+		return wholeRing
+	}
+	if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
+		keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least}) // just the token of the empty key
+	}
+	return keep
+}
+
+func sorted(tables []*schema.Table) []*schema.Table {
+	return slices.SortedFunc(slices.Values(tables), func(a, b *schema.Table) int { return slices.Compare(a.ID[:], b.ID[:]) })
+}

@@ -1,0 +1,177 @@
+// Package origin talks to the cluster from which a live migration moves data, through gocql. It turns reads and writes
+// into CQL, and results into cells with their timestamps and expiry. Values stay in the form of the wire.
+//
+// Floor: below cluster/migration.
+package origin
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// Options say how to reach an origin.
+type Options struct {
+	Hosts []string
+	Login admin.OriginLogin
+	// DC is the origin's data center that gets the requests.
+	DC          string
+	Partitioner token.Partitioner
+	Dialer      *Dialer
+	Timeouts    func() cql.Timeouts
+}
+
+// Cluster is a session with an origin. It is safe for concurrent use.
+type Cluster struct {
+	o       Options
+	current atomic.Pointer[gocql.Session]
+	stop    context.CancelFunc // ends keep
+	// Release is the oldest version among the origin's nodes, and Major its first number.
+	Release string
+	Major   int
+	// protocol is the version of the native protocol in use: 4 or 5.
+	protocol int
+	tables   sync.Map // table id to *shape
+	sent     tally
+	rails    guardrails
+}
+
+// slack is how much longer than this node's time-outs the origin may take, so that its own errors come first.
+const slack = time.Second
+
+// Connect opens a session.
+func Connect(o Options) (*Cluster, error) {
+	config := gocql.NewCluster(o.Hosts...)
+	// gocql applies Timeout to every request and also to its heartbeats, which therefore take minutes to give up on a silent node. The
+	// Dialer does that instead. Each request has its own deadline, so Timeout only must not end it earlier.
+	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
+	config.Metadata.CacheMode = gocql.KeyspaceOnly // routing needs the replication, and nothing here asks gocql for a table
+	config.DefaultTimestamp, config.WriteCoalesceWaitTime, config.Dialer = false, 0, o.Dialer
+	config.PageSize = 0 // for gocql's own queries, which a guardrail on the size of pages would refuse
+	config.Logger = gocql.NewLogger(gocql.LogLevelNone)
+	if l := o.Login; l.User != "" {
+		config.Authenticator = gocql.PasswordAuthenticator{Username: l.User, Password: l.Password}
+	}
+	var err error
+	if config.SslOpts, err = tlsOptions(o.Login); err != nil {
+		return nil, err
+	}
+	c := &Cluster{o: o}
+	config.ProtoVersion = 4 // all origins speak it
+	s, err := c.open(*config)
+	if err != nil {
+		return nil, fmt.Errorf("connect to the origin: %w", err)
+	}
+	for _, h := range s.GetHosts() {
+		if v := h.Version(); c.Major == 0 || v.Major < c.Major {
+			c.Major, c.Release = v.Major, fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
+		}
+	}
+	// From 4.0 on they speak v5, in which a request names its time, so that expiries are exact. A proxy before them may not.
+	if c.Major >= 4 {
+		config.ProtoVersion = 5
+		switch newer, err := c.open(*config); {
+		case err == nil:
+			go s.Close()
+			s = newer
+		case strings.Contains(strings.ToLower(err.Error()), "protocol"): // gocql keeps only the text of the refusal
+			config.ProtoVersion = 4
+		default:
+			go s.Close()
+			return nil, fmt.Errorf("connect to the origin: %w", err)
+		}
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	c.stop, c.protocol = stop, config.ProtoVersion
+	c.current.Store(s)
+	go c.keep(ctx, *config)
+	return c, nil
+}
+
+func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
+	if !l.TLS {
+		return nil, nil
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if l.CA != "" {
+		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(l.CA)) {
+			return nil, errors.New("the origin's authorities hold no certificate")
+		}
+	}
+	if l.Certificate != "" {
+		pair, err := tls.X509KeyPair([]byte(l.Certificate), []byte(cmp.Or(l.Key, l.Certificate)))
+		if err != nil {
+			return nil, fmt.Errorf("the certificate for the origin: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return &gocql.SslOptions{Config: config, EnableHostVerification: true}, nil
+}
+
+// Close ends the session. It does not wait.
+func (c *Cluster) Close() { c.stop() }
+
+// ExactExpiry reports whether the origin counts TTLs from a time that the request names.
+func (c *Cluster) ExactExpiry() bool { return c.protocol >= 5 }
+
+// raw is a value in the form of the wire.
+type raw []byte
+
+// MarshalCQL implements gocql.Marshaler.
+func (r *raw) MarshalCQL(gocql.TypeInfo) ([]byte, error) { return *r, nil }
+
+// UnmarshalCQL implements gocql.Unmarshaler. gocql does not use the memory of a frame again.
+func (r *raw) UnmarshalCQL(_ gocql.TypeInfo, v []byte) error {
+	*r = v
+	return nil
+}
+
+// page is a result, or a part of it.
+type page struct {
+	columns []string
+	rows    [][][]byte
+	bytes   int
+	next    []byte // the paging state
+}
+
+// readPage takes the rows of a request that does not page by itself. If the result has tuples, it must have come with
+// its metadata.
+func readPage(it *gocql.Iter) (*page, error) {
+	columns, width := it.Columns(), 0
+	for i := range columns {
+		// gocql would split a tuple, and lose whether it is null and how many fields it has.
+		if tuple, ok := columns[i].TypeInfo.(gocql.TupleTypeInfo); ok {
+			columns[i].TypeInfo = gocql.NewNativeType(4, gocql.TypeBlob, "")
+			width += len(tuple.Elems) - 1
+		}
+		width++
+	}
+	p := &page{columns: lists.Map(columns, func(c gocql.ColumnInfo) string { return c.Name }), next: it.PageState()}
+	p.rows = make([][][]byte, it.NumRows())
+	values, into := make([][]byte, len(p.rows)*len(columns)), make([]any, width)
+	for r := range p.rows {
+		p.rows[r] = values[r*len(columns):][:len(columns):len(columns)]
+		for i := range columns {
+			into[i] = (*raw)(&p.rows[r][i])
+		}
+		if !it.Scan(into...) {
+			break
+		}
+		p.bytes += lists.Sum(p.rows[r], func(v []byte) int { return 4 + len(v) })
+	}
+	return p, it.Close()
+}

@@ -1,0 +1,425 @@
+package refill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Others asks other nodes for more than rows.
+type Others interface {
+	// Inherit takes over what another node still has of the Paxos state in a range of a keyspace.
+	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
+	// Purged asks another replica what it may have purged of a table.
+	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
+}
+
+// Purged returns a time, in Unix seconds, for each token: a replica may have purged the tombstones from before it, and has
+// had all rows from before it. It is nil if there is no such time.
+type Purged func(token.Token) int64
+
+// Options connect a Filler to its node. All must be set.
+type Options struct {
+	Gaps        *Gaps
+	Self        schema.UUID
+	Engine      *storage.Engine
+	Coordinator *coordinator.Coordinator
+	// Placement returns nil for a table of a dropped keyspace.
+	Placement func(*schema.Table) *ring.Placement
+	// Alive reports whether another node is up, Lost whether it is dead for good.
+	Alive, Lost func(*ring.Node) bool
+	// Rejoin brings an older copy up to date with the schema, the ring and the truncations.
+	Rejoin func(context.Context) error
+	// Others is called for each pass over the gaps. Its result may keep what it hears.
+	Others func() Others
+	// Pruning is called before rows of a table are removed because the other replicas have purged them.
+	Pruning func(ctx context.Context, t *schema.Table) error
+	Log     *slog.Logger
+}
+
+// saveEvery is how often the progress in a large gap is stored.
+const saveEvery = 10 * time.Second
+
+// Filler closes gaps. It fetches from all other replicas, because a write that was acknowledged may be on any one of
+// them. It is safe for concurrent use.
+type Filler struct {
+	opts Options
+
+	mu    sync.Mutex // guards the rest
+	waits []string
+	idle  chan struct{} // closed at the end of the next pass
+}
+
+// NewFiller returns a Filler. Call Run.
+func NewFiller(o Options) *Filler { return &Filler{opts: o, idle: make(chan struct{})} }
+
+// Run closes gaps until ctx ends.
+func (f *Filler) Run(ctx context.Context) {
+	g := f.opts.Gaps
+	pause := backoff.Pause{First: 50 * time.Millisecond, Most: time.Second}
+	for {
+		had := g.Any()
+		waits := f.pass(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		f.tell(waits)
+		var again <-chan time.Time
+		if g.Any() {
+			again = time.After(pause.Next())
+		} else if pause.Reset(); had {
+			f.opts.Log.Info("This node has no rows left to fetch, and answers all reads again")
+		}
+		select {
+		case <-g.news:
+			pause.Reset()
+		case <-again:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Await returns when there is no gap, or when ctx ends.
+func (f *Filler) Await(ctx context.Context) {
+	for {
+		f.mu.Lock()
+		idle := f.idle
+		f.mu.Unlock()
+		if !f.opts.Gaps.Any() {
+			return
+		}
+		select {
+		case <-idle:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Waits says, one sentence each, why gaps are still open and what ends the wait.
+func (f *Filler) Waits() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case !f.opts.Gaps.Any():
+		return nil
+	case len(f.waits) == 0:
+		return []string{"This node has lost rows, and fetches them from the other replicas."}
+	}
+	return slices.Clone(f.waits)
+}
+
+func (f *Filler) tell(waits []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	slices.Sort(waits)
+	close(f.idle)
+	f.waits, f.idle = slices.Compact(waits), make(chan struct{})
+}
+
+// pass closes all gaps that can be closed now.
+func (f *Filler) pass(ctx context.Context) (waits []string) {
+	g := f.opts.Gaps
+	if err := f.spell(ctx); err != nil {
+		return []string{fmt.Sprintf("This node has lost rows and answers no reads, because it cannot catch up: %v.", err)}
+	}
+	r := g.load()
+	if r == nil {
+		return nil
+	}
+	tables := map[schema.UUID]*schema.Table{}
+	for _, t := range f.opts.Engine.Tables() {
+		tables[t.ID] = t
+	}
+	// Logins need the system tables. Paxos state comes before the data, which then have each commit that it mentions.
+	rank := func(x Gap) int {
+		t := tables[x.Table]
+		return slices.Index([]bool{t == nil || isPaxos(t), t != nil && schema.IsSystem(t.Keyspace), true}, true)
+	}
+	damaged, others := f.opts.Engine.Damaged(), f.opts.Others()
+	for _, x := range slices.SortedStableFunc(slices.Values(r.Gaps), func(a, b Gap) int { return cmp.Compare(rank(a), rank(b)) }) {
+		if slices.ContainsFunc(damaged, func(t *schema.Table) bool { return t.ID == x.Table }) {
+			continue // the file is still there, and a cache could show the rows that are about to go
+		}
+		w := &filling{Options: &f.opts, others: others, gap: x, table: tables[x.Table], saved: time.Now()}
+		if err := w.run(ctx); err != nil && ctx.Err() == nil {
+			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and tries again to fetch them: %v.", err))
+		}
+		waits = append(waits, w.waits...)
+	}
+	return waits
+}
+
+// spell turns a loss in all tables into a gap for each.
+func (f *Filler) spell(ctx context.Context) error {
+	g := f.opts.Gaps
+	before := g.load()
+	if before == nil || before.All == "" {
+		return nil
+	}
+	if before.All == OldCopy {
+		if err := f.opts.Rejoin(ctx); err != nil {
+			return err
+		}
+	}
+	f.opts.Log.Warn("This node may have lost rows of all tables. It fetches them from the other replicas; without one they are gone",
+		slog.String("cause", string(before.All)))
+	return g.change(func(r *record) {
+		if r.All != before.All {
+			return
+		}
+		for _, t := range f.opts.Engine.Tables() {
+			if hasCopies(t) {
+				r.Gaps = append(r.Gaps, Gap{Table: t.ID, Ranges: g.Everything(), Since: r.Since})
+			}
+		}
+		r.All, r.Since = "", 0
+	})
+}
+
+// filling is one try to close a gap.
+type filling struct {
+	*Options
+	others Others
+	gap    Gap
+	table  *schema.Table // nil if it was dropped
+	waits  []string
+	// lacking are the sources that have gaps themselves.
+	lacking []*ring.Node
+	purged  map[schema.UUID]Purged // by node
+	// removals counts the batches of rows that were pruned.
+	removals int
+	done     []token.Range
+	saved    time.Time
+}
+
+func (w *filling) run(ctx context.Context) error {
+	if w.table != nil && isPaxos(w.table) {
+		return w.paxos(ctx)
+	}
+	var p *ring.Placement
+	if w.table != nil {
+		p = w.Placement(w.table)
+	}
+	if p == nil || p.Strategy.Kind == ring.Local {
+		w.done = w.gap.Ranges
+		return w.save()
+	}
+	w.done = w.gap.Ranges.Without(w.own(p))
+	var unfinished []doubtful // they wait, and one wait serves all
+	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
+		if len(sources) == 0 && w.gap.Held {
+			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows of %[1]s.%[2]s that no other node has, and reads of them fail: "+
+				"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name))
+			return nil
+		}
+		finish, err := w.fetch(ctx, r, sources)
+		switch {
+		case err != nil:
+			return err
+		case finish == nil:
+			return w.filled(r)
+		}
+		unfinished = append(unfinished, doubtful{r, sources, finish})
+		return nil
+	})
+	if err == nil {
+		err = w.finishPruning(ctx, unfinished)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s.%s: %w", w.table.Keyspace, w.table.Name, err)
+	}
+	return errors.Join(err, w.save())
+}
+
+// doubtful is a range with rows that only this node has, and whose timestamps do not tell their age. Coordinator.Prune
+// has returned finish.
+type doubtful struct {
+	token.Range
+	sources []*ring.Node
+	finish  func() error
+}
+
+// finishPruning ends the pruning of some ranges. The pruning writes tombstones with high timestamps, which would hide later writes
+// on this node. So a compaction purges those tombstones, and then the sources send the writes that were hidden so far.
+func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
+	var pruned []token.Range
+	for _, d := range list {
+		before := w.removals
+		if err := d.finish(); err != nil {
+			return err
+		}
+		if w.removals > before {
+			pruned = append(pruned, d.Range)
+		}
+	}
+	if m := w.Engine.Compactions(); m != nil && len(pruned) > 0 {
+		if err := w.Engine.Flush(ctx, w.table.ID); err != nil {
+			return err
+		}
+		if err := m.Range(ctx, w.table.ID, pruned); err != nil {
+			return err
+		}
+	}
+	for _, d := range list {
+		if slices.Contains(pruned, d.Range) {
+			if err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(d.Range), d.sources, w.lacking); err != nil {
+				return err
+			}
+		}
+		if err := w.filled(d.Range); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// filled notes that a range is whole.
+func (w *filling) filled(r token.Range) error {
+	if w.done = append(w.done, r); time.Since(w.saved) > saveEvery {
+		return w.save()
+	}
+	return nil
+}
+
+func (w *filling) own(p *ring.Placement) token.Ranges {
+	return p.Ranges(w.Gaps.by, func(replicas []*ring.Node) bool { return ring.Has(replicas, w.Self) })
+}
+
+// each calls f for the parts of the gap that this node holds and whose other replicas are all up.
+func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.Node) error) error {
+	mine := w.gap.Ranges.Within(w.own(p))
+	for _, span := range p.Spans() {
+		whole := span.Range(w.Gaps.by)
+		sources := slices.DeleteFunc(slices.Clone(span.Replicas), func(n *ring.Node) bool { return n.ID == w.Self || w.Lost(n) })
+		for _, r := range (token.Ranges{whole}).Within(mine) {
+			if i := slices.IndexFunc(sources, func(n *ring.Node) bool { return !w.Alive(n) }); i >= 0 {
+				w.waits = append(w.waits, fmt.Sprintf("This node has lost rows, and waits for node %v to fetch them: start that node, or run "+
+					"nodetool removenode %v.", sources[i].Internode, sources[i].ID))
+			} else if err := f(r, sources); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// save closes the parts of the gap that are done.
+func (w *filling) save() error {
+	if len(w.done) == 0 {
+		return nil
+	}
+	if err := w.Engine.Sync(); err != nil {
+		return err
+	}
+	done := token.Union(w.Gaps.by, w.done...)
+	w.done, w.saved = nil, time.Now()
+	return w.Gaps.close(func(x *Gap) bool { return x.id == w.gap.id }, done)
+}
+
+// paxos closes a gap in system.paxos, which has the state of all keyspaces.
+func (w *filling) paxos(ctx context.Context) error {
+	open, seen := token.Ranges{}, map[string]bool{}
+	for _, t := range w.Engine.Tables() {
+		p := w.Placement(t)
+		if seen[t.Keyspace] || p == nil || p.Strategy.Kind == ring.Local {
+			continue
+		}
+		seen[t.Keyspace] = true
+		left := w.gap.Ranges.Within(w.own(p))
+		err := w.each(p, func(r token.Range, sources []*ring.Node) error {
+			for _, n := range sources {
+				if err := w.others.Inherit(ctx, n, t.Keyspace, r); err != nil {
+					return err
+				}
+			}
+			left = left.Without(token.Ranges{r})
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		open = token.Union(w.Gaps.by, append(open, left...)...)
+	}
+	w.done = w.gap.Ranges.Without(open)
+	return w.save()
+}
+
+// fetch makes a range of the table whole. Sources that have gaps themselves give what they have: otherwise two such
+// replicas would wait for each other. finish is that of Coordinator.Prune.
+func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
+	for len(sources) > 0 {
+		err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(r), sources, w.lacking)
+		if err == nil {
+			return w.prune(ctx, r, sources)
+		}
+		e, ok := errors.AsType[*coordinator.ReplicaError](err)
+		if !ok || !coordinator.IsLacking(err) || ring.Has(w.lacking, e.Node.ID) {
+			return nil, err
+		}
+		w.lacking = append(w.lacking, e.Node)
+	}
+	return nil, nil
+}
+
+// prune removes the rows whose tombstones were lost here and are purged elsewhere, so that no replica can send them.
+func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
+	since := w.gap.Since
+	if len(w.lacking) > 0 {
+		since = 0 // such rows may have come from them
+	}
+	var witnesses []*ring.Node
+	for _, n := range sources {
+		if ring.Has(w.lacking, n.ID) {
+			continue
+		}
+		if _, known := w.purged[n.ID]; !known {
+			at, err := w.others.Purged(ctx, n, w.table)
+			if err != nil {
+				return nil, err
+			}
+			if w.purged == nil {
+				w.purged = map[schema.UUID]Purged{}
+			}
+			w.purged[n.ID] = at
+		}
+		witnesses = append(witnesses, n)
+	}
+	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
+		return nil, nil
+	}
+	// Some timestamps do not tell old rows from new ones. A new row that a quorum has acknowledged is on a witness, if all
+	// other replicas are witnesses.
+	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
+	before := func(at token.Token) (micros int64) {
+		for _, n := range witnesses {
+			if purged := w.purged[n.ID]; purged != nil && purged(at) > since {
+				micros = max(micros, purged(at)*1e6)
+			}
+		}
+		return micros
+	}
+	return w.Coordinator.Prune(ctx, w.table, request.Between(r), witnesses, coordinator.Pruning{Before: before, Timeless: timeless, Begin: func() error {
+		if w.removals == 0 {
+			if err := w.Pruning(ctx, w.table); err != nil {
+				return err
+			}
+		}
+		w.removals++
+		return nil
+	}})
+}

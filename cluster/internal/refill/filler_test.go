@@ -1,0 +1,276 @@
+package refill_test
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/replica"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cluster/system"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// site has replicas of a whole table in a synctest bubble. The first one has lost rows.
+type site struct {
+	t       *testing.T
+	table   *schema.Table
+	members []*member
+	options refill.Options
+	// purged is the time, in Unix seconds, before which the other replicas may have purged tombstones.
+	purged int64
+}
+
+type member struct {
+	*ring.Node
+	engine     *storage.Engine
+	gaps       *refill.Gaps
+	handlers   map[messaging.Verb]messaging.Handler
+	down, lost atomic.Bool
+}
+
+func (m *member) Handle(v messaging.Verb, f messaging.Handler) { m.handlers[v] = f }
+
+func newSite(t *testing.T, replicas int) *site {
+	s := &site{t: t, table: &schema.Table{Keyspace: "k", Name: "t", ID: schema.UUID{1}, Options: schema.DefaultOptions(), NextColumn: 3}}
+	s.table.PartitionKey = []*schema.Column{{Name: "k", ID: 1, Kind: schema.PartitionKey, Type: types.TInt, DroppedAt: math.MinInt64}}
+	s.table.Regular = []*schema.Column{{Name: "v", ID: 2, Kind: schema.Regular, Position: -1, Type: types.TInt, DroppedAt: math.MinInt64}}
+	s.table.Finish()
+	tables := map[schema.UUID]*schema.Table{s.table.ID: s.table}
+	for _, k := range system.Keyspaces() {
+		for _, t := range k.SortedTables() {
+			tables[t.ID] = t
+		}
+	}
+	var nodes []*ring.Node
+	for i := range replicas {
+		nodes = append(nodes, &ring.Node{ID: schema.UUID{byte(i)}, Internode: netip.AddrPortFrom(netip.IPv6Loopback(), uint16(i)), Tokens: []token.Token{token.FromInt64(int64(i) << 61)}})
+	}
+	strategy, err := ring.ParseStrategy(map[string]string{"class": "SimpleStrategy", "replication_factor": fmt.Sprint(replicas)})
+	s.must(err)
+	p, by := ring.NewPlacement(ring.New(nodes), strategy, nodes[0]), token.Murmur3{}
+	placement, micros := func(*schema.Table) *ring.Placement { return p }, func() int64 { return time.Now().UnixMicro() }
+	for i, n := range nodes {
+		m := &member{Node: n, handlers: map[messaging.Verb]messaging.Handler{}}
+		m.gaps, _ = refill.Open(nil, "", by)
+		m.engine, err = storage.Open("", storage.Options{FS: vfs.NewMem()})
+		s.must(err)
+		t.Cleanup(func() { s.must(m.engine.Close()) })
+		_, err = m.engine.Replay(schema.SnapshotOf(s.table))
+		s.must(err)
+		r := replica.New(replica.Options{
+			Engine: m.engine, Host: n.ID, Micros: micros, Count: micros, Now: time.Now, Token: by.Token, Placement: placement, Gaps: m.gaps,
+			Table: func(id schema.UUID) *schema.Table { return tables[id] },
+		})
+		r.Serve(replica.Peers{
+			Net: m, Spawn: func(f func()) { f() }, Await: func(_ uint64, _ time.Time, then func()) { then() },
+			Context: func(end time.Time) (context.Context, context.CancelFunc) {
+				return context.WithDeadline(t.Context(), end)
+			},
+		})
+		if s.members = append(s.members, m); i == 0 {
+			s.options = refill.Options{
+				Gaps: m.gaps, Self: n.ID, Engine: m.engine, Placement: placement, Log: slog.New(slog.DiscardHandler),
+				Coordinator: coordinator.New(coordinator.Options{Self: n, Replica: r, Net: s, Clock: s, Token: by.Token, Placement: placement, Micros: micros}),
+				Alive:       s.Alive, Lost: func(n *ring.Node) bool { return s.members[n.ID[0]].lost.Load() },
+				Others: func() refill.Others { return s }, Pruning: func(context.Context, *schema.Table) error { return nil },
+			}
+		}
+	}
+	return s
+}
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *site) Now() time.Time          { return time.Now() }
+func (s *site) Alive(n *ring.Node) bool { return !s.members[n.ID[0]].down.Load() }
+
+func (s *site) AfterFunc(d time.Duration, f func()) func() {
+	timer := time.AfterFunc(d, f)
+	return func() { timer.Stop() }
+}
+
+func (s *site) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
+	q := &messaging.Request{Body: slices.Clone(m.Body), Deadline: time.Now().Add(m.Timeout)}
+	go s.members[to.Port()].handlers[m.Verb](q, done)
+}
+
+func (s *site) Inherit(context.Context, *ring.Node, string, token.Range) error { return nil }
+
+func (s *site) Purged(context.Context, *ring.Node, *schema.Table) (refill.Purged, error) {
+	return func(token.Token) int64 { return s.purged }, nil
+}
+
+// put writes a partition on some replicas, at a time in Unix seconds.
+func (s *site) put(k uint32, at int64, replicas ...int) {
+	var b request.Builder
+	key := binary.BigEndian.AppendUint32(nil, k)
+	b.Reset(s.table, key, token.Murmur3{}.Token(key))
+	b.Row(nil)
+	b.Cell(row.Cell{Column: 2, Value: key, Timestamp: at * 1e6, Local: row.NoLocal})
+	for _, i := range replicas {
+		_, err := s.members[i].engine.Apply([]request.Mutation{b.Mutation()})
+		s.must(err)
+	}
+}
+
+// lose gives a replica a gap in the whole table.
+func (s *site) lose(i int, x refill.Gap) {
+	x.Table, x.Ranges = s.table.ID, s.members[i].gaps.Everything()
+	s.must(s.members[i].gaps.Lose(x))
+}
+
+// fill runs a Filler until the test ends.
+func (s *site) fill() *refill.Filler {
+	f := refill.NewFiller(s.options)
+	go f.Run(s.t.Context())
+	return f
+}
+
+// expect lets a minute pass. Then the Filler must wait with some words, or be done for "". The first replica must have the keys.
+func (s *site) expect(f *refill.Filler, words string, keys ...uint32) {
+	s.t.Helper()
+	time.Sleep(time.Minute)
+	if waits := strings.Join(f.Waits(), " "); !strings.Contains(waits, words) || s.options.Gaps.Any() != (words != "") {
+		s.t.Errorf("the filler says %q, want %q", waits, words)
+	}
+	open := request.KeyBound{Open: true}
+	it, err := s.options.Engine.Read(s.t.Context(), &request.Read{Table: s.table, Range: request.KeyRange{Start: open, End: open}})
+	s.must(err)
+	defer it.Close()
+	var got []uint32
+	for it.NextPartition() {
+		for r := it.NextRow(); r != nil; r = it.NextRow() {
+			if len(r.Cells) > 0 && r.Cells[0].IsLive(time.Now().Unix()) {
+				got = append(got, binary.BigEndian.Uint32(it.Key()))
+			}
+		}
+	}
+	if slices.Sort(got); !slices.Equal(got, keys) {
+		s.t.Errorf("the replica has the keys %v, want %v", got, keys)
+	}
+}
+
+// TestAllReplicasAreNeeded checks that a gap stays open while a replica is down that may have an acknowledged write.
+func TestAllReplicasAreNeeded(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, 3)
+			s.put(1, 100, 1)
+			s.put(2, 100, 2)
+			s.lose(0, refill.Gap{})
+			s.members[2].down.Store(true)
+			f := s.fill()
+			s.expect(f, "nodetool removenode "+s.members[2].ID.String())
+			if returns {
+				s.members[2].down.Store(false)
+				s.expect(f, "", 1, 2)
+			} else {
+				s.members[2].lost.Store(true)
+				s.expect(f, "", 1)
+			}
+		})
+	}
+}
+
+// TestSourceWithGap checks that two replicas with gaps do not wait for each other.
+func TestSourceWithGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 2)
+		s.put(1, 100, 1)
+		s.lose(0, refill.Gap{})
+		s.lose(1, refill.Gap{})
+		s.expect(s.fill(), "", 1)
+	})
+}
+
+// TestPurgedRowsGo checks that an old row which the others lack is removed, but only if its tombstone may have been lost.
+func TestPurgedRowsGo(t *testing.T) {
+	for since, want := range map[int64][]uint32{150: {2, 3}, 250: {1, 2, 3}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, 3)
+			s.purged = 200
+			s.put(1, 100, 0)
+			s.put(2, 100, 0, 1)
+			s.put(3, 300, 0)
+			s.lose(0, refill.Gap{Since: since})
+			s.expect(s.fill(), "", want...)
+		})
+	}
+}
+
+// TestTimelessRowsGo has a purged row whose timestamp is no time. It must be told from a write that is on its way to the
+// other replicas, and from one that a replica has lost. A row from after the repair stays, although no other replica has it.
+func TestTimelessRowsGo(t *testing.T) {
+	for lost, want := range map[bool][]uint32{false: {2, 3}, true: {1, 2, 3}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, 3)
+			s.purged = 200
+			s.put(1, 5e12, 0)
+			s.put(2, 3e12, 0)
+			s.put(3, 300, 0)
+			if s.lose(0, refill.Gap{}); lost {
+				s.lose(2, refill.Gap{})
+			}
+			f := s.fill()
+			time.Sleep(time.Second)
+			s.put(2, 3e12, 1)
+			s.expect(f, "", want...)
+		})
+	}
+}
+
+func TestHeldGapOfOnlyReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 1)
+		s.lose(0, refill.Gap{Held: true})
+		f := s.fill()
+		s.expect(f, "nodetool scrub k t")
+		s.must(s.options.Gaps.GiveUp(s.table.ID, s.options.Gaps.Everything()))
+		s.expect(f, "")
+	})
+}
+
+// TestOldCopyRejoinsFirst checks that an older copy fetches nothing before it knows what was truncated.
+func TestOldCopyRejoinsFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 2)
+		s.put(1, 100, 1)
+		var reached atomic.Bool
+		s.options.Rejoin = func(context.Context) error {
+			if !reached.Load() {
+				return errors.New("no majority")
+			}
+			return nil
+		}
+		s.must(s.options.Gaps.LoseAll(refill.OldCopy, time.Time{}))
+		f := s.fill()
+		s.expect(f, "no majority")
+		reached.Store(true)
+		s.expect(f, "", 1)
+	})
+}

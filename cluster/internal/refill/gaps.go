@@ -1,0 +1,275 @@
+// Package refill handles a replica that has lost rows: to a damaged SSTable, an emptied commit log or an older copy of
+// its folder. Gaps remembers what is missing, so that the replica does not answer for it. A Filler fetches it from the
+// other replicas.
+//
+// Floor: above cluster/internal/coordinator and storage, below cluster/internal/replica.
+package refill
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"path"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Name is the file in the node's folder that lists the gaps. It exists only while there are any, and so does the
+// empty file markName, which tells when the list itself is lost.
+const (
+	Name     = "lost-rows.json"
+	markName = "lost-rows.mark"
+)
+
+// Cause says why a node has lost rows of all its tables.
+type Cause string
+
+// The causes.
+const (
+	// LostLog means that the writes which were not flushed are gone.
+	LostLog Cause = "commit log"
+	// LostDisk means that SSTables of any age are gone.
+	LostDisk Cause = "data directory"
+	// OldCopy means that all since some unknown time is gone, truncations and cleanups too.
+	OldCopy Cause = "older copy"
+)
+
+// unflushed is more than the time for which a write stays in the commit log alone.
+const unflushed = time.Hour
+
+// Gap is a part of a table in which rows or deletions may be missing.
+type Gap struct {
+	Table  schema.UUID  `json:"table"`
+	Ranges token.Ranges `json:"ranges"`
+	// Since is the time of the oldest deletion that may be missing, in Unix seconds.
+	Since int64 `json:"since"`
+	// Held keeps the gap open where no other replica exists, until GiveUp.
+	Held bool `json:"held,omitempty"`
+
+	id int
+}
+
+// record is the state of Gaps at one moment.
+type record struct {
+	// All stands for a gap in each table, until the Filler knows which tables there are. Since is that of these gaps.
+	All   Cause `json:"all,omitempty"`
+	Since int64 `json:"since,omitempty"`
+	Gaps  []Gap `json:"gaps"`
+
+	byTable map[schema.UUID]token.Ranges
+}
+
+// Gaps lists what a replica has lost. Each change is durable when its method returns. It is safe for concurrent use. The
+// methods that only ask also work on nil, which has lost nothing.
+type Gaps struct {
+	fs   vfs.FS
+	dir  string
+	by   token.Partitioner
+	now  atomic.Pointer[record] // nil without gaps
+	news chan struct{}          // capacity 1
+
+	mu  sync.Mutex // guards ids, and orders the changes of the gaps and of their file
+	ids int
+}
+
+// Open loads the gaps of a node's folder. With dir "" nothing is stored.
+func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
+	g := &Gaps{fs: fsys, dir: dir, by: by, news: make(chan struct{}, 1)}
+	if dir == "" {
+		return g, nil
+	}
+	b, err := vfs.ReadFile(fsys, path.Join(dir, Name), math.MaxInt32)
+	if errors.Is(err, fs.ErrNotExist) {
+		_, err = fsys.Stat(path.Join(dir, markName))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return g, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	r := new(record)
+	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, r) != nil {
+		r = &record{All: OldCopy} // the worst that the list may have said
+	}
+	g.publish(r)
+	return g, nil
+}
+
+// Lose records gaps. Call it before the rows go, or before the node serves without them.
+func (g *Gaps) Lose(gaps ...Gap) error {
+	return g.change(func(r *record) { r.Gaps = append(r.Gaps, gaps...) })
+}
+
+// LoseAll records that any table may lack rows, also one that the node does not know yet. For LostLog, lastRan is
+// a time at which the node still had its log.
+func (g *Gaps) LoseAll(why Cause, lastRan time.Time) error {
+	return g.change(func(r *record) {
+		switch {
+		case why == OldCopy, why == LostDisk && r.All != OldCopy:
+			r.All, r.Since = why, 0
+		case r.All == "":
+			r.All, r.Since = why, max(lastRan.Add(-unflushed).Unix(), 0)
+		}
+	})
+}
+
+// GiveUp closes the gaps of a table in some ranges, whose rows are lost for good.
+func (g *Gaps) GiveUp(table schema.UUID, ranges token.Ranges) error {
+	return g.close(func(x *Gap) bool { return x.Table == table }, ranges)
+}
+
+func (g *Gaps) close(which func(*Gap) bool, ranges token.Ranges) error {
+	if r := g.now.Load(); r == nil || len(ranges) == 0 {
+		return nil
+	}
+	return g.change(func(r *record) {
+		for i := range r.Gaps {
+			if x := &r.Gaps[i]; which(x) {
+				x.Ranges = x.Ranges.Without(ranges)
+			}
+		}
+	})
+}
+
+// Everything returns the ranges of a gap in a whole table.
+func (g *Gaps) Everything() token.Ranges { return token.Union(g.by, token.Range{}) }
+
+// Any reports whether there is a gap.
+func (g *Gaps) Any() bool { return g.load() != nil }
+
+// Outdated reports whether the node may still have rows of truncated tables. It must take no writes then, because it
+// may have to truncate.
+func (g *Gaps) Outdated() bool {
+	r := g.load()
+	return r != nil && r.All == OldCopy
+}
+
+// Of returns the ranges in which a table may lack rows.
+func (g *Gaps) Of(t *schema.Table) token.Ranges {
+	switch r := g.load(); {
+	case r == nil:
+		return nil
+	case r.All != "" && hasCopies(t):
+		return g.Everything()
+	default:
+		return r.byTable[t.ID]
+	}
+}
+
+// hasCopies reports whether other nodes can have what a table of this one has lost.
+func hasCopies(t *schema.Table) bool { return !t.Virtual && (t.Keyspace != "system" || isPaxos(t)) }
+
+func isPaxos(t *schema.Table) bool { return t.Keyspace == "system" && t.Name == "paxos" }
+
+// HasKey reports whether a partition is in a gap.
+func (g *Gaps) HasKey(t *schema.Table, key []byte) bool {
+	ranges := g.Of(t)
+	if len(ranges) == 0 {
+		return false
+	}
+	at := g.by.Token(key)
+	return g.overlap(ranges, request.KeyRange{Start: request.KeyBound{Token: at, Inclusive: true}, End: request.KeyBound{Token: at}})
+}
+
+// Touches reports whether a read asks for anything in a gap.
+func (g *Gaps) Touches(rd *request.Read) bool {
+	switch {
+	case g.load() == nil || rd.AsIs:
+		return false
+	case rd.Keys != nil:
+		return slices.ContainsFunc(rd.Keys, func(key []byte) bool { return g.HasKey(rd.Table, key) })
+	case rd.Within != nil:
+		lost := g.Of(rd.Table)
+		return slices.ContainsFunc(rd.Within, func(keys request.KeyRange) bool { return g.overlap(lost, keys) })
+	}
+	return g.overlap(g.Of(rd.Table), rd.Range)
+}
+
+func (g *Gaps) overlap(ranges token.Ranges, keys request.KeyRange) bool {
+	return slices.ContainsFunc(ranges, func(r token.Range) bool {
+		from := keys.Start
+		begun := from.Open || from.Token.Less(r.End) || from.Token == r.End && (from.Inclusive || from.Key != nil)
+		return begun && (keys.End.Open || r.Start.Less(keys.End.Token) || r.Start == g.by.Min())
+	})
+}
+
+func (g *Gaps) load() *record {
+	if g == nil {
+		return nil
+	}
+	return g.now.Load()
+}
+
+func (g *Gaps) change(edit func(*record)) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	var r record
+	if old := g.now.Load(); old != nil {
+		r = record{All: old.All, Since: old.Since, Gaps: slices.Clone(old.Gaps)}
+	}
+	edit(&r)
+	r.Gaps = slices.DeleteFunc(r.Gaps, func(x Gap) bool { return len(x.Ranges) == 0 })
+	if err := g.store(&r); err != nil {
+		return fmt.Errorf("the list of lost rows: %w", err)
+	}
+	g.publish(&r)
+	return nil
+}
+
+func (r *record) empty() bool { return r.All == "" && len(r.Gaps) == 0 }
+
+func (g *Gaps) publish(r *record) {
+	r.byTable = map[schema.UUID]token.Ranges{}
+	for i := range r.Gaps {
+		x := &r.Gaps[i]
+		if x.id == 0 {
+			g.ids++
+			x.id = g.ids
+		}
+		r.byTable[x.Table] = token.Union(g.by, slices.Concat(r.byTable[x.Table], x.Ranges)...)
+	}
+	if r.empty() {
+		r = nil
+	}
+	g.now.Store(r)
+	select {
+	case g.news <- struct{}{}:
+	default:
+	}
+}
+
+func (g *Gaps) store(r *record) error {
+	if g.dir == "" {
+		return nil
+	}
+	name, mark := path.Join(g.dir, Name), path.Join(g.dir, markName)
+	if r.empty() {
+		for _, name := range []string{mark, name} {
+			if err := g.fs.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+		return g.fs.SyncDir(g.dir)
+	}
+	b, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if err := vfs.ReplaceFile(g.fs, name, vfs.Seal(b)); err != nil {
+		return err
+	}
+	if f, err := g.fs.Create(mark); err == nil { // the gaps are safe without it, so a full disk does not hold them up
+		_ = f.Close()
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package replica
+
+import (
+	"context"
+	"encoding/binary"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// batchVersion is the value of system.batches.version for records encoded by request.EncodeMutations.
+const batchVersion = 1
+
+// KeepBatch keeps the mutations of a logged batch in system.batches, until DropBatch.
+func (r *Replica) KeepBatch(id schema.UUID, record []byte) error {
+	return r.Apply([]request.Mutation{r.batch(id, record)})
+}
+
+// batch is the row of system.batches that keeps mutations from now on.
+func (r *Replica) batch(id schema.UUID, record []byte) request.Mutation {
+	at := r.opts.Now()
+	return r.batchRow(coordinator.KeptBatch{ID: id, Made: time.UnixMicro(r.opts.Count()), At: at, Record: record})
+}
+
+// batchRow has a batch's Made as the timestamp of its mutations, and At as that of its version. The time in its id is
+// another node's, and decides nothing.
+func (r *Replica) batchRow(k coordinator.KeptBatch) request.Mutation {
+	id, record, at := k.ID, k.Record, k.Made.UnixMicro()
+	t := r.batches
+	var b request.Builder
+	b.Reset(t, id[:], r.opts.Token(id[:]))
+	b.Row(nil)
+	b.Liveness(row.Liveness{Timestamp: at, Expiry: row.NoLocal})
+	b.Cell(row.Cell{Column: t.ByName["version"].ID, Value: binary.BigEndian.AppendUint32(nil, batchVersion), Timestamp: min(k.At.UnixMicro(), at), Local: row.NoLocal})
+	b.Cell(row.Cell{Column: t.ByName["mutations"].ID, Path: id[:], Value: record, Timestamp: at, Local: row.NoLocal})
+	return b.Mutation()
+}
+
+// DropBatch forgets a batch.
+func (r *Replica) DropBatch(id schema.UUID) error {
+	var b request.Builder
+	b.Reset(r.batches, id[:], r.opts.Token(id[:]))
+	b.DeletePartition(row.Deletion{Timestamp: r.opts.Count(), Local: r.opts.Now().Unix()})
+	return r.Apply([]request.Mutation{b.Borrow()})
+}
+
+// Batches calls f for each batch that has been stored for some time. An older copy of a folder shows none until it knows what was
+// truncated since.
+func (r *Replica) Batches(age time.Duration, f func(coordinator.KeptBatch)) error {
+	if r.opts.Gaps.Outdated() {
+		return nil
+	}
+	t := r.batches
+	open := request.KeyBound{Open: true}
+	it, err := r.engine.Read(context.Background(), &request.Read{Table: t, Range: request.KeyRange{Start: open, End: open}, Now: r.opts.Now().Unix()})
+	if err != nil {
+		return err
+	}
+	it = row.LiveFilter(it, t, r.opts.Now().Unix())
+	defer it.Close()
+	before := r.opts.Count() - age.Microseconds()
+	for it.NextPartition() {
+		for x := it.NextRow(); x != nil; x = it.NextRow() {
+			for _, c := range x.CellsOf(t.ByName["mutations"].ID) {
+				k := coordinator.KeptBatch{ID: schema.UUID(it.Key()), Made: time.UnixMicro(c.Timestamp), At: time.UnixMicro(c.Timestamp)}
+				if version := x.Cell(t.ByName["version"].ID); version != nil {
+					k.At = time.UnixMicro(version.Timestamp)
+				}
+				if c.Timestamp < before {
+					k.Record = append([]byte{}, c.Value...)
+					f(k)
+				}
+			}
+		}
+	}
+	return it.Err()
+}

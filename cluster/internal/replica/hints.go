@@ -1,0 +1,148 @@
+package replica
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/hint"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// HintEnv is the Env of a node's hint.Keeper. Its time is the node's own counter, and it sifts the hints that it sends.
+//
+// The keeper judges a hint, because only its own counter tells whether the hint is older than a truncation. The body of a
+// SiftedHint is like that of a hint, with the age in milliseconds in the place of the time.
+type HintEnv struct {
+	hint.Env
+	Count func() int64
+	// Node returns nils until the node's data are open.
+	Node func() (*Replica, *coordinator.Coordinator)
+}
+
+// Now implements hint.Env.
+func (e HintEnv) Now() time.Time { return time.UnixMicro(e.Count()) }
+
+// Call implements hint.Env. It fails while the hint cannot be judged, so that the keeper tries again later.
+func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
+	end := func(err error) { e.AfterFunc(0, func() { done(nil, err) }) }
+	r, c := e.Node()
+	if r == nil || r.opts.Gaps.Outdated() {
+		end(errNotYet)
+		return
+	}
+	flying := c.Depart()
+	defer flying.Add(-1)
+	made, ms, err := r.decodeHint(m.Body)
+	if err != nil || slices.ContainsFunc(ms, func(m request.Mutation) bool { return c.Truncating(m.Table.ID) }) {
+		end(cmp.Or[error](err, errNotYet))
+		return
+	}
+	age := max(e.Count()/1000-made, 0)
+	if ms = r.sift(ms, made, age); len(ms) == 0 {
+		end(nil)
+		return
+	}
+	send := func(v messaging.Verb, head int64, then func([]byte, error)) {
+		m.Verb, m.Body = v, request.EncodeMutations(binary.LittleEndian.AppendUint64(nil, uint64(head)), ms)
+		flying.Add(1)
+		e.Env.Call(to, m, func(b []byte, err error) {
+			r.noteDelivery(to, ms, err)
+			then(b, err)
+			flying.Add(-1)
+		})
+	}
+	send(messaging.SiftedHint, age, func(b []byte, err error) {
+		if messaging.IsUnserved(err) {
+			send(messaging.Hint, r.opts.Now().UnixMilli()-age, done)
+		} else {
+			done(b, err)
+		}
+	})
+}
+
+// noteDelivery reports a hint that its node has refused, or that no message can carry. The later hints for that node wait until it is delivered.
+func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err error) {
+	refusal, refused := errors.AsType[*messaging.Failure](err)
+	switch {
+	case err == nil:
+		r.opts.Stuck.Clear(stuck.Hint, ms[0].Table.ID, ms[0].Key)
+	case errors.Is(err, messaging.ErrTooLarge), refused && refusal.Reason == cql.ReasonUnknown && *refusal != *errNotYet && !messaging.IsUnserved(err):
+		r.opts.Stuck.Note(stuck.Hint, ms[0].Table, ms[0].Key, fmt.Errorf("node %v: %w", to, err))
+	}
+}
+
+var errNotYet = &messaging.Failure{Text: "it is not known yet whether the hint is still valid"}
+
+// decodeHint returns the number that a hint begins with, and its mutations of the tables that exist.
+func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation, err error) {
+	head, record, ok := body.Created()
+	if !ok {
+		return 0, nil, errEmpty
+	}
+	ms, err = request.DecodeMutations(record, r.opts.Table)
+	return head, slices.DeleteFunc(ms, func(m request.Mutation) bool { return m.Table == nil }), err
+}
+
+// sift leaves out the mutations from before their table's last truncation. It also leaves out those older than
+// gc_grace_seconds, because tombstones that cover them may have been purged. Times are milliseconds. Source:
+// org.apache.cassandra.hints.Hint.apply.
+func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutation {
+	return slices.DeleteFunc(ms, func(m request.Mutation) bool {
+		return age >= int64(m.Table.Options.GCGraceSeconds)*1000 || made <= r.opts.TruncatedAt(m.Table.ID)
+	})
+}
+
+// takeHint applies a hint that its keeper has sifted.
+func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
+	age, ms, err := r.decodeHint(q.Body)
+	if err != nil {
+		return nil, err
+	}
+	r.replaying.RLock()
+	defer r.replaying.RUnlock()
+	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return r.opts.Remade(m.Table.ID, q.Epoch) }) {
+		return nil, errNotYet // the keeper has yet to hear of the DROP
+	}
+	return nil, r.applyHint(ms, age)
+}
+
+// takeLegacyHint applies a hint of an earlier version. Only the two nodes' clocks can tell whether it is still valid.
+func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
+	made, ms, err := r.decodeHint(q.Body)
+	if err != nil {
+		return nil, err
+	}
+	r.replaying.RLock()
+	defer r.replaying.RUnlock()
+	age := r.opts.Now().UnixMilli() - made
+	return nil, r.applyHint(r.sift(ms, made, age), age)
+}
+
+// applyHint writes the mutations of one partition, which have an age in milliseconds.
+func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
+	if len(ms) == 0 {
+		return nil
+	}
+	if p := r.opts.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.opts.Host) {
+		return r.ApplyDecided(stuck.Hint, ms)
+	}
+	// The range has moved since. A stored batch is replayed to its present replicas, and expires as the hint would.
+	age = max(age, 0)
+	made := r.opts.Count()/1000 - age
+	for _, m := range ms {
+		made = max(made, r.opts.TruncatedAt(m.Table.ID)+1)
+	}
+	return r.ApplyDecided(stuck.Hint, []request.Mutation{r.batchRow(coordinator.KeptBatch{
+		ID: r.opts.NewID(), Made: time.UnixMilli(made), At: time.UnixMilli(r.opts.Now().UnixMilli() - age), Record: request.EncodeMutations(nil, ms),
+	})})
+}

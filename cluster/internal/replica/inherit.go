@@ -1,0 +1,138 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Inherit takes over another node's Paxos state in some ranges of a keyspace. Without it, the new replicas could miss a
+// change that the old ones have decided and not committed.
+func (r *Replica) Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return r.inherit(ctx, c, from, keyspace, ranges, coordinator.AskData)
+}
+
+// InheritAsIs is Inherit from a node that may have lost some of its state too.
+func (r *Replica) InheritAsIs(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return r.inherit(ctx, c, from, keyspace, ranges, coordinator.AskAsIs)
+}
+
+func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges, kind byte) error {
+	if err := r.inheritVotes(ctx, c, from, keyspace, ranges, kind); err != nil {
+		return err
+	}
+	truncated := c.TruncationGuard()
+	return r.paxosOf(ctx, c, from, ranges, kind, func(t *schema.Table, key []byte, s *paxos.State) error {
+		if t.Keyspace != keyspace {
+			return nil
+		}
+		return r.unlessTruncated(truncated, t, func() error { return r.acceptor.merge(t, key, s) })
+	})
+}
+
+// unlessTruncated stores state that was read from another node, unless a truncation has come between.
+func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Table, store func() error) error {
+	r.replaying.RLock()
+	defer r.replaying.RUnlock()
+	if truncated(t.ID) {
+		return errTruncated
+	}
+	return store()
+}
+
+// InheritBallots makes this node refuse the ballots that another one would refuse in some ranges of a keyspace. It takes no
+// changes, so it brings no rows.
+func (r *Replica) InheritBallots(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
+	return r.paxosOf(ctx, c, from, ranges, coordinator.AskAsIs, func(t *schema.Table, key []byte, s *paxos.State) error {
+		if t.Keyspace != keyspace {
+			return nil
+		}
+		r.replaying.RLock()
+		defer r.replaying.RUnlock()
+		return r.acceptor.merge(t, key, &paxos.State{Promised: paxos.Ballot{Time: max(s.Promised.Time, s.Committed.Time)}})
+	})
+}
+
+var errTruncated = errors.New("a table was truncated while its Paxos state was copied")
+
+// FinishRounds commits or discards the changes of a table that a node has accepted and not committed.
+func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, of *ring.Node, table *schema.Table, rg token.Range) error {
+	return r.paxosOf(ctx, c, of, token.Ranges{rg}, coordinator.AskData, func(t *schema.Table, key []byte, s *paxos.State) error {
+		if t.ID != table.ID || len(s.Proposal) == 0 {
+			return nil
+		}
+		return c.FinishRound(ctx, t, key)
+	})
+}
+
+// paxosOf calls take with a node's Paxos state of each partition in some ranges.
+func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, ranges token.Ranges, kind byte,
+	take func(*schema.Table, []byte, *paxos.State) error) error {
+	var truncatedAt func(schema.UUID) int64 // that node's
+	var counter, now int64                  // its counter, and the trusted time at which it had that
+	keys := lists.Map(ranges, request.Between)
+	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
+		for _, item := range p.Items {
+			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {
+				continue
+			}
+			if t := r.opts.Table(schema.UUID(item.Row.Clustering[0])); t != nil {
+				if truncatedAt == nil {
+					if truncatedAt, err = r.opts.TruncatedOn(ctx, n); err != nil {
+						return err
+					}
+					if counter, err = r.opts.CountOn(ctx, n); err != nil {
+						return err
+					}
+					now = r.opts.Now().UnixMicro()
+				}
+				s, version := r.acceptor.stateOf(item.Row)
+				dropTruncated(s, version, truncatedAt(t.ID))
+				storedAt := r.opts.Now().UnixMicro()
+				if version >= leastCount {
+					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
+				}
+				if s.Committed.Time > storedAt+clockSlack.Microseconds() { // a fast ballot would look young here, and its change comes with the data
+					s.Update = nil
+				}
+				if err := take(t, p.Key, s); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// merge adds another acceptor's state of a partition to this one's. It does not wait for the log. The caller
+// holds replaying.
+func (a *acceptor) merge(t *schema.Table, key []byte, other *paxos.State) error {
+	a.asked.Store(true)
+	defer a.r.engine.LockPartition(a.table, key)()
+	s, version, err := a.load(t.ID, key)
+	if err != nil {
+		return err
+	}
+	var ms []request.Mutation
+	// An old commit comes with the data. Applied again, it could bring back a row that was truncated or purged.
+	a.limitsOf(t, key).expire(other)
+	if other.Committed.Time > s.Committed.Time && len(other.Update) > 0 {
+		if ms, err = a.r.decode(other.Update); err != nil {
+			return err
+		}
+	}
+	committed := other.Committed.Time > s.Committed.Time
+	s.Merge(other)
+	_, err = a.r.applyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, committed)))
+	return err
+}

@@ -1,0 +1,352 @@
+package replica
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// acceptor keeps what this replica promised and accepted in the table system.paxos, until they expire (expiry.go).
+// Source: org.apache.cassandra.db.SystemKeyspace.savePaxosWritePromise.
+type acceptor struct {
+	r       *Replica
+	table   *schema.Table // system.paxos
+	started int64         // the trusted time of the node's start
+	// asked is set once other nodes may have run Paxos rounds here. Until then Agree stores no Paxos state. Instead,
+	// alone holds the time of its last decision, or of the node's start, and older ballots are refused.
+	asked    atomic.Bool
+	alone    atomic.Int64
+	unsynced unsynced
+	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
+}
+
+// lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
+const lastBallot = 1e17
+
+// jumped is how far a timestamp is ahead of the trusted time when the wall clock has jumped.
+const jumped = time.Second
+
+func newAcceptor(r *Replica, table *schema.Table) *acceptor {
+	a := &acceptor{r: r, table: table}
+	id := func(name string) schema.ColumnID { return table.ByName[name].ID }
+	a.columns.promised, a.columns.accepted, a.columns.proposal = id("in_progress_ballot"), id("proposal_ballot"), id("proposal")
+	a.columns.committed, a.columns.update = id("most_recent_commit_at"), id("most_recent_commit")
+	a.columns.commitMark = id("most_recent_commit_version")
+	a.started = r.opts.Now().UnixMicro()
+	a.alone.Store(a.started)
+	a.asked.Store(!a.isEmpty())
+	return a
+}
+
+// isEmpty reports whether system.paxos is empty.
+func (a *acceptor) isEmpty() bool {
+	open := request.KeyBound{Open: true}
+	it, err := a.r.engine.Read(context.Background(), &request.Read{
+		Table: a.table, Range: request.KeyRange{Start: open, End: open}, RowLimit: 1, Now: a.r.opts.Now().Unix(),
+	})
+	if err != nil {
+		return false
+	}
+	defer it.Close()
+	return !it.NextPartition() && it.Err() == nil
+}
+
+// Paxos runs a messaging.PaxosPrepare, PaxosRead, PaxosPropose or PaxosCommit step. The new state is as durable as
+// commitlog_sync requires before it returns.
+func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
+	a := r.acceptor
+	if q.Ballot.Time > lastBallot {
+		return nil, &messaging.Failure{Text: "the ballot is too far in the future"}
+	}
+	if v != messaging.PaxosCommit && !a.elects(q) {
+		return &paxos.Reply{}, nil
+	}
+	if v != messaging.PaxosCommit && r.opts.Gaps.HasKey(a.table, q.Key) { // it may have forgotten a vote
+		return nil, coordinator.ErrLacking
+	}
+	if v == messaging.PaxosPropose {
+		if err := a.checkProposal(q); err != nil {
+			return nil, err
+		}
+	}
+	r.replaying.RLock()
+	defer r.replaying.RUnlock()
+	limits := a.limitsOf(r.opts.Table(q.Table), q.Key)
+	if (v == messaging.PaxosPrepare || v == messaging.PaxosRead) && !q.Ballot.IsZero() {
+		left, err := r.leftByTransactions(r.opts.Table(q.Table), q.Key, q.Ballot.Time)
+		if err != nil {
+			return nil, err
+		}
+		limits.floor = max(limits.floor, left)
+	}
+	var ms []request.Mutation
+	if v == messaging.PaxosCommit && len(q.Change) > 0 {
+		var err error
+		if ms, err = r.decode(q.Change); err != nil {
+			return nil, err
+		}
+		if !limits.admit(q, ms) {
+			ms, q = nil, &paxos.Request{Table: q.Table, Key: q.Key, Ballot: q.Ballot}
+		}
+	}
+	if v == messaging.PaxosRead && q.Ballot.IsZero() {
+		return a.look(q, limits)
+	}
+	a.asked.Store(true)
+	unlock := r.engine.LockPartition(a.table, q.Key)
+	s, version, err := a.load(q.Table, q.Key)
+	if err != nil {
+		unlock()
+		return nil, err
+	}
+	if at := max(a.alone.Load(), limits.floor); v != messaging.PaxosCommit && q.Ballot.Time <= at {
+		unlock()
+		s.Promised.Time = max(s.Promised.Time, at) // what the proposer has to beat
+		return limits.reply(false, s), nil
+	}
+	done, before := false, s.Promised
+	switch v {
+	case messaging.PaxosPrepare, messaging.PaxosRead:
+		done = s.Prepare(q.Ballot)
+	case messaging.PaxosPropose:
+		done = s.Propose(q.Ballot, q.Change)
+	default:
+		done = s.Commit(q.Ballot, q.Change)
+	}
+	if !done {
+		unlock()
+		if len(ms) > 0 && q.Electorate != paxos.Repeated { // the write is acknowledged, so it must be here
+			err = r.ApplyDecided(stuck.Conditional, ms)
+		}
+		return limits.reply(false, s), err
+	}
+	commit, err := r.applyDecided(stuck.Conditional, append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
+	reply := limits.reply(true, s)
+	if v == messaging.PaxosRead && err == nil {
+		reply.Seen = seen(q, before)
+	}
+	if v == messaging.PaxosPropose && err == nil && !commit.Done() {
+		waiting := a.unsynced.of(q.Key)
+		waiting.Add(1)
+		defer waiting.Add(-1)
+	}
+	unlock()
+	if err == nil {
+		err = commit.Wait()
+	}
+	return reply, err
+}
+
+// checkProposal returns an error for a new change that the replica could not apply now. A change that another proposer finishes
+// has the timestamps of an earlier ballot. It may be decided already, so it is never refused.
+func (a *acceptor) checkProposal(q *paxos.Request) error {
+	t := a.r.opts.Table(q.Table)
+	if t == nil || len(q.Change) == 0 {
+		return nil
+	}
+	refusal := a.r.refusal(t)
+	if refusal == nil {
+		return nil
+	}
+	ms, err := a.r.decode(q.Change)
+	if err != nil || slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Stats.MaxTimestamp == q.Ballot.Time }) {
+		return refusal
+	}
+	return nil
+}
+
+// leftByTransactions returns a timestamp that the ballot of a conditional write must beat, or 0. Transactions may have left
+// timestamps from the future in a table that has lost its mode since, and those would hide a write that was answered as applied.
+func (r *Replica) leftByTransactions(t *schema.Table, key []byte, ballot int64) (int64, error) {
+	if t == nil || t.Transactional() || r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
+		return 0, nil
+	}
+	return r.voter.Left(t, key, ballot)
+}
+
+// Agree runs prepare, propose and commit in one step, for a partition with no other replica. Nodes that join later
+// cannot use older ballots, so they build on this decision.
+func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error {
+	a := r.acceptor
+	defer r.engine.LockPartition(a.table, key)()
+	now := r.opts.Micros()
+	left, err := r.leftByTransactions(t, key, now)
+	if err != nil {
+		return err
+	}
+	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() { // later timestamps may be lower, and only stored ballots are not
+		a.asked.Store(true)
+	}
+	if a.asked.Load() {
+		return a.agree(t, key, left, decide)
+	}
+	ms, err := decide(now)
+	if err != nil || len(ms) == 0 {
+		return err
+	}
+	for old := a.alone.Load(); now > old && !a.alone.CompareAndSwap(old, now); old = a.alone.Load() {
+	}
+	return r.Apply(ms)
+}
+
+// agree is Agree with stored Paxos state, for when other nodes may run rounds too. Its ballot is above floor.
+func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(ballot int64) ([]request.Mutation, error)) error {
+	s, version, err := a.load(t.ID, key)
+	if err != nil {
+		return err
+	}
+	limits := a.limitsOf(t, key)
+	limits.expire(s)
+	if len(s.Proposal) > 0 { // an accepted proposal may already count as decided
+		open, err := a.r.decode(s.Proposal)
+		if err != nil {
+			return err
+		}
+		s.Commit(s.Accepted, s.Proposal)
+		version++
+		if err := a.r.ApplyDecided(stuck.Conditional, append(open, a.save(t.ID, key, s, version, true))); err != nil {
+			return err
+		}
+	}
+	b := paxos.Ballot{Time: max(a.r.opts.Micros(), s.Promised.Time+1, s.Committed.Time+1, limits.floor+1, floor+1), Node: [8]byte(a.r.opts.Host[8:])}
+	ms, err := decide(b.Time)
+	if err != nil || len(ms) == 0 {
+		return err
+	}
+	if err := cmp.Or(a.r.refusal(t), a.r.Check(ms)); err != nil { // the state, which holds the change again, does not count for the limits
+		return err
+	}
+	s.Promised = b
+	s.Commit(b, request.EncodeMutations(nil, ms))
+	return a.r.ApplyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, true)))
+}
+
+// elects reports whether the proposer and this replica agree on the partition's voters. Source:
+// org.apache.cassandra.service.paxos.PaxosPrepare, ELECTORATE_MISMATCH.
+func (a *acceptor) elects(q *paxos.Request) bool {
+	t := a.r.opts.Table(q.Table)
+	if t == nil {
+		return false
+	}
+	// While data move, proposers may be on either side. The fence refuses those that are too far behind.
+	for p := a.r.opts.Placement(t); p != nil; p = p.Other() {
+		replicas, dc := p.Replicas(a.r.opts.Token(q.Key)), a.r.opts.DC
+		for _, serial := range [...]cql.Consistency{cql.Serial, cql.LocalSerial} {
+			if q.Electorate == paxos.ElectorateOf(t, ring.Elect(replicas, serial, dc).ID) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// load reads a partition's Paxos state and its write timestamp.
+func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version int64, err error) {
+	at := row.Bound{Values: [][]byte{table[:]}, Inclusive: true}
+	it, err := a.r.engine.Read(context.Background(), &request.Read{
+		Table: a.table, Keys: [][]byte{key}, Slices: []row.Slice{{Start: at, End: at}}, Now: a.r.opts.Now().Unix(),
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	defer it.Close()
+	s = &paxos.State{}
+	if it.NextPartition() {
+		if x := it.NextRow(); x != nil {
+			s, version = a.stateOf(x.Clone())
+			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
+			if len(s.Update) > 0 && version >= leastCount {
+				a.dropPurged(table, key, s, a.timeOf(a.committedAt(x, s, version)))
+			} else if s.Committed.Time > a.started+clockSlack.Microseconds() { // an earlier version has stored a fast ballot, of unknown age
+				s.Update = nil
+			}
+		}
+	}
+	return s, version, it.Err()
+}
+
+// stateOf decodes a row of system.paxos. The state shares its memory.
+func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
+	s = &paxos.State{}
+	value := func(id schema.ColumnID) []byte {
+		c := x.Cell(id)
+		if c == nil {
+			return nil
+		}
+		version = c.Timestamp
+		return c.Value
+	}
+	s.Promised, s.Accepted, s.Committed = ballotOf(value(a.columns.promised)), ballotOf(value(a.columns.accepted)), ballotOf(value(a.columns.committed))
+	s.Proposal, s.Update = value(a.columns.proposal), value(a.columns.update)
+	return s, version
+}
+
+// commitMark names a commit. Its cell is written only with that commit, so later rounds do not make the commit look younger.
+func commitMark(s *paxos.State) []byte {
+	return binary.BigEndian.AppendUint32(nil, uint32(s.Committed.Time))
+}
+
+// committedAt returns the node's counter at the commit in a row. Earlier versions write no mark.
+func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 {
+	if c := x.Cell(a.columns.commitMark); c != nil && bytes.Equal(c.Value, commitMark(s)) {
+		return c.Timestamp
+	}
+	return version
+}
+
+// save returns the mutation that stores s. Its timestamp is the node's own counter, and at least version. committed says that
+// s has a new commit.
+func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64, committed bool) request.Mutation {
+	version = max(version, a.r.opts.Count())
+	var b request.Builder
+	b.Reset(a.table, key, a.r.opts.Token(key))
+	b.Row([][]byte{table[:]})
+	set := func(id schema.ColumnID, v []byte) {
+		b.Cell(row.Cell{Column: id, Value: append([]byte{}, v...), Timestamp: version, Local: row.NoLocal})
+	}
+	set(a.columns.promised, uuidOf(s.Promised))
+	set(a.columns.accepted, uuidOf(s.Accepted))
+	set(a.columns.proposal, s.Proposal)
+	set(a.columns.committed, uuidOf(s.Committed))
+	set(a.columns.update, s.Update)
+	if committed {
+		set(a.columns.commitMark, commitMark(s))
+	}
+	return b.Mutation()
+}
+
+// gregorian is the number of 100 ns steps from 1582-10-15, where the time of UUIDs begins, to 1970-01-01.
+const gregorian = 0x01b21dd213814000
+
+// uuidOf converts a ballot to the timeuuid that the table stores.
+func uuidOf(b paxos.Ballot) []byte {
+	t := uint64(b.Time*10 + gregorian)
+	u := binary.BigEndian.AppendUint32(nil, uint32(t))
+	u = binary.BigEndian.AppendUint16(u, uint16(t>>32))
+	u = binary.BigEndian.AppendUint16(u, uint16(t>>48)&0x0fff|0x1000)
+	return append(u, b.Node[:]...)
+}
+
+func ballotOf(u []byte) (b paxos.Ballot) {
+	if len(u) != 16 {
+		return b
+	}
+	t := uint64(binary.BigEndian.Uint16(u[6:])&0x0fff)<<48 | uint64(binary.BigEndian.Uint16(u[4:]))<<32 | uint64(binary.BigEndian.Uint32(u))
+	b.Time = (int64(t) - gregorian) / 10
+	copy(b.Node[:], u[8:])
+	return b
+}

@@ -1,0 +1,173 @@
+// Package replica exposes a node's storage engine to the local coordinator and to the coordinators on other nodes.
+//
+// Floor: above storage and cluster/internal/coordinator, below cluster. Source: org.apache.cassandra.db.MutationVerbHandler,
+// ReadCommandVerbHandler.
+package replica
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/refill"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/internal/transaction"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/reading"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// Options configure a Replica. All must be set.
+type Options struct {
+	Engine *storage.Engine
+	// Host is the id of this node. It identifies the node's counter shards.
+	Host schema.UUID
+	// Micros returns unique write timestamps, Count the node's own counter, and Now its trusted time: see package clock.
+	Micros, Count func() int64
+	Now           func() time.Time
+	Token         func(key []byte) token.Token
+	// Table returns the table of an id, or nil; those of the keyspace system are always there.
+	Table func(id schema.UUID) *schema.Table
+	// Placement returns a table's replicas, or nil if its keyspace was dropped. DC is this node's data center.
+	Placement func(t *schema.Table) *ring.Placement
+	DC        string
+	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. TruncatedOn
+	// asks another node for its own TruncatedAt. Both may be nil.
+	TruncatedAt func(table schema.UUID) int64
+	TruncatedOn func(context.Context, *ring.Node) (func(table schema.UUID) int64, error)
+	// CountOn asks another node for its Count. It gives 0 for an earlier version, and may be nil.
+	CountOn func(context.Context, *ring.Node) (int64, error)
+	// PeerRoundsOutlastTruncate reports whether a peer runs a version whose Paxos rounds may outlast a TRUNCATE. Nil means never.
+	PeerRoundsOutlastTruncate func() bool
+	// Remade reports whether a table may have been dropped and made again since an epoch. Nil means never.
+	Remade func(table schema.UUID, epoch uint64) bool
+	// Purged returns the time, in Unix seconds, before which each replica of a token has all writes and may have purged
+	// their tombstones. It may be nil.
+	Purged func(t *schema.Table, at token.Token) int64
+	// FailWrites is a keyspace whose writes fail, for the tests of drivers, or "".
+	FailWrites string
+	// Gaps says which rows this node has lost. It may be nil.
+	Gaps *refill.Gaps
+	// Stuck is told of the decided writes that cannot be applied. It may be nil.
+	Stuck *stuck.List
+	// Transactions has the options of the voter that are not among these. HasTransactions reports whether the cluster has
+	// ever had a transactional table. Nil means never.
+	Transactions    transaction.Options
+	HasTransactions func() bool
+	// NewID returns a unique version 1 UUID. Send delivers view updates, encoded by request.EncodeMutations, to another
+	// replica; view is one of their views. Alive reports whether a node is up. A single node needs none of them.
+	NewID func() schema.UUID
+	Alive func(*ring.Node) bool
+	Send  func(to *ring.Node, view schema.UUID, record []byte, done func(error))
+}
+
+// Replica answers for the data of this node. It implements coordinator.Replica and is safe for concurrent use.
+type Replica struct {
+	engine   *storage.Engine
+	opts     Options
+	acceptor *acceptor
+	voter    *transaction.Voter
+	batches  *schema.Table // system.batches
+	// replaying is held shared from the look at TruncatedAt until the write that it has allowed.
+	replaying sync.RWMutex
+}
+
+// New returns the replica of a node.
+func New(o Options) *Replica {
+	if o.TruncatedAt == nil {
+		o.TruncatedAt = func(schema.UUID) int64 { return 0 }
+	}
+	if o.TruncatedOn == nil {
+		o.TruncatedOn = func(context.Context, *ring.Node) (func(schema.UUID) int64, error) { return o.TruncatedAt, nil }
+	}
+	if o.CountOn == nil {
+		o.CountOn = func(context.Context, *ring.Node) (int64, error) { return 0, nil }
+	}
+	if o.PeerRoundsOutlastTruncate == nil {
+		o.PeerRoundsOutlastTruncate = func() bool { return false }
+	}
+	if o.Remade == nil {
+		o.Remade = func(schema.UUID, uint64) bool { return false }
+	}
+	if o.Purged == nil {
+		o.Purged = func(*schema.Table, token.Token) int64 { return 0 }
+	}
+	if o.Stuck == nil {
+		o.Stuck = stuck.New(o.Now, slog.New(slog.DiscardHandler))
+	}
+	r := &Replica{engine: o.Engine, opts: o, batches: o.Table(schema.TableID("system", "batches"))}
+	r.acceptor = newAcceptor(r, o.Table(schema.TableID("system", "paxos")))
+	r.voter = newVoter(r)
+	if o.Send != nil {
+		o.Engine.SetViewRouter(r.routeViews)
+	}
+	return r
+}
+
+// AwaitReplays returns when no hint or commit that has seen an earlier TruncatedAt is being applied.
+func (r *Replica) AwaitReplays() {
+	r.replaying.Lock()
+	defer r.replaying.Unlock()
+}
+
+// Read returns the rows, deletions included.
+func (r *Replica) Read(ctx context.Context, rd *request.Read) (row.Iterator, error) {
+	if r.opts.Gaps.Touches(rd) {
+		return nil, coordinator.ErrLacking
+	}
+	it, err := r.engine.Read(ctx, rd)
+	if err == nil && r.opts.Gaps.Touches(rd) { // a file was set aside just now
+		it.Close()
+		return nil, coordinator.ErrLacking
+	}
+	return it, reasoned(err)
+}
+
+// Answer appends the answer to a read.
+func (r *Replica) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error) {
+	if r.opts.Gaps.Touches(rd) {
+		return dst, coordinator.ErrLacking
+	}
+	b, err := r.engine.Answer(ctx, dst, rd)
+	if r.opts.Gaps.Touches(rd) || errors.Is(err, sstable.ErrCorrupt) { // a file was set aside just now, or will be
+		return dst, coordinator.ErrLacking
+	}
+	return b, reasoned(err)
+}
+
+// reasoned adds the protocol's failure reason to an error.
+func reasoned(err error) error {
+	if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeOverloaded { // overloaded or stopping: a temporary failure
+		return &messaging.Failure{Reason: cql.ReasonTimeout, Text: e.Message}
+	}
+	if errors.Is(err, storage.ErrUnknownTable) {
+		return errUnknownTable
+	}
+	if errors.Is(err, reading.ErrIndexNotBuilt) {
+		return &messaging.Failure{Reason: cql.ReasonIndexNotAvailable, Text: err.Error()}
+	}
+	return err
+}
+
+// Lead turns increments into counter contexts of this node, applies those, and returns them for the other replicas.
+func (r *Replica) Lead(ms []request.Mutation) ([]request.Mutation, error) {
+	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Counter && r.opts.Gaps.HasKey(m.Table, m.Key) }) {
+		return nil, coordinator.ErrLacking
+	}
+	led, commit, err := r.engine.ApplyCounter(ms, r.opts.Host, r.opts.Count())
+	if err != nil {
+		return nil, err
+	}
+	return led, commit.Wait()
+}

@@ -1,0 +1,220 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Network delivers the requests of other nodes.
+type Network interface {
+	Handle(v messaging.Verb, f messaging.Handler)
+}
+
+// Peers connects the replica to other nodes.
+type Peers struct {
+	Net Network
+	// Fence returns the oldest epoch that a request may carry. Older requests were routed by an outdated placement. Nil
+	// means 0.
+	Fence func() uint64
+	// Await calls then once this node has reached epoch, unless the deadline has passed.
+	Await func(epoch uint64, deadline time.Time, then func())
+	// Spawn runs blocking work, such as disk access, off the network goroutine.
+	Spawn func(func())
+	// Context returns a context that ends at a deadline. Simulations replace context.WithDeadline here.
+	Context func(time.Time) (context.Context, context.CancelFunc)
+}
+
+// current returns an error if a request's epoch is outdated. It is checked before the work and again after it: a stream
+// may have taken its copy meanwhile, or a cleanup may have removed rows.
+func (p *Peers) current(q *messaging.Request) error {
+	if q.Epoch < p.Fence() {
+		return coordinator.ErrOutdated
+	}
+	return nil
+}
+
+// Serve answers the requests of other nodes.
+func (r *Replica) Serve(p Peers) {
+	if p.Fence == nil {
+		p.Fence = func() uint64 { return 0 }
+	}
+	handle := func(v messaging.Verb, f func(q *messaging.Request) ([]byte, error)) {
+		p.Net.Handle(v, func(q *messaging.Request, reply func([]byte, error)) {
+			if reply == nil {
+				reply = func([]byte, error) {}
+			}
+			p.Await(q.Epoch, q.Deadline, func() {
+				if err := p.current(q); err != nil {
+					reply(nil, err)
+					return
+				}
+				p.Spawn(func() {
+					b, err := f(q)
+					reply(b, cmp.Or(err, p.current(q)))
+				})
+			})
+		})
+	}
+	r.serveVotes(p)
+	p.Net.Handle(messaging.Write, r.serveWrite(p, ""))
+	p.Net.Handle(messaging.ReadRepair, r.serveWrite(p, stuck.BatchOrRepair))
+	handle(messaging.Hint, r.takeLegacyHint)
+	handle(messaging.SiftedHint, r.takeHint)
+	handle(messaging.BatchStore, func(q *messaging.Request) ([]byte, error) {
+		if len(q.Body) < len(schema.UUID{}) {
+			return nil, errEmpty
+		}
+		return nil, r.KeepBatch(schema.UUID(q.Body[:16]), q.Body[16:])
+	})
+	handle(messaging.BatchRemove, func(q *messaging.Request) ([]byte, error) {
+		if len(q.Body) != len(schema.UUID{}) {
+			return nil, errEmpty
+		}
+		return nil, r.DropBatch(schema.UUID(q.Body))
+	})
+	answer := func(q *messaging.Request, body []byte) ([]byte, error) {
+		if len(body) == 0 {
+			return nil, errEmpty
+		}
+		rd, err := request.DecodeRead(body[1:], r.opts.Table)
+		switch {
+		case err != nil:
+			return nil, err
+		case rd.Table == nil:
+			return nil, errUnknownTable
+		}
+		ctx, cancel := p.Context(q.Deadline)
+		defer cancel()
+		return coordinator.Reply(ctx, r.noting(q), nil, rd, body[0])
+	}
+	read := func(q *messaging.Request) ([]byte, error) { return answer(q, q.Body) }
+	handle(messaging.Read, read)
+	handle(messaging.ReadRange, read)
+	handle(messaging.ReadParts, read)
+	handle(messaging.Compare, func(q *messaging.Request) ([]byte, error) {
+		ctx, cancel := p.Context(q.Deadline)
+		defer cancel()
+		return coordinator.Compare(ctx, r, q.Body, r.opts.Table)
+	})
+	handle(messaging.Survey, func(q *messaging.Request) ([]byte, error) {
+		ctx, cancel := p.Context(q.Deadline)
+		defer cancel()
+		return coordinator.Survey(ctx, r, q.Body, r.opts.Table, func() time.Time { return time.UnixMicro(r.opts.Count()) })
+	})
+	for _, v := range [...]messaging.Verb{messaging.PaxosPrepare, messaging.PaxosRead, messaging.PaxosPropose, messaging.PaxosCommit} {
+		handle(v, func(q *messaging.Request) ([]byte, error) {
+			step, err := paxos.DecodeRequest(q.Body)
+			if err != nil {
+				return nil, err
+			}
+			step.Read = func() ([]byte, error) { return answer(q, step.Change) }
+			reply, err := r.Paxos(v, step)
+			if err != nil || v == messaging.PaxosCommit {
+				return nil, err
+			}
+			if !reply.Done || v == messaging.PaxosPropose { // only a promise needs the changes
+				reply.Proposal, reply.Update = nil, nil
+			}
+			return reply.Append(nil), nil
+		})
+	}
+}
+
+// serveWrite applies quick writes on the network goroutine, so that their answers can be sent together. kind is "" for
+// new writes.
+func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
+	return func(q *messaging.Request, reply func([]byte, error)) {
+		if reply == nil {
+			reply = func([]byte, error) {}
+		}
+		p.Await(q.Epoch, q.Deadline, func() {
+			if err := p.current(q); err != nil {
+				reply(nil, err)
+				return
+			}
+			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil {
+				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, kind), p.current(q))) })
+				return
+			}
+			commit, err := r.begin(q.Body, kind)
+			if err = cmp.Or(err, p.current(q)); err != nil || commit.Done() {
+				reply(nil, err)
+				return
+			}
+			p.Spawn(func() { reply(nil, commit.Wait()) })
+		})
+	}
+}
+
+// begin puts mutations that a peer sent into memory and the log.
+func (r *Replica) begin(record []byte, kind stuck.Kind) (commit storage.Commit, err error) {
+	ms, err := r.decode(record)
+	if err != nil {
+		return storage.Commit{}, err
+	}
+	if kind = kindOf(ms, kind); kind == "" {
+		commit, err = r.apply(ms)
+	} else {
+		commit, err = r.applyDecided(kind, ms)
+	}
+	return commit, reasoned(err)
+}
+
+func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
+	ms, err := r.decode(q.Body)
+	if err != nil {
+		return err
+	}
+	if kind = kindOf(ms, kind); kind != "" {
+		return reasoned(r.noting(q).ApplyDecided(kind, ms))
+	}
+	return reasoned(r.noting(q).Apply(ms))
+}
+
+// kindOf returns the kind of a peer's write, whose verb says ofVerb. View updates are decided under any verb, because the peer
+// has written their base rows.
+func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
+	if len(ms) > 0 && ms[0].Table.View != nil {
+		return stuck.ViewUpdate
+	}
+	return ofVerb
+}
+
+// noting returns the replica for a request, wrapped to emit events if the request is traced.
+func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
+	if q.Note == nil {
+		return r
+	}
+	return coordinator.Noting(r, q.Note)
+}
+
+// decode reads mutations that a peer sent.
+func (r *Replica) decode(b []byte) ([]request.Mutation, error) {
+	ms, err := request.DecodeMutations(b, r.opts.Table)
+	if err != nil {
+		return nil, err
+	}
+	for i := range ms {
+		if ms[i].Table == nil {
+			return nil, errUnknownTable
+		}
+	}
+	return ms, nil
+}
+
+// The refusals of a replica.
+var (
+	// errUnknownTable means that the table is not in this node's schema.
+	errUnknownTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
+	errEmpty        = &messaging.Failure{Text: "the request is empty"}
+)

@@ -1,0 +1,60 @@
+package replica
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// TestCommitAfterTruncation commits conditional writes whose ballots are older and younger than the last truncation of their table, beside a
+// peer of an earlier version: both are
+// remembered, and only the younger one is written.
+func TestCommitAfterTruncation(t *testing.T) {
+	table := testTable(1, types.TInt)
+	tables := map[schema.UUID]*schema.Table{table.ID: table, paxosTable.ID: paxosTable, batchTable.ID: batchTable}
+	e, err := storage.Open("", storage.Options{})
+	if err == nil {
+		_, err = e.Replay(schema.SnapshotOf(table, paxosTable, batchTable))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = e.Close() }()
+	truncated := time.Now().UnixMilli()
+	r := New(Options{
+		Engine: e, Micros: time.Now().UnixMicro, Count: func() int64 { return time.Now().UnixMicro() + 1000 },
+		Now: time.Now, Token: token.Murmur3{}.Token, Table: func(id schema.UUID) *schema.Table { return tables[id] },
+		TruncatedAt: func(schema.UUID) int64 { return truncated }, PeerRoundsOutlastTruncate: func() bool { return true },
+	})
+	for i, v := range []struct {
+		at      int64 // ms relative to the truncation
+		written bool
+	}{{-5, false}, {5, true}} {
+		key := intBytes(i)
+		var b request.Builder
+		b.Reset(table, key, token.Murmur3{}.Token(key))
+		b.Row([][]byte{intBytes(1)})
+		b.Cell(row.Cell{Column: 3, Value: intBytes(7), Timestamp: (truncated + v.at) * 1000, Local: row.NoLocal})
+		q := &paxos.Request{Table: table.ID, Key: key, Ballot: paxos.Ballot{Time: (truncated + v.at) * 1000}, Change: request.EncodeMutations(nil, []request.Mutation{b.Mutation()})}
+		if a, err := r.Paxos(messaging.PaxosCommit, q); err != nil || !a.Done || a.State.Committed != q.Ballot {
+			t.Fatalf("%+v: %+v, %v", v, a, err)
+		}
+		it, err := r.Read(context.Background(), &request.Read{Table: table, Keys: [][]byte{key}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := it.NextPartition() && it.NextRow() != nil; found != v.written {
+			t.Errorf("%d ms beside the truncation: written %t", v.at, found)
+		}
+		it.Close()
+	}
+}

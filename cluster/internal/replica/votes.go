@@ -1,0 +1,71 @@
+package replica
+
+import (
+	"context"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/cluster/internal/transaction"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Voter returns the replica's part in transactions.
+func (r *Replica) Voter() *transaction.Voter { return r.voter }
+
+// newVoter adds the replica's own options to those for transactions.
+func newVoter(r *Replica) *transaction.Voter {
+	o, t := &r.opts, r.opts.Transactions
+	t.Self, t.Engine, t.DC, t.Replica, t.Gaps, t.Stuck, t.Refusal = o.Host, o.Engine, o.DC, r, o.Gaps, o.Stuck, r.refusal
+	t.Apply = func(ms []request.Mutation) (storage.Commit, error) { return r.applyDecided(stuck.Transaction, ms) }
+	t.ApplyNew = r.apply
+	t.Micros, t.Count, t.Now, t.Token, t.Table, t.Placement, t.TruncatedAt = o.Micros, o.Count, o.Now, o.Token, o.Table, o.Placement, o.TruncatedAt
+	return transaction.NewVoter(t)
+}
+
+func (r *Replica) serveVotes(p Peers) {
+	for _, v := range transaction.Verbs {
+		p.Net.Handle(v, func(q *messaging.Request, reply func([]byte, error)) {
+			p.Await(q.Epoch, q.Deadline, func() { r.voter.Serve(v, q, reply) })
+		})
+	}
+}
+
+// inheritVotes takes over what another node remembers of transactions in some ranges of a keyspace.
+func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges, kind byte) error {
+	if r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
+		return nil
+	}
+	truncated := c.TruncationGuard()
+	if err := r.voter.Meet(ctx, c, from); err != nil {
+		return err
+	}
+	var truncatedAt func(schema.UUID) int64 // that node's
+	err := c.ScanNode(ctx, from, r.acceptor.table, lists.Map(ranges, request.Between), kind, func(p *answer.Partition) (err error) {
+		for _, item := range p.Items {
+			t := r.voter.TableOf(item.Row)
+			if t == nil || t.Keyspace != keyspace {
+				continue
+			}
+			if truncatedAt == nil {
+				if truncatedAt, err = r.opts.TruncatedOn(ctx, from); err != nil {
+					return err
+				}
+			}
+			if err := r.unlessTruncated(truncated, t, func() error { return r.voter.Inherit(t, p.Key, item.Row, truncatedAt(t.ID)) }); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.voter.Meet(ctx, c, from)
+}

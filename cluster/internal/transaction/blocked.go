@@ -1,0 +1,55 @@
+package transaction
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/helenusdb/helenus/cluster/internal/stuck"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// blocked remembers why a voter has failed to settle its marks. The zero value is ready to use.
+type blocked struct {
+	mu     sync.Mutex // guards causes
+	causes map[partition]error
+}
+
+// noteBlocked tells the operator that a run has used all its time in vain to settle the mark in a partition.
+func (v *Voter) noteBlocked(p partition, cause error) {
+	t := v.Table(p.table)
+	if t == nil {
+		return
+	}
+	v.Stuck.Note(stuck.Transaction, t, []byte(p.key), cause)
+	v.blocked.mu.Lock()
+	defer v.blocked.mu.Unlock()
+	if v.blocked.causes == nil {
+		v.blocked.causes = map[partition]error{}
+	}
+	v.blocked.causes[p] = cause
+}
+
+// clearBlocked forgets the partitions that have none of the voter's present marks.
+func (v *Voter) clearBlocked(all []withIntent) {
+	v.blocked.mu.Lock()
+	defer v.blocked.mu.Unlock()
+	for p := range v.blocked.causes {
+		if !slices.ContainsFunc(all, func(m withIntent) bool { return m.partition == p }) {
+			delete(v.blocked.causes, p)
+			v.Stuck.Clear(stuck.Transaction, p.table, []byte(p.key))
+		}
+	}
+}
+
+// describeBlocked names the first of some marks that could not be settled, with the cause. It returns "" if there is none.
+func (v *Voter) describeBlocked(all []withIntent) string {
+	v.blocked.mu.Lock()
+	defer v.blocked.mu.Unlock()
+	for _, m := range all {
+		if t, cause := v.Table(m.table), v.blocked.causes[m.partition]; t != nil && cause != nil {
+			return fmt.Sprintf("a transaction in %s.%s, key %.128s, is stuck: %v", t.Keyspace, t.Name, request.KeyText(t, []byte(m.key)), cause)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,45 @@
+package transaction
+
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+)
+
+// A transaction always needs a majority of all replicas. The consistency level of its request says which replicas must also have
+// applied the writes before the client is answered, so that plain reads at a matching level see them.
+
+// levelOf returns the level that the replicas of the writes are counted against. A majority is always needed, but of the
+// replicas that exist.
+func levelOf(cl cql.Consistency) cql.Consistency {
+	if cl == cql.Any || cl == cql.Serial {
+		return cql.One
+	}
+	return ring.QuorumOf(cl)
+}
+
+// exceedsMajority reports whether a majority in each site may fall short of a level.
+func exceedsMajority(cl cql.Consistency, replicaSets []replicaSet) bool {
+	switch levelOf(cl) {
+	case cql.One, cql.Quorum:
+		return false
+	case cql.LocalOne, cql.LocalQuorum, cql.EachQuorum:
+		return slices.ContainsFunc(replicaSets, func(s replicaSet) bool { return len(s.placement.Topology.DataCenters()) > 1 })
+	}
+	return true
+}
+
+// reachesLevel reports whether the calls of a commit that count meet the request's level in each site with a change. They
+// must be a majority.
+func (x *run) reachesLevel(p *poll, counts func(*call) bool) bool {
+	if !exceedsMajority(x.level, p.replicaSets) {
+		return true
+	}
+	has := func(n *ring.Node) bool {
+		return slices.ContainsFunc(p.calls, func(c *call) bool { return c.node.ID == n.ID && counts(c) })
+	}
+	return !slices.ContainsFunc(p.replicaSets, func(s replicaSet) bool {
+		return len(s.change) > 0 && s.placement.SufficientToWrite(levelOf(x.level), x.voter.DC, x.voter.Token([]byte(s.key)), has) != nil
+	})
+}

@@ -1,0 +1,108 @@
+package transaction
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// intents lists the partitions in which a voter has a mark, so that nobody has to search its table.
+type intents struct {
+	mu sync.Mutex // guards in
+	in map[partition]withIntent
+
+	finding sync.Mutex // guards found, and is held during the search
+	found   bool       // the marks of earlier runs are listed
+}
+
+// withIntent describes a mark.
+type withIntent struct {
+	partition
+	ballot     int64 // the time of the ballot that was accepted
+	partitions []partition
+	since      time.Time
+}
+
+// note follows the states of locked partitions.
+func (m *intents) note(entries []entry, now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.in == nil {
+		m.in = map[partition]withIntent{}
+	}
+	for i := range entries {
+		if e := &entries[i]; e.intent == nil {
+			delete(m.in, e.partition)
+		} else if m.in[e.partition].ballot != e.accepted.Time {
+			m.in[e.partition] = withIntent{e.partition, e.accepted.Time, e.intent.partitions, now}
+		}
+	}
+}
+
+// listIntents returns the voter's marks, the oldest first. The first call reads all states.
+func (s *store) listIntents() ([]withIntent, error) {
+	if err := s.findIntents(); err != nil {
+		return nil, err
+	}
+	m, overUpTo := &s.intents, s.horizon.Load().Over
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.in, func(_ partition, x withIntent) bool { return x.ballot <= overUpTo })
+	return slices.SortedFunc(maps.Values(m.in), func(a, b withIntent) int {
+		return cmp.Or(cmp.Compare(a.ballot, b.ballot), a.compare(b.partition))
+	}), nil
+}
+
+// Intents returns the number of partitions in which the voter has an unfinished transaction.
+func (s *store) Intents() int {
+	s.intents.mu.Lock()
+	defer s.intents.mu.Unlock()
+	return len(s.intents.in)
+}
+
+func (s *store) findIntents() error {
+	s.intents.finding.Lock()
+	defer s.intents.finding.Unlock()
+	if s.intents.found {
+		return nil
+	}
+	open := request.KeyBound{Open: true}
+	it, err := s.Engine.Read(context.Background(), &request.Read{
+		Table: s.table, Range: request.KeyRange{Start: open, End: open}, Now: s.Now().Unix(), BypassCache: true,
+	})
+	if err != nil {
+		return err
+	}
+	defer it.Close()
+	for it.NextPartition() {
+		for r := it.NextRow(); r != nil; r = it.NextRow() {
+			c := s.cellOf(r)
+			if c == nil {
+				continue
+			}
+			x, err := decodeState(c.Value)
+			if err == nil && x.intent != nil {
+				err = s.renote(partition{rowID(schema.UUID(r.Clustering[0])), string(it.Key())})
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	s.intents.found = it.Err() == nil
+	return it.Err()
+}
+
+// renote lists the mark that a partition has now.
+func (s *store) renote(p partition) error {
+	defer s.lock([]partition{p})()
+	entries, err := s.load([]partition{p})
+	s.intents.note(entries, s.Clock.Now())
+	return err
+}

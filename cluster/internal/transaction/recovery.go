@@ -1,0 +1,145 @@
+package transaction
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// proposal is a run's own transaction.
+type proposal struct {
+	intent *intent
+	// replicaSets have the changes.
+	replicaSets []replicaSet
+	// truncated reports whether a table may have been truncated since.
+	truncated func(schema.UUID) bool
+}
+
+func (x *run) isOwn(m *intent) bool { return x.proposed != nil && x.proposed.intent.id == m.id }
+
+// propose asks all sites to accept a transaction. It is committed when a majority in each has done so under one ballot.
+func (x *run) propose(m *intent, replicaSets []replicaSet) {
+	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
+		if x.committed = x.isOwn(m); m.id != x.ballot {
+			x.Counts.Rescued.Add(1)
+		}
+		x.commit(m, replicaSets, func() { x.finish(m, replicaSets) })
+	})), messaging.TransactionAccept, step{ballot: x.ballot, intent: &intent{id: m.id, epoch: m.epoch, partitions: m.partitions}})
+}
+
+// commit has a majority in each site apply a transaction, and then calls then. It tries until the run's time is over.
+func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
+	p := newPoll(replicaSets, func(p *poll) {
+		if p.met() {
+			x.applied = x.isOwn(m) && x.reachesLevel(p, (*call).agreed)
+			then()
+			return
+		}
+		x.reason = cmp.Or(p.failure(), errSilent)
+		x.after(x.pauses.Next(), func() {
+			x.epoch = x.voter.Epoch()
+			moved := x.voter.locate(m.partitions)
+			for i := range moved {
+				if j := slices.IndexFunc(replicaSets, func(s replicaSet) bool { return s.partition == moved[i].partition }); j >= 0 {
+					moved[i].change = replicaSets[j].change
+				}
+			}
+			x.commit(m, moved, then)
+		})
+	})
+	if x.isOwn(m) {
+		p.awaits = func(p *poll) bool { return !x.reachesLevel(p, (*call).agreed) && x.reachesLevel(p, (*call).mayAgree) }
+	}
+	x.ask(p, messaging.TransactionCommit, step{ballot: x.ballot, intent: &intent{id: m.id}})
+}
+
+// finish removes the marks of a transaction that is applied. The client of the run's own one need not wait for that.
+func (x *run) finish(m *intent, replicaSets []replicaSet) {
+	if !x.isOwn(m) {
+		x.ask(newPoll(replicaSets, func(*poll) { x.resume() }), messaging.TransactionFinish, step{ballot: x.ballot})
+		return
+	}
+	x.ask(newPoll(replicaSets, nil), messaging.TransactionFinish, step{ballot: x.ballot, last: true})
+	x.succeed()
+}
+
+func (x *run) succeed() {
+	if !x.applied && exceedsMajority(x.level, x.proposed.replicaSets) {
+		x.end(notApplied(x.level))
+		return
+	}
+	x.end(nil)
+}
+
+// recoverIntent ends a transaction that is marked somewhere, under a new ballot for all its partitions. If its mark is the highest in each,
+// it may be committed, so it is proposed again. Otherwise it was never committed, or it is over.
+func (x *run) recoverIntent(m *intent) {
+	replicaSets, ok := x.locate(m.partitions)
+	if !ok {
+		return
+	}
+	if x.epoch < m.epoch {
+		x.pause(errBehind)
+		return
+	}
+	if len(replicaSets) == 0 {
+		x.end(unknown(errDropped))
+		return
+	}
+	x.prepare(replicaSets, 0, func(p *poll) {
+		whole := len(replicaSets) == len(m.partitions) // a table loses its mode or is dropped only after its transactions are over
+		var free []replicaSet                          // no other transaction is marked in these
+		var other *intent
+		for i := range replicaSets {
+			_, top := p.top(i)
+			if top != nil && top.id != m.id {
+				other, whole = top, false
+				continue
+			}
+			if whole = whole && top != nil && replicaSets[i].of.Transactional(); whole {
+				replicaSets[i].change = top.change
+			}
+			free = append(free, replicaSets[i])
+		}
+		switch {
+		case whole:
+			x.propose(m, replicaSets)
+		case free == nil:
+			x.recoverIntent(other)
+		default:
+			x.abort(m, free)
+		}
+	})
+}
+
+var errForgotten = errors.New("other nodes have settled it, and no longer remember how")
+
+// abort proposes nothing in place of a transaction, so that no later ballot can commit it. If the transaction is the run's own, the
+// votes tell whether another node has committed it before.
+func (x *run) abort(m *intent, replicaSets []replicaSet) {
+	x.ask(newPoll(replicaSets, x.orRetry(func(p *poll) {
+		if !x.isOwn(m) {
+			x.resume()
+			return
+		}
+		forgotten := false
+		for _, v := range p.votes(0) {
+			x.committed = x.committed || slices.Contains(v.rescued, m.id)
+			forgotten = forgotten || v.forgotten >= m.id.Time
+		}
+		switch own := x.proposed; {
+		case x.committed && exceedsMajority(x.level, own.replicaSets) && !slices.ContainsFunc(m.partitions, func(p partition) bool { return own.truncated(p.table) }):
+			x.commit(m, own.replicaSets, x.succeed)
+		case x.committed:
+			x.succeed()
+		case forgotten:
+			x.end(unknown(errForgotten))
+		default:
+			x.proposed = nil
+			x.resume()
+		}
+	})), messaging.TransactionAccept, step{ballot: x.ballot})
+}

@@ -1,0 +1,169 @@
+package transaction
+
+import (
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// unfiltered returns a read of all that the filters of rd have to see. Filters can only be applied to merged rows.
+func unfiltered(rd *request.Read) *request.Read {
+	if len(rd.Filter) == 0 {
+		return rd
+	}
+	all := *rd
+	all.Columns, all.Filter, all.RowLimit, all.PartitionLimit, all.Distinct = rd.ColumnsWith(rd.Filter), nil, 0, 0, false
+	return &all
+}
+
+// rowsRead is what one attempt has read.
+type rowsRead struct {
+	// reads are those of the run, each as of the expiry time that all votes for its partition have reached.
+	reads []*request.Read
+	// answers has an element for each read. It is nil while the rows are missing.
+	answers []*answer.Answer
+}
+
+func (r *rowsRead) complete() bool { return !slices.Contains(r.answers, nil) }
+
+func (r *rowsRead) release() {
+	for _, a := range r.answers {
+		if a != nil {
+			a.Paid.Close()
+		}
+	}
+}
+
+// rowsOf returns the rows that came with the votes of a poll which has its majorities. It raises the run's time to that of the votes.
+func (x *run) rowsOf(p *poll) *rowsRead {
+	r := &rowsRead{}
+	for _, asked := range x.reads {
+		earliest, _ := p.timesOf(p.replicaSetOf(asked), asked.Now)
+		rd := readAt(asked, earliest)
+		r.reads, r.answers = append(r.reads, rd), append(r.answers, decodeIfEnough(p.answer(asked), rd))
+	}
+	x.hear(p)
+	return r
+}
+
+// decodeIfEnough returns an answer if it is all that a read needs, and otherwise nil.
+func decodeIfEnough(b []byte, rd *request.Read) *answer.Answer {
+	a, err := answer.DecodeFor(rd.Memory, b, rd.Table)
+	if err != nil {
+		return nil
+	}
+	if !suffices(a, rd) {
+		a.Paid.Close()
+		return nil
+	}
+	return a
+}
+
+// suffices reports whether an answer has all rows of a read, or as many as its limits ask for.
+func suffices(a *answer.Answer, rd *request.Read) bool {
+	if len(a.Partitions) == 0 || a.Partitions[0].Whole {
+		return true
+	}
+	p := &a.Partitions[0]
+	if rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) { // a replica stops at its own live static row, which another may have deleted
+		return true
+	}
+	live := lists.Count(p.Items, func(u row.Unfiltered) bool { return u.Row != nil && u.Row.IsLive(rd.Now) })
+	reached := func(limit int) bool { return limit > 0 && live >= limit }
+	return reached(rd.RowLimit) || reached(rd.PartitionLimit) || rd.Distinct && live > 0
+}
+
+// fetch gets the rows that did not come with the votes by ordinary reads at a quorum, which repair the replicas.
+func (x *run) fetch(p *poll, r *rowsRead, then func()) {
+	left := 1
+	var voters []*ring.Node
+	for _, c := range lists.Filter(p.calls, (*call).agreed) {
+		voters = append(voters, c.node)
+	}
+	var failed error
+	end := func(err error) {
+		if err != nil {
+			failed = err
+		}
+		if left--; left > 0 {
+			return
+		}
+		if failed != nil {
+			x.end(failed)
+			return
+		}
+		then()
+	}
+	for i, rd := range r.reads {
+		if r.answers[i] == nil {
+			left++
+			x.fetchRest(rd, voters, &r.answers[i], end)
+		}
+	}
+	end(nil)
+}
+
+// fetchRest adds blocks to an answer until it suffices.
+func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
+	next := *rd
+	if *all != nil {
+		if last := (*all).Partitions[0].Last(); last != nil {
+			next.After = &request.Position{Key: rd.Keys[0], Clustering: last}
+		}
+		if rd.Distinct { // with read_repair = 'NONE' a replica would stop at its static row again
+			next.Distinct, next.PartitionLimit = false, 1
+		}
+	}
+	placement := x.voter.Placement(rd.Table)
+	if placement == nil {
+		done(errDropped)
+		return
+	}
+	x.c.StartReadAmong(x.ctx, placement, &next, voters, func(a *answer.Answer, err error) {
+		x.post(func() {
+			switch {
+			case err != nil:
+				done(err)
+				return
+			case *all == nil:
+				*all = a
+			case len(a.Partitions) == 0:
+				(*all).Partitions[0].Whole = true
+			default:
+				p, more := &(*all).Partitions[0], &a.Partitions[0]
+				p.Items, p.Whole, p.End = append(p.Items, more.Items...), more.Whole, more.End
+			}
+			if suffices(*all, rd) {
+				done(nil)
+				return
+			}
+			x.fetchRest(rd, voters, all, done)
+		})
+	})
+}
+
+// decide passes the rows that are live at the run's time to the request.
+func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
+	defer r.release()
+	rows := make([]row.Iterator, len(r.answers))
+	for i, rd := range x.wanted {
+		rd = readAt(rd, x.now)
+		rows[i] = liveRows(request.Resuming(merge.Rows(x.ctx, row.NewLayout(rd.Table), r.answers[i].Source()), rd), rd)
+	}
+	defer closeAll(rows)
+	x.request.Now = x.now
+	return x.request.Decide(rows, timestamp)
+}
+
+// liveRows returns the live rows that match a read, of those that were read for unfiltered(rd).
+func liveRows(it row.Iterator, rd *request.Read) row.Iterator {
+	if it = row.LiveFilter(it, rd.Table, rd.Now); len(rd.Filter) > 0 {
+		return request.Matching(it, rd, rd.Filter)
+	}
+	return it
+}

@@ -1,0 +1,231 @@
+package transaction
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"hash/crc32"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// store keeps a voter's states in system.paxos, so that the rules for damage and for lost rows cover them. A state has a row
+// beside that of the partition's conditional writes. One cell of the row has the state, and a second one the expiry time.
+type store struct {
+	*Options
+	table                  *schema.Table
+	cell, timeCell, legacy schema.ColumnID // legacy is a column that only rows of conditional writes have
+	// used says that the table may have states. Until then a single node stores none.
+	used    atomic.Bool
+	horizon atomic.Pointer[horizon]
+	// locks make the state and the rows of a partition those of one moment. A lock is held until its change is synced, so
+	// nobody relies on a vote that a power cut would take back.
+	locks   [1024]sync.Mutex
+	intents intents
+
+	raising sync.Mutex // orders the changes of horizon
+}
+
+// horizon holds two times, in microseconds, that only go up.
+type horizon struct {
+	// Bar is the last ballot that the voter refuses in all partitions.
+	Bar int64
+	// Over is a ballot up to which all transactions of the cluster are over.
+	Over int64 `json:"Settled"` // the name on the wire
+}
+
+// horizonPartition has the row of the horizon, as a state with these two ballots.
+var horizonPartition = partition{key: "horizon"}
+
+func newStore(o *Options) *store {
+	s := &store{Options: o, table: o.Table(schema.TableID("system", "paxos"))}
+	s.cell, s.legacy = s.table.ByName["proposal"].ID, s.table.ByName["in_progress_ballot"].ID
+	s.timeCell = s.table.ByName["most_recent_commit"].ID // earlier versions ignore it in these rows
+	s.horizon.Store(&horizon{})
+	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
+		// Damage leaves a gap in the table, and the other nodes' horizon comes with their states.
+		if h, err := s.read(horizonPartition); err == nil {
+			s.horizon.Store(&horizon{Bar: h.promised.Time, Over: h.accepted.Time})
+		}
+	}
+	return s
+}
+
+// rowID turns the id of a table into the clustering of its states, and back.
+func rowID(id schema.UUID) schema.UUID {
+	for i := 8; i < len(id); i++ {
+		id[i] ^= 0xff
+	}
+	return id
+}
+
+// lock locks some partitions.
+func (s *store) lock(partitions []partition) (unlock func()) {
+	stripes := lists.Map(partitions, func(p partition) uint32 {
+		return (crc32.ChecksumIEEE([]byte(p.key)) + uint32(p.table[3])) % uint32(len(s.locks))
+	})
+	slices.Sort(stripes)
+	stripes = slices.Compact(stripes)
+	for _, i := range stripes {
+		s.locks[i].Lock()
+	}
+	return func() {
+		for _, i := range stripes {
+			s.locks[i].Unlock()
+		}
+	}
+}
+
+// pass returns when all that held a lock before the call have given it back.
+func (s *store) pass() {
+	for i := range s.locks {
+		func() {
+			s.locks[i].Lock()
+			defer s.locks[i].Unlock()
+		}()
+	}
+}
+
+// entry is the state of a locked partition.
+type entry struct {
+	partition
+	state
+	// expiryTime is the time, in Unix seconds, that transactions on the partition have reached. It never goes back: see expiry.go.
+	expiryTime int64
+	version    int64 // the timestamp of its row
+}
+
+// load returns the states of locked partitions.
+func (s *store) load(partitions []partition) ([]entry, error) {
+	entries := make([]entry, len(partitions))
+	for i, p := range partitions {
+		e, err := s.read(p)
+		if err != nil {
+			return nil, err
+		}
+		e.expire(s.horizon.Load().Over)
+		e.dropTruncated(s.TruncatedAt(p.table))
+		e.expiryTime = max(e.expiryTime, s.leastExpiryTime())
+		entries[i] = e
+	}
+	return entries, nil
+}
+
+// dropTruncated takes the change out of a mark from before a truncation. The mark still counts for the other partitions.
+func (s *state) dropTruncated(atMillis int64) {
+	if s.intent != nil && s.intentSince/1000 <= atMillis {
+		s.intent.change = nil
+	}
+}
+
+func (s *store) read(p partition) (e entry, err error) {
+	e.partition = p
+	id := rowID(p.table)
+	at := row.Bound{Values: [][]byte{id[:]}, Inclusive: true}
+	it, err := s.Engine.Read(context.Background(), &request.Read{
+		Table: s.table, Keys: [][]byte{[]byte(p.key)}, Slices: []row.Slice{{Start: at, End: at}}, Now: s.Now().Unix(),
+	})
+	if err != nil {
+		return e, err
+	}
+	defer it.Close()
+	if it.NextPartition() {
+		r := it.NextRow()
+		if c := s.cellOf(r); c != nil {
+			e.version, e.expiryTime = c.Timestamp, s.expiryTimeOf(r)
+			e.state, err = decodeState(bytes.Clone(c.Value))
+		}
+	}
+	return e, cmp.Or(it.Err(), err)
+}
+
+// cellOf returns the cell with the state, or nil if the row is not that of a state.
+func (s *store) cellOf(r *row.Row) *row.Cell {
+	if r == nil || r.Cell(s.legacy) != nil || len(r.Clustering[0]) != len(schema.UUID{}) {
+		return nil
+	}
+	return r.Cell(s.cell)
+}
+
+// expiryTimeOf returns the expiry time in the row of a state, or 0 if an earlier version has written the row.
+func (s *store) expiryTimeOf(r *row.Row) int64 {
+	if c := r.Cell(s.timeCell); c != nil {
+		return decodeInt(c.Value)
+	}
+	return 0
+}
+
+// leastExpiryTime returns the expiry time that stands for those of the states which compactions drop. It stays behind the node's
+// clock, or a horizon from a time when all clocks were ahead would let the rows of all partitions expire.
+func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Over/1e6, s.Now().Unix()) }
+
+// appendRows appends the mutations that store some states.
+func (s *store) appendRows(ms []request.Mutation, entries []entry) []request.Mutation {
+	for i := range entries {
+		e := &entries[i]
+		key, id := []byte(e.key), rowID(e.table)
+		var b request.Builder
+		b.Reset(s.table, key, s.Token(key))
+		b.Row([][]byte{id[:]})
+		version := max(e.version+1, s.Count())
+		b.Cell(row.Cell{Column: s.timeCell, Value: appendInt(nil, e.expiryTime), Timestamp: version, Local: row.NoLocal})
+		b.Cell(row.Cell{Column: s.cell, Value: appendState(make([]byte, 0, 256), &e.state), Timestamp: version, Local: row.NoLocal})
+		ms = append(ms, b.Mutation())
+	}
+	return ms
+}
+
+// save puts states into memory and the log, in one record with ms.
+func (s *store) save(entries []entry, ms []request.Mutation) error {
+	s.used.Store(true)
+	if _, err := s.Apply(s.appendRows(ms, entries)); err != nil {
+		return err
+	}
+	s.intents.note(entries, s.Clock.Now())
+	return nil
+}
+
+// saveSynced is save that returns when the record would survive a power cut.
+func (s *store) saveSynced(entries []entry, ms []request.Mutation) error {
+	if err := s.save(entries, ms); err != nil {
+		return err
+	}
+	return s.Engine.Sync()
+}
+
+// raise makes a higher horizon durable, and then lets it count.
+func (s *store) raise(to horizon) error {
+	s.raising.Lock()
+	defer s.raising.Unlock()
+	old := *s.horizon.Load()
+	h := horizon{Bar: max(old.Bar, to.Bar, to.Over), Over: max(old.Over, to.Over)}
+	if h == old {
+		return nil
+	}
+	stored, _ := s.read(horizonPartition) // a damaged row is overwritten as well as may be
+	e := entry{partition: horizonPartition, version: stored.version}
+	e.promised.Time, e.accepted.Time = h.Bar, h.Over
+	if err := s.saveSynced([]entry{e}, nil); err != nil {
+		return err
+	}
+	s.horizon.Store(&h)
+	return nil
+}
+
+// Obsolete reports whether a row of system.paxos holds a state, and whether that state says no more than the horizon.
+func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
+	c := s.cellOf(x)
+	if c == nil {
+		return false, false
+	}
+	st, err := decodeState(c.Value)
+	overUpTo := s.horizon.Load().Over
+	recent := len(st.rescued) > 0 && st.rescued[len(st.rescued)-1].Time > overUpTo || s.expiryTimeOf(x) > s.leastExpiryTime()
+	return true, err == nil && rowID(schema.UUID(x.Clustering[0])) != horizonPartition.table && st.promised.Time <= overUpTo && !recent
+}

@@ -1,0 +1,210 @@
+package transaction
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
+	"github.com/helenusdb/helenus/cluster/internal/paxos"
+)
+
+const (
+	// lease is how long others wait for an owner that has gone silent.
+	lease = time.Second
+	// fastReadPatience is how long a look waits for a moment without writers. It then fails, and its owner takes turns.
+	fastReadPatience = 50 * time.Millisecond
+	// maxWaiting bounds the steps that wait at one voter.
+	maxWaiting = 4096
+)
+
+// turns makes prepares for a partition wait while another transaction is under way in it. That only spares duels of
+// ballots, so safety does not depend on it. An owner waits only for an older one, or for one whose mark is accepted and who
+// waits for nobody. So there is no deadlock.
+type turns struct {
+	clock coordinator.Clock
+	spawn func(func())
+
+	mu          sync.Mutex // guards the rest
+	byPartition map[partition]*holder
+	byOwner     map[paxos.Ballot]*holder
+	waiting     []*waiter // the oldest owner first
+	ticking     bool      // a timer will call grant
+}
+
+// holder is an owner with its turns.
+type holder struct {
+	owner      paxos.Ballot
+	partitions []partition
+	withIntent bool
+	until      time.Time
+}
+
+// waiter is a look or a prepare. Exactly one of its functions is called.
+type waiter struct {
+	owner      paxos.Ballot
+	partitions []partition
+	fastRead   bool
+	deadline   time.Time
+	run        func()
+	drop       func()
+}
+
+func newTurns(clock coordinator.Clock, spawn func(func())) *turns {
+	return &turns{clock: clock, spawn: spawn, byPartition: map[partition]*holder{}, byOwner: map[paxos.Ballot]*holder{}}
+}
+
+// await runs a step when it is its turn. The step replaces an earlier one of its owner.
+func (t *turns) await(w *waiter) {
+	t.change(func() (dropped []*waiter) {
+		if h := t.byOwner[w.owner]; h != nil {
+			h.withIntent = false
+		}
+		if dropped = t.removeLocked(w.owner); len(t.waiting) >= maxWaiting {
+			return append(dropped, w)
+		}
+		if w.fastRead {
+			w.deadline = t.clock.Now().Add(fastReadPatience)
+		}
+		i, _ := t.findLocked(w.owner)
+		t.waiting = slices.Insert(t.waiting, i, w)
+		return dropped
+	})
+}
+
+// intent gives an owner whose mark was accepted the turns for its partitions.
+func (t *turns) intent(owner paxos.Ballot, partitions []partition) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.giveLocked(owner, partitions, t.clock.Now()).withIntent = true
+}
+
+// release ends an owner's turns, and its wait.
+func (t *turns) release(owner paxos.Ballot) {
+	t.change(func() []*waiter {
+		if h := t.byOwner[owner]; h != nil {
+			t.freeLocked(h)
+		}
+		return t.removeLocked(owner)
+	})
+}
+
+// tidy forgets the holders whose lease has ended.
+func (t *turns) tidy() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.clock.Now()
+	for h := range maps.Values(t.byOwner) {
+		if now.After(h.until) {
+			t.freeLocked(h)
+		}
+	}
+}
+
+// change makes an edit under the lock, and then starts the steps whose turn has come.
+func (t *turns) change(edit func() (dropped []*waiter)) {
+	t.mu.Lock()
+	dropped := edit()
+	fastReads, prepares, late := t.grantLocked()
+	tick := len(t.waiting) > 0 && !t.ticking
+	t.ticking = t.ticking || tick
+	t.mu.Unlock()
+	if tick {
+		t.clock.AfterFunc(fastReadPatience, func() { t.change(func() []*waiter { t.ticking = false; return nil }) })
+	}
+	for _, w := range append(dropped, late...) {
+		w.drop()
+	}
+	prepare := func() {
+		for _, w := range prepares {
+			t.spawn(w.run)
+		}
+	}
+	if len(fastReads) == 0 {
+		prepare()
+		return
+	}
+	t.spawn(func() { // the looks come first, because they would see the next promise
+		for _, w := range fastReads {
+			w.run()
+		}
+		prepare()
+	})
+}
+
+func (t *turns) grantLocked() (fastReads, prepares, late []*waiter) {
+	now := t.clock.Now()
+	holderOf := func(p partition) *holder {
+		if h := t.byPartition[p]; h != nil && !now.After(h.until) {
+			return h
+		}
+		return nil
+	}
+	t.waiting = slices.DeleteFunc(t.waiting, func(w *waiter) bool {
+		ready := w.fastRead && (now.After(w.deadline) || !slices.ContainsFunc(w.partitions, func(p partition) bool { return holderOf(p) != nil }))
+		if ready {
+			fastReads = append(fastReads, w)
+		}
+		return ready
+	})
+	wanted := map[partition]bool{} // by older owners that still wait
+	t.waiting = slices.DeleteFunc(t.waiting, func(w *waiter) bool {
+		blocked := func(p partition) bool {
+			h := holderOf(p)
+			return wanted[p] || h != nil && h.owner != w.owner && (h.withIntent || h.owner.Compare(w.owner) < 0)
+		}
+		switch {
+		case w.fastRead:
+			return false
+		case now.After(w.deadline):
+			late = append(late, w)
+		case slices.ContainsFunc(w.partitions, blocked):
+			for _, p := range w.partitions {
+				wanted[p] = true
+			}
+			return false
+		default:
+			t.giveLocked(w.owner, w.partitions, now)
+			prepares = append(prepares, w)
+		}
+		return true
+	})
+	return fastReads, prepares, late
+}
+
+func (t *turns) giveLocked(owner paxos.Ballot, partitions []partition, now time.Time) *holder {
+	h := t.byOwner[owner]
+	if h == nil {
+		h = &holder{owner: owner}
+		t.byOwner[owner] = h
+	}
+	for _, p := range partitions {
+		if t.byPartition[p] != h {
+			t.byPartition[p], h.partitions = h, append(h.partitions, p)
+		}
+	}
+	h.until = now.Add(lease)
+	return h
+}
+
+func (t *turns) freeLocked(h *holder) {
+	delete(t.byOwner, h.owner)
+	for _, p := range h.partitions {
+		if t.byPartition[p] == h {
+			delete(t.byPartition, p)
+		}
+	}
+}
+
+func (t *turns) findLocked(owner paxos.Ballot) (int, bool) {
+	return slices.BinarySearchFunc(t.waiting, owner, func(w *waiter, owner paxos.Ballot) int { return w.owner.Compare(owner) })
+}
+
+func (t *turns) removeLocked(owner paxos.Ballot) (removed []*waiter) {
+	if i, found := t.findLocked(owner); found {
+		removed = append(removed, t.waiting[i])
+		t.waiting = slices.Delete(t.waiting, i, i+1)
+	}
+	return removed
+}

@@ -1,0 +1,200 @@
+package localring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/faultnet"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+)
+
+// Node is one node of a Ring. It keeps its data and ports while it is down.
+type Node struct {
+	Number  int // from 1
+	cfg     *config.Config
+	options instance.Options
+	budget  instance.Budget
+	ports   ports
+	log     *slog.Logger
+
+	mu  sync.Mutex         // guards the rest
+	run *instance.Instance // nil while it is dead
+	// peers has the connections with other nodes, clients those with clients. Both are new for each start.
+	peers, clients *faultnet.Network
+	// dead silences its log.
+	dead *atomic.Bool
+}
+
+// Host returns the address of the node without a port.
+func (x *Node) Host() string { return x.cfg.ListenAddress }
+
+// Address returns where clients connect to.
+func (x *Node) Address() netip.AddrPort {
+	return netip.AddrPortFrom(netip.MustParseAddr(x.cfg.RPCAddress), uint16(x.cfg.NativePort))
+}
+
+// AdminPort returns the port for nodetool, 0 for none.
+func (x *Node) AdminPort() int { return x.options.AdminPort }
+
+// ConsoleURL returns where the node's console is. It is "" for a dead node, and for one without a console.
+func (x *Node) ConsoleURL() (url string) {
+	x.with(func() { url = x.run.ConsoleURL() })
+	return url
+}
+
+// Datacenter returns the name of the node's data center.
+func (x *Node) Datacenter() string { return x.cfg.DC }
+
+// Runs reports whether the node runs.
+func (x *Node) Runs() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.run != nil
+}
+
+// Failed gets the error with which the node's process would end. It is nil for a dead node.
+func (x *Node) Failed() (c <-chan error) {
+	x.with(func() { c = x.run.Failed() })
+	return c
+}
+
+// Start starts the node with the data that it has, unless it runs. It returns when clients are served.
+func (x *Node) Start(ctx context.Context) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.run != nil {
+		return nil
+	}
+	x.peers, x.clients = faultnet.New(), faultnet.New()
+	x.options.Dial, x.options.Listen = x.peers.Dial, x.listen
+	x.dead = new(atomic.Bool)
+	run, err := instance.Launch(ctx, x.cfg, &x.options, &x.budget, slog.New(mortal{x.log.Handler(), x.dead}))
+	if err != nil {
+		return fmt.Errorf("node %d: %w", x.Number, err)
+	}
+	if err := run.Accept(); err != nil {
+		return errors.Join(err, run.Close())
+	}
+	x.run = run
+	return nil
+}
+
+// listen opens one of the node's ports.
+func (x *Node) listen(address string) (net.Listener, error) {
+	for kind, p := range x.ports {
+		if p == nil || p.l.Addr().String() != address {
+			continue
+		}
+		l := p.listen()
+		switch kind {
+		case native:
+			l = x.clients.Listener(l)
+		case internode:
+			l = x.peers.Listener(l)
+		}
+		return l, nil
+	}
+	return nil, fmt.Errorf("node %d has no port %s", x.Number, address)
+}
+
+// Kill ends the node as the end of its process would: nobody is told.
+func (x *Node) Kill() error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.killLocked()
+}
+
+func (x *Node) killLocked() error {
+	if x.run == nil {
+		return nil
+	}
+	run := x.run
+	x.run = nil
+	x.dead.Store(true)
+	x.peers.Cut()
+	x.clients.Cut()
+	return run.Kill()
+}
+
+// Flush writes the memtables of a keyspace to SSTables, which count as the node's load. It does nothing on a dead node.
+func (x *Node) Flush(ctx context.Context, keyspace string) (err error) {
+	x.with(func() {
+		if ks := x.run.Node.Schema().Keyspaces.At(keyspace); ks != nil {
+			err = x.run.Node.Tables.Flush(ctx, slices.Collect(ks.Tables.Values()))
+		}
+	})
+	return err
+}
+
+// CutOff cuts the node off from the other nodes, which are not told either. Its clients still reach it.
+func (x *Node) CutOff() { x.with(func() { x.peers.Pull() }) }
+
+// IsCutOff reports whether the node is cut off.
+func (x *Node) IsCutOff() (cut bool) {
+	x.with(func() { cut = !x.peers.Plugged() })
+	return cut
+}
+
+// Slow delays everything that clients and peers send to the node by d.
+func (x *Node) Slow(d time.Duration) {
+	x.with(func() {
+		x.peers.Slow(d)
+		x.clients.Slow(d)
+	})
+}
+
+// Heal undoes CutOff and Slow.
+func (x *Node) Heal() {
+	x.with(func() {
+		x.peers.Slow(0)
+		x.clients.Slow(0)
+		x.peers.Plug()
+	})
+}
+
+// with calls f unless the node is dead.
+func (x *Node) with(f func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.run != nil {
+		f()
+	}
+}
+
+// closeLocked shuts the node down cleanly and releases its ports.
+func (x *Node) closeLocked() (err error) {
+	if x.run != nil {
+		err = errors.Join(x.run.Finish(), x.run.Close())
+		x.run = nil
+	}
+	x.ports.close()
+	return err
+}
+
+// mortal is a log handler that goes silent when its node is killed, as a real process would.
+type mortal struct {
+	slog.Handler
+	dead *atomic.Bool
+}
+
+// Enabled implements slog.Handler.
+func (m mortal) Enabled(ctx context.Context, l slog.Level) bool {
+	return !m.dead.Load() && m.Handler.Enabled(ctx, l)
+}
+
+// WithAttrs implements slog.Handler.
+func (m mortal) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return mortal{m.Handler.WithAttrs(attrs), m.dead}
+}
+
+// WithGroup implements slog.Handler.
+func (m mortal) WithGroup(name string) slog.Handler { return mortal{m.Handler.WithGroup(name), m.dead} }

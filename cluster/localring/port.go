@@ -1,0 +1,151 @@
+package localring
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/instance"
+)
+
+// The kinds of ports that a node has.
+const (
+	native = iota
+	internode
+	operator
+	kinds
+)
+
+// ports holds a node's ports by kind. Unused ones are nil.
+type ports [kinds]*port
+
+// close releases the ports. Their listeners must be closed.
+func (a *ports) close() {
+	for i, p := range a {
+		if p != nil {
+			p.close()
+			a[i] = nil
+		}
+	}
+}
+
+// port stays bound while its node is down, so that no other process can take it. It resets connections in that time.
+type port struct {
+	l   *net.TCPListener
+	end func() // stops the resetting; nil while a node listens
+}
+
+// takePort takes a port of this machine, any free one for 0.
+func takePort(host string, number int) (*port, error) {
+	l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(number)))
+	if err != nil {
+		return nil, err
+	}
+	p := &port{l: l.(*net.TCPListener)}
+	p.end = instance.TurnAway(p.l)
+	return p, nil
+}
+
+// number returns 0 for a port that the node does not have.
+func (p *port) number() int {
+	if p == nil {
+		return 0
+	}
+	return p.l.Addr().(*net.TCPAddr).Port
+}
+
+func (p *port) host() string { return p.l.Addr().(*net.TCPAddr).IP.String() }
+
+// IsMissing reports whether this machine lacks a loopback address. macOS has only 127.0.0.1, unless root adds more.
+func IsMissing(host string) bool {
+	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+	if err == nil {
+		_ = l.Close() // it has served its purpose
+	}
+	return instance.IsForeignAddress(err)
+}
+
+// listen lets connections in until the listener is closed. There is one at a time.
+func (p *port) listen() net.Listener {
+	p.end()
+	p.end = nil
+	return &guest{port: p}
+}
+
+func (p *port) close() {
+	_ = p.l.Close() // it fails only when it is closed already
+	if p.end != nil {
+		p.end()
+	}
+}
+
+// guest is a listener whose Close leaves the port bound.
+type guest struct {
+	port      *port
+	closed    atomic.Bool
+	accepting sync.Mutex // held by Accept
+}
+
+// Accept implements net.Listener.
+func (g *guest) Accept() (net.Conn, error) {
+	g.accepting.Lock()
+	defer g.accepting.Unlock()
+	if g.closed.Load() {
+		return nil, net.ErrClosed
+	}
+	c, err := g.port.l.Accept()
+	if err != nil && g.closed.Load() {
+		err = net.ErrClosed
+	}
+	return c, err
+}
+
+// Close implements net.Listener.
+func (g *guest) Close() error {
+	if g.closed.Swap(true) {
+		return net.ErrClosed
+	}
+	err := g.port.l.SetDeadline(time.Unix(1, 0)) // which ends Accept
+	g.accepting.Lock()
+	defer g.accepting.Unlock()
+	err = errors.Join(err, g.port.l.SetDeadline(time.Time{}))
+	g.port.end = instance.TurnAway(g.port.l)
+	return err
+}
+
+// Addr implements net.Listener.
+func (g *guest) Addr() net.Addr { return g.port.l.Addr() }
+
+// takePorts binds the same port on all hosts: the first free one from number on, or only number if exact is set. 0
+// means any.
+func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
+	const tries = 1000
+	for i := range tries {
+		try := number
+		if number != 0 {
+			try += i
+		}
+		if ports, err := takeAt(hosts, try); err == nil || exact || instance.IsForeignAddress(err) {
+			return ports, err
+		}
+	}
+	return nil, fmt.Errorf("no port from %d on is free at %v", number, hosts)
+}
+
+func takeAt(hosts []string, number int) (ports []*port, err error) {
+	for _, h := range hosts {
+		p, err := takePort(h, number)
+		if err != nil {
+			for _, p := range ports {
+				p.close()
+			}
+			return nil, err
+		}
+		number, ports = p.number(), append(ports, p)
+	}
+	return ports, nil
+}

@@ -1,0 +1,279 @@
+// Package localring is a cluster whose nodes are in this process, each at an address of its own, or at ports of its own
+// if the machine has only 127.0.0.1. They can be killed and revived, cut off and
+// slowed down: for helenus demo and for tests. Its nouns are the Ring and the Node.
+//
+// Floor: above instance.
+package localring
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Options say what ring to make.
+type Options struct {
+	// Version is that of instance.Options.
+	Version string
+	// Nodes is how many there are at first, at 127.0.0.1, 127.0.0.2 and so on. Where those addresses are missing, as on
+	// macOS, all nodes are at 127.0.0.1.
+	Nodes int
+	// Alone says that the ring will only ever have one node, which then starts faster.
+	Alone bool
+	// Dir has a folder for each node; "" keeps all in memory.
+	Dir string
+	// Native, Internode and Admin are the first ports to try; nodes with addresses of their own use the same ones. 0 means any port, but for
+	// Admin it means no endpoint. A ring on disk uses exactly Internode, or one more for each node at a shared address, because the nodes have stored it.
+	Native, Internode, Admin int
+	// Set changes the settings of a node; nil leaves them.
+	Set func(*config.Config) error
+	// Hook, unless nil, can fail the file operations of nodes in memory.
+	Hook func(node int, op vfs.Op, name string) error
+	Log  *slog.Logger
+}
+
+// Ring is an in-process cluster. Its methods are not safe for concurrent use, but those of its nodes are.
+type Ring struct {
+	Nodes  []*Node
+	opts   Options
+	last   int        // the number that was given last
+	ports  [kinds]int // the first node's, 0 for none
+	shared bool       // all nodes are at the first address
+}
+
+// Host returns the address of a node by its number, which counts from 1.
+func Host(number int) string { return "127.0.0." + strconv.Itoa(number) }
+
+// New binds the ports of a ring without starting it. Close releases them.
+func New(o Options) (*Ring, error) {
+	r := &Ring{opts: o}
+	hosts := make([]string, o.Nodes)
+	for i := range hosts {
+		hosts[i] = Host(i + 1)
+	}
+	if r.shared = slices.ContainsFunc(hosts, IsMissing); r.shared {
+		hosts = hosts[:1]
+	}
+	ports := make([]ports, len(hosts))
+	for kind, first := range []int{native: o.Native, internode: o.Internode, operator: o.Admin} {
+		if kind == internode && o.Alone || kind == operator && first == 0 {
+			continue
+		}
+		taken, err := takePorts(hosts, first, kind == internode && o.Dir != "")
+		if err != nil {
+			closeAll(ports)
+			return nil, err
+		}
+		r.ports[kind] = taken[0].number()
+		for i, p := range taken {
+			ports[i][kind] = p
+		}
+	}
+	for number := len(hosts) + 1; number <= o.Nodes; number++ {
+		more, err := r.takeFor(number)
+		if ports = append(ports, more); err != nil {
+			closeAll(ports)
+			return nil, err
+		}
+	}
+	for _, p := range ports {
+		if err := r.grow(p); err != nil {
+			closeAll(ports)
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// takeFor binds the ports of a node after the first. At an address of its own it gets the first node's numbers. At the
+// shared address it gets the next free ones. The caller closes the ports, also after an error.
+func (r *Ring) takeFor(node int) (taken ports, err error) {
+	shared := r.shared || IsMissing(Host(node))
+	for kind, wanted := range []int{native: r.opts.Native, internode: r.opts.Internode, operator: r.opts.Admin} {
+		host, number, exact := Host(node), r.ports[kind], true
+		if number == 0 {
+			continue
+		}
+		if shared {
+			host, number, exact = Host(1), number+node-1, kind == internode && r.opts.Dir != ""
+			if wanted == 0 {
+				number = 0
+			}
+		}
+		one, err := takePorts([]string{host}, number, exact)
+		if err != nil {
+			return taken, err
+		}
+		taken[kind] = one[0]
+	}
+	return taken, nil
+}
+
+func closeAll(all []ports) {
+	for i := range all {
+		all[i].close()
+	}
+}
+
+// grow adds a node that does not run yet.
+func (r *Ring) grow(p ports) error {
+	number := r.last + 1
+	host := p[native].host()
+	cfg := config.Default()
+	cfg.RPCAddress, cfg.ListenAddress = host, host
+	cfg.NativePort = p[native].number()
+	if !r.opts.Alone {
+		cfg.StoragePort = p[internode].number()
+		seed := cfg
+		if len(r.Nodes) > 0 {
+			seed = r.Nodes[0].cfg
+		}
+		cfg.Seeds = []string{net.JoinHostPort(seed.ListenAddress, strconv.Itoa(seed.StoragePort))}
+	}
+	x := &Node{
+		Number: number, cfg: cfg, ports: p, log: r.opts.Log,
+		options: instance.Options{
+			Version: r.opts.Version, NewCluster: true, Memory: r.opts.Dir == "", AdminAddress: host, AdminPort: p[operator].number(), AdminGiven: true, NoAdmin: r.ports[operator] == 0,
+		},
+	}
+	if !r.opts.Alone {
+		x.log = x.log.With(slog.Int("node", number))
+	}
+	if x.options.Memory {
+		x.options.FS = vfs.NewMem()
+		if hook := r.opts.Hook; hook != nil {
+			x.options.FS = &vfs.Faulty{FS: x.options.FS, Hook: func(op vfs.Op, name string) error { return hook(number, op, name) }}
+		}
+	} else {
+		cfg.DataDir = filepath.Join(r.opts.Dir, strconv.Itoa(number))
+	}
+	if r.opts.Set != nil {
+		if err := r.opts.Set(cfg); err != nil {
+			return err
+		}
+	}
+	var err error
+	if x.budget, err = instance.Share(cfg, r.opts.Nodes); err != nil {
+		return err
+	}
+	r.last, r.Nodes = number, append(r.Nodes, x)
+	return nil
+}
+
+// Start starts all nodes: the first, which begins the cluster, and then the others at once. It returns when they see each other.
+func (r *Ring) Start(ctx context.Context) error {
+	if err := r.Nodes[0].Start(ctx); err != nil {
+		return err
+	}
+	if err := r.each(func(x *Node) error { return x.Start(ctx) }); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, 20*time.Second, errors.New("the nodes do not find each other"))
+	defer cancel()
+	for _, x := range r.Nodes {
+		for len(r.Reached(x)) < len(r.Nodes)-1 {
+			if backoff.Sleep(ctx, 5*time.Millisecond) != nil {
+				return context.Cause(ctx)
+			}
+		}
+	}
+	return nil
+}
+
+// Last returns the highest number that a node was given.
+func (r *Ring) Last() int { return r.last }
+
+// each calls f for all nodes at once.
+func (r *Ring) each(f func(*Node) error) error {
+	errs := make([]error, len(r.Nodes))
+	var wg sync.WaitGroup
+	for i, x := range r.Nodes {
+		wg.Go(func() { errs[i] = f(x) })
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// Reached returns the other nodes that x can reach.
+func (r *Ring) Reached(x *Node) (others []*Node) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.run == nil || r.opts.Alone {
+		return nil
+	}
+	s, err := x.run.Node.Reporter.Status("")
+	if err != nil {
+		return nil
+	}
+	for _, m := range s.Members {
+		for _, other := range r.Nodes {
+			if m.Up && other != x && m.Address == other.Host() && m.Port == other.cfg.StoragePort {
+				others = append(others, other)
+			}
+		}
+	}
+	return others
+}
+
+// Add starts one more node, which takes over its share of the data.
+func (r *Ring) Add(ctx context.Context) (*Node, error) {
+	taken, err := r.takeFor(r.last + 1)
+	if err == nil {
+		err = r.grow(taken)
+	}
+	if err != nil {
+		taken.close()
+		return nil, err
+	}
+	x := r.Nodes[len(r.Nodes)-1]
+	if err := x.Start(ctx); err != nil {
+		taken.close()
+		r.Nodes = r.Nodes[:len(r.Nodes)-1]
+		return nil, err
+	}
+	return x, nil
+}
+
+// Remove decommissions a running node.
+func (r *Ring) Remove(ctx context.Context, x *Node) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.run.Node.Members.Decommission(ctx, false); err != nil {
+		return err
+	}
+	r.Nodes = slices.DeleteFunc(r.Nodes, func(y *Node) bool { return y == x })
+	return x.closeLocked()
+}
+
+// Kill kills all nodes. The ring cannot be restarted.
+func (r *Ring) Kill() error {
+	return r.each(func(x *Node) error {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		defer x.ports.close()
+		return x.killLocked()
+	})
+}
+
+// Close shuts all nodes down cleanly. The ring cannot be restarted.
+func (r *Ring) Close() error {
+	for _, x := range r.Nodes {
+		x.Heal() // or it would wait for the others
+	}
+	return r.each(func(x *Node) error {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		return x.closeLocked()
+	})
+}

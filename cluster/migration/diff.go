@@ -1,0 +1,118 @@
+package migration
+
+import (
+	"bytes"
+	"cmp"
+	"hash/fnv"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/internal/origin"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// judge says which cells of a table count as equal.
+type judge struct {
+	// unstamped holds the columns of which the origin tells only the values.
+	unstamped   map[schema.ColumnID]bool
+	exactExpiry bool
+}
+
+// same compares two cells, but not their paths.
+func (j judge) same(c *schema.Column, a, b *row.Cell) bool {
+	if c.Type.Kind == types.Counter {
+		return row.CounterTotal(a.Value) == row.CounterTotal(b.Value)
+	}
+	return bytes.Equal(a.Value, b.Value) && (j.unstamped[c.ID] || a.Timestamp == b.Timestamp && (a.Local == b.Local || !j.exactExpiry))
+}
+
+func cellsOf(r *row.Row, c *schema.Column) []row.Cell {
+	if r == nil {
+		return nil
+	}
+	return r.CellsOf(c.ID)
+}
+
+func comparePaths(c *schema.Column, a, b *row.Cell) int {
+	if !c.Type.IsMultiCell() || isList(c) {
+		return 0
+	}
+	return row.ComparePaths(row.PathType(c.Type), a.Path, b.Path)
+}
+
+func (j judge) sameColumn(c *schema.Column, a, b *row.Row) bool {
+	return slices.EqualFunc(cellsOf(a, c), cellsOf(b, c), func(x, y row.Cell) bool { return comparePaths(c, &x, &y) == 0 && j.same(c, &x, &y) })
+}
+
+// equal compares two live rows; nil is a missing one.
+func (j judge) equal(sc scope, a, b *row.Row) bool {
+	return (a == nil) == (b == nil) && lists.All(sc.columns(), func(c *schema.Column) bool { return j.sameColumn(c, a, b) })
+}
+
+// differences calls f for each path of a column at which two rows differ. The cell that is missing is nil.
+func (j judge) differences(c *schema.Column, ours, theirs *row.Row, f func(ours, theirs *row.Cell)) {
+	for a, b := cellsOf(ours, c), cellsOf(theirs, c); len(a)+len(b) > 0; {
+		switch {
+		case len(b) == 0 || len(a) > 0 && comparePaths(c, &a[0], &b[0]) < 0:
+			f(&a[0], nil)
+			a = a[1:]
+		case len(a) == 0 || comparePaths(c, &a[0], &b[0]) > 0:
+			f(nil, &b[0])
+			b = b[1:]
+		default:
+			if !j.same(c, &a[0], &b[0]) {
+				f(&a[0], &b[0])
+			}
+			a, b = a[1:], b[1:]
+		}
+	}
+}
+
+// lookAhead is how many removed elements in a row editList can pass.
+const lookAhead = 64
+
+// editList returns the elements to delete and to add, so that the list ours becomes theirs. It keeps what both have
+// where it can, because a list that is replaced at each append would fill up with tombstones. New elements get fresh ids:
+// an id that was deleted once cannot come back with an old timestamp.
+func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) (gone, added []row.Cell) {
+	add := func(list []row.Cell, place int64) {
+		for i, e := range list {
+			e.Path = origin.ListID(place+int64(i), salt)
+			added = append(added, e)
+		}
+	}
+	rest, from, last := ours, 0, int64(0) // theirs[from:] are not placed yet, and last is the place of the element before them
+	for i := range theirs {
+		at := slices.IndexFunc(rest[:min(len(rest), lookAhead)], func(e row.Cell) bool { return j.same(c, &e, &theirs[i]) })
+		if at < 0 {
+			continue
+		}
+		place, n := types.TimeuuidTicks(rest[at].Path), int64(i-from)
+		if n > 0 && place-n <= last {
+			break // no room before it
+		}
+		add(theirs[from:i], place-n)
+		gone, rest, from, last = append(gone, rest[:at]...), rest[at+1:], i+1, place
+	}
+	add(theirs[from:], cmp.Or(last, origin.FirstPlace)+1)
+	return append(gone, rest...), added
+}
+
+// fingerprint returns a hash of two rows that is not 0, and does not change as time passes.
+func fingerprint(t *schema.Table, rows ...*row.Row) uint64 {
+	h := fnv.New64a()
+	for _, r := range rows {
+		b := types.AppendBool(nil, r == nil)
+		for i := 0; r != nil && i < len(r.Cells); i++ {
+			if c := &r.Cells[i]; t.Counter {
+				b = types.AppendInt64(b, row.CounterTotal(c.Value))
+			} else {
+				b = append(types.AppendInt64(b, c.Timestamp), c.Value...)
+			}
+		}
+		_, _ = h.Write(b) // never fails
+	}
+	return h.Sum64() | 1
+}

@@ -1,0 +1,196 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/wake"
+)
+
+const (
+	// holdTime is how long one attempt may hold the writes. After longestHold any node ends the hold.
+	holdTime    = 1500 * time.Millisecond
+	longestHold = 1800 * time.Millisecond
+	// tryTime is how long a step makes attempts.
+	tryTime = 20 * time.Second
+)
+
+// turn leaves a phase at a moment when both sides are equal and nothing is written. It returns how long writes were held.
+func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held time.Duration, err error) {
+	for began := time.Now(); time.Since(began) < tryTime; {
+		if err = r.checkOrigin(ctx, r.record()); err != nil {
+			return 0, err
+		}
+		if err = checkAccepted(r.record(), to); err != nil {
+			return 0, err
+		}
+		pause := restTime
+		if _, err = r.askAll(ctx, question{Ask: askVerified}); err == nil {
+			held, err = r.hold(ctx, from, func(ctx context.Context, m *metadata.Migration) error { return r.leavePhase(ctx, m, to) })
+			if err == nil || r.record().Phase == to {
+				return held, nil
+			}
+			pause = 2 * held // clients catch up
+		}
+		if errors.Is(err, errForeign) || errors.Is(err, errTruncated) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
+			break
+		}
+	}
+	return 0, err
+}
+
+// hold runs work while the writes wait, and returns how long they did. work may change the record that it gets, also
+// when it fails. The entry that ends the hold has those changes, unless another entry has come meanwhile.
+func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func(context.Context, *metadata.Migration) error) (time.Duration, error) {
+	began, lasting := time.Now(), context.WithoutCancel(ctx)
+	ctx, cancel := context.WithTimeout(ctx, holdTime)
+	defer cancel()
+	m, err := r.update(ctx, r.record().ID, func(m *metadata.Migration) error {
+		if m.Phase != phase || m.Held {
+			return errChanged
+		}
+		m.Held = true
+		return nil
+	})
+	if err != nil {
+		return time.Since(began), err
+	}
+	edited := m
+	failed := work(ctx, &edited)
+	// A node that has restarted or joined since its answer has changed the version.
+	_, err = r.update(lasting, m.ID, func(next *metadata.Migration) error {
+		if next.Version != m.Version {
+			return errChanged
+		}
+		*next = edited
+		next.Held = false
+		return nil
+	})
+	return time.Since(began), cmp.Or(failed, err)
+}
+
+func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
+	if to != metadata.Deciding {
+		forgetChoice(m)
+	}
+	if m.Phase, m.Emptied = to, false; to == metadata.NotMigrating {
+		*m = metadata.Migration{}
+	}
+}
+
+// leavePhase is the work of a hold that changes the phase of m.
+func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
+	if m.Keep == metadata.OriginSide && (reliesOnComparison(to) || m.Emptied) {
+		forgetChoice(m)
+		return fmt.Errorf("%w, which --keep origin has left as they are. All rows are compared again", errForeign)
+	}
+	err := checkAccepted(m, to)
+	if err == nil {
+		err = r.drainAll(ctx, m)
+	}
+	if err == nil && to != metadata.NotMigrating {
+		_, err = r.askAll(ctx, question{Ask: askClock, Version: m.Version})
+	}
+	if err == nil {
+		err = r.checkTruncations(ctx, m)
+	}
+	if err == nil {
+		err = r.checkCensus(ctx, m, to)
+	}
+	if err == nil {
+		setPhase(m, to)
+	}
+	return err
+}
+
+// drainAll returns when no node writes or has an open key.
+func (r *run) drainAll(ctx context.Context, m *metadata.Migration) error {
+	if _, err := r.askAll(ctx, question{Ask: askQuiet, Version: m.Version}); err != nil {
+		return err
+	}
+	// Two nodes that mend the same counter of the origin at once would both add what it lacks.
+	drain := question{Ask: askDrain, Version: m.Version}
+	if state, _ := r.port.State(); m.Phase == metadata.Deciding {
+		for _, n := range members(state) {
+			if _, err := r.ask(ctx, n, drain); err != nil {
+				return err
+			}
+		}
+	}
+	_, err := r.askAll(ctx, drain)
+	return err
+}
+
+func (p *passage) answerInHold(ctx context.Context, q *question) error {
+	if p.record().Version != q.Version {
+		return errChanged
+	}
+	if q.Ask == askClock {
+		if !p.originDecides {
+			p.leaving.Store(q.Version)
+		}
+		return p.awaitClock(ctx)
+	}
+	if !p.gate.awaitRequests(ctx) {
+		return errors.New("its writes take too long for a hold")
+	}
+	if q.Ask == askSent {
+		return nil
+	}
+	if err := p.checkCanClose(); err != nil || q.Ask == askQuiet {
+		return err
+	}
+	p.open.draining.Add(1)
+	defer p.open.draining.Add(-1)
+	for !p.open.empty() {
+		if _, _, err := p.open.state(p.isChosen()); errors.Is(err, errDisputed) {
+			return err
+		}
+		wake.Up(p.open.wake)
+		if backoff.Sleep(ctx, 2*time.Millisecond) != nil {
+			return errors.New("it has too many open keys for a hold: try again with fewer conditional, counter and list writes")
+		}
+	}
+	return p.checkCanClose()
+}
+
+// isVerified reports whether this node knows each row in which the sides may differ, as far as its share and its writes go.
+func (r *run) isVerified() bool {
+	sure := r.doubts.Load() == r.announced.Load()
+	state, _ := r.port.State()
+	return sure && r.verified.Load() == state.Migration.Pass && state.Migration.Ring == ringHash(state)
+}
+
+// checkCanClose returns an error unless this node can close its keys at once.
+func (r *run) checkCanClose() error {
+	if err := r.originClock.skew.get(); err != nil {
+		return err
+	}
+	if !r.isVerified() {
+		return errors.New("it has not compared all its rows: wait for helenus migrate verify")
+	}
+	_, due, err := r.open.state(r.isChosen())
+	if err == nil && time.Now().Before(due) {
+		err = fmt.Errorf("a write has failed, and may still arrive within %v: try again", time.Until(due).Round(restTime))
+	}
+	return cmp.Or(err, r.checkHints())
+}
+
+// endLongHolds lets writes go on if the node that holds them has died.
+func (r *run) endLongHolds(ctx context.Context) {
+	for r.await(ctx, func(s *metadata.State) bool { return s.Migration.Held }) == nil {
+		m := *r.record()
+		version := m.Version
+		r.while(ctx, func(s *metadata.State) bool { return s.Migration.Held && s.Migration.Version == version }, func(ctx context.Context) {
+			m.Held, m.Version = false, version+1
+			for pause := longestHold; backoff.Sleep(ctx, pause) == nil; pause = restTime {
+				_, _ = r.port.Propose(ctx, m) // any change of the record ends ctx
+			}
+		})
+	}
+}

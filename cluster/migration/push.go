@@ -1,0 +1,177 @@
+package migration
+
+import (
+	"context"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/internal/origin"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/planner"
+	"github.com/helenusdb/helenus/planner/exec"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// push mends a row after the switch. The origin's lists and counters are set to ours. For other cells the timestamps
+// decide, so nothing is deleted at the origin unless a tombstone here says so.
+func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
+	if m.sc.table.Counter {
+		return m.send(ctx, m.counterChanges(ours, theirs))
+	}
+	if err := m.send(ctx, m.lacking(ours, theirs)); err != nil {
+		return err
+	}
+	// The origin has now had each of our cells, as before the switch.
+	theirs, err := m.read(ctx, m.origin, cql.All)
+	if err != nil || m.equal(m.sc, ours, theirs) {
+		return err
+	}
+	if err := m.pull(ctx, ours, theirs); err != nil {
+		return err
+	}
+	if ours, err = m.read(ctx, m.node, cql.All); err != nil {
+		return err
+	}
+	// We have now had each of the origin's cells, so one that is missing here was deleted here.
+	var deletions []exec.Statement
+	for _, col := range m.sc.columns() {
+		m.differences(col, ours, theirs, func(here, c *row.Cell) {
+			if here == nil && !isList(col) {
+				deletions = append(deletions, m.statement(planner.Delete, max(c.Timestamp, m.newest(col, c)), row.NoLocal, removal(col, c)))
+			}
+		})
+	}
+	return m.send(ctx, deletions)
+}
+
+// statementsAtOnce keeps a batch within what the protocol can count.
+const statementsAtOnce = 1000
+
+// send writes statements to the origin, in their order. Each request has one timestamp, because a guardrail may refuse USING TIMESTAMP.
+func (m *reconciler) send(ctx context.Context, list []exec.Statement) error {
+	for len(list) > 0 {
+		n := 1
+		for n < min(len(list), statementsAtOnce) && list[n].Timestamp == list[0].Timestamp {
+			n++
+		}
+		if err := m.origin.Write(ctx, &exec.Mirrored{Statements: list[:n], Kind: cql.WriteSimple, Level: cql.All, Now: m.now}); err != nil {
+			return err
+		}
+		list = list[n:]
+	}
+	return nil
+}
+
+func (m *reconciler) statement(verb planner.Verb, at, expiry int64, a ...exec.Assignment) exec.Statement {
+	s := exec.Statement{Table: m.sc.table, Verb: verb, Key: m.sc.key, Clustering: m.sc.clustering, Timestamp: at, Assignments: a}
+	if expiry != row.NoLocal {
+		s.TTL = int32(expiry - m.now)
+	}
+	return s
+}
+
+// lacking returns the statements that bring the origin the row's deletion, its marker, its cells and its lists.
+func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
+	if !m.sc.static && !m.cover.IsLive() {
+		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))
+	}
+	// A guessed marker must not make a row at the origin, unless that has lost the real one.
+	if ours != nil && ours.Liveness.IsLive(m.now) && (ours.Liveness.Timestamp > origin.Unstamped || m.record().Emptied) {
+		out = append(out, m.statement(planner.Insert, ours.Liveness.Timestamp, ours.Liveness.Expiry))
+	}
+	now := m.clock.Timestamp()
+	for _, col := range m.sc.columns() {
+		write := func(c, _ *row.Cell) {
+			if c != nil {
+				out = append(out, m.statement(planner.Update, c.Timestamp, c.Local, assignment(col, c)))
+			}
+		}
+		if !isList(col) {
+			m.differences(col, ours, theirs, write)
+			continue
+		}
+		if m.sameColumn(col, ours, theirs) {
+			continue
+		}
+		// Deleting the whole list would also hide the elements that come back with their old timestamps.
+		if old := cellsOf(theirs, col); len(old) > 0 {
+			at := max(now, slices.Max(lists.Map(old, func(c row.Cell) int64 { return c.Timestamp })))
+			values := elements(lists.Map(old, func(c row.Cell) []byte { return c.Value })...)
+			out = append(out, m.statement(planner.Update, at, row.NoLocal, exec.Assignment{Kind: planner.OpDiscardList, Column: col, Value: values}))
+		}
+		for _, c := range cellsOf(ours, col) {
+			if m.unstamped[col.ID] {
+				c.Timestamp = max(c.Timestamp, now)
+			}
+			write(&c, nil)
+		}
+	}
+	return out
+}
+
+func (m *reconciler) counterChanges(ours, theirs *row.Row) (out []exec.Statement) {
+	// The tombstone of one counter hides its increments for good. Unless there is one here too, the row is deleted, and the next mend
+	// brings the other counters back.
+	surplus := func(col *schema.Column) bool {
+		return len(cellsOf(ours, col)) == 0 && len(cellsOf(theirs, col)) > 0 && !m.isBuried(col)
+	}
+	if !m.sc.static && slices.ContainsFunc(m.sc.columns(), surplus) {
+		return []exec.Statement{m.statement(planner.Delete, 0, row.NoLocal)}
+	}
+	for _, col := range m.sc.columns() {
+		m.differences(col, ours, theirs, func(here, there *row.Cell) {
+			if here == nil {
+				out = append(out, m.statement(planner.Delete, 0, row.NoLocal, removal(col, there)))
+				return
+			}
+			lacks := row.CounterTotal(here.Value)
+			if there != nil {
+				lacks -= row.CounterTotal(there.Value)
+			}
+			add := exec.Assignment{Kind: planner.OpIncrement, Column: col, Value: planner.Value{Bytes: types.AppendInt64(nil, lacks)}}
+			out = append(out, m.statement(planner.Update, 0, row.NoLocal, add))
+		})
+	}
+	return out
+}
+
+func elements(values ...[]byte) planner.Value {
+	b := types.AppendCount(nil, len(values))
+	for _, v := range values {
+		b = types.AppendElement(b, v)
+	}
+	return planner.Value{Bytes: b}
+}
+
+// assignment returns what writes a cell.
+func assignment(col *schema.Column, c *row.Cell) exec.Assignment {
+	a := exec.Assignment{Kind: planner.OpSet, Column: col, Key: planner.Value{Bytes: c.Path}, Value: planner.Value{Bytes: c.Value}}
+	switch kind := col.Type.Kind; {
+	case !col.Type.IsMultiCell():
+	case kind == types.UDT:
+		a.Kind, a.Field = planner.OpSetField, int(types.Int16(c.Path))
+	case kind == types.Map:
+		a.Kind = planner.OpSetKey
+	case kind == types.Set:
+		a.Kind, a.Value = planner.OpAdd, elements(c.Path)
+	default:
+		a.Kind, a.Value = planner.OpAppend, elements(c.Value)
+	}
+	return a
+}
+
+// removal returns what deletes a cell that is no list element.
+func removal(col *schema.Column, c *row.Cell) exec.Assignment {
+	a := assignment(col, c)
+	switch a.Kind {
+	case planner.OpSet:
+		a.Kind = planner.OpDelete
+	case planner.OpSetField:
+		a.Kind = planner.OpDeleteField
+	default:
+		a.Kind = planner.OpDeleteKey
+	}
+	return a
+}

@@ -1,0 +1,166 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/planner/exec"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// reconciler makes one row equal on both sides. For one goroutine.
+type reconciler struct {
+	passage
+	judge
+	sc  scope
+	now int64
+	// stored is the row with its tombstones, and cover the newest deletion of the whole row. See readTombstones.
+	stored *row.Row
+	cover  row.Deletion
+	// patient makes pull return errLookAgain in place of a guess.
+	patient bool
+}
+
+func (r *run) judgeOf(ctx context.Context, t *schema.Table) (judge, error) {
+	unstamped, err := r.origin.UnstampedColumns(ctx, t)
+	return judge{unstamped, r.origin.ExactExpiry()}, err
+}
+
+// reconcileKey mends an open key. It returns 0 if the key can close, and else a hash of what differs, also with errDisputed.
+func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
+	// The side that decides changes only while no key is open and no pass runs.
+	record := r.record()
+	if err := r.originClock.skew.get(); err != nil {
+		return 0, err
+	}
+	if !compares(record) || !r.beginCopying() {
+		return 0, errChanged
+	}
+	defer r.copiers.leave()
+	m := &reconciler{passage: passage{r, record.Phase != metadata.Deciding}, sc: k.scope, now: r.now()}
+	var err error
+	if m.judge, err = r.judgeOf(ctx, k.table); err != nil {
+		return 0, err
+	}
+	if k.serial != 0 {
+		if _, err := m.read(ctx, m.decider(), k.serial); err != nil {
+			return 0, err
+		}
+	}
+	if k.rows != nil {
+		return 0, r.compare(ctx, k.read(m.now), nil)
+	}
+	for reconciled := false; ; reconciled = true {
+		// Ours is read first. The origin has had each of those cells, so one that it lacks was deleted there.
+		ours, err := m.read(ctx, r.node, cql.All)
+		if err != nil {
+			return 0, err
+		}
+		theirs, err := m.read(ctx, r.origin, cql.All)
+		if err != nil || m.equal(m.sc, ours, theirs) {
+			return 0, err
+		}
+		found := fingerprint(k.table, ours, theirs)
+		// After the switch a write may be on its way to the origin, which would count or append it twice.
+		safe := m.originDecides || r.open.draining.Load() > 0 || found == k.last && !record.Held
+		if reconciled || !safe {
+			return found, nil
+		}
+		if keep := r.record().Keep; keep != metadata.ThisSide && m.disputes(ours, theirs) {
+			switch {
+			case keep == metadata.OriginSide:
+				return 0, nil
+			case r.open.draining.Load() > 0 || k.same >= disputedAfter:
+				return found, errDisputed
+			}
+			return found, nil
+		}
+		if err = m.readTombstones(ctx); err == nil && m.originDecides {
+			// A write that is on its way here looks like a difference too. After an exact copy, no guess must anticipate it.
+			m.patient = record.Snapshots != nil && found != k.last && r.open.draining.Load() == 0 && !r.guesses.areMany()
+			err = m.pull(ctx, ours, theirs)
+		} else if err == nil {
+			err = m.push(ctx, ours, theirs)
+		}
+		if errors.Is(err, errLookAgain) {
+			return found, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		r.reconciled.Add(1)
+	}
+}
+
+// read returns a copy of the live row on one side, or nil.
+func (m *reconciler) read(ctx context.Context, side exec.Reader, cl cql.Consistency) (*row.Row, error) {
+	rd := m.sc.read(m.now)
+	rd.RowLimit = 1
+	it, err := side.Read(ctx, rd, cl)
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	for c := openCursor(m.sc.table, it); c.row != nil; c.step() {
+		if c.at.static == m.sc.static {
+			return c.row.Clone(), nil
+		}
+	}
+	return nil, it.Err()
+}
+
+// readTombstones sets stored and cover.
+func (m *reconciler) readTombstones(ctx context.Context) error {
+	source, err := m.port.Stored(ctx, m.sc.read(m.now))
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	m.stored, m.cover = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}, row.Live
+	p := source.Next()
+	if p == nil {
+		return source.Err()
+	}
+	if m.sc.static && p.Static != nil {
+		m.stored = p.Static.Clone()
+	}
+	for u := p.Rows.Next(); u != nil && !m.sc.static; u = p.Rows.Next() {
+		if u.Row != nil {
+			m.stored = u.Row.Clone()
+		} else {
+			m.cover = m.cover.Max(u.Marker.Opened)
+		}
+	}
+	m.cover = m.cover.Max(p.Deletion).Max(m.stored.Deletion)
+	return p.Rows.Err()
+}
+
+// newest returns the latest timestamp that is stored here for a cell or over it.
+func (m *reconciler) newest(col *schema.Column, c *row.Cell) int64 {
+	at := m.cover.Timestamp
+	for _, d := range m.stored.Complex {
+		if d.Column == c.Column {
+			at = max(at, d.Timestamp)
+		}
+	}
+	cells := m.stored.CellsOf(c.Column)
+	if i, found := slices.BinarySearchFunc(cells, c, func(x row.Cell, c *row.Cell) int { return comparePaths(col, &x, c) }); found && !isList(col) {
+		at = max(at, cells[i].Timestamp)
+	}
+	return at
+}
+
+// checkExpiry returns an error if this cluster would cut a row's life short.
+func (s *Service) checkExpiry(sc scope, r *row.Row) error {
+	for i := range r.Cells {
+		if at := r.Cells[i].Local; at > row.LastExpiry && at != row.NoLocal && at > s.node.LatestExpiry() {
+			return obstaclef("%v expires in %d: restart all nodes with storage_compatibility_mode: NONE", sc, time.Unix(at, 0).Year())
+		}
+	}
+	return nil
+}

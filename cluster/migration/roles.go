@@ -1,0 +1,142 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/internal/origin"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// copyRoles makes the roles of the origin here what they are there now, and returns what it has copied. was is the result of an earlier call,
+// or nil. Roles that were created in this cluster stay, and so do changes here that are later than all copied ones.
+func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedRoles) (*metadata.CopiedRoles, error) {
+	tables, err := c.Records(ctx, "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'")
+	if err != nil {
+		return nil, err
+	}
+	x := &roleCopy{run: &run{Service: s, origin: c}, now: metadata.CopiedRoles{Nodes: hostIDs(c.Nodes())}}
+	if isFrom(was, c) {
+		x.was, x.now.Newest = *was, was.Newest
+	}
+	for _, r := range tables {
+		if t := s.node.Schema().Table("system_auth", string(r["table_name"])); t != nil {
+			if err := x.copyTable(ctx, t); err != nil {
+				return nil, fmt.Errorf("copy %s: %w", nameOf(t), err)
+			}
+		}
+	}
+	slices.Sort(x.now.Names)
+	return &x.now, nil
+}
+
+// isFrom reports whether roles, which may be nil, were copied from an origin.
+func isFrom(roles *metadata.CopiedRoles, c source) bool {
+	return roles != nil && slices.ContainsFunc(hostIDs(c.Nodes()), func(id schema.UUID) bool { return slices.Contains(roles.Nodes, id) })
+}
+
+// refreshRoles copies the roles, and notes that in the record of the migration id.
+func (s *Service) refreshRoles(ctx context.Context, c source, id schema.UUID) error {
+	roles, err := s.copyRoles(ctx, c, s.record().Roles)
+	if err == nil {
+		_, err = s.update(ctx, id, func(m *metadata.Migration) error {
+			m.Roles, m.Held = roles, false
+			return nil
+		})
+	}
+	return err
+}
+
+// roleCopy is one call of copyRoles.
+type roleCopy struct {
+	run      *run
+	was, now metadata.CopiedRoles
+}
+
+func (x *roleCopy) copyTable(ctx context.Context, t *schema.Table) error {
+	r := x.run
+	rd := request.Read{Table: t, Range: wholeRing, Now: r.now()}
+	j, err := r.judgeOf(ctx, t)
+	if err != nil {
+		return err
+	}
+	here, err := r.scanHere(ctx, rd)
+	if err != nil {
+		return err
+	}
+	defer here.Close()
+	there, err := r.origin.Read(ctx, &rd, cql.Quorum)
+	if err != nil {
+		return err
+	}
+	defer there.Close()
+	return eachPair(t, here, there, func(at *cursor, ours, theirs *row.Row) error {
+		if theirs != nil && t.Name == "roles" {
+			x.now.Names = append(x.now.Names, string(at.at.key))
+		}
+		for i := 0; theirs != nil && i < len(theirs.Cells); i++ {
+			x.now.Newest = max(x.now.Newest, theirs.Cells[i].Timestamp)
+		}
+		if j.equal(at.at, ours, theirs) {
+			return nil
+		}
+		return x.copyRow(ctx, &reconciler{passage: passage{r, true}, judge: j, sc: at.at, now: rd.Now}, ours, theirs)
+	})
+}
+
+// copyRow mends a row in which the sides differ, but leaves out what was written or deleted in this cluster.
+func (x *roleCopy) copyRow(ctx context.Context, m *reconciler, ours, theirs *row.Row) error {
+	if err := m.readTombstones(ctx); err != nil {
+		return err
+	}
+	copied := func(at int64) bool { return at <= max(x.was.Newest, origin.Unstamped+stampRoom) }
+	if ours != nil {
+		wasCopied := x.wasCopied(m.sc, ours)
+		ours = ours.Clone()
+		ours.Cells = slices.DeleteFunc(ours.Cells, func(c row.Cell) bool { return !wasCopied || !copied(c.Timestamp) })
+		if !wasCopied || !copied(ours.Liveness.Timestamp) {
+			ours.Liveness = row.NoLiveness
+		}
+	}
+	if theirs != nil {
+		theirs = theirs.Clone()
+		theirs.Cells = slices.DeleteFunc(theirs.Cells, func(c row.Cell) bool {
+			at := m.newest(m.sc.table.ByID[c.Column], &c)
+			return at > c.Timestamp && !copied(at)
+		})
+		if len(theirs.Cells) == 0 && !copied(m.cover.Timestamp) {
+			return nil
+		}
+	}
+	ms, _ := m.pulled(ours, theirs)
+	return m.writeHere(ctx, ms)
+}
+
+// stampRoom bounds how far mends raise a timestamp that the origin does not tell. Each adds 1.
+const stampRoom = 1 << 20
+
+// wasCopied reports whether a row names roles, and only such as an earlier call has copied.
+func (x *roleCopy) wasCopied(sc scope, r *row.Row) bool {
+	var names []string
+	for _, name := range []string{"role", "member"} {
+		switch col := sc.table.ByName[name]; {
+		case col == nil:
+		case col.Kind == schema.PartitionKey:
+			names = append(names, string(request.KeyComponent(sc.table, sc.key, col.Position)))
+		case col.Kind == schema.Clustering:
+			names = append(names, string(sc.clustering[col.Position]))
+		case r.Cell(col.ID) != nil:
+			names = append(names, string(r.Cell(col.ID).Value))
+		}
+	}
+	return len(names) > 0 && lists.All(names, func(name string) bool {
+		_, found := slices.BinarySearch(x.was.Names, name)
+		return found
+	})
+}

@@ -1,0 +1,86 @@
+package migration
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/parser"
+	"github.com/helenusdb/helenus/planner"
+)
+
+// ForeignFunctions returns the changes that create the functions and aggregates of a Cassandra. Those that Helenus
+// cannot run are added to f.Left, which is an error unless they may be skipped.
+func ForeignFunctions(f *foreign.Data, o foreign.Options) (changes []schema.Change, err error) {
+	s, err := f.Schema()
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range f.Functions {
+		var res schema.Result
+		change, err := PlanChange(s, token.Murmur3{}, x.Text) // a definition has no tokens
+		if err == nil {
+			res, err = change(s, &schema.Env{})
+		}
+		if err != nil {
+			f.Left = append(f.Left, fmt.Sprintf("functions: %s: %s", x.Name, strings.Join(strings.Fields(err.Error()), " ")))
+		} else if !res.NoOp {
+			if s, err = schema.Apply(s, res.Change); err != nil {
+				return nil, err
+			}
+			changes = append(changes, res.Change)
+		}
+	}
+	return changes, f.CheckSupported(o)
+}
+
+// WholeSchema returns the schema of a Cassandra with its views and functions.
+func WholeSchema(f *foreign.Data, o foreign.Options) (*schema.Snapshot, error) {
+	s, err := f.Schema()
+	env := &schema.Env{Views: true, Now: time.Now().UnixMicro(), NewID: func() (id schema.UUID) {
+		_, _ = rand.Read(id[:]) // never fails
+		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+		return id
+	}}
+	if err != nil {
+		return nil, err
+	}
+	functions, err := ForeignFunctions(f, o)
+	if err == nil {
+		s, err = schema.Restore(s, functions, 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range f.Views {
+		var res schema.Result
+		change, err := PlanChange(s, token.Murmur3{}, text) // a definition has no tokens
+		if err == nil {
+			res, err = change(s, env)
+		}
+		if err == nil && !res.NoOp {
+			s, err = schema.Apply(s, res.Change)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w\n%s", err, text)
+		}
+	}
+	return s, nil
+}
+
+// PlanChange returns what computes the change of CREATE MATERIALIZED VIEW, FUNCTION or AGGREGATE.
+func PlanChange(s *schema.Snapshot, p token.Partitioner, text string) (func(*schema.Snapshot, *schema.Env) (schema.Result, error), error) {
+	parsed, err := parser.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := planner.Prepare(s, "", parsed.Statement, parsed.Markers, planner.PrepareEnv{Partitioner: p, UserFunctions: true})
+	if err != nil {
+		return nil, err
+	}
+	return plan.Body.(*planner.SchemaPlan).Change, nil
+}

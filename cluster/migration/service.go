@@ -1,0 +1,276 @@
+// Package migration moves keyspaces in from a running cluster, the origin, while clients go on. DESIGN.md says why no
+// write is lost.
+//
+// Floor: below cluster/instance, above the node and cluster/internal/origin.
+package migration
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/origin"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Options hold what a Service needs of its node.
+type Options struct {
+	Node *cluster.Node
+	// FS and Dir are the node's folder; Dir is "" in memory.
+	FS  vfs.FS
+	Dir string
+	// MaxOpenBytes bounds the memory of the open keys.
+	MaxOpenBytes int64
+	Log          *slog.Logger
+}
+
+// Service is one node's part in migrations. It is safe for concurrent use.
+type Service struct {
+	o     Options
+	node  node
+	port  port
+	clock clock
+	// dial opens a session with the origin, and random returns a random number.
+	dial   func(hosts []string, login admin.OriginLogin) (source, error)
+	random func() uint64
+	dialer origin.Dialer
+	logins logins
+	// current is nil until the node has confirmed the phase and reached the origin. starting says why.
+	current  atomic.Pointer[run]
+	starting trouble
+	// gate counts the requests of clients, and copiers the mends and copies that write rows of the origin here.
+	gate, copiers gate
+}
+
+// run is this node's state in one migration. None of it survives a restart.
+type run struct {
+	*Service
+	origin      source
+	originClock originClock
+	open        openKeys
+	guesses     guesses
+	// leaving is the version of the last record in whose hold this node has agreed to let the origin decide again.
+	leaving atomic.Uint64
+	// retry ends the pause after an obstacle.
+	retry chan struct{}
+	// verified is the last pass in which this node has compared all its ranges.
+	verified atomic.Uint64
+	// doubts counts the events that call for a new pass, and announced those for which the log has one.
+	doubts, announced atomic.Uint64
+	reconciled        atomic.Int64
+	progress          progress
+	working           trouble
+}
+
+// trouble is the last error of some work, or none.
+type trouble struct{ last atomic.Pointer[error] }
+
+func (t *trouble) set(err error) { t.last.Store(&err) }
+
+func (t *trouble) get() error {
+	if p := t.last.Load(); p != nil {
+		return *p
+	}
+	return nil
+}
+
+// New returns a Service that answers other nodes. It does nothing else before Run.
+func New(o Options) *Service {
+	s := &Service{o: o, node: localNode{o.Node.Backend(), o.Node.Hints}, port: o.Node.MigrationPort(), clock: o.Node.Clock(), random: rand.Uint64, logins: logins{fs: o.FS, dir: o.Dir}}
+	s.dial = func(hosts []string, login admin.OriginLogin) (source, error) { return s.connect(hosts, login) }
+	o.Node.MigrationPort().Serve(s.serve)
+	return s
+}
+
+// record returns the migration as the log has it. The caller must not change it.
+func (s *Service) record() *metadata.Migration {
+	state, _ := s.port.State()
+	return &state.Migration
+}
+
+// await returns when the metadata satisfy a condition.
+func (s *Service) await(ctx context.Context, holds func(*metadata.State) bool) error {
+	for state, newer := s.port.State(); !holds(state); state, newer = s.port.State() {
+		select {
+		case <-newer:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return ctx.Err()
+}
+
+// while runs tasks, and ends them when the metadata no longer satisfy a condition. It returns no earlier than that.
+func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, tasks ...func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	for _, task := range tasks {
+		wg.Go(func() { task(ctx) })
+	}
+	_ = s.await(ctx, func(s *metadata.State) bool { return !holds(s) }) // the caller sees the end of ctx
+	cancel()
+	wg.Wait()
+}
+
+var errChanged = errors.New("the migration has changed meanwhile")
+
+// update changes the record, and returns the result. edit is called again if another change comes first. It must replace
+// maps and lists, not modify them.
+func (s *Service) update(ctx context.Context, id schema.UUID, edit func(*metadata.Migration) error) (metadata.Migration, error) {
+	for {
+		next := *s.record()
+		version := next.Version
+		if next.ID != id {
+			return next, errChanged
+		}
+		if err := edit(&next); err != nil {
+			return next, err
+		}
+		next.Version = version + 1
+		if ok, err := s.port.Propose(ctx, next); ok || err != nil {
+			return next, err
+		}
+	}
+}
+
+// persist calls f until it succeeds, and reports false if ctx ends first. t shows the last error meanwhile.
+func persist(ctx context.Context, t *trouble, f func() error) bool {
+	defer t.set(nil)
+	for pause := (backoff.Pause{First: 50 * time.Millisecond, Most: 2 * time.Second}); ctx.Err() == nil; {
+		err := f()
+		if err == nil {
+			return true
+		}
+		t.set(err)
+		_ = backoff.Sleep(ctx, pause.Next()) // the loop sees the end
+	}
+	return false
+}
+
+// Run follows the metadata until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	if m := s.record(); m.Version > 0 && !s.Active() {
+		_ = s.forgetLogin() // it is logged
+	}
+	for s.await(ctx, func(s *metadata.State) bool { return s.Migration.Phase != metadata.NotMigrating }) == nil {
+		m := s.record()
+		s.while(ctx, func(s *metadata.State) bool {
+			return s.Migration.Login == m.Login && s.Migration.Phase != metadata.NotMigrating
+		},
+			func(ctx context.Context) { s.takePart(ctx, m) }, s.forgetLoginOnLeaving)
+		if !s.Active() {
+			_ = s.forgetLogin() // it is logged
+		}
+	}
+}
+
+// takePart does this node's work in a migration.
+func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
+	if !persist(ctx, &s.starting, func() error { return s.stopOverwriting(ctx) }) { // the node may have lost writes
+		return
+	}
+	r := &run{Service: s, open: openKeys{limit: s.o.MaxOpenBytes, random: s.random, wake: make(chan struct{}, 1)}, retry: make(chan struct{}, 1)}
+	if !persist(ctx, &s.starting, func() error {
+		login, err := s.login(ctx, m.Login)
+		if err != nil {
+			return err
+		}
+		if r.origin, err = s.dial(m.Origin, login); err != nil && len(m.Peers) > 1 {
+			r.origin, err = s.dial(m.Peers, login)
+		}
+		return err
+	}) {
+		return
+	}
+	defer r.origin.Close()
+	// The node has forgotten its open keys. Its entry also proves that the phase in its own log is the newest.
+	if !persist(ctx, &s.starting, func() error { return r.newPass(ctx, m.ID) }) {
+		return
+	}
+	s.gate.change(func() { s.current.Store(r) })
+	s.while(ctx, func(*metadata.State) bool { return true }, r.followPhases, r.closeKeys, r.watch, r.watchClocks, r.endLongHolds)
+	s.gate.change(func() { s.current.Store(nil) })
+	s.gate.awaitRequests(context.WithoutCancel(ctx))
+}
+
+// newPass makes all nodes compare their ranges again. It ends a switch that is under way, and the choice of a side.
+func (r *run) newPass(ctx context.Context, id schema.UUID) error {
+	doubts := r.doubts.Load()
+	_, err := r.update(ctx, id, func(m *metadata.Migration) error {
+		state, _ := r.port.State()
+		if now := ringHash(state); m.Ring != now {
+			m.Ring, m.Copied = now, nil
+		}
+		m.Pass, m.Held, m.Keep = m.Pass+1, false, ""
+		return nil
+	})
+	if err == nil {
+		r.announced.Store(doubts)
+	}
+	return err
+}
+
+// compares reports whether the sides are kept equal in a phase. Before, the first pass is still to come.
+func compares(m *metadata.Migration) bool {
+	return m.Phase == metadata.Verifying || m.Phase == metadata.Deciding
+}
+
+// followPhases runs the truncations, the copy or the pass that the record asks for.
+func (r *run) followPhases(ctx context.Context) {
+	for ctx.Err() == nil {
+		state, _ := r.port.State()
+		m := &state.Migration
+		r.o.Log.Info("Live migration", slog.String("phase", string(m.Phase)), slog.Uint64("pass", m.Pass))
+		r.while(ctx, func(s *metadata.State) bool {
+			n := &s.Migration
+			samePass := n.Pass == m.Pass || !compares(m) && m.Emptying == nil && n.Emptying == nil
+			return n.Phase == m.Phase && n.Ring == m.Ring && samePass && (n.Snapshots == nil) == (m.Snapshots == nil) && ringHash(s) == ringHash(state)
+		}, func(ctx context.Context) {
+			switch {
+			case m.Ring != ringHash(state):
+				r.doubts.Add(1)
+			case !state.AtRest():
+			case m.Emptying != nil:
+				r.emptyTables(ctx, state)
+			case m.Phase == metadata.Copying && m.Snapshots == nil:
+				r.copy(ctx, state)
+			case compares(m) && r.verified.Load() != m.Pass:
+				r.verify(ctx, state)
+			}
+		})
+	}
+}
+
+// watch asks for a new pass after doubts. The first node also looks for clients that write behind the mirror's back.
+func (r *run) watch(ctx context.Context) {
+	for backoff.Sleep(ctx, time.Second) == nil {
+		state, _ := r.port.State()
+		m := &state.Migration
+		r.announceGuesses(ctx)
+		if compares(m) && (r.isFirst(state) || r.doubts.Load() != r.announced.Load()) {
+			if others, err := r.otherClients(ctx, m); err == nil && len(others) > 0 {
+				continue // the pass must begin after they have left
+			}
+		}
+		if r.doubts.Load() != r.announced.Load() {
+			_ = r.newPass(ctx, m.ID) // the next round tries again, and the node does not count as verified meanwhile
+		}
+	}
+}
+
+// isFirst reports whether this node does the work that only one node may do.
+func (s *Service) isFirst(state *metadata.State) bool {
+	return members(state)[0].ID == s.port.Self().ID
+}
+
+// now returns the node's time in Unix seconds.
+func (s *Service) now() int64 { return s.clock.Wall().Unix() }

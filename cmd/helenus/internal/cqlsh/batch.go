@@ -1,0 +1,165 @@
+package cqlsh
+
+import (
+	"cmp"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/client/script"
+)
+
+// Batch runs files that must succeed, such as a node's init files. Unlike cqlsh -f it runs nothing of a file that is
+// cut off, stops at the first error, and can go on there later. A relative path in a file begins at the file's folder.
+type Batch struct {
+	session        *remote.Session
+	stdout, stderr io.Writer
+}
+
+// NewBatch returns a Batch that reaches its server by connect.
+func NewBatch(ctx context.Context, connect func(context.Context) (net.Conn, error), stdout, stderr io.Writer) (*Batch, error) {
+	session, err := remote.Open(ctx, remote.Target{Host: "127.0.0.1", Port: "9042", Connect: connect, RequestTimeout: time.Hour}, "")
+	if err != nil {
+		return nil, err
+	}
+	return &Batch{session, stdout, stderr}, nil
+}
+
+// Close closes the connection.
+func (b *Batch) Close() { b.session.Close() }
+
+// StatementError is a statement of a file that failed. Those before it have run.
+type StatementError struct {
+	Path string
+	Line int
+	Text string
+}
+
+func (e *StatementError) Error() string { return fmt.Sprintf("%s:%d: %s", e.Path, e.Line, e.Text) }
+
+// Run runs a file, which may be compressed as *.gz. The first done statements have run before: of these only the ones
+// that set up the session are repeated. ran is told the count after each other one. A keyspace in use stays so for the
+// next file.
+func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count int) error) error {
+	if err := checkScript(ctx, path); err != nil {
+		return err
+	}
+	f, err := openScript(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	s := defaultSettings()
+	s.folder, s.check = filepath.Dir(path), checkScript
+	var failure error
+	count := 0
+	sh := newShell(b.session, &s, scriptInput(path, f), b.stdout, b.stderr)
+	sh.around = func(sh *shell, ctx context.Context, st script.Statement) error {
+		first := strings.ToUpper(st.First)
+		if first != ";" && first != "SOURCE" { // the statements of a sourced file count in its place
+			count++
+		}
+		switch setsUp := slices.Contains([]string{"USE", "CONSISTENCY", "SERIAL", "SOURCE"}, first); {
+		case first == ";":
+		case first == "LOGIN":
+			failure = &StatementError{sh.in.name, st.Line, "LOGIN is not possible here: these files run as the first superuser"}
+		case count > done || setsUp:
+			failure = cmp.Or(sh.executeStrictly(ctx, st), failure)
+			if failure == nil && count > done {
+				failure = ran(count)
+			}
+		case readsInput(st):
+			(&inlineRows{in: sh.in}).skip(ctx)
+		}
+		return failure
+	}
+	sh.runInput(ctx)
+	if err := cmp.Or(failure, ctx.Err(), sh.out.stopCapture()); err != nil || !sh.failed {
+		return err
+	}
+	return fmt.Errorf("%s could not be run to its end", path)
+}
+
+var errorPosition = regexp.MustCompile(`^line (\d+):\d+ `)
+
+// executeStrictly returns any error of a statement with its line in the file.
+func (sh *shell) executeStrictly(ctx context.Context, st script.Statement) error {
+	err := sh.execute(ctx, st)
+	if err == nil && sh.failed {
+		err = errors.New(st.First + " has failed")
+	}
+	if err == nil {
+		return nil
+	}
+	e := &StatementError{sh.in.name, st.Line, err.Error()}
+	if refusal, ok := errors.AsType[*cql.Error](err); ok {
+		e.Text = refusal.Message
+	}
+	if m := errorPosition.FindStringSubmatch(e.Text); m != nil {
+		n, _ := strconv.Atoi(m[1])
+		e.Line, e.Text = e.Line+max(n-1, 0), e.Text[len(m[0]):]
+	}
+	return e
+}
+
+// checkScript reads a file to its end, and returns what keeps it from being cut into statements.
+func checkScript(ctx context.Context, path string) error {
+	f, err := openScript(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	in := scriptInput(path, f)
+	var pending script.Splitter
+	for err == nil {
+		var line string
+		if line, err = in.next(ctx, ""); err == nil {
+			err = pending.Add(line, in.line)
+		}
+		for _, st := range pending.Take() {
+			if readsInput(st) {
+				(&inlineRows{in: in}).skip(ctx)
+			}
+		}
+	}
+	line, why := in.line, err.Error()
+	if errors.Is(err, io.EOF) {
+		if pending.Complete() {
+			return nil
+		}
+		line, why, _ = pending.Unfinished()
+	}
+	return fmt.Errorf("%s:%d: %s. Nothing of the file was run", path, line, why)
+}
+
+// openScript opens a file, and unpacks it if its name ends with .gz.
+func openScript(path string) (io.ReadCloser, error) {
+	f, err := openFile(path, os.O_RDONLY)
+	if err != nil {
+		return nil, err
+	}
+	if !strings.HasSuffix(path, ".gz") {
+		return f, nil
+	}
+	text, err := gzip.NewReader(f)
+	if err != nil {
+		f.Close()
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{text, f}, nil
+}

@@ -1,0 +1,121 @@
+package csvcopy
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/client/display"
+	"github.com/helenusdb/helenus/cql/types"
+)
+
+// converter reads values as its format prints them. What is ambiguous is an error.
+type converter struct {
+	*display.Format
+	// inCompound says that the value is an element. There a point is a decimal one too, because a comma may part elements.
+	inCompound bool
+}
+
+// append appends the encoding of the value that s spells.
+func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err error) {
+	if t.Kind == types.Text {
+		return append(dst, s...), nil
+	}
+	if t.Kind != types.Ascii {
+		s = strings.TrimSpace(s)
+	}
+	switch {
+	case t.IsNumeric():
+		return c.number(dst, t, s)
+	case len(t.Elems) > 0:
+		v, err := c.compound(t, s)
+		return append(dst, v...), err
+	case s == "" && t.Kind != types.Ascii && t.Kind != types.Duration:
+		return nil, errors.New("Empty values are not allowed")
+	}
+	switch t.Kind {
+	case types.Boolean:
+		return c.boolean(dst, s)
+	case types.Timestamp:
+		ms, err := c.timestamp(s)
+		return types.AppendInt64(dst, ms), err
+	case types.Duration:
+		if s == "" {
+			return types.AppendDuration(dst, types.DurationValue{}), nil
+		}
+	case types.Date:
+		// Days are printed for the years that Python lacks. Other numbers are a spreadsheet's, or 20240131.
+		if days, err := strconv.ParseInt(s, 10, 32); err == nil && (days < -719162 || days > 2932896 && (days < 1e7 || days > 3e7)) {
+			return types.AppendDate(dst, int32(days)), nil
+		} else if !strings.Contains(s[1:], "-") {
+			return nil, errors.New("a date is written as YYYY-MM-DD")
+		} else if len(s) != len("YYYY-MM-DD") || s[0] == '+' || s[8] == ' ' {
+			if found := looseDate().FindStringSubmatch(s); found != nil {
+				s = fmt.Sprintf("%s-%02s-%02s", found[1], found[2], strings.TrimSpace(found[3]))
+			}
+		}
+	case types.Blob, types.Custom:
+		if len(s) < 2 || !strings.EqualFold(s[:2], "0x") && s[:2] != `\x` { // PostgreSQL's
+			return nil, errors.New("a blob begins with 0x")
+		}
+		for group := range strings.FieldsSeq(s[2:]) {
+			if dst, err = hex.AppendDecode(dst, []byte(group)); err != nil {
+				return nil, err
+			}
+		}
+		return dst, nil
+	case types.UUID, types.Timeuuid:
+		return appendUUID(dst, t, s)
+	case types.Inet:
+		address, err := netip.ParseAddr(s)
+		if err != nil || address.Zone() != "" {
+			return nil, errors.New("it is no IP address")
+		}
+		return append(dst, address.AsSlice()...), nil
+	case types.Time:
+		if len(s) == len("HH:MM:SS.nnnnnnnnn") && isDigit(s[0]) && s[8] == '.' { // as COPY TO writes it
+			break
+		}
+		if found := looseTime().FindStringSubmatch(s); found != nil {
+			s = fmt.Sprintf("%02s:%02s:%02s.%s", found[1], found[2], found[3], (found[4] + "000000000")[:9])
+		} else if strings.Contains(s, ":") {
+			return nil, errors.New("a time is written as HH:MM:SS, with up to nine digits after a point")
+		}
+	}
+	v, err := t.FromString(s)
+	return append(dst, v...), err
+}
+
+// The dates and times of day that cqlsh reads.
+var (
+	looseDate = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\+?(\d{4})-(\d\d?)-([ \d]?\d)$`)
+	})
+	looseTime = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d\d?):(\d\d?):(\d\d?)(?:\.(\d{0,9}))?$`)
+	})
+)
+
+// appendUUID reads 32 hex digits. As in Python, hyphens may be anywhere, and braces or the prefix of a URN around them.
+func appendUUID(dst []byte, t *types.Type, s string) ([]byte, error) {
+	digits := strings.ReplaceAll(strings.Trim(strings.TrimPrefix(strings.TrimPrefix(s, "urn:"), "uuid:"), "{}"), "-", "")
+	out, err := hex.AppendDecode(dst, []byte(digits))
+	if err != nil || len(digits) != 32 {
+		return nil, errors.New("a UUID has 32 hex digits")
+	}
+	return out, t.Validate(out[len(dst):])
+}
+
+func (c converter) boolean(dst []byte, s string) ([]byte, error) {
+	for i, word := range [...]string{c.True, c.False, "true", "false"} {
+		if strings.EqualFold(s, word) {
+			return types.AppendBool(dst, i%2 == 0), nil
+		}
+	}
+	return nil, fmt.Errorf("it is neither %s nor %s; BOOLSTYLE sets other words", c.True, c.False)
+}

@@ -1,0 +1,116 @@
+// Package csvcopy is cqlsh's COPY: it writes a table as CSV, or loads CSV into it, over several connections to one node.
+// Source: cqlshlib/copyutil.py for the options and the messages.
+package csvcopy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/lists"
+)
+
+// Job is one COPY. Its writers and functions are used only by the goroutine that runs it.
+type Job struct {
+	Session         *remote.Session
+	Level           cql.Consistency
+	Keyspace, Table string
+	// Columns is nil for all.
+	Columns []string
+	// File is "" for STDIN or STDOUT. Path turns a name into the path to open.
+	File string
+	Path func(string) string
+	// Options has its names in lower case. TimeFormat is the default of DATETIMEFORMAT; FieldLimit bounds a row, in bytes.
+	Options    map[string]string
+	TimeFormat string
+	FieldLimit int
+
+	// Stdin returns the next line of STDIN with its end, or io.EOF.
+	Stdin          func() (string, error)
+	Stdout, Stderr io.Writer
+	// Report takes the errors that do not end the job.
+	Report func(error)
+}
+
+// plan is a job with its options and columns checked.
+type plan struct {
+	*Job
+	options
+	schema []remote.Column
+	// columns are those of the CSV, in its order.
+	columns []string
+	// messages is Stdout, unless that takes the rows.
+	messages io.Writer
+	began    time.Time
+}
+
+func (j *Job) plan(ctx context.Context, direction string) (p *plan, err error) {
+	p = &plan{Job: j, columns: j.Columns, messages: j.Stdout, began: time.Now()}
+	if j.File == "" && direction == "TO" {
+		p.messages = io.Discard
+	}
+	if p.schema, err = j.Session.Columns(ctx, j.Keyspace, j.Table); err != nil {
+		return nil, err
+	}
+	unknown, err := p.options.read(j)
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(p.messages, "Using %d child processes\n", p.processes)
+	if len(unknown) > 0 {
+		return nil, fmt.Errorf("Unrecognized COPY %s options: %s", direction, strings.Join(unknown, ", "))
+	}
+	if j.Columns == nil {
+		p.columns = lists.Append(p.columns, p.schema, func(c remote.Column) string { return c.Name })
+	}
+	for _, name := range p.columns {
+		if p.column(name).Name == "" && !slices.Contains(p.skipColumns, name) {
+			return nil, errors.New("Invalid column name " + name)
+		}
+	}
+	return p, nil
+}
+
+// column returns the zero value for a name that the table does not have.
+func (p *plan) column(name string) remote.Column {
+	if i := slices.IndexFunc(p.schema, func(c remote.Column) bool { return c.Name == name }); i >= 0 {
+		return p.schema[i]
+	}
+	return remote.Column{}
+}
+
+func (p *plan) announce(columns []string) {
+	fmt.Fprintf(p.messages, "\nStarting copy of %s.%s with columns [%s].\n", p.Keyspace, p.Table, strings.Join(columns, ", "))
+}
+
+func (p *plan) quotedTable() string {
+	return quoted([]string{p.Keyspace}) + "." + quoted([]string{p.Table})
+}
+
+func quoted(names []string) string {
+	return strings.Join(lists.Map(names, cql.QuoteIdent), ", ")
+}
+
+// transient reports whether a request may succeed if it is sent again.
+func transient(err error) bool {
+	e, ok := errors.AsType[*cql.Error](err)
+	return !ok || notApplied(err) || e.Code == cql.CodeReadTimeout || e.Code == cql.CodeWriteTimeout
+}
+
+// notApplied reports whether a request was turned away for now, before it had any effect.
+func notApplied(err error) bool {
+	return slices.ContainsFunc([]cql.ErrorCode{cql.CodeUnavailable, cql.CodeOverloaded, cql.CodeBootstrapping, cql.CodeUnprepared},
+		func(code cql.ErrorCode) bool { return remote.Refused(err, code) })
+}
+
+// backOff waits after a failed attempt, which counts from 1. It reports false if ctx ends.
+func backOff(ctx context.Context, attempt int) bool {
+	return backoff.Sleep(ctx, 100*time.Millisecond<<min(attempt, 7)) == nil
+}

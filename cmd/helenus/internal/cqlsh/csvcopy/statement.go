@@ -1,0 +1,48 @@
+package csvcopy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/client/remote"
+)
+
+// statement writes one row.
+type statement struct {
+	text string
+	// listed are the columns in the order of the job, markers in that of the statement, which ends with the keys.
+	listed  []string
+	markers []remote.Column
+	// counts says that it adds to counters, appends that it sets a list that is not frozen.
+	counts, appends bool
+}
+
+func (p *plan) newStatement() (*statement, error) {
+	st := &statement{listed: slices.DeleteFunc(slices.Clone(p.columns), func(c string) bool { return slices.Contains(p.skipColumns, c) })}
+	var names, additions, conditions []string
+	for _, name := range st.listed {
+		if c := p.column(name); !c.IsKey() {
+			st.markers, names = append(st.markers, c), append(names, name)
+			st.counts, st.appends = st.counts || c.Type == "counter", st.appends || strings.HasPrefix(c.Type, "list<")
+			additions = append(additions, fmt.Sprintf("%s = %[1]s + ?", quoted([]string{name})))
+		}
+	}
+	for _, c := range p.schema {
+		if c.IsKey() && !slices.Contains(st.listed, c.Name) {
+			return nil, fmt.Errorf("Primary key column '%s' missing or skipped", c.Name)
+		} else if c.IsKey() {
+			st.markers, names = append(st.markers, c), append(names, c.Name)
+			conditions = append(conditions, quoted([]string{c.Name})+" = ?")
+		}
+	}
+	using := ""
+	if p.ttl >= 0 {
+		using = fmt.Sprint(" USING TTL ", p.ttl)
+	}
+	st.text = fmt.Sprintf("INSERT INTO %s (%s) VALUES (?%s)%s", p.quotedTable(), quoted(names), strings.Repeat(", ?", len(names)-1), using)
+	if st.counts {
+		st.text = fmt.Sprintf("UPDATE %s%s SET %s WHERE %s", p.quotedTable(), using, strings.Join(additions, ", "), strings.Join(conditions, " AND "))
+	}
+	return st, nil
+}

@@ -1,0 +1,203 @@
+package csvcopy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// maxReaders bounds the connections of COPY TO.
+const maxReaders = 32
+
+// page is rows as CSV. ends holds the end of each in text.
+type page struct {
+	text []byte
+	ends []int
+}
+
+// To writes the table as CSV. STDOUT, and a table of one page, get the rows in the order of their tokens.
+func (j *Job) To(ctx context.Context) error {
+	p, err := j.plan(ctx, "TO")
+	if err != nil {
+		return err
+	}
+	if p.begin != nil && p.end != nil && p.begin.Cmp(p.end) > 0 {
+		return fmt.Errorf("Begin token %d must be smaller than end token %d", p.begin, p.end)
+	}
+	m, err := p.newMeter()
+	if err != nil {
+		return err
+	}
+	out := &destination{plan: p}
+	if err := out.open(); err != nil {
+		return errors.Join(err, m.close())
+	}
+	p.announce(p.columns)
+	reading, stop := context.WithCancel(ctx)
+	defer stop()
+	pages := make(chan page, 1)
+	var failure error // is set before pages is closed
+	go func() {
+		defer close(pages)
+		failure = p.readTable(reading, pages)
+	}()
+	for pg := range pages {
+		if err != nil {
+			continue
+		}
+		if err = out.write(pg); err != nil {
+			stop()
+		} else {
+			m.add(len(pg.ends))
+		}
+	}
+	if err = cmp.Or(err, out.close()); err == nil && failure != nil {
+		err = j.Session.Explain(failure)
+	}
+	if err != nil {
+		j.Report(fmt.Errorf("The export is incomplete: %w", cmp.Or(ctx.Err(), err)))
+	}
+	err = m.close()
+	fmt.Fprintf(p.messages, "\n%d rows exported to %d files in %s.\n", m.rows, out.files, interval(time.Since(p.began)))
+	return err
+}
+
+// readTable reads a large table in pieces of the ring, side by side.
+func (p *plan) readTable(ctx context.Context, pages chan<- page) error {
+	whole := &reader{plan: p, text: p.selection(p.begin, p.end)}
+	defer whole.close()
+	bounds := p.pieces(min(p.processes*p.requests, maxReaders))
+	if p.File == "" || bounds == nil {
+		return whole.readAll(ctx, pages)
+	}
+	first, more, err := whole.read(ctx)
+	if err != nil {
+		return err
+	}
+	if !more {
+		pages <- first
+		return nil
+	}
+	readers, ctx := errgroup.WithContext(ctx)
+	for i := range len(bounds) - 1 {
+		readers.Go(func() error {
+			r := &reader{plan: p, text: p.selection(bounds[i], bounds[i+1])}
+			defer r.close()
+			return r.readAll(ctx, pages)
+		})
+	}
+	return readers.Wait()
+}
+
+// pieces returns the bounds of n even pieces, or nil if the partitioner does not spread its tokens evenly.
+func (p *plan) pieces(n int) []*big.Int {
+	low, high := big.NewInt(-1<<63), big.NewInt(1<<63-1)
+	if partitioner := p.Session.Server.Partitioner; strings.HasSuffix(partitioner, ".RandomPartitioner") {
+		low, high = big.NewInt(0), new(big.Int).Lsh(big.NewInt(1), 127)
+	} else if !strings.HasSuffix(partitioner, ".Murmur3Partitioner") {
+		return nil
+	}
+	low, high = cmp.Or(p.begin, low), cmp.Or(p.end, high)
+	step := new(big.Int).Sub(high, low)
+	if step.Quo(step, big.NewInt(int64(n))).Sign() <= 0 {
+		return nil
+	}
+	bounds := []*big.Int{p.begin}
+	for range n - 1 {
+		low = new(big.Int).Add(low, step)
+		bounds = append(bounds, low)
+	}
+	return append(bounds, p.end)
+}
+
+// selection returns the query for the tokens above begin and up to end. nil is no bound.
+func (p *plan) selection(begin, end *big.Int) string {
+	var key []string
+	for _, c := range p.schema {
+		if c.Kind == remote.PartitionKey {
+			key = append(key, c.Name)
+		}
+	}
+	text, word := "SELECT "+quoted(p.columns)+" FROM "+p.quotedTable(), "WHERE"
+	if begin != nil {
+		text, word = fmt.Sprintf("%s WHERE token(%s) > %d", text, quoted(key), begin), "AND"
+	}
+	if end != nil {
+		text = fmt.Sprintf("%s %s token(%s) <= %d", text, word, quoted(key), end)
+	}
+	return text
+}
+
+// reader pages through a query over its own connection.
+type reader struct {
+	*plan
+	text  string
+	conn  *client.Conn // nil if there is none
+	state []byte
+	size  int // of the last page, in bytes
+}
+
+func (r *reader) close() {
+	if r.conn != nil {
+		r.conn.Close()
+		r.conn = nil
+	}
+}
+
+func (r *reader) readAll(ctx context.Context, pages chan<- page) error {
+	for {
+		pg, more, err := r.read(ctx)
+		if err != nil {
+			return err
+		}
+		if pages <- pg; !more {
+			return nil
+		}
+	}
+}
+
+// read returns the next page. One that fails is asked for again, so no row is missed or doubled.
+func (r *reader) read(ctx context.Context) (pg page, more bool, err error) {
+	res, err := r.fetch(ctx)
+	for attempt := 1; err != nil; attempt++ {
+		if r.close(); attempt >= r.attempts || !transient(err) || !backOff(ctx, attempt) {
+			return page{}, false, err
+		}
+		res, err = r.fetch(ctx)
+	}
+	pg = page{make([]byte, 0, r.size+r.size/8), make([]int, len(res.Rows))}
+	for i, row := range res.Rows {
+		pg.text = r.appendRow(pg.text, len(row), func(dst []byte, i int) []byte { return r.format.Append(dst, res.Metadata.Columns[i].Type, row[i]) })
+		pg.ends[i] = len(pg.text)
+	}
+	r.state, r.size = res.PagingState, len(pg.text)
+	return pg, r.state != nil, nil
+}
+
+func (r *reader) fetch(ctx context.Context) (res client.Result, err error) {
+	if err := ctx.Err(); err != nil {
+		return res, err
+	}
+	if r.conn == nil {
+		if r.conn, err = r.Session.Target.Dial(ctx); err != nil {
+			return res, err
+		}
+		r.conn.Timeout = r.pageWait
+	}
+	defer context.AfterFunc(ctx, r.conn.Close)()
+	q := wire.Query{Text: []byte(r.text), QueryParams: wire.QueryParams{Consistency: r.Level, PageSize: int32(r.pageSize), PagingState: r.state}}
+	if res, err = r.conn.Do(wire.OpQuery, q.Append(nil, r.conn.Version())); err == nil && res.Metadata == nil {
+		err = errors.New("the answer does not describe its columns")
+	}
+	return res, err
+}

@@ -1,0 +1,231 @@
+package csvcopy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/display"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/cql/wire"
+)
+
+// batchBytes keeps a batch of large rows far below Cassandra's batch_size_fail_threshold.
+const batchBytes = 4 << 10
+
+// writer converts chunks and sends them over its own connection.
+type writer struct {
+	*plan
+	*statement
+	conn     *client.Conn // nil if there is none
+	unwatch  func() bool
+	prepared wire.Prepared
+	hash     maphash.Hash
+
+	// The memory of the chunk at work is used again for the next.
+	rows          []row
+	values        []wire.Value
+	bytes, bodies []byte
+	batch         wire.Batch
+}
+
+// row is a record as values for the statement.
+type row struct {
+	index  int // in the chunk
+	values []wire.Value
+	size   int
+	// partition and key are hashes of the partition key and the primary key.
+	partition, key uint64
+}
+
+func (w *writer) connect(ctx context.Context) error {
+	if w.conn != nil {
+		return nil
+	}
+	conn, err := w.Session.Target.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	w.conn, w.unwatch, conn.Timeout = conn, context.AfterFunc(ctx, conn.Close), w.writeWait
+	prepare := wire.Prepare{Text: []byte(w.text)}
+	res, err := conn.Do(wire.OpPrepare, prepare.Append(nil, conn.Version()))
+	if v := res.Statement.Variables; err == nil && (v == nil || len(v.Columns) != len(w.markers)) {
+		err = errors.New("the prepared statement has other markers than columns")
+	}
+	if err != nil {
+		w.close()
+		return err
+	}
+	w.prepared = res.Statement
+	return nil
+}
+
+func (w *writer) close() {
+	if w.conn != nil {
+		w.unwatch()
+		w.conn.Close()
+		w.conn = nil
+	}
+}
+
+// write sends the rows of a chunk, and notes in it what became of them.
+func (w *writer) write(ctx context.Context, c *chunk) {
+	var batches [][]row
+	converted := false
+	for attempt := 1; ; attempt++ {
+		err := w.connect(ctx)
+		if err == nil && !converted {
+			batches, converted = w.group(w.convert(c)), true
+		}
+		last := attempt >= w.attempts
+		if err == nil {
+			batches = w.send(c, batches, attempt, last)
+		} else if last || !transient(err) {
+			if !converted {
+				for i := range c.records {
+					batches = append(batches, []row{{index: i}})
+				}
+			}
+			c.reject(slices.Concat(batches...), err, attempt)
+			return
+		}
+		if converted && len(batches) == 0 || !backOff(ctx, attempt) {
+			return
+		}
+	}
+}
+
+func (c *chunk) reject(rows []row, err error, attempts int) {
+	c.bad = lists.Append(c.bad, rows, func(r row) badRow { return badRow{&c.records[r.index], err, attempts} })
+}
+
+// send makes one attempt, and returns the batches that deserve another.
+func (w *writer) send(c *chunk, batches [][]row, attempt int, last bool) (again [][]row) {
+	requests := make([]client.Request, len(batches))
+	w.bodies = w.bodies[:0]
+	for i, rows := range batches {
+		timestamp := c.timestamp + int64(rows[0].index)
+		if w.appends { // or the elements of an earlier attempt would stay in the list
+			timestamp += int64(attempt - 1)
+		}
+		requests[i] = w.request(rows, timestamp)
+	}
+	results, answered := make([]error, len(batches)), make([]bool, len(batches))
+	lost := w.conn.SendAll(requests, func(i int, refusal error) { results[i], answered[i] = refusal, true })
+	var singles [][]row
+	for i, rows := range batches {
+		err := results[i]
+		if !answered[i] {
+			err = lost
+		}
+		switch e, _ := errors.AsType[*cql.Error](err); {
+		case err == nil:
+			c.written += len(rows)
+		case !last && (notApplied(err) || transient(err) && !w.counts):
+			again = append(again, rows)
+		case e != nil && e.Code == cql.CodeInvalid && len(rows) > 1 && lost == nil: // one row may be to blame
+			singles = slices.AppendSeq(singles, slices.Chunk(rows, 1))
+		default:
+			c.reject(rows, err, attempt)
+		}
+	}
+	if len(singles) > 0 {
+		again = append(again, w.send(c, singles, attempt, last)...)
+	}
+	if lost != nil || len(again) > 0 { // a new connection prepares the statement again
+		w.close()
+	}
+	return again
+}
+
+func (w *writer) request(rows []row, timestamp int64) client.Request {
+	b, from := &w.batch, len(w.bodies)
+	if len(rows) == 1 {
+		e := wire.Execute{ID: w.prepared.ID, ResultMetadataID: w.prepared.ResultMetadataID[:]}
+		e.Consistency, e.Timestamp, e.Values = w.Level, timestamp, rows[0].values
+		w.bodies = e.Append(w.bodies, w.conn.Version())
+		return client.Request{Op: wire.OpExecute, Body: w.bodies[from:]}
+	}
+	b.Type, b.Items, b.Consistency, b.Timestamp = wire.BatchUnlogged, b.Items[:0], w.Level, timestamp
+	if w.counts {
+		b.Type = wire.BatchCounter
+	}
+	b.Items = lists.Append(b.Items, rows, func(r row) wire.BatchItem { return wire.BatchItem{Prepared: true, ID: w.prepared.ID, Values: r.values} })
+	w.bodies = b.Append(w.bodies, w.conn.Version())
+	return client.Request{Op: wire.OpBatch, Body: w.bodies[from:]}
+}
+
+// group cuts rows into batches of one partition each; across partitions single writes cost a server less. A batch has
+// one timestamp, so it never has a key twice.
+func (w *writer) group(rows []row) (batches [][]row) {
+	from, size := 0, 0
+	for i, r := range rows {
+		size += r.size
+		full := i-from == w.batchSize || size > batchBytes
+		if i > from && (full || r.partition != rows[from].partition || slices.ContainsFunc(rows[from:i], func(o row) bool { return o.key == r.key })) {
+			batches, from, size = append(batches, rows[from:i]), i, r.size
+		}
+	}
+	if from < len(rows) {
+		batches = append(batches, rows[from:])
+	}
+	return batches
+}
+
+// convert returns the rows of a chunk that can be read, and rejects the others.
+func (w *writer) convert(c *chunk) []row {
+	fieldOf := lists.Map(w.markers, func(m remote.Column) int { return slices.Index(c.source.order, m.Name) })
+	w.rows, w.values, w.bytes = w.rows[:0], w.values[:0], slices.Grow(w.bytes[:0], 1)
+	for i := range c.records {
+		rec, values, bytes := &c.records[i], len(w.values), len(w.bytes)
+		err := rec.problem
+		w.hash.Reset()
+		var partition uint64
+		for m := 0; m < len(fieldOf) && err == nil; m++ {
+			if err = w.addValue(m, rec.fields[fieldOf[m]]); w.markers[m].Kind == remote.PartitionKey {
+				partition = w.hash.Sum64()
+			}
+		}
+		if err != nil {
+			c.bad = append(c.bad, badRow{record: rec, err: err})
+			continue
+		}
+		w.rows = append(w.rows, row{i, w.values[values:], len(w.bytes) - bytes, partition, w.hash.Sum64()})
+	}
+	return w.rows
+}
+
+// addValue appends the value of a marker to w.values.
+func (w *writer) addValue(marker int, field string) error {
+	column, t, from := &w.markers[marker], w.prepared.Variables.Columns[marker].Type, len(w.bytes)
+	if field == w.format.Null || !t.IsString() && strings.TrimSpace(field) == "" {
+		switch {
+		case column.IsKey() && w.format.Null == "":
+			return fmt.Errorf("Cannot insert null value for primary key column '%s'. If you want to insert empty strings, "+
+				"consider using the WITH NULL=<marker> option for COPY.", column.Name)
+		case column.IsKey():
+			return fmt.Errorf("Cannot insert null value for primary key column '%s'.", column.Name)
+		case t.Kind != types.Counter:
+			w.values = append(w.values, wire.Value{})
+			return nil
+		}
+		field = "0"
+	}
+	bytes, err := converter{Format: &w.format}.append(w.bytes, t, field)
+	if err != nil {
+		shown := display.Default()
+		return errors.New(shown.Text("", fmt.Sprintf("Failed to parse %.100s : %.300v, in column %s", field, err, column.Name)))
+	}
+	w.bytes, w.values = bytes, append(w.values, wire.Value{Bytes: bytes[from:]})
+	if column.IsKey() {
+		w.hash.Write(bytes[from:])
+	}
+	return nil
+}

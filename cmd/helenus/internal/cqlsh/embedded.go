@@ -1,0 +1,52 @@
+package cqlsh
+
+import (
+	"context"
+	"io"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/client/script"
+)
+
+// Embedded is a shell inside a program that has commands of its own.
+type Embedded struct {
+	// Connect opens a connection, also after one was lost. Host and Port are what messages call the server.
+	Connect    func(context.Context) (net.Conn, error)
+	Host, Port string
+	// Client has the login, if the server needs one.
+	Client client.Options
+	// Name begins the prompt, which only a terminal shows.
+	Name string
+	// Command sees each line that begins a statement, and reports whether it has dealt with it. Ctrl-C ends its ctx.
+	Command func(ctx context.Context, line string) bool
+	// Words are the program's commands in upper case, for completion.
+	Words []string
+}
+
+// Run runs until ctx or the input ends, or the user quits. Errors of statements go to out too.
+func (e *Embedded) Run(ctx context.Context, in io.Reader, out io.Writer) error {
+	session, err := remote.Open(ctx, remote.Target{Host: e.Host, Port: e.Port, Connect: e.Connect, Client: e.Client, RequestTimeout: 15 * time.Second}, "")
+	if err != nil {
+		return err
+	}
+	s := defaultSettings()
+	s.format.Color = hasColors(out)
+	sh := newShell(session, &s, scriptInput("<stdin>", in), out, out)
+	defer sh.close()
+	d := &dialog{shell: sh, intercept: e.Command, words: e.Words, endsOnInterrupt: true, prompt: func() string { return "" }}
+	if sh.paging = isTerminal(in); sh.paging { // a page that waits would take a line of a script
+		d.prompt = func() string { return sh.place(e.Name) + "> " }
+	}
+	defer d.attach(in, out)()
+	return d.run(ctx)
+}
+
+// BeginsStatement reports whether a line begins with a word of CQL or a command of the shell, or is a comment.
+func BeginsStatement(line string) bool {
+	tokens := script.Tokens(line)
+	return len(tokens) == 0 || command(tokens[0].Text) != nil || slices.ContainsFunc(cqlVerbs, tokens[0].Is)
+}

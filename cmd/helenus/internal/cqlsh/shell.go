@@ -1,0 +1,163 @@
+package cqlsh
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client/display"
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/client/script"
+)
+
+const defaultPageSize = 100
+
+// shell runs the statements of one input. A file that is sourced gets a shell of its own.
+type shell struct {
+	*settings
+	session *remote.Session
+	in      *input
+	out     *output
+	pending script.Splitter
+	// prompts says that a person reads the output: pages wait, and errors have no line numbers.
+	prompts bool
+	// depth counts the files that source each other.
+	depth int
+	// around, unless nil, runs each statement in place of the shell, which stops at its first error.
+	around func(*shell, context.Context, script.Statement) error
+
+	level, serial           cql.Consistency
+	tracing, expand, paging bool
+	pageSize                int
+	historyShown            int
+
+	failed, ended bool
+}
+
+func newShell(session *remote.Session, s *settings, in *input, stdout, stderr io.Writer) *shell {
+	return &shell{
+		settings: s, session: session, in: in, out: &output{Writer: bufio.NewWriter(stdout), stderr: stderr},
+		level: cql.One, serial: cql.Serial, paging: true, pageSize: defaultPageSize, historyShown: 50,
+	}
+}
+
+func (sh *shell) close() {
+	sh.report(sh.out.stopCapture())
+	sh.session.Close()
+}
+
+// runInput runs a script to its end.
+func (sh *shell) runInput(ctx context.Context) {
+	for !sh.ended && ctx.Err() == nil {
+		line, err := sh.in.next(ctx, "")
+		if err != nil {
+			sh.endInput(err)
+			return
+		}
+		if sh.add(line, sh.in.line) {
+			sh.runPending(ctx)
+		}
+	}
+}
+
+// runText runs the argument of -e, whose last statement needs no semicolon.
+func (sh *shell) runText(ctx context.Context, text string) {
+	lines := script.NewLines(strings.NewReader(text))
+	for number := 1; ; number++ {
+		line, err := lines.Next()
+		if err != nil {
+			sh.pending.Terminate()
+			sh.runPending(ctx)
+			sh.endInput(err)
+			return
+		}
+		if !sh.add(line, number) {
+			return
+		}
+	}
+}
+
+// add adds a line to the pending ones, or reports why they are dropped.
+func (sh *shell) add(line string, number int) bool {
+	err := sh.pending.Add(line, number)
+	if e, ok := errors.AsType[*script.CharError](err); ok {
+		if !sh.prompts {
+			err = fmt.Errorf("Invalid syntax at line %d, char %d", e.Line, e.Char)
+		}
+		sh.report(err)
+		sh.report(errors.New("  " + e.Text))
+		sh.report(errors.New(strings.Repeat(" ", e.Char+1) + "^"))
+	} else if err != nil {
+		sh.ended = !sh.prompts // nothing that follows can be trusted
+		sh.report(err)
+	}
+	return err == nil
+}
+
+// endInput reports why the input ended, unless it did so between statements.
+func (sh *shell) endInput(err error) {
+	if !errors.Is(err, io.EOF) {
+		sh.report(err)
+	} else if line, why, open := sh.pending.Unfinished(); open {
+		sh.report(fmt.Errorf("Incomplete statement at end of file: in line %d %s", line, why))
+	} else if sh.pending.Pending() != "" {
+		sh.report(errors.New("Incomplete statement at end of file"))
+	}
+}
+
+// runPending runs the pending statements if the last one is complete.
+func (sh *shell) runPending(ctx context.Context) {
+	statements := sh.pending.Take()
+	for _, st := range statements {
+		if sh.ended || ctx.Err() != nil {
+			return
+		}
+		if sh.around != nil {
+			sh.ended = sh.around(sh, ctx, st) != nil || sh.ended
+		} else if err := sh.execute(ctx, st); ctx.Err() == nil {
+			sh.report(err)
+		}
+		if err := sh.out.flush(); err != nil {
+			sh.ended = true
+			sh.report(err)
+		}
+	}
+}
+
+// execute runs a command of the shell, or sends a statement to the server.
+func (sh *shell) execute(ctx context.Context, st script.Statement) error {
+	run := command(st.First)
+	if run == nil {
+		return sh.query(ctx, st)
+	}
+	err := run(sh, ctx, call{script.Arguments(st), st})
+	if errors.Is(err, errImproper) {
+		return fmt.Errorf("Improper %s command.", strings.Replace(st.First, "?", "help", 1))
+	}
+	return err
+}
+
+// report prints an error, unless it is nil. Like cqlsh, it names the line after the last one read.
+func (sh *shell) report(err error) {
+	if err == nil {
+		return
+	}
+	sh.failed = true
+	text := err.Error()
+	if !sh.prompts {
+		text = fmt.Sprintf("%s:%d:%s", sh.in.name, sh.in.line+1, text)
+	}
+	_ = sh.out.flush() // the next flush returns its error again
+	fmt.Fprintln(sh.out.stderr, sh.resultFormat().Paint(display.Red, text))
+}
+
+// resultFormat is the format of values, which has no colours in a captured file.
+func (sh *shell) resultFormat() *display.Format {
+	f := sh.format
+	f.Color = f.Color && sh.out.capture == nil
+	return &f
+}

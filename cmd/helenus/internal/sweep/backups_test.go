@@ -1,0 +1,145 @@
+package sweep
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// rewrite stores a backup again after a change of its manifest, with a checksum that fits, and returns it.
+func (p *play) rewrite(m *backup.Manifest, change func(*backup.Manifest)) *backup.Manifest {
+	m, err := backup.Find(p.t.Context(), p.store, m.Name)
+	p.must(err)
+	change(m)
+	content, err := json.Marshal(m)
+	p.must(err)
+	p.store.objects.Store("backups/changed/manifest.json", fmt.Appendf(nil, `{"version":1,"sha256":"%x","content":%s}`, sha256.Sum256(content), content))
+	m, err = backup.Find(p.t.Context(), p.store, "changed")
+	p.must(err)
+	return m
+}
+
+// foldingStore is a directory that ignores case, and has had a keyspace "KS" before ks.
+type foldingStore struct{ *memoryStore }
+
+func (s foldingStore) List(ctx context.Context, folder string) (map[string]int64, error) {
+	sizes, err := s.memoryStore.List(ctx, folder)
+	spelled := map[string]int64{}
+	for key, size := range sizes {
+		spelled[strings.Replace(key, "/ks/", "/KS/", 1)] = size
+	}
+	return spelled, err
+}
+
+func (s foldingStore) Delete(ctx context.Context, key string) error {
+	return s.memoryStore.Delete(ctx, strings.Replace(key, "/KS/", "/ks/", 1))
+}
+
+func TestBackups(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, alone)
+	all := []content{{true, s.rows}}
+	for name, test := range map[string]func(*testing.T, *play, *actor){
+		"a manifest must match its inventory": func(t *testing.T, p *play, a *actor) {
+			p.must(a.backUp())
+			for what, change := range map[string]func(*backup.Manifest){
+				"had the SSTables": func(m *backup.Manifest) { m.SSTables = m.SSTables[1:] },
+				"lacks table":      func(m *backup.Manifest) { m.Inventory[m.SSTables[0].Host] = nil },
+				"belongs to none":  func(m *backup.Manifest) { m.Inventory, m.SSTables[0].TableID[0] = nil, ^m.SSTables[0].TableID[0] },
+			} {
+				m := p.rewrite(a.backup, change)
+				for _, err := range []error{backup.Verify(t.Context(), p.store, m, 1), a.restoreFrom(p.store, m)} {
+					if err == nil || !strings.Contains(err.Error(), what) {
+						t.Errorf("%v, want %q", err, what)
+					}
+				}
+			}
+		},
+		"an earlier backup may spell a keyspace as its folder did": func(_ *testing.T, p *play, a *actor) {
+			p.must(a.backUp())
+			for key, content := range p.store.objects.Range {
+				p.store.objects.Store(strings.Replace(key.(string), "sstables/ks/", "sstables/KS/", 1), content)
+			}
+			p.restores(p.rewrite(a.backup, func(m *backup.Manifest) {
+				m.Inventory = nil
+				for i := range m.SSTables {
+					m.SSTables[i].Keyspace = "KS"
+				}
+			}), all)
+		},
+		"the store may list a folder in another case": func(t *testing.T, p *play, _ *actor) {
+			c, err := p.connect()
+			p.must(err)
+			store := foldingStore{p.store}
+			var m *backup.Manifest
+			for _, name := range []string{"removed", "kept"} {
+				m, err = backup.Create(t.Context(), c, store, backup.Options{Name: name, Report: quietReport()})
+				p.must(err)
+			}
+			_, err = backup.Remove(t.Context(), store, "removed")
+			p.must(errors.Join(err, backup.Verify(t.Context(), store, m, 1)))
+		},
+		"a running backup holds its snapshot": func(t *testing.T, p *play, a *actor) {
+			var refusal error
+			clearing := sync.OnceFunc(func() {
+				held, _ := p.first.run.Node.Tables.ListSnapshots() // without one the next line fails the test
+				_, refusal = p.first.nodetool("clearsnapshot", "-t", held[0].Tag)
+			})
+			p.store.putting = clearing
+			if p.must(a.backUp()); refusal == nil || !strings.Contains(refusal.Error(), "is being copied by helenus backup") {
+				t.Error(refusal)
+			}
+			if out := p.toolOn(p.first, "listsnapshots"); !strings.Contains(out, "no snapshots") {
+				t.Error(out)
+			}
+		},
+		"a node of an earlier version holds nothing and has no inventory": func(t *testing.T, p *play, _ *actor) {
+			clearing := sync.OnceFunc(func() { _ = vfs.RemoveAll(p.first.disk, s.tableDir+"/snapshots") }) // a failure shows below
+			lists := 0
+			proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: p.first.run.AdminAddress()})
+			earlier := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/v1/holdsnapshot" {
+					r.URL.Path += "-unknown"
+				}
+				if r.URL.Path != "/v1/snapshotsstables" {
+					proxy.ServeHTTP(w, r)
+					return
+				}
+				lists++
+				clearing()
+				answer := httptest.NewRecorder()
+				proxy.ServeHTTP(answer, r)
+				_, _ = w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"tables"`), []byte(`"unknown"`), 1))
+			}))
+			defer earlier.Close()
+			c, err := backup.Connect(t.Context(), []string{earlier.Listener.Addr().String()}, nodetool.Access{}, false)
+			p.must(err)
+			m, err := backup.Create(t.Context(), c, p.store, backup.Options{Name: "b", Report: quietReport()})
+			if p.must(err); lists != 2 || !slices.Contains(m.Keyspaces, "ks") {
+				t.Errorf("%d snapshots of %v", lists, m.Keyspaces)
+			}
+			p.restores(m, all)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := s.open(t)
+			test(t, p, p.actor("b"))
+		})
+	}
+}

@@ -1,0 +1,384 @@
+package sweep
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"path"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/faultnet"
+	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// patience is how long a test waits for something that must happen, on a busy machine.
+const patience = time.Minute
+
+// dataDir is the folder of a node in its file system.
+const dataDir = "data"
+
+// rig is a single node or a ring, and the model of its rows. Rigs share no port, so tests can run side by side. Its
+// methods are for the goroutine of its test.
+type rig struct {
+	t     *testing.T
+	nodes []*node
+	model *model
+	scene scene
+	// firstSchema is the first node's metadata log from before the keyspace was created.
+	firstSchema []byte
+	// ports maps the address that the nodes know a node by to the port on which it really listens.
+	ports sync.Map
+	// links has the connections that the nodes have opened to each other.
+	links sync.Map
+}
+
+// hook is asked before each operation on a node's files, and fails it by an error. It may block.
+type hook func(op vfs.Op, name string) error
+
+// node is a node of a rig. It keeps its files while it is down.
+type node struct {
+	rig *rig
+	cfg *config.Config
+	// disk holds the files. Replace it only while the node is down.
+	disk *vfs.Mem
+	hook atomic.Pointer[hook]
+	// wrote has the names of the kinds of files that the node has created.
+	wrote sync.Map
+	log   logBuffer
+	// failWrites names a keyspace whose writes the node refuses from its next start.
+	failWrites string
+	// wrap, unless nil, wraps the node's file system from its next start.
+	wrap func(vfs.FS) vfs.FS
+
+	// The rest belongs to one run. run is nil while the node is down.
+	run    *instance.Instance
+	peers  *faultnet.Network
+	native atomic.Pointer[net.TCPAddr]
+	conn   *client.Conn
+}
+
+// newRig returns a rig with empty disks. Its nodes do not run yet, and are killed when the test ends.
+func newRig(t *testing.T, nodes int) *rig {
+	r := &rig{t: t, model: newModel()}
+	for i := range nodes {
+		cfg := config.Default()
+		cfg.ListenAddress = fmt.Sprintf("127.0.0.%d", i+1)
+		if nodes > 1 {
+			cfg.Seeds = []string{"127.0.0.1"}
+		}
+		cfg.NumTokens, cfg.MaterializedViews, cfg.CDC.Enabled, cfg.Console = 2, true, true, false
+		cfg.CommitlogSegmentBytes, cfg.ColumnIndexBytes = 1<<20, 1<<10
+		cfg.RowCacheBytes, cfg.RowCacheSavePeriod = 1<<20, time.Hour
+		cfg.Archiving.Archive = []string{"true"}
+		r.nodes = append(r.nodes, &node{rig: r, cfg: cfg, disk: vfs.NewMem()})
+	}
+	t.Cleanup(func() {
+		for _, n := range r.nodes {
+			n.setHook(nil)
+			n.kill()
+			if t.Failed() {
+				t.Logf("the log of %s ends:\n%s", n, n.log.tail(25))
+			}
+		}
+	})
+	return r
+}
+
+// clone returns a rig for another test, with copies of the files and of the model. No node of either may run. Several
+// tests may clone one rig at once.
+func (r *rig) clone(t *testing.T) *rig {
+	c := newRig(t, len(r.nodes))
+	c.model = r.model.clone()
+	c.set(r.scene)
+	c.firstSchema, c.nodes[0].cfg.Archiving = r.firstSchema, r.nodes[0].cfg.Archiving
+	for i, n := range r.nodes {
+		c.nodes[i].disk = n.disk.KillClone()
+	}
+	return c
+}
+
+func (r *rig) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// await tries something until it succeeds, and ends the test if it does not.
+func (r *rig) await(what string, try func() error) {
+	r.t.Helper()
+	pause := 2 * time.Millisecond
+	for end := time.Now().Add(patience); ; pause = min(2*pause, time.Second/2) {
+		err := try()
+		if err == nil {
+			return
+		}
+		if r.t.Failed() || time.Now().After(end) {
+			r.t.Fatalf("%s: %v", what, err)
+		}
+		time.Sleep(pause)
+	}
+}
+
+// each calls f for all nodes at once.
+func (r *rig) each(f func(*node) error) error {
+	errs := make([]error, len(r.nodes))
+	var running sync.WaitGroup
+	for i, n := range r.nodes {
+		running.Go(func() { errs[i] = f(n) })
+	}
+	running.Wait()
+	return errors.Join(errs...)
+}
+
+// start starts the nodes that are down, and waits until all see each other.
+func (r *rig) start() {
+	r.t.Helper()
+	r.must(r.each((*node).start))
+	r.awaitUp()
+}
+
+// awaitUp waits until each node sees all nodes up.
+func (r *rig) awaitUp() {
+	r.t.Helper()
+	for _, n := range r.nodes {
+		r.await(n.String()+" sees all nodes", func() error {
+			status, err := n.nodetool("status")
+			if err == nil && strings.Count(status, "\nUN ") != len(r.nodes) {
+				err = errors.New(status)
+			}
+			return err
+		})
+	}
+}
+
+func (n *node) String() string { return "node " + n.cfg.ListenAddress }
+
+// setHook replaces the node's hook; nil means none. It lasts over restarts.
+func (n *node) setHook(h hook) { n.hook.Store(&h) }
+
+// before is the hook of the node's file system.
+func (n *node) before(op vfs.Op, name string) error {
+	if op == vfs.OpCreate || op == vfs.OpLink {
+		if k := kindOf(name); k == nil {
+			n.rig.t.Errorf("%s writes %s, which the sweeps do not know: add its kind to the list, and to the workload", n, name)
+		} else {
+			defer n.wrote.Store(k.name, true)
+		}
+	}
+	if h := n.hook.Load(); h != nil && *h != nil {
+		return (*h)(op, name)
+	}
+	return nil
+}
+
+// start starts the node unless it runs, and returns when it serves clients or has refused to start.
+func (n *node) start() error {
+	if n.run != nil {
+		return nil
+	}
+	budget, err := instance.Share(n.cfg, 8)
+	if err != nil {
+		return err
+	}
+	n.peers = faultnet.New()
+	options := &instance.Options{
+		NewCluster: true, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
+		FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	run, err := instance.Launch(ctx, n.cfg, options, &budget, slog.New(slog.NewTextHandler(&n.log, nil)))
+	if err != nil {
+		return fmt.Errorf("%s: %w", n, err)
+	}
+	if err := run.Accept(); err != nil {
+		return errors.Join(err, run.Close())
+	}
+	n.run = run
+	return nil
+}
+
+// listen opens a free port in place of the one that the settings name.
+func (n *node) listen(address string) (net.Listener, error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	switch int(netip.MustParseAddrPort(address).Port()) {
+	case n.cfg.StoragePort:
+		n.rig.ports.Store(address, l.Addr().String())
+		return &peerListener{n.peers.Listener(l), sync.OnceFunc(func() { n.rig.ports.Delete(address) })}, nil
+	case n.cfg.NativePort:
+		n.native.Store(l.Addr().(*net.TCPAddr))
+	}
+	return l, nil
+}
+
+// peerListener leaves the rig's ports when it is closed, because another program may get its port.
+type peerListener struct {
+	net.Listener
+	leave func()
+}
+
+func (l *peerListener) Close() error {
+	l.leave()
+	return l.Listener.Close()
+}
+
+func (n *node) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	port, ok := n.rig.ports.Load(address)
+	if !ok {
+		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
+	}
+	c, err := n.peers.Dial(ctx, network, port.(string))
+	if err == nil {
+		n.rig.links.Store(c, nil)
+	}
+	return c, err
+}
+
+// pull cuts a node off until its cable is plugged in again. It ends the connections between all nodes, because their buffers
+// would keep messages for that node.
+func (n *node) pull() {
+	n.peers.Pull()
+	for c := range n.rig.links.Range {
+		_ = c.(net.Conn).Close() // it may have ended before
+	}
+}
+
+// stop shuts the node down as SIGTERM does.
+func (n *node) stop() error {
+	if n.run == nil {
+		return nil
+	}
+	hangUp(&n.conn)
+	run := n.run
+	n.run = nil
+	return errors.Join(run.Finish(), run.Close())
+}
+
+// kill ends the node as SIGKILL does: its files stay as they are at this moment.
+func (n *node) kill() {
+	if n.run == nil {
+		return
+	}
+	n.peers.Cut()
+	n.abandon(n.disk.KillClone())
+}
+
+// abandon ends a running node, and gives it the files that an earlier kill would have left.
+func (n *node) abandon(left *vfs.Mem) {
+	hangUp(&n.conn)
+	n.peers.Cut()
+	_ = n.run.Kill() // a killed process reports nothing
+	n.run, n.disk = nil, left
+}
+
+func hangUp(conn **client.Conn) {
+	if *conn != nil {
+		(*conn).Close()
+		*conn = nil
+	}
+}
+
+// errNotSent is wrapped by the error for a statement that no node has seen.
+var errNotSent = errors.New("the statement was not sent")
+
+// query runs a statement with this node as its coordinator.
+func (n *node) query(level cql.Consistency, text string) (client.Result, error) {
+	return n.queryOn(&n.conn, level, text)
+}
+
+// queryOn is query on another connection, which it opens if that is nil.
+func (n *node) queryOn(conn **client.Conn, level cql.Consistency, text string) (result client.Result, err error) {
+	if n.run == nil {
+		return result, fmt.Errorf("%w: %s is down", errNotSent, n)
+	}
+	if *conn == nil {
+		if *conn, err = client.Dial(context.Background(), n.native.Load().String(), client.Options{Timeout: 2 * patience}); err != nil {
+			return result, fmt.Errorf("%w: %w", errNotSent, err)
+		}
+	}
+	q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: level}}
+	if result, err = (*conn).Do(wire.OpQuery, q.Append(nil, (*conn).Version())); err == nil {
+		return result, nil
+	}
+	if _, answered := errors.AsType[*cql.Error](err); !answered {
+		hangUp(conn)
+	}
+	return result, fmt.Errorf("%s, %.80s at %v: %w", n, text, level, err)
+}
+
+// nodetool runs a command and returns its output.
+func (n *node) nodetool(args ...string) (string, error) {
+	if n.run == nil {
+		return "", fmt.Errorf("%s is down", n)
+	}
+	host, port, _ := net.SplitHostPort(n.run.AdminAddress())
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	var out logBuffer
+	if code := nodetool.Run(ctx, append([]string{"-h", host, "-p", port}, args...), &out, &out); code != 0 {
+		return out.String(), fmt.Errorf("%s, nodetool %s: %s", n, strings.Join(args, " "), &out)
+	}
+	return out.String(), nil
+}
+
+// files returns the paths of the node's files of a kind, sorted.
+func (n *node) files(k *kind) (found []string) {
+	var walk func(dir string)
+	walk = func(dir string) {
+		names, _ := n.disk.List(dir) // the node may have removed it
+		for _, name := range names {
+			name = path.Join(dir, name)
+			if info, err := n.disk.Stat(name); err == nil && info.Dir {
+				walk(name)
+			} else if err == nil && kindOf(name) == k {
+				found = append(found, name)
+			}
+		}
+	}
+	walk(dataDir)
+	walk(otherDir)
+	walk(logDir)
+	return found
+}
+
+// logBuffer collects text from several goroutines.
+type logBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (b *logBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+func (b *logBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
+}
+
+func (b *logBuffer) tail(n int) string {
+	lines := strings.SplitAfter(b.String(), "\n")
+	return strings.Join(lines[max(len(lines)-n, 0):], "")
+}

@@ -1,0 +1,94 @@
+// Package crew reuses goroutines. The stack of a reused goroutine has already grown to the size that requests need. In
+// a new goroutine, growing the stack would take longer than most requests.
+package workers
+
+import (
+	"sync"
+	"time"
+)
+
+// restTime is the interval at which unneeded goroutines are stopped.
+const restTime = time.Second
+
+// Pool is a pool of goroutines. The zero value is ready. It is safe for concurrent use and must not be copied.
+type Pool struct {
+	running sync.WaitGroup
+
+	mu     sync.Mutex // guards the fields below
+	closed bool
+	idle   []chan func() // waiting goroutines; the last one is used first, because its memory is still in the processor's cache
+	spare  int           // the minimum length of idle since the last check
+	timed  bool          // a check is scheduled
+}
+
+// Go runs f on a goroutine of the pool. The pool has no size limit; the caller must limit the number of calls.
+func (c *Pool) Go(f func()) {
+	c.mu.Lock()
+	n := len(c.idle) - 1
+	if n < 0 {
+		c.mu.Unlock()
+		c.running.Go(func() { c.work(f) })
+		return
+	}
+	next := c.idle[n]
+	c.idle = c.idle[:n]
+	c.spare = min(c.spare, n)
+	c.mu.Unlock()
+	next <- f
+}
+
+// work runs f and then further functions, until the goroutine is stopped.
+func (c *Pool) work(f func()) {
+	next := make(chan func(), 1)
+	for ok := true; ok; f, ok = <-next {
+		f()
+		if !c.rest(next) {
+			return
+		}
+	}
+}
+
+// rest adds a waiting goroutine. It returns false after Close.
+func (c *Pool) rest(next chan func()) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return false
+	}
+	c.idle = append(c.idle, next)
+	if !c.timed {
+		c.timed, c.spare = true, len(c.idle)
+		time.AfterFunc(restTime, c.look)
+	}
+	return true
+}
+
+// look stops the goroutines that were idle since the last check.
+func (c *Pool) look() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endLocked(min(c.spare, len(c.idle)))
+	c.spare = len(c.idle)
+	if c.timed = !c.closed && len(c.idle) > 0; c.timed {
+		time.AfterFunc(restTime, c.look)
+	}
+}
+
+// endLocked stops the n goroutines that have been idle for the longest time.
+func (c *Pool) endLocked(n int) {
+	for _, next := range c.idle[:n] {
+		close(next)
+	}
+	left := copy(c.idle, c.idle[n:])
+	clear(c.idle[left:])
+	c.idle = c.idle[:left]
+}
+
+// Close waits until all functions have finished and the goroutines have stopped.
+func (c *Pool) Close() {
+	c.mu.Lock()
+	c.closed = true
+	c.endLocked(len(c.idle))
+	c.mu.Unlock()
+	c.running.Wait()
+}

@@ -1,0 +1,97 @@
+package workers
+
+import (
+	"runtime"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// deep uses n times 128 bytes of stack.
+//
+//go:noinline
+func deep(n int) byte {
+	var room [128]byte
+	if n > 0 {
+		room[n%128] = deep(n - 1)
+	}
+	return room[n%64] + 1
+}
+
+// TestReuse checks that goroutines are reused, and stopped when they are no longer needed.
+func TestReuse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c Pool
+		before := runtime.NumGoroutine()
+		var wg sync.WaitGroup
+		for range 100 {
+			wg.Add(1)
+			c.Go(wg.Done)
+			synctest.Wait()
+		}
+		if n := runtime.NumGoroutine() - before; n != 1 {
+			t.Errorf("%d goroutines for sequential calls", n)
+		}
+		hold := make(chan struct{})
+		for range 10 {
+			wg.Add(1)
+			c.Go(func() { <-hold; wg.Done() })
+		}
+		close(hold)
+		wg.Wait()
+		synctest.Wait()
+		if n := runtime.NumGoroutine() - before; n != 10 {
+			t.Errorf("%d goroutines for ten calls at once", n)
+		}
+		for range 4 { // one is always in use
+			wg.Add(1)
+			c.Go(wg.Done)
+			time.Sleep(restTime * 3 / 4)
+		}
+		synctest.Wait()
+		if n := runtime.NumGoroutine() - before; n != 1 {
+			t.Errorf("%d goroutines when one is enough", n)
+		}
+		time.Sleep(3 * restTime)
+		synctest.Wait()
+		if n := runtime.NumGoroutine() - before; n != 0 {
+			t.Errorf("%d goroutines when nothing happens", n)
+		}
+		c.Close()
+	})
+}
+
+// TestClose checks that Close waits for running functions and leaves no goroutine.
+func TestClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c Pool
+		before, ended := runtime.NumGoroutine(), false
+		c.Go(func() {})
+		synctest.Wait()
+		c.Go(func() { time.Sleep(time.Minute); ended = true })
+		c.Go(func() {})
+		synctest.Wait()
+		c.Close()
+		if n := runtime.NumGoroutine() - before; !ended || n != 0 {
+			t.Errorf("ended: %t, %d goroutines left", ended, n)
+		}
+	})
+}
+
+// BenchmarkGo compares the pool with new goroutines, for functions that need 8 KiB of stack.
+func BenchmarkGo(b *testing.B) {
+	var c Pool
+	defer c.Close()
+	for name, start := range map[string]func(func()){"crew": c.Go, "go": func(f func()) { go f() }} {
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			done := make(chan struct{})
+			f := func() { deep(50); done <- struct{}{} }
+			for b.Loop() {
+				start(f)
+				<-done
+			}
+		})
+	}
+}

@@ -1,0 +1,114 @@
+// Package complete finds what may follow the beginning of a statement. Keywords are those that the parser accepts there,
+// so they never lag behind the grammar. Names come from the server's schema.
+package complete
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/cql/client/remote"
+	"github.com/helenusdb/helenus/cql/client/script"
+)
+
+// Completer completes statements for a session.
+type Completer struct {
+	Session *remote.Session
+	// First are the words that begin a statement.
+	First []string
+	// Commands maps the beginning of a shell command, in upper case, to the words that follow it.
+	Commands map[string][]string
+	// CopyOptions holds the options of COPY for FROM and for TO.
+	CopyOptions map[string][]string
+	// Files offers the names of this machine's files, where a command takes one.
+	Files bool
+}
+
+// Complete returns the word that before ends with, and what may replace it. after is the text behind the cursor.
+func (c *Completer) Complete(ctx context.Context, before, after string) (word string, choices []string) {
+	tokens, transaction := statementOf(script.Tokens(before), len(before))
+	if n := len(tokens) - 1; n >= 0 && tokens[n].End == len(before) && tokens[n].Kind != script.Mark {
+		last := tokens[n]
+		if c.Files && last.Kind == script.String && last.Closer == "'" && slices.ContainsFunc([]string{"SOURCE", "CAPTURE", "COPY"}, tokens[0].Is) {
+			return last.Text[1:], files(last.Text[1:])
+		}
+		word, tokens, before = last.Text, tokens[:n], before[:last.Start]
+	}
+	p := place{Completer: c, tokens: tokens, transaction: transaction, all: append(slices.Clip(tokens), script.Tokens(after)...)}
+	if len(tokens) > 0 {
+		p.text = before[tokens[0].Start:]
+	}
+	found := map[string]bool{}
+	for _, keyword := range p.keywords(word) {
+		if word != "" && word == strings.ToLower(word) { // what was typed keeps its case
+			keyword = strings.ToLower(keyword)
+		}
+		found[keyword+" "] = true
+	}
+	for _, name := range p.names(ctx) {
+		if strings.HasPrefix(name, word) || name[0] != '"' && strings.HasPrefix(name, strings.ToLower(word)) {
+			found[name] = true
+		}
+	}
+	return word, slices.Sorted(maps.Keys(found))
+}
+
+// statementOf returns the tokens of the last statement, which may be one in a batch or a transaction. end is the length of
+// the text.
+func statementOf(tokens []script.Token, end int) (last []script.Token, transaction bool) {
+	from := 0
+	for i, t := range tokens {
+		after := func(word string) bool { return i > 0 && tokens[i-1].Is(word) }
+		switch {
+		case t.End == end && t.Kind == script.Word: // it is being typed
+		case t.Is("TRANSACTION") && after("BEGIN"):
+			from, transaction = i+1, true
+		case t.Is("TRANSACTION") && (after("COMMIT") || after("APPLY")):
+			transaction = false
+		case t.Is(";"), t.Is("BATCH") && tokens[from].Is("BEGIN") && !after("APPLY"),
+			transaction && (t.Is("THEN") || t.Is("(") && after("=") && tokens[from].Is("LET")):
+			from = i + 1
+		}
+	}
+	return tokens[from:], transaction
+}
+
+// place is where a word is wanted: behind tokens, whose text is text. all also has the tokens behind the cursor.
+type place struct {
+	*Completer
+	tokens, all []script.Token
+	text        string
+	transaction bool // the statement is inside of one
+}
+
+// follows reports whether the last token is one of the words.
+func (p *place) follows(words ...string) bool {
+	return len(p.tokens) > 0 && slices.ContainsFunc(words, p.tokens[len(p.tokens)-1].Is)
+}
+
+func (p *place) begins(words ...string) bool {
+	return len(p.tokens) > 0 && slices.ContainsFunc(words, p.tokens[0].Is)
+}
+
+func (p *place) has(word string) bool {
+	return slices.ContainsFunc(p.tokens, func(t script.Token) bool { return t.Is(word) })
+}
+
+// files returns the paths that begin with typed. A file's ends with the closing quote.
+func files(typed string) (paths []string) {
+	folder, prefix := filepath.Split(typed)
+	path := folder
+	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(path, "~/") {
+		path = home + path[1:]
+	}
+	entries, _ := os.ReadDir(filepath.Clean(path)) // nothing is offered in a folder that cannot be read
+	for _, e := range entries {
+		if end := map[bool]string{true: "/", false: "'"}[e.IsDir()]; strings.HasPrefix(e.Name(), prefix) {
+			paths = append(paths, folder+e.Name()+end)
+		}
+	}
+	return paths
+}

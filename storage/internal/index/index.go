@@ -1,0 +1,280 @@
+// Package index implements secondary indexes. An Index maps each indexed value to the rows that had it.
+//
+// An index entry is only a hint where to look. It is added for every written value, after the value itself. A read
+// compares each row that it finds with the value, so overwritten, deleted and expired values do not appear, in whatever
+// order they were written. Entries whose value is gone for good are then removed. Source:
+// org.apache.cassandra.index.internal.
+package index
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/maphash"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Values are spread over 2^shardBits shards.
+const shardBits = 4
+
+// hashBits is the number of bits in an entry's prefix that come from the hash of the value; the others come from the
+// token.
+const hashBits = 24
+
+// Index is one secondary index. Methods are safe for concurrent use.
+type Index struct {
+	Definition *schema.Index
+	table      *schema.Table
+	built      atomic.Bool
+	entries    Entries
+}
+
+// Entries stores the entries of an index. Methods are safe for concurrent use and copy their arguments.
+type Entries interface {
+	// Add adds an entry unless it exists. Remove removes one.
+	Add(value []byte, e Entry)
+	Remove(value []byte, e Entry)
+	// Page appends a value's entries to dst, in order and at most limit of them. It starts after from or, if inclusive
+	// is set, at from. If it returns fewer than limit, there are no more.
+	Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error)
+	// Bytes returns the memory used by the entries.
+	Bytes() int64
+}
+
+// tree implements Entries in memory.
+type tree struct {
+	table  *schema.Table
+	seed   maphash.Seed
+	shards [1 << shardBits]shard
+}
+
+// shard holds the entries of some values, sorted by prefix, value, token, key and clustering. Their bytes never change.
+type shard struct {
+	mu sync.RWMutex // guards memory
+	memory
+}
+
+// memory is the part of a shard that a collection replaces. Removed entries are only marked; dead counts them.
+type memory struct {
+	arena slab.Arena
+	pool  slab.Pool
+	tree  slab.Tree
+	dead  int
+}
+
+// collectMin is the minimum number of removed entries for a collection.
+const collectMin = 1024
+
+// New returns an empty index in memory. It is not marked as built.
+func New(t *schema.Table, def *schema.Index) *Index {
+	return Over(t, def, &tree{table: t, seed: maphash.MakeSeed()})
+}
+
+// Over returns an index with the given entries. It is not marked as built.
+func Over(t *schema.Table, def *schema.Index, entries Entries) *Index {
+	return &Index{Definition: def, table: t, entries: entries}
+}
+
+// Entries returns where the index keeps its entries.
+func (x *Index) Entries() Entries { return x.entries }
+
+// Built reports whether the index includes the data written before it was created.
+func (x *Index) Built() bool { return x.built.Load() }
+
+// SetBuilt marks the index as complete.
+func (x *Index) SetBuilt() { x.built.Store(true) }
+
+// Bytes returns the memory used by the index.
+func (x *Index) Bytes() int64 { return x.entries.Bytes() }
+
+// Add adds an entry unless it exists. It copies its arguments.
+func (x *Index) Add(value []byte, e Entry) { x.entries.Add(value, e) }
+
+// Remove removes an entry. The row must not have the value any more, and must not get it before Remove returns.
+func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(value, e) }
+
+// Page appends a value's entries to dst, in order and at most limit of them. It starts after from or, if inclusive is
+// set, at from. If it returns fewer than limit, there are no more.
+func (x *Index) Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error) {
+	return x.entries.Page(dst, value, from, inclusive, limit)
+}
+
+// Bytes implements Entries.
+func (x *tree) Bytes() int64 {
+	var n int64
+	for i := range x.shards {
+		s := &x.shards[i]
+		s.mu.RLock()
+		n += s.arena.Bytes() + s.pool.Bytes()
+		s.mu.RUnlock()
+	}
+	return n
+}
+
+// Entry says where an indexed value was written. Its bytes belong to the index.
+type Entry struct {
+	Token token.Token
+	Key   []byte
+	// Clustering is encoded with row.AppendValues. It is empty if the index refers to whole partitions.
+	Clustering []byte
+}
+
+// Layout of an entry in the arena: lengths of value, key, the token's rest and clustering, 4 bytes each; the token's
+// prefix, 8 bytes; value; key; rest; clustering.
+const entryHeader = 24
+
+// entrySize returns the size of the entry at the start of b.
+func entrySize(b []byte) int {
+	n := entryHeader
+	for i := range 4 {
+		n += int(binary.LittleEndian.Uint32(b[4*i:]))
+	}
+	return n
+}
+
+func readEntry(b []byte) (value []byte, e Entry) {
+	v, k := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])
+	r, c := binary.LittleEndian.Uint32(b[8:]), binary.LittleEndian.Uint32(b[12:])
+	e.Token.Prefix = binary.LittleEndian.Uint64(b[16:])
+	b = b[entryHeader:]
+	value, b = b[:v:v], b[v:]
+	e.Key, b = b[:k:k], b[k:]
+	if r > 0 {
+		e.Token.Rest = string(b[:r])
+	}
+	e.Clustering = b[r : r+c : r+c]
+	return value, e
+}
+
+// place returns the shard of a value, and the prefix of its entry for a token.
+func (x *tree) place(value []byte, tok token.Token) (*shard, uint64) {
+	h := maphash.Bytes(x.seed, value)
+	return &x.shards[h>>(64-shardBits)], h<<shardBits&^(1<<(64-hashBits)-1) | tok.Prefix>>hashBits
+}
+
+// Add implements Entries.
+func (x *tree) Add(value []byte, e Entry) {
+	s, prefix := x.place(value, e.Token)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	at, found := s.pool.Insert(&s.tree, prefix, func(ref uint32) int { return x.compare(s, ref, value, e) })
+	if found {
+		if at.Mark != 0 {
+			at.Mark = 0
+			s.dead--
+		}
+		return
+	}
+	rest := e.Token.Rest
+	ref, b := s.arena.Alloc(entryHeader + len(value) + len(e.Key) + len(rest) + len(e.Clustering))
+	at.Ref = uint32(ref)
+	for i, n := range [4]int{len(value), len(e.Key), len(rest), len(e.Clustering)} {
+		binary.LittleEndian.PutUint32(b[4*i:], uint32(n))
+	}
+	binary.LittleEndian.PutUint64(b[16:], e.Token.Prefix)
+	b = b[entryHeader:]
+	b = b[copy(b, value):]
+	b = b[copy(b, e.Key):]
+	b = b[copy(b, rest):]
+	copy(b, e.Clustering)
+}
+
+// Remove implements Entries.
+func (x *tree) Remove(value []byte, e Entry) {
+	s, prefix := x.place(value, e.Token)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	pos, found := s.pool.Seek(&s.tree, prefix, func(ref uint32) int { return x.compare(s, ref, value, e) })
+	if !found || s.pool.Entry(pos).Mark != 0 {
+		return
+	}
+	s.pool.Entry(pos).Mark = 1
+	if s.dead++; s.dead > collectMin && s.dead > s.tree.Len()/2 {
+		s.collect()
+	}
+}
+
+// collect copies the remaining entries to new memory. Concurrent readers keep using the old memory.
+func (s *shard) collect() {
+	old := s.memory
+	s.memory = memory{}
+	for pos := old.pool.First(&old.tree); pos.Valid(); pos = old.pool.Next(pos) {
+		from := old.pool.Entry(pos)
+		if from.Mark != 0 {
+			continue
+		}
+		b := old.arena.At(slab.Ref(from.Ref))
+		b = b[:entrySize(b)]
+		ref, to := s.arena.Alloc(len(b))
+		copy(to, b)
+		// Entries are copied in order and are distinct, so each goes after all existing ones.
+		e, _ := s.pool.Insert(&s.tree, from.Prefix, func(uint32) int { return -1 })
+		e.Ref = uint32(ref)
+	}
+}
+
+// compare orders a stored entry and another one with the same prefix.
+func (x *tree) compare(s *shard, ref uint32, value []byte, e Entry) int {
+	v, f := readEntry(s.arena.At(slab.Ref(ref)))
+	if c := bytes.Compare(v, value); c != 0 {
+		return c
+	}
+	return Compare(x.table, f, e)
+}
+
+// Compare orders two entries by token, key and clustering. The entry of a partition comes before
+// those of its rows.
+func Compare(t *schema.Table, a, b Entry) int {
+	if a.Token.Prefix != b.Token.Prefix {
+		if a.Token.Prefix < b.Token.Prefix {
+			return -1
+		}
+		return 1
+	}
+	if c := strings.Compare(a.Token.Rest, b.Token.Rest); c != 0 {
+		return c
+	}
+	if c := bytes.Compare(a.Key, b.Key); c != 0 {
+		return c
+	}
+	if len(a.Clustering) == 0 || len(b.Clustering) == 0 {
+		return len(a.Clustering) - len(b.Clustering)
+	}
+	var few [4][]byte
+	r := row.Reader{B: b.Clustering}
+	values := r.Values(few[:0], len(t.Clustering))
+	r.B = a.Clustering
+	return r.CompareEncoded(t, values)
+}
+
+// Page implements Entries.
+func (x *tree) Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error) {
+	s, prefix := x.place(value, from.Token)
+	_, end := x.place(value, token.Token{Prefix: 1<<64 - 1})
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	pos, found := s.pool.Seek(&s.tree, prefix, func(ref uint32) int { return x.compare(s, ref, value, from) })
+	if found && !inclusive {
+		pos = s.pool.Next(pos)
+	}
+	for ; pos.Valid() && limit > 0; pos = s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		if e.Prefix > end {
+			break
+		}
+		if e.Mark != 0 {
+			continue
+		}
+		if v, entry := readEntry(s.arena.At(slab.Ref(e.Ref))); bytes.Equal(v, value) {
+			dst = append(dst, entry)
+			limit--
+		}
+	}
+	return dst, nil
+}

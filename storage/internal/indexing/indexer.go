@@ -1,0 +1,156 @@
+// Package indexing builds the storage-attached indexes of memtables, and the index files beside SSTables.
+package indexing
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/storage/internal/background"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+	"github.com/helenusdb/helenus/storage/table"
+)
+
+// Indexer keeps the structures of package attached in step with the schema and the SSTables. Nothing waits for it: a read
+// that misses a structure tests all rows.
+type Indexer struct {
+	opts   Options
+	tables *table.Set
+	bg     *background.Group
+	// graphing holds a value while a graph is built. One at a time bounds the memory.
+	graphing chan struct{}
+
+	mu      sync.Mutex // guards the rest
+	due     map[*table.Store]bool
+	wake    chan struct{} // nil unless the goroutine runs
+	running []*indexJob
+}
+
+// Options configure an Indexer.
+type Options struct {
+	Partitioner   token.Partitioner
+	MemtableSpace int64       // in bytes; a build uses a fraction of it
+	Ready         func() bool // reports whether the engine has started; until then Check does nothing
+}
+
+// New returns an indexer for a set of tables. Its goroutine starts with the first work.
+func New(tables *table.Set, bg *background.Group, o Options) *Indexer {
+	return &Indexer{opts: o, tables: tables, bg: bg, graphing: make(chan struct{}, 1)}
+}
+
+// Prepare indexes an SSTable before it becomes live. Without graphs it leaves the vector graphs for later.
+func (ix *Indexer) Prepare(f *table.File, graphs bool) {
+	if err := ix.update(f, updating{graphs: graphs}); !errors.Is(err, errObsolete) {
+		ix.bg.Report(err, "build of an index")
+	}
+}
+
+// Check makes the background goroutine build the indexes that a table lacks, and remove those that it has dropped.
+func (ix *Indexer) Check(st *table.Store) {
+	v := st.Current()
+	if !ix.opts.Ready() || len(v.Attached) == 0 && !slices.ContainsFunc(v.SSTables, func(t table.SSTable) bool { return t.HasIndexes() }) {
+		return
+	}
+	ix.mu.Lock()
+	defer ix.mu.Unlock()
+	if ix.wake == nil && !ix.bg.Stopped() {
+		ix.due, ix.wake = map[*table.Store]bool{}, make(chan struct{}, 1)
+		ix.bg.Go(ix.run)
+	}
+	wake.Up(ix.wake)
+	if ix.due != nil {
+		ix.due[st] = true
+	}
+}
+
+// run works until the engine closes.
+func (ix *Indexer) run() {
+	var retry <-chan time.Time
+	for pauses := background.Pauses(); ; {
+		select {
+		case <-ix.wake:
+		case <-retry:
+		case <-ix.bg.Done():
+			return
+		}
+		ix.mu.Lock()
+		due := slices.Collect(maps.Keys(ix.due))
+		clear(ix.due)
+		ix.mu.Unlock()
+		var failed []*table.Store
+		for _, graphs := range []bool{false, true} { // first what keeps reads from testing all rows
+			due = slices.DeleteFunc(due, func(st *table.Store) bool {
+				err := ix.catchUp(st, updating{graphs: graphs})
+				if ix.bg.Report(err, "build of an index"); err != nil {
+					failed = append(failed, st)
+				}
+				return err != nil
+			})
+		}
+		if retry = nil; len(failed) == 0 {
+			pauses.Reset()
+			continue
+		}
+		retry = time.After(pauses.Next())
+		ix.mu.Lock()
+		for _, st := range failed {
+			ix.due[st] = true
+		}
+		ix.mu.Unlock()
+	}
+}
+
+// catchUp builds what the memtables and SSTables of a table lack.
+func (ix *Indexer) catchUp(st *table.Store, how updating) (err error) {
+	v := st.Current()
+	open := request.KeyBound{Open: true}
+	for i := range 1 + len(v.Frozen) {
+		m := v.Memtable(i)
+		for _, x := range v.Attached {
+			// In memory no flush drops the entries of overwritten values, so the index is filled anew.
+			if !m.Attached.Has(x) || st.Dir == "" && m.Attached.Bloated(x) {
+				err = errors.Join(err, m.Attached.Fill(x, func() row.Source { return m.Source(request.KeyRange{Start: open, End: open}) }))
+			}
+		}
+	}
+	return errors.Join(err, st.EachFile(func(f *table.File) error {
+		if err := ix.update(f, how); !errors.Is(err, errObsolete) {
+			return err
+		}
+		return nil
+	}))
+}
+
+// Rebuild writes all index files of a table anew. Searches use the former ones meanwhile.
+func (ix *Indexer) Rebuild(ctx context.Context, st *table.Store) error {
+	return ix.catchUp(st, updating{graphs: true, anew: true, stop: ctx.Err})
+}
+
+// Await returns when all indexes of a table are complete, graphs too.
+func (ix *Indexer) Await(ctx context.Context, id schema.UUID) error {
+	st := ix.tables.Get(id)
+	if st == nil {
+		return table.ErrUnknownTable
+	}
+	return ix.catchUp(st, updating{graphs: true, stop: ctx.Err})
+}
+
+// Verify checks the index files of a table against their checksums. Damaged ones are built again in the background.
+// It ends early with ctx.
+func (ix *Indexer) Verify(ctx context.Context, id schema.UUID) {
+	if st := ix.tables.Get(id); st != nil {
+		_ = st.EachFile(func(f *table.File) error {
+			if ctx.Err() == nil && !f.VerifyIndexes() {
+				ix.Check(st)
+			}
+			return nil
+		})
+	}
+}

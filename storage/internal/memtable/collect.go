@@ -1,0 +1,67 @@
+package memtable
+
+import (
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// collectMin is the minimum amount of garbage, in bytes, for a collection.
+const collectMin = 1 << 20
+
+// collect copies the arena without the garbage, and merges version chains. Readers with old addresses keep using the
+// old arena, which the Go collector frees after them. Requests for the shard wait meanwhile, so it keeps the trees and
+// takes the partitions in the order of their memory.
+func (s *shard) collect(l *row.Layout) {
+	old := s.arena.Chunks()
+	s.arena, s.garbage = slab.Arena{}, 0
+	numbers := make([]uint32, 0, maxParts)
+	for n := range s.count {
+		if numbers = append(numbers, n); len(numbers) < maxParts && n+1 < s.count {
+			continue
+		}
+		s.touchLocked(old, numbers)
+		for _, n := range numbers {
+			s.movePartition(l, old, s.part(n))
+		}
+		numbers = numbers[:0]
+	}
+	for pos := s.pool.First(&s.index); pos.Valid(); pos = s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		e.Mark = uint32(s.part(e.Ref).key)
+	}
+}
+
+func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
+	v := s.view(p, old)
+	p.key = s.putKey(readKey(old, p.key))
+	if p.static != 0 {
+		p.static, p.statics = s.moveVersion(l, v, p.static, true), 1
+	}
+	if p.del != 0 {
+		p.del = 0
+		s.putDeletion(p, v.del)
+	}
+	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		e.Ref, e.Mark = uint32(s.moveVersion(l, v, slab.Ref(e.Ref), false)), 1
+	}
+	s.pool.Refresh(&p.rows)
+}
+
+// moveVersion copies a row from old memory, with its versions merged.
+func (s *shard) moveVersion(l *row.Layout, old view, ref slab.Ref, static bool) slab.Ref {
+	b := old.chunks.At(ref)
+	if versionPrev(b) != 0 {
+		return s.mergeVersions(l, old, chain{newest: ref, static: static})
+	}
+	size := versionHeader + len(versionData(b))
+	if landmarks := versionLandmarks(b); landmarks != nil {
+		size += 4 + len(landmarks)
+	}
+	if ref = s.arena.Adopt(old.chunks, ref, size); ref == 0 {
+		var to []byte
+		ref, to = s.arena.Alloc(size)
+		copy(to, b[:size])
+	}
+	return ref
+}

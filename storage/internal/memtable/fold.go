@@ -1,0 +1,117 @@
+package memtable
+
+import (
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// view is what a reader needs of a partition besides the addresses of its rows. It stays valid without the lock.
+type view struct {
+	chunks slab.Chunks
+	del    row.Deletion
+	ranges *row.Ranges
+}
+
+// view returns the view of a partition whose addresses refer to chunks.
+func (s *shard) view(p *partition, chunks slab.Chunks) view {
+	v := view{chunks: chunks, del: readDeletion(chunks, p.del)}
+	if p.ranges != 0 {
+		v.ranges = s.ranges[p.ranges-1]
+	}
+	return v
+}
+
+// cover returns the newest of the partition and range deletions over a row.
+func (v *view) cover(r *row.Row, static bool) row.Deletion {
+	if static || v.ranges == nil {
+		return v.del
+	}
+	return v.del.Max(v.ranges.Covering(r.Clustering))
+}
+
+// chain is the versions of a row from the newest one up to end, which is left out.
+type chain struct {
+	newest, end slab.Ref
+	static      bool
+}
+
+// fold pays for a row and merges its versions. It returns nil if the read is refused the memory, which ends it.
+func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
+	if it.err == nil && it.meter != nil && !it.layout.Plain {
+		it.err = it.pay(ref, static)
+	}
+	if it.err != nil {
+		it.more, it.refs = false, it.refs[:0]
+		return nil
+	}
+	return f.fold(it.layout, &it.view, chain{newest: ref, static: static}, it.read.Picker)
+}
+
+// pay charges the cells of a row, except those that a picker pays for. Their bytes stay in the arena.
+func (it *Iterator) pay(ref slab.Ref, static bool) error {
+	cells, copies := 0, 0
+	for ref != 0 {
+		b := it.chunks.At(ref)
+		if r := (row.Reader{B: versionData(b)}); len(r.B) > row.SmallRow && (it.read.Picker == nil || versionLandmarks(b) == nil) {
+			if !static {
+				r.Values(nil, len(it.layout.Table.Clustering))
+			}
+			n, deletes := r.Peek()
+			if cells += n; deletes {
+				copies = max(copies, 1)
+			}
+		}
+		if ref = versionPrev(b); ref != 0 {
+			copies = row.MergeCopies
+		}
+	}
+	return it.meter.RaiseCells(&it.meter.Memtables, cells, copies)
+}
+
+// folder merges the versions of a row. The result of fold is valid until the next call and shares the arena's memory.
+type folder struct {
+	row row.Row
+	// more holds two more rows, allocated when a row has several versions.
+	more *[2]row.Row
+}
+
+// fold returns the merged row. The clustering comes from the oldest version: if equal values differ in their bytes, the
+// first one written is kept. picker may be nil.
+func (f *folder) fold(l *row.Layout, v *view, c chain, picker *row.Picker) *row.Row {
+	out := &f.row
+	b := v.chunks.At(c.newest)
+	decode(l, b, c.static, picker, out)
+	ref := versionPrev(b)
+	if ref == c.end {
+		return out
+	}
+	if f.more == nil {
+		f.more = new([2]row.Row)
+	}
+	cover := row.Live
+	if l.Counter {
+		cover = v.cover(out, c.static)
+	}
+	next, spare := &f.more[0], &f.more[1]
+	for ; ref != c.end; ref = versionPrev(b) {
+		b = v.chunks.At(ref)
+		decode(l, b, c.static, picker, next)
+		row.MergeUnder(spare, next, out, l, cover)
+		// The merged row uses next's clustering slice, so the following version must be decoded into another one.
+		next.Clustering, out.Clustering = out.Clustering, next.Clustering
+		out, spare = spare, out
+	}
+	return out
+}
+
+func decode(l *row.Layout, version []byte, static bool, picker *row.Picker, out *row.Row) {
+	r := row.Reader{B: versionData(version)}
+	if !static {
+		out.Clustering = r.Values(out.Clustering[:0], len(l.Table.Clustering))
+	}
+	if picker != nil && versionLandmarks(version) != nil {
+		r.PickedBody(out, versionLandmarks(version), picker)
+	} else {
+		r.Body(out)
+	}
+}

@@ -1,0 +1,73 @@
+package memtable
+
+import (
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// A queue deletes the first rows of its partition again and again, and reads what follows. So a partition with range
+// deletions has a head, which is a clustering prefix. The rows with lower prefixes are wholly deleted, and readers skip
+// them. The last deleted row stays in sight, so that the deletion counts as a tombstone.
+
+// mostChecked bounds the rows whose timestamps one deletion checks. Later deletions go on from there.
+const mostChecked = 1024
+
+// head returns the head of a partition.
+func (s *shard) head(p *partition) uint64 {
+	if p.ranges == 0 {
+		return 0
+	}
+	return s.heads[p.ranges-1]
+}
+
+// seekPrefix returns the position of the first row whose prefix is not lower than the given one.
+func (s *shard) seekPrefix(p *partition, prefix uint64) slab.Pos {
+	pos, _ := s.pool.Seek(&p.rows, prefix, func(uint32) int { return 1 })
+	return pos
+}
+
+// advanceHead takes a range deletion that was just written. newest says that it is newer than all of the partition.
+func (s *shard) advanceHead(l *row.Layout, p *partition, rt *row.RangeTombstone, newest bool) {
+	first := s.pool.First(&p.rows)
+	if l.Counter || !first.Valid() { // deleted counters are still needed
+		return
+	}
+	r := row.Reader{B: versionData(s.arena.At(slab.Ref(s.pool.Entry(first).Ref)))}
+	if row.StartCut(rt.Start).CompareEncodedRow(l.Table, &r) < 0 {
+		return
+	}
+	head, end := &s.heads[p.ranges-1], ^uint64(0)
+	if len(rt.End.Values) > 0 {
+		end = prefixOf(l, rt.End.Values)
+	}
+	if newest {
+		if last := s.pool.Prev(s.seekPrefix(p, end)); last.Valid() {
+			*head = max(*head, s.pool.Entry(last).Prefix)
+		}
+		return
+	}
+	v, pos := s.view(p, s.arena.Chunks()), s.seekPrefix(p, *head)
+	for n := 0; n < mostChecked && pos.Valid(); n, pos = n+1, s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		if e.Prefix >= end || !s.hidden(l, &v, slab.Ref(e.Ref), rt.Deletion) {
+			return
+		}
+		*head = e.Prefix
+	}
+}
+
+// hidden reports whether a deletion leaves nothing of a row. It does not decode large rows.
+func (s *shard) hidden(l *row.Layout, v *view, ref slab.Ref, d row.Deletion) bool {
+	for at := ref; at != 0; at = versionPrev(v.chunks.At(at)) {
+		if versionLandmarks(v.chunks.At(at)) != nil {
+			return false
+		}
+	}
+	x := s.folder.fold(l, v, chain{newest: ref}, nil)
+	if x.Deletion.Supersedes(d) {
+		return false
+	}
+	x.Shadow(d)
+	x.Deletion = row.Live
+	return x.IsEmpty()
+}

@@ -1,0 +1,338 @@
+package memtable
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Page sizes: how many addresses a reader notes under one lock. Pages of rows start small, because most reads need few.
+const (
+	firstRows = 8
+	rowGrowth = 8
+	maxRows   = 512
+)
+
+// Iterator reads a table. It returns all stored data, including tombstones and expired data, but not what partition and
+// range deletions hide, nor cells of dropped columns. A range deletion appears as a deletion of each row that it
+// covers. Each page of a partition's rows is consistent as of one moment. The iterator holds no lock between calls.
+type Iterator struct {
+	ctx    context.Context
+	table  *Table
+	layout *row.Layout
+	read   *request.Read
+	tokens token.Partitioner
+	err    error
+
+	// The remaining partitions: next is the index of the next key in a list of keys, parts the position in a range.
+	// passed says that the iterator has passed the position where the read continues.
+	next   int
+	parts  partsPage
+	passed bool
+
+	// The current partition.
+	shard *shard
+	tok   token.Token
+	key   []byte
+	view
+	static slab.Ref
+	// The rows of the current partition: refs holds the addresses of a page, i the next of them. The other fields say
+	// how many rows the page may have, whether another page may follow, and after which row this one began. slice is
+	// the slice, in reading order, where the page ended.
+	refs   []slab.Ref
+	i      int
+	limit  int
+	more   bool
+	behind [][]byte
+	slice  int
+	first  [firstRows]slab.Ref
+
+	rows, statics folder
+	encoded       row.Reader
+	room          row.Room
+	meter         *row.Meter // nil, or own for a read of this table alone
+	own           row.Meter
+}
+
+var everything = []row.Slice{row.All}
+
+// Read returns an iterator over the rows that r asks for. It ignores limits, filters, the index and Distinct. p
+// computes the tokens of r's keys. r must not change until the iterator is closed.
+func (m *Table) Read(ctx context.Context, r *request.Read, p token.Partitioner) *Iterator {
+	it := row.New[Iterator](r.Scratch)
+	it.open(ctx, m, r)
+	it.tokens, it.own.Tab, it.meter = p, r.Memory.Tab(), &it.own
+	if r.Keys == nil {
+		it.startRange()
+	}
+	return it
+}
+
+// open prepares a zero Iterator.
+func (it *Iterator) open(ctx context.Context, m *Table, r *request.Read) {
+	it.ctx, it.table, it.layout, it.read, it.passed = ctx, m, m.layout.Load(), r, r.After == nil
+	it.refs = it.first[:0]
+	if it.room.Give(&it.rows.row); len(it.layout.Table.Clustering) == 0 {
+		it.rows.row.Clustering = nil
+	}
+	r.Scratch.Widen(&it.rows.row, len(it.layout.Table.Regular))
+}
+
+// Err returns why the iterator ended early: its context, or a lack of memory.
+func (it *Iterator) Err() error { return it.err }
+
+// Close implements row.Iterator.
+func (it *Iterator) Close() {
+	it.more, it.refs = false, nil
+	it.own.Tab.Close()
+}
+
+// Key implements row.Iterator.
+func (it *Iterator) Key() []byte { return it.key }
+
+// Token implements row.Iterator.
+func (it *Iterator) Token() token.Token { return it.tok }
+
+// PartitionDeletion implements row.Iterator.
+func (it *Iterator) PartitionDeletion() row.Deletion { return it.del }
+
+// NextPartition implements row.Iterator.
+func (it *Iterator) NextPartition() bool {
+	it.more, it.refs, it.i = false, it.refs[:0], 0
+	if it.failed() {
+		return false
+	}
+	if it.read.Keys != nil {
+		return it.nextKey()
+	}
+	return it.nextInRange()
+}
+
+// failed reports whether the iterator has failed or its context is done.
+func (it *Iterator) failed() bool {
+	if it.err == nil {
+		it.err = it.ctx.Err()
+	}
+	return it.err != nil
+}
+
+// nextKey advances to the next key of the read whose partition exists.
+func (it *Iterator) nextKey() bool {
+	for it.next < len(it.read.Keys) {
+		key := it.read.Keys[it.next]
+		it.next++
+		if !it.passed && !bytes.Equal(key, it.read.After.Key) {
+			continue
+		}
+		resume := it.resumeIn(key)
+		if resume == nil && it.read.After != nil && bytes.Equal(key, it.read.After.Key) {
+			continue
+		}
+		tok := it.tokens.Token(key)
+		s := it.table.shard(tok)
+		s.mu.RLock()
+		p := s.find(tok, key)
+		if p != nil {
+			it.loadLocked(s, p, resume)
+		}
+		s.mu.RUnlock()
+		if p != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// resumeIn returns the clustering after which the read continues in a partition. It is nil except for the first
+// partition of a read that continues in the middle of it.
+func (it *Iterator) resumeIn(key []byte) [][]byte {
+	if it.passed {
+		return nil
+	}
+	it.passed = true
+	if bytes.Equal(key, it.read.After.Key) {
+		return it.read.After.Clustering
+	}
+	return nil
+}
+
+// loadLocked makes p the current partition and notes its first page of rows.
+func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
+	it.shard = s
+	it.tok, it.key = readKey(s.arena.Chunks(), p.key)
+	it.behind, it.slice = resume, 0
+	it.limit = firstRows
+	it.pageLocked(p)
+}
+
+// pageLocked notes a page of rows, and the parts of the partition that may have changed since the last page.
+func (it *Iterator) pageLocked(p *partition) {
+	s := it.shard
+	if it.view, it.static = s.view(p, s.arena.Chunks()), p.static; it.read.Picker.SkipsStatic() {
+		it.static = 0
+	}
+	it.refs, it.i, it.more = it.refs[:0], 0, false
+	slices := it.slices()
+	for ; it.slice < len(slices); it.slice++ {
+		n := it.slice
+		if it.read.Reversed {
+			n = len(slices) - 1 - n
+		}
+		if !it.sliceLocked(p, &slices[n]) {
+			it.more = true
+			return
+		}
+	}
+}
+
+func (it *Iterator) slices() []row.Slice {
+	if it.read.Slices == nil {
+		return everything
+	}
+	return it.read.Slices
+}
+
+// sliceLocked notes the rows of a slice until the page is full. It reports whether it reached the end of the slice.
+func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
+	s, t := it.shard, it.layout.Table
+	start, end := row.StartCut(sl.Start), row.EndCut(sl.End)
+	if it.read.Reversed {
+		if c := (row.Cut{Values: it.behind}); it.behind != nil && row.CompareCuts(t, c, end) < 0 {
+			end = c
+		}
+		return it.noteLocked(p, s.pool.Prev(it.seekLocked(p, end)), start, -1)
+	}
+	if c := (row.Cut{Values: it.behind, After: true}); it.behind != nil && row.CompareCuts(t, start, c) < 0 {
+		start = c
+	}
+	pos := it.seekLocked(p, start)
+	if head := s.head(p); pos.Valid() && s.pool.Entry(pos).Prefix < head {
+		pos = s.seekPrefix(p, head)
+	}
+	return it.noteLocked(p, pos, end, 1)
+}
+
+// noteLocked notes the rows from pos on in a direction, 1 or -1, and reports whether the page has held all before the
+// cut. Where prefixes decide it does not look at the rows, which are rarely in the processor's cache.
+func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direction int) bool {
+	pool, prefix, head := &it.shard.pool, prefixOf(it.layout, until.Values), it.shard.head(p)
+	for pos.Valid() && pool.Entry(pos).Prefix >= head {
+		e := pool.Entry(pos)
+		if len(until.Values) > 0 {
+			c := cmp.Compare(e.Prefix, prefix)
+			if c == 0 {
+				c = it.compareLocked(until, e.Ref)
+			}
+			if c*direction > 0 {
+				return true
+			}
+		}
+		if len(it.refs) == it.limit {
+			return false
+		}
+		if it.refs = append(it.refs, slab.Ref(e.Ref)); direction > 0 {
+			pos = pool.Next(pos)
+		} else {
+			pos = pool.Prev(pos)
+		}
+	}
+	return true
+}
+
+// seekLocked returns the position of the first row after a cut.
+func (it *Iterator) seekLocked(p *partition, c row.Cut) slab.Pos {
+	pool := &it.shard.pool
+	if len(c.Values) == 0 {
+		pos := pool.First(&p.rows)
+		if c.After {
+			if pos = pool.Last(&p.rows); pos.Valid() {
+				pos = pool.Next(pos)
+			}
+		}
+		return pos
+	}
+	prefix := clusteringPrefix(it.layout.Table, c.Values[0])
+	pos, _ := pool.Seek(&p.rows, prefix, func(ref uint32) int { return it.compareLocked(c, ref) })
+	return pos
+}
+
+// compareLocked orders a row and a cut.
+func (it *Iterator) compareLocked(c row.Cut, ref uint32) int {
+	it.encoded.B = versionData(it.chunks.At(slab.Ref(ref)))
+	return c.CompareEncodedRow(it.layout.Table, &it.encoded)
+}
+
+// Static implements row.Iterator.
+func (it *Iterator) Static() *row.Row {
+	if it.static == 0 {
+		return nil
+	}
+	r := it.fold(&it.statics, it.static, true)
+	if r == nil {
+		return nil
+	}
+	it.hide(r, it.del)
+	if r.IsEmpty() {
+		return nil
+	}
+	return r
+}
+
+// NextRow implements row.Iterator.
+func (it *Iterator) NextRow() *row.Row {
+	for {
+		for it.i < len(it.refs) {
+			ref := it.refs[it.i]
+			it.i++
+			r := it.fold(&it.rows, ref, false)
+			if r == nil {
+				return nil
+			}
+			if it.hide(r, it.cover(r, false)); !r.IsEmpty() {
+				return r
+			}
+		}
+		if !it.more || !it.nextPage() {
+			return nil
+		}
+	}
+}
+
+// hide applies a deletion to a row and drops the cells of dropped columns. The partition's own deletion is not repeated in
+// the row.
+func (it *Iterator) hide(r *row.Row, d row.Deletion) {
+	if !d.IsLive() || !r.Deletion.IsLive() || len(r.Complex) > 0 {
+		r.Shadow(d)
+		if !r.Deletion.Supersedes(it.del) {
+			r.Deletion = row.Live
+		}
+	}
+	if it.layout.Drops {
+		it.layout.DropColumns(r)
+	}
+}
+
+// nextPage notes the next page of rows in the current partition and reports whether there is one.
+func (it *Iterator) nextPage() bool {
+	if it.failed() {
+		it.more = false
+		return false
+	}
+	last := row.Reader{B: versionData(it.chunks.At(it.refs[len(it.refs)-1]))}
+	it.behind = last.Values(nil, len(it.layout.Table.Clustering))
+	it.limit = min(it.limit*rowGrowth, maxRows)
+	s := it.shard
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	it.more = false
+	if p := s.find(it.tok, it.key); p != nil {
+		it.pageLocked(p)
+		return true
+	}
+	return false
+}

@@ -1,0 +1,158 @@
+package memtable
+
+import (
+	"bytes"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/request"
+)
+
+// Page sizes for partitions.
+const (
+	firstParts = 4
+	maxParts   = 64
+)
+
+// partsPage is the position in a range of partitions: a page of partition numbers from one shard.
+type partsPage struct {
+	from    request.KeyBound // start of the next page
+	shard   int
+	numbers []uint32
+	i       int
+	more    bool // the shard may have more partitions after the page
+	ended   bool // the range ended within the page
+}
+
+// startRange goes to the start of the read's range, or to the position after which the read continues.
+func (it *Iterator) startRange() {
+	pg := &it.parts
+	pg.from, pg.more = it.read.Range.Start, true
+	if a := it.read.After; a != nil {
+		pg.from = request.KeyBound{Token: it.tokens.Token(a.Key), Key: a.Key, Inclusive: a.Clustering != nil}
+	}
+	if !pg.from.Open {
+		pg.shard = int(pg.from.Token.Prefix >> it.table.shift)
+	}
+	if end := it.read.Range.End; !end.Open && !pg.from.Open && end.Token.Less(pg.from.Token) {
+		pg.ended = true
+	}
+}
+
+// nextInRange advances to the next partition of the range.
+func (it *Iterator) nextInRange() bool {
+	pg := &it.parts
+	if pg.i == len(pg.numbers) && !it.nextParts() {
+		return false
+	}
+	s := &it.table.shards[pg.shard]
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	p := s.part(pg.numbers[pg.i])
+	pg.i++
+	var resume [][]byte
+	if !it.passed {
+		_, key := readKey(s.arena.Chunks(), p.key)
+		resume = it.resumeIn(key)
+	}
+	it.loadLocked(s, p, resume)
+	return true
+}
+
+// nextParts notes the next page of partitions and reports whether it has any.
+func (it *Iterator) nextParts() bool {
+	pg := &it.parts
+	if pg.i > 0 {
+		pg.from = request.KeyBound{Token: it.tok, Key: it.key}
+	}
+	limit := min(max(firstParts, 4*len(pg.numbers)), maxParts)
+	pg.numbers, pg.i = pg.numbers[:0], 0
+	for !pg.ended {
+		if !pg.more {
+			pg.shard++
+		}
+		if pg.shard == len(it.table.shards) {
+			return false
+		}
+		s := &it.table.shards[pg.shard]
+		s.mu.RLock()
+		it.partsLocked(s, limit)
+		s.touchLocked(s.arena.Chunks(), pg.numbers)
+		s.mu.RUnlock()
+		if len(pg.numbers) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// partsLocked notes up to limit partitions of a shard, from the start of the next page.
+func (it *Iterator) partsLocked(s *shard, limit int) {
+	pg := &it.parts
+	pos := s.pool.First(&s.index)
+	if from := pg.from; !from.Open {
+		pos, _ = s.pool.Seek(&s.index, from.Token.Prefix, func(n uint32) int { return s.compareBound(n, from, false) })
+	}
+	pg.more = false
+	end := it.read.Range.End
+	for ; pos.Valid(); pos = s.pool.Next(pos) {
+		e := s.pool.Entry(pos)
+		if !end.Open && (e.Prefix > end.Token.Prefix || e.Prefix == end.Token.Prefix && s.compareBound(e.Ref, end, true) > 0) {
+			pg.ended = true
+			return
+		}
+		if len(pg.numbers) == limit {
+			pg.more = true
+			return
+		}
+		pg.numbers = append(pg.numbers, e.Ref)
+	}
+}
+
+// touchLocked reads one byte from each cache line at the start of the given partitions. Partitions are in memory in the
+// order they were written, not in token order, so reading them one by one would wait for memory at each of four steps.
+// Here the processor loads many partitions in parallel. The result only prevents the compiler from removing the reads.
+//
+//go:noinline
+func (s *shard) touchLocked(arena slab.Chunks, numbers []uint32) (sum byte) {
+	for _, n := range numbers {
+		sum += byte(s.part(n).key)
+	}
+	var rows [maxParts]slab.Ref
+	for i, n := range numbers {
+		p := s.part(n)
+		sum += arena.At(p.key)[0]
+		if p.rows.Len() > 0 {
+			rows[i] = slab.Ref(s.pool.Entry(s.pool.First(&p.rows)).Ref)
+		}
+	}
+	for _, ref := range rows[:len(numbers)] {
+		if ref != 0 {
+			b := arena.At(ref)
+			for at := 0; at < min(len(b), touchBytes); at += 64 {
+				sum += b[at]
+			}
+		}
+	}
+	return sum
+}
+
+// touchBytes is how much of a partition's first row touchLocked loads.
+const touchBytes = 256
+
+// compareBound orders a partition and the start or end of a range; their token prefixes are equal. An inclusive start
+// sorts before its partition, an inclusive end after it.
+func (s *shard) compareBound(n uint32, b request.KeyBound, end bool) int {
+	tok, key := readKey(s.arena.Chunks(), s.part(n).key)
+	c := tok.Compare(token.Token{Prefix: tok.Prefix, Rest: b.Token.Rest})
+	if c == 0 && b.Key != nil {
+		c = bytes.Compare(key, b.Key)
+	}
+	if c != 0 {
+		return c
+	}
+	if b.Inclusive == end {
+		return -1
+	}
+	return 1
+}

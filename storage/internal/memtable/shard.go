@@ -1,0 +1,300 @@
+package memtable
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+const (
+	// maxChain is the number of versions of a row that are kept before they are merged.
+	maxChain = 4
+	// blockParts is the number of partitions allocated at once.
+	blockParts = 64
+)
+
+// shard holds the partitions of a token range.
+//
+// Its arena holds the partitions' keys (keyRecord), deletions (timestamp and local time, 8 bytes each) and versions of
+// rows (version). All except deletions are immutable.
+type shard struct {
+	mu    sync.RWMutex // guards the rest
+	arena slab.Arena
+	pool  slab.Pool
+	// index holds the partition numbers, ordered by token and key. Each Mark is the address of the key.
+	index slab.Tree
+	parts [][]partition // in blocks of blockParts
+	count uint32        // number of partitions
+	// garbage is the size of row versions that were merged into others, in bytes.
+	garbage int64
+	// ranges holds the range tombstones of the partitions that have any.
+	ranges     []*row.Ranges
+	heads      []uint64  // of the same partitions, see head
+	rangeBytes int64     // at least their memory
+	stats      row.Stats // of everything ever written
+	operations int64     // number of changes written
+	folder     folder    // for writers only
+	values     [][]byte
+	buf        []byte
+}
+
+// partition is the head of a partition. It has no pointers.
+type partition struct {
+	key     slab.Ref
+	static  slab.Ref // newest version of the static row
+	statics uint32   // versions of the static row since their last merge
+	del     slab.Ref // deletion
+	ranges  uint32   // index in shard.ranges, plus one
+	// rows holds the newest version of each row. Its Mark counts the versions since their last merge.
+	rows slab.Tree
+	// latest is the greatest timestamp written. Clients' clocks disagree too often for that of the shard to help.
+	latest int64
+}
+
+const partitionSize = 40
+
+func (s *shard) bytes() int64 {
+	return s.arena.Bytes() + s.pool.Bytes() + int64(len(s.parts))*blockParts*partitionSize + s.rangeBytes
+}
+
+func (s *shard) part(n uint32) *partition { return &s.parts[n/blockParts][n%blockParts] }
+
+// Layout of a keyRecord: token prefix, 8 bytes; length of the key and of the rest of the token, 4 bytes each; key;
+// rest.
+const keyHeader = 16
+
+func (s *shard) putKey(tok token.Token, key []byte) slab.Ref {
+	ref, b := s.arena.Alloc(keyHeader + len(key) + len(tok.Rest))
+	binary.LittleEndian.PutUint64(b, tok.Prefix)
+	binary.LittleEndian.PutUint32(b[8:], uint32(len(key)))
+	binary.LittleEndian.PutUint32(b[12:], uint32(len(tok.Rest)))
+	copy(b[keyHeader:], key)
+	copy(b[keyHeader+len(key):], tok.Rest)
+	return ref
+}
+
+// readKey returns the key and token of a keyRecord. The key shares its memory.
+func readKey(v slab.Chunks, ref slab.Ref) (token.Token, []byte) {
+	b := v.At(ref)
+	tok := token.Token{Prefix: binary.LittleEndian.Uint64(b)}
+	n, r := int(binary.LittleEndian.Uint32(b[8:])), int(binary.LittleEndian.Uint32(b[12:]))
+	if r > 0 {
+		tok.Rest = string(b[keyHeader+n : keyHeader+n+r])
+	}
+	return tok, b[keyHeader : keyHeader+n : keyHeader+n]
+}
+
+// compareKey orders a keyRecord and a token and key; their token prefixes are equal.
+func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
+	b := s.arena.At(ref)
+	k, r := int(binary.LittleEndian.Uint32(b[8:])), int(binary.LittleEndian.Uint32(b[12:]))
+	if r > 0 || rest != "" {
+		if c := strings.Compare(string(b[keyHeader+k:keyHeader+k+r]), rest); c != 0 {
+			return c
+		}
+	}
+	return bytes.Compare(b[keyHeader:keyHeader+k], key)
+}
+
+// anyKey makes a search go by the token prefix alone, which partitions seldom share.
+func anyKey(uint32) int { return 0 }
+
+// holds reports whether an entry of the index is that of a key. It loads the partition and its key side by side,
+// because neither is likely to be in the processor's cache.
+func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
+	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0
+}
+
+// find returns a partition, or nil.
+func (s *shard) find(tok token.Token, key []byte) *partition {
+	pos, found := s.pool.Seek(&s.index, tok.Prefix, anyKey)
+	if found && !s.holds(s.pool.Entry(pos), tok, key) {
+		pos, found = s.pool.Seek(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(s.part(n).key, tok.Rest, key) })
+	}
+	if !found {
+		return nil
+	}
+	return s.part(s.pool.Entry(pos).Ref)
+}
+
+// partition returns a partition and creates it if necessary.
+func (s *shard) partition(tok token.Token, key []byte) *partition {
+	e, found := s.pool.Insert(&s.index, tok.Prefix, anyKey)
+	if found && !s.holds(e, tok, key) {
+		e, found = s.pool.Insert(&s.index, tok.Prefix, func(n uint32) int { return s.compareKey(s.part(n).key, tok.Rest, key) })
+	}
+	if found {
+		return s.part(e.Ref)
+	}
+	e.Ref = s.count
+	if s.count%blockParts == 0 {
+		s.parts = append(s.parts, make([]partition, blockParts))
+	}
+	s.count++
+	p := s.part(e.Ref)
+	p.key, p.latest = s.putKey(tok, key), row.NoTimestamp
+	e.Mark = uint32(p.key)
+	return p
+}
+
+// row returns the address of a row's newest version, or 0, and the view to read it with.
+func (s *shard) row(l *row.Layout, tok token.Token, key []byte, static bool, clustering [][]byte) (slab.Ref, view) {
+	p := s.find(tok, key)
+	if p == nil {
+		return 0, view{}
+	}
+	ref := p.static
+	if !static {
+		pos, found := s.pool.Seek(&p.rows, prefixOf(l, clustering), func(ref uint32) int { return s.compareRow(l, ref, clustering) })
+		if !found {
+			return 0, view{}
+		}
+		ref = slab.Ref(s.pool.Entry(pos).Ref)
+	}
+	return ref, s.view(p, s.arena.Chunks())
+}
+
+func prefixOf(l *row.Layout, clustering [][]byte) uint64 {
+	if len(clustering) == 0 {
+		return 0
+	}
+	return clusteringPrefix(l.Table, clustering[0])
+}
+
+// compareRow orders a row and a complete clustering; their prefixes are equal.
+func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
+	if prefixDecides(l.Table, clustering) {
+		return 0
+	}
+	r := row.Reader{B: versionData(s.arena.At(slab.Ref(ref)))}
+	return r.CompareEncoded(l.Table, clustering)
+}
+
+// apply writes a mutation.
+func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
+	p := s.partition(m.Token, m.Key)
+	earlier := p.latest // at least every timestamp before the current change
+	newest := m.Stats.MinTimestamp > earlier
+	p.latest = max(p.latest, m.Stats.MaxTimestamp)
+	s.stats.Add(&m.Stats)
+	var passed uint64 // the greatest prefix of the mutation's rows so far
+	c := m.Changes()
+	for first := true; c.Next(); first = false {
+		s.operations++
+		switch {
+		case c.Row:
+			body := row.Reader{B: c.Encoded}
+			s.values = body.Values(s.values[:0], len(l.Table.Clustering))
+			prefix := prefixOf(l, s.values)
+			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed)) // else the mutation may have the row twice
+			passed = max(passed, prefix)
+		case c.Static:
+			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)
+		case c.Range:
+			rt := row.RangeTombstone{Slice: c.Slice, Deletion: c.Deletion}
+			s.putRange(l, p, rt)
+			s.advanceHead(l, p, &rt, rt.Timestamp > earlier)
+		default:
+			if s.putDeletion(p, c.Deletion); c.Deletion.Timestamp > earlier && !l.Counter {
+				s.dropRows(p)
+			}
+		}
+		earlier = p.latest
+	}
+	if s.garbage > collectMin && s.garbage > s.arena.Bytes()/2 {
+		s.collect(l)
+	}
+	return c.Err()
+}
+
+// putRow writes an encoded row, whose clustering is in s.values. newest says that it is newer than all versions of it.
+func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byte, body row.Reader, newest bool) {
+	if prefix < s.head(p) {
+		s.heads[p.ranges-1] = prefix
+	}
+	values := s.values
+	e, found := s.pool.Insert(&p.rows, prefix, func(ref uint32) int { return s.compareRow(l, ref, values) })
+	if !found {
+		e.Ref = 0
+	} else if newest && s.replaces(l, e, encoded, body, values) {
+		s.garbage += int64(e.Mark) * int64(versionHeader+len(encoded)) // an estimate, to avoid reading the old versions
+		e.Ref, e.Mark = 0, 0
+	}
+	ref, length := s.putVersion(l, p, slab.Ref(e.Ref), e.Mark, encoded, false)
+	e.Ref, e.Mark = uint32(ref), length
+}
+
+// replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged.
+// That is so if it has every column that any row has and there never was a deletion, which would still have to hide
+// data in SSTables. body is the part of encoded after the clustering.
+func (s *shard) replaces(l *row.Layout, versions *slab.Entry, encoded []byte, body row.Reader, clustering [][]byte) bool {
+	if !l.Plain || s.stats.MinLocal != row.NoLocal || !body.HasAll(s.stats.Columns) {
+		return false
+	}
+	// Equal clusterings can differ in their bytes, and the first one written must be kept.
+	if prefixDecides(l.Table, clustering) {
+		return true
+	}
+	old := s.arena.At(slab.Ref(versions.Ref))
+	return versionPrev(old) == 0 && bytes.HasPrefix(versionData(old), encoded[:len(encoded)-len(body.B)])
+}
+
+// putDeletion writes a partition deletion.
+func (s *shard) putDeletion(p *partition, d row.Deletion) {
+	if p.del != 0 {
+		if !d.Supersedes(readDeletion(s.arena.Chunks(), p.del)) {
+			return
+		}
+	} else {
+		p.del, _ = s.arena.Alloc(16)
+	}
+	b := s.arena.At(p.del)
+	binary.LittleEndian.PutUint64(b, uint64(d.Timestamp))
+	binary.LittleEndian.PutUint64(b[8:], uint64(d.Local))
+}
+
+// dropRows forgets the rows of a partition that are all deleted, so that reads need not pass over them.
+func (s *shard) dropRows(p *partition) {
+	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
+		s.garbage += int64(versionHeader + len(versionData(s.arena.At(slab.Ref(s.pool.Entry(pos).Ref)))))
+	}
+	s.pool.Clear(&p.rows)
+}
+
+func readDeletion(v slab.Chunks, ref slab.Ref) row.Deletion {
+	if ref == 0 {
+		return row.Live
+	}
+	b := v.At(ref)
+	return row.Deletion{Timestamp: int64(binary.LittleEndian.Uint64(b)), Local: int64(binary.LittleEndian.Uint64(b[8:]))}
+}
+
+// putRange writes a range deletion. It copies the bounds.
+func (s *shard) putRange(l *row.Layout, p *partition, rt row.RangeTombstone) {
+	const entryBytes = 192 // a tombstone may split another one
+	values := slices.Concat(rt.Start.Values, rt.End.Values)
+	all := bytes.Join(values, nil)
+	s.rangeBytes += int64(entryBytes + 32*len(values) + len(all))
+	for i, v := range values {
+		if len(v) > 0 {
+			values[i], all = all[:len(v):len(v)], all[len(v):]
+		} else {
+			values[i] = bytes.Clone(v)
+		}
+	}
+	n := len(rt.Start.Values)
+	rt.Start.Values, rt.End.Values = values[:n:n], values[n:]
+	if p.ranges == 0 {
+		s.ranges, s.heads = append(s.ranges, nil), append(s.heads, 0)
+		p.ranges = uint32(len(s.ranges))
+	}
+	at := &s.ranges[p.ranges-1]
+	*at = (*at).Add(l.Table, rt)
+}

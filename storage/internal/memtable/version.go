@@ -1,0 +1,111 @@
+package memtable
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/helenusdb/helenus/storage/internal/slab"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// Layout of a row version in the arena: address of the previous version, 4 bytes; size of the data, 4 bytes; then the
+// data: clustering (not for a static row) and body. If the size has the bit landmarked, the size of the body's landmarks
+// follows in 4 bytes, and then these.
+const (
+	versionHeader = 8
+	landmarked    = 1 << 31
+)
+
+// smallVersion is the size in bytes up to which a version takes part in every merge, and has no landmarks.
+const smallVersion = 512
+
+// putVersion adds a version to the chain of a row, whose newest version is at prev (0 if none), and returns the new
+// chain. length counts the versions since the last merge, and its result. Until that is maxChain it does not read older
+// versions, because they are rarely in the processor's cache.
+func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length uint32, encoded []byte, static bool) (slab.Ref, uint32) {
+	ref := s.writeVersion(l, prev, encoded, static)
+	if length < maxChain {
+		return ref, length + 1
+	}
+	// A merge stops before a version that is four times as large as the newer ones together. So a byte of a growing row is
+	// copied a logarithmic number of times, and the chain has a logarithmic length.
+	v, rest, size := s.view(p, s.arena.Chunks()), ref, 0
+	for n := uint32(0); rest != 0; n++ {
+		b := s.arena.At(rest)
+		next := len(versionData(b))
+		if n >= length && next > max(smallVersion, 4*size) && !s.outdates(l, &v, chain{ref, rest, static}) {
+			break
+		}
+		rest, size = versionPrev(b), size+versionHeader+next
+	}
+	s.garbage += int64(size)
+	return s.mergeVersions(l, v, chain{ref, rest, static}), 1
+}
+
+// outdates reports whether a chain deletes the middle cell of the version at its end. Most of that is then likely to be
+// deleted too, and a merge spares readers from passing over it.
+func (s *shard) outdates(l *row.Layout, v *view, c chain) bool {
+	b := v.chunks.At(c.end)
+	landmarks := versionLandmarks(b)
+	if landmarks == nil {
+		return false
+	}
+	r := row.Reader{B: versionData(b)}
+	r.Values(nil, len(l.Table.Clustering))
+	middle, newer := r.MiddleCell(landmarks), s.folder.fold(l, v, c, nil)
+	return !l.Counter && (newer.Deletion.Deletes(middle.Timestamp) ||
+		slices.ContainsFunc(newer.Complex, func(d row.ComplexDeletion) bool { return d.Column == middle.Column && d.Deletes(middle.Timestamp) }))
+}
+
+// mergeVersions writes one version in place of a chain.
+func (s *shard) mergeVersions(l *row.Layout, v view, c chain) slab.Ref {
+	merged := s.folder.fold(l, &v, c, nil)
+	s.buf = s.buf[:0]
+	if !c.static {
+		s.buf = row.AppendValues(s.buf, merged.Clustering)
+	}
+	s.buf = row.AppendBody(s.buf, merged)
+	ref := s.writeVersion(l, c.end, s.buf, c.static)
+	if cap(s.buf) > 64<<10 { // no limit counts these buffers
+		s.folder, s.buf = folder{}, nil
+	}
+	return ref
+}
+
+func (s *shard) writeVersion(l *row.Layout, prev slab.Ref, encoded []byte, static bool) slab.Ref {
+	size := uint32(len(encoded))
+	var landmarks []byte
+	if size > smallVersion && !l.Plain && !static {
+		r := row.Reader{B: encoded}
+		r.Values(nil, len(l.Table.Clustering))
+		if landmarks = row.AppendLandmarks(make([]byte, 4), r.B); len(landmarks) > 8 {
+			binary.LittleEndian.PutUint32(landmarks, uint32(len(landmarks)-4))
+			size |= landmarked
+		} else {
+			landmarks = nil
+		}
+	}
+	ref, b := s.arena.Alloc(versionHeader + len(encoded) + len(landmarks))
+	binary.LittleEndian.PutUint32(b, uint32(prev))
+	binary.LittleEndian.PutUint32(b[4:], size)
+	copy(b[versionHeader:], encoded)
+	copy(b[versionHeader+len(encoded):], landmarks)
+	return ref
+}
+
+func versionPrev(b []byte) slab.Ref { return slab.Ref(binary.LittleEndian.Uint32(b)) }
+
+// versionData returns the encoded clustering and body of a version.
+func versionData(b []byte) []byte {
+	n := versionHeader + int(binary.LittleEndian.Uint32(b[4:])&^landmarked)
+	return b[versionHeader:n:n]
+}
+
+// versionLandmarks returns the landmarks of a version with many cells, or nil.
+func versionLandmarks(b []byte) []byte {
+	if binary.LittleEndian.Uint32(b[4:])&landmarked == 0 {
+		return nil
+	}
+	b = b[versionHeader+len(versionData(b)):]
+	return b[4:][:binary.LittleEndian.Uint32(b)]
+}
