@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// runAlone runs a transaction in a cluster of one node: it locks, reads, and writes one log record. It does nothing, and ran is
-// false, if the transaction needs ballots or has to wait.
+// runAlone runs a transaction in a cluster of one node, which needs no ballots: it locks the partitions, reads them, and writes one record
+// to the commit log. If the transaction needs ballots after all, or has to wait, runAlone does nothing and returns false.
 func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, cl cql.Consistency) (ran bool, err error) {
 	if len(partitions) == 0 {
 		_, err := t.Decide(nil, v.Micros())
@@ -27,7 +27,8 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	if table := v.Table(partitions[0].table); table == nil || !v.isAlone(table) {
 		return false, nil
 	}
-	defer v.lock(partitions)() // a node that joins waits for the locks before it copies
+	// A node that joins waits for these locks before it copies data (see Meet), so it never copies half of a transaction.
+	defer v.lock(partitions)()
 	for _, p := range partitions {
 		table, err := v.admit(t, p)
 		switch {
@@ -43,7 +44,8 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 		}
 	}
 	var entries []entry
-	if v.used.Load() { // other nodes have been here
+	// The node has stored states, so another node may once have left an intent here.
+	if v.used.Load() {
 		if entries, err = v.load(partitions); err != nil {
 			return true, c.ReadError(err, cl)
 		}
@@ -54,7 +56,8 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	return true, v.decideAndApply(ctx, c, t, partitions, entries, cl)
 }
 
-// decideAndApply is the work of runAlone on locked partitions. entries is nil if the node has no states at all.
+// decideAndApply lets the transaction decide, and applies its writes. The caller has locked the partitions. entries holds their states, or
+// is nil if the node has never stored a state.
 func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, entries []entry, cl cql.Consistency) error {
 	timestamp, err := v.timestampFor(t)
 	if err != nil {
@@ -73,7 +76,8 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	if err != nil {
 		return err
 	}
-	// A state is needed for an expiry that no transaction has met before, and for a timestamp that conditional writes could not beat.
+	// A single node usually stores no state. It must store one in two cases: if this transaction is the first to find some data expired,
+	// and if its timestamp is so far ahead that a later conditional write could not beat it.
 	newExpiry := !t.FixedNow && expired > 0 && (entries == nil || slices.ContainsFunc(entries, func(e entry) bool { return e.expiryTime < expired }))
 	if len(ms) == 0 && !newExpiry {
 		return nil
@@ -120,7 +124,8 @@ func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	return timestamp, nil
 }
 
-// decideHere lets a transaction decide on the node's own rows as of t.Now. expired is the last expiry that it has met, or 0.
+// decideHere reads the node's own rows as of t.Now, and lets the transaction decide on them. expired is the latest time up to t.Now at
+// which any of those data expired, or 0 if none did.
 func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) (
 	ms []request.Mutation, expired int64, err error,
 ) {
@@ -151,8 +156,8 @@ func closeAll(rows []row.Iterator) {
 	}
 }
 
-// applyAlone writes the record, as durably as commitlog_sync asks. With entries it also stores the transaction's expiry time, and a
-// ballot that beats those which other nodes may have.
+// applyAlone applies the writes as one record, and waits until that is as durable as commitlog_sync asks. If entries is not nil, the
+// record also stores the state of each partition: the transaction's expiry time, and a ballot above any that another node may hold.
 func (v *Voter) applyAlone(t *request.Transaction, entries []entry, ms []request.Mutation, timestamp int64) error {
 	if entries != nil {
 		ballot := paxos.Ballot{Time: max(timestamp, v.horizon.Load().Bar+1)}

@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// begin calls then with the sites of the request, once they can be used.
+// begin finds the replica sets of the request, and passes them to then once the request may use them. Otherwise it pauses or ends the run.
 func (x *run) begin(then func([]replicaSet)) {
-	if x.request != nil { // a single node that has waited still needs no ballots
+	// A run on a single node gets here after a wait. It should still do without ballots if it can.
+	if x.request != nil {
 		if ran, err := x.voter.runAlone(x.ctx, x.c, x.request, x.partitions, x.level); ran {
 			x.end(err)
 			return
@@ -39,7 +40,8 @@ func (x *run) begin(then func([]replicaSet)) {
 	}
 }
 
-// admit checks the tables and the live replicas, and says in each site what the request does there.
+// admit checks that the tables take the transaction and that enough replicas are up. It also notes in each replica set whether the request
+// writes that partition, and what it reads there.
 func (x *run) admit(replicaSets []replicaSet) error {
 	if len(replicaSets) < len(x.partitions) {
 		return errDropped
@@ -50,7 +52,9 @@ func (x *run) admit(replicaSets []replicaSet) error {
 		if _, err := x.voter.admit(x.request, s.partition); err != nil {
 			return err
 		}
-		if opening(s.of) && x.voter.isAlone(s.of) { // its conditional writes take other locks, and the opening is quick
+		// On a single node, conditional writes use other locks than transactions do. The mode is on within moments there, so the run
+		// waits.
+		if opening(s.of) && x.voter.isAlone(s.of) {
 			return errClosing
 		}
 		for _, q := range s.quotas {
@@ -68,8 +72,8 @@ func (x *run) admit(replicaSets []replicaSet) error {
 	return nil
 }
 
-// finishConditionals ends the rounds of conditional writes from before a table's mode, in the sites from an index on. A majority
-// then refuses new ones.
+// finishConditionals is needed while the mode of a table is being turned on. For each such partition in replicaSets[from:], a read at
+// SERIAL finishes any conditional write from before the change. A majority refuses new conditional writes from then on.
 func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([]replicaSet)) {
 	for i := from; i < len(replicaSets); i++ {
 		if s := &replicaSets[i]; opening(s.of) {
@@ -89,8 +93,8 @@ func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([
 	then(replicaSets)
 }
 
-// fastRead tries to read without a ballot. That writes nothing and disturbs nobody. Voters that have not read all partitions in
-// one moment are asked again, whether any ballot has come since.
+// fastRead tries to run a transaction that only reads without a ballot, so that it writes nothing and disturbs no writer. That is safe if
+// no transaction is running in its partitions, and the rows are those of one moment. Otherwise the run goes on with a ballot.
 func (x *run) fastRead() {
 	x.begin(func(replicaSets []replicaSet) {
 		x.ask(newPoll(replicaSets, func(first *poll) {
@@ -111,6 +115,8 @@ func (x *run) fastRead() {
 	})
 }
 
+// confirmFastRead is for partitions that were read on different voters, and so at different moments. It asks the voters again. If no
+// partition has accepted a ballot since, the rows were all current at one moment between the two questions.
 func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 	bare := lists.Map(first.replicaSets, func(s replicaSet) replicaSet { s.reads = nil; return s })
 	x.ask(newPoll(bare, func(second *poll) {
@@ -120,7 +126,8 @@ func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		if x.hear(second); same && r.holdsAt(x.now) { // a read that has only a promise so far may have found an expiry
+		// Another read may have raised the expiry time with a promise alone, and may have found data expired that these rows still have.
+		if x.hear(second); same && r.holdsAt(x.now) {
 			x.answer(r)
 			return
 		}
@@ -135,7 +142,8 @@ func (x *run) answer(r *rowsRead) {
 	x.end(err)
 }
 
-// attempt runs the request under a new ballot. It first settles the transactions that it finds.
+// attempt runs the request under a new ballot. If the prepare finds the intent of another transaction, that transaction is recovered
+// first. So the request reads only when all lower ballots in its partitions are over.
 func (x *run) attempt() {
 	x.begin(func(replicaSets []replicaSet) {
 		x.prepare(replicaSets, x.timeToAsk(), func(p *poll) {
@@ -152,7 +160,8 @@ func (x *run) attempt() {
 			r := x.rowsOf(p)
 			certain := r.complete() && p.quiet() && p.simultaneous()
 			x.fetch(p, r, func() {
-				if !r.holdsAt(x.now) { // the next ballot takes the later time to a majority
+				// Some data expire before the latest time of the votes. The next ballot stores that time on a majority.
+				if !r.holdsAt(x.now) {
 					r.release()
 					x.resume()
 					return
@@ -163,7 +172,8 @@ func (x *run) attempt() {
 	})
 }
 
-// conclude lets the request decide, and proposes the result. certain says that the rows were those of one moment.
+// conclude lets the request decide on its rows, and proposes its writes. certain says that the rows are known to be those of one moment,
+// so that a request without writes can be answered at once.
 func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, certain bool) {
 	ms, err := x.decide(r, timestamp)
 	if err == nil && len(ms) > 0 {
@@ -179,7 +189,8 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 		}
 		x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions}, replicaSets, x.c.TruncationGuard()}
 		x.propose(x.proposed.intent, replicaSets)
-	case certain: // the proposal of nothing only makes the partitions quiet again
+	// The client need not wait for this proposal of nothing. It only ends the open promise, so that fast reads work again.
+	case certain:
 		x.ask(newPoll(replicaSets, nil), messaging.TransactionAccept, step{ballot: x.ballot, last: true})
 		x.end(err)
 	default:
@@ -187,10 +198,11 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 	}
 }
 
-// validate ends a request without writes. Majorities that still accept its ballot show that nothing has changed since it read.
+// validate ends a request that writes nothing. If majorities still accept its ballot, no other transaction has come between its reads.
 func (x *run) validate(replicaSets []replicaSet, result error) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
-		if x.request == nil { // this node may be no voter any more
+		// The run has recovered an intent of this node. This node may no longer be a voter, so it removes its intent by itself.
+		if x.request == nil {
 			x.send(&ring.Node{ID: x.voter.Self}, messaging.TransactionFinish, &step{ballot: x.ballot, parts: []part{{partition: x.partitions[0]}}}, nil)
 		}
 		x.end(result)

@@ -9,13 +9,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// blocked remembers why a voter has failed to settle its marks. The zero value is ready to use.
+// blocked remembers, for each partition, why the voter has failed to recover its intent. The zero value is ready to use.
 type blocked struct {
 	mu     sync.Mutex // guards causes
 	causes map[partition]error
 }
 
-// noteBlocked tells the operator that a run has used all its time in vain to settle the mark in a partition.
+// noteBlocked tells the operator that the intent in a partition could not be recovered in the time that a run has.
 func (v *Voter) noteBlocked(p partition, cause error) {
 	t := v.Table(p.table)
 	if t == nil {
@@ -30,7 +30,7 @@ func (v *Voter) noteBlocked(p partition, cause error) {
 	v.blocked.causes[p] = cause
 }
 
-// clearBlocked forgets the partitions that have none of the voter's present marks.
+// clearBlocked forgets the failures of the partitions that no longer have an intent. all lists the voter's present intents.
 func (v *Voter) clearBlocked(all []withIntent) {
 	v.blocked.mu.Lock()
 	defer v.blocked.mu.Unlock()
@@ -42,7 +42,7 @@ func (v *Voter) clearBlocked(all []withIntent) {
 	}
 }
 
-// describeBlocked names the first of some marks that could not be settled, with the cause. It returns "" if there is none.
+// describeBlocked describes the first intent in all that could not be recovered, with the cause. It returns "" if there is none.
 func (v *Voter) describeBlocked(all []withIntent) string {
 	v.blocked.mu.Lock()
 	defer v.blocked.mu.Unlock()

@@ -14,28 +14,28 @@ import (
 const (
 	// TickEvery is how often Tick should be called.
 	TickEvery = 500 * time.Millisecond
-	// abandoned is the age at which a voter settles a mark that no client has met.
+	// abandoned is the age at which a voter recovers an intent by itself, because no client's request has met it.
 	abandoned = 2 * time.Second
-	// maxRecovering bounds the marks that a voter settles at a time.
+	// maxRecovering is how many intents a voter recovers at the same time.
 	maxRecovering = 32
-	// recoveryTimeouts is the time that a voter has for settling a mark, in timeouts of a request. Runs take turns by age, so the
-	// oldest must have time left after its wait.
+	// recoveryTimeouts is how many request timeouts a voter may take to recover an intent. It is more than one, because recoveries wait
+	// for older ones, and must have time left after that wait.
 	recoveryTimeouts = 5
 )
 
-// chores is the state of what a Runner does by itself.
+// chores is the state of the work that a Runner does without a client: recovering abandoned intents, and raising the horizon.
 type chores struct {
-	mu sync.Mutex // guards settling
-	// recovering has the partitions for which a run is under way. A second run would only contend with it.
+	mu sync.Mutex // guards recovering
+	// recovering has the partitions whose intents are being recovered. A second run for one of them would only compete with the first.
 	recovering map[partition]bool
 
-	// tries makes the marks take turns, because some may wait for a node that is down.
+	// tries is where claim goes on in the list of old intents. So each intent gets its turn, even if others wait for a node that is down.
 	tries    int
 	sweeping atomic.Bool
 	swept    time.Time
 }
 
-// claim returns the partitions for which a run may begin. Each must be released.
+// claim chooses which of some old intents to recover now. The caller must call release for each partition that it returns.
 func (c *chores) claim(old []withIntent) (claimed []partition) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +57,8 @@ func (c *chores) release(p partition) {
 	delete(c.recovering, p)
 }
 
-// Tick settles the marks that their coordinators have left, and raises the horizon. It may block. One call runs at a time.
+// Tick recovers the intents that their coordinators have abandoned, and raises the horizon. It may block, and must not be called while
+// another call runs.
 func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	v := r.voter
 	if !v.used.Load() {
@@ -83,7 +84,8 @@ func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 
 func (r *Runner) recoverAbandoned(ctx context.Context, c *coordinator.Coordinator, p partition) {
 	v := r.voter
-	done := func(err error) { // the next Tick tries again
+	// After a failure, the next Tick tries again.
+	done := func(err error) {
 		if err != nil && ctx.Err() == nil {
 			v.noteBlocked(p, err)
 		}
@@ -102,8 +104,10 @@ func (r *Runner) recoverAbandoned(ctx context.Context, c *coordinator.Coordinato
 	done(err)
 }
 
-// sweep lets all voters forget old states. They first refuse old ballots, and tell their oldest mark. Everything before that is
-// over for good. States never go by age alone: a node that is down may have the only mark that a dropped state has beaten.
+// sweep lets all voters forget old states, in two steps. First all voters refuse old ballots, and report their oldest intent. All
+// transactions before the oldest of those intents are then over for good, and the second step raises the horizon to that time.
+//
+// A state is never dropped by its age alone, because a node that is down may hold an intent that only this state shows to be aborted.
 func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 	v := r.voter
 	nodes, epoch, overUpTo := v.Nodes(), v.Epoch(), v.Now().Add(-v.Keep).UnixMicro()
@@ -117,11 +121,13 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
-			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 { // the horizon stands for expiry times too, so it follows the slowest clock
+			// The horizon also stands for the expiry times of dropped states, so it must follow the slowest clock.
+			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
 				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
 			}
 		}
-		// A fast clock bars ballots that are still in use. Their coordinators get time to ask what has become of them.
+		// If this node's clock is ahead, the first step has barred ballots that are still in use. The delay gives their coordinators time
+		// to learn the fate of their transactions.
 		v.Clock.AfterFunc(v.Keep, func() { v.command(c, nodes, order{Raise: horizon{Over: overUpTo}}, func([]status, error) {}) })
 		done()
 	})

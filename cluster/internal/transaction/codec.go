@@ -54,8 +54,9 @@ func appendState(dst []byte, s *state) []byte {
 	return appendInt(appendInt(appendInt(appendList(dst, s.rescued, appendBallot), s.forgotten), s.intentSince), s.checkedAt)
 }
 
-// Earlier versions refuse a step or a reply with further bytes. So step.now travels as the change of the first part, which they
-// ignore in a step without a mark. Only the reply to such a step has further bytes.
+// Earlier versions refuse a step or a reply that has more bytes than they know. So step.now cannot be appended. It is sent in the field
+// change of the first part, which earlier versions ignore in a step without an intent. A voter appends times to its reply only if the step
+// had a time, because the coordinator is then known to understand them.
 
 func (s *step) encode() []byte {
 	var now []byte
@@ -82,7 +83,7 @@ func (r *reply) encode() []byte {
 	return appendInt(appendList(dst, r.times, appendInt), r.ticket)
 }
 
-// decoder reads what the functions above have appended. The results share its memory.
+// decoder reads what the append functions above have written. Its results share the memory of its input.
 type decoder struct{ row.Reader }
 
 func newDecoder(b []byte) *decoder { return &decoder{row.Reader{B: b}} }
@@ -140,7 +141,7 @@ func decodeState(b []byte) (state, error) {
 	return s, d.end()
 }
 
-// decodeStep gives a read of an unknown table a nil Table.
+// decodeStep decodes a step. If the table of a read is unknown here, that read has a nil Table.
 func decodeStep(b []byte, tables func(schema.UUID) *schema.Table) (*step, error) {
 	d := newDecoder(b)
 	read := func() *request.Read {
@@ -170,7 +171,7 @@ func decodeReply(b []byte) (*reply, error) {
 	return r, d.end()
 }
 
-// decodeInt returns the number that appendInt has made of b, or 0 if b is anything else.
+// decodeInt returns the number that appendInt has encoded in b, or 0 if b has another length.
 func decodeInt(b []byte) int64 {
 	if len(b) != 8 {
 		return 0

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// ask is command for callers that can wait.
+// ask sends an order to some nodes, and waits for their answers.
 func (v *Voter) ask(ctx context.Context, c *coordinator.Coordinator, nodes []*ring.Node, o order) ([]status, error) {
 	var all []status
 	ended := make(chan error, 1)
@@ -29,8 +29,8 @@ func (v *Voter) ask(ctx context.Context, c *coordinator.Coordinator, nodes []*ri
 	}
 }
 
-// Drain returns when all transactions in closed tables are over. It needs all nodes. A table is closed while its mode is
-// being turned off, and during a Hold.
+// Drain returns when all transactions that use a closed table are over. A table is closed while its mode is being turned off, and during a
+// Hold. Drain needs all nodes to be up.
 func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 	var before []status
 	for pauses := (backoff.Pause{First: time.Millisecond, Most: 200 * time.Millisecond}); ; {
@@ -41,7 +41,8 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 		if !lists.All(now, func(s status) bool { return s.Closed == 0 && !s.Lacking }) {
 			now = nil
 		}
-		// A rescue may have carried a mark from a node that had not answered yet to one that had.
+		// One round of answers is not enough: a recovery may have copied an intent from a node that had not answered yet to a node that
+		// had. So two rounds must find no intent, and no node may have counted a rescue between them.
 		if now != nil && slices.EqualFunc(before, now, func(a, b status) bool { return a.Rescues == b.Rescues }) {
 			return nil
 		}
@@ -54,15 +55,15 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 }
 
 const (
-	// unblockTime is how long Hold waits for a stuck transaction to go on, as it does within a few ticks when its cause has gone.
+	// unblockTime is how long Hold waits for a stuck transaction to go on. Once the cause has gone, that takes a few ticks.
 	unblockTime = 3 * TickEvery
-	// drainTimeouts is the time that Hold gives the transactions under way, in timeouts of a request. Marks that were left get
-	// the time abandoned on top.
+	// drainTimeouts is how many request timeouts Hold waits for the running transactions. It also waits for the time abandoned, after
+	// which voters recover the intents of dead coordinators.
 	drainTimeouts = 2
 )
 
-// Hold stops the writes of all transactional tables for some time, and returns when none is under way. id must be new and not 0.
-// If transactions do not end, it lets the writes go on and fails within seconds.
+// Hold stops the writes to all transactional tables for the duration d, and returns when no write is running. id names the hold; it must
+// be new and not 0. If some transaction does not end, Hold lets the writes go on and fails within seconds.
 func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64, d time.Duration) error {
 	if err := v.awaitUnblocked(ctx, c); err != nil {
 		return err
@@ -75,7 +76,8 @@ func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64,
 		err = v.Drain(ctx, c)
 	}
 	if err != nil {
-		v.command(c, v.Nodes(), order{Hold: id}, func([]status, error) {}) // where this fails, the hold ends by its time
+		// This order ends the hold. On a node that misses it, the hold ends when its time is over.
+		v.command(c, v.Nodes(), order{Hold: id}, func([]status, error) {})
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("transactions were still under way after %v", limit)
@@ -83,7 +85,8 @@ func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64,
 	return err
 }
 
-// awaitUnblocked returns an error if some node has a transaction that is stuck. A hold would then stop all writes in vain.
+// awaitUnblocked returns an error if some node has a stuck transaction. A hold could not succeed then, and would stop all writes for
+// nothing.
 func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) error {
 	for begun := v.Clock.Now(); ; {
 		all, err := v.ask(ctx, c, v.Nodes(), order{})

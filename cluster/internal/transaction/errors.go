@@ -14,7 +14,7 @@ var (
 	errDropped           = cql.Invalidf("A table of the transaction was dropped")
 )
 
-// The reasons to wait. A client reads the last one when its time is over.
+// These are the reasons for which a run waits. If the run times out, its client is told the last reason.
 var (
 	errClosing    = errors.New("the transactional_mode of a table is being changed")
 	errTruncating = errors.New("a table is being truncated")
@@ -32,8 +32,9 @@ func notOpen(t *schema.Table) error {
 	return cql.Invalidf("Table %s.%s takes no transactions while its %s is being changed. That needs all nodes to be up", t.Keyspace, t.Name, schema.ModeOption)
 }
 
-// notCommitted is the error of a request that has had no effect. Before protocol v5 a write time-out would mean "unknown". A
-// client expects no read time-out of a plain or conditional write, so that gets Overloaded, which every driver takes as not applied.
+// notCommitted returns the error for a request that has timed out without any effect. A write time-out would be wrong, because before
+// protocol v5 it means that the result is unknown. So a transaction gets a read time-out. A client expects no read time-out from a plain
+// or conditional write, so such a write gets Overloaded, which every driver takes as not applied.
 func notCommitted(plainWrite bool, reason error) error {
 	if plainWrite {
 		return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf("The write timed out and was not committed: %v", reason)}
@@ -44,7 +45,7 @@ func notCommitted(plainWrite bool, reason error) error {
 	}
 }
 
-// unknown is the error of a transaction that another node may yet commit.
+// unknown returns the error for a transaction that another node may still commit.
 func unknown(reason error) error {
 	return &cql.Error{
 		Code: cql.CodeCASUnknown, Message: fmt.Sprintf("The result of the transaction is unknown: %v", reason),
@@ -52,7 +53,7 @@ func unknown(reason error) error {
 	}
 }
 
-// notApplied is the error of a committed transaction whose writes have not reached their level.
+// notApplied returns the error for a transaction that is committed, but that fewer replicas have applied than its level asks for.
 func notApplied(cl cql.Consistency) error {
 	return &cql.Error{
 		Code: cql.CodeWriteTimeout, Message: "The transaction is committed, but too few replicas have applied it yet",
@@ -60,7 +61,7 @@ func notApplied(cl cql.Consistency) error {
 	}
 }
 
-// of returns the count for a request's result.
+// of returns the counter that counts requests with this result.
 func (c *Counts) of(err error) *atomic.Int64 {
 	e, ok := errors.AsType[*cql.Error](err)
 	if !ok && err == nil {

@@ -10,10 +10,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// What one transaction has found expired, no later one may find alive, whatever their coordinators' clocks say. So each voter
-// keeps an expiry time for each partition. A promise raises it to the coordinator's time, and the voter reads as of it. A
-// transaction judges by the latest time that it hears of. That counts only if the result is the same as of the earliest time of
-// its votes, because no more than that is stored on a majority. Otherwise it takes a ballot with the latest time.
+// Data that one transaction has found expired must not be alive for a later one, whatever the clocks of their coordinators say. So each
+// voter keeps an expiry time for each partition, which never goes back. When a voter promises a ballot, it raises that time to the
+// coordinator's time, and reads as of it.
+//
+// A transaction judges TTLs by the latest time among its votes. But only the earliest time among them is certain to be stored on a
+// majority. So if any data that it has read expire between those two times, the transaction takes a new ballot, which stores the latest
+// time on a majority.
 
 // readAt returns a copy of a read that judges expiry by another time.
 func readAt(rd *request.Read, now int64) *request.Read {
@@ -22,7 +25,8 @@ func readAt(rd *request.Read, now int64) *request.Read {
 	return &at
 }
 
-// advanceTime brings the run's time and reads up to the node's trusted time. A client that has named the time gets that one.
+// advanceTime raises the run's expiry time to the node's trusted time, and makes the reads for that time. If the client has named a time,
+// the run uses exactly that time.
 func (x *run) advanceTime() {
 	if x.now = max(x.now, x.voter.Now().Unix()); x.request.FixedNow {
 		x.now = x.request.Now
@@ -30,7 +34,8 @@ func (x *run) advanceTime() {
 	x.reads = lists.Map(x.wanted, func(rd *request.Read) *request.Read { return readAt(unfiltered(rd), x.now) })
 }
 
-// timeToAsk returns step.now for the run's own looks and prepares.
+// timeToAsk returns the expiry time that the run sends with a fast read or a prepare. It is 0 if the voters are to keep their times: the
+// run only recovers, or its client has named the time.
 func (x *run) timeToAsk() int64 {
 	if x.request == nil || x.request.FixedNow {
 		return 0
@@ -38,7 +43,8 @@ func (x *run) timeToAsk() int64 {
 	return x.now
 }
 
-// timesOf returns the earliest and the latest expiry time of the votes for a site. A voter that tells none has read as of asked.
+// timesOf returns the earliest and the latest expiry time among the votes of one replica set. A voter of an earlier version tells no time.
+// It has read as of the time asked.
 func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	earliest, latest = math.MaxInt64, math.MinInt64
 	for _, c := range p.calls {
@@ -53,7 +59,7 @@ func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	return earliest, latest
 }
 
-// hear raises the run's time to the latest one of a poll's votes.
+// hear raises the run's expiry time to the latest time among the votes of a poll.
 func (x *run) hear(p *poll) {
 	for i := range p.replicaSets {
 		_, latest := p.timesOf(i, x.now)
@@ -61,7 +67,8 @@ func (x *run) hear(p *poll) {
 	}
 }
 
-// holdsAt reports whether no data of the rows expire after the time as of which they were read, and up to now.
+// holdsAt reports whether the rows would be the same if they were read as of now: none of their data expire between the time of the read
+// and now.
 func (r *rowsRead) holdsAt(now int64) bool {
 	for i, a := range r.answers {
 		if since := r.reads[i].Now; since < now && lastExpiryIn(a, now) > since {
@@ -71,7 +78,7 @@ func (r *rowsRead) holdsAt(now int64) bool {
 	return true
 }
 
-// lastExpiryIn returns the last second up to now at which a part of an answer expires, or 0.
+// lastExpiryIn returns the latest time, up to now, at which any data in an answer expire. It returns 0 if none have expired.
 func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
@@ -83,7 +90,8 @@ func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	return last
 }
 
-// lastExpiry returns the last second up to now at which the marker or a cell of a row expires, or 0. r may be nil.
+// lastExpiry returns the latest time, up to now, at which the row marker or a cell of a row expires. It returns 0 if none has expired, or
+// if r is nil.
 func lastExpiry(r *row.Row, now int64) (last int64) {
 	if r == nil {
 		return 0
@@ -99,7 +107,8 @@ func lastExpiry(r *row.Row, now int64) (last int64) {
 	return last
 }
 
-// expiryWatch passes on the rows of a single node, and notes the last expiry up to now among them.
+// expiryWatch passes rows on unchanged, and notes in last the latest time, up to now, at which any of their data expired. A single node
+// uses it in place of lastExpiryIn.
 type expiryWatch struct {
 	row.Iterator
 	now, last int64

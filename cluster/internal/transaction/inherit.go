@@ -9,8 +9,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Meet takes over another node's horizon, which stands for the states that it has dropped. Call it after the states are inherited.
-// Call it before too: it waits for the transactions that the node runs alone, of which a copy could otherwise take a half.
+// Meet takes over the horizon of another node. A node that copies data from n calls it twice. The call before the copy waits for the
+// transactions that n runs alone, so that the copy cannot take half of one. The call after the copy is needed because the horizon stands
+// for the states that n has dropped, and that the copy therefore lacks.
 func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) error {
 	all, err := v.ask(ctx, c, []*ring.Node{n}, order{})
 	if err != nil {
@@ -19,7 +20,7 @@ func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.No
 	return v.raise(all[0].Horizon)
 }
 
-// TableOf returns the table whose state a row of system.paxos holds, or nil.
+// TableOf returns the table to which the state in a row of system.paxos belongs. It returns nil if the row holds no state.
 func (v *Voter) TableOf(x *row.Row) *schema.Table {
 	if v.cellOf(x) == nil {
 		return nil
@@ -27,8 +28,8 @@ func (v *Voter) TableOf(x *row.Row) *schema.Table {
 	return v.Table(rowID(schema.UUID(x.Clustering[0])))
 }
 
-// Inherit merges another node's state of a partition into this one's, without waiting for the log. TableOf must have given t for
-// the row. truncatedAt is that node's Options.TruncatedAt.
+// Inherit merges another node's state of a partition into this node's state. It does not wait for the commit log's sync. x is the other
+// node's row of system.paxos, and t is what TableOf returned for it. truncatedAt is when that node last truncated t, by its own counter.
 func (v *Voter) Inherit(t *schema.Table, key []byte, x *row.Row, truncatedAt int64) error {
 	other, err := decodeState(v.cellOf(x).Value)
 	if err != nil {

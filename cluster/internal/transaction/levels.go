@@ -10,8 +10,8 @@ import (
 // A transaction always needs a majority of all replicas. The consistency level of its request says which replicas must also have
 // applied the writes before the client is answered, so that plain reads at a matching level see them.
 
-// levelOf returns the level that the replicas of the writes are counted against. A majority is always needed, but of the
-// replicas that exist.
+// levelOf returns the level at which the replicas that have applied a transaction are counted. ANY and SERIAL count as ONE, because the
+// majority that every transaction needs already satisfies them.
 func levelOf(cl cql.Consistency) cql.Consistency {
 	if cl == cql.Any || cl == cql.Serial {
 		return cql.One
@@ -19,7 +19,7 @@ func levelOf(cl cql.Consistency) cql.Consistency {
 	return ring.QuorumOf(cl)
 }
 
-// exceedsMajority reports whether a majority in each site may fall short of a level.
+// exceedsMajority reports whether a level may need more replicas, or other replicas, than a majority of each replica set.
 func exceedsMajority(cl cql.Consistency, replicaSets []replicaSet) bool {
 	switch levelOf(cl) {
 	case cql.One, cql.Quorum:
@@ -30,8 +30,8 @@ func exceedsMajority(cl cql.Consistency, replicaSets []replicaSet) bool {
 	return true
 }
 
-// reachesLevel reports whether the calls of a commit that count meet the request's level in each site with a change. They
-// must be a majority.
+// reachesLevel reports whether the request's level is met in each partition that the transaction writes. counts says which calls of the
+// commit to count. The caller has checked that those calls are a majority.
 func (x *run) reachesLevel(p *poll, counts func(*call) bool) bool {
 	if !exceedsMajority(x.level, p.replicaSets) {
 		return true

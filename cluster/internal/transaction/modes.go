@@ -13,12 +13,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Modes carries out the changes of transactional_mode that ALTER TABLE has begun. The first node that is up does the work, and
-// the others stand by. Set the exported fields before the first call. It is safe for concurrent use.
+// Modes carries out the changes of transactional_mode that ALTER TABLE has begun. Every node has a job for each change, but only the first
+// node that is up works on it. Set the exported fields before the first call. Modes is safe for concurrent use.
 type Modes struct {
 	Voter       *Voter
 	Coordinator *coordinator.Coordinator
-	// Repair ends the conditional writes of a table, and makes all its replicas equal.
+	// Repair finishes the open conditional writes of a table, and makes all its replicas equal.
 	Repair func(context.Context, *schema.Table) error
 	// Change makes a change of the schema.
 	Change func(context.Context, func(*schema.Snapshot) (schema.Result, error)) error
@@ -30,7 +30,7 @@ type Modes struct {
 	jobs map[schema.UUID]*modeJob
 }
 
-// modeJob is the work on one change.
+// modeJob is the work on the change of one table's mode.
 type modeJob struct {
 	change   schema.Transactions
 	outdated context.Context //nolint:containedctx // ends the work when the table's option changes
@@ -109,9 +109,11 @@ func (m *Modes) try(ctx context.Context, table schema.UUID, j *modeJob) (err err
 	})
 }
 
-// open gives all replicas the plain writes from before the mode. Otherwise one could appear between two transactions.
+// open prepares a table whose mode is being turned on. It brings all plain writes from before the change to all replicas. Otherwise such a
+// write could appear between two transactions.
 func (m *Modes) open(ctx context.Context, table schema.UUID) error {
-	for range 2 { // a write that lands on one node may leave a batch on another
+	// Two rounds are needed, because a write that ends on one node may leave a logged batch on a node that has answered already.
+	for range 2 {
 		if _, err := m.Voter.ask(ctx, m.Coordinator, m.Voter.Nodes(), order{Land: &table}); err != nil {
 			return err
 		}
@@ -122,8 +124,8 @@ func (m *Modes) open(ctx context.Context, table schema.UUID) error {
 	return nil
 }
 
-// ToClose returns the transactional tables that must lose their mode before a change of the schema drops them. A transaction
-// could not be settled without their votes. That matters only if a transactional table stays.
+// ToClose returns the transactional tables that a schema change is about to drop, if their mode must be turned off first. That is needed
+// if another transactional table stays: a transaction that spans both tables could not be recovered without the votes of the dropped one.
 func (m *Modes) ToClose(s *schema.Snapshot, events []schema.Event) (tables []*schema.Table) {
 	dropped := func(t *schema.Table) bool {
 		return slices.ContainsFunc(events, func(e schema.Event) bool {

@@ -15,44 +15,45 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// order is what one node asks of all voters, apart from transactions. Each order first waits for the steps that are being
-// worked on, and syncs them.
+// order is a request to a voter that is no step of a transaction. Before a voter answers an order, it waits for the steps that it is
+// working on, and syncs them. An empty order only asks for the voter's status.
 type order struct {
-	// Raise lifts the horizon.
+	// Raise is a horizon to which the voter raises its own.
 	Raise horizon
-	// Land, unless nil, is a table for Options.Land.
+	// Land, unless nil, names a table. The voter answers only if Options.Land succeeds for it.
 	Land *schema.UUID
-	// Hold, unless 0, names a time in which the voter takes no new marks. It lasts For from now.
+	// Hold, unless 0, is the id of a hold. The voter takes no new intents for the duration For. A For of 0 ends the hold.
 	Hold uint64
 	For  time.Duration
 }
 
-// status answers an order.
+// status is a voter's answer to an order.
 type status struct {
 	Horizon horizon
-	// Lacking says that the voter has lost states, so it may not know of its marks.
+	// Lacking says that the voter has lost stored states, so it may have intents that it does not know of.
 	Lacking bool
-	// Oldest is the time of the lowest ballot with a mark.
+	// Oldest is the time of the lowest ballot under which the voter has an intent, or the greatest int64 if it has none.
 	Oldest int64
-	// Closed counts the marks of transactions that use a closed table. Rescues is Voter.closedRescues.
+	// Closed counts the voter's intents whose transactions use a closed table. Rescues is the value of Voter.closedRescues.
 	Closed  int
 	Rescues uint64
 	// Held says that the order's hold was in force when the order came.
 	Held bool
-	// Now is the voter's trusted time in microseconds. Blocked describes a mark that it has failed to settle. Earlier versions
-	// tell neither.
+	// Now is the voter's trusted time in microseconds. Blocked describes an intent that the voter has failed to recover. Earlier versions
+	// send neither field.
 	Now     int64
 	Blocked string
 }
 
-// holds are the times in which a voter takes no new marks.
+// holds records, by the id of each hold, until when the voter takes no new intents.
 type holds struct {
-	some  atomic.Bool // spares steps the lock
-	mu    sync.Mutex  // guards until
+	// some is false if there is no hold. It lets steps check that without the lock.
+	some  atomic.Bool
+	mu    sync.Mutex // guards until
 	until map[uint64]time.Time
 }
 
-// set makes a hold last until a time, and reports whether it was in force.
+// set makes a hold last until a time, and reports whether the hold was in force until now.
 func (h *holds) set(id uint64, now, until time.Time) (held bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -103,7 +104,8 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 			s.Closed++
 		}
 	}
-	if v.used.Load() { // a mark that was removed must not come back
+	// The removal of an intent is not synced when it happens. It must be synced before this status says that the intent is gone.
+	if v.used.Load() {
 		if err := v.Engine.Sync(); err != nil {
 			return nil, err
 		}

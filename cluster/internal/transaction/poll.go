@@ -14,17 +14,20 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// replicaSet is a partition with its replicas.
+// replicaSet is one partition of a transaction, with the nodes that vote on it.
 type replicaSet struct {
 	part
 	of        *schema.Table
 	placement *ring.Placement
-	// readers have the rows. While data move, more nodes vote, and a step needs two majorities.
+	// readers are the replicas that have the rows, and voters are all nodes that are asked to vote. The two are equal except while data
+	// move, when the future replicas vote too.
 	readers, voters []*ring.Node
-	quotas          []ring.Quota
+	// quotas are the majorities that a step needs: one of the readers, which comes last, and while data move also one of the other
+	// replicas.
+	quotas []ring.Quota
 }
 
-// locate returns the sites of the partitions whose tables exist.
+// locate returns the replica set of each partition. It leaves out the partitions whose tables were dropped.
 func (v *Voter) locate(partitions []partition) []replicaSet {
 	replicaSets := make([]replicaSet, 0, len(partitions))
 	for _, p := range partitions {
@@ -42,20 +45,22 @@ func (v *Voter) locate(partitions []partition) []replicaSet {
 	return replicaSets
 }
 
-// poll is one step, sent to the voters of some sites. Each node gets one request.
+// poll is one step of a transaction, sent to the voters of some replica sets. Each node gets one request with all its partitions.
 type poll struct {
 	replicaSets []replicaSet
 	calls       []*call
-	// awaits, unless nil, keeps a poll that has its majorities open for as long as it returns true.
+	// awaits, unless nil, is asked when the poll has its majorities. If it returns true, the poll waits for further replies.
 	awaits func(*poll) bool
-	// hasty ends the poll at the first refusal. The voters that are left may be silent.
+	// hasty ends the poll at the first refusal, because the remaining voters might never answer.
 	hasty bool
-	then  func(*poll) // nil once it was called
+	// then is called once, when the result of the poll is known. It is nil afterwards.
+	then func(*poll)
 }
 
-// call is the request to one node.
+// call is a poll's request to one node, and that node's reply.
 type call struct {
-	node        *ring.Node
+	node *ring.Node
+	// replicaSets lists the replica sets in which the node votes, as positions in poll.replicaSets.
 	replicaSets []int
 	ended       bool
 	reply       *reply
@@ -83,7 +88,8 @@ func newPoll(replicaSets []replicaSet, then func(*poll)) *poll {
 	return p
 }
 
-// stepFor adds a node's parts to a step. Only a prepare has reads, and only for the nodes that have the rows.
+// stepFor returns the step for one call, with the partitions in which that node votes. Reads are sent only with a prepare, and only to the
+// nodes that have the rows.
 func (p *poll) stepFor(c *call, verb messaging.Verb, s step) *step {
 	s.parts = make([]part, len(c.replicaSets))
 	for j, i := range c.replicaSets {
@@ -99,7 +105,7 @@ func (p *poll) stepFor(c *call, verb messaging.Verb, s step) *step {
 	return &s
 }
 
-// reaches reports whether the calls that count are a majority in each site.
+// reaches reports whether the calls for which counts returns true are a majority in each replica set.
 func (p *poll) reaches(counts func(*call) bool) bool {
 	for i := range p.replicaSets {
 		for _, q := range p.replicaSets[i].quotas {
@@ -111,6 +117,7 @@ func (p *poll) reaches(counts func(*call) bool) bool {
 	return true
 }
 
+// met reports whether a majority in each replica set has agreed.
 func (p *poll) met() bool { return p.reaches((*call).agreed) }
 
 // failure returns the error of the first call that has failed, with the name of its node, or nil.
@@ -121,7 +128,7 @@ func (p *poll) failure() error {
 	return nil
 }
 
-// judge calls then once the result is known.
+// judge ends the poll, and calls p.then, if it has its majorities or can no longer get them.
 func (p *poll) judge() {
 	switch {
 	case p.then == nil:
@@ -139,7 +146,7 @@ func (p *poll) judge() {
 	then(p)
 }
 
-// votes returns the votes for a site.
+// votes returns the votes in one replica set, of the voters that have agreed.
 func (p *poll) votes(replicaSet int) iter.Seq2[*ring.Node, *vote] {
 	return func(yield func(*ring.Node, *vote) bool) {
 		for _, c := range p.calls {
@@ -150,7 +157,8 @@ func (p *poll) votes(replicaSet int) iter.Seq2[*ring.Node, *vote] {
 	}
 }
 
-// top returns the highest ballot that was accepted in a site, and its mark unless a voter knows that it is over.
+// top returns the highest ballot that a voter in one replica set has accepted, and the intent of that ballot. The intent is nil if any
+// voter knows that the transaction is over.
 func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	for _, v := range p.votes(replicaSet) {
 		if v.accepted.Time > b.Time || v.accepted.Time == b.Time && v.intent == nil {
@@ -160,8 +168,8 @@ func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	return b, m
 }
 
-// level reports whether all voters of a site knew, when they read, that its last ballot is over. Only then do their rows
-// have all that was committed: a voter may have answered before a transaction that another one reports as over.
+// level reports whether all voters in one replica set knew, when they read their rows, that the last ballot is over. Only then do their
+// rows have all committed writes. Otherwise one voter may have read before a commit that another voter reports as over.
 func (p *poll) level(replicaSet int) bool {
 	b, _ := p.top(replicaSet)
 	for _, v := range p.votes(replicaSet) {
@@ -172,7 +180,8 @@ func (p *poll) level(replicaSet int) bool {
 	return true
 }
 
-// quiet reports whether all sites are level and no later ballot was promised. No mark can then hide on a minority.
+// quiet reports whether no transaction is running in any of the partitions: each replica set is level, and no voter has promised a ballot
+// above its accepted one. An intent needs the promises of a majority, so none can be hidden on the voters that have not answered.
 func (p *poll) quiet() bool {
 	for i := range p.replicaSets {
 		for _, v := range p.votes(i) {
@@ -187,17 +196,18 @@ func (p *poll) quiet() bool {
 	return true
 }
 
-// simultaneous reports whether each voter has read all sites, and so in one moment.
+// simultaneous reports whether each voter that has agreed holds all partitions of the poll. Such a voter has read them all in one moment,
+// under their locks.
 func (p *poll) simultaneous() bool {
 	return lists.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.replicaSets) == len(p.replicaSets) })
 }
 
-// replicaSetOf returns the index of the site that has a read.
+// replicaSetOf returns the position of the replica set whose partition a read asks for.
 func (p *poll) replicaSetOf(rd *request.Read) int {
 	return slices.IndexFunc(p.replicaSets, func(s replicaSet) bool { return slices.Contains(s.reads, rd) })
 }
 
-// answer returns the answer to a read if the voters have sent the same one with their votes, or nil.
+// answer returns the encoded rows for a read if all readers have sent the same rows with their votes. Otherwise it returns nil.
 func (p *poll) answer(rd *request.Read) (same []byte) {
 	i := p.replicaSetOf(rd)
 	if !p.level(i) {

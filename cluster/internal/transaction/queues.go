@@ -5,33 +5,37 @@ import (
 	"sync"
 )
 
-// seatsEach is how many requests of one node compete for a partition at its voters. It is enough for the next prepare to be
-// waiting there when a turn ends.
+// seatsEach is how many requests of one node may compete for a partition at its voters. With four, the next prepare is already waiting at
+// the voters when a turn ends.
 const seatsEach = 4
 
-// queues keep the further requests for a busy partition on their coordinator, first come, first served. Waiting and giving up cost
-// nothing there. At the voters each costs messages, and under overload a request would get its turn just when its time is over.
-// Safety does not depend on the queues. The zero value is ready to use.
+// queues keep all further requests for a busy partition waiting on their coordinator, in the order of their arrival. Here a request can
+// wait and give up at no cost. At the voters both cost messages, and under overload a request would get its turn just when its time is
+// over. Safety does not depend on the queues. The zero value is ready to use.
 type queues struct {
 	mu sync.Mutex // guards at and all seats
 	at map[partition]*queue
 }
 
-// queue belongs to a partition. It exists while taken is above 0, and has waiters only while taken is seatsEach.
+// queue holds the requests for one partition. taken counts the requests that may compete. The queue exists only while taken is above 0,
+// and requests wait only while taken equals seatsEach.
 type queue struct {
-	taken   int
-	waiting []*seat // includes those that have left meanwhile
+	taken int
+	// waiting may still hold seats that have left. They are skipped when their turn comes.
+	waiting []*seat
 }
 
-// seat is a request's claim to all its partitions. It takes them in one fixed order, so there is no deadlock.
+// seat is a request's claim to compete for all its partitions. Every seat takes its partitions in sorted order, so there is no deadlock.
 type seat struct {
 	partitions []partition
-	held       int // it has places[:held], and waits for the next one
-	left       bool
-	seated     func()
+	// held is the number of partitions that the seat has taken. If it has not taken all, it waits for partitions[held].
+	held   int
+	left   bool
+	seated func()
 }
 
-// enter returns a seat, and whether it has all partitions at once. If not, leave returns seated when it has.
+// enter returns a new seat, and reports whether the seat has taken all its partitions at once. If it has not, the call of leave that gives
+// it the last partition returns the function seated.
 func (q *queues) enter(partitions []partition, seated func()) (*seat, bool) {
 	s := &seat{partitions: slices.SortedFunc(slices.Values(partitions), partition.compare), seated: seated}
 	q.mu.Lock()
@@ -59,7 +63,7 @@ func (q *queues) advanceLocked(s *seat) bool {
 	return true
 }
 
-// leave gives up a seat, and returns the functions of the seats that now have all their partitions.
+// leave gives up a seat. It returns the function seated of each waiting seat that now has all its partitions.
 func (q *queues) leave(s *seat) (seated []func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -78,11 +82,13 @@ func (q *queues) leave(s *seat) (seated []func()) {
 	return seated
 }
 
-// queue lets the run make its attempt once it has a seat.
+// queue waits for a seat, and then makes the run's next attempt.
 func (x *run) queue() {
 	x.land()
 	attempt := func() {
-		if x.ballot.IsZero() { // its wait here gives it no right of way over the requests of other nodes
+		// A run that has not had a ballot yet draws a new ticket. Its wait in this node's queue must not put it ahead of other nodes'
+		// requests.
+		if x.ballot.IsZero() {
 			x.drawTicket()
 		}
 		x.resume()

@@ -12,11 +12,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Reading returns the transaction for a read of named partitions without an index. After it has run, the iterator has the
-// live rows, up to the read's limits. The read's account pays for them. rd.Now is then the time by which they are live.
+// Reading returns a transaction that carries out rd, which must name its partitions and use no index. After the transaction has run, the
+// iterator has the live rows up to the read's limits, and rd.Now is the time at which they are live. The memory of the rows is charged to
+// the read's account.
 func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 	keys, after := rd.Keys, rd.After
-	if after != nil { // earlier pages have finished the partitions before it
+	// A later page skips the partitions that earlier pages have finished.
+	if after != nil {
 		switch i := slices.IndexFunc(keys, func(key []byte) bool { return bytes.Equal(key, after.Key) }); {
 		case i < 0:
 			keys = nil
@@ -38,20 +40,22 @@ func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 			one.After = after
 		}
 		if one.RowLimit > 0 {
-			one.RowLimit++ // shows whether more rows follow
+			// The further row shows whether another page follows.
+			one.RowLimit++
 		}
 		t.Reads = append(t.Reads, &one)
 	}
 	return t, kept
 }
 
-// keptRows is a row.Iterator over copies.
+// keptRows is a row.Iterator over copies of the rows that a transaction has read.
 type keptRows struct {
 	rd   *request.Read
 	paid ram.Tab
+	// left holds the partitions that the iterator has not reached yet, and now is the current one.
 	left []keptPartition
 	now  keptPartition
-	// short says that rows follow the last one that is kept.
+	// short says that the read had more rows than were copied.
 	short bool
 	err   error
 }
@@ -63,7 +67,8 @@ type keptPartition struct {
 	rows   []*row.Row
 }
 
-// fill copies one more row than the reader will take. It may take fewer than it sees of a partition that is resumed.
+// fill copies the rows, up to one more than the read's limit. resumed says that the page begins within the first partition. With a limit
+// for each partition, the reader may then skip rows of that partition, so they do not count towards the read's limit.
 func (k *keptRows) fill(all []row.Iterator, resumed bool) error {
 	k.left, k.short = nil, false
 	k.paid.Rewind(0)

@@ -9,18 +9,19 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// proposal is a run's own transaction.
+// proposal is the transaction that a run has proposed for its own request.
 type proposal struct {
 	intent *intent
-	// replicaSets have the changes.
+	// replicaSets hold the writes for each partition.
 	replicaSets []replicaSet
-	// truncated reports whether a table may have been truncated since.
+	// truncated reports whether a table may have been truncated since the proposal was made.
 	truncated func(schema.UUID) bool
 }
 
 func (x *run) isOwn(m *intent) bool { return x.proposed != nil && x.proposed.intent.id == m.id }
 
-// propose asks all sites to accept a transaction. It is committed when a majority in each has done so under one ballot.
+// propose is step 2, the accept: it asks the voters of all partitions to store an intent. The transaction is committed as soon as a
+// majority in each partition has done so under one ballot, because every later prepare then finds the intent and proposes it again.
 func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
 		if x.committed = x.isOwn(m); m.id != x.ballot {
@@ -30,7 +31,8 @@ func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	})), messaging.TransactionAccept, step{ballot: x.ballot, intent: &intent{id: m.id, epoch: m.epoch, partitions: m.partitions}})
 }
 
-// commit has a majority in each site apply a transaction, and then calls then. It tries until the run's time is over.
+// commit is step 3: it has a majority in each partition apply the writes of a committed transaction, and calls then. Applying twice does
+// no harm, because the writes keep their timestamp. So commit tries again, with the present replicas, until the run's time is over.
 func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	p := newPoll(replicaSets, func(p *poll) {
 		if p.met() {
@@ -56,7 +58,8 @@ func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	x.ask(p, messaging.TransactionCommit, step{ballot: x.ballot, intent: &intent{id: m.id}})
 }
 
-// finish removes the marks of a transaction that is applied. The client of the run's own one need not wait for that.
+// finish is step 4: it removes the intents of a transaction that majorities have applied. If the transaction is the run's own, its client
+// is answered without waiting. An intent that stays behind is only committed once more.
 func (x *run) finish(m *intent, replicaSets []replicaSet) {
 	if !x.isOwn(m) {
 		x.ask(newPoll(replicaSets, func(*poll) { x.resume() }), messaging.TransactionFinish, step{ballot: x.ballot})
@@ -66,6 +69,7 @@ func (x *run) finish(m *intent, replicaSets []replicaSet) {
 	x.succeed()
 }
 
+// succeed ends a run whose transaction is committed.
 func (x *run) succeed() {
 	if !x.applied && exceedsMajority(x.level, x.proposed.replicaSets) {
 		x.end(notApplied(x.level))
@@ -74,8 +78,9 @@ func (x *run) succeed() {
 	x.end(nil)
 }
 
-// recoverIntent ends a transaction that is marked somewhere, under a new ballot for all its partitions. If its mark is the highest in each,
-// it may be committed, so it is proposed again. Otherwise it was never committed, or it is over.
+// recoverIntent ends the transaction of an intent that a prepare has found. It prepares all partitions of that transaction under a new
+// ballot. If the intent is the highest in each partition, the transaction may have been committed, so it is proposed again. Otherwise it
+// was never committed or is over already, and it is aborted.
 func (x *run) recoverIntent(m *intent) {
 	replicaSets, ok := x.locate(m.partitions)
 	if !ok {
@@ -90,8 +95,11 @@ func (x *run) recoverIntent(m *intent) {
 		return
 	}
 	x.prepare(replicaSets, 0, func(p *poll) {
-		whole := len(replicaSets) == len(m.partitions) // a table loses its mode or is dropped only after its transactions are over
-		var free []replicaSet                          // no other transaction is marked in these
+		// A partition is missing if its table was dropped. That happens only after the table's transactions are over, and so does the end
+		// of its mode.
+		whole := len(replicaSets) == len(m.partitions)
+		// free collects the replica sets in which no other transaction has an intent.
+		var free []replicaSet
 		var other *intent
 		for i := range replicaSets {
 			_, top := p.top(i)
@@ -115,10 +123,10 @@ func (x *run) recoverIntent(m *intent) {
 	})
 }
 
-var errForgotten = errors.New("other nodes have settled it, and no longer remember how")
+var errForgotten = errors.New("other nodes have recovered it, and no longer remember how")
 
-// abort proposes nothing in place of a transaction, so that no later ballot can commit it. If the transaction is the run's own, the
-// votes tell whether another node has committed it before.
+// abort proposes nothing in place of a transaction, so that no later ballot can commit it. If the transaction is the run's own, the votes
+// tell whether another node has rescued it before. Only if none has does the run read and decide again.
 func (x *run) abort(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(p *poll) {
 		if !x.isOwn(m) {

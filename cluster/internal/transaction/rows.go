@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// unfiltered returns a read of all that the filters of rd have to see. Filters can only be applied to merged rows.
+// unfiltered returns rd without its filters and limits, and with the columns that the filters need. A filter can be applied only after the
+// rows of several replicas are merged.
 func unfiltered(rd *request.Read) *request.Read {
 	if len(rd.Filter) == 0 {
 		return rd
@@ -23,9 +24,9 @@ func unfiltered(rd *request.Read) *request.Read {
 
 // rowsRead is what one attempt has read.
 type rowsRead struct {
-	// reads are those of the run, each as of the expiry time that all votes for its partition have reached.
+	// reads are the run's reads. Each has the earliest expiry time among the votes for its partition.
 	reads []*request.Read
-	// answers has an element for each read. It is nil while the rows are missing.
+	// answers[i] holds the rows for reads[i]. It is nil while those rows are missing.
 	answers []*answer.Answer
 }
 
@@ -39,7 +40,8 @@ func (r *rowsRead) release() {
 	}
 }
 
-// rowsOf returns the rows that came with the votes of a poll which has its majorities. It raises the run's time to that of the votes.
+// rowsOf returns the rows that came with the votes of a poll, which must have its majorities. It also raises the run's expiry time to the
+// latest time among the votes.
 func (x *run) rowsOf(p *poll) *rowsRead {
 	r := &rowsRead{}
 	for _, asked := range x.reads {
@@ -51,7 +53,7 @@ func (x *run) rowsOf(p *poll) *rowsRead {
 	return r
 }
 
-// decodeIfEnough returns an answer if it is all that a read needs, and otherwise nil.
+// decodeIfEnough decodes an answer. It returns nil if the answer is invalid, or lacks rows that the read needs.
 func decodeIfEnough(b []byte, rd *request.Read) *answer.Answer {
 	a, err := answer.DecodeFor(rd.Memory, b, rd.Table)
 	if err != nil {
@@ -70,7 +72,8 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 		return true
 	}
 	p := &a.Partitions[0]
-	if rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) { // a replica stops at its own live static row, which another may have deleted
+	// For DISTINCT, a replica stops reading at a live static row. If that row is still live after the merge, no more is needed.
+	if rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) {
 		return true
 	}
 	live := lists.Count(p.Items, func(u row.Unfiltered) bool { return u.Row != nil && u.Row.IsLive(rd.Now) })
@@ -78,7 +81,8 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 	return reached(rd.RowLimit) || reached(rd.PartitionLimit) || rd.Distinct && live > 0
 }
 
-// fetch gets the rows that did not come with the votes by ordinary reads at a quorum, which repair the replicas.
+// fetch gets the rows that did not come with the votes. It uses ordinary reads at a quorum of the voters that have agreed, so replicas
+// that differ are repaired.
 func (x *run) fetch(p *poll, r *rowsRead, then func()) {
 	left := 1
 	var voters []*ring.Node
@@ -108,14 +112,15 @@ func (x *run) fetch(p *poll, r *rowsRead, then func()) {
 	end(nil)
 }
 
-// fetchRest adds blocks to an answer until it suffices.
+// fetchRest reads one block of rows after the other, and adds each to *all, until the answer suffices.
 func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
 	next := *rd
 	if *all != nil {
 		if last := (*all).Partitions[0].Last(); last != nil {
 			next.After = &request.Position{Key: rd.Keys[0], Clustering: last}
 		}
-		if rd.Distinct { // with read_repair = 'NONE' a replica would stop at its static row again
+		// With read_repair = 'NONE', a replica would stop at its own static row again, although another replica has deleted it.
+		if rd.Distinct {
 			next.Distinct, next.PartitionLimit = false, 1
 		}
 	}
@@ -147,7 +152,7 @@ func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answ
 	})
 }
 
-// decide passes the rows that are live at the run's time to the request.
+// decide passes the rows that are live at the run's expiry time to the request, and returns the writes that the request makes of them.
 func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
 	defer r.release()
 	rows := make([]row.Iterator, len(r.answers))
@@ -160,7 +165,7 @@ func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
 	return x.request.Decide(rows, timestamp)
 }
 
-// liveRows returns the live rows that match a read, of those that were read for unfiltered(rd).
+// liveRows returns the rows that are live and match the filters of rd. The iterator it must come from the read unfiltered(rd).
 func liveRows(it row.Iterator, rd *request.Read) row.Iterator {
 	if it = row.LiveFilter(it, rd.Table, rd.Now); len(rd.Filter) > 0 {
 		return request.Matching(it, rd, rd.Filter)

@@ -18,50 +18,55 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// run carries one request through its ballots: it keeps the time, sends the steps, and ends. attempt.go and settle.go decide
-// which steps follow. All of that happens inside post, one event at a time.
+// run carries one request through all its ballots. This file keeps its time-out, sends its steps and ends it; attempt.go and recovery.go
+// decide which step comes next. All of that runs inside post, one event at a time, so the fields need no lock.
 type run struct {
 	*Runner
 	c   *coordinator.Coordinator
 	ctx context.Context //nolint:containedctx // of the request
-	// request is nil if the run only settles what it finds in places.
+	// request is nil if the run has no client, and only recovers the intents that it finds in partitions.
 	request *request.Transaction
-	// wanted are the reads of the request.
+	// wanted holds copies of the request's reads.
 	wanted     []*request.Read
 	partitions []partition
 	level      cql.Consistency
-	done       func(error) // nil once it was called
+	// done gets the result of the run. It is nil once the run has ended.
+	done func(error)
 
 	progress
 	events events
 }
 
-// progress is what changes while a run goes on.
+// progress holds the fields of a run that change from step to step.
 type progress struct {
+	// owner identifies the request in the voters' turns, and ballot is its current ballot. ballot is zero before the first prepare.
 	owner, ballot paxos.Ballot
-	// seen is the time that the next ballot must exceed.
+	// seen is the highest ballot time that the run knows of. Its next ballot must be above that.
 	seen int64
-	// now is the time for expiry that the run asks the voters to reach, in Unix seconds. It never goes back.
+	// now is the expiry time to which the run asks the voters to raise its partitions, in Unix seconds. It never goes back.
 	now int64
-	// reads are what the voters are asked for the wanted reads, as of now.
+	// reads are the wanted reads as the voters get them: without filters, and as of now.
 	reads []*request.Read
-	// epoch is that of the metadata by which the sites of the ballot were located.
+	// epoch is the epoch of the metadata from which the run took the replica sets of its current ballot.
 	epoch uint64
-	// proposed is the run's own transaction while it may be accepted somewhere. committed says that it is chosen.
+	// proposed is the run's own transaction, for as long as some voter may have accepted it. While it is set, the run must learn the fate
+	// of that transaction before it decides again. committed says that a majority in each partition has accepted it.
 	proposed  *proposal
 	committed bool
-	// applied says that the last commit has reached the level of the request.
+	// applied says that enough replicas have applied the writes to meet the request's consistency level.
 	applied bool
+	// overdue says that the request's time-out has passed, so the run begins no new attempt.
 	overdue bool
 	// reason says why the run has last waited.
 	reason error
 	pauses backoff.Pause
-	// seat is the run's place in the queues of its node, or nil. A run that has waited there has time at least until graceEnds.
+	// seat is the run's place in its node's queues, or nil. A run that had to wait for its seat does not time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
-	// queued lists the nodes at which the run may have turns.
+	// queued lists the voters at which the run may hold a turn, or wait for one.
 	queued []*ring.Node
-	// flying counts the run as a write, which a TRUNCATE waits for. It is nil between ballots.
+	// flying is the counter of running writes for which a TRUNCATE waits. The run counts in it during a ballot, and it is nil between
+	// ballots.
 	flying *atomic.Int64
 	stop   func() // stops the timer
 }
@@ -81,13 +86,13 @@ func (r *Runner) newRun(ctx context.Context, c *coordinator.Coordinator, partiti
 	return x
 }
 
-// drawTicket gives the run its age for the voters' turns, and its first ballot.
+// drawTicket gives the run its age for the voters' turns, and sets the time above which its first ballot begins.
 func (x *run) drawTicket() {
 	x.owner.Time = x.voter.tickets.now()
 	x.seen = max(x.voter.timestamp()-1, x.voter.horizon.Load().Bar)
 }
 
-// post runs an event, unless the run has ended.
+// post runs f after the run's earlier events, unless the run has ended by then.
 func (x *run) post(f func()) {
 	e := &x.events
 	e.mu.Lock()
@@ -132,7 +137,7 @@ func (x *run) start() {
 	})
 }
 
-// timeOut ends the time for new attempts. A transaction that is proposed gets more time, to learn its result.
+// timeOut is called when the request's time is over. A run that has proposed its transaction gets more time, to learn the result.
 func (x *run) timeOut() {
 	if x.overdue = true; x.proposed == nil {
 		x.giveUp()
@@ -141,7 +146,7 @@ func (x *run) timeOut() {
 	x.stop = x.after(x.c.Timeouts().Write, x.giveUp)
 }
 
-// resume goes on with a new ballot.
+// resume goes on under a new ballot. If the run has proposed its transaction, it must recover that one first.
 func (x *run) resume() {
 	switch {
 	case x.proposed != nil:
@@ -176,7 +181,7 @@ func (x *run) end(err error) {
 	done(err)
 }
 
-// leave gives the turns and the seat back, and lets a TRUNCATE go ahead.
+// leave gives up the run's turns at the voters and its seat, and lets a waiting TRUNCATE go ahead.
 func (x *run) leave() {
 	for _, n := range x.queued {
 		x.send(n, messaging.TransactionFinish, &step{owner: x.owner, last: true}, nil)
@@ -186,6 +191,7 @@ func (x *run) leave() {
 	x.land()
 }
 
+// land stops counting the run as a running write.
 func (x *run) land() {
 	if x.flying != nil {
 		x.flying.Add(-1)
@@ -193,14 +199,15 @@ func (x *run) land() {
 	}
 }
 
-// pause resumes later, because an obstacle needs time to go away.
+// pause resumes the run after a short wait, because the reason needs time to go away.
 func (x *run) pause(reason error) {
 	x.reason = reason
 	x.leave()
 	x.after(x.pauses.Next(), x.resume)
 }
 
-// locate returns the sites of some partitions, or false after it has paused the run.
+// locate begins a ballot, and returns the replica sets of some partitions. While one of their tables is being truncated, it pauses the run
+// and returns false.
 func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 	x.land()
 	x.flying, x.epoch = x.c.Depart(), x.voter.Epoch()
@@ -211,8 +218,8 @@ func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 	return x.voter.locate(partitions), true
 }
 
-// prepare asks for promises under a new ballot. The ballot is as low as it can be, so that it does not beat the requests that wait for their turn.
-// now is step.now.
+// prepare is step 1: it asks the voters to promise a new ballot, and calls then once majorities have. The ballot is as low as possible, so
+// that it does not beat the requests that wait for their turn. now is the expiry time to send, or 0.
 func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)
@@ -229,7 +236,8 @@ func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	x.ask(p, messaging.TransactionPrepare, step{ballot: x.ballot, now: now})
 }
 
-// orRetry returns a function that calls then if a poll has its majorities, and otherwise resumes.
+// orRetry wraps the function that follows a poll. If the poll has its majorities, the wrapper calls then. Otherwise it lets the run try
+// again under a new ballot: at once if it was beaten, and else after a pause.
 func (x *run) orRetry(then func(*poll)) func(*poll) {
 	return func(p *poll) {
 		if p.met() {
@@ -257,10 +265,11 @@ func (x *run) orRetry(then func(*poll)) func(*poll) {
 	}
 }
 
-// patienceAfterRefusal is how long a poll waits for voters that could outvote a refusal. A silent voter would take all of the run's time.
+// patienceAfterRefusal is how long a poll still waits, after one voter has refused, for other voters that could make a majority. Without
+// this limit, one silent voter would use up all of the run's time.
 const patienceAfterRefusal = 100 * time.Millisecond
 
-// ask sends a step to the voters of a poll. A poll without a function asks for no replies.
+// ask sends a step to the voters of a poll. If the poll has no function then, the voters are told not to reply.
 func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 	s.owner = x.owner
 	for _, c := range p.calls {
@@ -278,7 +287,8 @@ func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 				hint()
 			}
 			x.post(func() {
-				if p.then == nil { // a poll that is judged keeps the votes that were judged
+				// A late reply is dropped, so that the votes of a finished poll do not change.
+				if p.then == nil {
 					return
 				}
 				c.ended, c.reply, c.err = true, r, err
@@ -294,7 +304,7 @@ func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 	p.judge()
 }
 
-// hinter returns a function that keeps the changes of a commit for a replica that has missed it.
+// hinter returns the function to call if a replica misses a step. For a commit, that function stores the writes as hints.
 func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 	if verb != messaging.TransactionCommit || n.ID == x.voter.Self {
 		return func() {}
@@ -309,7 +319,7 @@ func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 	}
 }
 
-// send sends a step to one node. done may be nil.
+// send sends a step to one node, and passes the reply to done. If done is nil, no reply is asked for.
 func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply, error)) {
 	timeout, flying := x.c.Timeouts().Write, x.flying
 	ended := func(*reply, error) {}

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// partition names a partition. Unlike a request.Partition it is comparable, and outlives its table.
+// partition names a partition of a table. Unlike a request.Partition it can be the key of a map, and stays valid after its table is
+// dropped.
 type partition struct {
 	table schema.UUID
 	key   string
@@ -20,11 +21,11 @@ func (p partition) compare(other partition) int {
 	return cmp.Or(bytes.Compare(p.table[:], other.table[:]), strings.Compare(p.key, other.key))
 }
 
-// intent is a transaction as a voter has accepted it for one partition.
+// intent is a proposed transaction, as a voter stores it in one partition. No read sees its writes until they are committed.
 type intent struct {
 	// id is the ballot that first proposed the transaction. The timestamp of its writes is no later.
 	id paxos.Ballot
-	// epoch is that of the coordinator's metadata. A node with an older epoch may not know all tables yet.
+	// epoch is the epoch of the coordinator's metadata. A node with an older epoch may not know all tables of the transaction yet.
 	epoch uint64
 	// partitions lists all partitions that the transaction reads or writes.
 	partitions []partition
@@ -34,15 +35,18 @@ type intent struct {
 
 // state is what a voter remembers of a partition. Its methods are pure.
 type state struct {
+	// promised is the highest ballot that the voter has promised, and accepted is the highest that it has accepted. Neither goes down, and
+	// accepted is never above promised.
 	promised, accepted paxos.Ballot
-	// intent was accepted with the ballot accepted. Nil means that all transactions up to that ballot are over: each is applied
-	// by a majority in all its partitions, or is never applied.
+	// intent is what the voter has accepted under the ballot accepted. If it is nil, all transactions up to that ballot are over: each of
+	// them is either applied by a majority in all its partitions, or will never be applied.
 	intent *intent
-	// rescued lists the last transactions that a later ballot has committed. It lacks some of those up to the time forgotten.
+	// rescued lists the ids of the latest transactions that were committed under a later ballot than their own, in ascending order. The
+	// list is complete only for ids after the time forgotten.
 	rescued   []paxos.Ballot
 	forgotten int64
-	// intentSince and checkedAt are counts of this node: when it accepted the mark, and when it last saw that no row of the
-	// partition is newer than a promised ballot.
+	// intentSince is when the voter accepted the intent. checkedAt is when it last verified that no row of the partition has a timestamp
+	// above the promised ballot. Both are values of this node's own counter.
 	intentSince, checkedAt int64
 }
 
@@ -52,9 +56,10 @@ const maxRescued = 32
 // allows reports whether no promise rules out a ballot.
 func (s *state) allows(b paxos.Ballot) bool { return b == s.promised || b.Time > s.promised.Time }
 
-// accept takes a mark, or nil, under a ballot that is allowed. It reports whether the state has changed.
+// accept stores an intent, or nil, under a ballot that the state allows. It reports whether the state has changed.
 func (s *state) accept(b paxos.Ballot, m *intent) bool {
-	if s.accepted == b { // the message is late, and the transaction may be over
+	// This is a repeated message. The transaction may be over by now, so its intent must not be stored again.
+	if s.accepted == b {
 		return false
 	}
 	s.promised, s.accepted, s.intent = b, b, m
@@ -72,7 +77,7 @@ func (s *state) finish(b paxos.Ballot) bool {
 	return true
 }
 
-// rescue records that a transaction was committed by a later ballot than its own. Its coordinator may ask.
+// rescue records that a transaction was committed under a later ballot than its own. Its first coordinator may still ask for its fate.
 func (s *state) rescue(id paxos.Ballot) {
 	if i, found := slices.BinarySearchFunc(s.rescued, id, paxos.Ballot.Compare); !found {
 		s.rescued = slices.Insert(s.rescued, i, id)
@@ -87,8 +92,8 @@ func (s *state) forget(until int64) {
 	s.rescued = slices.DeleteFunc(s.rescued, func(id paxos.Ballot) bool { return id.Time <= s.forgotten })
 }
 
-// expire applies the horizon up to which all transactions of the cluster are over. A partition without a stored state
-// has the state that this gives.
+// expire treats all transactions up to the horizon overUpTo as over. Applied to the zero value, it gives the state of a partition for
+// which nothing is stored.
 func (s *state) expire(overUpTo int64) {
 	if overUpTo > 0 && s.accepted.Time <= overUpTo {
 		s.accepted = paxos.Ballot{}

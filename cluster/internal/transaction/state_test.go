@@ -15,7 +15,7 @@ func intentOf(time int64) *intent {
 	return &intent{id: at(time), epoch: 3, partitions: []partition{{schema.UUID{1}, "k"}, {schema.UUID{2}, "other"}}, change: []byte("change")}
 }
 
-// TestMergeInAnyOrder inherits the states of several voters. The highest ballot must win, and its end must beat its mark.
+// TestMergeInAnyOrder inherits the states of several voters. The highest ballot must win, and its end must beat its intent.
 func TestMergeInAnyOrder(t *testing.T) {
 	old, withIntent := state{promised: at(9), accepted: at(2), intent: intentOf(2)}, state{promised: at(5), accepted: at(5), intent: intentOf(4)}
 	over := state{promised: at(5), accepted: at(5), rescued: []paxos.Ballot{at(4)}}

@@ -7,29 +7,30 @@ import (
 
 // step is a request to a voter, for all partitions of a transaction that the voter holds. The verb says which step it is.
 type step struct {
-	// owner names the request through all its ballots. Its time is a ticket, and the older owner has the right of way.
+	// owner identifies the request through all its ballots. Its time is a ticket (see tickets), and the older owner goes first.
 	owner paxos.Ballot
-	// ballot is zero for a look, and for a finish that only gives the turns back.
+	// ballot is zero in a fast read, and in a finish that only gives up the owner's turns.
 	ballot paxos.Ballot
-	// intent is the transaction of an accept or a commit, without its changes. An accept without a mark proposes nothing.
+	// intent is the transaction that an accept or a commit is about. Its writes are not here, but in parts. An accept with a nil intent
+	// proposes nothing.
 	intent *intent
-	// now, in Unix seconds, is the coordinator's time for expiry in a look or a prepare. It is 0 if the coordinator does not ask
-	// for the partitions' times: it only settles, its client has named the time, or it runs an earlier version.
+	// now is the coordinator's expiry time in a fast read or a prepare, in Unix seconds. It is 0 if the voter is to keep the partitions'
+	// times: the coordinator only recovers, its client has named the time, or it runs an earlier version.
 	now int64
-	// last says that the owner gives its turns back afterwards.
+	// last says that the owner gives up its turns after this step.
 	last  bool
 	parts []part
 }
 
-// rescues reports whether the step carries on the transaction of an earlier ballot.
+// rescues reports whether the step is about a transaction that an earlier ballot has first proposed.
 func (s *step) rescues() bool { return s.intent != nil && s.intent.id != s.ballot }
 
 // part is one partition of a step.
 type part struct {
 	partition
-	// electorate is the ID of the ring.Electorate that the coordinator knows.
+	// electorate identifies the voters of the partition as the coordinator sees them: it is the ID of their ring.Electorate.
 	electorate uint64
-	// written says in a prepare that a change may follow.
+	// written says, in a prepare, that the transaction may write this partition.
 	written bool
 	reads   []*request.Read
 	change  []byte
@@ -40,26 +41,30 @@ type verdict byte
 
 const (
 	agreed verdict = iota
-	beaten         // a higher ballot would do
-	later          // a table is closed, or the nodes differ on who votes
+	// beaten means that the ballot is too low, and that a higher one would be accepted.
+	beaten
+	// later means that the coordinator must wait: a table is closed, or the nodes disagree on who votes.
+	later
 )
 
 // reply answers a step.
 type reply struct {
 	verdict verdict
-	// beat is the time that a ballot must exceed. In the reply to a TransactionNewest it is the time that a timestamp must exceed.
+	// beat is the time that the next ballot must exceed, if the verdict is beaten. In the reply to TransactionNewest it is the time that
+	// the transaction's timestamp must exceed.
 	beat int64
-	// votes has one element for each part of a look, a prepare or an accept that was agreed to.
+	// votes has one element for each part of the step, if the voter has agreed to a fast read, a prepare or an accept.
 	votes []vote
-	// times has the expiry time of each vote's partition, after the step, and ticket is the time of the voter's tickets. Both are
-	// set only if the step has a time, and never by an earlier version.
+	// times[i] is the expiry time of the partition of votes[i] after the step. ticket is the voter's current ticket. Both are set only if
+	// the step had an expiry time, and never by an earlier version.
 	times  []int64
 	ticket int64
 }
 
-// vote is what a voter has found in a partition before the step.
+// vote is the state that a voter had in a partition before the step, and the rows that it has read there.
 type vote struct {
 	state
-	// answers has one element for each read. It is empty if the read has failed, or if the reply is full.
+	// answers has the encoded rows for each read of the partition. An element is empty if its read has failed, or if the reply had no more
+	// room.
 	answers [][]byte
 }

@@ -15,32 +15,35 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// store keeps a voter's states in system.paxos, so that the rules for damage and for lost rows cover them. A state has a row
-// beside that of the partition's conditional writes. One cell of the row has the state, and a second one the expiry time.
+// store keeps a voter's states in the table system.paxos, so that they are streamed, repaired and recovered like those of conditional
+// writes. The state of a partition is a row beside the row that conditional writes use for that partition. One cell of the row holds the
+// state, and another cell the expiry time.
 type store struct {
 	*Options
-	table                  *schema.Table
-	cell, timeCell, legacy schema.ColumnID // legacy is a column that only rows of conditional writes have
-	// used says that the table may have states. Until then a single node stores none.
+	table *schema.Table
+	// cell and timeCell are the columns of the state and of the expiry time. legacy is a column that only the rows of conditional writes
+	// have.
+	cell, timeCell, legacy schema.ColumnID
+	// used says that system.paxos may hold states. While it is false, a single node neither reads nor stores any.
 	used    atomic.Bool
 	horizon atomic.Pointer[horizon]
-	// locks make the state and the rows of a partition those of one moment. A lock is held until its change is synced, so
-	// nobody relies on a vote that a power cut would take back.
+	// locks keep the state and the rows of a partition from changing while a step reads both. A lock is held until the step's change is
+	// synced, so that nobody relies on a vote that a power cut could take back.
 	locks   [1024]sync.Mutex
 	intents intents
 
 	raising sync.Mutex // orders the changes of horizon
 }
 
-// horizon holds two times, in microseconds, that only go up.
+// horizon lets voters drop old states. It holds two ballot times, in microseconds, that only go up. Over is never above Bar.
 type horizon struct {
-	// Bar is the last ballot that the voter refuses in all partitions.
+	// Bar is the latest ballot time that the voter refuses in all partitions.
 	Bar int64
-	// Over is a ballot up to which all transactions of the cluster are over.
+	// Over is a ballot time up to which all transactions of the cluster are over. Its name between nodes is Settled.
 	Over int64 `json:"Settled"` // the name on the wire
 }
 
-// horizonPartition has the row of the horizon, as a state with these two ballots.
+// horizonPartition is a partition of no table. Its state stores the horizon: Bar as the promised ballot, and Over as the accepted one.
 var horizonPartition = partition{key: "horizon"}
 
 func newStore(o *Options) *store {
@@ -49,7 +52,7 @@ func newStore(o *Options) *store {
 	s.timeCell = s.table.ByName["most_recent_commit"].ID // earlier versions ignore it in these rows
 	s.horizon.Store(&horizon{})
 	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
-		// Damage leaves a gap in the table, and the other nodes' horizon comes with their states.
+		// If the row is damaged, the node fetches the states of the other nodes, and takes over their horizon with them (see Meet).
 		if h, err := s.read(horizonPartition); err == nil {
 			s.horizon.Store(&horizon{Bar: h.promised.Time, Over: h.accepted.Time})
 		}
@@ -57,7 +60,7 @@ func newStore(o *Options) *store {
 	return s
 }
 
-// rowID turns the id of a table into the clustering of its states, and back.
+// rowID turns the id of a table into the clustering value of the rows that hold its states. Applied to such a value, it returns the id.
 func rowID(id schema.UUID) schema.UUID {
 	for i := 8; i < len(id); i++ {
 		id[i] ^= 0xff
@@ -82,7 +85,7 @@ func (s *store) lock(partitions []partition) (unlock func()) {
 	}
 }
 
-// pass returns when all that held a lock before the call have given it back.
+// pass returns when every goroutine that held a lock at the time of the call has released it.
 func (s *store) pass() {
 	for i := range s.locks {
 		func() {
@@ -92,11 +95,12 @@ func (s *store) pass() {
 	}
 }
 
-// entry is the state of a locked partition.
+// entry is a locked partition with its state.
 type entry struct {
 	partition
 	state
-	// expiryTime is the time, in Unix seconds, that transactions on the partition have reached. It never goes back: see expiry.go.
+	// expiryTime is the latest time, in Unix seconds, by which a transaction has judged the TTLs of the partition. It never goes back.
+	// expiry.go says why.
 	expiryTime int64
 	version    int64 // the timestamp of its row
 }
@@ -117,7 +121,8 @@ func (s *store) load(partitions []partition) ([]entry, error) {
 	return entries, nil
 }
 
-// dropTruncated takes the change out of a mark from before a truncation. The mark still counts for the other partitions.
+// dropTruncated removes the writes from an intent that is older than the last truncation of its table. The intent itself stays, because
+// the transaction may still be committed in its other partitions.
 func (s *state) dropTruncated(atMillis int64) {
 	if s.intent != nil && s.intentSince/1000 <= atMillis {
 		s.intent.change = nil
@@ -145,7 +150,7 @@ func (s *store) read(p partition) (e entry, err error) {
 	return e, cmp.Or(it.Err(), err)
 }
 
-// cellOf returns the cell with the state, or nil if the row is not that of a state.
+// cellOf returns the cell that holds a state. It returns nil if the row is nil, or belongs to a conditional write.
 func (s *store) cellOf(r *row.Row) *row.Cell {
 	if r == nil || r.Cell(s.legacy) != nil || len(r.Clustering[0]) != len(schema.UUID{}) {
 		return nil
@@ -161,8 +166,8 @@ func (s *store) expiryTimeOf(r *row.Row) int64 {
 	return 0
 }
 
-// leastExpiryTime returns the expiry time that stands for those of the states which compactions drop. It stays behind the node's
-// clock, or a horizon from a time when all clocks were ahead would let the rows of all partitions expire.
+// leastExpiryTime returns the expiry time of a partition whose state a compaction has dropped. It follows the horizon, but never passes
+// the node's clock. Otherwise a horizon from a time when all clocks were ahead would let rows expire in all partitions.
 func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Over/1e6, s.Now().Unix()) }
 
 // appendRows appends the mutations that store some states.
@@ -181,7 +186,7 @@ func (s *store) appendRows(ms []request.Mutation, entries []entry) []request.Mut
 	return ms
 }
 
-// save puts states into memory and the log, in one record with ms.
+// save stores some states together with the writes ms, as one record of the commit log. It does not wait for a sync.
 func (s *store) save(entries []entry, ms []request.Mutation) error {
 	s.used.Store(true)
 	if _, err := s.Apply(s.appendRows(ms, entries)); err != nil {
@@ -191,7 +196,7 @@ func (s *store) save(entries []entry, ms []request.Mutation) error {
 	return nil
 }
 
-// saveSynced is save that returns when the record would survive a power cut.
+// saveSynced is like save, but returns only when the record would survive a power cut.
 func (s *store) saveSynced(entries []entry, ms []request.Mutation) error {
 	if err := s.save(entries, ms); err != nil {
 		return err
@@ -199,7 +204,7 @@ func (s *store) saveSynced(entries []entry, ms []request.Mutation) error {
 	return s.Engine.Sync()
 }
 
-// raise makes a higher horizon durable, and then lets it count.
+// raise raises the horizon. The new horizon takes effect only after it is synced.
 func (s *store) raise(to horizon) error {
 	s.raising.Lock()
 	defer s.raising.Unlock()
@@ -208,7 +213,8 @@ func (s *store) raise(to horizon) error {
 	if h == old {
 		return nil
 	}
-	stored, _ := s.read(horizonPartition) // a damaged row is overwritten as well as may be
+	// If the stored row is damaged, its version is unknown, and the node's counter has to serve.
+	stored, _ := s.read(horizonPartition)
 	e := entry{partition: horizonPartition, version: stored.version}
 	e.promised.Time, e.accepted.Time = h.Bar, h.Over
 	if err := s.saveSynced([]entry{e}, nil); err != nil {
@@ -218,7 +224,8 @@ func (s *store) raise(to horizon) error {
 	return nil
 }
 
-// Obsolete reports whether a row of system.paxos holds a state, and whether that state says no more than the horizon.
+// Obsolete tells a compaction whether a row of system.paxos holds a state, and whether it may be dropped. A state may be dropped if the
+// horizon says all that it says.
 func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	c := s.cellOf(x)
 	if c == nil {

@@ -15,15 +15,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A write only counts if its timestamp beats those of the partition. No timestamp of a transaction is above its ballot, and ballots
-// beat earlier ballots. So the time of the ballot will do, with two exceptions:
+// A write takes effect only if its timestamp is above those of the partition's rows. No transaction has a timestamp above its ballot, and
+// each ballot is above the earlier ones. So the time of the ballot is normally a good timestamp. There are two exceptions.
 //
-//   - Rows from before the table's mode, or from a restore, may have any timestamp. A voter demands a ballot above them.
-//   - A ballot from the future spreads to each partition that shares a transaction with its own. As a timestamp it would
-//     hide plain writes for as long as it is ahead. So the coordinator then asks for the timestamps that it really has to beat.
+// Rows from before the table had its mode, or from a restore, may have any timestamp. So a voter demands a ballot above them.
+//
+// A ballot from the future spreads to every partition that shares a transaction with its partition. As a timestamp, it would hide plain
+// writes for as long as it is ahead. So a coordinator with such a ballot asks the voters which timestamps it really has to beat.
 
-// clockSlack, in microseconds, is how far two clocks may differ and count as equal. A time that is further ahead than farAhead is
-// from the future.
+// Two clocks count as equal if they differ by at most clockSlack. A time that is more than farAhead ahead counts as from the future. Both
+// are in microseconds.
 const (
 	clockSlack = 1e6
 	farAhead   = 2 * clockSlack
@@ -38,15 +39,16 @@ func (v *Voter) timestamp() int64 {
 	return micros
 }
 
-// chooseTimestamp calls then with the timestamp for the writes of a ballot that has its promises. If too few voters answer, it
-// gives up the rows and resumes.
+// chooseTimestamp finds the timestamp for the writes of a ballot that majorities have promised, and passes it to then. If too few voters
+// answer, it releases the rows and pauses the run.
 func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(int64)) {
 	now := x.voter.timestamp()
 	if x.ballot.Time <= now+farAhead || len(x.request.Writes) == 0 {
 		then(x.ballot.Time)
 		return
 	}
-	// The promises cannot tell the timestamps, because a voter may have answered before the commit that another reports as over.
+	// The timestamps need a round trip of their own. They cannot come with the promises, because one voter may have promised before a
+	// commit that another voter reports as over.
 	written := lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })
 	for i := range written {
 		s := &written[i]
@@ -59,7 +61,8 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 				now = max(now, min(c.reply.beat, x.ballot.Time-1)+1)
 			}
 			then(now)
-		case slices.ContainsFunc(p.calls, func(c *call) bool { return messaging.IsUnserved(c.err) }): // an earlier version
+		// A voter of an earlier version does not know this question, so the ballot has to serve.
+		case slices.ContainsFunc(p.calls, func(c *call) bool { return messaging.IsUnserved(c.err) }):
 			then(x.ballot.Time)
 		default:
 			r.release()
@@ -68,10 +71,11 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 	}), messaging.TransactionNewest, step{now: now/1e6 + 1})
 }
 
-// searchedBlocks bounds the answers that a voter reads of a partition for each transaction, to find its greatest timestamp.
+// searchedBlocks is how many blocks of rows a voter reads at most, for each transaction, to find the greatest timestamp of a partition.
 const searchedBlocks = 4
 
-// tellNewest answers with a timestamp that none in the step's partitions exceeds. It is exact only if it is after the step's time.
+// tellNewest answers TransactionNewest with an upper bound of the timestamps in the step's partitions. It reads a partition only if its
+// table has timestamps after the step's time. Otherwise the table's greatest timestamp is good enough.
 func (v *Voter) tellNewest(s *step) (*reply, error) {
 	r := &reply{}
 	for _, p := range s.parts {
@@ -80,7 +84,8 @@ func (v *Voter) tellNewest(s *step) (*reply, error) {
 			return nil, errUnknownTable
 		}
 		newest := v.Engine.MaxTimestamp(t.ID)
-		if newest >= s.now*1e6 || v.Gaps.HasKey(t, []byte(p.key)) { // the read of a gap fails
+		// If this node has lost the partition, the table's greatest timestamp says nothing. The read then fails, as it should.
+		if newest >= s.now*1e6 || v.Gaps.HasKey(t, []byte(p.key)) {
 			var err error
 			if newest, err = v.newest(t, []byte(p.key), searchedBlocks); err != nil {
 				return nil, err
@@ -91,8 +96,8 @@ func (v *Voter) tellNewest(s *step) (*reply, error) {
 	return r, nil
 }
 
-// Left returns the greatest timestamp that transactions may have left in a partition, if it is not below a ballot. Otherwise it
-// returns less than the ballot. It is for a table that has lost its mode.
+// Left tells a conditional write which timestamp it must beat in a table whose mode was turned off. It returns the greatest timestamp that
+// transactions may have left in the partition. If that is below ballot, it may return any lower number.
 func (v *Voter) Left(t *schema.Table, key []byte, ballot int64) (int64, error) {
 	if !v.used.Load() || v.Engine.MaxTimestamp(t.ID) < ballot {
 		return 0, nil
@@ -111,10 +116,12 @@ const lastTimestamp = 1e17
 var errFarFuture = cql.Invalidf("A partition has data with a timestamp after the year 5138, which no transaction can overwrite. " +
 	"Turn the table's transactional_mode off, and copy its rows to a table with sound timestamps")
 
-// Distrust tells the voter that rows may have come by another way than transactions.
+// Distrust tells the voter that rows may have arrived outside of transactions, such as by an import. The voter then checks the timestamps
+// of each partition again.
 func (v *Voter) Distrust() { v.distrusted.Store(v.Count()) }
 
-// check returns a timestamp that the promised ballot of a partition must beat.
+// check returns a timestamp that the promised ballot of a partition must beat, because rows from outside of transactions have it. It
+// returns 0 if the partition was checked since such rows last arrived.
 func (v *Voter) check(e *entry) (newest int64, err error) {
 	t := v.Table(e.table)
 	if t == nil || e.checkedAt > v.distrusted.Load() && e.checkedAt/1000 > v.TruncatedAt(e.table) && t.TakesTransactions() {
@@ -127,8 +134,8 @@ func (v *Voter) check(e *entry) (newest int64, err error) {
 	return v.newest(t, []byte(e.key), math.MaxInt)
 }
 
-// newest returns the greatest timestamp in a partition. It reads all of the partition, but no more than some answers.
-// If there are more, it returns the greatest timestamp in the table.
+// newest returns the greatest timestamp in a partition. If the partition has more blocks of rows than blocks, it stops reading and returns
+// the greatest timestamp of the whole table.
 func (v *Voter) newest(t *schema.Table, key []byte, blocks int) (most int64, err error) {
 	see := func(r *row.Row) {
 		most = max(most, r.Liveness.Timestamp, r.Deletion.Timestamp)
@@ -139,7 +146,8 @@ func (v *Voter) newest(t *schema.Table, key []byte, blocks int) (most int64, err
 			most = max(most, r.Cells[i].Timestamp)
 		}
 	}
-	rd := &request.Read{Table: t, Keys: [][]byte{key}, ForRepair: true} // as of 1970, so that no tombstone is left out
+	// The read has the time 0, so that no tombstone counts as too old and is left out.
+	rd := &request.Read{Table: t, Keys: [][]byte{key}, ForRepair: true}
 	for range blocks {
 		b, err := v.Replica.Answer(context.Background(), nil, rd)
 		if err != nil {

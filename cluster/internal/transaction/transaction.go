@@ -27,7 +27,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The limits of one transaction. Each partition stores the names of all, so MaxBytes counts the keys once for each partition.
+// The limits of one transaction. Each partition stores the keys of all partitions of the transaction, so MaxBytes counts those keys once
+// for each partition, besides the writes.
 const (
 	MaxPartitions = 128
 	MaxBytes      = 4 << 20
@@ -39,46 +40,50 @@ type Replica interface {
 	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
 }
 
-// Options connect a Voter and its Runner to their node. All but Gaps must be set.
+// Options connect a Voter and its Runner to their node. All fields except Gaps must be set.
 type Options struct {
 	Self    schema.UUID
 	DC      string // the node's data center
 	Engine  *storage.Engine
 	Replica Replica
-	// Apply puts votes and committed changes into memory and the log, as one record. It fails only while the node can write nothing.
-	// ApplyNew does the same for changes that are not decided yet, and may refuse them for what they hold.
+	// Apply puts votes and committed writes into the memtables and the commit log, as one record. It fails only while the node can write
+	// nothing at all. ApplyNew does the same for writes that are not decided yet, so it may also refuse a write for its size or content.
 	Apply, ApplyNew func([]request.Mutation) (storage.Commit, error)
 	// Refusal returns the error with which the node would now refuse any new write to a table, or nil.
 	Refusal func(*schema.Table) error
-	// Stuck is told of the marks that the node has failed to settle.
+	// Stuck lists, for the operator, the intents that this node has failed to recover.
 	Stuck *stuck.List
 	Gaps  *refill.Gaps
 	Clock coordinator.Clock
 	// Spawn runs work that may block.
 	Spawn func(func())
-	// Micros returns unique write timestamps, Count the node's own counter, and Now its trusted time: see package clock.
+	// Micros returns a unique write timestamp. Count returns the node's own counter, which never goes back. Now returns the time that the
+	// node trusts. Package clock explains all three.
 	Micros, Count func() int64
 	Now           func() time.Time
 	Token         func(key []byte) token.Token
-	// Table and Placement return nil for what was dropped.
+	// Table and Placement return nil for a table that was dropped.
 	Table     func(schema.UUID) *schema.Table
 	Placement func(*schema.Table) *ring.Placement
 	// Nodes returns the members of the cluster that are not lost for good.
 	Nodes func() []*ring.Node
-	// Epoch is that of the node's metadata. Fence is the oldest epoch that a request may carry.
+	// Epoch returns the epoch of this node's metadata. Fence returns the oldest epoch that a request may carry; a request with an older
+	// one may have been sent to the wrong replicas.
 	Epoch, Fence func() uint64
 	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never.
 	TruncatedAt func(table schema.UUID) int64
-	// Land returns nil when no plain write of a table is on its way from this node, or kept here for later.
+	// Land returns nil once this node has no plain write to the table in flight, and keeps none as a hint or in its batch log.
 	Land func(table schema.UUID) error
-	// Keep is the least time for which a voter keeps the state of a partition. A ballot that is older is refused.
+	// Keep is the least time for which a voter keeps the state of a partition. A voter refuses ballots that are older than that.
 	Keep time.Duration
 }
 
-// Runner coordinates the transactions of a node's clients, and settles those that others have left. It is safe for concurrent use.
+// Runner coordinates the transactions of a node's clients, and recovers the transactions that other coordinators have abandoned. It is
+// safe for concurrent use.
 type Runner struct {
-	voter  *Voter
-	owners atomic.Uint32 // counts requests; does not start at 0
+	voter *Voter
+	// owners counts the requests, to give each one its own ballots. It begins at the node's counter, so that a restart repeats no number.
+	owners atomic.Uint32
 	chores chores
 	queues queues
 	Counts Counts
@@ -86,27 +91,31 @@ type Runner struct {
 
 // Counts are the figures of a Runner.
 type Counts struct {
-	// Committed, Failed and Unknown count requests by what their clients were told. Reads count too.
+	// Committed, Failed and Unknown count the requests by the result that their clients were told. They include transactions that only
+	// read.
 	Committed, Failed, Unknown atomic.Int64
-	// Retries counts the ballots after the first one of a request. Rescued counts the transactions that such a ballot has committed.
+	// Retries counts the ballots that requests have needed after their first one. Rescued counts the transactions that were committed
+	// under such a later ballot.
 	Retries, Rescued atomic.Int64
 }
 
-// NewRunner returns the runner beside a voter.
+// NewRunner returns a Runner for the node of a Voter.
 func NewRunner(v *Voter) *Runner {
 	r := &Runner{voter: v}
 	r.owners.Store(uint32(v.Count()))
 	return r
 }
 
-// Run runs a transaction through c. Before it returns, its writes reach a majority, and also the level cl.
+// Run runs a transaction, and sends its messages through c. It returns nil once a majority of the replicas has applied the writes, and
+// also as many replicas as the level cl asks for.
 func (r *Runner) Run(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, cl cql.Consistency) error {
 	ended := make(chan error, 1)
 	r.Start(ctx, c, t, cl, func(err error) { ended <- err })
 	return <-ended
 }
 
-// Start is Run for callers that cannot wait for other nodes. In a cluster of one node it does all the work before it returns.
+// Start is Run for callers that cannot wait for other nodes: it passes the result to done. In a cluster of one node, it does all the work
+// before it returns.
 func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, cl cql.Consistency, done func(error)) {
 	tell := func(err error) {
 		r.Counts.of(err).Add(1)
@@ -123,7 +132,8 @@ func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *reque
 	}
 	x := r.newRun(ctx, c, partitions, tell)
 	x.request, x.level = t, cl
-	for _, rd := range t.Reads { // steps may outlive the request
+	// The reads are copied, because a step may still be in flight when the caller has its result and reuses their memory.
+	for _, rd := range t.Reads {
 		own, err := rd.Clone()
 		if err != nil {
 			tell(err)
@@ -134,14 +144,14 @@ func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *reque
 	x.start()
 }
 
-// newOwner returns the second half of a request's ballots.
+// newOwner returns an id for a request, which all its ballots carry beside their time. The id is unique in the cluster.
 func (r *Runner) newOwner() (id [8]byte) {
 	copy(id[:], r.voter.Self[12:])
 	binary.BigEndian.PutUint32(id[4:], r.owners.Add(1))
 	return id
 }
 
-// partitionsOf lists the partitions of a transaction, those that it may write first.
+// partitionsOf lists the partitions of a transaction. The partitions that it may write come first.
 func partitionsOf(t *request.Transaction) (partitions []partition, err error) {
 	add := func(table *schema.Table, key []byte) {
 		if p := (partition{table.ID, string(key)}); len(partitions) <= MaxPartitions && !slices.Contains(partitions, p) {
@@ -182,7 +192,8 @@ func writes(t *request.Transaction, p partition) bool {
 	return slices.ContainsFunc(t.Writes, func(w request.Partition) bool { return w.Table.ID == p.table && string(w.Key) == p.key })
 }
 
-// admit returns an error unless the table of a partition can be used now. It returns errClosing if that will soon be known.
+// admit returns the table of a partition, or an error if the transaction cannot use that table now. The error errClosing means that the
+// table's mode is being turned off, and that the caller should wait and try again.
 func (v *Voter) admit(t *request.Transaction, p partition) (*schema.Table, error) {
 	table := v.Table(p.table)
 	switch {
@@ -198,7 +209,8 @@ func (v *Voter) admit(t *request.Transaction, p partition) (*schema.Table, error
 	return table, nil
 }
 
-// opening reports whether a table may still have conditional writes from before its mode.
+// opening reports whether the mode of a table is being turned on. Until that change has ended, plain conditional writes from before it may
+// still be unfinished.
 func opening(t *schema.Table) bool {
 	return t.Options.Transactions.Changing && t.Options.Transactions.From == schema.TransactionsOff
 }

@@ -11,17 +11,19 @@ import (
 )
 
 const (
-	// lease is how long others wait for an owner that has gone silent.
+	// lease is how long the turn of an owner lasts after its last step. It bounds the wait for an owner that has died.
 	lease = time.Second
-	// fastReadPatience is how long a look waits for a moment without writers. It then fails, and its owner takes turns.
+	// fastReadPatience is how long a fast read waits for a moment without writers. After that it runs anyway and fails, and its request
+	// goes on with a ballot.
 	fastReadPatience = 50 * time.Millisecond
 	// maxWaiting bounds the steps that wait at one voter.
 	maxWaiting = 4096
 )
 
-// turns makes prepares for a partition wait while another transaction is under way in it. That only spares duels of
-// ballots, so safety does not depend on it. An owner waits only for an older one, or for one whose mark is accepted and who
-// waits for nobody. So there is no deadlock.
+// turns makes the prepares for a partition wait while another transaction runs in it. That keeps competing ballots from beating each other
+// again and again. Safety does not depend on it.
+//
+// An owner waits only for an older owner, or for one whose intent is accepted and who therefore waits for nobody. So there is no deadlock.
 type turns struct {
 	clock coordinator.Clock
 	spawn func(func())
@@ -33,15 +35,16 @@ type turns struct {
 	ticking     bool      // a timer will call grant
 }
 
-// holder is an owner with its turns.
+// holder is an owner that has the turn in some partitions, until its lease ends.
 type holder struct {
 	owner      paxos.Ballot
 	partitions []partition
+	// withIntent says that the voter has accepted the owner's intent. Even older owners then wait for it.
 	withIntent bool
 	until      time.Time
 }
 
-// waiter is a look or a prepare. Exactly one of its functions is called.
+// waiter is a fast read or a prepare that waits for its turn. Exactly one of its functions, run or drop, is called.
 type waiter struct {
 	owner      paxos.Ballot
 	partitions []partition
@@ -55,7 +58,7 @@ func newTurns(clock coordinator.Clock, spawn func(func())) *turns {
 	return &turns{clock: clock, spawn: spawn, byPartition: map[partition]*holder{}, byOwner: map[paxos.Ballot]*holder{}}
 }
 
-// await runs a step when it is its turn. The step replaces an earlier one of its owner.
+// await queues a step, and runs it when its turn has come. An earlier step of the same owner that still waits is dropped.
 func (t *turns) await(w *waiter) {
 	t.change(func() (dropped []*waiter) {
 		if h := t.byOwner[w.owner]; h != nil {
@@ -73,14 +76,14 @@ func (t *turns) await(w *waiter) {
 	})
 }
 
-// intent gives an owner whose mark was accepted the turns for its partitions.
+// intent gives an owner the turns for its partitions, because the voter has accepted its intent.
 func (t *turns) intent(owner paxos.Ballot, partitions []partition) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.giveLocked(owner, partitions, t.clock.Now()).withIntent = true
 }
 
-// release ends an owner's turns, and its wait.
+// release ends the turns that an owner has, and drops its waiting step.
 func (t *turns) release(owner paxos.Ballot) {
 	t.change(func() []*waiter {
 		if h := t.byOwner[owner]; h != nil {
@@ -102,7 +105,7 @@ func (t *turns) tidy() {
 	}
 }
 
-// change makes an edit under the lock, and then starts the steps whose turn has come.
+// change runs edit under the lock. It then starts the steps whose turn has come, and drops those that edit returns or that have timed out.
 func (t *turns) change(edit func() (dropped []*waiter)) {
 	t.mu.Lock()
 	dropped := edit()
@@ -125,7 +128,8 @@ func (t *turns) change(edit func() (dropped []*waiter)) {
 		prepare()
 		return
 	}
-	t.spawn(func() { // the looks come first, because they would see the next promise
+	// The fast reads run before the prepares, because a new promise would make them fail.
+	t.spawn(func() {
 		for _, w := range fastReads {
 			w.run()
 		}
@@ -148,7 +152,8 @@ func (t *turns) grantLocked() (fastReads, prepares, late []*waiter) {
 		}
 		return ready
 	})
-	wanted := map[partition]bool{} // by older owners that still wait
+	// wanted has the partitions for which older owners still wait. A younger owner must not overtake them.
+	wanted := map[partition]bool{}
 	t.waiting = slices.DeleteFunc(t.waiting, func(w *waiter) bool {
 		blocked := func(p partition) bool {
 			h := holderOf(p)

@@ -16,16 +16,18 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Voter is a replica's part in transactions. It is safe for concurrent use.
+// Voter is a replica's part in transactions: it is the acceptor of Paxos for the partitions that the node holds. It is safe for concurrent
+// use.
 type Voter struct {
 	*store
 	turns   *turns
 	tickets *tickets
 	blocked blocked
 	holds   holds
-	// distrusted is the count at which rows may last have come by another way than transactions.
+	// distrusted is the value of the node's counter when Distrust was last called.
 	distrusted atomic.Int64
-	// closedRescues counts the rescues in closed tables. It does not start at 0.
+	// closedRescues counts the rescued intents that the voter has accepted in closed tables, for Drain. It begins at the node's counter,
+	// so that a restart also changes it.
 	closedRescues atomic.Uint64
 }
 
@@ -94,7 +96,8 @@ func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.T
 			v.turns.release(s.owner)
 		}
 		switch {
-		case err != nil: // a vote that was not stored, or a commit that was not applied, must not count
+		// A vote that was not stored, or a commit that was not applied, must not count towards a majority.
+		case err != nil:
 			r = nil
 		case s.now != 0:
 			r.ticket = v.tickets.now()
@@ -108,7 +111,8 @@ func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.T
 	v.turns.await(&waiter{owner: s.owner, partitions: partitions, fastRead: s.ballot.IsZero(), deadline: deadline, run: run, drop: func() { done(nil, errNoTurn) }})
 }
 
-// fenced runs a step unless its epoch is outdated. It looks again afterwards, because a new replica may have taken its copy.
+// fenced runs a step unless the coordinator's metadata are outdated. It checks that again after the step: if a move has advanced
+// meanwhile, a new replica may have copied this node's states without the step's change.
 func (v *Voter) fenced(epoch uint64, f func() (*reply, error)) (*reply, error) {
 	if epoch < v.Fence() {
 		return nil, coordinator.ErrOutdated
@@ -120,14 +124,16 @@ func (v *Voter) fenced(epoch uint64, f func() (*reply, error)) (*reply, error) {
 	return r, err
 }
 
-// open returns the states of a step's locked partitions, with a reply that says whether the voter may vote on them.
+// open loads the states of a step's partitions, which the caller has locked. The verdict of its reply says whether the voter may agree to
+// the step.
 func (v *Voter) open(s *step, partitions []partition) ([]entry, *reply, error) {
 	for _, p := range s.parts {
 		t := v.Table(p.table)
 		switch {
 		case t == nil:
 			return nil, nil, errUnknownTable
-		case v.Gaps.HasKey(v.table, []byte(p.key)): // it may have forgotten a vote
+		// This node has lost the state of the partition, so it may have forgotten a promise and must not vote.
+		case v.Gaps.HasKey(v.table, []byte(p.key)):
 			return nil, nil, coordinator.ErrLacking
 		case !v.elects(t, &p):
 			return nil, &reply{verdict: later}, nil
@@ -150,14 +156,15 @@ func (v *Voter) open(s *step, partitions []partition) ([]entry, *reply, error) {
 	return entries, r, nil
 }
 
-// demand refuses a step unless its ballot is after a time.
+// demand turns the reply into a refusal unless the step's ballot is later than the time after.
 func (r *reply) demand(s *step, after int64) {
 	if s.ballot.Time <= after {
 		r.verdict, r.beat, r.votes = beaten, max(r.beat, after), nil
 	}
 }
 
-// elects reports whether the coordinator and this node agree on who votes. Otherwise their majorities need not meet.
+// elects reports whether the coordinator and this node agree on who votes in a partition. If they did not, two majorities might have no
+// voter in common.
 func (v *Voter) elects(t *schema.Table, p *part) bool {
 	for x := v.Placement(t); x != nil; x = x.Other() {
 		if p.electorate == ring.Elect(x.Replicas(v.Token([]byte(p.key))), cql.Serial, "").ID {
@@ -167,7 +174,7 @@ func (v *Voter) elects(t *schema.Table, p *part) bool {
 	return false
 }
 
-// closed reports whether a table takes no new marks.
+// closed reports whether a table takes no new intents: it was dropped, its mode is being turned off, or a hold is in force.
 func (v *Voter) closed(table schema.UUID) bool {
 	t := v.Table(table)
 	return t == nil || t.Options.Transactions.Mode == schema.TransactionsOff || v.holds.any(v.Clock.Now())
@@ -177,7 +184,8 @@ func (v *Voter) anyClosed(partitions []partition) bool {
 	return slices.ContainsFunc(partitions, func(p partition) bool { return v.closed(p.table) })
 }
 
-// prepare promises a ballot and reads. Without a ballot it only looks.
+// prepare is the voter's side of step 1. It promises to accept no lower ballot, syncs that promise, and reads the rows under the same
+// lock. A step without a ballot is a fast read, which only reads.
 func (v *Voter) prepare(s *step, partitions []partition) (*reply, error) {
 	defer v.lock(partitions)()
 	if slices.ContainsFunc(s.parts, func(p part) bool { return p.written && v.closed(p.table) }) {
@@ -185,7 +193,8 @@ func (v *Voter) prepare(s *step, partitions []partition) (*reply, error) {
 	}
 	for _, p := range s.parts {
 		if t := v.Table(p.table); p.written && t != nil {
-			if err := v.Refusal(t); err != nil { // it is too late for that once the transaction is committed
+			// A node that would refuse the writes must say so now. Once the transaction is committed, it has to take them.
+			if err := v.Refusal(t); err != nil {
 				return nil, err
 			}
 		}
@@ -222,7 +231,8 @@ func (v *Voter) prepare(s *step, partitions []partition) (*reply, error) {
 // maxAnswers is the size at which a reply takes no more answers.
 const maxAnswers = 2 << 20
 
-// read adds the answers to a reply. The votes count without them, and the coordinator's own read then tells the error.
+// read adds the rows of the step's reads to a reply. If a read fails, the vote still counts. The coordinator then reads the rows itself,
+// and reports the error.
 func (v *Voter) read(s *step, r *reply) {
 	size := 0
 	for i, p := range s.parts {
@@ -242,7 +252,8 @@ func (v *Voter) read(s *step, r *reply) {
 	}
 }
 
-// accept takes a transaction's marks, or the proposal of nothing.
+// accept is the voter's side of step 2. Unless it has promised a higher ballot, it stores the intent in each partition and syncs it. A
+// step without an intent proposes nothing, which ends all lower ballots. In a closed table it accepts only rescues.
 func (v *Voter) accept(s *step, partitions []partition) (*reply, error) {
 	defer v.lock(partitions)()
 	if s.intent != nil && v.anyClosed(s.intent.partitions) {
@@ -264,7 +275,8 @@ func (v *Voter) accept(s *step, partitions []partition) (*reply, error) {
 		if e := &entries[i]; e.accept(s.ballot, m) {
 			e.intentSince, changed = v.Count(), true
 		}
-		r.votes[i].intent = nil // only a prepare needs it
+		// Only the reply to a prepare needs to carry the intent.
+		r.votes[i].intent = nil
 	}
 	if changed && s.intent != nil {
 		v.turns.intent(s.owner, partitions)
@@ -272,7 +284,8 @@ func (v *Voter) accept(s *step, partitions []partition) (*reply, error) {
 	return r, v.saveSynced(entries, nil)
 }
 
-// commit applies the changes of a transaction that a majority in each partition has accepted.
+// commit is the voter's side of step 3. It applies the writes of a transaction that a majority in each partition has accepted, and syncs
+// them. If the transaction was rescued, the voter records that for the first coordinator.
 func (v *Voter) commit(s *step, partitions []partition) error {
 	var ms []request.Mutation
 	for _, p := range s.parts {
@@ -302,8 +315,8 @@ func (v *Voter) commit(s *step, partitions []partition) error {
 	return v.saveSynced(entries, ms)
 }
 
-// finish removes the marks of a transaction that a majority in each partition has applied. It needs no sync: a mark that
-// comes back is committed once more.
+// finish is the voter's side of step 4. It removes the intents of a transaction that a majority in each partition has applied. It needs no
+// sync, because an intent that comes back after a power cut is only committed once more.
 func (v *Voter) finish(s *step, partitions []partition) error {
 	defer v.lock(partitions)()
 	entries, err := v.load(partitions)

@@ -12,24 +12,27 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// intents lists the partitions in which a voter has a mark, so that nobody has to search its table.
+// intents lists the partitions in which the voter has an intent, so that finding them needs no scan of system.paxos.
 type intents struct {
 	mu sync.Mutex // guards in
 	in map[partition]withIntent
 
 	finding sync.Mutex // guards found, and is held during the search
-	found   bool       // the marks of earlier runs are listed
+	// found says that the list has the intents from before the node's last start.
+	found bool
 }
 
-// withIntent describes a mark.
+// withIntent is a partition that has an intent, with what the voter's chores need to know of that intent.
 type withIntent struct {
 	partition
-	ballot     int64 // the time of the ballot that was accepted
+	// ballot is the time of the ballot under which the intent was accepted.
+	ballot int64
+	// partitions lists all partitions of the intent's transaction, and since is when this voter first listed the intent.
 	partitions []partition
 	since      time.Time
 }
 
-// note follows the states of locked partitions.
+// note updates the list from the new states of some partitions, which the caller has locked.
 func (m *intents) note(entries []entry, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -45,7 +48,7 @@ func (m *intents) note(entries []entry, now time.Time) {
 	}
 }
 
-// listIntents returns the voter's marks, the oldest first. The first call reads all states.
+// listIntents returns the voter's intents, the oldest first. The first call after a start reads all stored states.
 func (s *store) listIntents() ([]withIntent, error) {
 	if err := s.findIntents(); err != nil {
 		return nil, err
@@ -66,6 +69,7 @@ func (s *store) Intents() int {
 	return len(s.intents.in)
 }
 
+// findIntents lists the intents from before the node's last start, unless an earlier call has done that.
 func (s *store) findIntents() error {
 	s.intents.finding.Lock()
 	defer s.intents.finding.Unlock()
@@ -99,7 +103,7 @@ func (s *store) findIntents() error {
 	return it.Err()
 }
 
-// renote lists the mark that a partition has now.
+// renote reads the state of a partition again under its lock, and lists its intent if it still has one.
 func (s *store) renote(p partition) error {
 	defer s.lock([]partition{p})()
 	entries, err := s.load([]partition{p})
