@@ -173,7 +173,7 @@ func texts(in []text) []string {
 // filterPermissions, and IResource.applicablePermissions.
 func (b *builder) permissions(p *permissions, r *resource) {
 	if p.All || r.Function != nil || r.AllFunctions != nil && r.AllFunctions.Keyspace != nil && r.AllFunctions.Keyspace.Name.Name == "system" {
-		return // errors about the functions come first, so the planner checks those of one function
+		return // errors about the functions come first, so the planner checks the permissions on a single function
 	}
 	class, fitting := r.applicable()
 	if slices.ContainsFunc(p.List, func(one permission) bool { return strings.Contains(fitting, " "+one.Name+one.Others+" ") }) {

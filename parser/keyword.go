@@ -6,7 +6,7 @@ type wordClass uint8
 const (
 	// reservedWord cannot be a name.
 	reservedWord wordClass = iota
-	// basicWord can be any name, also that of a type or function.
+	// basicWord can name anything, even a type or a function.
 	basicWord
 	// nativeWord is a native type. It can be the name of a column, table or function, but not of a user type.
 	nativeWord

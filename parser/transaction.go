@@ -15,7 +15,7 @@ func beginsTransaction(text string, toks []Token) bool {
 	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
 }
 
-// transactionRoot is the text of a transaction. Its field is optional for the same reason as that of root.
+// transactionRoot is the text of a transaction. Its field is optional for the same reason as the field of root.
 type transactionRoot struct {
 	Statement *transactionStatement `parser:"( @@ ';'* )?"`
 }

@@ -66,7 +66,7 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	return p, nil
 }
 
-// JoinBatch returns the plan of a batch from that of the batch without statements, and those of its statements. slots
+// JoinBatch returns the plan of a batch. It joins the plan of the empty batch and the plans of the statements. slots
 // becomes BatchPlan.Slots. It returns nil if the batch is invalid, or has more than plain statements.
 func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	head, ok := empty.Body.(*BatchPlan)

@@ -158,7 +158,7 @@ type scope struct {
 	shapeSafe bool
 }
 
-// bind sets the type and name of marker m to those of its receiver. A named marker keeps its name. Source:
+// bind gives marker m the type and the name of its receiver. A named marker keeps its name. Source:
 // org.apache.cassandra.cql3.VariableSpecifications.add.
 func (s *scope) bind(m *ast.Marker, receiver Spec) {
 	s.targets[m.Index] = receiver.Name

@@ -43,7 +43,7 @@ type Fetch struct {
 
 // Input is the input of selectors: a row or a group of rows.
 type Input struct {
-	// Values holds the data read for each Fetch of the plan. For a group, it is that of the first row.
+	// Values holds the data read for each Fetch of the plan. For a group, it holds the data of the first row.
 	Values [][]byte
 	// Aggregates holds the results of the plan's aggregates.
 	Aggregates [][]byte

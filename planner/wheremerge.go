@@ -86,7 +86,7 @@ func mergeToken(old, x *restriction) (*restriction, error) {
 	return m, mergeBounds(m, old, x, names)
 }
 
-// mergeBounds sets the bounds of m to those of two ranges, which must not both have a bound on the same side.
+// mergeBounds gives m the bounds of the ranges old and x, which must not both have a bound on the same side.
 func mergeBounds(m, old, x *restriction, name func() string) error {
 	switch {
 	case old.start != nil && x.start != nil:

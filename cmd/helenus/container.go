@@ -69,7 +69,7 @@ func (v *variables) official() {
 	}
 }
 
-// place sets *at to the data center or rack: that of the flag with the name, if given, or else that of the first of the
+// place sets *at to a data center or rack. It takes the value of the flag with the name, if given, or else of the first of the
 // variables. As in the images, these work only with a snitch that reads cassandra-rackdc.properties. dir is that file's
 // folder, or "".
 func (v *variables) place(at *string, dir, name, flag string, names ...string) {

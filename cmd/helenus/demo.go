@@ -75,7 +75,7 @@ type demo struct {
 	login   client.Options
 }
 
-// checkDemoFolder refuses a folder that is neither empty nor that of an earlier demo.
+// checkDemoFolder refuses a folder unless it is empty, or an earlier demo has made it.
 func checkDemoFolder(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if dir == "" || errors.Is(err, os.ErrNotExist) {

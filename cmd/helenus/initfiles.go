@@ -31,7 +31,7 @@ type initFiles struct {
 type initFile struct{ name, path string }
 
 // findInitFiles returns the files to run and creates the marker for a new node. An existing node runs them only if it
-// still has the marker. first are files that come before those of the folder, also by name.
+// still has the marker. The files in first run before the folder's files, and are sorted by name too.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ...string) (*initFiles, error) {
 	i := &initFiles{log: log}
 	for _, path := range first {

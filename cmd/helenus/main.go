@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 )
 
-// exitUsage is the exit code of a call that cannot be understood, exitConfig that of a configuration that is refused.
+// The program exits with exitUsage if it cannot understand its command line, and with exitConfig if it refuses its configuration.
 const (
 	exitUsage  = 2
 	exitConfig = 78

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// beans lists the names of Cassandra's JMX beans, one per line, without those of metrics and tables. This server has no
+// beans lists the names of Cassandra's JMX beans, one per line, except the beans for metrics and tables. This server has no
 // beans, but stores permissions on them, so that scripts which set up roles also work here.
 //
 //go:embed beans.txt

@@ -70,7 +70,7 @@ func Hash(password string) (string, error) {
 	return string(h), nil
 }
 
-// IsHashOf reports whether a stored hash is that of a password.
+// IsHashOf reports whether a stored hash was made from a password.
 func IsHashOf(hash, password string) bool {
 	if CheckHash(hash) != nil || len(password) > maxPasswordBytes {
 		return false

@@ -23,7 +23,7 @@ type Options struct {
 	TLS *tls.Config
 	// Timeout limits each request; 0 means a minute.
 	Timeout time.Duration
-	// Version is that of the protocol; 0 means v4. CQLVersion is that of the language; "" means 3.0.0, which every
+	// Version is the protocol version; 0 means v4. CQLVersion is the version of the language; "" means 3.0.0, which every
 	// server accepts.
 	Version    cql.Version
 	CQLVersion string

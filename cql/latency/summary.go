@@ -59,7 +59,7 @@ func (h *Histogram) mark() mark {
 
 // Summary summarises the histogram. If it only holds a sample, events is the number of all events, and Sum is an
 // estimate for all of them; otherwise events is 0. Count and Sum never fall. With a call at least once a minute, the
-// recent values are those of the last one to three minutes.
+// recent values cover the last one to three minutes.
 func (h *Histogram) Summary(now time.Time, events int64) Summary {
 	if h.min.Load() == 0 {
 		return Summary{Count: events}

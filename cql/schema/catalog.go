@@ -88,7 +88,7 @@ func (c *Catalog) Groups(k *Keyspace, from, to *string) Groups {
 	return Groups{}
 }
 
-// between returns those of n groups whose sorted names are in [from, to].
+// between takes n groups that are sorted by name, and returns the groups whose names are in [from, to].
 func between(n int, from, to *string, name func(int) string, rows func(int) [][][]byte) Groups {
 	return Groups{
 		sort.Search(n, func(i int) bool { return from == nil || name(i) >= *from }),

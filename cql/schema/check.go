@@ -64,7 +64,7 @@ func (x Check) Unquoted() string {
 	return x.Term
 }
 
-// Bound returns the constant of a comparison with its type: that of the column, or int for a length.
+// Bound returns the constant of a comparison and its type. That is the column's type, or int if a length is compared.
 func (x Check) Bound(c *Column) (t *types.Type, v []byte, err error) {
 	if t = c.Type; x.Rule != RuleValue {
 		t = types.TInt

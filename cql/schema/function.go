@@ -61,7 +61,7 @@ func (f *Function) Event(change string) Event {
 	return e
 }
 
-// FunctionEvents returns the events that lead from the functions of one version of a keyspace to those of another.
+// FunctionEvents returns an event for each function that differs between two versions of a keyspace.
 func FunctionEvents(old, next *Keyspace) (events []Event) {
 	for _, f := range next.FunctionsInOrder() {
 		if was := old.Function(f.Name, f.Args); was == nil {

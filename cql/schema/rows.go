@@ -24,7 +24,7 @@ func tableRows(_ *Keyspace, t *Table) [][][]byte {
 	return [][][]byte{tableRow(t)}
 }
 
-// viewRows returns the rows of system_schema.views: those of a table without flags, but with the columns that describe
+// viewRows returns the rows of system_schema.views. They are like a table's rows, without flags and with the columns that describe
 // the view.
 func viewRows(k *Keyspace, t *Table) (rows [][][]byte) {
 	const base, flags, all = 4, 14, 17 // positions of columns that only one of the two tables has

@@ -21,14 +21,14 @@ const (
 	isView   traitKind = iota
 	isViewOf           // name is the id of the base table
 	hasMasks           // some column is masked
-	hasIndex           // name is that of the index
+	hasIndex           // the table has an index with the trait's name
 	usesType           // a column or a mask contains the user type of that keyspace and name
 )
 
 // tableSet holds tables by id.
 type tableSet = persistent.Map[UUID, *Table]
 
-// traits returns those of t.
+// traits returns the set of traits that t has.
 func (t *Table) traits() map[trait]bool {
 	all := map[trait]bool{}
 	if t.View != nil {

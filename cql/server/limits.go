@@ -25,8 +25,8 @@ type Limits struct {
 	// MaxLargeBytes limits the memory for incoming messages of more than 64 KiB and their decompressed content, for all
 	// connections together. One connection at a time can exceed it by two messages. Default 128 MiB.
 	MaxLargeBytes int64
-	// MaxConnections limits all connections (native_transport_max_concurrent_connections), MaxConnectionsPerAddress
-	// those of one client address. As in Cassandra, further ones are reset without a message. Defaults 16384 and
+	// MaxConnections limits all connections (native_transport_max_concurrent_connections), and MaxConnectionsPerAddress
+	// limits the connections from one client address. As in Cassandra, further ones are reset without a message. Defaults 16384 and
 	// MaxConnections.
 	MaxConnections           int
 	MaxConnectionsPerAddress int

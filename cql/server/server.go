@@ -286,7 +286,7 @@ func (s *Server) Close() error {
 	return nil
 }
 
-// wait waits for all goroutines of the server, except those of requests that were answered because of a timeout.
+// wait waits for all goroutines of the server, except for goroutines whose requests were already answered with a timeout.
 func (s *Server) wait() {
 	s.running.Wait()
 	s.mu.Lock()

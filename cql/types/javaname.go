@@ -116,7 +116,7 @@ func ParseJavaName(s string) (*Type, error) {
 const (
 	// maxTypeDepth is the maximum nesting depth of parsed types, because later code processes them recursively.
 	maxTypeDepth = 64
-	// maxJavaDepth is that of Java names. The header of an SSTable spells out user types and adds wrappers such as
+	// maxJavaDepth limits the nesting of types that are spelt as Java names. The header of an SSTable spells out user types and adds wrappers such as
 	// FrozenType, and must be readable for every type that a schema has ever accepted.
 	maxJavaDepth = 2048
 )

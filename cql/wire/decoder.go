@@ -59,7 +59,7 @@ type Decoder struct {
 	Channel string
 	// Reserve, unless nil, is called before the decoder allocates memory for n bytes in total, if n is more than
 	// ReserveFrom. It can block; returning false ends the connection. The caller should count the memory reported by
-	// Held, and that of envelopes with Copied set.
+	// Held, and also the memory of envelopes with Copied set.
 	Reserve func(n int) bool
 
 	version     cql.Version // 0 until STARTUP is accepted

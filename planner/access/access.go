@@ -26,7 +26,7 @@ type Options struct {
 	// Authorize enables permission checks (CassandraAuthorizer). Without it, everybody is allowed everything.
 	Authorize bool
 	auth.Settings
-	// Datacenter is that of this node.
+	// Datacenter is the name of this node's data center.
 	Datacenter string
 	// Log is required with CheckCIDRs.
 	Log *slog.Logger

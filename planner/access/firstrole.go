@@ -11,7 +11,7 @@ import (
 type FirstRole struct{ Name, Password string }
 
 // ensureFirstRole creates the role if there are no roles, or if the default account still has its default password. Its
-// timestamp is above that of the default account and below that of every statement, so it undoes no change.
+// timestamp is later than the default account's and earlier than any statement's, so it undoes no change.
 func (m *Manager) ensureFirstRole(ctx context.Context, first FirstRole) error {
 	if first.Password == "" || first == (FirstRole{defaultSuperuser, defaultSuperuser}) {
 		return nil

@@ -64,7 +64,7 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 	return rows, err
 }
 
-// anywhere runs a statement at a level. If that is local and this data center has too few replicas, it asks those of all
+// anywhere runs a statement at a level. If that is local and this data center has too few replicas, it asks the replicas in all
 // data centers: system_auth ignores data centers until the operator changes it and its data have moved. A quorum of all
 // replicas meets each write at EACH_QUORUM.
 func anywhere(cl cql.Consistency, run func(cql.Consistency) error) error {

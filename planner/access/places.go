@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Admit returns an error if a role may not use this data center, or not from an address. The zero address is that of a
+// Admit returns an error if a role may not use this data center, or not from an address. The zero address stands for a
 // client in this process. Source: ClientState.validateLogin.
 func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) error {
 	if !m.o.CheckDatacenters && !m.o.CheckCIDRs {

@@ -64,7 +64,7 @@ func Length(text []byte) int {
 
 // quantity is what format_bytes or format_time prints.
 type quantity struct {
-	// units descend. base is that of a value without one.
+	// units are sorted from the largest to the smallest. base is the unit of a value that names none.
 	units []unit
 	base  unit
 	// above says that a value must exceed a unit to be shown in it.

@@ -186,7 +186,7 @@ func logDecimal(d types.BigDecimal) (types.BigDecimal, error) {
 	return rounded(fromAPD(&x), mathDigits), nil
 }
 
-// log10Decimal computes the logarithm to base 10 as the sum of that of a number between 1 and 10 and an integer.
+// log10Decimal computes the logarithm to base 10 as an integer plus the logarithm of a number between 1 and 10.
 func log10Decimal(d types.BigDecimal) (types.BigDecimal, error) {
 	if d.Unscaled.Sign() <= 0 {
 		return d, cql.Serverf("java.lang.ArithmeticException: Log10 of number zero or less")

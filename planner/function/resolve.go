@@ -14,7 +14,7 @@ type Arg struct {
 	// Text prints the argument for error messages. It is a function because printing every operand of a long chain of
 	// operations would take quadratic time.
 	Text func() string
-	// Type is the argument's own type: that of a column or call, or that of a constant according to its text. It is nil
+	// Type is the argument's own type. A column or a call has one, and a constant gets one from its text. It is nil
 	// for a bind marker, for null, and if it depends on the receiver. Source:
 	// AssignmentTestable.getCompatibleTypeIfKnown.
 	Type *types.Type

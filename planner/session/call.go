@@ -47,7 +47,7 @@ type call struct {
 	tab      ram.Tab       // pays for the body, the plan and computed values
 	moved    bool          // see move
 
-	// For the logs: the statement once it is known, those of a BATCH, and the keyspace in use.
+	// These fields are for the logs: the statement once it is known, the statements of a BATCH, and the keyspace in use.
 	st    *statement
 	parts []*statement
 	space string

@@ -59,7 +59,7 @@ type Options struct {
 	Dialect cql.Dialect
 	// NoUse disables USE (use_statements_enabled: false).
 	NoUse bool
-	// PreparedBytes limits the cache of prepared statements, PlanBytes that of plans by shape. Zero means 10 MiB each.
+	// PreparedBytes limits the cache of prepared statements, and PlanBytes limits the cache of plans by shape. Zero means 10 MiB each.
 	PreparedBytes, PlanBytes int64
 	// Access checks permissions; nil disables authorization.
 	Access *access.Manager

@@ -19,7 +19,7 @@ type statement struct {
 	result, variables *wire.Metadata
 	resultID          [16]byte
 	specBytes         int // the size of both when they are encoded
-	// text and keyspace are those of a prepared statement, for planning it again after a schema change. keyspace is ""
+	// A prepared statement keeps its text and keyspace, so that it can be planned again after a schema change. keyspace is ""
 	// if the statement's table is qualified, or if no keyspace was in use.
 	text, keyspace string
 	id             [16]byte
@@ -76,7 +76,7 @@ func (s *statement) weigh(text, literals int) int {
 	return n
 }
 
-// columnSpecs converts the planner's columns to those of the protocol.
+// columnSpecs converts the planner's description of columns to the protocol's.
 func columnSpecs(specs []planner.Spec) []wire.ColumnSpec {
 	return lists.Map(specs, func(s planner.Spec) wire.ColumnSpec {
 		return wire.ColumnSpec{Keyspace: s.Keyspace, Table: s.Table, Name: s.Name, Type: s.Type, Reversed: s.Desc}

@@ -22,7 +22,7 @@ type Access struct {
 	User, Password string
 	// TLS refuses an endpoint without it. Otherwise TLS is used if the endpoint offers it.
 	TLS   bool
-	roots *x509.CertPool // nil means those of the system
+	roots *x509.CertPool // nil means the system's certificate authorities
 }
 
 // ReadFiles takes the password from a file unless there is one, and the trusted certificates. Each name may be "".

@@ -114,7 +114,7 @@ func (c *class) inherit(from *class) {
 
 func (c *class) extends(other *class) bool { return c.ancestors[other] }
 
-// libraryType parses a type in a declaration. A simple name that is not imported must be that of only one class.
+// libraryType parses a type in a declaration. A simple name that is not imported must belong to exactly one class.
 func libraryType(text string) *typ {
 	if text == "void" {
 		return primitives[kVoid]

@@ -163,7 +163,7 @@ func (*day) class() *class         { return cDay }
 func (d *day) hash(*machine) int32 { return d.days }
 func (d *day) time() time.Time     { return time.Unix(int64(d.days)*86400, 0).UTC() }
 
-// year is that of the era, as the driver gives it.
+// year returns the year within its era, as the Java driver does.
 func (d *day) year() int { return max(d.time().Year(), 1-d.time().Year()) }
 
 func (d *day) equals(_ *machine, o object) bool {

@@ -151,7 +151,7 @@ type dateReader struct {
 	*dateFormat
 	rest string
 	into calendar
-	// byWeeks says that the year is that of a week.
+	// byWeeks says that the year is a week-based year.
 	byWeeks bool
 }
 

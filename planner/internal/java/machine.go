@@ -14,7 +14,7 @@ import (
 const (
 	// stepsPerPause is the number of steps between two looks at the clock. A step takes about 10 ns.
 	stepsPerPause = 20_000
-	// maxHeap bounds the memory of a call or an aggregation. Up to freeHeap it is covered by that of the plan.
+	// maxHeap bounds the memory of a call or an aggregation. The first freeHeap bytes are already charged with the plan.
 	maxHeap, freeHeap = 64 << 20, 4 << 10
 	// minGarbage is how much must have been allocated before the live objects are measured again.
 	minGarbage = 256 << 10

@@ -127,7 +127,7 @@ func (f *Fold) enter(h *Host, p *Program) bool {
 	return true
 }
 
-// Add passes a row to the state function. Errors are those of Call.
+// Add passes a row to the state function. It returns the same errors as Call.
 func (f *Fold) Add(h *Host, args [][]byte) (err error) {
 	if !f.step.takes(args, 1) {
 		return nil

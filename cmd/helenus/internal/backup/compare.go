@@ -21,7 +21,7 @@ const (
 )
 
 // compare checks that each node has the live rows of its ranges, as the SSTables of all replicas together have them. It
-// leaves out the roles, which are merged with those of the cluster.
+// leaves out the roles, because a restore merges them with the cluster's own roles.
 func (r *restorer) compare(ctx context.Context, tables []*schema.Table) error {
 	var differences []error
 	var all row.Tally

@@ -47,8 +47,8 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	return list, nil
 }
 
-// add puts what a node has of some tables into the manifest. The names come from the schema, because the spelling of a
-// folder may be that of a dropped keyspace.
+// add puts what a node has of some tables into the manifest. The names come from the schema, because on a disk that
+// ignores case, a folder may be spelt like a keyspace that was dropped.
 func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.Table) {
 	byID := map[schema.UUID]*schema.Table{}
 	for _, t := range tables {

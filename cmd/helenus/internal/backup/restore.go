@@ -39,7 +39,7 @@ type restorer struct {
 	readOnly    bool // nothing will be brought into the cluster
 	manifest    *Manifest
 	partitioner token.Partitioner
-	// saved is the schema of the backup, current that of the cluster.
+	// saved is the schema of the backup, and current is the cluster's schema.
 	saved, current *schema.Snapshot
 	tables         []*schema.Table // of saved
 }

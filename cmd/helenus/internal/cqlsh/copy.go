@@ -121,7 +121,7 @@ func (sh *shell) copy(ctx context.Context, c call) (err error) {
 	return err
 }
 
-// copyOptions adds the options of CONFIGFILE or cqlshrc to those of the statement.
+// copyOptions returns the statement's options, together with the options from CONFIGFILE or cqlshrc.
 func (sh *shell) copyOptions(p copyCall) (_ map[string]string, err error) {
 	rc := sh.rc
 	if name := p.options["configfile"]; name != "" {

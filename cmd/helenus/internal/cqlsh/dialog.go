@@ -21,7 +21,7 @@ type dialog struct {
 	prompt func() string
 	// intercept, unless nil, sees each line that begins a statement. It reports whether it has dealt with it.
 	intercept func(ctx context.Context, line string) bool
-	// words are completed at the beginning of a line, beside those of the shell.
+	// words are completed at the beginning of a line, besides the shell's own commands.
 	words []string
 	// endsOnInterrupt says that Ctrl-C at the prompt ends the dialog.
 	endsOnInterrupt bool

@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/remote"
 )
 
-// version is that of the cqlsh whose behaviour this one has. Tools read it.
+// version is the version of Cassandra's cqlsh that this shell behaves like. Tools read it.
 const version = "6.2.2"
 
 // cqlsh's exit codes.

@@ -74,7 +74,7 @@ func readRC(path string) (*rcFile, error) {
 	return rc, nil
 }
 
-// section returns the keys and values of a section, with those of [DEFAULT], or nil.
+// section returns the keys and values of a section, including the ones that it inherits from [DEFAULT]. It returns nil for a missing section.
 func (rc *rcFile) section(name string) map[string]string {
 	if rc.sections == nil || !rc.sections.HasSection(name) {
 		return nil
@@ -122,7 +122,7 @@ func (rc *rcFile) fillFlags(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// login returns the login of the credentials file, or else that of cqlshrc.
+// login returns the login from the credentials file, or else the login from cqlshrc.
 func (rc *rcFile) login(credentials string, stderr io.Writer) (user, password string, err error) {
 	if class := rc.get("auth_provider", "classname"); class != "" && class != "PlainTextAuthProvider" {
 		return "", "", fmt.Errorf("%s: the auth_provider %s is a Python class, which this cqlsh cannot load", rc.path, class)

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// target maps the columns of the SSTables to those of the cluster's table. Names are quoted.
+// target maps the columns of the SSTables to the columns of the cluster's table. Names are quoted.
 type target struct {
 	table *schema.Table // of the SSTables
 	name  string

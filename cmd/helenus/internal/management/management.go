@@ -39,7 +39,7 @@ const (
 // Node is a node that has started.
 type Node interface {
 	View() cluster.View
-	// Ready and Healthy are those of cluster.Node.
+	// Ready returns an error unless the node serves clients. Healthy returns an error if only a restart can help.
 	Ready() error
 	Healthy() error
 	// Call carries out a verb of nodetool.

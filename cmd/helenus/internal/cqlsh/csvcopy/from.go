@@ -20,7 +20,7 @@ const chunkBytes = 1 << 20
 type chunk struct {
 	source  *source
 	records []record
-	// timestamp is that of the first row. They rise, so that the later of two rows with one key wins.
+	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
 	timestamp int64
 	// The writer sets these.
 	written int
@@ -34,7 +34,7 @@ type load struct {
 	rejects    rejects
 	todo, done chan *chunk
 	underWay   int
-	// read counts the rows of all files, sent those of them that were not skipped.
+	// read counts the rows of all files, and sent counts the rows that were not skipped.
 	read, sent, written, sources int
 }
 

@@ -44,7 +44,7 @@ type plan struct {
 	*Job
 	options
 	schema []remote.Column
-	// columns are those of the CSV, in its order.
+	// columns names the columns of the CSV file, in the file's order.
 	columns []string
 	// messages is Stdout, unless that takes the rows.
 	messages io.Writer

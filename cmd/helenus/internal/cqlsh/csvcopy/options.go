@@ -35,7 +35,7 @@ var pythonOptions = []string{"childtimeout", "maxbackoffattempts", "maxinflightm
 // maxChunk keeps the requests of a chunk within the stream ids of a connection.
 const maxChunk = 1 << 15
 
-// options are those of both directions, as in cqlsh. Negative limits mean none.
+// options holds the options of both COPY TO and COPY FROM, as in cqlsh. A negative limit means no limit.
 type options struct {
 	dialect
 	format                  display.Format

@@ -11,7 +11,7 @@ import (
 // statement writes one row.
 type statement struct {
 	text string
-	// listed are the columns in the order of the job, markers in that of the statement, which ends with the keys.
+	// listed has the columns in the job's order. markers has them in the order of the statement's bind markers, which end with the keys.
 	listed  []string
 	markers []remote.Column
 	// counts says that it adds to counters, appends that it sets a list that is not frozen.
