@@ -26,7 +26,29 @@ import (
 // the same, and their digests are equal.
 const clocksDiffer = 2 * time.Second
 
+// openEngine opens the node's data in four phases: it replays the storage engine, connects the replica and the coordinator to it,
+// catches up with the metadata, and starts the background work.
 func (n *Node) openEngine(snapshot *schema.Snapshot) error {
+	var last *manifest.Run
+	if n.opts.Dir != "" {
+		last, _ = manifest.LastRun(n.opts.FS, n.opts.Dir) // storage.Open reports the error
+	}
+	engine, stats, err := n.openStorage(snapshot, last)
+	if err != nil {
+		return err
+	}
+	local, err := n.connect(engine)
+	if err != nil {
+		return errors.Join(err, engine.Close())
+	}
+	if err := n.install(engine, local, last); err != nil {
+		return err
+	}
+	return n.startWork(engine, &stats)
+}
+
+// openStorage opens the storage engine and replays its commit log. last describes the node's previous run, or is nil.
+func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *storage.Engine, stats storage.Stats, err error) {
 	o := n.opts.Storage
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
 	o.Compaction.PurgeLimit, o.Compaction.Bootstrapping = n.Repairs.purgeLimit, n.Joining
@@ -35,30 +57,26 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {
-			return err
+			return nil, stats, err
 		}
 		if err := n.disks.list(n.folder); err != nil {
-			return err
+			return nil, stats, err
 		}
 	}
 	if err := n.watchLosses(&o); err != nil {
-		return err
-	}
-	var last *manifest.Run
-	if n.opts.Dir != "" {
-		last, _ = manifest.LastRun(n.opts.FS, n.opts.Dir) // Open reports the error
+		return nil, stats, err
 	}
 	engine, err := storage.Open(n.opts.Dir, o)
 	if err != nil {
-		return err
+		return nil, stats, err
 	}
 	n.events = &tableevents.Log{
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 	}
 	engine.SetHooks(n.Tables.engineHooks(engine))
-	stats, err := n.replay(engine, last)
+	stats, err = n.replay(engine, last)
 	if err != nil {
-		return errors.Join(err, engine.Close())
+		return nil, stats, errors.Join(err, engine.Close())
 	}
 	n.logReplay(&stats)
 	if stats.Records > 0 {
@@ -66,6 +84,11 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 			slog.Int("flushed", stats.Truncated), slog.Int("unknown_table", stats.Unknown), slog.Int("torn_bytes", stats.TornBytes),
 			slog.Int64("took_ms", time.Since(n.started).Milliseconds()))
 	}
+	return engine, stats, nil
+}
+
+// connect makes the replica that serves an engine, and the node's coordinator.
+func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 	token := n.opts.Partitioner.Token
 	options := replica.Options{
 		Engine: engine, Host: n.self.ID, Micros: n.clock.Timestamp, Count: n.clock.Count, Now: n.clock.Trusted, Token: token,
@@ -84,7 +107,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	if n.peers != nil {
 		batchlog, maxMessage = coordinator.BatchlogStrategy(n.opts.Peers.Batchlog), n.opts.Peers.Limits.MaxMessage
 		if hints, err = n.Hints.openHints(); err != nil {
-			return errors.Join(err, engine.Close())
+			return nil, err
 		}
 	}
 	n.coord = coordinator.New(coordinator.Options{
@@ -97,6 +120,11 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 		Held:      func(t *schema.Table) request.Held { return storage.HeldBy(engine, t.ID) }, PeerLacksPaxosRead: n.clock.PeerLacksClockReports,
 		Placement: n.placementOf, TruncatedAt: n.events.EmptiedAt, Purged: n.events.PurgedAnywhere, Lacks: n.gaps.Touches, Fence: n.Members.fence,
 	})
+	return local, nil
+}
+
+// install hands the engine to the node's parts, and applies the changes of the metadata that have come since the start.
+func (n *Node) install(engine *storage.Engine, local *replica.Replica, last *manifest.Run) (err error) {
 	n.following.Lock()
 	n.engine, n.replica = engine, local
 	n.transactions.assemble()
@@ -119,6 +147,11 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	n.loaded.Store(true)
 	n.transactions.follow(nil)
 	n.following.Unlock()
+	return nil
+}
+
+// startWork lets the node answer its peers, and starts its background work.
+func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
 	n.Repairs.lowerRepairs()
 	if n.peers != nil {
 		n.serve()

@@ -102,7 +102,7 @@ func (ops *tableOps) refreshAtStart(t *schema.Table) {
 		err = ops.views.refillViews(ops.life, t)
 	}
 	if err != nil {
-		log.Error("Cannot load the SSTables that were copied into a table's folder: mend the cause and run nodetool refresh", slog.Any("reason", err))
+		log.Error("Cannot load the SSTables that were copied into a table's folder: remove the cause and run nodetool refresh", slog.Any("reason", err))
 	}
 }
 

@@ -26,5 +26,5 @@ func addMigration(figures *metrics.Node, p admin.MigrationProgress) {
 	figures.Own("migration_done_percent", "The finished part of this node's copy or comparison.", int64(100*p.Done))
 	figures.Own("migration_left_seconds", "How long that will still take; 0 if unknown.", p.SecondsLeft)
 	figures.Own("migration_open_keys", "Rows and partitions that may differ from the origin's.", p.OpenKeys)
-	figures.Own("migration_mends_total", "Mends of rows that differed.", p.Reconciled)
+	figures.Own("migration_mends_total", "Corrections of rows that differed.", p.Reconciled)
 }

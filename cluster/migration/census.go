@@ -68,7 +68,7 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 		return nil, err
 	}
 	if lists.Sum(before, func(a answer) int64 { return a.Sent.Ended }) != lists.Sum(after, func(a answer) int64 { return a.Sent.Begun }) {
-		return nil, errors.New("a mend has written to the origin while its writes were counted: try again")
+		return nil, errors.New("a correction of a row was written to the origin while its writes were counted: try again")
 	}
 	c := &metadata.Census{Pass: m.Pass, Starts: counts.Starts, Paxos: counts.Paxos, Foreign: map[string]int64{}}
 	c.Rounds = lists.Sum(after, func(a answer) int64 { return a.Sent.Rounds })

@@ -186,7 +186,7 @@ func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 		case k.err != nil:
 			err = fmt.Errorf("compare %v: %w", k.scope, k.err)
 		case k.same >= stuckAfter:
-			err = obstaclef("%v differs after each mend: write or delete the row through this cluster", k.scope)
+			err = obstaclef("%v still differs after each correction: write or delete the row through this cluster", k.scope)
 		}
 	}
 	return int64(len(o.keys)), due, err

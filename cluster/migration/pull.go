@@ -15,7 +15,7 @@ import (
 // A mend must leave nothing here that hides a write which the origin would take. So it removes a cell by a tombstone with that cell's own
 // timestamp, which the origin's tombstone implies, and never deletes a whole row but one of counters.
 
-var errLookAgain = errors.New("the row must be compared again before it is mended")
+var errLookAgain = errors.New("the row must be compared again before it is reconciled")
 
 // pull writes here what turns ours into theirs. After the switch it adds nothing to lists, and is not called for counters.
 func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {

@@ -27,7 +27,7 @@ var liveSteps = []struct{ name, short, done string }{
 	{"mirror", "Check, and then pass the requests of clients on to the origin", "Point the clients at this cluster. When all have moved: helenus migrate copy"},
 	{"copy", "Copy the origin's rows: exactly from its snapshots, or by CQL", "The rows are copied. Next: helenus migrate verify"},
 	{"send", "On a node of the origin: send its snapshot for copy --from-snapshots", ""},
-	{"verify", "Compare both sides while clients write, and mend what differs", "All rows are compared, and the nodes keep both sides equal."},
+	{"verify", "Compare both sides while clients write, and correct what differs", "All rows are compared, and the nodes keep both sides equal."},
 	{"switch", "Let this cluster answer and decide; the origin still gets every write", "This cluster decides. Next: helenus migrate finish, or back"},
 	{"back", "Let the origin answer and decide again", "The origin decides."},
 	{"finish", "Let the origin go", "The migration is finished. The origin gets no more writes."},

@@ -87,7 +87,7 @@ func printMigration(out io.Writer, st *admin.MigrationStatus) error {
 	}
 	fmt.Fprintln(out, nodetool.Printable(fmt.Sprintf("Phase %s: %s from %s", st.Phase, strings.Join(st.Keyspaces, ", "), strings.Join(st.Origin, ", "))))
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "Node\tDone\tRows\tTime left\tOpen keys\tMends")
+	fmt.Fprintln(w, "Node\tDone\tRows\tTime left\tOpen keys\tCorrected")
 	for _, n := range st.Nodes {
 		left := "-"
 		if n.SecondsLeft > 0 {

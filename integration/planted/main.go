@@ -1,6 +1,6 @@
 // Command planted checks that the simulator's tests find well-known bugs of distributed databases. It plants the bugs
 // in Helenus one at a time. The source files do not change: the compiler gets modified copies instead (go build
-// -overlay). In the same way it takes out mends, whose absence the bad week must find, and the cures of a live migration.
+// -overlay). In the same way it takes out safeguards, whose absence the bad week must find, and the cures of a live migration.
 //
 //	go run ./planted [-run name] [-seeds n] [-v]
 package main
@@ -201,7 +201,7 @@ func run(only string, seeds int, verbose bool) error {
 	return nil
 }
 
-// trial is a bug to plant or a mend to take out. run returns what has found it, or "".
+// trial is a bug to plant or a safeguard to take out. run returns what has found it, or "".
 type trial struct {
 	name  string
 	edits []edit

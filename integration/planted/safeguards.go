@@ -99,7 +99,7 @@ var safeguards = []safeguard{
 // failedWeek matches the report of a week that has failed: its steps.
 var failedWeek = regexp.MustCompile(`(?s)FAIL .*?-replay '([^']*)'`)
 
-// takeOut runs bad weeks on a program without the mend, until one fails. That counts only if the whole program passes
+// takeOut runs bad weeks on a program without the safeguard, until one fails. That counts only if the whole program passes
 // the same steps. by has them.
 func (m *safeguard) takeOut(root, dir string, seeds int) (out, by string, err error) {
 	program, out, err := buildWith(root, dir, m.edits)
@@ -122,7 +122,7 @@ func (m *safeguard) takeOut(root, dir string, seeds int) (out, by string, err er
 		return out, "", err
 	}
 	if o, err := weeks("", "-replay", failure[1]); err != nil {
-		return out + o, "", errors.New("the same steps fail with the mend too")
+		return out + o, "", errors.New("the same steps fail with the safeguard too")
 	}
 	return out, failure[1], nil
 }

@@ -47,7 +47,7 @@ func printCheckup(c *call, result admin.Checkup) {
 			line(verdict, name, f.Problem)
 			verdict, name = "", ""
 			if f.Fix != "" {
-				line("", "", "Mend: "+f.Fix)
+				line("", "", "Fix: "+f.Fix)
 			}
 			if f.Command != "" {
 				line("", "", "      "+f.Command)

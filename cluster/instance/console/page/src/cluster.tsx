@@ -81,7 +81,7 @@ function Moves({ cluster }: { cluster: Cluster }): VNode {
 function LiveMigration({ of }: { of: Migration }): VNode {
   return (
     <Card title="Live migration" same="helenus migrate status">
-      <p>Phase {of.phase}: {of.phase === "switched" ? "this cluster" : "the origin"} decides. This node has {count(of.open_keys, "open key")}, and has made {count(of.mended, "mend")}.</p>
+      <p>Phase {of.phase}: {of.phase === "switched" ? "this cluster" : "the origin"} decides. This node has {count(of.open_keys, "open key")}, and has made {count(of.mended, "correction")}.</p>
       {of.phase !== "mirror" && (
         <Progress label={`${of.phase === "copy" ? "Copy" : "Comparison"} of this node's ranges`} done={of.done} total={1}
           detail={`${count(of.rows, "row")}${of.seconds_left > 0 ? `, ${number(of.seconds_left)} s left` : ""}`} />
