@@ -13,16 +13,18 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// errForeign is returned when the origin's counts do not rule out writes that have passed the mirror by.
+// errForeign is returned when the origin's write counts do not rule out that other clients have written to the origin directly.
 var errForeign = errors.New("other clients may have written to rows of the origin that were compared")
 
-// ignoresAll reports whether the operator has given the word that no other client writes to the moving keyspaces.
+// ignoresAll reports whether the operator has confirmed, with --ignore-client all, that no other client writes to the migrating keyspaces.
 func ignoresAll(m *metadata.Migration) bool { return slices.Contains(m.Ignored, "all") }
 
-// reliesOnComparison reports whether entering a phase would lose a write that only the origin has. Going back does not.
+// reliesOnComparison reports whether entering the phase would lose a write that only the origin has. Going back to Verifying loses no such
+// write, because the origin then decides again.
 func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata.Verifying }
 
-// awaitCensus returns true once the record has a census for the pass of state, or needs none. The first node takes it.
+// awaitCensus waits until the migration record has a census (a count of the origin's writes) for the comparison pass in state, or needs no
+// census. The first node of the ring takes the census, and the other nodes wait for it. The result is false if ctx ends first.
 func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 	pass := state.Migration.Pass
 	taken := func(m *metadata.Migration) bool { return ignoresAll(m) || m.Census != nil && m.Census.Pass == pass }
@@ -33,7 +35,8 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 		if taken(r.record()) {
 			return nil
 		}
-		if _, err := r.origin.Counts(ctx); err != nil { // no write waits for an origin that cannot answer
+		// Try the origin before the hold begins, so that no client's write is held for an origin that cannot answer.
+		if _, err := r.origin.Counts(ctx); err != nil {
 			return err
 		}
 		held, err := r.hold(ctx, state.Migration.Phase, func(ctx context.Context, m *metadata.Migration) error {
@@ -45,14 +48,16 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 			return err
 		})
 		if err != nil {
-			_ = backoff.Sleep(ctx, 4*held) // clients catch up, and persist sees the end of ctx
+			// Pause so that the clients can catch up. The error is ignored because persist checks ctx itself.
+			_ = backoff.Sleep(ctx, 4*held)
 		}
 		return err
 	})
 }
 
-// takeCensus sets the origin's counts against what the nodes have sent. m must hold the writes. Mends pass a hold, so
-// the nodes are asked before and after the origin.
+// takeCensus counts the writes that other clients have sent to the origin: it subtracts what this cluster's nodes have sent from what the
+// origin has counted. Client writes must be on hold (m.Held). Reconciliations may write during a hold, so the nodes are asked both before
+// and after the origin, and the census fails if a write was under way in between.
 func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.Census, error) {
 	ask := question{Ask: askSent, Version: m.Version}
 	before, err := r.askAll(ctx, ask)
@@ -82,8 +87,9 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	return c, nil
 }
 
-// noteTruncation reports whether the origin has truncated a table between the census of m and now. After the switch, only
-// this cluster has the rows then. Migration.Truncations mostly shows that first, but an earlier version drops it from the record.
+// noteTruncation reports whether the origin has truncated a table between the census in m and the census now. If that happens after the
+// switch, only this cluster still has the rows, so it sets m.Emptied. Migration.Truncations usually reveals a truncation first, but a node
+// that runs an older version drops that field from the record.
 func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
 	if truncated && m.Phase == metadata.Deciding {
@@ -92,8 +98,9 @@ func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	return truncated
 }
 
-// checkCensus returns an error if entering a phase could lose what other clients have done at the origin since the pass
-// began, or what they have truncated there. m must hold the writes. If another pass can help, it raises that of m.
+// checkCensus returns an error if other clients have truncated a table at the origin since the comparison pass began, or if entering the
+// phase could lose what they have written there. Client writes must be on hold. If comparing all rows again can help, checkCensus
+// increments m.Pass.
 func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if ignoresAll(m) {
 		return nil
@@ -123,7 +130,7 @@ func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadat
 	return nil
 }
 
-// doubtOf says why the rows must be compared again after two censuses, or returns "".
+// doubtOf compares two censuses and returns the reason why all rows must be compared again. It returns "" if there is no such reason.
 func doubtOf(was, now *metadata.Census, ignoreConditional bool) string {
 	switch {
 	case was == nil || was.Pass != now.Pass:
@@ -140,7 +147,7 @@ func doubtOf(was, now *metadata.Census, ignoreConditional bool) string {
 	return ""
 }
 
-// unchecked returns the notes for a step into a phase that has relied on the operator's word.
+// unchecked returns notes that name the checks which were skipped on entering a phase, because the operator gave an --ignore option.
 func unchecked(m *metadata.Migration, to metadata.MigrationPhase) []string {
 	switch {
 	case !reliesOnComparison(to):

@@ -8,17 +8,18 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// changes collects the mutations of rows. It spreads a large row over several of them, because their size is limited. For one goroutine.
+// changes builds mutations from rows. The size of a mutation is limited, so a large row is spread over several mutations. It is not safe
+// for concurrent use.
 type changes struct {
 	request.Builder
 	done []request.Mutation
 	at   scope
-	// size counts the bytes of the open mutation, which is none if at has no table.
+	// size counts the bytes of the mutation that is being built. No mutation is being built if at.table is nil.
 	size int
 	by   token.Partitioner
 }
 
-// begin opens a row.
+// begin starts a row. It first starts a new mutation if the row belongs to another partition or the current mutation is full.
 func (c *changes) begin(sc scope) {
 	if c.at.table == nil || !bytes.Equal(c.Key(), sc.key) || c.size >= batchBytes {
 		c.end()
@@ -28,7 +29,7 @@ func (c *changes) begin(sc scope) {
 	sc.begin(&c.Builder)
 }
 
-// cell adds a cell to the open row.
+// cell adds a cell to the row that was begun last.
 func (c *changes) cell(x row.Cell) {
 	size := row.CellBytes/4 + len(x.Path) + len(x.Value)
 	if c.size > 0 && c.size+size > batchBytes {
@@ -39,7 +40,7 @@ func (c *changes) cell(x row.Cell) {
 	c.Cell(x)
 }
 
-// end returns all mutations so far.
+// end finishes the current mutation, and returns all mutations that were built so far.
 func (c *changes) end() []request.Mutation {
 	if c.at.table != nil {
 		c.done, c.at.table, c.size = append(c.done, c.Mutation()), nil, 0

@@ -21,8 +21,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// check says what cannot be moved exactly, and creates the schema. It changes nothing if something forbids the migration. It returns
-// what the record of the migration begins with.
+// check examines the origin, creates its schema in this cluster, and returns notes on what cannot be migrated exactly. It changes nothing
+// if something forbids the migration. first holds the initial values for the migration record.
 func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *metadata.Migration, notes []string, err error) {
 	if s.Active() {
 		return nil, nil, errors.New("a migration is under way: see helenus migrate status")
@@ -70,7 +70,8 @@ func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *met
 		}
 	}
 	first = &metadata.Migration{Keyspaces: keyspaces, Peers: c.Addresses(), LeftOut: append([]string{}, left...)}
-	if all, err := c.Truncations(ctx); err == nil { // else a node of the origin is down, and a later step asks again
+	// An error means that a node of the origin is down. A later step then asks for the truncations again.
+	if all, err := c.Truncations(ctx); err == nil {
 		first.Truncations = truncationsOf(tables, all)
 	}
 	if notes = append(notes, limits...); !a.Roles && !isFrom(s.record().Roles, c) {
@@ -88,7 +89,8 @@ func isView(c schema.Change) bool {
 
 func isTrigger(left string) bool { return strings.HasPrefix(left, "triggers:") }
 
-// checkTypeNames returns an error if a user type is named like a native one. The origin's schema spells both alike.
+// checkTypeNames returns an error if a user-defined type has the name of a native type. The origin's schema tables spell both types alike,
+// so a column's type would be ambiguous.
 func checkTypeNames(records schema.Records) error {
 	for _, r := range records["types"] {
 		if name := string(r["type_name"]); isNativeName(name) {
@@ -126,7 +128,7 @@ func (s *Service) checkCluster(ctx context.Context, c liveOrigin) error {
 	return cmp.Or(err, s.checkClocks(ctx, c))
 }
 
-// checkSameOrigin returns an error unless new addresses lead to the origin of a running migration.
+// checkSameOrigin returns an error unless the addresses in a lead to the same origin that the running migration m uses.
 func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m *metadata.Migration) error {
 	if a.Keyspaces != nil && !slices.Equal(slices.Sorted(slices.Values(a.Keyspaces)), m.Keyspaces) {
 		return fmt.Errorf("the migration of %s is under way: finish or abort it first", strings.Join(m.Keyspaces, ", "))
@@ -152,7 +154,8 @@ func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m
 	return err
 }
 
-// compareSchemas returns an error for a table that is not the origin's. With whole, no table, view, type or function may be missing either.
+// compareSchemas returns an error if a table in this cluster does not match the origin's table of the same name. If whole is set, it also
+// returns an error if this cluster lacks a table, view, type or function of the origin.
 func compareSchemas(ours, theirs *schema.Snapshot, keyspaces []string, whole bool) error {
 	for _, t := range slices.Concat(tablesOf(ours, keyspaces), tablesOf(theirs, keyspaces)) {
 		a, b := ours.Table(t.Keyspace, t.Name), theirs.Table(t.Keyspace, t.Name)
@@ -182,7 +185,8 @@ func compareSchemas(ours, theirs *schema.Snapshot, keyspaces []string, whole boo
 	return nil
 }
 
-// missingIn names a view, type or function of the origin's keyspace that ours lacks, or returns "".
+// missingIn describes a view, type or function that the origin's keyspace has and this cluster's keyspace lacks. It returns "" if nothing
+// is missing.
 func missingIn(ours, theirs *schema.Keyspace) string {
 	if ours == nil || theirs == nil {
 		return ""
@@ -252,7 +256,8 @@ func (s *Service) checkEmpty(ctx context.Context, t *schema.Table) error {
 
 var wholeRing = request.KeyRange{Start: request.KeyBound{Open: true}, End: request.KeyBound{Open: true}}
 
-// checkMasks returns an error if the origin would show the migration masked values.
+// checkMasks returns an error if the table has masked columns and the migration's user is not a superuser. The origin could then return
+// masked values in place of the real ones.
 func checkMasks(ctx context.Context, c *origin.Cluster, user string, t *schema.Table) error {
 	if len(t.Masked()) == 0 {
 		return nil
@@ -264,7 +269,7 @@ func checkMasks(ctx context.Context, c *origin.Cluster, user string, t *schema.T
 	return nil
 }
 
-// limits returns what will not be exactly as at the origin.
+// limits returns notes for the operator on the ways in which the migrated data may differ from the origin's data.
 func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schema.Table) ([]string, error) {
 	notes := []string{
 		"Exact: helenus migrate copy --from-snapshots, which needs the files of the origin's nodes.",

@@ -10,26 +10,27 @@ import (
 )
 
 const (
-	// maxSkew is by how much this node's clock may differ from those of the origin. This node's clock decides which rows have expired, so a
-	// copy by a clock that is ahead would leave out rows that still live.
+	// maxSkew is the largest allowed difference between this node's clock and any clock of the origin. This node's clock decides which
+	// rows have expired, so a node whose clock is ahead would leave live rows out of the copy.
 	maxSkew = 2 * time.Second
-	// maxClockLead is by how much the clock of the side that decides may be ahead of the other side's at a switch.
+	// maxClockLead limits how far the clock of the deciding cluster may be ahead of the other cluster's clock when the two swap roles.
 	maxClockLead = 500 * time.Millisecond
-	// driftPart is the reciprocal of the most by which two clocks differ in their speed.
+	// driftPart bounds clock drift: two clocks are assumed to differ in speed by at most one part in driftPart.
 	driftPart = 1000
 )
 
 // originClock is what this node knows of the origin's clocks. It is safe for concurrent use.
 type originClock struct {
-	// skew is set while they differ from this node's clock by more than maxSkew.
+	// skew holds an error while a clock of the origin differs from this node's clock by more than maxSkew.
 	skew trouble
 
 	mu sync.Mutex // guards the rest
-	// No clock of the origin was behind floor at the moment measured, which has a monotonic reading. Both are zero at first.
+	// At the local time measured, every clock of the origin showed floor or a later time. measured has a monotonic reading. Both fields
+	// are zero until the first measurement.
 	floor, measured time.Time
 }
 
-// earliest returns a time that all clocks of the origin have reached, or the zero value.
+// earliest returns a time that all clocks of the origin have reached by now. It returns the zero time before the first measurement.
 func (c *originClock) earliest() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -44,8 +45,8 @@ func (c *originClock) earliestLocked() time.Time {
 	return c.floor.Add(passed - passed/driftPart)
 }
 
-// note takes the time of the slowest clock, from a request that has just ended and has lasted for took. It keeps an earlier reading that
-// is closer, unless that clock has been set back since.
+// note records the time of the origin's slowest clock, as reported by a request that has just ended after the duration took. If an earlier
+// reading gives a tighter lower bound, note keeps that reading, unless the origin's clock has since been set back.
 func (c *originClock) note(slowest time.Time, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,7 +55,8 @@ func (c *originClock) note(slowest time.Time, took time.Duration) {
 	}
 }
 
-// readClocks asks the origin for its time. skew is an error if that is too far from this node's.
+// readClocks asks the origin's nodes for their times, and returns the time of the slowest clock. skew is an error if one of the times
+// differs from this node's time by more than maxSkew.
 func (s *Service) readClocks(ctx context.Context, c source) (slowest time.Time, skew, err error) {
 	before := s.clock.Wall()
 	slowest, fastest, err := c.Clocks(ctx)
@@ -64,13 +66,15 @@ func (s *Service) readClocks(ctx context.Context, c source) (slowest time.Time, 
 	return slowest, skew, err
 }
 
-// checkClocks returns an error if the clocks are known to differ. An origin with a node that is down passes.
+// checkClocks returns an error if this node's clock is known to differ too much from the origin's clocks. It returns nil if the clocks
+// cannot be read, for example because a node of the origin is down.
 func (s *Service) checkClocks(ctx context.Context, c source) error {
 	_, skew, _ := s.readClocks(ctx, c)
 	return skew
 }
 
-// measureClocks updates originClock, and returns an error unless the clocks agree. What was compared by a wrong clock is compared again.
+// measureClocks updates r.originClock, and returns an error unless this node's clock agrees with the origin's clocks. When the clocks
+// begin or cease to agree, it asks for a new pass, because rows may have been compared with a wrong time.
 func (r *run) measureClocks(ctx context.Context) error {
 	began := time.Now()
 	slowest, skew, err := r.readClocks(ctx, r.origin)
@@ -87,7 +91,8 @@ func (r *run) measureClocks(ctx context.Context) error {
 
 func (r *run) watchClocks(ctx context.Context) {
 	for ok := true; ok; ok = backoff.Sleep(ctx, time.Second) == nil {
-		_ = r.measureClocks(ctx) // the status shows a skew, and the requests show an origin that is down
+		// The error can be ignored: the status reports a skew, and other requests report an origin that is down.
+		_ = r.measureClocks(ctx)
 	}
 }
 
@@ -99,8 +104,8 @@ func (p *passage) EarliestBallot() int64 {
 	return 0
 }
 
-// awaitClock waits until the clocks of the side that will decide have passed those of the side that has. A conditional
-// write takes its timestamp from the clock, and would otherwise lose against the one before it.
+// awaitClock waits until the clocks of the cluster that will decide next have passed the clocks of the cluster that has decided so far. A
+// conditional write takes its timestamp from the clock, so without this wait it could lose against an earlier conditional write.
 func (p *passage) awaitClock(ctx context.Context) error {
 	before := time.UnixMicro(p.clock.Timestamp())
 	earliest, latest, err := p.origin.Clocks(ctx)

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// batchBytes is the size of one write of copied rows.
+	// batchBytes is the target size of one write of copied rows.
 	batchBytes = 256 << 10
-	// markEvery is how often the log notes how far a node has copied.
+	// markEvery is how often a node saves the position of its copy in the metadata log.
 	markEvery = 5 * time.Second
 )
 
-// copy writes the origin's rows in this node's share to all their replicas.
+// copy reads the rows of this node's primary ranges from the origin by CQL, and writes them to all their replicas in this cluster. It
+// resumes from the position that is saved in the migration record.
 func (r *run) copy(ctx context.Context, state *metadata.State) {
 	m, sh, self := &state.Migration, r.shareOf(state), r.port.Self().ID
 	mark, saved := m.Copied[self], time.Now()
@@ -76,16 +77,19 @@ func (r *run) copy(ctx context.Context, state *metadata.State) {
 // batch holds copied rows.
 type batch struct {
 	mutations []request.Mutation
-	// keyOnly counts the rows without cells, and guessed all that are not counters.
+	// rows counts all rows of the batch, and keyOnly counts the rows without cells. guessed counts the rows that may be inexact, which are
+	// all rows outside of counter tables.
 	rows, keyOnly, guessed int64
-	// end is the last row, or nil if the read cannot go on from there.
+	// end is the position of the batch's last row. It is nil if a read cannot resume from that row.
 	end *request.Position
 }
 
-// copyRows copies the rows of a read, and calls written after each batch. It reads on while a batch is written.
+// copyRows copies the rows that a read selects, and calls written after each batch. It continues to read from the origin while a batch is
+// being written.
 func (r *run) copyRows(ctx context.Context, rd request.Read, written func(*batch) error) error {
 	g, ctx := errgroup.WithContext(ctx)
-	var unread error // the rows before it are still written
+	// A read error is kept in unread, so that the rows which were read before the error are still written.
+	var unread error
 	batches := make(chan *batch, 8)
 	g.Go(func() error {
 		defer close(batches)
@@ -126,7 +130,7 @@ func (r *run) copyRows(ctx context.Context, rd request.Read, written func(*batch
 	return unread
 }
 
-// nextBatch takes rows from a cursor that is not at its end.
+// nextBatch takes about batchBytes of rows from a cursor. The cursor must not be at its end.
 func (s *Service) nextBatch(c *cursor) (*batch, error) {
 	out := new(batch)
 	b := changes{by: s.node.Partitioner()}

@@ -13,14 +13,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// judge says which cells of a table count as equal.
+// judge decides whether this cluster's cells and the origin's cells of one table count as equal.
 type judge struct {
-	// unstamped holds the columns of which the origin tells only the values.
+	// unstamped holds the columns for which the origin returns values, but no timestamps or TTLs.
 	unstamped   map[schema.ColumnID]bool
 	exactExpiry bool
 }
 
-// same compares two cells, but not their paths.
+// same reports whether two cells count as equal. It ignores their paths.
 func (j judge) same(c *schema.Column, a, b *row.Cell) bool {
 	if c.Type.Kind == types.Counter {
 		return row.CounterTotal(a.Value) == row.CounterTotal(b.Value)
@@ -46,12 +46,12 @@ func (j judge) sameColumn(c *schema.Column, a, b *row.Row) bool {
 	return slices.EqualFunc(cellsOf(a, c), cellsOf(b, c), func(x, y row.Cell) bool { return comparePaths(c, &x, &y) == 0 && j.same(c, &x, &y) })
 }
 
-// equal compares two live rows; nil is a missing one.
+// equal reports whether two live rows count as equal. A nil row stands for a row that does not exist.
 func (j judge) equal(sc scope, a, b *row.Row) bool {
 	return (a == nil) == (b == nil) && lists.All(sc.columns(), func(c *schema.Column) bool { return j.sameColumn(c, a, b) })
 }
 
-// differences calls f for each path of a column at which two rows differ. The cell that is missing is nil.
+// differences calls f for each cell path of a column at which two rows differ. If one row lacks the cell, f gets nil for that row.
 func (j judge) differences(c *schema.Column, ours, theirs *row.Row, f func(ours, theirs *row.Cell)) {
 	for a, b := cellsOf(ours, c), cellsOf(theirs, c); len(a)+len(b) > 0; {
 		switch {
@@ -70,12 +70,12 @@ func (j judge) differences(c *schema.Column, ours, theirs *row.Row, f func(ours,
 	}
 }
 
-// lookAhead is how many removed elements in a row editList can pass.
+// lookAhead limits how many consecutive removed elements editList skips when it searches for a matching element.
 const lookAhead = 64
 
-// editList returns the elements to delete and to add, so that the list ours becomes theirs. It keeps what both have
-// where it can, because a list that is replaced at each append would fill up with tombstones. New elements get fresh ids:
-// an id that was deleted once cannot come back with an old timestamp.
+// editList returns the elements to delete and the elements to add, so that the list ours becomes equal to the list theirs. It keeps the
+// common elements where it can, because a list that is replaced after each append would fill up with tombstones. New elements get fresh
+// ids, because an id that was deleted once cannot be written again with an old timestamp.
 func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) (gone, added []row.Cell) {
 	add := func(list []row.Cell, place int64) {
 		for i, e := range list {
@@ -83,7 +83,9 @@ func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) 
 			added = append(added, e)
 		}
 	}
-	rest, from, last := ours, 0, int64(0) // theirs[from:] are not placed yet, and last is the place of the element before them
+	// rest holds our elements that are not yet kept or deleted, and theirs[from:] holds the origin's elements that are not yet placed.
+	// last is the time in the id of the last element that was kept.
+	rest, from, last := ours, 0, int64(0)
 	for i := range theirs {
 		at := slices.IndexFunc(rest[:min(len(rest), lookAhead)], func(e row.Cell) bool { return j.same(c, &e, &theirs[i]) })
 		if at < 0 {
@@ -91,7 +93,8 @@ func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) 
 		}
 		place, n := types.TimeuuidTicks(rest[at].Path), int64(i-from)
 		if n > 0 && place-n <= last {
-			break // no room before it
+			// There is no room for n new ids between the last kept element and this element.
+			break
 		}
 		add(theirs[from:i], place-n)
 		gone, rest, from, last = append(gone, rest[:at]...), rest[at+1:], i+1, place
@@ -100,7 +103,7 @@ func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) 
 	return append(gone, rest...), added
 }
 
-// fingerprint returns a hash of two rows that is not 0, and does not change as time passes.
+// fingerprint returns a hash of the rows. The hash is never 0, and it does not change merely because time passes.
 func fingerprint(t *schema.Table, rows ...*row.Row) uint64 {
 	h := fnv.New64a()
 	for _, r := range rows {

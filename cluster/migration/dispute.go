@@ -12,26 +12,29 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Timestamps cannot decide between two versions of a list or a counter. After the switch, a difference may come from a write
-// that has failed here, or from an acknowledged one that only the origin has. Nothing in the row tells which. So such a row is
-// disputed: it stays as it is on both sides until the operator chooses one.
+// Timestamps cannot decide between two versions of a list or a counter. After the switch, a difference may come from a write that has
+// failed in this cluster, or from an acknowledged write that only the origin has. The row does not show which of the two happened. Such a
+// row is called disputed: it stays unchanged in both clusters until the operator chooses which cluster's version to keep.
 
-// disputedAfter is how often a difference must come again outside of a hold. Until then a slow write may explain it.
+// disputedAfter is how often the same difference must be found again, outside of a hold, before a row counts as disputed. Until then, a
+// slow write may explain the difference.
 const disputedAfter = 2
 
 var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +
 	"Run helenus migrate back --keep origin if another client has written there, or if this cluster has lost writes")
 
-// IsDispute reports whether a node's problem is a disputed row. Waiting does not end that.
+// IsDispute reports whether the problem in a node's status is a disputed row, whose list or counter differs between the clusters. Waiting
+// does not solve that problem: the operator must choose a version.
 func IsDispute(problem string) bool { return strings.HasSuffix(problem, errDisputed.Error()) }
 
-// disputes reports whether a mend would overwrite a list or a counter of the origin. The rows must differ.
+// disputes reports whether reconciling the two rows would overwrite a list or a counter at the origin. The rows must differ.
 func (m *reconciler) disputes(ours, theirs *row.Row) bool {
 	return !m.originDecides && (m.sc.table.Counter ||
 		slices.ContainsFunc(m.sc.columns(), func(c *schema.Column) bool { return isList(c) && !m.sameColumn(c, ours, theirs) }))
 }
 
-// choose notes in m the side that the operator has named with a step.
+// choose records in m which cluster's version of the disputed rows the operator has chosen with --keep. It returns an error if the step or
+// the phase does not allow that choice.
 func choose(m *metadata.Migration, step string, side metadata.MigrationSide) error {
 	switch {
 	case side == "" || side == m.Keep:
@@ -40,7 +43,8 @@ func choose(m *metadata.Migration, step string, side metadata.MigrationSide) err
 		return fmt.Errorf("--keep must be helenus or origin, not %q", side)
 	case side == metadata.OriginSide && step != "back":
 		return errors.New("only helenus migrate back takes --keep origin")
-	case m.Phase == metadata.Verifying && step == "back": // the step is repeated
+	// The operator has repeated a step that has already succeeded.
+	case m.Phase == metadata.Verifying && step == "back":
 		return nil
 	case m.Phase != metadata.Deciding && (m.Phase != metadata.Verifying || step != "switch"):
 		return errors.New("--keep has no use before the switch")
@@ -52,7 +56,8 @@ func choose(m *metadata.Migration, step string, side metadata.MigrationSide) err
 	return nil
 }
 
-// forgetChoice takes the operator's choice back. The rows that were left to the origin are no open keys, so a pass must find them.
+// forgetChoice clears the operator's choice of --keep. If the origin was chosen, the keys of the disputed rows were closed although the
+// rows still differ, so a new pass must find those rows again.
 func forgetChoice(m *metadata.Migration) {
 	if m.Keep == metadata.OriginSide {
 		m.Pass++
@@ -60,10 +65,11 @@ func forgetChoice(m *metadata.Migration) {
 	m.Keep = ""
 }
 
-// isChosen reports whether the operator has chosen a side.
+// isChosen reports whether the operator has chosen, with --keep, which cluster's version of the disputed rows to keep.
 func (s *Service) isChosen() bool { return s.record().Keep != "" }
 
-// stopOverwriting takes the choice of this cluster back, because the origin may get writes that the operator does not know of.
+// stopOverwriting clears the choice --keep helenus, which allows overwriting the origin's lists and counters. It is called when the origin
+// may have writes that the operator did not know of when choosing.
 func (s *Service) stopOverwriting(ctx context.Context) error {
 	if m := s.record(); m.Keep == metadata.ThisSide {
 		_, err := s.update(ctx, m.ID, func(m *metadata.Migration) error {

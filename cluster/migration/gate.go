@@ -11,14 +11,17 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// gate counts work that is under way, such as writes and SERIAL reads, so that a hold or a truncation can wait for its end.
+// gate counts the operations that are under way, such as writes and SERIAL reads, so that a hold or a truncation can wait until they have
+// ended.
 type gate struct {
-	mu      sync.Mutex // guards the rest
-	flying  int
-	changed chan struct{} // nil while nobody waits
+	mu sync.Mutex // guards the rest
+	// flying is the number of operations that have entered and not yet left.
+	flying int
+	// changed is closed at the next change. It is nil while nobody waits.
+	changed chan struct{}
 }
 
-// change runs f under the lock, and wakes all that wait.
+// change runs f under the lock, and then wakes all waiting goroutines.
 func (g *gate) change(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -28,7 +31,8 @@ func (g *gate) change(f func()) {
 	}
 }
 
-// unless runs ok under the lock. If that fails, it returns a channel that is closed at the next change.
+// unless calls ok under the lock, and returns nil if ok returns true. Otherwise it returns a channel that is closed at the gate's next
+// change.
 func (g *gate) unless(ok func() bool) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -43,7 +47,7 @@ func (g *gate) unless(ok func() bool) <-chan struct{} {
 
 func (g *gate) leave() { g.change(func() { g.flying-- }) }
 
-// awaitRequests reports whether all requests have ended before ctx has.
+// awaitRequests waits until all operations have left the gate. It returns false if ctx ends first.
 func (g *gate) awaitRequests(ctx context.Context) bool {
 	for {
 		changed := g.unless(func() bool { return g.flying == 0 })
@@ -58,25 +62,28 @@ func (g *gate) awaitRequests(ctx context.Context) bool {
 	}
 }
 
-// longestWait is how long a request waits for the end of a hold, or for the node's start.
+// longestWait is the longest time that a request waits for a hold to end, or for this node to become ready after its start.
 const longestWait = 3 * time.Second
 
 // purpose says why a request enters the gate.
 type purpose uint8
 
 const (
-	toAnswer purpose = iota // another node's question, which passes a hold
+	// toAnswer is for a question from another node, which does not wait for a hold.
+	toAnswer purpose = iota
 	toRead
 	toChange
 )
 
-// waits reports whether a request must wait for the end of a hold. A read need not, until this node has agreed to go back. Other nodes may
-// learn of that step earlier, and then acknowledge writes that only the origin has.
+// waits reports whether a request must wait for the end of a hold. Writes and SERIAL reads always wait. A plain read waits only after this
+// node has agreed to let the origin decide again, because other nodes may learn of that change earlier and then acknowledge writes that
+// only the origin has.
 func (r *run) waits(m *metadata.Migration, why purpose) bool {
 	return m.Held && (why == toChange || why == toRead && r.leaving.Load() == m.Version)
 }
 
-// enter admits a request, which must then leave the gate. It returns nil if the migration has ended.
+// enter admits a request to the gate, after waiting for a hold to end if necessary. The caller must call s.gate.leave when the request is
+// done. If the migration has ended, enter admits nothing and returns nil.
 func (s *Service) enter(ctx context.Context, why purpose) (*passage, error) {
 	var late <-chan time.Time
 	for {

@@ -14,18 +14,18 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A row that comes by CQL is a guess: its values, timestamps and TTLs are right, but its row marker and the tombstones around it are
-// unknown. The log counts such rows, and the switch needs the operator's word if there are any.
+// A row that is copied by CQL is called a guess: its values, timestamps and TTLs are right, but its row marker and the tombstones around
+// it are unknown. The metadata log counts such rows. If there are any, the operator must accept them before the switch.
 
-// guesses holds the counts of this node that the log does not have yet. It is safe for concurrent use.
+// guesses counts the inexact rows that this node has written and not yet reported to the metadata log. It is safe for concurrent use.
 type guesses struct {
 	mu      sync.Mutex // guards the rest
 	pending map[string]int64
-	// made counts all guesses of mends since the node's start.
+	// made counts the guesses that reconciliations have added to pending since this node started.
 	made int64
 }
 
-// manyGuesses is the number of guesses from which a node no longer looks at a row twice to avoid another one.
+// manyGuesses is the number of guessed (inexact) rows after which a node stops comparing a row a second time to avoid another guess.
 const manyGuesses = 1000
 
 func (g *guesses) areMany() bool {
@@ -34,7 +34,7 @@ func (g *guesses) areMany() bool {
 	return g.made >= manyGuesses
 }
 
-// withGuesses returns the sum of two lists of counts, and changes neither.
+// withGuesses adds two maps of counts key by key, and returns the sums in a new map.
 func withGuesses(counts, more map[string]int64) map[string]int64 {
 	sum := map[string]int64{}
 	maps.Copy(sum, counts)
@@ -44,7 +44,8 @@ func withGuesses(counts, more map[string]int64) map[string]int64 {
 	return sum
 }
 
-// noteGuess must succeed before a mend guesses. The first guess in a table goes into the log at once, so that no crash can forget it.
+// noteGuess counts one inexact row in a table. It must succeed before a reconciliation writes a guessed tombstone or row marker. The first
+// guess in a table goes into the metadata log at once, so that a crash cannot hide that the table is inexact.
 func (r *run) noteGuess(ctx context.Context, t *schema.Table) error {
 	one, g := map[string]int64{nameOf(t): 1}, &r.guesses
 	if m := r.record(); m.Guessed[nameOf(t)] == 0 {
@@ -60,7 +61,8 @@ func (r *run) noteGuess(ctx context.Context, t *schema.Table) error {
 	return nil
 }
 
-// announceGuesses adds this node's counts to the log. They only make the numbers more exact, so they end no hold and are not sent twice.
+// announceGuesses adds this node's pending counts of inexact rows to the metadata log. The counts only make the reported numbers more
+// exact, so announceGuesses does not interrupt a hold for them, and does not retry after an error.
 func (r *run) announceGuesses(ctx context.Context) {
 	g := &r.guesses
 	g.mu.Lock()
@@ -74,8 +76,10 @@ func (r *run) announceGuesses(ctx context.Context) {
 	if len(pending) == 0 {
 		return
 	}
-	_, _ = r.update(ctx, r.record().ID, func(m *metadata.Migration) error { // see above
-		maps.DeleteFunc(pending, func(name string, _ int64) bool { return m.Guessed[name] == 0 }) // the table was emptied since
+	// The error is ignored, because lost counts only make the reported numbers less exact.
+	_, _ = r.update(ctx, r.record().ID, func(m *metadata.Migration) error {
+		// A table without a count in the record has been emptied since these guesses were made.
+		maps.DeleteFunc(pending, func(name string, _ int64) bool { return m.Guessed[name] == 0 })
 		if m.Held {
 			return errChanged
 		}
@@ -84,7 +88,7 @@ func (r *run) announceGuesses(ctx context.Context) {
 	})
 }
 
-// DescribeGuesses lists the first tables with their counts of inexact rows.
+// DescribeGuesses formats the number of inexact rows in each table. It names at most 20 tables, in alphabetical order.
 func DescribeGuesses(counts map[string]int64) string {
 	const most = 20
 	names := slices.Sorted(maps.Keys(counts))
@@ -95,11 +99,12 @@ func DescribeGuesses(counts map[string]int64) string {
 	return strings.Join(parts, ", ")
 }
 
-// consequence is what may follow from a guessed row.
+// consequence explains to the operator what can go wrong with a row that was copied by CQL.
 const consequence = "CQL hides tombstones, and the timestamp and TTL of the row itself. A write may bring back what the origin had deleted " +
 	"with a later timestamp, and a row that has only its key left may stay or vanish otherwise than at the origin"
 
-// checkAccepted returns an error if entering a phase needs the operator's word.
+// checkAccepted returns an error if the migration is about to switch although some rows may be inexact and the operator has not given
+// --accept-inexact.
 func checkAccepted(m *metadata.Migration, to metadata.MigrationPhase) error {
 	if to != metadata.Deciding || len(m.Guessed) == 0 || m.AcceptInexact {
 		return nil

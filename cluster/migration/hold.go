@@ -13,14 +13,16 @@ import (
 )
 
 const (
-	// holdTime is how long one attempt may hold the writes. After longestHold any node ends the hold.
+	// holdTime is how long one attempt may hold the clients' writes. After longestHold, any node ends the hold, in case the node that
+	// began it has died.
 	holdTime    = 1500 * time.Millisecond
 	longestHold = 1800 * time.Millisecond
-	// tryTime is how long a step makes attempts.
+	// tryTime is how long a step of the operator keeps retrying a change of phase.
 	tryTime = 20 * time.Second
 )
 
-// turn leaves a phase at a moment when both sides are equal and nothing is written. It returns how long writes were held.
+// turn changes the phase of the migration at a moment when both clusters have equal rows and no write is running. It retries for up to
+// tryTime, and returns how long the writes were held.
 func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held time.Duration, err error) {
 	for began := time.Now(); time.Since(began) < tryTime; {
 		if err = r.checkOrigin(ctx, r.record()); err != nil {
@@ -35,7 +37,8 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 			if err == nil || r.record().Phase == to {
 				return held, nil
 			}
-			pause = 2 * held // clients catch up
+			// Pause so that the clients can catch up.
+			pause = 2 * held
 		}
 		if errors.Is(err, errForeign) || errors.Is(err, errTruncated) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
 			break
@@ -44,8 +47,9 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 	return 0, err
 }
 
-// hold runs work while the writes wait, and returns how long they did. work may change the record that it gets, also
-// when it fails. The entry that ends the hold has those changes, unless another entry has come meanwhile.
+// hold makes the clients' writes wait on all nodes, runs work, and returns how long the writes were held. work may change the migration
+// record that it gets, even if it then fails. The log entry that ends the hold includes those changes. If another entry has changed the
+// record meanwhile, the changes are dropped and hold returns an error.
 func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func(context.Context, *metadata.Migration) error) (time.Duration, error) {
 	began, lasting := time.Now(), context.WithoutCancel(ctx)
 	ctx, cancel := context.WithTimeout(ctx, holdTime)
@@ -62,7 +66,7 @@ func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func
 	}
 	edited := m
 	failed := work(ctx, &edited)
-	// A node that has restarted or joined since its answer has changed the version.
+	// A node that has restarted or joined since the nodes answered has changed the record's version, so this update then fails.
 	_, err = r.update(lasting, m.ID, func(next *metadata.Migration) error {
 		if next.Version != m.Version {
 			return errChanged
@@ -83,7 +87,7 @@ func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
 	}
 }
 
-// leavePhase is the work of a hold that changes the phase of m.
+// leavePhase runs during a hold. It checks that both clusters have equal rows and that the change is safe, and then sets the phase of m.
 func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if m.Keep == metadata.OriginSide && (reliesOnComparison(to) || m.Emptied) {
 		forgetChoice(m)
@@ -108,12 +112,13 @@ func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata
 	return err
 }
 
-// drainAll returns when no node writes or has an open key.
+// drainAll waits until no node has a running write or an open key (a row that may still differ between the clusters).
 func (r *run) drainAll(ctx context.Context, m *metadata.Migration) error {
 	if _, err := r.askAll(ctx, question{Ask: askQuiet, Version: m.Version}); err != nil {
 		return err
 	}
-	// Two nodes that mend the same counter of the origin at once would both add what it lacks.
+	// After the switch, the nodes first close their keys one node at a time. If two nodes reconciled the same counter at once, both would
+	// add the missing amount at the origin.
 	drain := question{Ask: askDrain, Version: m.Version}
 	if state, _ := r.port.State(); m.Phase == metadata.Deciding {
 		for _, n := range members(state) {
@@ -126,6 +131,8 @@ func (r *run) drainAll(ctx context.Context, m *metadata.Migration) error {
 	return err
 }
 
+// answerInHold is a node's side of a hold: it answers askQuiet, askDrain, askClock or askSent. It fails if the migration record has
+// changed since the hold began, because the answer would then prove nothing.
 func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	if p.record().Version != q.Version {
 		return errChanged
@@ -159,14 +166,15 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	return p.checkCanClose()
 }
 
-// isVerified reports whether this node knows each row in which the sides may differ, as far as its share and its writes go.
+// isVerified reports whether this node has compared its primary ranges in the current pass, and nothing has called for a new pass since.
+// If so, every row that may differ in those ranges, or through this node's writes, has an open key.
 func (r *run) isVerified() bool {
 	sure := r.doubts.Load() == r.announced.Load()
 	state, _ := r.port.State()
 	return sure && r.verified.Load() == state.Migration.Pass && state.Migration.Ring == ringHash(state)
 }
 
-// checkCanClose returns an error unless this node can close its keys at once.
+// checkCanClose returns an error unless this node has finished the comparison pass and could reconcile all its open keys right now.
 func (r *run) checkCanClose() error {
 	if err := r.originClock.skew.get(); err != nil {
 		return err
@@ -181,7 +189,7 @@ func (r *run) checkCanClose() error {
 	return cmp.Or(err, r.checkHints())
 }
 
-// endLongHolds lets writes go on if the node that holds them has died.
+// endLongHolds ends any hold that lasts for longestHold, so that writes continue if the node that began the hold has died.
 func (r *run) endLongHolds(ctx context.Context) {
 	for r.await(ctx, func(s *metadata.State) bool { return s.Migration.Held }) == nil {
 		m := *r.record()
@@ -189,7 +197,8 @@ func (r *run) endLongHolds(ctx context.Context) {
 		r.while(ctx, func(s *metadata.State) bool { return s.Migration.Held && s.Migration.Version == version }, func(ctx context.Context) {
 			m.Held, m.Version = false, version+1
 			for pause := longestHold; backoff.Sleep(ctx, pause) == nil; pause = restTime {
-				_, _ = r.port.Propose(ctx, m) // any change of the record ends ctx
+				// The result can be ignored: any change of the record cancels ctx, and otherwise the loop tries again.
+				_, _ = r.port.Propose(ctx, m)
 			}
 		})
 	}

@@ -17,14 +17,15 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// loginName is the file with the secrets for the origin, in the node's folder. No snapshot or backup takes it along.
+// loginName is the name of the file in the node's folder that holds the credentials for the origin. Snapshots and backups do not include
+// it.
 const loginName = "origin.login"
 
-// logins keeps the secrets for the origin. It is safe for concurrent use.
+// logins keeps the credentials for the origin. It is safe for concurrent use.
 type logins struct {
 	fs  vfs.FS
 	dir string
-	// offered is what a step is about to put into the log, and used what the log names.
+	// offered is the login whose id a step is about to put into the metadata log. used is the login whose id the log has now.
 	offered, used atomic.Pointer[savedLogin]
 }
 
@@ -38,7 +39,8 @@ var errNoLogin = errors.New("the login for the origin is lost: give it again by 
 func (l *logins) find(id schema.UUID) (admin.OriginLogin, error) {
 	var saved savedLogin
 	if b, err := vfs.ReadSealed(l.fs, path.Join(l.dir, loginName), 1<<20); err != nil || json.Unmarshal(b, &saved) != nil {
-		saved = savedLogin{} // another node may have it
+		// The file is missing or damaged. Another node may still have the login.
+		saved = savedLogin{}
 	}
 	for _, x := range []*savedLogin{l.used.Load(), l.offered.Load(), &saved} {
 		if x != nil && x.ID == id {
@@ -48,12 +50,14 @@ func (l *logins) find(id schema.UUID) (admin.OriginLogin, error) {
 	return admin.OriginLogin{}, errNoLogin
 }
 
-// login returns the secrets that the log names, from this node or another, and keeps them for the next start.
+// login returns the origin's credentials with the given id. If this node does not have them, it asks the other nodes. It saves them in a
+// file for the next start.
 func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin, error) {
 	l := &s.logins
 	login, err := l.find(id)
 	if err != nil {
-		answers, _ := s.askAll(ctx, question{Ask: askLogin, ID: id}) // one answer is enough
+		// The error is ignored, because one successful answer is enough.
+		answers, _ := s.askAll(ctx, question{Ask: askLogin, ID: id})
 		i := slices.IndexFunc(answers, func(a answer) bool { return a.Error == "" })
 		if i < 0 {
 			return login, err
@@ -74,8 +78,8 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 	return login, nil
 }
 
-// DeleteLogin removes the secrets for the origin from a node's folder, also those that a crash has left half written. It is for a node that
-// cannot start, because its cluster has removed it.
+// DeleteLogin removes the origin's credentials from a node's folder, including a half-written file that a crash has left. It is exported
+// for the case of a node that cannot start because its cluster has removed it.
 func DeleteLogin(fsys vfs.FS, dir string) (failed error) {
 	for _, name := range []string{loginName, loginName + ".new"} {
 		if err := fsys.Remove(path.Join(dir, name)); err == nil {
@@ -87,7 +91,7 @@ func DeleteLogin(fsys vfs.FS, dir string) (failed error) {
 	return failed
 }
 
-// deleteLogin is DeleteLogin for this node. It also logs the error.
+// deleteLogin removes the origin's credentials from this node's folder. It logs an error as well as returning it.
 func (s *Service) deleteLogin() error {
 	if s.logins.dir == "" {
 		return nil
@@ -105,19 +109,23 @@ func (s *Service) forgetLogin() error {
 	return s.deleteLogin()
 }
 
-// forgetLoginOnLeaving deletes the file when this node leaves its cluster, because it will not learn of the migration's end.
+// forgetLoginOnLeaving deletes the file with the origin's credentials when this node leaves its cluster, because the node will then never
+// learn that the migration has ended.
 func (s *Service) forgetLoginOnLeaving(ctx context.Context) {
 	for !s.port.Leaves() && backoff.Sleep(ctx, restTime) == nil {
 		continue
 	}
 	if s.port.Leaves() {
-		_ = s.deleteLogin() // it is logged
+		// deleteLogin logs its own error.
+		_ = s.deleteLogin()
 	}
 }
 
-// forgetEverywhere lets all nodes delete the login, and returns a note for each node that has not confirmed it.
+// forgetEverywhere asks all nodes to delete the origin's credentials, and returns a note for each node that has not confirmed the
+// deletion.
 func (s *Service) forgetEverywhere(ctx context.Context) (notes []string) {
-	answers, _ := s.askAll(ctx, question{Ask: askForget}) // each answer has its error
+	// The error is ignored, because each answer carries its own error.
+	answers, _ := s.askAll(ctx, question{Ask: askForget})
 	for _, a := range answers {
 		if a.Error != "" {
 			notes = append(notes, fmt.Sprintf("Node %s may still have the origin's login (%s). It deletes the file %s when it runs. If it never will, delete that file.",

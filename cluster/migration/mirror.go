@@ -38,7 +38,8 @@ func (s *Service) Mirror(ctx context.Context, write func(exec.Mirror) error) err
 	return write(p)
 }
 
-// Read implements exec.Reader with the side that decides. A paging state is a position, so it outlasts a switch.
+// Read implements exec.Reader. It reads from the cluster that decides: the origin before the switch, and this cluster afterwards. A paging
+// state is only a position in the table, so it stays valid across a switch.
 func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	why := toRead
 	if cl.IsSerial() {
@@ -52,7 +53,8 @@ func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 		return s.node.Read(ctx, rd, cl)
 	}
 	if !cl.IsSerial() {
-		s.gate.leave() // both sides have all acknowledged writes after a switch
+		// A hold need not wait for a plain read, because both clusters have all acknowledged writes at the moment of a switch.
+		s.gate.leave()
 		return p.decider().Read(ctx, rd, cl)
 	}
 	end := func() {
@@ -69,7 +71,8 @@ func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 	return serialRows{it, end}, nil
 }
 
-// serialRows are the rows of a SERIAL read, which may finish a conditional write until it is closed.
+// serialRows is the result of a SERIAL read. Such a read may complete an unfinished conditional write at any time until it is closed, so
+// it leaves the gate only in Close.
 type serialRows struct {
 	row.Iterator
 	end func()
@@ -81,7 +84,8 @@ func (s serialRows) Close() {
 	s.end()
 }
 
-// passage is the way of a request or of a mend, for which one side decides.
+// passage is the view that one request or one reconciliation has of the migration. It fixes which of the two clusters decides for as long
+// as that work lasts.
 type passage struct {
 	*run
 	originDecides bool
@@ -104,7 +108,8 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	if p.originDecides {
 		first, second = second, first
 	}
-	// An increment would count twice here, once more with the origin's total. A deletion leaves a tombstone that CQL does not show.
+	// While the origin decides, only the origin gets an increment. If this cluster applied it too, it could count twice, because the total
+	// that is copied from the origin includes it. A deletion of counters goes to both clusters, because CQL would not show its tombstone.
 	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
@@ -127,13 +132,17 @@ func (p *passage) Decide(ctx context.Context, w *exec.Mirrored, here func() erro
 	columns, rows, err := p.origin.Decide(context.WithoutCancel(ctx), w)
 	var missed error
 	if err == nil && here != nil && len(rows) > 0 && len(rows[0]) > 0 && bytes.Equal(rows[0][0], []byte{1}) {
-		missed = here() // the client's write has succeeded either way, and the comparison brings its cells
+		// An error is not returned: the client's write has succeeded at the origin, and the reconciliation copies its cells.
+		missed = here()
 	}
-	p.note(w, true, cmp.Or(err, missed)) // Cassandra may say that a write was not applied which an earlier round has applied
+	// The keys are opened even if the result says "not applied". Cassandra may report that for a write which an earlier Paxos round has
+	// applied.
+	p.note(w, true, cmp.Or(err, missed))
 	return columns, rows, err
 }
 
-// stored returns a level at which a replica has the write, so that a read at ALL finds it. ANY is content with a hint.
+// stored raises the consistency level ANY to ONE. A hint alone satisfies ANY, but a replica must have the write so that a read at ALL
+// finds it.
 func stored(cl cql.Consistency) cql.Consistency {
 	if cl == cql.Any {
 		return cql.One
@@ -141,11 +150,11 @@ func stored(cl cql.Consistency) cql.Consistency {
 	return cl
 }
 
-// lateAfter is the age from which a write's timestamp counts as one of the past. Such a write may meet a tombstone or a row marker that
-// only one side has, so its row is compared.
+// lateAfter is the age from which a write's timestamp counts as old. A write with an old timestamp may meet a tombstone or a row marker
+// that only one cluster has, so its row is compared afterwards.
 const lateAfter = time.Second
 
-// note opens the keys in which the sides may differ after a write.
+// note opens the keys of the rows in which a write may have left the two clusters different, so that those rows are compared again.
 func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	if !compares(p.record()) {
 		return
@@ -172,8 +181,8 @@ func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	}
 }
 
-// notePaxos opens a whole partition at its first round in a pass. That round may have finished a proposal that nobody
-// here knows of.
+// notePaxos marks a whole partition for comparison when this node sees its first Paxos round in the current pass. That round may have
+// completed an earlier proposal that no node of this cluster knows of.
 func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency) {
 	if m := p.record(); compares(m) {
 		if sc := partitionScope(t, bytes.Clone(key)); p.open.isFirst(sc, m.Pass) {
@@ -182,9 +191,10 @@ func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency)
 	}
 }
 
-// mayDiverge reports whether a statement can leave the sides different although both have applied it. Each side makes
-// its own ids of list elements and timestamps of counters. And a row that loses its last cell shows whether its marker
-// was guessed right. An increment that has reached one side can also make two totals look equal that are not.
+// mayDiverge reports whether a statement can leave the two clusters different although both have applied it.
+//
+// Each cluster makes its own ids for list elements and its own timestamps for counters. A row that loses its last cell reveals whether its
+// row marker was guessed correctly. Finally, an increment that has reached only one cluster can make two different counters look equal.
 func mayDiverge(s *exec.Statement) bool {
 	if s.Table.Counter {
 		return true

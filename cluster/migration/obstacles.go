@@ -15,9 +15,11 @@ import (
 )
 
 const (
-	// obstaclePause is the time between two attempts at an obstacle, each of which may be a heavy read for the origin.
+	// obstaclePause is the time between two attempts after an obstacle, which is an error that only the operator can remove. Each attempt
+	// may be a heavy read for the origin.
 	obstaclePause = 30 * time.Second
-	// hopelessAfter is how long a piece may fail without progress before its error counts as an obstacle.
+	// hopelessAfter is how long the copy or comparison of one range of a table may fail without progress before its error is reported as
+	// an obstacle, which needs the operator.
 	hopelessAfter = 10 * time.Minute
 )
 
@@ -25,14 +27,15 @@ func obstaclef(format string, args ...any) error {
 	return &origin.Obstacle{Err: fmt.Errorf(format, args...)}
 }
 
-// isObstacle reports whether waiting will not end an error.
+// isObstacle reports whether err is an error that will persist until the operator removes its cause.
 func isObstacle(err error) bool {
 	_, is := errors.AsType[*origin.Obstacle](err)
 	return is
 }
 
-// workOn calls f until it has copied or compared a piece, and reports false if ctx ends first. f moves rd.After as it gets on. The node
-// keeps trying at an obstacle, so that it goes on when the operator has removed it.
+// workOn calls f until f has copied or compared all rows of the read rd, and returns false if ctx ends first. f advances rd.After as it
+// makes progress. workOn keeps retrying even after an *origin.Obstacle, so that the work continues once the operator has removed the
+// cause.
 func (r *run) workOn(ctx context.Context, rd *request.Read, f func() error) bool {
 	reached, since := rd.After, time.Now()
 	return persist(ctx, &r.working, func() error {
@@ -70,7 +73,7 @@ func (r *run) pause(ctx context.Context) {
 	}
 }
 
-// tryAgain ends the pause at an obstacle, and returns when the status no longer shows that obstacle.
+// tryAgain wakes the work that is pausing after an obstacle, and waits until this node's status no longer shows that obstacle.
 func (r *run) tryAgain(ctx context.Context) error {
 	for was := r.working.last.Load(); isObstacle(r.working.get()) && r.working.last.Load() == was; {
 		select {
@@ -84,7 +87,8 @@ func (r *run) tryAgain(ctx context.Context) error {
 	return nil
 }
 
-// scanHere returns the live rows of all replicas. It reads them in parts, and passes any number of tombstones.
+// scanHere returns the live rows that a read selects in this cluster, merged from all replicas. It reads them in parts, and does not fail
+// on any number of tombstones.
 func (s *Service) scanHere(ctx context.Context, rd request.Read) (row.Iterator, error) {
 	rd.AllTombstones = true
 	stored, err := s.port.Stored(ctx, &rd)
@@ -94,7 +98,7 @@ func (s *Service) scanHere(ctx context.Context, rd request.Read) (row.Iterator, 
 	return row.LiveFilter(request.Resuming(merge.Rows(ctx, row.NewLayout(rd.Table), stored), &rd), rd.Table, rd.Now), nil
 }
 
-// writeHere writes rows of the origin to all replicas, in requests of about batchBytes.
+// writeHere writes mutations that came from the origin to all replicas in this cluster, in requests of about batchBytes.
 func (s *Service) writeHere(ctx context.Context, ms []request.Mutation) error {
 	for len(ms) > 0 {
 		n, size := 1, len(ms[0].Data)

@@ -18,56 +18,68 @@ import (
 const (
 	// inFlightTime is how long a write whose outcome is unknown may still be on its way.
 	inFlightTime = 2 * time.Second
-	// replayTime is how often the batch logs of both sides look for batches that are older than two time-outs.
+	// replayTime is how often the batch logs of both clusters look for batches to replay. They replay a batch that is older than twice the
+	// write timeout.
 	replayTime = 10 * time.Second
-	// restTime is the pause between two mends of a key, which spares the origin the reads of each write to a hot row.
+	// restTime is the pause between two reconciliations of the same key. Without it, each write to a hot row would cause reads at the
+	// origin.
 	restTime = 200 * time.Millisecond
-	// longestRest is the pause that the looks at a disputed row grow to.
+	// longestRest is the upper limit of the growing pause between two comparisons of a disputed row.
 	longestRest = time.Minute
-	// keyBytes is the memory of an open key besides its values.
+	// keyBytes is the memory that an open key takes apart from its key values.
 	keyBytes = 320
-	// A key is stuck after stuckAfter mends that have changed nothing.
-	stuckAfter  = 5
+	// A key is reported as stuck after stuckAfter reconciliations that have changed nothing.
+	stuckAfter = 5
+	// reconcilers is the number of open keys that a node reconciles at once.
 	reconcilers = 16
 )
 
 // reason says what must happen before a key can be compared.
 type reason struct {
-	// serial, unless 0, is the level of a read that finishes the partition's proposals.
+	// serial is the consistency level of a read that must first complete the partition's unfinished Paxos proposals. It is 0 if no such
+	// read is needed.
 	serial cql.Consistency
-	// inFlight is how long a write may still be on its way. It counts anew while a replica is down.
+	// inFlight is how long a write may still be on its way. The wait starts again after each failed comparison, for example while a
+	// replica is down.
 	inFlight time.Duration
 }
 
-// openKey is a scope in which the sides may differ.
+// openKey is a row, or a range of rows, that may differ between the two clusters and must be compared again.
 type openKey struct {
 	scope
 	reason
-	number uint64    // orders the keys by their age
-	due    time.Time // the end of settle
-	// busy says that a mend runs, and again that a write has come since that began.
+	// number orders the keys by age: an older key has a lower number.
+	number uint64
+	// due is the time at which the wait for in-flight writes ends. The key is not compared earlier.
+	due time.Time
+	// busy is set while the key is being reconciled. again is set if a write has come since that reconciliation began, and keeps the key
+	// open.
 	busy, again bool
-	rested      time.Time
-	// last is a hash of what the last mend has found, and same counts the mends that have found that.
+	// rested is the end of the pause before the next reconciliation. A hold ignores the pause.
+	rested time.Time
+	// last is a hash of the differing rows that the last reconciliation found. same counts how often that hash was found again since.
 	last uint64
 	same int
 	err  error
 }
 
-// openKeys holds the keys until a comparison finds them equal. It is safe for concurrent use.
+// openKeys holds the keys of the rows that may differ between the two clusters, until a comparison finds each of them equal. It is safe
+// for concurrent use.
 type openKeys struct {
 	limit  int64
 	random func() uint64
 	wake   chan struct{}
-	// draining counts the holds in which it is this node's turn to empty its keys.
+	// draining counts the holds that are waiting for this node to close all its keys.
 	draining atomic.Int32
 
-	mu    sync.Mutex // guards the rest, and all fields of the keys but their scopes
+	// mu guards the fields below, and all fields of each openKey except its scope.
+	mu    sync.Mutex
 	keys  map[string]*openKey
 	bytes int64
-	// opened counts all keys so far.
+	// opened counts all keys that were ever opened.
 	opened uint64
-	// seen has the partitions with a round of Paxos in pass.
+	// seen holds the partitions for which this node has seen a Paxos round during the pass with the number pass. seenBytes is its size in
+	// memory.
 	seen      map[string]bool
 	seenBytes int64
 	pass      uint64
@@ -108,7 +120,8 @@ func (k *openKey) merge(why reason) {
 	}
 }
 
-// isFirst reports whether a partition comes for the first time in a pass. It forgets all when it is full.
+// isFirst records a partition as seen, and reports whether it was not yet seen in this pass. When the set of seen partitions reaches the
+// memory limit, the set is cleared.
 func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	id := sc.id()
 	o.mu.Lock()
@@ -123,7 +136,8 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	return true
 }
 
-// due returns the keys that can be mended now, the oldest first, and marks them as busy. chosen says that disputes can be ended.
+// due returns the keys that can be reconciled now, oldest first, and marks them as busy. held says that writes are on hold, so no key
+// pauses. chosen says that the operator has chosen a cluster's version, so disputed keys do not pause.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -137,8 +151,8 @@ func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	return out
 }
 
-// reconcile calls f with a copy of a busy key. f returns 0 if the sides are equal, and else a hash of their rows. The key
-// closes only if they are equal and no write has come meanwhile.
+// reconcile calls f with a copy of a busy key, and records the result. f returns 0 if the rows are equal in both clusters, and otherwise a
+// hash of the rows. The key is closed only if the rows are equal and no write has come while f ran.
 func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	o.mu.Lock()
 	was := *k
@@ -151,7 +165,8 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	defer o.mu.Unlock()
 	k.busy, k.err, k.rested = false, err, time.Now().Add(restTime)
 	switch {
-	case errors.Is(err, errDisputed): // it may last for weeks
+	// A dispute may last for weeks, so the pause between comparisons grows.
+	case errors.Is(err, errDisputed):
 		k.last, k.same = found, max(k.same+1, disputedAfter)
 		k.rested = k.rested.Add(min(time.Duration(k.same)*time.Second, longestRest))
 	case err != nil:
@@ -164,11 +179,13 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 		if k.same++; found != k.last {
 			k.last, k.same = found, 0
 		}
-		k.rested = k.rested.Add(time.Duration(o.random() % uint64(inFlightTime))) // nodes that mend the same counter must not keep in step
+		// The pause is random, so that nodes which reconcile the same counter do not keep doing so at the same moment.
+		k.rested = k.rested.Add(time.Duration(o.random() % uint64(inFlightTime)))
 	}
 }
 
-// state returns the number of keys, when the last of them can be compared, and what keeps one of them open.
+// state returns the number of open keys, and the time from which all of them can be compared. If an error or a dispute keeps a key open,
+// it also returns that error.
 func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -198,14 +215,15 @@ func (o *openKeys) empty() bool {
 	return len(o.keys) == 0
 }
 
-// reopen opens a key. If there is no room, a new pass must find it.
+// reopen marks rows for another comparison. If the open keys have reached their memory limit, it asks for a new pass instead, which will
+// find the rows.
 func (r *run) reopen(sc scope, why reason) {
 	if !r.open.add(sc, why) {
 		r.doubts.Add(1)
 	}
 }
 
-// closeKeys mends the open keys until ctx ends.
+// closeKeys reconciles the open keys until ctx ends.
 func (r *run) closeKeys(ctx context.Context) {
 	var g errgroup.Group
 	g.SetLimit(reconcilers)
@@ -214,7 +232,8 @@ func (r *run) closeKeys(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
-			_ = g.Wait() // the keys have the errors
+			// The goroutines return no errors, because each key stores its own error.
+			_ = g.Wait()
 			return
 		case <-tick.C:
 		case <-r.open.wake:
@@ -231,7 +250,7 @@ func (r *run) closeKeys(ctx context.Context) {
 	}
 }
 
-// checkHints returns an error while this node has hints. One of them could change a row after it was found equal.
+// checkHints returns an error while this node has undelivered hints. A hint could change a row after a comparison has found the row equal.
 func (s *Service) checkHints() error {
 	if len(s.node.PendingHints()) > 0 {
 		return errors.New("it has hints to deliver: see nodetool listpendinghints")

@@ -16,36 +16,51 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// question is what one node asks another.
+// question is a request from one node of this cluster to another node about the migration.
 type question struct {
 	Ask string `json:"ask"`
-	// Version is that of the record which holds the writes.
+	// Version is the version of the migration record that began the hold. It is set in the questions that are asked during a hold.
 	Version uint64 `json:"version,omitempty"`
-	// ID names Login. With Origin they are what askReach tries.
+	// ID is the id of a login. For askReach, Login and Origin are the credentials and the addresses to try.
 	ID     schema.UUID       `json:"id,omitzero"`
 	Login  admin.OriginLogin `json:"login,omitzero"`
 	Origin []string          `json:"origin,omitempty"`
-	// Keyspaces are those of askBar.
+	// Keyspaces lists the keyspaces in which askBar blocks writes and imports.
 	Keyspaces []string `json:"keyspaces,omitempty"`
 }
 
-// The questions. An error is a no.
+// These are the values of question.Ask. A node answers no by returning an error.
 const (
-	askReach    = "reach"    // can you connect to the origin; if so, remember the login
-	askBar      = "bar"      // is no import running; if so, begin none and take no write in these keyspaces for barTime
-	askLogin    = "login"    // tell me the login
-	askStatus   = "status"   // how far have you come
-	askServing  = "serving"  // do you mirror writes
-	askReady    = "ready"    // can a pass begin
-	askVerified = "verified" // is a hold worth trying
-	askQuiet    = "quiet"    // answer when your writes have ended
-	askDrain    = "drain"    // answer when your keys are closed
-	askClock    = "clock"    // answer when the other side's timestamps will be later than all so far
-	askSent     = "sent"     // answer when your writes have ended, with what you have sent to the origin
-	// An earlier version does not know the following ones.
-	askIdle   = "idle"   // answer when you no longer copy, mend or import rows
-	askRetry  = "retry"  // try again at once what an obstacle has stopped
-	askForget = "forget" // delete the login, because the migration has ended
+	// askReach asks the node to connect to the origin and, if that works, to remember the login.
+	askReach = "reach"
+	// askBar fails if an import is running. Otherwise the node refuses imports and writes in the keyspaces for barTime.
+	askBar = "bar"
+	// askLogin asks for the login with the given id.
+	askLogin = "login"
+	// askStatus asks for the node's progress.
+	askStatus = "status"
+	// askServing asks whether the node mirrors writes.
+	askServing = "serving"
+	// askReady asks whether a comparison pass can begin.
+	askReady = "ready"
+	// askVerified asks whether the node could close its open keys now, so that a hold is worth trying.
+	askVerified = "verified"
+	// askQuiet is answered when the node's running writes have ended.
+	askQuiet = "quiet"
+	// askDrain is answered when the node has closed all its open keys.
+	askDrain = "drain"
+	// askClock is answered when the other cluster's next timestamps will be later than all timestamps so far.
+	askClock = "clock"
+	// askSent is answered when the node's running writes have ended. The answer counts what the node has sent to the origin.
+	askSent = "sent"
+	// A node that runs an older version does not know askIdle or the questions after it.
+	//
+	// askIdle is answered when the node no longer copies, reconciles or imports rows.
+	askIdle = "idle" // answer when you no longer copy, mend or import rows
+	// askRetry makes the node retry at once the work that an obstacle has stopped.
+	askRetry = "retry"
+	// askForget makes the node delete the login, because the migration has ended.
+	askForget = "forget"
 )
 
 type answer struct {

@@ -18,12 +18,12 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// members returns the nodes that take part.
+// members returns the nodes that take part in the migration, which are all nodes of the ring that are not lost.
 func members(s *metadata.State) []*ring.Node {
 	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !s.IsLost(n.ID) })
 }
 
-// ringHash changes whenever a node comes or goes, or a move begins or ends.
+// ringHash returns a hash of the ring. It changes whenever a node joins or leaves, and whenever a move of ranges begins or ends.
 func ringHash(s *metadata.State) uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, s.LastMove, s.AtRest())
@@ -33,7 +33,7 @@ func ringHash(s *metadata.State) uint64 {
 	return h.Sum64()
 }
 
-// tablesOf returns the tables of some keyspaces. Views are built here, so they are left out.
+// tablesOf returns the tables of the given keyspaces. It leaves out materialized views, because this cluster builds them itself.
 func tablesOf(s *schema.Snapshot, keyspaces []string) (out []*schema.Table) {
 	for _, name := range keyspaces {
 		if k := s.Keyspaces.At(name); k != nil {
@@ -43,8 +43,9 @@ func tablesOf(s *schema.Snapshot, keyspaces []string) (out []*schema.Table) {
 	return out
 }
 
-// share is a node's part of the work: each table in each of its primary ranges is a piece. The pieces go range by range,
-// so that their count tells the progress whatever the sizes of the tables are.
+// share is one node's part of the copy or the comparison: all migrating tables in the node's primary ranges. One table in one range is
+// called a piece. The pieces are ordered by range first, so the number of finished pieces measures the progress even if the tables differ
+// in size.
 type share struct {
 	by     token.Partitioner
 	ranges token.Ranges
@@ -70,7 +71,7 @@ func (s share) read(piece int) *request.Read {
 	return rd
 }
 
-// done returns the part of the share that lies before a position in a piece; nil is its beginning.
+// done returns the fraction of the share that lies before the position at within a piece. A nil position means the beginning of the piece.
 func (s share) done(piece int, at *request.Position) float64 {
 	done := float64(piece)
 	if r := s.ranges[piece/len(s.tables)]; at != nil && s.by.Share(r) > 0 {
@@ -79,10 +80,11 @@ func (s share) done(piece int, at *request.Position) float64 {
 	return done / float64(s.pieces())
 }
 
-// progress is how far the copy or the pass of this node has come. It is safe for concurrent use.
+// progress tracks how far this node has come with the copy or the comparison pass. It is safe for concurrent use.
 type progress struct {
-	mu          sync.Mutex // guards the rest
-	began       time.Time
+	mu    sync.Mutex // guards the rest
+	began time.Time
+	// done is the finished fraction of the work, from 0 to 1. first is the value that done had at the time began.
 	first, done float64
 	rows        int64
 }
@@ -107,14 +109,16 @@ func (p *progress) show(into *admin.MigrationProgress) {
 	}
 }
 
-// pacer returns what keeps a scan of the origin within the rate.
+// pacer returns a function that a scan of the origin calls after each page. The function sleeps long enough to keep the scan within the
+// migration's rate limit.
 func (r *run) pacer(ctx context.Context) func(bytes int, rest time.Duration) {
 	last := time.Now()
 	return func(bytes int, rest time.Duration) {
 		if rate := r.record().Rate; rate > 0 {
 			rest = max(rest, time.Duration(bytes)*time.Second/time.Duration(rate)-time.Since(last))
 		}
-		_ = backoff.Sleep(ctx, rest) // the next page sees the end
+		// The error is ignored, because reading the next page fails if ctx has ended.
+		_ = backoff.Sleep(ctx, rest)
 		last = time.Now()
 	}
 }

@@ -12,12 +12,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A mend must leave nothing here that hides a write which the origin would take. So it removes a cell by a tombstone with that cell's own
-// timestamp, which the origin's tombstone implies, and never deletes a whole row but one of counters.
+// A reconciliation must leave nothing in this cluster that hides a later write which the origin would accept. So it removes a cell with a
+// tombstone that has the cell's own timestamp: the origin's tombstone must be at least that new. It never deletes a whole row, except a
+// row of counters.
 
 var errLookAgain = errors.New("the row must be compared again before it is reconciled")
 
-// pull writes here what turns ours into theirs. After the switch it adds nothing to lists, and is not called for counters.
+// pull writes to this cluster the changes that make our row equal to the origin's row. After the switch it adds no elements to lists, and
+// it is not called for counters.
 func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 	if theirs != nil {
 		if err := m.checkExpiry(m.sc, theirs); err != nil {
@@ -36,7 +38,8 @@ func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 	return m.writeHere(ctx, ms)
 }
 
-// pulled returns the mutations of pull. guessed says that they stand in for a tombstone or a row marker that CQL does not show.
+// pulled returns the mutations that make our row equal to the origin's row. guessed is true if they include a guess at a tombstone or a
+// row marker, which CQL does not show.
 func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guessed bool) {
 	b := &changes{by: m.node.Partitioner()}
 	if b.begin(m.sc); m.sc.table.Counter {
@@ -49,9 +52,11 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 			if old != nil && !isList(col) && (c == nil || !bytes.Equal(old.Value, c.Value)) {
 				replaced++
 			}
-			if c == nil { // on a tie the tombstone wins
+			// The tombstone can have the cell's own timestamp, because a tombstone wins a tie.
+			if c == nil {
 				b.cell(row.Cell{Column: old.Column, Path: old.Path, Timestamp: old.Timestamp, Local: m.now})
-				guessed = guessed || !isList(col) // no write can meet the id of a list's element again
+				// The tombstone of a list element is not a guess, because no later write can use the element's id again.
+				guessed = guessed || !isList(col)
 			} else {
 				b.cell(m.successor(col, old, *c))
 			}
@@ -66,7 +71,7 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 			for i := range added {
 				change(nil, &added[i])
 			}
-		} else { // the origin has just been sent all elements, so a tombstone there hides those that it still lacks
+		} else { // the origin was just sent all our elements, so any element that it still lacks was deleted there
 			for _, c := range cellsOf(ours, col) {
 				if !slices.ContainsFunc(cellsOf(theirs, col), func(x row.Cell) bool { return m.same(col, &c, &x) }) {
 					change(&c, nil)
@@ -81,19 +86,21 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 	return b.end(), guessed
 }
 
-// marker returns the row marker that lets the row exist here as long as at the origin, or NoLiveness if ours can stay. replaced counts our
-// cells that lose their values.
+// marker returns the row marker to write so that the row exists in this cluster for as long as it does at the origin. It returns
+// NoLiveness if our marker can stay. replaced is the number of our cells that are being deleted or given another value.
 func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	marked, stored := ours != nil && ours.Liveness.IsLive(m.now), m.stored.Liveness
 	switch {
 	case m.sc.static:
 	case theirs == nil:
-		if marked { // a deletion of the row would also hide cells
+		// Write an expired marker. Deleting the row instead would also hide cells.
+		if marked {
 			return row.Liveness{Timestamp: ours.Liveness.Timestamp, TTL: row.ExpiredTTL, Expiry: m.now}
 		}
-	case !marked && stored.IsLive(m.now) && !m.cover.Deletes(stored.Timestamp): // an INSERT has just brought the real one
+	// A mirrored INSERT has just stored the real marker.
+	case !marked && stored.IsLive(m.now) && !m.cover.Deletes(stored.Timestamp):
 	case len(theirs.Cells) == 0 && !marked,
-		len(theirs.Cells) > 0 && m.originDecides && ours == nil, // a new row, or one that may have been deleted and inserted again:
+		len(theirs.Cells) > 0 && m.originDecides && ours == nil, // the row is new; in the next case it may have been deleted and inserted again
 		len(theirs.Cells) > 0 && m.originDecides && marked && replaced > 0 && replaced == len(ours.Cells) && ours.Liveness.Expiry != theirs.Liveness.Expiry:
 		l := theirs.Liveness
 		l.Timestamp = max(l.Timestamp, m.cover.Timestamp+1, stored.Timestamp+1)
@@ -102,24 +109,25 @@ func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	return row.NoLiveness
 }
 
-// successor returns the origin's cell c as it must be written to replace old, which may be nil.
+// successor returns the origin's cell c with a timestamp that lets it replace our cell old, which may be nil.
 func (m *reconciler) successor(col *schema.Column, old *row.Cell, c row.Cell) row.Cell {
 	if m.unstamped[c.Column] && m.originDecides {
 		c.Timestamp = max(c.Timestamp, m.newest(col, &c)+1)
-	} else if m.unstamped[c.Column] && old != nil { // a write that has come since must win
+	} else if m.unstamped[c.Column] && old != nil { // raise the timestamp by only 1, so that any newer write wins
 		c.Timestamp = old.Timestamp + 1
 	}
 	return c
 }
 
-// isBuried reports whether a counter has a tombstone here, which hides all its increments.
+// isBuried reports whether a counter has a cell tombstone in this cluster. Such a tombstone hides all increments of the counter.
 func (m *reconciler) isBuried(col *schema.Column) bool {
 	c := m.stored.Cell(col.ID)
 	return c != nil && c.IsTombstone() && !m.cover.Deletes(c.Timestamp)
 }
 
-// pullCounters adds what turns our counters into theirs. The tombstone of one counter would hide its increments for good. So to remove a
-// counter, or to lift such a tombstone, it deletes the row and writes the other counters anew.
+// pullCounters adds to b the changes that make our counters equal to the origin's counters. A tombstone on a single counter would hide its
+// increments forever. So, to remove a counter or to get rid of such a tombstone, pullCounters deletes the whole row and writes the other
+// counters again.
 func (m *reconciler) pullCounters(b *changes, ours, theirs *row.Row) {
 	deleted, anew := m.cover.Timestamp, false
 	for _, col := range m.sc.columns() {
@@ -136,14 +144,16 @@ func (m *reconciler) pullCounters(b *changes, ours, theirs *row.Row) {
 		switch there := cellsOf(theirs, col); {
 		case len(there) > 0 && (anew || !m.sameColumn(col, ours, theirs)):
 			b.cell(m.counter(there[0], deleted))
-		case anew && m.isBuried(col): // a client has deleted it on both sides
+		// A client has deleted this counter in both clusters, so its tombstone is written again.
+		case anew && m.isBuried(col):
 			b.cell(row.Cell{Column: col.ID, Timestamp: deleted + 1, Local: m.now})
 		}
 	}
 }
 
-// counter returns a cell with the total of the origin's cell c, which is later than a deletion. It repeats the shards that are stored here,
-// and one more makes up the difference. So the total is the same whether or not a compaction drops the old cell.
+// counter returns a counter cell that has the same total as the origin's cell c, and a timestamp later than deleted. The cell repeats the
+// shards that this cluster stores, and one extra shard makes up the difference. So the total is the same whether or not a compaction drops
+// the old cell.
 func (m *reconciler) counter(c row.Cell, deleted int64) row.Cell {
 	clock, count := m.clock.Timestamp(), row.CounterTotal(c.Value)
 	c.Timestamp = max(c.Timestamp, deleted+1)

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// push mends a row after the switch. The origin's lists and counters are set to ours. For other cells the timestamps
-// decide, so nothing is deleted at the origin unless a tombstone here says so.
+// push reconciles a row after the switch. It sets the origin's lists and counters to this cluster's values. For all other cells the
+// timestamps decide, so nothing is deleted at the origin unless this cluster has a tombstone for it.
 func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	if m.sc.table.Counter {
 		return m.send(ctx, m.counterChanges(ours, theirs))
@@ -23,7 +23,7 @@ func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	if err := m.send(ctx, m.lacking(ours, theirs)); err != nil {
 		return err
 	}
-	// The origin has now had each of our cells, as before the switch.
+	// The origin has now received each of our cells. So, as before the switch, a cell that the origin lacks was deleted there.
 	theirs, err := m.read(ctx, m.origin, cql.All)
 	if err != nil || m.equal(m.sc, ours, theirs) {
 		return err
@@ -34,7 +34,7 @@ func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	if ours, err = m.read(ctx, m.node, cql.All); err != nil {
 		return err
 	}
-	// We have now had each of the origin's cells, so one that is missing here was deleted here.
+	// This cluster has now received each of the origin's cells, so a cell that is missing here was deleted here.
 	var deletions []exec.Statement
 	for _, col := range m.sc.columns() {
 		m.differences(col, ours, theirs, func(here, c *row.Cell) {
@@ -46,10 +46,11 @@ func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	return m.send(ctx, deletions)
 }
 
-// statementsAtOnce keeps a batch within what the protocol can count.
+// statementsAtOnce limits the statements in one batch, so that their number fits the count field of the native protocol.
 const statementsAtOnce = 1000
 
-// send writes statements to the origin, in their order. Each request has one timestamp, because a guardrail may refuse USING TIMESTAMP.
+// send writes statements to the origin in order. Each request holds only statements with the same timestamp, which the request itself
+// carries, because a guardrail at the origin may refuse USING TIMESTAMP.
 func (m *reconciler) send(ctx context.Context, list []exec.Statement) error {
 	for len(list) > 0 {
 		n := 1
@@ -72,12 +73,13 @@ func (m *reconciler) statement(verb planner.Verb, at, expiry int64, a ...exec.As
 	return s
 }
 
-// lacking returns the statements that bring the origin the row's deletion, its marker, its cells and its lists.
+// lacking returns the statements that give the origin what it lacks of our row: the row's deletion, its row marker, its cells and its
+// lists.
 func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 	if !m.sc.static && !m.cover.IsLive() {
 		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))
 	}
-	// A guessed marker must not make a row at the origin, unless that has lost the real one.
+	// A guessed row marker must not create a row at the origin, unless the origin has lost the real marker in a truncation.
 	if ours != nil && ours.Liveness.IsLive(m.now) && (ours.Liveness.Timestamp > origin.Unstamped || m.record().Emptied) {
 		out = append(out, m.statement(planner.Insert, ours.Liveness.Timestamp, ours.Liveness.Expiry))
 	}
@@ -95,7 +97,8 @@ func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 		if m.sameColumn(col, ours, theirs) {
 			continue
 		}
-		// Deleting the whole list would also hide the elements that come back with their old timestamps.
+		// Remove the origin's elements by value. Deleting the whole list would also hide the elements that are then written with their old
+		// timestamps.
 		if old := cellsOf(theirs, col); len(old) > 0 {
 			at := max(now, slices.Max(lists.Map(old, func(c row.Cell) int64 { return c.Timestamp })))
 			values := elements(lists.Map(old, func(c row.Cell) []byte { return c.Value })...)
@@ -112,8 +115,8 @@ func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 }
 
 func (m *reconciler) counterChanges(ours, theirs *row.Row) (out []exec.Statement) {
-	// The tombstone of one counter hides its increments for good. Unless there is one here too, the row is deleted, and the next mend
-	// brings the other counters back.
+	// A tombstone on a single counter would hide its increments forever. So if the origin has a surplus counter, and this cluster has no
+	// such tombstone for it, the whole row is deleted at the origin. The next reconciliation writes the other counters back.
 	surplus := func(col *schema.Column) bool {
 		return len(cellsOf(ours, col)) == 0 && len(cellsOf(theirs, col)) > 0 && !m.isBuried(col)
 	}
@@ -145,7 +148,7 @@ func elements(values ...[]byte) planner.Value {
 	return planner.Value{Bytes: b}
 }
 
-// assignment returns what writes a cell.
+// assignment returns the CQL assignment that writes a cell.
 func assignment(col *schema.Column, c *row.Cell) exec.Assignment {
 	a := exec.Assignment{Kind: planner.OpSet, Column: col, Key: planner.Value{Bytes: c.Path}, Value: planner.Value{Bytes: c.Value}}
 	switch kind := col.Type.Kind; {
@@ -162,7 +165,7 @@ func assignment(col *schema.Column, c *row.Cell) exec.Assignment {
 	return a
 }
 
-// removal returns what deletes a cell that is no list element.
+// removal returns the CQL assignment that deletes a cell. The cell must not be a list element.
 func removal(col *schema.Column, c *row.Cell) exec.Assignment {
 	a := assignment(col, c)
 	switch a.Kind {

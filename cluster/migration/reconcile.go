@@ -13,16 +13,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// reconciler makes one row equal on both sides. For one goroutine.
+// reconciler makes one row equal in both clusters. It is not safe for concurrent use.
 type reconciler struct {
 	passage
 	judge
 	sc  scope
 	now int64
-	// stored is the row with its tombstones, and cover the newest deletion of the whole row. See readTombstones.
+	// stored is this cluster's row including its tombstones, and cover is the newest deletion that covers the whole row. readTombstones
+	// sets both.
 	stored *row.Row
 	cover  row.Deletion
-	// patient makes pull return errLookAgain in place of a guess.
+	// patient makes pull return errLookAgain instead of writing a guessed tombstone or row marker.
 	patient bool
 }
 
@@ -31,9 +32,10 @@ func (r *run) judgeOf(ctx context.Context, t *schema.Table) (judge, error) {
 	return judge{unstamped, r.origin.ExactExpiry()}, err
 }
 
-// reconcileKey mends an open key. It returns 0 if the key can close, and else a hash of what differs, also with errDisputed.
+// reconcileKey compares the rows of an open key in both clusters, and reconciles them if they differ. It returns 0 if the key can be
+// closed. Otherwise it returns a hash of the differing rows, which it also does when the error is errDisputed.
 func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
-	// The side that decides changes only while no key is open and no pass runs.
+	// It is safe to read the phase only once, because the deciding cluster changes only while no key is open and no pass is running.
 	record := r.record()
 	if err := r.originClock.skew.get(); err != nil {
 		return 0, err
@@ -56,7 +58,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 		return 0, r.compare(ctx, k.read(m.now), nil)
 	}
 	for reconciled := false; ; reconciled = true {
-		// Ours is read first. The origin has had each of those cells, so one that it lacks was deleted there.
+		// Our row is read first. The origin has then already received each of its cells, so a cell that the origin lacks was deleted
+		// there.
 		ours, err := m.read(ctx, r.node, cql.All)
 		if err != nil {
 			return 0, err
@@ -66,7 +69,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 			return 0, err
 		}
 		found := fingerprint(k.table, ours, theirs)
-		// After the switch a write may be on its way to the origin, which would count or append it twice.
+		// After the switch, a write may still be on its way to the origin, and reconciling now would apply an increment or an append
+		// twice. So the row is changed only during this node's turn in a hold, or when the same difference is found a second time.
 		safe := m.originDecides || r.open.draining.Load() > 0 || found == k.last && !record.Held
 		if reconciled || !safe {
 			return found, nil
@@ -81,7 +85,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 			return found, nil
 		}
 		if err = m.readTombstones(ctx); err == nil && m.originDecides {
-			// A write that is on its way here looks like a difference too. After an exact copy, no guess must anticipate it.
+			// A write that is still on its way to this cluster also looks like a difference. After an exact copy from snapshots, compare
+			// the row again before guessing, so that such a write does not make the row inexact.
 			m.patient = record.Snapshots != nil && found != k.last && r.open.draining.Load() == 0 && !r.guesses.areMany()
 			err = m.pull(ctx, ours, theirs)
 		} else if err == nil {
@@ -97,7 +102,7 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 	}
 }
 
-// read returns a copy of the live row on one side, or nil.
+// read returns a copy of the live row in one of the two clusters, or nil if the row does not exist there.
 func (m *reconciler) read(ctx context.Context, side exec.Reader, cl cql.Consistency) (*row.Row, error) {
 	rd := m.sc.read(m.now)
 	rd.RowLimit = 1
@@ -114,7 +119,7 @@ func (m *reconciler) read(ctx context.Context, side exec.Reader, cl cql.Consiste
 	return nil, it.Err()
 }
 
-// readTombstones sets stored and cover.
+// readTombstones reads the row from this cluster together with its tombstones, and sets m.stored and m.cover.
 func (m *reconciler) readTombstones(ctx context.Context) error {
 	source, err := m.port.Stored(ctx, m.sc.read(m.now))
 	if err != nil {
@@ -140,7 +145,7 @@ func (m *reconciler) readTombstones(ctx context.Context) error {
 	return p.Rows.Err()
 }
 
-// newest returns the latest timestamp that is stored here for a cell or over it.
+// newest returns the latest timestamp that this cluster stores for a cell, or for a deletion that covers the cell.
 func (m *reconciler) newest(col *schema.Column, c *row.Cell) int64 {
 	at := m.cover.Timestamp
 	for _, d := range m.stored.Complex {
@@ -155,7 +160,7 @@ func (m *reconciler) newest(col *schema.Column, c *row.Cell) int64 {
 	return at
 }
 
-// checkExpiry returns an error if this cluster would cut a row's life short.
+// checkExpiry returns an error if a cell of the row expires later than this cluster can store, so that a copy would expire too early.
 func (s *Service) checkExpiry(sc scope, r *row.Row) error {
 	for i := range r.Cells {
 		if at := r.Cells[i].Local; at > row.LastExpiry && at != row.NoLocal && at > s.node.LatestExpiry() {

@@ -14,8 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// copyRoles makes the roles of the origin here what they are there now, and returns what it has copied. was is the result of an earlier call,
-// or nil. Roles that were created in this cluster stay, and so do changes here that are later than all copied ones.
+// copyRoles updates this cluster's copies of the origin's roles, and returns a summary of what it has copied. was is the result of an
+// earlier call, or nil. Roles that were created in this cluster are kept. So are changes made in this cluster that are newer than
+// everything that was copied before.
 func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedRoles) (*metadata.CopiedRoles, error) {
 	tables, err := c.Records(ctx, "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'")
 	if err != nil {
@@ -36,12 +37,12 @@ func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedR
 	return &x.now, nil
 }
 
-// isFrom reports whether roles, which may be nil, were copied from an origin.
+// isFrom reports whether roles were copied from the origin c. It returns false if roles is nil.
 func isFrom(roles *metadata.CopiedRoles, c source) bool {
 	return roles != nil && slices.ContainsFunc(hostIDs(c.Nodes()), func(id schema.UUID) bool { return slices.Contains(roles.Nodes, id) })
 }
 
-// refreshRoles copies the roles, and notes that in the record of the migration id.
+// refreshRoles copies the origin's roles, and saves the result in the record of the migration with the given id.
 func (s *Service) refreshRoles(ctx context.Context, c source, id schema.UUID) error {
 	roles, err := s.copyRoles(ctx, c, s.record().Roles)
 	if err == nil {
@@ -53,7 +54,7 @@ func (s *Service) refreshRoles(ctx context.Context, c source, id schema.UUID) er
 	return err
 }
 
-// roleCopy is one call of copyRoles.
+// roleCopy holds the state of one call of copyRoles. was describes the previous copy, and now describes the copy being made.
 type roleCopy struct {
 	run      *run
 	was, now metadata.CopiedRoles
@@ -90,7 +91,7 @@ func (x *roleCopy) copyTable(ctx context.Context, t *schema.Table) error {
 	})
 }
 
-// copyRow mends a row in which the sides differ, but leaves out what was written or deleted in this cluster.
+// copyRow reconciles a row of system_auth that differs between the clusters. It does not undo what was written or deleted in this cluster.
 func (x *roleCopy) copyRow(ctx context.Context, m *reconciler, ours, theirs *row.Row) error {
 	if err := m.readTombstones(ctx); err != nil {
 		return err
@@ -118,10 +119,11 @@ func (x *roleCopy) copyRow(ctx context.Context, m *reconciler, ours, theirs *row
 	return m.writeHere(ctx, ms)
 }
 
-// stampRoom bounds how far mends raise a timestamp that the origin does not tell. Each adds 1.
+// stampRoom bounds how far reconciliations can raise the timestamp origin.Unstamped, which stands in for a timestamp that the origin does
+// not report. Each reconciliation adds 1.
 const stampRoom = 1 << 20
 
-// wasCopied reports whether a row names roles, and only such as an earlier call has copied.
+// wasCopied reports whether a row names at least one role, and all the roles that it names were copied by an earlier call of copyRoles.
 func (x *roleCopy) wasCopied(sc scope, r *row.Row) bool {
 	var names []string
 	for _, name := range []string{"role", "member"} {

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// ForeignFunctions returns the changes that create the functions and aggregates of a Cassandra. Those that Helenus
-// cannot run are added to f.Left, which is an error unless they may be skipped.
+// ForeignFunctions returns the schema changes that create the functions and aggregates of a Cassandra cluster. A function that Helenus
+// cannot run is added to f.Left, and causes an error unless the options allow skipping it.
 func ForeignFunctions(f *foreign.Data, o foreign.Options) (changes []schema.Change, err error) {
 	s, err := f.Schema()
 	if err != nil {
@@ -22,7 +22,8 @@ func ForeignFunctions(f *foreign.Data, o foreign.Options) (changes []schema.Chan
 	}
 	for _, x := range f.Functions {
 		var res schema.Result
-		change, err := PlanChange(s, token.Murmur3{}, x.Text) // a definition has no tokens
+		// Any partitioner will do, because a definition contains no tokens.
+		change, err := PlanChange(s, token.Murmur3{}, x.Text)
 		if err == nil {
 			res, err = change(s, &schema.Env{})
 		}
@@ -38,7 +39,7 @@ func ForeignFunctions(f *foreign.Data, o foreign.Options) (changes []schema.Chan
 	return changes, f.CheckSupported(o)
 }
 
-// WholeSchema returns the schema of a Cassandra with its views and functions.
+// WholeSchema returns the schema of a Cassandra cluster, including its materialized views and functions.
 func WholeSchema(f *foreign.Data, o foreign.Options) (*schema.Snapshot, error) {
 	s, err := f.Schema()
 	env := &schema.Env{Views: true, Now: time.Now().UnixMicro(), NewID: func() (id schema.UUID) {
@@ -58,7 +59,8 @@ func WholeSchema(f *foreign.Data, o foreign.Options) (*schema.Snapshot, error) {
 	}
 	for _, text := range f.Views {
 		var res schema.Result
-		change, err := PlanChange(s, token.Murmur3{}, text) // a definition has no tokens
+		// Any partitioner will do, because a definition contains no tokens.
+		change, err := PlanChange(s, token.Murmur3{}, text)
 		if err == nil {
 			res, err = change(s, env)
 		}
@@ -72,7 +74,8 @@ func WholeSchema(f *foreign.Data, o foreign.Options) (*schema.Snapshot, error) {
 	return s, nil
 }
 
-// PlanChange returns what computes the change of CREATE MATERIALIZED VIEW, FUNCTION or AGGREGATE.
+// PlanChange plans a CREATE MATERIALIZED VIEW, CREATE FUNCTION or CREATE AGGREGATE statement, and returns the function that computes its
+// schema change.
 func PlanChange(s *schema.Snapshot, p token.Partitioner, text string) (func(*schema.Snapshot, *schema.Env) (schema.Result, error), error) {
 	parsed, err := parser.Parse(text)
 	if err != nil {

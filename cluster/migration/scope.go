@@ -29,7 +29,7 @@ func partitionScope(t *schema.Table, key []byte) scope {
 	return scope{table: t, key: key, rows: &row.All}
 }
 
-// scopesOf returns what a statement changes.
+// scopesOf returns the rows, or ranges of rows, that a statement changes.
 func scopesOf(s *exec.Statement) (out []scope) {
 	if slices.ContainsFunc(s.Assignments, func(a exec.Assignment) bool { return a.Column.Kind == schema.Static }) {
 		out = append(out, scope{table: s.Table, key: s.Key, static: true})
@@ -43,7 +43,7 @@ func scopesOf(s *exec.Statement) (out []scope) {
 	return out
 }
 
-// slices returns the rows as a read names them.
+// slices returns the scope's rows in the form that request.Read.Slices takes.
 func (s scope) slices() []row.Slice {
 	switch {
 	case s.static:
@@ -81,7 +81,7 @@ func (s scope) columns() []*schema.Column {
 	return s.table.Regular
 }
 
-// begin opens the row in a mutation.
+// begin starts the scope's row in the mutation that b is building.
 func (s scope) begin(b *request.Builder) {
 	if s.static {
 		b.Static()
@@ -98,7 +98,7 @@ func (s scope) String() string {
 	return fmt.Sprintf("%.200s", b)
 }
 
-// cursor goes through the rows of an iterator, with the static row as the first of its partition.
+// cursor steps through the rows of an iterator. It treats a static row as the first row of its partition.
 type cursor struct {
 	it row.Iterator
 	// at and row are valid until the next step. row is nil at the end.
@@ -132,7 +132,8 @@ func (c *cursor) step() {
 	}
 }
 
-// eachPair calls f for each row that either of two iterators has, with nil for the one that lacks it. at is a cursor at that row.
+// eachPair merges two iterators, and calls f for each row that at least one of them has. f gets nil for the iterator that lacks the row.
+// at is a cursor that stands at the row.
 func eachPair(t *schema.Table, here, there row.Iterator, f func(at *cursor, ours, theirs *row.Row) error) error {
 	ours, theirs := openCursor(t, here), openCursor(t, there)
 	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {
@@ -156,7 +157,7 @@ func eachPair(t *schema.Table, here, there row.Iterator, f func(at *cursor, ours
 	return cmp.Or(here.Err(), there.Err())
 }
 
-// compare orders the rows of two cursors. The end comes last.
+// compare orders two cursors by their current rows. A cursor that is at its end sorts last.
 func (c *cursor) compare(d *cursor) int {
 	if c.row == nil || d.row == nil {
 		return row.CompareBools(c.row == nil, d.row == nil)
@@ -167,7 +168,7 @@ func (c *cursor) compare(d *cursor) int {
 	return row.CompareClustering(c.at.table, c.at.clustering, d.at.clustering)
 }
 
-// position returns the place after the row, which must not be a static one.
+// position returns the position from which a read resumes after the current row. The current row must not be a static row.
 func (c *cursor) position() *request.Position {
 	at := c.at.clone()
 	if len(at.clustering) == 0 {

@@ -1,5 +1,5 @@
-// Package migration moves keyspaces in from a running cluster, the origin, while clients go on. DESIGN.md says why no
-// write is lost.
+// Package migration moves keyspaces into this cluster from a running cluster, called the origin, while clients continue to read and write.
+// DESIGN.md explains why no write is lost.
 //
 // Floor: below cluster/instance, above the node and cluster/internal/origin.
 package migration
@@ -25,10 +25,10 @@ import (
 // Options hold what a Service needs of its node.
 type Options struct {
 	Node *cluster.Node
-	// FS and Dir are the node's folder; Dir is "" in memory.
+	// FS and Dir locate the node's folder. Dir is "" for a node that runs in memory.
 	FS  vfs.FS
 	Dir string
-	// MaxOpenBytes bounds the memory of the open keys.
+	// MaxOpenBytes limits the memory for open keys, which name the rows that must be compared again.
 	MaxOpenBytes int64
 	Log          *slog.Logger
 }
@@ -44,10 +44,12 @@ type Service struct {
 	random func() uint64
 	dialer origin.Dialer
 	logins logins
-	// current is nil until the node has confirmed the phase and reached the origin. starting says why.
+	// current is nil until the node has reached the origin and confirmed that it knows the newest phase. Until then, starting holds the
+	// last error.
 	current  atomic.Pointer[run]
 	starting trouble
-	// gate counts the requests of clients, and copiers the mends and copies that write rows of the origin here.
+	// gate counts the running requests of clients. copiers counts the running reconciliations and copies, which write the origin's rows to
+	// this cluster.
 	gate, copiers gate
 }
 
@@ -58,20 +60,21 @@ type run struct {
 	originClock originClock
 	open        openKeys
 	guesses     guesses
-	// leaving is the version of the last record in whose hold this node has agreed to let the origin decide again.
+	// leaving is the version of the migration record during the last hold in which this node agreed to let the origin decide again.
 	leaving atomic.Uint64
-	// retry ends the pause after an obstacle.
+	// retry wakes the work that is pausing after an obstacle.
 	retry chan struct{}
-	// verified is the last pass in which this node has compared all its ranges.
+	// verified is the number of the last pass in which this node has compared all its ranges.
 	verified atomic.Uint64
-	// doubts counts the events that call for a new pass, and announced those for which the log has one.
+	// doubts counts the events on this node that call for a new comparison pass. announced counts how many of them a new pass in the
+	// metadata log already covers. The node does not count as verified while the two differ.
 	doubts, announced atomic.Uint64
 	reconciled        atomic.Int64
 	progress          progress
 	working           trouble
 }
 
-// trouble is the last error of some work, or none.
+// trouble holds the last error of some background work, or nil. It is safe for concurrent use.
 type trouble struct{ last atomic.Pointer[error] }
 
 func (t *trouble) set(err error) { t.last.Store(&err) }
@@ -83,7 +86,7 @@ func (t *trouble) get() error {
 	return nil
 }
 
-// New returns a Service that answers other nodes. It does nothing else before Run.
+// New returns a Service that already answers other nodes. It does nothing else until Run is called.
 func New(o Options) *Service {
 	s := &Service{o: o, node: localNode{o.Node.Backend(), o.Node.Hints}, port: o.Node.MigrationPort(), clock: o.Node.Clock(), random: rand.Uint64, logins: logins{fs: o.FS, dir: o.Dir}}
 	s.dial = func(hosts []string, login admin.OriginLogin) (source, error) { return s.connect(hosts, login) }
@@ -91,13 +94,13 @@ func New(o Options) *Service {
 	return s
 }
 
-// record returns the migration as the log has it. The caller must not change it.
+// record returns the migration record from this node's copy of the metadata log. The caller must not change it.
 func (s *Service) record() *metadata.Migration {
 	state, _ := s.port.State()
 	return &state.Migration
 }
 
-// await returns when the metadata satisfy a condition.
+// await waits until the metadata satisfy a condition. It returns an error if ctx has ended.
 func (s *Service) await(ctx context.Context, holds func(*metadata.State) bool) error {
 	for state, newer := s.port.State(); !holds(state); state, newer = s.port.State() {
 		select {
@@ -109,22 +112,24 @@ func (s *Service) await(ctx context.Context, holds func(*metadata.State) bool) e
 	return ctx.Err()
 }
 
-// while runs tasks, and ends them when the metadata no longer satisfy a condition. It returns no earlier than that.
+// while runs the tasks for as long as the metadata satisfy a condition, and then cancels them and waits for them. It does not return
+// earlier if the tasks finish by themselves.
 func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, tasks ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	for _, task := range tasks {
 		wg.Go(func() { task(ctx) })
 	}
-	_ = s.await(ctx, func(s *metadata.State) bool { return !holds(s) }) // the caller sees the end of ctx
+	// The error is ignored, because the caller checks ctx itself.
+	_ = s.await(ctx, func(s *metadata.State) bool { return !holds(s) })
 	cancel()
 	wg.Wait()
 }
 
 var errChanged = errors.New("the migration has changed meanwhile")
 
-// update changes the record, and returns the result. edit is called again if another change comes first. It must replace
-// maps and lists, not modify them.
+// update applies edit to the migration record, commits the result to the metadata log, and returns it. If another change is committed
+// first, edit is called again. edit must replace the record's maps and slices instead of modifying them, because they are shared.
 func (s *Service) update(ctx context.Context, id schema.UUID, edit func(*metadata.Migration) error) (metadata.Migration, error) {
 	for {
 		next := *s.record()
@@ -142,7 +147,7 @@ func (s *Service) update(ctx context.Context, id schema.UUID, edit func(*metadat
 	}
 }
 
-// persist calls f until it succeeds, and reports false if ctx ends first. t shows the last error meanwhile.
+// persist calls f until it succeeds, and returns false if ctx ends first. While it retries, t holds the last error.
 func persist(ctx context.Context, t *trouble, f func() error) bool {
 	defer t.set(nil)
 	for pause := (backoff.Pause{First: 50 * time.Millisecond, Most: 2 * time.Second}); ctx.Err() == nil; {
@@ -151,15 +156,17 @@ func persist(ctx context.Context, t *trouble, f func() error) bool {
 			return true
 		}
 		t.set(err)
-		_ = backoff.Sleep(ctx, pause.Next()) // the loop sees the end
+		// The error is ignored, because the loop checks ctx.
+		_ = backoff.Sleep(ctx, pause.Next())
 	}
 	return false
 }
 
-// Run follows the metadata until ctx ends.
+// Run watches the metadata log, and does this node's work in each migration, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	if m := s.record(); m.Version > 0 && !s.Active() {
-		_ = s.forgetLogin() // it is logged
+		// forgetLogin logs its own error.
+		_ = s.forgetLogin()
 	}
 	for s.await(ctx, func(s *metadata.State) bool { return s.Migration.Phase != metadata.NotMigrating }) == nil {
 		m := s.record()
@@ -168,14 +175,16 @@ func (s *Service) Run(ctx context.Context) {
 		},
 			func(ctx context.Context) { s.takePart(ctx, m) }, s.forgetLoginOnLeaving)
 		if !s.Active() {
-			_ = s.forgetLogin() // it is logged
+			// forgetLogin logs its own error.
+			_ = s.forgetLogin()
 		}
 	}
 }
 
 // takePart does this node's work in a migration.
 func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
-	if !persist(ctx, &s.starting, func() error { return s.stopOverwriting(ctx) }) { // the node may have lost writes
+	// The node may have lost writes while it was down, so the origin's lists and counters must no longer be overwritten.
+	if !persist(ctx, &s.starting, func() error { return s.stopOverwriting(ctx) }) {
 		return
 	}
 	r := &run{Service: s, open: openKeys{limit: s.o.MaxOpenBytes, random: s.random, wake: make(chan struct{}, 1)}, retry: make(chan struct{}, 1)}
@@ -192,7 +201,8 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 		return
 	}
 	defer r.origin.Close()
-	// The node has forgotten its open keys. Its entry also proves that the phase in its own log is the newest.
+	// The node has forgotten its open keys, so all rows must be compared again. Committing that entry also proves that the node knows the
+	// newest phase.
 	if !persist(ctx, &s.starting, func() error { return r.newPass(ctx, m.ID) }) {
 		return
 	}
@@ -202,7 +212,8 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 	s.gate.awaitRequests(context.WithoutCancel(ctx))
 }
 
-// newPass makes all nodes compare their ranges again. It ends a switch that is under way, and the choice of a side.
+// newPass makes all nodes compare their ranges again. It also aborts a switch that is under way, and clears the operator's choice of
+// --keep.
 func (r *run) newPass(ctx context.Context, id schema.UUID) error {
 	doubts := r.doubts.Load()
 	_, err := r.update(ctx, id, func(m *metadata.Migration) error {
@@ -219,7 +230,8 @@ func (r *run) newPass(ctx context.Context, id schema.UUID) error {
 	return err
 }
 
-// compares reports whether the sides are kept equal in a phase. Before, the first pass is still to come.
+// compares reports whether the migration is in a phase in which rows are compared and kept equal. The earlier phases need no open keys,
+// because the first pass is still to come.
 func compares(m *metadata.Migration) bool {
 	return m.Phase == metadata.Verifying || m.Phase == metadata.Deciding
 }
@@ -250,7 +262,8 @@ func (r *run) followPhases(ctx context.Context) {
 	}
 }
 
-// watch asks for a new pass after doubts. The first node also looks for clients that write behind the mirror's back.
+// watch runs once a second, and starts a new comparison pass if an event on this node has called for one. The first node of the ring also
+// looks for clients that talk to the origin directly.
 func (r *run) watch(ctx context.Context) {
 	for backoff.Sleep(ctx, time.Second) == nil {
 		state, _ := r.port.State()
@@ -258,16 +271,18 @@ func (r *run) watch(ctx context.Context) {
 		r.announceGuesses(ctx)
 		if compares(m) && (r.isFirst(state) || r.doubts.Load() != r.announced.Load()) {
 			if others, err := r.otherClients(ctx, m); err == nil && len(others) > 0 {
-				continue // the pass must begin after they have left
+				// The new pass must not begin until those clients have left the origin.
+				continue
 			}
 		}
 		if r.doubts.Load() != r.announced.Load() {
-			_ = r.newPass(ctx, m.ID) // the next round tries again, and the node does not count as verified meanwhile
+			// After an error the next iteration tries again. The node does not count as verified meanwhile.
+			_ = r.newPass(ctx, m.ID)
 		}
 	}
 }
 
-// isFirst reports whether this node does the work that only one node may do.
+// isFirst reports whether this node is the first member of the ring. The first member does the work that only one node may do.
 func (s *Service) isFirst(state *metadata.State) bool {
 	return members(state)[0].ID == s.port.Self().ID
 }

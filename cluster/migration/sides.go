@@ -18,9 +18,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The Service reaches the world through these interfaces alone, so that a simulation can stand in for both clusters.
+// The Service reaches everything outside itself through the interfaces in this file, so that a simulation can replace both clusters.
 
-// node is this cluster's data and schema. localNode implements it.
+// node gives access to this cluster's data and schema. localNode implements it.
 type node interface {
 	exec.Reader
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
@@ -34,13 +34,13 @@ type node interface {
 	PendingHints() []admin.PendingHints
 }
 
-// localNode is the node of a real migration.
+// localNode implements the interface node with the real local node.
 type localNode struct {
 	*cluster.Backend
 	admin.HintKeeper
 }
 
-// port is the metadata log and the other nodes. cluster.MigrationPort implements it.
+// port gives access to the metadata log and the other nodes. cluster.MigrationPort implements it.
 type port interface {
 	Self() *ring.Node
 	State() (*metadata.State, <-chan struct{})
@@ -53,13 +53,13 @@ type port interface {
 	Leaves() bool
 }
 
-// clock is this node's time of day.
+// clock is this node's wall clock.
 type clock interface {
 	Wall() time.Time
 	Timestamp() int64
 }
 
-// source is the origin. The methods are those of origin.Cluster, and WholeSchema.
+// source gives access to the origin. All its methods except WholeSchema are documented at origin.Cluster.
 type source interface {
 	exec.Reader
 	Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error)
@@ -68,7 +68,8 @@ type source interface {
 	UnstampedColumns(ctx context.Context, t *schema.Table) (map[schema.ColumnID]bool, error)
 	ExactExpiry() bool
 	Records(ctx context.Context, statement string, values ...any) ([]schema.Record, error)
-	// WholeSchema returns the schema of some keyspaces, or of all, and describes the unsupported objects that it leaves out.
+	// WholeSchema returns the schema of the given keyspaces, or of all keyspaces if none is given. left describes the unsupported objects
+	// that it leaves out.
 	WholeSchema(ctx context.Context, keyspaces []string) (whole *schema.Snapshot, left []string, err error)
 	Nodes() []*ring.Node
 	Clients(ctx context.Context) ([]origin.Client, error)
@@ -79,7 +80,7 @@ type source interface {
 	Close()
 }
 
-// liveOrigin is the source of a real migration.
+// liveOrigin implements the interface source with a session to the real origin.
 type liveOrigin struct{ *origin.Cluster }
 
 // WholeSchema implements source.

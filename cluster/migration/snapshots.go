@@ -17,14 +17,14 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A copy from snapshots is exact, because SSTables have the tombstones and row markers that CQL hides. The nodes only keep its books:
-// helenus migrate send brings the files, by the verbs of a restore.
+// A copy from snapshots is exact, because SSTables contain the tombstones and row markers that CQL hides. The code in this file only
+// tracks the progress of that copy. The command helenus migrate send transfers the files, with the same requests that a restore uses.
 
-// emptyTime is how long the step copy waits for the tables to be emptied.
+// emptyTime is how long the command helenus migrate copy waits for this cluster's tables to be emptied.
 const emptyTime = 2 * time.Minute
 
-// copyFromSnapshots begins the copy, also in place of one by CQL, and returns what the operator must do on the origin's nodes. If that copy
-// has begun, it only begins anew when the origin's nodes have changed.
+// copyFromSnapshots begins a copy from snapshots, which replaces any copy by CQL. It returns instructions on what the operator must run on
+// the origin's nodes. If a copy from snapshots is already under way, it is restarted only if the origin's set of nodes has changed.
 func (r *run) copyFromSnapshots(ctx context.Context) ([]string, error) {
 	if err := r.checkOrigin(ctx, r.record()); err != nil && !errors.Is(err, errTruncated) {
 		return nil, err
@@ -39,7 +39,8 @@ func (r *run) copyFromSnapshots(ctx context.Context) ([]string, error) {
 		case c == nil:
 			m.Snapshots, m.Copied = &metadata.SnapshotCopy{}, nil
 			copyAgain(m, tablesOf(r.node.Schema(), m.Keyspaces))
-			if m.Emptying == nil { // there is no table
+			// The keyspaces have no tables, so nothing has to be emptied first.
+			if m.Emptying == nil {
 				r.askForSnapshots(m)
 			}
 		case c.Tag != "" && !c.Complete() && !slices.Equal(c.Nodes, hostIDs(r.origin.Nodes())):
@@ -78,7 +79,7 @@ func hostIDs(nodes []*ring.Node) []schema.UUID {
 
 func unsent(c *metadata.SnapshotCopy) []string { return slices.Sorted(maps.Values(c.Unsent)) }
 
-// askForSnapshots gives the copy of m a new tag, and lets it wait for all nodes of the origin.
+// askForSnapshots gives the snapshot copy in m a new snapshot tag, and lists all nodes of the origin as not yet having sent their files.
 func (r *run) askForSnapshots(m *metadata.Migration) {
 	nodes := r.origin.Nodes()
 	c := &metadata.SnapshotCopy{Tag: fmt.Sprintf("helenus-%016x", r.random()), Tables: m.Snapshots.Tables, Nodes: hostIDs(nodes), Unsent: map[schema.UUID]string{}}
@@ -90,7 +91,8 @@ func (r *run) askForSnapshots(m *metadata.Migration) {
 
 var errNoSnapshots = errors.New("no snapshots are expected now: helenus migrate copy --from-snapshots names the one to take")
 
-// shipment says what a node of the origin must send. sender is its host id or address, or "" for the only node.
+// shipment returns a description of what one node of the origin must send. sender is that node's host id or address. It may be "" if the
+// origin has only one node.
 func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, error) {
 	state, _ := r.port.State()
 	m, nodes := &state.Migration, r.origin.Nodes()
@@ -106,7 +108,8 @@ func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, err
 		return sender == n.ID.String() || sender == n.Native.Addr().String() || sender == "" && len(nodes) == 1
 	})
 	if sender == "" && i < 0 {
-		return out, nil // the sender finds its host id in the snapshot, and asks again
+		// The sender uses the tag to find its host id in the snapshot, and then asks again.
+		return out, nil
 	}
 	if i < 0 {
 		return nil, fmt.Errorf("the origin has no node %s", sender)
@@ -130,7 +133,8 @@ func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, err
 	return out, nil
 }
 
-// noteSent records that the files of a shipment are imported, and reports whether it was the last one.
+// noteSent records that the files of one origin node have been imported, and reports whether all nodes of the origin have now sent their
+// files.
 func (s *Service) noteSent(ctx context.Context, sent *admin.Shipment) (complete bool, err error) {
 	m, err := s.update(ctx, s.record().ID, func(m *metadata.Migration) error {
 		state, _ := s.port.State()

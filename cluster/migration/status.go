@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 )
 
-// Progress returns this node's part in the migration.
+// Progress returns how far this node has come with its part of the migration.
 func (s *Service) Progress() admin.MigrationProgress { return s.nodeStatus().MigrationProgress }
 
 func (s *Service) nodeStatus() (n admin.MigrationNode) {
@@ -46,7 +46,7 @@ func (s *Service) nodeStatus() (n admin.MigrationNode) {
 	return n
 }
 
-// Status asks all nodes and the origin.
+// Status returns the state of the migration. It asks all nodes for their progress, and the origin for its clients.
 func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationStatus, error) {
 	m := s.record()
 	st := admin.MigrationStatus{Phase: string(m.Phase), Origin: m.Origin, Keyspaces: m.Keyspaces, Inexact: m.Guessed}
@@ -56,7 +56,8 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 	if c := m.Snapshots; c != nil && m.Phase == metadata.Copying {
 		st.Snapshot, st.Unsent = c.Tag, unsent(c)
 	}
-	answers, _ := s.askAll(ctx, question{Ask: askStatus}) // each answer has its error
+	// The error is ignored, because each answer carries its own error.
+	answers, _ := s.askAll(ctx, question{Ask: askStatus})
 	for _, a := range answers {
 		a.Node.Problem = cmp.Or(a.Error, a.Node.Problem)
 		st.Nodes = append(st.Nodes, a.Node)
@@ -74,8 +75,8 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 	return st, nil
 }
 
-// otherClients describes the origin's clients that are neither nodes of this cluster nor ignored. They may write to
-// rows that were compared, so each one that is seen calls for a new pass.
+// otherClients describes the origin's clients that are neither nodes of this cluster nor ignored by the operator. Such a client may write
+// to rows that were already compared, so finding one calls for a new pass.
 func (r *run) otherClients(ctx context.Context, m *metadata.Migration) ([]string, error) {
 	if ignoresAll(m) {
 		return nil, nil
@@ -108,7 +109,8 @@ func (r *run) otherClients(ctx context.Context, m *metadata.Migration) ([]string
 	return slices.Sorted(maps.Keys(others)), nil
 }
 
-// checkOrigin returns an error if the origin changes by other ways than through this cluster.
+// checkOrigin returns an error if the origin may be changing without this cluster's knowledge: it has other clients, its schema has
+// changed, or it has truncated a table.
 func (r *run) checkOrigin(ctx context.Context, m *metadata.Migration) error {
 	others, err := r.otherClients(ctx, m)
 	if err != nil {

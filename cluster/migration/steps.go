@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// defaultRate is how many bytes a node reads from the origin in a second, as many as Cassandra streams.
+// defaultRate is how many bytes per second a node reads from the origin by default. It equals Cassandra's default streaming rate.
 const defaultRate = 24 << 20
 
 // Step carries out a command of the operator.
@@ -51,7 +51,8 @@ func (s *Service) Step(ctx context.Context, a admin.MigrationStep) (res admin.Mi
 	return res, nil
 }
 
-// begin starts to mirror. During a migration it only replaces the origin's addresses and login.
+// begin starts a migration in the phase Mirroring. If a migration is already under way, begin only replaces the origin's addresses and
+// login.
 func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []string, err error) {
 	was, login := s.record(), s.node.TimeUUID()
 	first := new(metadata.Migration)
@@ -83,10 +84,11 @@ func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []st
 	return append(notes, s.awaitServing(ctx)...), nil
 }
 
-// servingTime is how long mirror waits for the nodes to connect to the origin.
+// servingTime is how long the command helenus migrate mirror waits for the nodes to connect to the origin.
 const servingTime = time.Minute
 
-// awaitServing waits until all nodes mirror. The migration has begun either way, so a node that is late gets a note, and is no error.
+// awaitServing waits until all nodes mirror writes. The migration has begun in any case, so a node that is late causes a note and not an
+// error.
 func (s *Service) awaitServing(ctx context.Context) (notes []string) {
 	for began := time.Now(); ; {
 		_, err := s.askAll(ctx, question{Ask: askServing})
@@ -99,16 +101,19 @@ func (s *Service) awaitServing(ctx context.Context) (notes []string) {
 	}
 }
 
-// barTime is how long a node bars imports and writes if the node that begins a mirror does not lift that.
+// barTime is how long a node refuses imports and writes at the start of a migration, unless the node that starts the migration lifts the
+// ban earlier.
 const barTime = 5 * time.Minute
 
-// whileEmpty calls commit once the keyspaces are empty here and no import or write can fill them. A comparison would delete its rows.
+// whileEmpty blocks writes and imports in the keyspaces on all nodes, checks that the keyspaces are empty, and calls commit. They must be
+// empty because the comparison would delete any row that only this cluster has.
 func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit func(context.Context) error) error {
 	if len(keyspaces) == 0 {
 		return commit(ctx)
 	}
 	lasting := context.WithoutCancel(ctx)
-	lift := func() { _, _ = s.askAll(lasting, question{Ask: askBar}) } // a node that misses it waits for barTime
+	// lift ends the ban. A node that misses the request ends the ban itself after barTime.
+	lift := func() { _, _ = s.askAll(lasting, question{Ask: askBar}) }
 	ctx, cancel := context.WithTimeout(ctx, barTime/2)
 	defer cancel()
 	if _, err := s.askAll(ctx, question{Ask: askBar, Keyspaces: keyspaces}); err != nil {
@@ -122,13 +127,14 @@ func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit fun
 		}
 	}
 	if err := commit(ctx); err != nil {
-		return err // the entry may still come
+		// The ban is not lifted, because the log entry may still be committed.
+		return err
 	}
 	lift()
 	return nil
 }
 
-// configure takes over the options that every step may have.
+// configure copies into m the options that the operator may give with any step.
 func configure(m *metadata.Migration, a *admin.MigrationStep) {
 	if a.Rate != nil {
 		m.Rate = *a.Rate
@@ -140,7 +146,7 @@ func configure(m *metadata.Migration, a *admin.MigrationStep) {
 
 var errNone = errors.New("nothing is being migrated: begin with helenus migrate mirror")
 
-// moves holds the phase that a step leaves and the one that it enters.
+// moves maps each step to the phase that it leaves and the phase that it enters.
 var moves = map[string][2]metadata.MigrationPhase{
 	"copy":   {metadata.Mirroring, metadata.Copying},
 	"verify": {metadata.Copying, metadata.Verifying},
@@ -149,7 +155,7 @@ var moves = map[string][2]metadata.MigrationPhase{
 	"finish": {metadata.Deciding, metadata.NotMigrating},
 }
 
-// nextStep is the command that follows in each phase.
+// nextStep maps each phase to the command that the operator should run next.
 var nextStep = map[metadata.MigrationPhase]string{
 	metadata.Mirroring: "copy", metadata.Copying: "verify", metadata.Verifying: "switch", metadata.Deciding: "finish", metadata.Aborting: "abort",
 }
@@ -158,7 +164,7 @@ func wrongPhase(m *metadata.Migration) error {
 	return fmt.Errorf("the migration is in the phase %s, so the next step is helenus migrate %s", m.Phase, nextStep[m.Phase])
 }
 
-// running returns this node's part in the migration, or why it has none.
+// running returns this node's state in the current migration, or an error that says why there is no such state.
 func (s *Service) running() (*run, error) {
 	if !s.Active() {
 		return nil, errNone
@@ -193,7 +199,8 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 		return nil, err
 	case m.Phase == to || a.Step == "verify" && compares(&m):
 		if a.Step == "copy" || a.Step == "verify" {
-			_, _ = s.askAll(ctx, question{Ask: askRetry}) // a node that misses it tries again by itself
+			// Errors are ignored, because a node that misses the request retries by itself later.
+			_, _ = s.askAll(ctx, question{Ask: askRetry})
 		}
 		return nil, nil
 	case m.Phase != from:
@@ -203,7 +210,8 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 	case compares(&m):
 		return r.changeSides(ctx, from, to)
 	}
-	if err := r.checkOrigin(ctx, &m); err != nil && (!errors.Is(err, errTruncated) || m.Snapshots != nil) { // by CQL, the pass copies that table
+	// A truncation at the origin does not stop a copy by CQL, because the comparison pass copies that table again.
+	if err := r.checkOrigin(ctx, &m); err != nil && (!errors.Is(err, errTruncated) || m.Snapshots != nil) {
 		return nil, err
 	}
 	_, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
@@ -219,7 +227,7 @@ func (s *Service) advance(ctx context.Context, a *admin.MigrationStep) ([]string
 	return nil, err
 }
 
-// checkCopied returns an error unless the copy of m has ended.
+// checkCopied returns an error unless the migration m has finished copying the origin's rows.
 func (s *Service) checkCopied(m *metadata.Migration) error {
 	state, _ := s.port.State()
 	switch c := m.Snapshots; {
@@ -232,7 +240,7 @@ func (s *Service) checkCopied(m *metadata.Migration) error {
 	return nil
 }
 
-// changeSides is the step switch, back or finish.
+// changeSides carries out the step switch, back or finish.
 func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase) ([]string, error) {
 	m := r.record()
 	if to == metadata.Deciding && m.Roles != nil {
@@ -250,21 +258,22 @@ func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase)
 	return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(m, to)...), err
 }
 
-// answers reports whether all nodes of the origin do.
+// answers reports whether all nodes of the origin answer a request.
 func answers(ctx context.Context, c source) bool {
 	_, _, err := c.Clocks(ctx)
 	return err == nil
 }
 
-// finishAlone ends the migration without the origin. Before the switch that may lose writes, so the origin must really be gone, and a copy
-// that has not ended needs the operator's word.
+// finishAlone ends the migration without the origin's help. Before the switch this may lose writes, so it is allowed only if the origin
+// does not answer. If the copy has not ended, the operator must also accept that rows are missing, by setting incomplete.
 func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomplete bool) (notes []string, err error) {
 	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
 		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))
 	}
 	switch _, err := s.running(); {
 	case m.Phase == metadata.Deciding:
-	case err != nil && s.starting.get() == nil: // this node has not tried the origin yet
+	// This node has not tried to reach the origin yet.
+	case err != nil && s.starting.get() == nil:
 		return nil, err
 	case m.Phase != metadata.Verifying || m.Emptying != nil:
 		if !incomplete {
@@ -285,10 +294,11 @@ func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomp
 	return notes, err
 }
 
-// describeLosses says what this cluster may lack of an origin that was lost during the comparison.
+// describeLosses returns a note on what this cluster may lack if the origin is lost during the comparison phase.
 func (s *Service) describeLosses(ctx context.Context) []string {
 	const lost = "their last increments of counters, conditional writes, changes of lists and failed writes"
-	all, _ := s.askAll(ctx, question{Ask: askStatus}) // a node without an answer counts as not done
+	// The error is ignored, because a node that does not answer counts as not done.
+	all, _ := s.askAll(ctx, question{Ask: askStatus})
 	if !lists.All(all, func(a answer) bool { return a.Node.Done == 1 }) {
 		return []string{"The comparison had not ended. All rows are copied, but they may lack " + lost + ", and lists may have elements twice."}
 	}
@@ -296,7 +306,7 @@ func (s *Service) describeLosses(ctx context.Context) []string {
 	return []string{fmt.Sprintf("All rows were compared. Rows or partitions that may lack %s: %d.", lost, open)}
 }
 
-// abort gives a migration up. It drops the keyspaces, because clients must not be served a part of their rows.
+// abort gives up a migration. It drops the migrating keyspaces from this cluster, because clients must not be served incomplete data.
 func (s *Service) abort(ctx context.Context) error {
 	m, err := s.update(ctx, s.record().ID, func(m *metadata.Migration) error {
 		switch m.Phase {
@@ -317,7 +327,8 @@ func (s *Service) abort(ctx context.Context) error {
 		return err
 	}
 	_, err = s.update(ctx, m.ID, func(m *metadata.Migration) error {
-		*m = metadata.Migration{Roles: m.Roles} // the roles stay here, and the next attempt must know them
+		// The copied roles stay in this cluster, and the next migration must know which roles they are.
+		*m = metadata.Migration{Roles: m.Roles}
 		return nil
 	})
 	return err

@@ -14,12 +14,13 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A TRUNCATE at the origin leaves no tombstones. A comparison would delete the rows here by tombstones, which would hide later writes
-// that the origin takes. So this cluster truncates the table too, and copies it again.
+// A TRUNCATE at the origin leaves no tombstones. A comparison would delete this cluster's rows with tombstones, and those would hide later
+// writes that the origin accepts. So this cluster truncates the table too, and copies it again.
 
 var errTruncated = errors.New("the origin has truncated a table")
 
-// noteTruncations changes m for the origin's numbers of truncations, and returns an error if they show a new one.
+// noteTruncations stores the origin's truncation stamps now in m. A table's stamp changes whenever the origin truncates the table. If a
+// stamp has changed, noteTruncations makes m copy or compare that table again, and returns errTruncated.
 func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int64) error {
 	tables := tablesOf(s.node.Schema(), m.Keyspaces)
 	truncated := lists.Filter(tables, func(t *schema.Table) bool { return m.Truncations != nil && m.Truncations[t.ID] != now[t.ID] })
@@ -29,7 +30,8 @@ func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int
 	}
 	next := "It is compared again: wait for helenus migrate verify, and repeat this step"
 	switch {
-	case m.Phase == metadata.Deciding: // only this cluster has the rows now
+	// After the switch, only this cluster still has the rows, so it must not truncate the table.
+	case m.Phase == metadata.Deciding:
 		m.Emptied, m.Pass, m.Keep, m.Census = true, m.Pass+1, "", nil
 	case m.Snapshots != nil:
 		next = "It must be copied again: run helenus migrate copy --from-snapshots"
@@ -40,7 +42,7 @@ func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int
 	return fmt.Errorf("%w: %s. %s", errTruncated, strings.Join(lists.Map(truncated, nameOf), ", "), next)
 }
 
-// truncationsOf returns the numbers of some tables. The result is not nil.
+// truncationsOf returns the entries of all that belong to the given tables. The result is never nil.
 func truncationsOf(tables []*schema.Table, all map[schema.UUID]int64) map[schema.UUID]int64 {
 	out := map[schema.UUID]int64{}
 	for _, t := range tables {
@@ -53,7 +55,8 @@ func truncationsOf(tables []*schema.Table, all map[schema.UUID]int64) map[schema
 
 func nameOf(t *schema.Table) string { return t.Keyspace + "." + t.Name }
 
-// copyAgain lets m empty some tables. New snapshots must bring their rows, or else the next pass does.
+// copyAgain changes m so that the tables are emptied in this cluster and then copied again. A migration that uses snapshots needs new
+// snapshots for that. Otherwise the next comparison pass copies the rows.
 func copyAgain(m *metadata.Migration, tables []*schema.Table) {
 	with := func(ids []schema.UUID) []schema.UUID {
 		more := lists.Filter(tables, func(t *schema.Table) bool { return !slices.Contains(ids, t.ID) })
@@ -69,7 +72,7 @@ func copyAgain(m *metadata.Migration, tables []*schema.Table) {
 	}
 }
 
-// checkTruncations is the part of a hold that looks for truncations. It may change m.
+// checkTruncations runs during a hold, and returns an error if the origin has truncated a table. It may change m.
 func (r *run) checkTruncations(ctx context.Context, m *metadata.Migration) error {
 	now, err := r.origin.Truncations(ctx)
 	if err != nil {
@@ -78,7 +81,7 @@ func (r *run) checkTruncations(ctx context.Context, m *metadata.Migration) error
 	return r.noteTruncations(m, now)
 }
 
-// followTruncations puts new truncations of the origin into the log, and then returns errTruncated.
+// followTruncations checks whether the origin has truncated a table. If so, it records that in the metadata log and returns errTruncated.
 func (r *run) followTruncations(ctx context.Context) error {
 	was := r.record()
 	now, err := r.origin.Truncations(ctx)
@@ -87,7 +90,8 @@ func (r *run) followTruncations(ctx context.Context) error {
 	}
 	var found error
 	_, err = r.update(ctx, was.ID, func(m *metadata.Migration) error {
-		if !maps.Equal(m.Truncations, was.Truncations) || m.Phase == metadata.Aborting { // another node's answer may be newer
+		// If another node has updated the truncations meanwhile, its answer from the origin may be newer than this node's answer.
+		if !maps.Equal(m.Truncations, was.Truncations) || m.Phase == metadata.Aborting {
 			return errChanged
 		}
 		found, m.Held = r.noteTruncations(m, now), false
@@ -99,7 +103,8 @@ func (r *run) followTruncations(ctx context.Context) error {
 	return found
 }
 
-// beginCopying admits work that writes rows of the origin here, unless tables are being emptied. The work must leave s.copiers.
+// beginCopying registers work that writes the origin's rows to this cluster. It returns false if tables are being emptied. If it returns
+// true, the caller must call s.copiers.leave when the work is done.
 func (s *Service) beginCopying() bool {
 	return s.copiers.unless(func() bool {
 		if s.record().Emptying != nil {
@@ -110,18 +115,20 @@ func (s *Service) beginCopying() bool {
 	}) == nil
 }
 
-// awaitIdle returns when nothing on this node can write rows that the origin had before the tables were marked as Emptying.
+// awaitIdle waits until no work on this node can still write rows that were read from the origin before the tables were marked as
+// Emptying.
 func (s *Service) awaitIdle(ctx context.Context) error {
 	if !s.copiers.awaitRequests(ctx) {
 		return errors.New("it is still copying rows")
 	}
-	if err := s.port.Bar(ctx, s.record().Keyspaces, inFlightTime); err != nil { // fails while SSTables are imported
+	// Bar fails while SSTables are being imported.
+	if err := s.port.Bar(ctx, s.record().Keyspaces, inFlightTime); err != nil {
 		return err
 	}
 	return s.port.Bar(ctx, nil, 0)
 }
 
-// emptyTables truncates the tables that the record lists. Only the first node does.
+// emptyTables truncates the tables that are listed in Migration.Emptying. Only the first node of the ring does this work.
 func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 	m := &state.Migration
 	if !r.isFirst(state) {
@@ -131,7 +138,8 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 		if _, err := r.askAll(ctx, question{Ask: askIdle}); err != nil {
 			return err
 		}
-		if m.Snapshots == nil { // a write that the origin had before its truncation may be on its way here
+		// A write that the origin received before its truncation may still be on its way to this cluster.
+		if m.Snapshots == nil {
 			if err := backoff.Sleep(ctx, inFlightTime); err != nil {
 				return err
 			}

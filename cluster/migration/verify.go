@@ -14,10 +14,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// rowsAtOnce is the number of rows after which a comparison notes its position.
+// rowsAtOnce is the number of rows after which a comparison saves its position.
 const rowsAtOnce = 1000
 
-// verify compares this node's share on both sides. Rows that still differ after a mend stay as open keys.
+// verify runs this node's part of a pass: it compares all rows of the node's primary ranges in both clusters. A row that still differs
+// after it was reconciled becomes an open key, and is compared again later.
 func (r *run) verify(ctx context.Context, state *metadata.State) {
 	sh := r.shareOf(state)
 	r.progress.begin(0, 0)
@@ -25,7 +26,8 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 		_, err := r.askAll(ctx, question{Ask: askReady})
 		return err
 	}
-	// After its first answer each node opens the keys of its writes. After its second, no earlier write is on its way.
+	// All nodes are asked twice whether they are ready. After its first answer, each node opens the keys of its new writes. After its
+	// second answer, none of its earlier writes is still on its way.
 	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record()), r.measureClocks(ctx)) }) ||
 		!r.awaitCensus(ctx, state) || backoff.Sleep(ctx, inFlightTime) != nil || !persist(ctx, &r.working, ready) {
 		return
@@ -47,8 +49,8 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 	r.verified.Store(state.Migration.Pass)
 }
 
-// compare goes through the rows of a read on both sides. A row that differs may just be written, so it is read again
-// before it is mended. reached is set for a pass, which is throttled.
+// compare compares the rows that a read selects in both clusters. A row may differ only because it is being written, so a differing row is
+// read again before it is reconciled. A pass sets reached to get progress reports, and only then is the read throttled.
 func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
 	j, err := r.judgeOf(ctx, rd.Table)
 	if err != nil {
