@@ -13,17 +13,18 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Unstamped is the timestamp of a cell or row whose real one the origin cannot tell. Every later write wins over it.
+// Unstamped is the timestamp that is given to a cell or a row whose real timestamp the origin cannot report. Every later write wins over
+// it.
 const Unstamped = 1
 
-// CounterHost is the id of the shard that holds the origin's total of a counter.
+// CounterHost is the id of the counter shard in which this cluster stores the total that was copied from the origin.
 var CounterHost = schema.UUID{6: 0x10, 8: 0x80, 15: 1}
 
-// shape is what has been learned about a table of the origin.
+// shape holds what this session has learned about one table of the origin.
 type shape struct {
-	// unstamped holds the columns for which the origin has no WRITETIME and TTL.
+	// unstamped holds the columns on which the origin does not support the functions WRITETIME and TTL.
 	unstamped map[schema.ColumnID]bool
-	// pageRows is the number of rows that fill a page.
+	// pageRows is the current estimate of how many rows fill a page.
 	pageRows atomic.Int64
 }
 
@@ -37,7 +38,7 @@ func (c *Cluster) shapeOf(ctx context.Context, t *schema.Table) (*shape, error) 
 		if c.Major >= 5 || !col.Type.IsMultiCell() && !col.Type.IsCollection() {
 			continue
 		}
-		// Only the later patches of older versions know the times of frozen collections.
+		// Before Cassandra 5, only later patch releases support WRITETIME on frozen collections, so prepare a statement to find out.
 		_, err := c.session().StatementMetadata(ctx, "SELECT writetime("+nameOf(col)+") FROM "+tableName(t), "")
 		if _, refused := errors.AsType[*gocql.RequestErrInvalid](err); refused || col.Type.IsMultiCell() {
 			s.unstamped[col.ID] = true
@@ -49,7 +50,8 @@ func (c *Cluster) shapeOf(ctx context.Context, t *schema.Table) (*shape, error) 
 	return s, nil
 }
 
-// UnstampedColumns returns the columns whose cells come with the timestamp Unstamped and without their TTL.
+// UnstampedColumns returns the columns for which the origin cannot report timestamps and TTLs. Their cells are read with the timestamp
+// Unstamped and without a TTL.
 func (c *Cluster) UnstampedColumns(ctx context.Context, t *schema.Table) (map[schema.ColumnID]bool, error) {
 	s, err := c.shapeOf(ctx, t)
 	if err != nil {
@@ -58,10 +60,12 @@ func (c *Cluster) UnstampedColumns(ctx context.Context, t *schema.Table) (map[sc
 	return s.unstamped, nil
 }
 
-// FirstPlace is the time in the id of a copied list's first element: 2010, between all prepended and appended ones.
+// FirstPlace is the time in the id of the first element of a copied list. It lies in 2010, so copied elements sort after all prepended
+// elements and before all appended elements.
 const FirstPlace = 1262304000 * 10_000_000
 
-// ListID returns the id of a list element. place is its types.TimeuuidTicks, and salt tells it from an earlier element at that place.
+// ListID returns a timeuuid to use as the id of a list element. place is its time, in the unit of types.TimeuuidTicks. salt distinguishes
+// the id from the id of an earlier element with the same time.
 func ListID(place int64, salt uint64) []byte {
 	id := types.TimeuuidAt(place, salt>>2|1<<63)
 	return id[:]
@@ -69,7 +73,7 @@ func ListID(place int64, salt uint64) []byte {
 
 var errTimes = errors.New("the timestamps do not fit the value")
 
-// stamp gives a cell the results of WRITETIME and TTL, which may be nil.
+// stamp sets a cell's timestamp and expiry from the results of WRITETIME and TTL. Either result may be nil.
 func stamp(c row.Cell, at, ttl []byte, now int64) row.Cell {
 	if c.Timestamp, c.Local = Unstamped, row.NoLocal; len(at) == 8 {
 		c.Timestamp = types.Int64(at)
@@ -81,7 +85,8 @@ func stamp(c row.Cell, at, ttl []byte, now int64) row.Cell {
 	return c
 }
 
-// appendCells appends the cells of a column's value. For a collection or user type, at and ttl are lists.
+// appendCells converts a column's value v into cells, and appends them to dst. at and ttl are the results of WRITETIME and TTL. For a
+// non-frozen collection or user type, both are lists with one entry for each element.
 func appendCells(dst []row.Cell, col *schema.Column, v, at, ttl []byte, now int64) ([]row.Cell, error) {
 	switch {
 	case v == nil:
@@ -94,10 +99,12 @@ func appendCells(dst []row.Cell, col *schema.Column, v, at, ttl []byte, now int6
 	}
 	first := len(dst)
 	dst, err := appendParts(dst, col, v)
-	times, ttls := at[min(4, len(at)):], ttl[min(4, len(ttl)):] // after the counts they are like fields, which may be null
+	// After its 4-byte count, each list is encoded like the fields of a tuple, and its entries may be null.
+	times, ttls := at[min(4, len(at)):], ttl[min(4, len(ttl)):]
 	for i := first; i < len(dst) && err == nil; i++ {
 		var time, left []byte
-		for more := at != nil; more && time == nil; { // a field without a value has no time
+		// Skip null timestamps. They belong to fields without a value, which have no cell.
+		for more := at != nil; more && time == nil; {
 			time, times, more, _ = types.NextField(times)
 			left, ttls, _, _ = types.NextField(ttls)
 		}
@@ -109,7 +116,7 @@ func appendCells(dst []row.Cell, col *schema.Column, v, at, ttl []byte, now int6
 	return dst, err
 }
 
-// appendParts appends a cell for each element or field.
+// appendParts appends one cell for each element of a collection, or for each non-null field of a user type.
 func appendParts(dst []row.Cell, col *schema.Column, v []byte) ([]row.Cell, error) {
 	t := col.Type
 	for i := 0; t.Kind == types.UDT; i++ {
@@ -125,7 +132,8 @@ func appendParts(dst []row.Cell, col *schema.Column, v []byte) ([]row.Cell, erro
 	for i := 0; err == nil && i < len(elements); i += len(t.Elems) {
 		c := row.Cell{Column: col.ID, Path: elements[i], Value: []byte{}}
 		switch t.Kind {
-		case types.List: // a second copy of the row must give the same ids
+		// The ids depend only on the position, because copying the row a second time must give the same ids.
+		case types.List:
 			c.Path, c.Value = ListID(FirstPlace+int64(i), 0), elements[i]
 		case types.Map:
 			c.Value = elements[i+1]
@@ -135,8 +143,9 @@ func appendParts(dst []row.Cell, col *schema.Column, v []byte) ([]row.Cell, erro
 	return dst, err
 }
 
-// GuessMarker returns the marker for a row, which CQL does not show. It lasts as long as the most lasting cell, and a row without
-// cells gets the table's TTL. Its timestamp is Unstamped at most, so that the real marker of a mirrored INSERT replaces it.
+// GuessMarker returns a guess at a row's marker, which CQL does not show. The marker expires with the longest-lived cell, and the marker
+// of a row without cells gets the table's default TTL. Its timestamp is at most Unstamped, so that the real marker of a mirrored INSERT
+// replaces it.
 func GuessMarker(t *schema.Table, cells []row.Cell, now int64) row.Liveness {
 	if t.Counter {
 		return row.NoLiveness

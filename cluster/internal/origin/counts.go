@@ -18,19 +18,19 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// Counts are what the origin's nodes have counted since their starts, for all clients together.
+// Counts holds the numbers of writes that the origin's nodes have counted since they started, for all clients together.
 type Counts struct {
-	// Starts is a hash of the nodes and the times of their starts.
+	// Starts is a hash of the nodes' ids and start times. It changes when a node restarts, joins or leaves.
 	Starts uint64
-	// Writes counts the requests without a condition, by keyspace.table. A batch counts once for each of its tables.
+	// Writes counts the write requests without a condition, by "keyspace.table". A batch counts once for each of its tables.
 	Writes map[string]int64
-	// Paxos counts the writes to system.paxos. A conditional write to any table adds some.
+	// Paxos counts the writes to system.paxos. A conditional write to any table increases it.
 	Paxos int64
 	// Truncated holds the time of each table's last truncation, in Unix milliseconds.
 	Truncated map[schema.UUID]int64
 }
 
-// Counts asks all nodes of an origin of version 4.0 or later.
+// Counts reads the write counts from all nodes of the origin. The origin must run version 4.0 or later.
 func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 	var writes, paxos, starts []schema.Record
 	var g errgroup.Group
@@ -43,7 +43,8 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 		return err
 	})
 	err := g.Wait()
-	if err == nil { // last, so that it shows a start before any of the other answers
+	// Read the start times last, so that they reveal any restart that happened before the counts were read.
+	if err == nil {
 		starts, err = c.recordsOfAll(ctx, "SELECT host_id, gossip_generation, truncated_at FROM system.local WHERE key = 'local'")
 	}
 	if err != nil {
@@ -70,10 +71,12 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 	return out, nil
 }
 
-// addTruncations raises the times of tables to those in a value of system.local.truncated_at. Each of its blobs has a
-// position in the commit log (12 bytes) and a time. Source: org.apache.cassandra.db.SystemKeyspace.truncationAsMapEntry.
+// addTruncations decodes a value of system.local.truncated_at, and raises each table's entry in times to the truncation time found there.
+// Each blob in the value holds a commit log position (12 bytes) and a time. Source:
+// org.apache.cassandra.db.SystemKeyspace.truncationAsMapEntry.
 func addTruncations(times map[schema.UUID]int64, value []byte) error {
-	const count, entry = 4, 4 + 16 + 4 + 20 // bytes
+	// These are the sizes in bytes of the map's count and of one map entry.
+	const count, entry = 4, 4 + 16 + 4 + 20
 	if len(value) == 0 {
 		return nil
 	}
@@ -87,18 +90,18 @@ func addTruncations(times map[schema.UUID]int64, value []byte) error {
 	return nil
 }
 
-// Sent is what one session has sent to the origin.
+// Sent counts the requests that one session has sent to the origin.
 type Sent struct {
-	// Begun and Ended count the writes without a condition.
+	// Begun and Ended count the writes without a condition that have begun and ended. They are equal when no such write is running.
 	Begun int64 `json:"begun"`
 	Ended int64 `json:"ended"`
-	// Writes holds those that are certainly in Counts.Writes, by keyspace.table.
+	// Writes counts, by "keyspace.table", the writes that the origin has certainly included in Counts.Writes.
 	Writes map[string]int64 `json:"writes,omitempty"`
 	// Rounds counts the conditional writes and SERIAL reads.
 	Rounds int64 `json:"rounds"`
 }
 
-// Sent returns what this session has sent so far.
+// Sent returns the counts of the requests that this session has sent so far.
 func (c *Cluster) Sent() Sent {
 	t := &c.sent
 	t.mu.Lock()
@@ -110,7 +113,7 @@ func (c *Cluster) Sent() Sent {
 	return out
 }
 
-// tally keeps the numbers of Sent. It is safe for concurrent use.
+// tally accumulates the counts that Cluster.Sent returns. It is safe for concurrent use.
 type tally struct {
 	mu                   sync.Mutex // guards the rest
 	begun, ended, rounds int64
@@ -143,9 +146,9 @@ func (t *tally) end(tables []*schema.Table, counted bool) {
 	}
 }
 
-// isCounted reports whether the origin has certainly counted a write that has ended with err. A wrong yes would hide a
-// write of another client, and a wrong no only costs a comparison. Source: org.apache.cassandra.service.StorageProxy.mutate,
-// which counts whatever its outcome is.
+// isCounted reports whether the origin has certainly counted a write that ended with err. A wrong true would hide a write of another
+// client, whereas a wrong false only causes another comparison. Source: org.apache.cassandra.service.StorageProxy.mutate, which counts a
+// write whatever its outcome is.
 func isCounted(list []exec.Statement, err error) bool {
 	answer, ok := errors.AsType[gocql.RequestError](err)
 	if !ok {
@@ -155,7 +158,8 @@ func isCounted(list []exec.Statement, err error) bool {
 	return code == cql.CodeWriteTimeout || code == cql.CodeWriteFailure || code == cql.CodeUnavailable && !slices.ContainsFunc(list, readsFirst)
 }
 
-// readsFirst reports whether the origin reads the row before it writes. A failure of that read is not counted.
+// readsFirst reports whether the origin must read the row before it can apply the statement. If that read fails, the origin does not count
+// the write.
 func readsFirst(s exec.Statement) bool {
 	return namesPosition(s) || slices.ContainsFunc(s.Assignments, func(a exec.Assignment) bool { return a.Kind == planner.OpDiscardList || a.Kind == planner.OpCompute })
 }

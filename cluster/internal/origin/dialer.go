@@ -15,17 +15,17 @@ import (
 // lingers is how long the origin may still list a connection that was closed here.
 const lingers = 10 * time.Second
 
-// longestSilence is how long a connection may receive nothing. gocql asks for a sign of life every five seconds.
+// longestSilence is how long a connection may receive nothing before it is closed. gocql sends a heartbeat every five seconds.
 const longestSilence = 10 * time.Second
 
-// Dialer remembers from where this node has connected, to tell its connections from those of the origin's other
-// clients. It also closes a connection whose node has fallen silent, as after a power cut, so that gocql sends its
-// requests to other nodes. The zero value is ready, and safe for concurrent use.
+// Dialer opens connections to the origin. It remembers their local addresses, so that this node's connections can be told apart from the
+// connections of the origin's other clients. It also closes a connection whose peer has fallen silent, as after a power cut, so that gocql
+// sends its requests to other nodes. The zero value is ready to use, and is safe for concurrent use.
 type Dialer struct {
 	conns sync.Map
-	// silence replaces longestSilence, unless it is 0.
+	// silence overrides longestSilence if it is not 0.
 	silence time.Duration
-	// wrap, unless nil, lets a test stand between this node and the origin.
+	// wrap, if it is not nil, wraps each new connection, so that a test can intercept the traffic.
 	wrap func(net.Conn) net.Conn
 }
 
@@ -45,7 +45,7 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 	return c, nil
 }
 
-// Addresses returns the local ends of the connections.
+// Addresses returns the local addresses of the open and the recently closed connections.
 func (d *Dialer) Addresses() (out []netip.AddrPort) {
 	for _, from := range d.conns.Range {
 		out = append(out, from.(netip.AddrPort))
@@ -60,10 +60,12 @@ type conn struct {
 	closed atomic.Bool
 }
 
-// checks is the number of checks in longestSilence. A pause of this process counts as one, however long it was.
+// checks is how often a connection is checked within longestSilence. Silence is counted in checks, so a pause of this process counts as
+// only one check, however long it lasts.
 const checks = 10
 
-// closeWhenSilent checks the connection until it is closed. quiet counts the checks in a row that have heard nothing.
+// closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. quiet is the number of
+// consecutive checks so far that found no new bytes.
 func (c *conn) closeWhenSilent(quiet int) {
 	time.AfterFunc(cmp.Or(c.d.silence, longestSilence)/checks, func() {
 		switch {
@@ -73,7 +75,8 @@ func (c *conn) closeWhenSilent(quiet int) {
 		case quiet+1 < checks:
 			c.closeWhenSilent(quiet + 1)
 		default:
-			_ = c.Close() // gocql learns of it by its next read
+			// gocql notices the closed connection at its next read.
+			_ = c.Close()
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 
 const prefix = "At the origin of the migration: "
 
-// clientError returns the error that a client gets for one of gocql. kind is "" for a read.
+// clientError converts an error from gocql into the error that this cluster's client gets. kind is "" for a read.
 func clientError(err error, cl cql.Consistency, kind cql.WriteType) error {
 	if err == nil {
 		return nil
@@ -38,16 +38,17 @@ func clientError(err error, cl cql.Consistency, kind cql.WriteType) error {
 	return Unknown(e, cl, kind)
 }
 
-// Unknown turns an error into the time-out of a write, which tells drivers that the write may have been applied.
+// Unknown converts an error into a write timeout, which tells drivers that the write may or may not have been applied.
 func Unknown(err error, cl cql.Consistency, kind cql.WriteType) error {
 	if kind == cql.WriteBatch {
-		kind = cql.WriteUnloggedBatch // BATCH would promise that the batch log completes the write
+		// The write type BATCH would promise that the batch log completes the write.
+		kind = cql.WriteUnloggedBatch
 	}
 	detail := &cql.WriteTimeout{Consistency: cl, BlockFor: 1, Type: kind, Conditional: kind == cql.WriteCAS}
 	return &cql.Error{Code: cql.CodeWriteTimeout, Message: err.Error(), Detail: detail}
 }
 
-// Rejected reports whether an error of either cluster says that a write without conditions has had no effect.
+// Rejected reports whether an error, from either cluster, proves that a write without conditions had no effect.
 func Rejected(err error) bool {
 	e, ok := errors.AsType[*cql.Error](err)
 	return ok && slices.Contains([]cql.ErrorCode{cql.CodeUnavailable, cql.CodeInvalid, cql.CodeUnauthorized, cql.CodeSyntax, cql.CodeBootstrapping}, e.Code)

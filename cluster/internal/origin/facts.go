@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Records returns the rows of a small result from any node.
+// Records runs a statement on any one node of the origin, and returns all rows. The result is not paged, so it must be small.
 func (c *Cluster) Records(ctx context.Context, statement string, values ...any) ([]schema.Record, error) {
 	return c.recordsAt(ctx, "", statement, values...)
 }
@@ -44,7 +44,7 @@ func (c *Cluster) recordsAt(ctx context.Context, host, statement string, values 
 	return out, nil
 }
 
-// recordsOfAll returns the rows of a statement from every node.
+// recordsOfAll runs a statement on every node of the origin, and returns the rows of all results.
 func (c *Cluster) recordsOfAll(ctx context.Context, statement string) ([]schema.Record, error) {
 	hosts := c.session().GetHosts()
 	all := make([][]schema.Record, len(hosts))
@@ -61,7 +61,7 @@ func (c *Cluster) recordsOfAll(ctx context.Context, statement string) ([]schema.
 	return slices.Concat(all...), err
 }
 
-// Schema returns the rows of system_schema for some keyspaces, or for all.
+// Schema returns the rows of system_schema that describe the given keyspaces, or all keyspaces if none is given.
 func (c *Cluster) Schema(ctx context.Context, keyspaces []string) (schema.Records, error) {
 	all := schema.Records{}
 	for table := range schema.RecordKeys() {
@@ -88,13 +88,15 @@ func (c *Cluster) Transactional(ctx context.Context, t *schema.Table) (bool, err
 	return len(rows) > 0 && strings.Contains(string(rows[0]["create_statement"]), "\n    AND "+schema.ModeOption+" = "), err
 }
 
-// Nodes returns the origin's ring, in the order of the host ids. Of the addresses, only Native is set.
+// Nodes returns the origin's nodes, sorted by host id. Native is the only address that is set in them.
 func (c *Cluster) Nodes() (out []*ring.Node) {
 	for _, h := range c.session().GetHosts() {
 		n := &ring.Node{DC: h.DataCenter(), Rack: h.Rack(), Native: addressOf(h)}
-		n.ID, _ = types.ParseUUID(h.HostID()) // gocql has printed it
+		// Parsing cannot fail, because gocql has formatted the id itself.
+		n.ID, _ = types.ParseUUID(h.HostID())
 		for _, text := range h.Tokens() {
-			if t, err := c.o.Partitioner.Parse(text); err == nil { // the check refuses another partitioner
+			// A token fails to parse only if the origin has another partitioner, and the migration's check refuses such an origin.
+			if t, err := c.o.Partitioner.Parse(text); err == nil {
 				n.Tokens = append(n.Tokens, t)
 			}
 		}
@@ -114,7 +116,7 @@ func addressOf(h *gocql.HostInfo) netip.AddrPort {
 	return netip.AddrPortFrom(address.Unmap(), uint16(h.Port()))
 }
 
-// Truncations returns a number for each table that has been truncated. It changes whenever a node truncates the table again.
+// Truncations returns a stamp for each table that the origin has truncated. The stamp changes whenever any node truncates the table again.
 func (c *Cluster) Truncations(ctx context.Context) (map[schema.UUID]int64, error) {
 	rows, err := c.recordsOfAll(ctx, "SELECT truncated_at FROM system.local WHERE key = 'local'")
 	sums := map[schema.UUID]int64{}
@@ -128,7 +130,7 @@ func (c *Cluster) Truncations(ctx context.Context) (map[schema.UUID]int64, error
 	return sums, err
 }
 
-// Clocks returns what the slowest and the fastest clock of the origin said, at some moment during the call.
+// Clocks returns the times that the origin's slowest and fastest clocks showed at some moment during the call.
 func (c *Cluster) Clocks(ctx context.Context) (earliest, latest time.Time, err error) {
 	rows, err := c.recordsOfAll(ctx, "SELECT now() AS at FROM system.local WHERE key = 'local'")
 	if err != nil || len(rows) == 0 || !lists.All(rows, func(r schema.Record) bool { return len(r["at"]) == 16 }) {
@@ -144,7 +146,7 @@ type Client struct {
 	Role, Driver string
 }
 
-// Clients returns the connections of all nodes.
+// Clients returns the client connections of all nodes of the origin.
 func (c *Cluster) Clients(ctx context.Context) (out []Client, err error) {
 	if c.Major < 4 {
 		return nil, fmt.Errorf("version %s of the origin can neither list its clients nor count their writes, which would be lost: "+
@@ -153,7 +155,8 @@ func (c *Cluster) Clients(ctx context.Context) (out []Client, err error) {
 	rows, err := c.recordsOfAll(ctx, "SELECT address, port, connection_stage, username, driver_name FROM system_views.clients")
 	for _, r := range rows {
 		address, _ := netip.AddrFromSlice(r["address"])
-		if strings.EqualFold(string(r["connection_stage"]), "ready") && len(r["port"]) == 4 { // a probe of the port never gets so far
+		// Only ready connections count. A health check that merely probes the port never reaches that stage.
+		if strings.EqualFold(string(r["connection_stage"]), "ready") && len(r["port"]) == 4 {
 			out = append(out, Client{netip.AddrPortFrom(address.Unmap(), uint16(types.Int32(r["port"]))), string(r["username"]), string(r["driver_name"])})
 		}
 	}

@@ -15,21 +15,23 @@ import (
 
 const allowFiltering = " ALLOW FILTERING"
 
-// guardrails is what the origin's refusals have shown of its guardrails. The statements that are made here may have more than the
-// client's had, and must do without it where the origin forbids it. It is safe for concurrent use.
+// guardrails records which guardrails of the origin have refused a statement. The statements that this package generates may use features
+// that the client's statement did not use, such as ALLOW FILTERING or a larger page. They must avoid those features where the origin
+// forbids them. It is safe for concurrent use.
 type guardrails struct {
 	noFiltering atomic.Bool
-	// mostRows is a size of pages below the one that was refused; 0 if none was.
+	// mostRows limits the page size. It is half of the page size that the origin last refused, or 0 if the origin has refused none.
 	mostRows atomic.Int64
 }
 
-// violates reports whether err is the refusal by a guardrail with this name, or by any if the name is "".
+// violates reports whether err says that the guardrail with the given name has refused a statement. The name "" matches any guardrail.
 func violates(err error, name string) bool {
 	e, ok := errors.AsType[*gocql.RequestErrInvalid](err)
 	return ok && strings.Contains(e.Message(), "Guardrail "+name)
 }
 
-// learn reports whether a SELECT has failed for something that the next attempt will leave out.
+// learn checks whether a guardrail has refused a SELECT for its ALLOW FILTERING or its page size. If so, it records that and returns true,
+// and the caller should retry with a new statement.
 func (g *guardrails) learn(err error, x *text, rows int) bool {
 	switch {
 	case violates(err, "allow_filtering") && bytes.HasSuffix(x.b, []byte(allowFiltering)):
@@ -42,7 +44,7 @@ func (g *guardrails) learn(err error, x *text, rows int) bool {
 	return true
 }
 
-// pageRows returns the size to ask for in place of a wanted one.
+// pageRows returns the wanted page size, reduced if a guardrail of the origin has refused large pages.
 func (g *guardrails) pageRows(wanted int) int {
 	if most := int(g.mostRows.Load()); most > 0 {
 		return min(wanted, most)
@@ -50,8 +52,8 @@ func (g *guardrails) pageRows(wanted int) int {
 	return wanted
 }
 
-// CheckReadable returns an error if the origin refuses the reads by which a table is compared. It reads no rows, and a node that is
-// down is no error.
+// CheckReadable returns an error if a guardrail or a missing permission at the origin forbids the reads that a comparison of the table
+// needs. It reads no rows, and it does not fail because a node is down.
 func (c *Cluster) CheckReadable(ctx context.Context, t *schema.Table) error {
 	ctx, cancel := context.WithTimeout(ctx, c.o.Timeouts().Range+slack)
 	defer cancel()

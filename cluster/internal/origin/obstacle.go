@@ -14,29 +14,32 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// The origin fails a read that meets too many tombstones, however few rows it asks for. So a scan splits such a range of tokens until
-// each part has few enough of them, or is a single partition.
+// The origin fails a read that meets too many tombstones, however few rows the read asks for. So a scan splits such a token range until
+// each part has few enough tombstones or is a single partition.
 
 const (
-	// splitParts is the number of parts of a split. Each failure costs the origin a long read, and a part without rows next to nothing.
+	// splitParts is the number of parts into which a range is split. It is large because each failure costs the origin a long read, while
+	// an empty part costs almost nothing.
 	splitParts = 16
-	// maxSplits is more than the 128 bits of the longest hash need. Ordered tokens could be split for ever.
+	// maxSplits limits how often a range is split. It is more than the longest hash token, of 128 bits, can need. Without a limit, a range
+	// of an ordered partitioner could be split forever.
 	maxSplits = 40
 )
 
-// Obstacle is an error of a copy or a comparison that another attempt will meet again, until the operator has followed its advice.
+// Obstacle is an error of a copy or a comparison that will recur on each attempt, until the operator follows the advice in its message.
 type Obstacle struct{ Err error }
 
 func (o *Obstacle) Error() string { return o.Err.Error() }
 
-// overwhelms reports whether a smaller read may succeed where one has ended with err.
+// overwhelms reports whether err is a read failure or a read timeout, after which a smaller read may succeed.
 func overwhelms(err error) bool {
 	_, failed := errors.AsType[*gocql.RequestErrReadFailure](err)
 	_, slow := errors.AsType[*gocql.RequestErrReadTimeout](err)
 	return failed || slow
 }
 
-// narrow replaces the rest of the current statement, which reads a range of tokens, by smaller ones. done is false if there are none.
+// narrow replaces the unread rest of the current statement, which reads a token range, with statements that read smaller parts. done is
+// false if the range cannot be split any further.
 func (r *reader) narrow() (done bool, err error) {
 	by, whole, later := r.c.o.Partitioner, r.current, r.queue
 	r.queue = nil
@@ -46,7 +49,8 @@ func (r *reader) narrow() (done bool, err error) {
 		r.queue = append(r.queue, s)
 	}
 	start, span := whole.tokens.Start, r.span()
-	if r.last != nil { // first what is left of the last partition, and of those with the same token
+	// Some rows were read already. First read the rest of the last partition, and any later partitions with the same token.
+	if r.last != nil {
 		key := r.keyOf(r.last)
 		if after := r.clustering(r.last); after != nil {
 			r.queue = r.selectionsOf(key, after)
@@ -73,7 +77,7 @@ func (r *reader) narrow() (done bool, err error) {
 	return true, err
 }
 
-// span returns the tokens of the current statement.
+// span returns the token range that the current statement reads.
 func (r *reader) span() token.Range {
 	by, tokens := r.c.o.Partitioner, &r.current.tokens
 	span := token.Range{Start: by.Min(), End: by.Max()}
@@ -86,7 +90,8 @@ func (r *reader) span() token.Range {
 	return span
 }
 
-// failure returns the error of a read whose current statement has ended with an error of gocql.
+// failure converts the gocql error of the current statement into the error of the whole read. For a scan, it returns an *Obstacle if
+// retrying cannot help.
 func (r *reader) failure(err error) error {
 	failed := clientError(err, r.level, "")
 	if r.pace == nil {
@@ -104,11 +109,13 @@ func (r *reader) failure(err error) error {
 	return fmt.Errorf("read %s: %w", name, failed)
 }
 
-// place names the partition that the current statement fails to read: by its key if that can be found, and else by its token.
+// place describes the partition that the current statement fails to read. It gives the partition's key if it can find the key, and
+// otherwise a token.
 func (r *reader) place() string {
 	t, key := r.rd.Table, r.current.key
 	if key == nil {
-		// A read whose time is beyond gc_grace_seconds counts no tombstones. At ONE it repairs nothing.
+		// A read whose "now" lies more than gc_grace_seconds in the future counts no tombstones, so it can find the key. At the level ONE
+		// it causes no read repair.
 		ctx, cancel := context.WithTimeout(r.ctx, r.c.o.Timeouts().Range+slack)
 		defer cancel()
 		then := min(r.rd.Now+int64(t.Options.GCGraceSeconds)+3600, math.MaxInt32-1)

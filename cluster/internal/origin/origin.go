@@ -1,5 +1,5 @@
-// Package origin talks to the cluster from which a live migration moves data, through gocql. It turns reads and writes
-// into CQL, and results into cells with their timestamps and expiry. Values stay in the form of the wire.
+// Package origin talks to the cluster from which a live migration moves data, through gocql. It turns reads and writes into CQL
+// statements, and results into cells with their timestamps and expiry. Values stay in their wire encoding.
 //
 // Floor: below cluster/migration.
 package origin
@@ -39,8 +39,9 @@ type Options struct {
 type Cluster struct {
 	o       Options
 	current atomic.Pointer[gocql.Session]
-	stop    context.CancelFunc // ends keep
-	// Release is the oldest version among the origin's nodes, and Major its first number.
+	// stop ends the goroutine that runs keep, which then closes the session.
+	stop context.CancelFunc
+	// Release is the oldest version among the origin's nodes, and Major is its major version number.
 	Release string
 	Major   int
 	// protocol is the version of the native protocol in use: 4 or 5.
@@ -50,18 +51,20 @@ type Cluster struct {
 	rails    guardrails
 }
 
-// slack is how much longer than this node's time-outs the origin may take, so that its own errors come first.
+// slack is added to this node's timeouts for requests to the origin, so that the origin's own timeout errors arrive first.
 const slack = time.Second
 
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
-	// gocql applies Timeout to every request and also to its heartbeats, which therefore take minutes to give up on a silent node. The
-	// Dialer does that instead. Each request has its own deadline, so Timeout only must not end it earlier.
+	// gocql applies Timeout to every request and also to its heartbeats, so it takes minutes to give up on a silent node. The Dialer
+	// detects silent nodes instead. Each request has its own deadline, so Timeout only has to be long enough not to end a request earlier.
 	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
-	config.Metadata.CacheMode = gocql.KeyspaceOnly // routing needs the replication, and nothing here asks gocql for a table
+	// Routing needs the keyspaces' replication, but this package never asks gocql about a table.
+	config.Metadata.CacheMode = gocql.KeyspaceOnly
 	config.DefaultTimestamp, config.WriteCoalesceWaitTime, config.Dialer = false, 0, o.Dialer
-	config.PageSize = 0 // for gocql's own queries, which a guardrail on the size of pages would refuse
+	// Turn off paging for gocql's own queries, because a guardrail on the page size could refuse them.
+	config.PageSize = 0
 	config.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	if l := o.Login; l.User != "" {
 		config.Authenticator = gocql.PasswordAuthenticator{Username: l.User, Password: l.Password}
@@ -71,7 +74,8 @@ func Connect(o Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{o: o}
-	config.ProtoVersion = 4 // all origins speak it
+	// Every supported origin speaks protocol v4.
+	config.ProtoVersion = 4
 	s, err := c.open(*config)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the origin: %w", err)
@@ -81,14 +85,16 @@ func Connect(o Options) (*Cluster, error) {
 			c.Major, c.Release = v.Major, fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
 		}
 	}
-	// From 4.0 on they speak v5, in which a request names its time, so that expiries are exact. A proxy before them may not.
+	// From version 4.0 on, Cassandra speaks protocol v5, in which a request can set the current time, so that expiry times are exact. A
+	// proxy in front of the origin may still refuse v5.
 	if c.Major >= 4 {
 		config.ProtoVersion = 5
 		switch newer, err := c.open(*config); {
 		case err == nil:
 			go s.Close()
 			s = newer
-		case strings.Contains(strings.ToLower(err.Error()), "protocol"): // gocql keeps only the text of the refusal
+		// gocql keeps only the text of the error with which the protocol version was refused.
+		case strings.Contains(strings.ToLower(err.Error()), "protocol"):
 			config.ProtoVersion = 4
 		default:
 			go s.Close()
@@ -122,25 +128,25 @@ func tlsOptions(l admin.OriginLogin) (*gocql.SslOptions, error) {
 	return &gocql.SslOptions{Config: config, EnableHostVerification: true}, nil
 }
 
-// Close ends the session. It does not wait.
+// Close ends the session. It does not wait for the connections to close.
 func (c *Cluster) Close() { c.stop() }
 
-// ExactExpiry reports whether the origin counts TTLs from a time that the request names.
+// ExactExpiry reports whether a request can set the time from which the origin counts TTLs. That needs protocol v5.
 func (c *Cluster) ExactExpiry() bool { return c.protocol >= 5 }
 
-// raw is a value in the form of the wire.
+// raw is a value in its wire encoding, which gocql passes through unchanged.
 type raw []byte
 
 // MarshalCQL implements gocql.Marshaler.
 func (r *raw) MarshalCQL(gocql.TypeInfo) ([]byte, error) { return *r, nil }
 
-// UnmarshalCQL implements gocql.Unmarshaler. gocql does not use the memory of a frame again.
+// UnmarshalCQL implements gocql.Unmarshaler. It can keep v without copying, because gocql does not reuse the memory of a frame.
 func (r *raw) UnmarshalCQL(_ gocql.TypeInfo, v []byte) error {
 	*r = v
 	return nil
 }
 
-// page is a result, or a part of it.
+// page is one page of a result.
 type page struct {
 	columns []string
 	rows    [][][]byte
@@ -148,12 +154,12 @@ type page struct {
 	next    []byte // the paging state
 }
 
-// readPage takes the rows of a request that does not page by itself. If the result has tuples, it must have come with
-// its metadata.
+// readPage reads all rows of an iterator whose query does not fetch further pages automatically. If the result has tuple columns, the
+// query must have asked for the result's metadata.
 func readPage(it *gocql.Iter) (*page, error) {
 	columns, width := it.Columns(), 0
 	for i := range columns {
-		// gocql would split a tuple, and lose whether it is null and how many fields it has.
+		// Read a tuple as a blob. gocql would otherwise split it into fields, and lose whether it is null and how many fields it has.
 		if tuple, ok := columns[i].TypeInfo.(gocql.TupleTypeInfo); ok {
 			columns[i].TypeInfo = gocql.NewNativeType(4, gocql.TypeBlob, "")
 			width += len(tuple.Elems) - 1

@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A page should have about pageBytes in memory, and take less than slowPage.
+// The page size adapts so that a page takes about pageBytes of memory, and less than slowPage to read.
 const (
 	firstPageRows = 16
 	maxPageRows   = 5000
@@ -25,13 +25,15 @@ const (
 	slowPage      = time.Second
 )
 
-// Read returns the live rows of a read. Their markers are guessed, and the ids of list elements follow their positions.
+// Read returns the live rows that a read selects at the origin. CQL hides row markers and the ids of list elements, so the markers are
+// guessed and the ids are derived from the elements' positions.
 func (c *Cluster) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	return c.Scan(ctx, rd, cl, nil)
 }
 
-// Scan is Read for much data. It calls pace after each page, with its size and with how long to rest for a slow origin.
-// It asks for less at a time where the origin fails, and ends with an *Obstacle where that does not help.
+// Scan returns the same rows as Read, but is meant for large amounts of data. After each page it calls pace with the page's size, and with
+// a time to rest if the origin was slow. Where the origin fails, Scan asks for less data at a time. If that does not help, the iterator
+// ends with an *Obstacle.
 func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error) {
 	s, err := c.shapeOf(ctx, rd.Table)
 	if err != nil {
@@ -39,7 +41,8 @@ func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency
 	}
 	r := &reader{c: c, ctx: ctx, rd: rd, level: cl, shape: s, pace: pace, filters: rd.Filter, paid: rd.Memory.Tab()}
 	if rd.Index != nil {
-		f, _ := request.IndexFilter(rd.Index, rd.Term) // the planner has made the term
+		// This cannot fail, because the planner has made the term.
+		f, _ := request.IndexFilter(rd.Index, rd.Term)
 		if !slices.ContainsFunc(r.filters, func(g request.Filter) bool {
 			return g.Column.ID == f.Column.ID && g.Op == f.Op && bytes.Equal(g.Key, f.Key) && bytes.Equal(g.Value, f.Value)
 		}) {
@@ -69,10 +72,12 @@ type reader struct {
 	shape   *shape
 	pace    func(bytes int, rest time.Duration)
 	filters []request.Filter
-	columns []*schema.Column // outside of the primary key, by id
+	// columns holds the columns to read, sorted by id. It does not include the primary key.
+	columns []*schema.Column
 	paid    ram.Tab
 
-	// The statements of queue come first, and then those of keys. rest is what is left of a page of current.
+	// The statements in queue run first, and then the statements for the partitions in keys. current is the running statement, and rest
+	// holds the unread rows of its latest page.
 	queue   []selection
 	keys    [][]byte
 	current selection
@@ -86,7 +91,7 @@ type reader struct {
 	err         error
 }
 
-// fetch reads one page. Its error is that of gocql.
+// fetch reads one page. It returns gocql's error unchanged.
 func (r *reader) fetch(x *text, rows int, state []byte) (*page, error) {
 	t := r.c.o.Timeouts()
 	if r.rd.Keys == nil {
@@ -104,7 +109,7 @@ func (r *reader) fetch(x *text, rows int, state []byte) (*page, error) {
 	return readPage(q.IterContext(ctx))
 }
 
-// nextPage reads a page of the current statement, and learns the size for the next one.
+// nextPage reads a page of the current statement, and adjusts the page size for the next page.
 func (r *reader) nextPage() error {
 	fits := r.shape.pageRows.Load()
 	rows := int(fits)
@@ -134,7 +139,8 @@ func (r *reader) nextPage() error {
 		fits, rest = fits/2, took
 	case len(p.rows) > 0 && (r.rd.Columns == nil || len(r.columns) == len(r.rd.Table.Static)+len(r.rd.Table.Regular) || memory > pageBytes):
 		fits = min(4*fits, pageBytes*int64(len(p.rows))/int64(memory))
-	case len(p.rows) == rows: // some columns say little about the size of whole rows
+	// This read selects only some columns, which say little about the size of whole rows, so the page grows only up to 256 rows.
+	case len(p.rows) == rows:
 		fits = max(fits, min(4*fits, 256))
 	}
 	if r.shape.pageRows.Store(max(1, min(fits, maxPageRows))); err != nil {
@@ -149,7 +155,7 @@ func (r *reader) nextPage() error {
 	return r.paid.Fit(2 * memory)
 }
 
-// peek returns the next row of the results without taking it. within stops before the statements of other partitions.
+// peek returns the next row of the results without consuming it. If within is set, peek does not start a statement for another partition.
 func (r *reader) peek(within bool) [][]byte {
 	for r.err == nil {
 		switch {
@@ -176,7 +182,8 @@ func (r *reader) keyOf(values [][]byte) []byte {
 	return request.JoinKey(values[:len(r.rd.Table.PartitionKey)])
 }
 
-// clustering returns nil in a table without clustering columns, and for a partition that has only static cells.
+// clustering returns the clustering values of a result row. It returns nil for a table without clustering columns, and for a partition
+// that has only static cells.
 func (r *reader) clustering(values [][]byte) [][]byte {
 	t := r.rd.Table
 	if c := values[len(t.PartitionKey):][:len(t.Clustering)]; len(c) > 0 && c[0] != nil {
@@ -185,7 +192,7 @@ func (r *reader) clustering(values [][]byte) [][]byte {
 	return nil
 }
 
-// decode fills a row with the cells of one kind of column.
+// decode fills a row with the cells of either the static or the regular columns of a result row.
 func (r *reader) decode(into *row.Row, values [][]byte, kind schema.ColumnKind) {
 	t := r.rd.Table
 	*into = row.Row{Liveness: row.NoLiveness, Deletion: row.Live, Cells: into.Cells[:0]}
@@ -208,7 +215,8 @@ func (r *reader) decode(into *row.Row, values [][]byte, kind schema.ColumnKind) 
 
 // NextPartition implements row.Iterator.
 func (r *reader) NextPartition() bool {
-	if r.current.key != nil { // the rest of this partition need not be read
+	// The current statement reads a single partition, and the rest of that partition can be skipped.
+	if r.current.key != nil {
 		r.rest = page{}
 		r.queue = slices.DeleteFunc(r.queue, func(s selection) bool { return bytes.Equal(s.key, r.key) })
 	}

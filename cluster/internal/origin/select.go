@@ -14,24 +14,25 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// selection is one SELECT of those that answer a read.
+// selection describes one of the SELECT statements that together answer a read.
 type selection struct {
-	// key is nil for the range of tokens.
+	// key is the partition to read. If it is nil, the statement reads the range tokens instead.
 	key    []byte
 	tokens request.KeyRange
 	rows   []request.Filter
-	// after, if set, leaves out the rows up to this one.
+	// after, if it is set, is a clustering key. That row and all rows before it in the order of the read are skipped.
 	after [][]byte
-	// sifted says that the origin sends more rows than the slices select.
+	// sifted is set if the statement returns more rows than the read's slices select, so the reader must filter them.
 	sifted bool
-	// splits counts how often a larger range was split to make this one.
+	// splits counts how often a larger token range was split to make this selection's range.
 	splits int
 }
 
-// staticOnly reports whether a read wants no rows.
+// staticOnly reports whether a read selects only the static row of each partition.
 func staticOnly(rd *request.Read) bool { return rd.Slices != nil && len(rd.Slices) == 0 }
 
-// selectionsOf returns the statements for one partition, or for the range if key is nil, in the order of the read.
+// selectionsOf returns the statements that read one partition, in the order of the read. If key is nil, the statements read a token range
+// instead.
 func (r *reader) selectionsOf(key []byte, after [][]byte) (out []selection) {
 	rd, t := r.rd, r.rd.Table
 	wanted := rd.Slices
@@ -49,7 +50,8 @@ func (r *reader) selectionsOf(key []byte, after [][]byte) (out []selection) {
 			out = lists.Append(out, request.Relations(t, start, end), func(rows []request.Filter) selection { return selection{key: key, rows: rows} })
 		}
 	}
-	if len(out) > 1 && (key == nil || r.level.IsSerial()) { // the order of a range and the atomicity of SERIAL need one statement
+	// A range read needs a single statement to keep its rows in order, and a SERIAL read needs a single statement to be atomic.
+	if len(out) > 1 && (key == nil || r.level.IsSerial()) {
 		return []selection{{key: key, after: after, sifted: true}}
 	}
 	if rd.Reversed {
@@ -58,7 +60,7 @@ func (r *reader) selectionsOf(key []byte, after [][]byte) (out []selection) {
 	return out
 }
 
-// wants reports whether a row of a sifted selection belongs to the read.
+// wants reports whether a row belongs to the read. It is used for a selection that returns more rows than the read asks for.
 func (r *reader) wants(s *selection, clustering [][]byte) bool {
 	t := r.rd.Table
 	if s.after != nil {
@@ -71,7 +73,7 @@ func (r *reader) wants(s *selection, clustering [][]byte) bool {
 	})
 }
 
-// plan sets the statements and keys with which the read begins.
+// plan sets r.queue and r.keys to the statements and partitions that the read has to go through, starting after r.rd.After.
 func (r *reader) plan() error {
 	rd, after := r.rd, r.rd.After
 	if after != nil && after.Clustering != nil {
@@ -92,7 +94,8 @@ func (r *reader) plan() error {
 		}
 	}
 	if a, b := tokens.Start, tokens.End; !b.Open && (b.Token == r.c.o.Partitioner.Min() || !a.Open && !a.Token.Less(b.Token) && !(a.Inclusive && b.Inclusive)) {
-		return nil // Cassandra could take such an empty range for the whole ring
+		// The range is empty. It is not sent, because Cassandra could take it for the whole ring.
+		return nil
 	}
 	for _, s := range r.selectionsOf(nil, nil) {
 		s.tokens = tokens
@@ -101,7 +104,8 @@ func (r *reader) plan() error {
 	return nil
 }
 
-// planTwins adds the later partitions that have the same token as key. A range of tokens cannot begin between them.
+// planTwins queues statements for the partitions that have the same token as key and sort after it. They need statements of their own,
+// because a token range cannot begin between two partitions with the same token.
 func (r *reader) planTwins(key []byte, at token.Token) error {
 	t := r.rd.Table
 	x := new(text).add("SELECT DISTINCT ", keyNames(t), " FROM ", tableName(t), " WHERE token(", keyNames(t), ") = ").value(nil, r.c.o.Partitioner.Append(nil, at))
@@ -111,7 +115,9 @@ func (r *reader) planTwins(key []byte, at token.Token) error {
 			r.queue = append(r.queue, r.selectionsOf(twin, nil)...)
 		}
 	}
-	if r.pace != nil && overwhelms(err) { // the tombstones are in the part of the partition that was read, and twins are all but unknown
+	// A scan goes on if this query overwhelms the origin. The tombstones are in the part of the partition that was already read, and two
+	// keys with the same token are extremely rare.
+	if r.pace != nil && overwhelms(err) {
 		return nil
 	}
 	return clientError(err, r.level, "")
@@ -165,8 +171,8 @@ func (r *reader) textOf(s *selection) *text {
 	return x
 }
 
-// takes reports whether every origin accepts a filter beside the selection's own relations. All filters are also applied
-// here, so one that is left out only costs time.
+// takes reports whether every version of the origin accepts the filter in addition to the selection's own relations. This node also
+// applies all filters itself, so leaving one out of the statement only costs time.
 func (s *selection) takes(f request.Filter) bool {
 	switch {
 	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:

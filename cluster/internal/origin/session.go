@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// lostAfter is the number of looks, one each second, after which a session that has lost a node is replaced.
+// lostAfter is the number of consecutive checks, one per second, that must find a lost node before the session is replaced.
 const lostAfter = 3
 
 // longestRequest returns how long gocql waits for an answer.
@@ -22,25 +22,28 @@ func longestRequest(t cql.Timeouts) time.Duration {
 
 func (c *Cluster) session() *gocql.Session { return c.current.Load() }
 
-// open returns a new session. Sessions cannot share a policy.
+// open returns a new session. It creates a new host selection policy each time, because gocql sessions cannot share one.
 func (c *Cluster) open(config gocql.ClusterConfig) (*gocql.Session, error) {
 	config.PoolConfig.HostSelectionPolicy = gocql.TokenAwareHostPolicy(gocql.DCAwareRoundRobinPolicy(c.o.DC))
 	return config.CreateSession()
 }
 
-// keep replaces the session whenever it has lost a node, and closes it when ctx ends. Nobody waits for that, because the Close of
-// gocql 2.1 never returns if it meets a reconnection.
+// keep replaces the gocql session whenever that session has lost a node, and closes it when ctx ends. No caller waits for a session to
+// close, because in gocql 2.1 Close never returns if it coincides with a reconnection.
 func (c *Cluster) keep(ctx context.Context, config gocql.ClusterConfig) {
 	for lost := 0; backoff.Sleep(ctx, time.Second) == nil; {
 		if !hasLostNode(ctx, c.session()) {
 			lost = 0
 		} else if lost++; lost >= lostAfter {
 			fresh := config
-			fresh.Hosts = slices.Concat(config.Hosts, c.Addresses()) // the first contact may be the node that is lost
-			if s, err := c.open(fresh); err == nil {                 // else the next look tries again
+			// Add all known nodes, because the original contact point may be the node that is lost.
+			fresh.Hosts = slices.Concat(config.Hosts, c.Addresses())
+			// After an error, the next check tries again.
+			if s, err := c.open(fresh); err == nil {
 				old := c.current.Swap(s)
 				go func() {
-					_ = backoff.Sleep(ctx, config.Timeout) // its requests end either way
+					// Give the old session's requests time to end. They also end if ctx ends first.
+					_ = backoff.Sleep(ctx, config.Timeout)
 					old.Close()
 				}()
 				lost = 0
@@ -50,8 +53,8 @@ func (c *Cluster) keep(ctx context.Context, config gocql.ClusterConfig) {
 	c.session().Close()
 }
 
-// hasLostNode reports whether no node is up, or one counts as up but has no connections. gocql 2.1 leaves a node so for good if it learns that the
-// node is down while it connects to it. The canceled requests are never sent.
+// hasLostNode reports whether no node is up, or a node counts as up but has no connections. gocql 2.1 leaves a node in that state forever
+// if it learns that the node is down while it is connecting to it. The test uses requests with a canceled context, which are never sent.
 func hasLostNode(ctx context.Context, s *gocql.Session) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	cancel()

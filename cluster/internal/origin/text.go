@@ -11,11 +11,11 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// text is a statement under construction, with the values of its markers.
+// text is a CQL statement under construction, with the values of its bind markers.
 type text struct {
 	b      []byte
 	values []any
-	// joint comes before the next term of a list.
+	// joint is the text to write before the next term of a list, such as " WHERE " or " AND ".
 	joint string
 }
 
@@ -26,16 +26,16 @@ func (x *text) add(words ...string) *text {
 	return x
 }
 
-// term begins a term of a list. Later terms follow after next.
+// term adds the pending separator and then the words. next becomes the separator before the following term.
 func (x *text) term(next string, words ...string) *text {
 	x.add(x.joint).joint = next
 	return x.add(words...)
 }
 
-// isTuple reports whether gocql would miscount a marker of a type, which may be nil.
+// isTuple reports whether t is a tuple type with several fields. gocql miscounts the bind markers of such a type. t may be nil.
 func isTuple(t *types.Type) bool { return t != nil && t.Kind == types.Tuple && len(t.Elems) > 1 }
 
-// value adds a marker, or one for each field of a tuple.
+// value adds a bind marker and its value. For a tuple it adds one marker for each field.
 func (x *text) value(t *types.Type, v []byte) *text {
 	if !isTuple(t) {
 		x.values = append(x.values, (*raw)(&v))
@@ -46,7 +46,8 @@ func (x *text) value(t *types.Type, v []byte) *text {
 	}
 	x.add("(")
 	for i := 0; i < len(t.Elems) && len(v) > 0; i++ {
-		field, tail, _, _ := types.NextField(v) // the value was validated
+		// This cannot fail, because the value was validated earlier.
+		field, tail, _, _ := types.NextField(v)
 		if i > 0 {
 			x.add(", ")
 		}
@@ -56,7 +57,7 @@ func (x *text) value(t *types.Type, v []byte) *text {
 	return x.add(")")
 }
 
-// bound is value for what a client may have left unset.
+// bound adds a bind marker and its value, like the method value, but also accepts a value that the client has left unset.
 func (x *text) bound(t *types.Type, v planner.Value) *text {
 	if v.Unset && !isTuple(t) {
 		x.values = append(x.values, gocql.UnsetValue)
@@ -65,14 +66,15 @@ func (x *text) bound(t *types.Type, v planner.Value) *text {
 	return x.value(t, v.Bytes)
 }
 
-// quoted always quotes, because the origin's version may reserve other words.
+// quoted returns a name as a quoted identifier. It quotes every name, because the origin's version may reserve other words than Helenus
+// does.
 func quoted(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 func nameOf(c *schema.Column) string { return quoted(c.Name) }
 
 func tableName(t *schema.Table) string { return quoted(t.Keyspace) + "." + quoted(t.Name) }
 
-// where begins a WHERE clause with a partition key, unless it is nil, and with relations on clustering columns.
+// where begins a WHERE clause. It restricts the partition key, unless key is nil, and then adds the relations on clustering columns.
 func (x *text) where(t *schema.Table, key []byte, rows []request.Filter) *text {
 	x.joint = " WHERE "
 	for i := 0; key != nil && i < len(t.PartitionKey); i++ {
@@ -92,7 +94,7 @@ func (x *text) relation(f request.Filter) {
 	x.add(" ", f.Op.String(), " ").value(operandType(t, f.Op), f.Value)
 }
 
-// operandType returns the type with which an operator compares a value of type t.
+// operandType returns the type of the right-hand operand when the operator op is applied to a column of type t.
 func operandType(t *types.Type, op request.Op) *types.Type {
 	switch op {
 	case request.OpContainsKey:

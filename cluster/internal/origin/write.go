@@ -19,10 +19,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// partitionsAtOnce limits the requests of one write.
+// partitionsAtOnce limits how many requests one write to several partitions sends concurrently.
 const partitionsAtOnce = 32
 
-// Write applies statements without conditions.
+// Write applies statements that have no conditions to the origin.
 func (c *Cluster) Write(ctx context.Context, w *exec.Mirrored) error {
 	t := c.o.Timeouts()
 	if w.Kind == cql.WriteCounter {
@@ -38,7 +38,8 @@ func (c *Cluster) Write(ctx context.Context, w *exec.Mirrored) error {
 		lists.All(w.Statements, func(s exec.Statement) bool { return bytes.Equal(s.Key, w.Statements[0].Key) }) {
 		return send(w.Statements)
 	}
-	// The origin limits the size of a batch of several partitions, but not that of a statement with IN.
+	// Send one request for each partition. The origin limits the size of a batch that spans partitions, whereas the client's statement,
+	// which may have used IN, had no such limit.
 	byKey := map[string][]exec.Statement{}
 	for _, s := range w.Statements {
 		byKey[string(s.Key)] = append(byKey[string(s.Key)], s)
@@ -54,7 +55,8 @@ func (c *Cluster) Write(ctx context.Context, w *exec.Mirrored) error {
 	return nil
 }
 
-// namesPosition reports whether a statement needs an element of a list. If that is missing, no part of the write may apply.
+// namesPosition reports whether a statement addresses a list element by its index. If that element does not exist, no part of the write
+// may be applied.
 func namesPosition(s exec.Statement) bool {
 	return slices.ContainsFunc(s.Assignments, func(a exec.Assignment) bool { return a.Kind == planner.OpSetIndex || a.Kind == planner.OpDeleteIndex })
 }
@@ -68,13 +70,15 @@ func (c *Cluster) Decide(ctx context.Context, w *exec.Mirrored) (columns []strin
 	return p.columns, p.rows, err
 }
 
-// send makes one request of some statements. gocql does not repeat it, because it is not marked as idempotent.
+// send sends the statements to the origin as one request. gocql does not retry the request, because it is not marked as idempotent.
 func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statement, conditional bool) (*page, error) {
 	var texts []*text
-	var tables []*schema.Table // of the texts, each once
+	// tables lists each table that the texts write to, without duplicates.
+	var tables []*schema.Table
 	for _, s := range list {
 		before := len(texts)
-		// A guardrail may refuse USING TIMESTAMP, so the request carries the timestamp where it can. For gocql, 0 means its own clock.
+		// A guardrail may refuse USING TIMESTAMP, so the request itself carries the timestamp where possible. It cannot carry the
+		// timestamp 0, which makes gocql use its own clock.
 		texts = appendStatement(texts, s, !conditional && (s.Timestamp != list[0].Timestamp || s.Timestamp == 0))
 		if len(texts) > before && !slices.ContainsFunc(tables, func(t *schema.Table) bool { return t.ID == s.Table.ID }) {
 			tables = append(tables, s.Table)
@@ -125,7 +129,7 @@ func (c *Cluster) query(x *text, cl cql.Consistency, now int64) *gocql.Query {
 	return q
 }
 
-// appendStatement appends the CQL of a statement. stamped says that the text sets the timestamp.
+// appendStatement appends the CQL of a statement to dst. If stamped is set, the CQL has a USING TIMESTAMP clause.
 func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	t := s.Table
 	if slices.ContainsFunc(s.Assignments, unsetTuple) {
@@ -136,7 +140,8 @@ func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	}
 	if s.Verb != planner.Insert && len(s.Assignments) > 0 && !s.Exists && s.Tests == nil &&
 		lists.All(s.Assignments, func(a exec.Assignment) bool { return a.Column.Kind == schema.Static }) {
-		s.Clustering = nil // the row was named for a condition, which this cluster has tested
+		// Only static columns are written. The client named a row for the sake of a condition, which this cluster has already tested.
+		s.Clustering = nil
 	}
 	clauses := [][]request.Filter{request.Prefix(t, s.Clustering)}
 	if r := s.Range; r != nil {
@@ -157,7 +162,8 @@ func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	return dst
 }
 
-// typesOf returns the types of an assignment's key and value, as far as they can be tuples.
+// typesOf returns the types of an assignment's key and value. The results serve only to recognize tuples, so they are exact only where a
+// tuple can occur.
 func typesOf(a *exec.Assignment) (key, value *types.Type) {
 	t := a.Column.Type
 	switch a.Kind {
@@ -171,7 +177,8 @@ func typesOf(a *exec.Assignment) (key, value *types.Type) {
 	return nil, t
 }
 
-// unsetTuple reports whether an assignment does nothing, and has no marker that could say so.
+// unsetTuple reports whether an assignment has an unset tuple as its key or value. Such an assignment does nothing, and must be left out,
+// because a tuple has no single bind marker that could be sent as unset.
 func unsetTuple(a exec.Assignment) bool {
 	key, value := typesOf(&a)
 	return a.Key.Unset && isTuple(key) || a.Value.Unset && isTuple(value)
@@ -210,7 +217,7 @@ func (x *text) using(s *exec.Statement, stamped bool) *text {
 	return x
 }
 
-// assignments adds the list after SET or DELETE.
+// assignments adds the assignments that follow SET, or the columns that follow DELETE.
 func (x *text) assignments(s *exec.Statement) *text {
 	x.joint = ""
 	for _, a := range s.Assignments {
