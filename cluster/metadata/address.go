@@ -9,14 +9,14 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A node is displaced when another one has taken its address and its own new one is unknown. It keeps its last IP
-// address, by which operators know it, with port 0.
+// A node is called displaced when another node has taken its address and its own new address is not known yet. Its record keeps the last
+// IP address, by which operators know the node, but has port 0.
 
-// Displaced reports whether a node has no address at which it could be reached.
+// Displaced reports whether a node cannot be reached because another node has taken its address and its new address is unknown.
 func Displaced(n *ring.Node) bool { return n.Internode.Port() == 0 }
 
-// Shown returns a node as operators know it. A node that is being replaced at its own address has no address in the state,
-// so the result has that of its successor.
+// Shown returns a node's record as it should be shown to operators. A dead node that is being replaced at its own address has no address
+// in the state, so the result then has the address of the replacing node.
 func (s *State) Shown(n *ring.Node) *ring.Node {
 	for _, l := range s.Lost {
 		if next := s.Node(l.Successor); l.Node == n.ID && !n.Internode.IsValid() && next != nil {
@@ -34,12 +34,13 @@ func (p place) displaced() place {
 
 func placeOf(n *ring.Node) place { return place{n.Internode, n.Native} }
 
-// at returns the state with nodes at the places where they were found, or s itself if that changes nothing. No two
-// places may have the same internode address.
+// at returns a copy of the state in which each node has the addresses at which it was found. It returns s itself if no address changes. No
+// two entries of found may have the same internode address.
 func (s *State) at(found map[schema.UUID]place) *State {
 	nodes, taken := s.Topology.Nodes(), map[netip.AddrPort]bool{}
 	for _, n := range nodes {
-		if p, ok := found[n.ID]; ok && n.Internode.IsValid() { // a node that is being replaced stays without address
+		// A node that is being replaced at its own address stays without an address.
+		if p, ok := found[n.ID]; ok && n.Internode.IsValid() {
 			taken[p.Internode] = true
 		}
 	}
@@ -61,8 +62,8 @@ func (s *State) at(found map[schema.UUID]place) *State {
 	return &view
 }
 
-// tellAddresses puts this node's addresses into the log, if they are not there. Nothing waits for that, because it needs
-// a majority.
+// tellAddresses proposes this node's current addresses to the log, if the log has other addresses for it. Nothing waits for the result,
+// because committing it needs a majority of the voters.
 func (m *Machine) tellAddresses() {
 	n := m.self()
 	if m.telling || m.roll.opening() || n == nil || placeOf(n) == m.place() || m.state.IsLost(n.ID) {
@@ -71,7 +72,8 @@ func (m *Machine) tellAddresses() {
 	m.telling = true
 	epoch := m.state.Epoch
 	told := func(o Outcome) {
-		if m.telling = false; m.state.Epoch != epoch { // other nodes may have moved at the same time
+		// If the state has changed, check the addresses again: other nodes may have changed their addresses at the same time.
+		if m.telling = false; m.state.Epoch != epoch {
 			m.tellAddresses()
 		} else {
 			m.opts.Log.Error("The cluster does not know this node's address", slog.String("reason", o.Refused))
@@ -90,8 +92,9 @@ func (m *Machine) tellAddresses() {
 	})
 }
 
-// vouch puts the last address of a member into the log, one at a time. That member could not do it while there was no
-// majority, and is absent now or runs an earlier version. If it runs elsewhere, it corrects the log.
+// vouch proposes the last known address of another member to the log, for one member at a time. It is for a member that could not register
+// its new address while the log had no majority, and that is now down or runs an older version. If the member turns out to run at yet
+// another address, it corrects the log itself.
 func (r *roll) vouch() {
 	m, nodes := r.m, r.m.state.Topology.Nodes()
 	absent := func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok && n.ID != m.disk.host }
@@ -112,19 +115,21 @@ func (r *roll) vouch() {
 	}
 }
 
-// displacement is the command that frees the address of another node. That node registers its new one itself. All
-// versions know the command, and all refuse an address that is there twice.
+// displacement returns the command that frees the address of another node, so that a different node can register it. The displaced node
+// later registers its new address itself. The command is an ordinary Register, because all versions understand that command and all refuse
+// a duplicate address.
 func (m *Machine) displacement(n *ring.Node) *Command {
 	p := placeOf(n).displaced()
 	if slices.ContainsFunc(m.state.Topology.Nodes(), func(x *ring.Node) bool { return x.Internode == p.Internode }) {
-		discard := [16]byte{0: 1} // 100::/64, RFC 6666
+		// Another displaced node has the same address, so make up a unique address in the discard prefix 100::/64 (RFC 6666).
+		discard := [16]byte{0: 1}
 		copy(discard[8:], n.ID[:])
 		p.Internode = netip.AddrPortFrom(netip.AddrFrom16(discard), 0)
 	}
 	return m.relocation(n, p)
 }
 
-// relocation is the command that gives another node a place.
+// relocation returns the command that changes the addresses of another node to p.
 func (m *Machine) relocation(n *ring.Node, p place) *Command {
 	c := m.registration()
 	c.Register.Again, c.Register.Node = true, NodeRecord{ID: n.ID, Internode: p.Internode, Native: p.Native, DC: n.DC, Rack: n.Rack}

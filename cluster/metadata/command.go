@@ -16,33 +16,34 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// Command is a log entry that describes one change. Exactly one of its pointers is set; Command.change lists them all.
-// The proposer fixes all ids and times, so applying a command depends only on the State.
+// Command is a log entry that describes one change of the metadata. Exactly one of its pointer fields is set, and the method change lists
+// them all. The proposer fixes all ids and times, so the result of applying a command depends only on the State.
 type Command struct {
 	// ID is unique to the command. A retry uses the same ID.
 	ID       schema.UUID   `json:"id"`
 	Register *Register     `json:"register,omitempty"`
 	Schema   *SchemaChange `json:"schema,omitempty"`
-	// Since format version 2.
+	// Bootstrap, Move and Spread exist since format version 2.
 	Bootstrap *Bootstrap `json:"bootstrap,omitempty"`
 	Move      *MoveStep  `json:"move,omitempty"`
-	// Spread makes the data follow a Schema change of replication by a move. Without it the replicas change at once.
+	// Spread applies to a Schema change that alters a keyspace's replication. If it is set, a move copies the data to the new replicas
+	// before they serve reads. Otherwise the replicas change at once.
 	Spread bool `json:"spread,omitempty"`
-	// Since format version 6.
+	// Migration exists since format version 6.
 	Migration *MigrationChange `json:"migration,omitempty"`
 }
 
-// change is the effect of a command. It edits a shallow copy of the state, so it must replace parts and never modify
-// them. An error leaves the state unchanged and goes to the proposer.
+// change is the effect of a command. Its method apply edits a shallow copy of the state, so it must replace shared parts instead of
+// modifying them. If apply returns an error, the state stays unchanged and the proposer gets the error.
 type change interface {
 	fmt.Stringer
 	apply(next *State) error
 }
 
-// String says in a line what a command does, for helenus metadata log.
+// String describes the command in one line, for the output of helenus metadata log.
 func (c *Command) String() string { return c.change().String() }
 
-// change returns the command's change, or nil unless exactly one is set.
+// change returns the change that the command holds. It returns nil unless exactly one change is set.
 func (c *Command) change() change {
 	var is change
 	count := 0
@@ -79,27 +80,32 @@ type Register struct {
 	NumTokens int        `json:"num_tokens"`
 	// Copies is the replication factor that most keyspaces will have in the node's data center.
 	Copies int `json:"copies"`
-	// Again says that the node was registered before. If it was removed since, it must not come back without its data.
+	// Again is set if the node has been registered before. If the node has since been removed, the command is refused, because the node
+	// must not come back without its data.
 	Again bool `json:"again,omitempty"`
-	// Format is the newest format that the node knows. Versions up to format 2 do not tell.
+	// Format is the newest storage format that the node supports. Versions up to format 2 do not set it.
 	Format format.Version `json:"format,omitempty"`
 
-	outside bool // the node does not enter the ring yet
+	// outside is set if the node is registered without tokens, and enters the ring only later.
+	outside bool
 }
 
 func (r *Register) String() string { return fmt.Sprintf("node %s at %v", r.Node.ID, r.Node.Internode) }
 
-// SchemaChange is a change that was computed from the schema of epoch Base.
+// SchemaChange is a change of the schema. It is refused unless the schema is still at the epoch Base, from which the change was computed.
 type SchemaChange struct {
-	Base   uint64         `json:"base"`
-	Change []byte         `json:"change"` // as schema.AppendChange writes it
-	Events []schema.Event `json:"events"` // for clients of every node
-	// Reuses is set if the change creates a table whose id is not new. Earlier versions ignore it.
+	Base uint64 `json:"base"`
+	// Change is encoded by schema.AppendChange.
+	Change []byte `json:"change"`
+	// Events are the schema events that every node sends to its clients.
+	Events []schema.Event `json:"events"`
+	// Reuses is the id of the table that the change creates, if that id is not newly generated. Older versions ignore the field.
 	Reuses *schema.UUID `json:"reuses,omitempty"`
-	// Step is set if the change is the first of a newer format.
+	// Step is set if this is the first change that needs a newer storage format.
 	Step *Step `json:"step,omitempty"`
 
-	spread bool // see Command
+	// spread is a copy of Command.Spread.
+	spread bool
 }
 
 func (c *SchemaChange) String() string {
@@ -142,7 +148,8 @@ func decodeCommand(b []byte) (*Command, error) {
 	return c, nil
 }
 
-// apply returns the state after c. It cannot fail: a rejection is reported in the Outcome.
+// apply returns the state after the command c. It cannot fail: a rejection is reported in the Outcome. A command that was applied before
+// has no further effect.
 func (s *State) apply(c *Command) (*State, Outcome) {
 	if o, ok := s.outcome(c.ID); ok {
 		return s, o
@@ -191,7 +198,8 @@ func (c *SchemaChange) apply(s *State) error {
 		reused[*c.Reuses], s.Reused = s.Schema.Epoch, reused
 	}
 	if _, ok := change.(*schema.PutKeyspace); ok && !s.independent() {
-		return ErrMoving // with so many replicas, two running moves would change the same range
+		// With the new number of replicas, two running moves would change the same range.
+		return ErrMoving
 	}
 	return nil
 }
@@ -220,7 +228,8 @@ func (r *Register) apply(s *State) error {
 		case i == old:
 		case x.Internode == n.Internode:
 			return addressTaken(n.Internode)
-		case raftID(x.ID) == raftID(n.ID) || [8]byte(x.ID[8:]) == [8]byte(n.ID[8:]): // Paxos ballots use the second half of the id
+		// Raft ids use the first half of the host id, and Paxos ballots use the second half, so each half must be unique.
+		case raftID(x.ID) == raftID(n.ID) || [8]byte(x.ID[8:]) == [8]byte(n.ID[8:]):
 			return refuse("the node's host id is too much like that of %v", x.Internode)
 		}
 	}
@@ -252,7 +261,7 @@ func (r *Register) apply(s *State) error {
 	return nil
 }
 
-// place checks the tokens that a new node asks for, or allocates some. It runs while the command is applied, so two
+// place checks the tokens that a new node asks for, or allocates tokens if it asks for none. It runs while the command is applied, so two
 // nodes cannot take the same token.
 func (s *State) place(n *ring.Node, r *Register) error {
 	if len(n.Tokens) == 0 {

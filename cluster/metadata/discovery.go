@@ -13,28 +13,31 @@ import (
 
 const discoverTimeout = time.Second
 
-// place is where a node is reached by peers and by clients.
+// place holds the two addresses of a node: one for other nodes, and one for clients.
 type place struct {
 	Internode netip.AddrPort `json:"internode"`
 	Native    netip.AddrPort `json:"native"`
 }
 
-// card is what a member says of itself. It is the body of a roll call, and a part of each answer. Versions up to format
-// 2 neither send nor read it.
+// card is a member's description of itself. It is the body of the Discover request with which members look for each other (the roll call),
+// and a part of each answer. Versions up to format 2 neither send nor read it.
 type card struct {
 	Cluster schema.UUID `json:"cluster"`
 	Host    schema.UUID `json:"host"`
 	place
 	history
-	Began int64 `json:"began"` // see life
-	// Up is how long the node has run. Versions up to format 5 may not tell.
+	// Began identifies this run of the node. It is a copy of life.began.
+	Began int64 `json:"began"`
+	// Up is how long the node has been running. Versions up to format 5 may leave it 0.
 	Up time.Duration `json:"up,omitempty"`
-	// Wall is what the wall clock said at the start, in Unix microseconds. Began does not tell that after a fast clock.
+	// Wall is the time of the wall clock when the node started, in Unix microseconds. Began can be later than that if the clock ran ahead
+	// during an earlier run.
 	Wall int64 `json:"wall,omitempty"`
 }
 
-// precedes reports whether a run began before another run of the same node, which is then a copy. The two may be on
-// machines with different clocks. Their uptimes decide, unless the time between reading the cards could explain the difference.
+// precedes reports whether the process described by c started before another process with the same host id. The later process then runs
+// from a copy of the folder. The two may be on machines with different clocks, so their uptimes decide. Their start times decide only if
+// the uptimes are unknown, or so close that network delay could explain the difference.
 func (c *card) precedes(other *card) bool {
 	switch {
 	case c == nil:
@@ -48,22 +51,23 @@ func (c *card) precedes(other *card) bool {
 // discovery is the answer to messaging.Discover.
 type discovery struct {
 	Host schema.UUID `json:"host"`
-	// Cluster is nil while the node has none. Claim then says how much right it has to begin one.
+	// Cluster is nil while the node belongs to no cluster. Claim then ranks the node's right to found a new cluster.
 	Cluster *Cluster `json:"cluster,omitempty"`
 	Claim   claim    `json:"claim,omitempty"`
 	Epoch   uint64   `json:"epoch,omitempty"`
-	// Nodes have no tokens, and the addresses at which the answering node knows them to be.
+	// Nodes lists the members without their tokens, each with the addresses at which the answering node last found it.
 	Nodes   []NodeRecord `json:"nodes,omitempty"`
 	Joiners []joiner     `json:"joiners,omitempty"`
 	HasData bool         `json:"has_data,omitempty"`
 	// Moves says that the node supports the commands that move data.
 	Moves      bool   `json:"moves,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
-	// Format is the newest format that the node knows. Versions up to format 2 do not tell.
+	// Format is the newest storage format that the node supports. Versions up to format 2 do not set it.
 	Format format.Version `json:"format,omitempty"`
 
 	Card *card `json:"card,omitempty"`
-	// Seen is the caller's last beat that this node knows. Twin is where an earlier run of the caller still answers.
+	// Seen is the caller's latest beat (a time at which the caller ran) that the answering node knows of. Twin is set if a process with
+	// the caller's host id started earlier and still answers at that address.
 	Seen int64          `json:"seen,omitempty"`
 	Twin netip.AddrPort `json:"twin,omitzero"`
 }
@@ -78,7 +82,7 @@ func (d *discovery) has(node schema.UUID) bool {
 	return slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.ID == node })
 }
 
-// began returns when the answering node started, or 0 if it does not tell.
+// began returns the time at which the answering node started, or 0 if the answer does not include it.
 func (d *discovery) began() int64 {
 	if d.Card == nil {
 		return 0
@@ -86,14 +90,14 @@ func (d *discovery) began() int64 {
 	return d.Card.Began
 }
 
-// card returns what this node says of itself. It must have a cluster.
+// card returns this node's description of itself. The node must belong to a cluster.
 func (m *Machine) card() *card {
 	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1), m.life.wall}
 }
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }
 
-// describe returns what this node tells anybody about its cluster.
+// describe returns this node's answer to a Discover request, without the parts that depend on the caller.
 func (m *Machine) describe() *discovery {
 	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
 	if m.state == nil {
@@ -113,7 +117,8 @@ func (m *Machine) describe() *discovery {
 	return d
 }
 
-// discovered answers a new node, or a member's roll call.
+// discovered handles a Discover request. The request comes either from a new node that looks for its cluster, or from a member that looks
+// for the other members.
 func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -135,11 +140,13 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	reply(json.Marshal(d))
 }
 
-// discover asks whoever is at an address. done gets nil if nobody answers. c may be nil.
+// discover sends a Discover request to whichever node is at an address. done gets the answer, or nil if there is none. c describes this
+// node, and may be nil.
 func (m *Machine) discover(at netip.AddrPort, c *card, timeout time.Duration, done func(*discovery)) {
 	out := messaging.Message{Verb: messaging.Discover, Timeout: timeout}
 	if c != nil {
-		out.Body, _ = json.Marshal(c) // a card has nothing that JSON cannot hold
+		// This cannot fail, because JSON can encode every field of a card.
+		out.Body, _ = json.Marshal(c)
 	}
 	m.env.Call(at, out, func(b []byte, err error) {
 		d := new(discovery)
@@ -150,7 +157,8 @@ func (m *Machine) discover(at netip.AddrPort, c *card, timeout time.Duration, do
 	})
 }
 
-// discoverAll asks at several addresses. done gets the answers in their order, with nil for silence.
+// discoverAll sends Discover requests to several addresses at once. done gets the answers in the order of the addresses, with nil for each
+// address that did not answer.
 func (m *Machine) discoverAll(at []netip.AddrPort, done func([]*discovery)) {
 	answers, left := make([]*discovery, len(at)), len(at)
 	if left == 0 {

@@ -32,12 +32,13 @@ const (
 // record.
 const recordSize = 4 << 20
 
-// disk is the log as it is on disk, and a copy in memory that Raft reads.
+// disk holds the Raft log twice: in a file, and as a copy in memory that Raft reads.
 type disk struct {
-	fs      vfs.FS
-	path    string
-	folder  *format.Folder
-	journal *commitlog.Journal // nil after a failed rewrite: the file may then differ from memory
+	fs     vfs.FS
+	path   string
+	folder *format.Folder
+	// journal is the open file. It is nil after a failed rewrite, when the file may differ from the copy in memory.
+	journal *commitlog.Journal
 	host    schema.UUID
 	hard    *raftpb.HardState
 	storage *raft.MemoryStorage
@@ -45,11 +46,11 @@ type disk struct {
 	grown int
 	// size is the size of the snapshot's state, in bytes.
 	size int
-	// state is the content of a state record. It is nil once there is a snapshot.
+	// state is the encoded State from a recordState record, which a node has while it waits for a log. It is nil once there is a snapshot.
 	state []byte
 }
 
-// openDisk reads the log. newID makes the host id of a node that has none yet.
+// openDisk opens the log file and reads it. If the file is new, it calls newID to make the node's host id.
 func openDisk(fsys vfs.FS, path string, folder *format.Folder, newID func() schema.UUID) (*disk, error) {
 	d := newDisk(fsys, path, folder)
 	journal, records, err := commitlog.OpenJournal(fsys, path)
@@ -109,7 +110,8 @@ func (d *disk) load(r []byte, first bool) error {
 	return d.keep(m)
 }
 
-// aloneUntil returns the index up to which this node was the only member, or 0. All entries up to it are committed.
+// aloneUntil returns the last log index up to which this node was the only member of the Raft group, or 0 if the group has other members
+// from the start of the log. All entries up to that index are committed.
 func (d *disk) aloneUntil() uint64 {
 	snapshot, err := d.storage.Snapshot()
 	members := snapshot.GetMetadata().GetConfState()
@@ -156,8 +158,8 @@ func (d *disk) keep(m *raftpb.Message) error {
 	return d.storage.Append(m.Entries)
 }
 
-// save makes Raft's state durable. A snapshot causes the file to be rewritten. A nil hard means the one in memory: Raft
-// hands each over only once, and it may not be on disk yet.
+// save makes Raft's state durable. Saving a snapshot rewrites the whole file. If hard is nil, save writes the hard state from memory,
+// because Raft hands over each hard state only once and the last one may not be on disk yet.
 func (d *disk) save(hard *raftpb.HardState, entries []*raftpb.Entry, snapshot *raftpb.Snapshot) error {
 	m := &raftpb.Message{Entries: entries, Snapshot: snapshot}
 	hard = cmp.Or(hard, d.hard)
@@ -199,7 +201,7 @@ func (d *disk) compact(index uint64, members *raftpb.ConfState, state []byte) er
 	return d.storage.Compact(index)
 }
 
-// rewrite writes the file again from memory, which drops the entries that were overwritten.
+// rewrite replaces the file with the contents of the log in memory. That drops the entries which were compacted or overwritten.
 func (d *disk) rewrite() error {
 	snapshot, err := d.storage.Snapshot()
 	if err != nil {
@@ -224,8 +226,8 @@ func (d *disk) rewrite() error {
 	return d.replace(parts...)
 }
 
-// shrink is rewrite for a file that only has grown. If that fails, as on a full disk, the log goes on with whichever file
-// is in place: both have all entries.
+// shrink rewrites the log file to make it smaller after a compaction. Unlike rewrite, it recovers from a failure such as a full disk: it
+// reopens whichever file is in place, the old or the new. That is safe because both files have all entries.
 func (d *disk) shrink() error {
 	whole := d.journal != nil
 	err := d.rewrite()
@@ -254,7 +256,8 @@ func (d *disk) replace(parts ...*raftpb.Message) error {
 
 // begin replaces the file with one that holds the node's identity and the given records.
 func (d *disk) begin(records ...[]byte) error {
-	_ = d.close() // each record was already synced
+	// An error from closing loses nothing, because each record was already synced.
+	_ = d.close()
 	d.grown = 0
 	j, err := commitlog.ReplaceJournal(d.fs, d.path, d.folder.Version(), append([][]byte{d.identity()}, records...))
 	if err != nil {
@@ -263,7 +266,7 @@ func (d *disk) begin(records ...[]byte) error {
 	return d.use(j)
 }
 
-// use makes a journal the one that takes records.
+// use makes j the journal to which new records are appended.
 func (d *disk) use(j *commitlog.Journal) error {
 	d.journal = j
 	if err := d.folder.Join(j); err != nil {
@@ -283,7 +286,7 @@ func (d *disk) close() error {
 	return j.Close()
 }
 
-// forget empties the log and keeps only the given state. After an error memory is unchanged.
+// forget discards the log, and keeps only the given encoded state. After an error, the copy in memory is unchanged.
 func (d *disk) forget(state []byte) error {
 	if err := d.begin(append([]byte{recordState}, state...)); err != nil {
 		return err
@@ -292,7 +295,7 @@ func (d *disk) forget(state []byte) error {
 	return nil
 }
 
-// adopt replaces the log by a snapshot and the entries after it. After an error memory is unchanged.
+// adopt replaces the log with a snapshot and the entries after it. After an error, the copy in memory is unchanged.
 func (d *disk) adopt(log *raftpb.Message) error {
 	old := *d
 	d.storage = raft.NewMemoryStorage()

@@ -8,7 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// eventsBetween derives the client events from two states. It is used when a snapshot skips the commands between them.
+// eventsBetween computes the schema events for clients by comparing two states. It is needed when a node installs a snapshot, and so never
+// sees the commands between the states.
 func eventsBetween(old, next *State) []schema.Event {
 	if old == nil || next == nil {
 		return nil

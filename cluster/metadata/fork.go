@@ -12,11 +12,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The only voter decides while the other nodes are down, so it cannot know that its folder is an older copy. Its log then
-// forks from theirs. Raft cannot mend that, so the log begins anew: from their state, unless the voter has seen more
-// changes of the schema and no fewer nodes.
+// If the log has only one voter, that node commits entries even while all other nodes are down. It then cannot know that it runs from an
+// older copy of its folder, and its log forks from the logs of the other nodes. Raft cannot repair a fork, so a new generation of the log
+// is started. It starts from the other nodes' state, unless the voter has seen more schema changes and at least as many nodes.
 
-// witnessed notes whether a member has vouched for this node's folder. A node without others has nothing to write down.
+// witnessed records whether another member has confirmed, since this node started, that this node's folder is not an older copy. A node
+// that has no peers does not save that to disk.
 func (m *Machine) witnessed(is bool) {
 	if m.life.Unwitnessed != is {
 		return
@@ -24,19 +25,22 @@ func (m *Machine) witnessed(is bool) {
 	switch m.life.Unwitnessed = !is; {
 	case len(m.state.Topology.Nodes()) < 2:
 	case is:
-		_ = m.life.save() // the next beat tries again, and tells of a failure
+		// The error is ignored, because the next beat saves the file again and reports a failure.
+		_ = m.life.save()
 	default:
 		m.persist(m.life.save)
 	}
 }
 
-// mayHaveForked reports whether a member must not get this node's entries before it has told what it knows.
+// mayHaveForked reports whether this node's log may have forked from the log of a member, because no member has confirmed yet that this
+// node's folder is current. Such a member must not get Raft messages from this node until it has answered a Discover request.
 func (m *Machine) mayHaveForked(member uint64) bool {
 	return m.life.Unwitnessed && !m.roll.met[member] &&
 		slices.ContainsFunc(slices.Collect(maps.Keys(m.life.Seen)), func(id schema.UUID) bool { return raftID(id) == member })
 }
 
-// endFork ends the silence of a node whose log has forked from that of the others.
+// endFork resolves a fork between this node's log and the other nodes' logs. It fetches the log with the highest epoch from the others,
+// and starts a new generation, so that this node can take part in Raft again.
 func (m *Machine) endFork(round int, others []*position) {
 	others = slices.DeleteFunc(others, func(p *position) bool { return p.Generation != m.state.Generation })
 	if len(others) == 0 {
@@ -47,7 +51,8 @@ func (m *Machine) endFork(round int, others []*position) {
 	m.fetch(best.at, true, func(p *position) { m.conclude(round, nil, p != nil && m.beginAnew(round, p)) })
 }
 
-// beginAnew starts the next generation from this node's state or from another's, and reports whether it did.
+// beginAnew starts the next generation of the log after a fork, and reports whether it succeeded. The generation starts from the other
+// node's state, unless this node's state has a newer schema and at least as many nodes.
 func (m *Machine) beginAnew(round int, other *position) bool {
 	log := new(raftpb.Message)
 	if proto.Unmarshal(other.Log, log) != nil {

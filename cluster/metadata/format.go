@@ -12,17 +12,19 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// A node that does not know a kind of schema would refuse its entry while the others accept it. So the first entry of a
-// newer format needs the word of every node, and afterward no older node may register.
+// A node that does not know a new kind of schema object would refuse its log entry while the other nodes accept it. So every node must
+// confirm that it supports a newer format before the first entry in that format is made. Afterward, no node with an older version may
+// register.
 
-// Step is part of the first command of a newer format.
+// Step raises the cluster's format version. It is part of the first command that needs the newer format.
 type Step struct {
 	Format format.Version `json:"format"`
-	// Ready lists the nodes that said that they know it.
+	// Ready lists the nodes that have confirmed that they support Format.
 	Ready []schema.UUID `json:"ready"`
 }
 
-// StepTo returns the step that a change of format v needs, or nil. The error names a node that is too old or silent.
+// StepTo asks all nodes whether they support the format v, and returns the Step that a command in that format must carry. It returns nil
+// if the cluster already uses that format. The error names a node that is too old or does not answer.
 func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 	state, step := s.State(), &Step{Format: v, Ready: []schema.UUID{s.HostID()}}
 	if v <= max(state.Format, format.V1) {
@@ -41,7 +43,8 @@ func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 	return step, nil
 }
 
-// missing returns the nodes that have not given their word. A lost node never comes back.
+// missing returns the nodes that have not confirmed that they support the step's format. Lost nodes are left out, because they never come
+// back.
 func (step *Step) missing(s *State) (nodes []*ring.Node) {
 	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !slices.Contains(step.Ready, n.ID) && !s.IsLost(n.ID) })
 }

@@ -15,8 +15,8 @@ import (
 // recently is the number of ticks for which a silent member still counts as up.
 const recently = 2 * electionTicks
 
-// govern keeps the Raft membership in line with the registered nodes: each becomes a learner, and wantedVoters picks
-// the voters. It acts only on the leader, and reports whether it proposed a change.
+// govern keeps the Raft membership in line with the registered nodes: each node becomes a learner, and wantedVoters picks the voters. It
+// acts only on the leader, and reports whether it proposed a change.
 func (m *Machine) govern() bool {
 	if m.leader != m.id || m.state == nil || m.applied < m.reshaped || len(m.members.GetVotersOutgoing()) > 0 || m.governed {
 		return false
@@ -64,7 +64,8 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 		}
 	}
 	for _, id := range m.members.Voters {
-		if !slices.Contains(want, id) && id != m.id { // a removed leader must transfer leadership first
+		// The leader does not demote itself. It must first transfer the leadership.
+		if !slices.Contains(want, id) && id != m.id {
 			add(raftpb.ConfChangeAddLearnerNode, id)
 		}
 	}
@@ -74,8 +75,8 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 	return changes
 }
 
-// tooEarly reports whether a command would take a leaving node out of the directory while it still votes. The others
-// could then need its vote without knowing its address.
+// tooEarly reports whether a command would remove a leaving node from the list of nodes while that node is still a Raft voter. The other
+// nodes could then need its vote without knowing its address.
 func (m *Machine) tooEarly(c *Command) bool {
 	if c.Move == nil || c.Move.Action != Advance || c.Move.Phase != Finishing {
 		return false
@@ -84,8 +85,8 @@ func (m *Machine) tooEarly(c *Command) bool {
 	return x != nil && x.Kind == Leaving && (m.votes(raftID(x.Node)) || len(m.members.GetVotersOutgoing()) > 0)
 }
 
-// removals returns the changes that drop members which have left the cluster. It delays them, so that those members can
-// learn of their removal. If this node has left, it transfers leadership.
+// removals returns the membership changes that drop the nodes which have left the cluster. It delays each removal, so that the node can
+// first learn that it has left. If the leader itself has left, removals transfers the leadership.
 func (m *Machine) removals(nodes []*ring.Node) (changes []*raftpb.ConfChangeSingle) {
 	for _, id := range slices.Concat(m.members.GetVoters(), m.members.GetLearners()) {
 		if slices.ContainsFunc(nodes, func(n *ring.Node) bool { return raftID(n.ID) == id }) {
@@ -104,7 +105,7 @@ func (m *Machine) removals(nodes []*ring.Node) (changes []*raftpb.ConfChangeSing
 	return changes
 }
 
-// handOver lets another voter lead.
+// handOver transfers the leadership to another voter that is up and has caught up, if there is one.
 func (m *Machine) handOver(nodes []*ring.Node) {
 	candidates := m.candidates()
 	for _, n := range nodes {
@@ -131,9 +132,10 @@ func (m *Machine) candidates() map[uint64]bool {
 	return are
 }
 
-// wantedVoters picks the voters: one in a cluster of up to two nodes, three for up to four nodes, otherwise five. It
-// spreads them over data centers and racks, prefers current voters, and always keeps the leader. A missed voter keeps
-// its vote only while no candidate can replace it. If five voters would include a missed one, it picks three.
+// wantedVoters picks the voters: one in a cluster of up to two nodes, three in a cluster of up to four nodes, and otherwise five. It
+// spreads them over data centers and racks, prefers current voters, and always keeps the leader. A voter that has been silent for too long
+// (missed) keeps its vote only while no candidate can replace it. If five voters would have to include such a silent voter, only three are
+// picked.
 func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate func(id uint64) bool) []uint64 {
 	var left []*ring.Node
 	present := 0

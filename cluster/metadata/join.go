@@ -15,7 +15,8 @@ import (
 
 const (
 	joinTimeout = 10 * time.Second
-	// patientRounds is the number of rounds after which a silent node is assumed to hold data, and to be where the log says.
+	// patientRounds is the number of rounds for which a joining node waits for a silent member. After that, it assumes that the member
+	// holds data and has the address that the log gives.
 	patientRounds = 10
 )
 
@@ -38,11 +39,12 @@ func (m *Machine) registration() *Command {
 	return &Command{ID: randomUUID(m.env.Rand()), Register: new(m.opts.Self)}
 }
 
-// census is what a new node knows of the cluster that it joins.
+// census is what a new node has learned about the cluster that it joins.
 type census struct {
-	*discovery // of the seed
-	seed       netip.AddrPort
-	// live holds the answers of the members that gave one.
+	// discovery is the seed's answer.
+	*discovery
+	seed netip.AddrPort
+	// live holds the answers of the members that have answered, by host id.
 	live map[schema.UUID]*discovery
 }
 
@@ -53,7 +55,8 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 		return
 	}
 	m.chooseRack(s, d.Nodes)
-	if d.has(m.disk.host) { // the answer was lost
+	// This node is already registered, but the answer to its request was lost.
+	if d.has(m.disk.host) {
 		m.register(s, seed, d)
 		return
 	}
@@ -72,12 +75,13 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 	})
 }
 
-// enter picks the way into the cluster. If any node holds data, this node bootstraps; otherwise it enters the ring at
-// once.
+// enter decides how this node joins the cluster. If any member holds data, this node bootstraps, which copies its share of the data first.
+// Otherwise it enters the ring at once.
 func (m *Machine) enter(s *search, c *census) {
 	if j, ok := m.earlierAttempt(c); ok {
 		m.opts.Log.Info("Taking back a join that did not finish", slog.String("node", j.String()))
-		b, _ := json.Marshal(&Command{ID: randomUUID(m.env.Rand()), Move: &MoveStep{Action: Cancel, Node: j}}) // JSON can hold it
+		// This cannot fail, because JSON can encode every field of a command.
+		b, _ := json.Marshal(&Command{ID: randomUUID(m.env.Rand()), Move: &MoveStep{Action: Cancel, Node: j}})
 		m.env.Call(c.seed, messaging.Message{Verb: messaging.LogPropose, Body: b, Timeout: joinTimeout}, func(_ []byte, err error) {
 			m.notAccepted(s, c.seed, err)
 		})
@@ -107,7 +111,8 @@ func (m *Machine) enter(s *search, c *census) {
 		s.done(fmt.Errorf("%v cannot give a new node its share of the data: they run an earlier version, and are to be upgraded first", old))
 	case replaces:
 		m.replace(s, c)
-	case !full && unknown && (s.rounds < patientRounds || len(old) > 0): // a new cluster may be starting
+	// Wait for the silent members. The cluster may be new and still starting, in which case no bootstrap is needed.
+	case !full && unknown && (s.rounds < patientRounds || len(old) > 0):
 		m.again(s)
 	case full || unknown:
 		s.command = &Command{ID: randomUUID(m.env.Rand()), Bootstrap: &Bootstrap{Register: m.opts.Self}}
@@ -117,8 +122,8 @@ func (m *Machine) enter(s *search, c *census) {
 	}
 }
 
-// named returns the nodes that --replace-address may mean: the one at that address, and those that had it before.
-// Without that flag it returns the nodes that have this node's stable name.
+// named returns the nodes that this node may be meant to replace. With --replace-address, these are the node at that address and the
+// displaced nodes that had it before. Without that flag, they are the nodes that have this node's stable name.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
 	if !at.IsValid() {
@@ -139,7 +144,8 @@ func (m *Machine) named(c *census) (all []schema.UUID) {
 	return all
 }
 
-// earlierAttempt returns a dead joiner that is in this node's way: it has this node's address, or replaces the same node.
+// earlierAttempt looks for a node that began to join, no longer answers, and blocks this node's join. Such a node has this node's address,
+// is the node that this node should replace, or was replacing that same node.
 func (m *Machine) earlierAttempt(c *census) (schema.UUID, bool) {
 	named := m.named(c)
 	for _, j := range c.Joiners {
@@ -156,11 +162,13 @@ func (m *Machine) replace(s *search, c *census) {
 	named := m.named(c)
 	dead := slices.IndexFunc(named, func(id schema.UUID) bool { return c.live[id] == nil })
 	switch {
-	case len(named) == 0 && len(c.live) < len(c.Nodes) && s.rounds < patientRounds: // the log may lag behind a dead node's last move
+	// The dead node may have changed its address shortly before it died, and the log may not have the new address yet.
+	case len(named) == 0 && len(c.live) < len(c.Nodes) && s.rounds < patientRounds:
 		m.again(s)
 	case len(named) == 0:
 		s.done(refuse("Cannot replace_address /%v because it doesn't exist in gossip", m.opts.Replace.Addr()))
-	case dead < 0 && !m.opts.Replace.IsValid(): // a platform may start a successor before the old process has ended
+	// A platform such as Kubernetes may start the successor before the old process has ended, so wait for it.
+	case dead < 0 && !m.opts.Replace.IsValid():
 		if s.rounds%complainEvery == 1 {
 			m.opts.Log.Warn("Waiting until the other node with this stable_name has stopped", slog.String("node", named[0].String()))
 		}
@@ -173,7 +181,8 @@ func (m *Machine) replace(s *search, c *census) {
 	}
 }
 
-// notAccepted starts the next round after a request to a seed. An error means that the seed could not decide on it.
+// notAccepted schedules the next round of the search after a request to a seed that did not get this node into the cluster. If err is not
+// nil, the seed could not get the request committed, and a warning is logged.
 func (m *Machine) notAccepted(s *search, seed netip.AddrPort, err error) {
 	if err != nil {
 		m.opts.Log.Warn("The cluster has not accepted this node yet, which needs a majority of its voters. "+RecoverAdvice,
@@ -183,7 +192,8 @@ func (m *Machine) notAccepted(s *search, seed netip.AddrPort, err error) {
 }
 
 func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
-	if m.self() != nil { // the log has arrived in the meantime
+	// The log has arrived in the meantime, and it lists this node.
+	if m.self() != nil {
 		s.done(nil)
 		return
 	}
@@ -200,13 +210,17 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 	m.env.Call(seed, messaging.Message{Verb: messaging.LogPropose, Body: b, Timeout: joinTimeout}, func(b []byte, err error) {
 		var o Outcome
 		switch {
-		case m.joined == nil: // the log arrived before the answer
+		// The log arrived before the answer, so the join is already complete.
+		case m.joined == nil:
 		case err != nil || json.Unmarshal(b, &o) != nil:
 			m.joined = nil
 			m.notAccepted(s, seed, err)
-		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error(): // its holder has moved, or the next round tells what to do
+		// If the address is taken, retry. Either the other node has moved away by then, or the next round reports what the operator must
+		// do.
+		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error():
 			m.opts.Log.Info("Waiting to join", slog.String("reason", o.Refused))
-			m.joined, s.command = nil, m.registration() // the log remembers the refusal by the command's ID
+			// Use a new command, because the log remembers the refusal by the command's ID.
+			m.joined, s.command = nil, m.registration()
 			m.again(s)
 		case o.Refused != "":
 			m.joined = nil

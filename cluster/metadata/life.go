@@ -14,15 +14,16 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// LifeName is the file, beside the log, that says when a node ran and when it saw the others run.
+// LifeName is the name of a file next to the metadata log. The file records when this node ran and when it last saw each peer run, so that
+// a start from an older copy of the folder can be detected.
 const LifeName = "node.life"
 
 const (
-	// beatEvery is how often a node notes that it runs. A copy of its folder that lacks less than this may pass for the
-	// newest.
+	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
+	// copy of the folder that is less than beatEvery out of date may go undetected.
 	beatEvery = 2 * time.Second
-	// beatStride, in microseconds, is what the beats of one stretch are multiples of apart. The first one is drawn, so the
-	// beats of two copies of a folder differ even if their clocks pass through the same times.
+	// beatStride is a number of microseconds. The beats of one uninterrupted run are multiples of beatStride apart, and the first beat
+	// gets a random offset. So the beats made from two copies of a folder differ even if their clocks show the same times.
 	beatStride = 1 << 16
 	maxGaps    = 16
 	maxLife    = 4 << 20 // bytes
@@ -32,22 +33,24 @@ const (
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Strided says that the beats from To up to the next gap keep to beatStride. Those of earlier versions do not.
+	// Strided is set if the beats from To up to the next gap are multiples of beatStride apart. Older versions did not space their beats
+	// in this way.
 	Strided bool `json:"strided,omitempty"`
 }
 
-// history is the time for which a folder has all that its node did. Peers remember the last beat that they heard of. If
-// the folder lacks that moment, it is an older copy.
+// history records the periods in which the node ran from this folder. The node marks these periods with beats, which are times at which it
+// ran. Each peer remembers the last beat that it heard of. If the history does not cover that beat, the folder is an older copy.
 type history struct {
-	// Beat is when the node last ran. It is on disk before a peer hears of it.
+	// Beat is the latest time at which the node is known to have run, in Unix microseconds. It is saved to disk before any peer hears of
+	// it.
 	Beat int64 `json:"beat,omitempty"`
-	// Gaps are the last times in which the node did not run from this folder.
+	// Gaps holds the most recent periods, at most maxGaps, in which the node did not run from this folder.
 	Gaps []span `json:"gaps,omitempty"`
 }
 
 func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
-// lacks reports whether a beat was made with another copy of the folder.
+// lacks reports whether a beat lies outside this history, which means that the node made it while running from another copy of the folder.
 func (h *history) lacks(beat int64) bool {
 	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
 		return true
@@ -55,7 +58,7 @@ func (h *history) lacks(beat int64) bool {
 	return beat > h.Beat || slices.ContainsFunc(h.Gaps, func(g span) bool { return g.has(beat) })
 }
 
-// gapBefore returns the last gap that has ended at a beat, or nil.
+// gapBefore returns the last gap that ended at or before the given beat, or nil.
 func (h *history) gapBefore(beat int64) *span {
 	for i, g := range slices.Backward(h.Gaps) {
 		if g.To <= beat {
@@ -65,41 +68,46 @@ func (h *history) gapBefore(beat int64) *span {
 	return nil
 }
 
-// lifeRecord is the content of the file, as sealed JSON.
+// lifeRecord is the content of the file LifeName, which is stored as JSON with a checksum.
 type lifeRecord struct {
 	Host schema.UUID `json:"host"`
 	history
-	// Seen holds the last beat of each peer.
+	// Seen holds, for each peer, the latest beat (a time at which the peer ran) that this node has heard of.
 	Seen map[schema.UUID]int64 `json:"seen,omitempty"`
-	// Moved holds where peers were found while the log had another address. The log may not learn it before a crash.
+	// Moved holds the addresses at which peers were found while the log had other addresses for them. They are saved here because the log
+	// may not learn them before a crash.
 	Moved map[schema.UUID]place `json:"moved,omitempty"`
-	// Lost is set from when the folder is found to be an older copy until the node has arranged to get its rows back.
-	// Relearn is set until it has the metadata log again.
+	// Lost and Relearn are set when the folder is found to be an older copy. Lost stays set until the node has arranged to get its missing
+	// rows back. Relearn stays set until the node has copied the metadata log from its peers.
 	Lost    bool `json:"lost,omitempty"`
 	Relearn bool `json:"relearn,omitempty"`
-	// Silent is when the node began to relearn. It lasts over restarts.
+	// Silent is the time at which the node stopped taking part in Raft in order to relearn the log. It survives restarts.
 	Silent int64 `json:"silent,omitempty"`
-	// Unwitnessed is set while the only voter decides although no member has answered it since a start. If its folder
-	// turns out to be an older copy, the log has forked.
+	// Unwitnessed is set while this node is the only voter and no member has answered it since a start. The node commits entries
+	// meanwhile, so if its folder turns out to be an older copy, the log has forked.
 	Unwitnessed bool `json:"unwitnessed,omitempty"`
-	// Rival is a member of the cluster that this node should have joined, when it began one of its own.
+	// Rival is set if this node founded a new cluster when it should have joined an existing one. It is the address of a member of the
+	// existing cluster.
 	Rival netip.AddrPort `json:"rival,omitzero"`
 }
 
-// life is a node's LifeName file.
+// life holds the content of the file LifeName, and facts about the current run of the node.
 type life struct {
 	lifeRecord
 	fs   vfs.FS
 	path string
-	// began is later than that of any earlier run from this folder. started is by the monotonic clock.
+	// began is the start of this run in Unix microseconds, raised if necessary to be later than every beat of an earlier run from this
+	// folder. started is the start of this run by the monotonic clock.
 	began   int64
 	started time.Time
-	wall    int64 // the wall clock at the start
-	beating bool  // this run has made a beat
+	// wall is the time of the wall clock at the start of this run, in Unix microseconds.
+	wall int64
+	// beating is set once this run has made a beat.
+	beating bool
 }
 
-// openLife reads the file. One that is damaged or of another node counts as missing, which makes peers report an older
-// copy.
+// openLife reads the file LifeName. A file that is damaged or belongs to another node is treated as missing. The peers' answers then
+// reveal the folder as an older copy.
 func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, error) {
 	l := &life{fs: fsys, path: path.Join(dir, LifeName)}
 	b, err := l.read()
@@ -128,7 +136,8 @@ func (l *life) read() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // only read, so nothing can be lost
+	// The file was only read, so an error from Close loses nothing.
+	defer func() { _ = f.Close() }()
 	b := make([]byte, min(info.Size, maxLife))
 	if n, err := f.ReadAt(b, 0); n < len(b) {
 		return nil, err
@@ -145,7 +154,8 @@ func (l *life) save() error {
 	return vfs.ReplaceFile(l.fs, l.path, vfs.Seal(b))
 }
 
-// beat notes that the node runs. A long pause is a gap too, because a machine may be resumed from a snapshot.
+// beat saves the current time as proof that the node runs. A long pause since the last beat is recorded as a gap, like a restart, because
+// the machine may have been resumed from a snapshot.
 func (l *life) beat(now time.Time, random *rand.Rand) error {
 	before, at := l.history, max(now.UnixMicro(), l.Beat+1, l.began)
 	if !l.beating || at-l.Beat > 3*beatEvery.Microseconds() {
@@ -163,7 +173,8 @@ func (l *life) beat(now time.Time, random *rand.Rand) error {
 	return nil
 }
 
-// lose notes that the folder is an older copy, which lacks a beat. Beats from that time are then no news any more.
+// lose records that the folder is an older copy, because its history lacks the given beat. It also extends the history to cover that beat,
+// so that the same loss is not detected again.
 func (l *life) lose(beat int64) error {
 	l.Gaps = slices.DeleteFunc(slices.Clone(l.Gaps), func(g span) bool { return g.has(beat) })
 	l.Lost, l.Relearn, l.Beat, l.beating = true, true, max(l.Beat, beat, l.began), false
@@ -176,7 +187,8 @@ func (l *life) lose(beat int64) error {
 	return l.save()
 }
 
-// lackLog notes that the folder has no log, and may have had one.
+// lackLog records that the node must relearn the log from its peers, because the folder has a state but no log, and the node may have had
+// a log before.
 func (l *life) lackLog() error {
 	if l.Relearn && l.Silent != 0 {
 		return nil
@@ -185,7 +197,8 @@ func (l *life) lackLog() error {
 	return l.save()
 }
 
-// see notes a peer's beat, unless that peer has yet to learn that its folder is an older copy.
+// see records a peer's latest beat. If the peer's history lacks the beat that was recorded before, that earlier beat is kept, because the
+// peer still has to learn from it that its folder is an older copy.
 func (l *life) see(peer schema.UUID, h *history) {
 	if !h.lacks(l.Seen[peer]) {
 		l.Seen[peer] = h.Beat

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// Limits bound the log. Sizes are in bytes. A zero field means the default in parentheses; tests use smaller values.
+// Limits holds the size and time limits of the log. Sizes are in bytes. A zero field means the default that its comment gives in
+// parentheses. Tests use smaller values.
 type Limits struct {
 	// Rewrite is how much the log file may grow before it is rewritten (1 MiB).
 	Rewrite int

@@ -23,13 +23,14 @@ type Log struct {
 	// Entries are the entries after the last snapshot, oldest first.
 	Entries []Entry
 	disk    *disk
-	voters  []uint64 // as of the last change of members
+	// voters holds the Raft ids of the voters after the last membership change.
+	voters []uint64
 }
 
 // Entry is one entry of the log.
 type Entry struct {
 	Index, Term uint64
-	// Agreed says that the node had recorded the entry as committed.
+	// Agreed is set if the node had recorded the entry as committed.
 	Agreed bool
 	// Command is nil for a membership change and for a new leader's first entry. Outcome is the command's result.
 	Command *Command
@@ -128,12 +129,12 @@ func (l *Log) follow(change []byte) error {
 	return nil
 }
 
-// Votes reports whether a node votes on changes.
+// Votes reports whether a node is a Raft voter.
 func (l *Log) Votes(host schema.UUID) bool { return slices.Contains(l.voters, raftID(host)) }
 
-// Recover restarts the log with this node as its only voter, after a majority of voters is lost for good. All entries
-// of this node count as committed. The surviving nodes discard their logs and follow the new one. Run it on one node
-// only: two nodes would start two logs.
+// Recover restarts the log with this node as its only voter, after a majority of the voters is lost for good. All entries that this node
+// has count as committed. The surviving nodes discard their logs and follow the new log. Run Recover on one node only, because two nodes
+// would start two separate logs.
 func (l *Log) Recover() error {
 	snapshot, err := recovered(l.State, l.disk)
 	if err != nil {
@@ -149,7 +150,8 @@ func (l *Log) Recover() error {
 	return nil
 }
 
-// recovered returns the beginning of the log's next generation: a state, with the node of a disk as the only voter.
+// recovered returns the snapshot with which the next generation of the log begins. It holds the state s, and names the node that owns d as
+// the only voter.
 func recovered(s *State, d *disk) (*raftpb.Snapshot, error) {
 	next := *s
 	next.Generation++

@@ -39,16 +39,16 @@ type Options struct {
 	Path string // the log's file
 	// Folder is the data folder that holds the file.
 	Folder *format.Folder
-	// Wall reads the wall clock, for the beats of life.go. Nil means the Env's clock.
+	// Wall reads the wall clock, which is used to record when the node ran (see life.go). If it is nil, the Env's clock is used.
 	Wall func() time.Time
 	// Base is the schema of a new node.
 	Base *schema.Snapshot
 	// Self is this node's registration. The host id is read from disk or generated.
 	Self Register
-	// Seeds are where a node looks for its cluster, in the configured order. The zero value stands for a name that does
-	// not resolve. Only a seed begins a cluster.
+	// Seeds lists the addresses at which a node looks for its cluster, in the configured order. A zero address stands for a name that does
+	// not resolve. Only a seed founds a new cluster.
 	Seeds []netip.AddrPort
-	// Listen is how long a new node waits for a call by a member before it begins a cluster.
+	// Listen is how long a new node waits for a call from a member of an existing cluster before it founds a new cluster.
 	Listen time.Duration
 	// NoPeers says that the node has no network.
 	NoPeers bool
@@ -58,30 +58,33 @@ type Options struct {
 	StayOutside bool
 	// Replace is the address of the dead node that a new node replaces, or the zero value.
 	Replace netip.AddrPort
-	// StableName is "" or a name that only one node has at a time. A new node replaces the dead one of that name. It
-	// begins a cluster only when all seeds answer, because a silent one may have the real cluster.
+	// StableName is a name that the platform gives to only one node at a time, or "". A new node replaces the dead node that had the same
+	// name. A node with a stable name founds a cluster only when all seeds answer, because a silent seed may belong to the real cluster.
 	StableName string
-	// StayInDefaultRack has a new node with a stable name join rack1, if all nodes of its data center are there.
+	// StayInDefaultRack makes a new node with a stable name join rack1, whatever rack it was given, if all nodes of its data center are in
+	// rack1.
 	StayInDefaultRack bool
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
 	// Joining, if set, receives the cluster id as soon as it is known, before any other request is sent.
 	Joining func(cluster schema.UUID)
-	// Applied receives each new state in order, as View returns it, with the schema events that led to it.
+	// Applied is called with each new state in order, and with the schema events that led to it. The new state has the nodes' addresses as
+	// View returns them.
 	Applied func(old, next *State, events []schema.Event)
-	// The functions below may be nil. Moved receives the View when a node was found at another address.
+	// Moved and the functions after it may be nil. Moved is called with the result of View whenever a node is found at a new address.
 	Moved func(view *State)
-	// Up reports whether a member can be reached. One that cannot is looked for at once.
+	// Up reports whether a member can be reached. The Machine immediately starts to search for a member that cannot be reached.
 	Up func(*ring.Node) bool
-	// Older is told when the folder turns out to be an older copy. See Lost.
+	// Older is called when the node's folder turns out to be an older copy. See Machine.Lost.
 	Older func()
-	// Halt receives the reason why this node must not go on.
+	// Halt is called with the reason when this node must stop.
 	Halt   func(error)
 	Log    *slog.Logger
 	Limits Limits
 }
 
-// Raft's timing. An election starts after a random silence of between electionTicks and twice as many ticks.
+// These constants set Raft's timing. An election starts when the leader has been silent for a random time between electionTicks and
+// 2*electionTicks ticks.
 const (
 	tick          = 100 * time.Millisecond
 	electionTicks = 10
@@ -89,53 +92,61 @@ const (
 
 // Machine runs the log on one node. It is not safe for concurrent use, and its methods do not block.
 type Machine struct {
-	env    Env
-	opts   Options
-	disk   *disk
-	id     uint64 // in Raft
+	env  Env
+	opts Options
+	disk *disk
+	// id is this node's id in Raft.
+	id     uint64
 	node   *raft.RawNode
 	state  *State // nil until the node has a cluster
 	leader uint64
-	// members is the Raft group as of the last entry that was applied, at index applied.
+	// members is the Raft membership as of the index applied, which is the index of the last entry that was applied.
 	members *raftpb.ConfState
 	applied uint64
-	alone   bool // this node has always been the only member, so all entries are committed
-	// quiet counts the ticks since the leader's last message. An election starts when it reaches patience.
+	// alone is set if this node has always been the only member. All its entries are then committed.
+	alone bool
+	// quiet counts the ticks since the leader's last message. An election starts when quiet reaches patience.
 	quiet, patience int
 	ticking         bool
-	lastSeen        map[uint64]int // on the leader: ticks since each member's last message
+	// lastSeen counts, on the leader, the ticks since each member's last message.
+	lastSeen map[uint64]int
 	// reshaped is the highest index that may hold a membership change. The next change must wait until that index is
 	// applied, or Raft turns it into an empty entry.
 	reshaped uint64
 	// leaving counts, on the leader, the runs of govern since each member left the cluster.
 	leaving map[uint64]int
-	// governed says that nothing has changed since govern last ran.
+	// governed is set if nothing has changed since the method govern last checked the Raft membership.
 	governed bool
 	// proposed holds the commands that this node has appended as leader and not yet applied.
 	proposed map[schema.UUID]bool
 	waiting  map[schema.UUID]func(Outcome)
-	// heard holds the address of each member's last message, until the state has it. The state lacks it when the member
-	// has changed its address, or joined while this node was down.
+	// heard holds the address from which each member sent its last message, until the state has that address. The state lacks the address
+	// if the member has changed it, or has joined while this node was down.
 	heard map[uint64]netip.AddrPort
-	// joining identifies the cluster and log generation that this new node has asked to join. joined is called once it
+	// joining and joiningAt are the cluster id and the log generation that this new node has asked to join. joined is called once the node
 	// is a member.
 	joining   schema.UUID
 	joiningAt uint64
 	joined    func(error)
-	broken    error // set after a failure that no retry mends; the node takes no further part in the log
-	stall     stall
-	running   bool // ready is running
+	// broken is set after a failure that retrying cannot fix. The node then takes no further part in the log.
+	broken error
+	stall  stall
+	// running is set while the method ready runs.
+	running bool
 
 	life *life
 	roll *roll
-	// view is viewed with the addresses that roll has found.
+	// view caches the result of View: the state viewed, with the addresses at which the nodes were last found.
 	view, viewed *State
 	searching    *search // nil unless the node was new at its start
-	founded      bool    // this run began the cluster
-	telling      bool    // this node's addresses are proposed
-	relearning   bool
-	reunion      *reunion // nil unless all nodes were restored during this run
-	halted       error
+	// founded is set if this run of the node founded the cluster.
+	founded bool
+	// telling is set while a proposal of this node's addresses is pending.
+	telling    bool
+	relearning bool
+	// reunion is nil unless a new log was started during this run because all nodes had been restored from snapshots.
+	reunion *reunion
+	halted  error
 }
 
 // New opens the log. If the node has been in a cluster before, State is available at once.
@@ -220,12 +231,13 @@ func (m *Machine) startRaft() error {
 		Logger: raftLogger{m.opts.Log},
 	})
 	m.patience = m.drawPatience()
-	m.stall.steps = nil // they belong to the previous Raft
+	// Drop the steps that wait for the disk, because they belong to the previous Raft instance.
+	m.stall.steps = nil
 	return err
 }
 
-// source is Raft's view of the log. Its snapshot is always the current state, because an older one would not list a
-// joining node as a member.
+// source is the storage from which Raft reads the log. Its snapshot is always the current state, because an older snapshot would not list
+// a joining node as a member.
 type source struct {
 	*raft.MemoryStorage
 	m *Machine
@@ -248,7 +260,8 @@ func (s source) Snapshot() (*raftpb.Snapshot, error) {
 	return &raftpb.Snapshot{Data: b, Metadata: &raftpb.SnapshotMetadata{Index: new(m.applied), Term: &term, ConfState: m.members}}, nil
 }
 
-// drawPatience picks a random election timeout. Raft's own choice cannot be seeded, and the simulator needs that.
+// drawPatience picks a random election timeout in ticks. Raft's own random timeout is not used, because the simulator must be able to seed
+// the choice.
 func (m *Machine) drawPatience() int { return electionTicks + m.env.Rand().IntN(electionTicks) }
 
 // HostID returns the id of this node.
@@ -257,8 +270,8 @@ func (m *Machine) HostID() schema.UUID { return m.disk.host }
 // State returns the newest state, or nil while the node has no cluster.
 func (m *Machine) State() *State { return m.state }
 
-// View returns the newest state with each node at the address where it was last found. The log learns addresses only
-// when it has a majority.
+// View returns the newest state, with each node at the address where it was last found. Those addresses may be newer than the addresses in
+// State, because the log can record an address only while a majority of the voters is up.
 func (m *Machine) View() *State {
 	if m.viewed != m.state {
 		m.view, m.viewed = m.state.at(m.roll.found), m.state
@@ -266,7 +279,7 @@ func (m *Machine) View() *State {
 	return m.view
 }
 
-// moved announces that a node was found at another place.
+// moved updates the view after a node was found at a new address, and calls Options.Moved if an address in the view has changed.
 func (m *Machine) moved(host schema.UUID) {
 	delete(m.heard, raftID(host))
 	old, next := m.View(), m.state.at(m.roll.found)
@@ -291,7 +304,7 @@ func (m *Machine) halt(err error) {
 // Close closes the log's file.
 func (m *Machine) Close() error { return m.disk.close() }
 
-// listen answers the other nodes.
+// listen registers the handlers for the requests of other nodes.
 func (m *Machine) listen() {
 	m.env.Handle(messaging.RaftMessage, m.receive)
 	m.env.Handle(messaging.LogPropose, func(r *messaging.Request, reply func([]byte, error)) {
@@ -302,7 +315,8 @@ func (m *Machine) listen() {
 			}
 			return
 		}
-		if reply == nil { // the sender learns the outcome from the log
+		// The sender wants no reply, because it learns the outcome from the log.
+		if reply == nil {
 			m.offer(c, r.Body)
 			return
 		}
@@ -310,13 +324,15 @@ func (m *Machine) listen() {
 			b, err := json.Marshal(&o)
 			reply(b, err)
 		})
-		m.env.AfterFunc(joinTimeout, func() { m.Forget(c.ID) }) // by then the sender has given up or retried
+		// After joinTimeout the sender has given up or retried, so stop waiting.
+		m.env.AfterFunc(joinTimeout, func() { m.Forget(c.ID) })
 	})
 	m.env.Handle(messaging.Discover, m.discovered)
 	m.env.Handle(messaging.LogFetch, m.fetched)
 }
 
-// step follows each call into Raft. It ignores a dropped proposal, because proposals are retried.
+// step must be called with the result of each call into Raft. It logs an error and then processes Raft's pending work. It ignores a
+// dropped proposal, because proposals are retried.
 func (m *Machine) step(err error) {
 	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
 		m.opts.Log.Debug("Raft refused a step", slog.Any("reason", err))
@@ -324,10 +340,11 @@ func (m *Machine) step(err error) {
 	m.ready()
 }
 
-// ready processes Raft's pending work: persist, send, apply.
+// ready processes Raft's pending work: it persists entries, sends messages, and applies committed entries.
 func (m *Machine) ready() {
 	if m.running {
-		return // the loop below sees it
+		// This is a nested call. The loop of the outer call picks up the new work.
+		return
 	}
 	m.running = true
 	defer func() { m.running = false }()
@@ -346,7 +363,7 @@ func (m *Machine) ready() {
 	m.startTicking()
 }
 
-// handle sends and applies what keep has persisted.
+// handle sends the messages of a raft.Ready and applies its committed entries. The method keep must have persisted the Ready first.
 func (m *Machine) handle(rd raft.Ready) error {
 	if rd.SoftState != nil && rd.Lead != m.leader {
 		m.leader = rd.Lead
@@ -393,7 +410,8 @@ func (m *Machine) keep(rd *raft.Ready) error {
 	return m.disk.save(rd.HardState, rd.Entries, snapshot)
 }
 
-// versionOf returns the format version needed to store the entries and the snapshot. Moves need V2, and a Step tells its own.
+// versionOf returns the format version that is needed to store the entries and the snapshot. Moves need V2, a migration needs V6, and a
+// Step names the version that it needs.
 func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Version {
 	v := format.V1
 	var is struct {
@@ -437,7 +455,8 @@ func (m *Machine) install(s *raftpb.Snapshot) error {
 	if err := m.restore(s); err != nil {
 		return err
 	}
-	clear(m.heard) // the snapshot has newer addresses
+	// The snapshot has newer addresses.
+	clear(m.heard)
 	m.publish(old, eventsBetween(old, m.state))
 	for _, o := range m.state.outcomes.all() {
 		m.answerProposer(o)
@@ -456,12 +475,14 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		if err := proto.Unmarshal(e.Data, &cc); err != nil {
 			return fmt.Errorf("entry %d: %w", m.applied, err)
 		}
-		m.members = nil // stale: Raft already has the new members
+		// Clear the old members first, so that no snapshot is made with them while Raft already has the new members.
+		m.members = nil
 		m.members = m.node.ApplyConfChange(&cc)
 		return nil
 	}
 	if len(e.Data) == 0 {
-		return nil // a new leader's first entry, or a premature membership change
+		// The entry is a new leader's first entry, or a membership change that Raft dropped because an earlier one was pending.
+		return nil
 	}
 	c, err := decodeCommand(e.Data)
 	if err != nil {
@@ -486,7 +507,7 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 	return nil
 }
 
-// publish announces a new state, unless it differs from the old one only by rejected commands.
+// publish announces a new state, unless the only commands since the old state were rejected.
 func (m *Machine) publish(old *State, events []schema.Event) {
 	if old == nil || old.Epoch != m.state.Epoch || old.Generation != m.state.Generation {
 		if old != nil {
@@ -512,12 +533,12 @@ func (m *Machine) answerProposer(o Outcome) {
 	}
 }
 
-// The log file grows by at least 1/rewritePart of the state before it is rewritten, so that a change pays for no more of
-// a large state than of a small one.
+// The log file is rewritten only after it has grown by at least 1/rewritePart of the state's size. So the average cost of rewriting, for
+// each change, does not grow with the size of the state.
 const rewritePart = 2
 
-// compact rewrites the log file when it has grown, and replaces the applied entries with a snapshot. If none were
-// applied since the last snapshot, that snapshot stays.
+// compact replaces the applied entries with a snapshot and rewrites the log file, once the file has grown enough. If no entry was applied
+// since the last snapshot, that snapshot is kept.
 func (m *Machine) compact() error {
 	if m.disk.grown < max(m.opts.Limits.Rewrite, m.disk.size/rewritePart) || m.state == nil || m.members == nil {
 		return nil
@@ -537,7 +558,8 @@ func (m *Machine) compact() error {
 	return nil
 }
 
-// address returns a member's address. It prefers the source of its last message, unless that has gone silent.
+// address returns a member's address. It prefers the address from which the member's last message came, unless the member has been silent
+// for a while.
 func (m *Machine) address(id uint64) (netip.AddrPort, bool) {
 	if addr, ok := m.heard[id]; ok && m.lastSeen[id] < recently {
 		return addr, true

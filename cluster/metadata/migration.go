@@ -12,7 +12,8 @@ import (
 // MigrationPhase is how far a live migration has come.
 type MigrationPhase string
 
-// The phases. In Deciding this cluster decides, and in the others the origin.
+// These are the phases of a migration. In Deciding this cluster answers reads and decides conditional writes. In the other phases the
+// origin does.
 const (
 	NotMigrating MigrationPhase = ""
 	Mirroring    MigrationPhase = "mirror"
@@ -25,72 +26,74 @@ const (
 // MigrationSide names one of the two clusters of a migration.
 type MigrationSide string
 
-// The sides.
+// These are the two clusters of a migration.
 const (
 	ThisSide   MigrationSide = "helenus"
 	OriginSide MigrationSide = "origin"
 )
 
-// Migration is what the nodes agree on while keyspaces move in from another cluster, the origin. Backups hold it, so it
-// has no secret.
+// Migration is the record on which the nodes agree while keyspaces move in from another cluster, called the origin. Backups include the
+// record, so it holds no secrets.
 type Migration struct {
 	// Version counts the changes of this record, over all migrations.
 	Version   uint64         `json:"version"`
 	ID        schema.UUID    `json:"id,omitzero"`
 	Phase     MigrationPhase `json:"phase,omitempty"`
 	Keyspaces []string       `json:"keyspaces,omitempty"`
-	// Origin lists addresses of the origin. Login names the secrets for it, which each node keeps in a file.
+	// Origin lists addresses of the origin. Login is the id of the credentials for the origin, which each node keeps in a file.
 	Origin []string    `json:"origin,omitempty"`
 	Login  schema.UUID `json:"login,omitzero"`
-	// Held makes writes wait, so that the side that decides can change.
+	// Held makes clients' writes wait on all nodes, for example while the two clusters swap the deciding role.
 	Held bool `json:"held,omitempty"`
-	// Pass is raised whenever the sides may differ in rows that no node knows of. All rows are then compared again.
+	// Pass numbers the comparisons of all rows. It is incremented whenever the two clusters may differ in rows that no node is tracking,
+	// which starts a new comparison.
 	Pass uint64 `json:"pass,omitempty"`
-	// Ring is a hash of the nodes and tokens by which the work is shared.
+	// Ring is a hash of the ring by which the nodes have divided the work of copying and comparing.
 	Ring uint64 `json:"ring,omitempty"`
 	// Copied holds how far each node has copied its ranges.
 	Copied map[schema.UUID]CopyMark `json:"copied,omitempty"`
 	// Rate limits the bytes that a node reads from the origin in a second; 0 means no limit.
 	Rate int64 `json:"rate,omitempty"`
-	// Ignored lists the addresses and roles of the origin's clients that need not move.
+	// Ignored lists the addresses and roles of clients that the operator allows to stay connected to the origin.
 	Ignored []string `json:"ignored,omitempty"`
-	// IgnoreConditional is the operator's word that no other client writes to the keyspaces with a condition.
+	// IgnoreConditional is set if the operator has confirmed that no other client sends conditional writes to the keyspaces.
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
-	// Census is what the origin had counted when a pass began.
+	// Census holds the origin's write counts from the beginning of a comparison pass.
 	Census *Census `json:"census,omitempty"`
-	// Keep is the side whose lists and counters the operator has chosen for the rows in which they differ after the switch.
+	// Keep is the operator's choice for rows whose lists or counters differ after the switch. It names the cluster whose version is kept.
 	Keep MigrationSide `json:"keep,omitempty"`
 	// Emptied says that the origin has truncated a table since the switch.
 	Emptied bool `json:"emptied,omitempty"`
 
-	// An earlier version drops the fields below when it changes the record. The migration then goes on as a copy by CQL.
+	// A node that runs an older version drops the fields below when it changes the record. The migration then continues as a copy by CQL.
 
-	// Peers lists the addresses that all nodes of the origin had at the beginning. They are tried if none of Origin answers.
+	// Peers lists the addresses that all nodes of the origin had when the migration began. They are tried if no address in Origin answers.
 	Peers []string `json:"peers,omitempty"`
-	// LeftOut lists the origin's unsupported objects at the beginning. It is nil if they are not known.
+	// LeftOut lists the unsupported objects that the origin had when the migration began. It is nil if they are not known.
 	LeftOut []string `json:"left_out,omitzero"`
-	// Truncations has a number for each table that the origin has truncated, which changes with each truncation. It is nil if the origin
-	// has not been asked yet.
+	// Truncations holds a stamp for each table that the origin has truncated. The stamp changes with each truncation. The map is nil if
+	// the origin has not been asked yet.
 	Truncations map[schema.UUID]int64 `json:"truncations,omitzero"`
 	// Emptying lists the tables that must be truncated here before any row is copied or compared.
 	Emptying []schema.UUID `json:"emptying,omitempty"`
 	// Snapshots is nil if the rows are copied by CQL.
 	Snapshots *SnapshotCopy `json:"snapshots,omitempty"`
-	// Guessed counts the rows whose hidden state the origin could not tell, by keyspace.table. AcceptInexact is the operator's word that
-	// the switch may happen all the same.
+	// Guessed counts, by "keyspace.table", the rows that may be inexact because CQL does not show their tombstones and row markers.
+	// AcceptInexact is set if the operator has allowed the switch despite such rows.
 	Guessed       map[string]int64 `json:"guessed,omitempty"`
 	AcceptInexact bool             `json:"accept_inexact,omitempty"`
-	// Roles is nil unless roles were copied. A check sets it before a migration begins.
+	// Roles is nil unless roles were copied. The step check may set it before a migration begins.
 	Roles *CopiedRoles `json:"roles,omitempty"`
 }
 
-// SnapshotCopy is a copy from the SSTables of the origin's nodes.
+// SnapshotCopy tracks a copy that is made from snapshots of the SSTables on the origin's nodes.
 type SnapshotCopy struct {
-	// Tag is the name that the snapshots must have. It is made when the Tables have been emptied and every write is mirrored, so a
-	// snapshot with this name has all that the mirror has not brought. Until then it is "".
+	// Tag is the name that the snapshots must have. It is "" until the Tables have been emptied in this cluster and every write is
+	// mirrored. So a snapshot with this name contains every write that the mirror has not brought here.
 	Tag    string        `json:"tag,omitempty"`
 	Tables []schema.UUID `json:"tables"`
-	// Nodes lists the origin's nodes when Tag was made, and Unsent has the addresses of those that have not sent their files yet.
+	// Nodes lists the origin's nodes at the time when Tag was chosen. Unsent holds the addresses of the nodes that have not sent their
+	// files yet.
 	Nodes  []schema.UUID          `json:"nodes,omitempty"`
 	Unsent map[schema.UUID]string `json:"unsent,omitempty"`
 }
@@ -98,41 +101,45 @@ type SnapshotCopy struct {
 // Complete reports whether all nodes have sent their files.
 func (c *SnapshotCopy) Complete() bool { return c.Tag != "" && len(c.Unsent) == 0 }
 
-// CopiedRoles says what an origin has brought into system_auth, so that the next copy can remove what the origin has removed since.
+// CopiedRoles records which roles were copied from an origin into system_auth, so that the next copy can remove what the origin has
+// removed since.
 type CopiedRoles struct {
 	// Nodes identifies the origin by the host ids of its nodes.
 	Nodes []schema.UUID `json:"nodes"`
 	Names []string      `json:"names"`
-	// Newest is the latest timestamp that was copied. A later one is from a statement in this cluster.
+	// Newest is the latest timestamp among the copied cells. A cell with a later timestamp was written by a statement in this cluster.
 	Newest int64 `json:"newest"`
 }
 
-// Receives reports whether a table takes the SSTables of a restore that has this name.
+// Receives reports whether the restore job with the given name may import SSTables into a table as part of this migration.
 func (m *Migration) Receives(table schema.UUID, job string) bool {
 	c := m.Snapshots
 	return m.Phase == Copying && c != nil && c.Tag != "" && strings.HasPrefix(job, c.Tag) && slices.Contains(c.Tables, table)
 }
 
-// Census holds an origin's counts of writes, taken while this cluster sent none.
+// Census holds the origin's write counts, taken at a moment when this cluster was sending no writes. Comparing two censuses reveals writes
+// of other clients.
 type Census struct {
 	Pass uint64 `json:"pass"`
-	// Starts is a hash of the origin's nodes and the times of their starts. A node that starts counts from 0.
+	// Starts is a hash of the origin's nodes and their start times. If it changes, the counts cannot be compared, because a restarted node
+	// counts from 0.
 	Starts uint64 `json:"starts"`
-	// Foreign holds the origin's count of plain writes less those of this cluster, by keyspace.table. Zeros are left out.
+	// Foreign holds, by "keyspace.table", the origin's count of unconditional writes minus the writes that this cluster has sent. Entries
+	// that are 0 are left out.
 	Foreign map[string]int64 `json:"foreign,omitempty"`
-	// Paxos counts the origin's writes to system.paxos, and Rounds the requests of this cluster that cause such writes.
+	// Paxos counts the origin's writes to system.paxos. Rounds counts the requests from this cluster that cause such writes.
 	Paxos  int64 `json:"paxos,omitempty"`
 	Rounds int64 `json:"rounds,omitempty"`
-	// Truncated is the time of the origin's last truncation of a moving table, in Unix milliseconds.
+	// Truncated is the time at which the origin last truncated a migrating table, in Unix milliseconds.
 	Truncated int64 `json:"truncated,omitempty"`
 }
 
-// CopyMark is the place at which a node's copy goes on.
+// CopyMark is the saved position from which a node resumes its copy.
 type CopyMark struct {
 	Piece int          `json:"piece"`
 	Token *token.Token `json:"token,omitempty"`
 	Rows  int64        `json:"rows"`
-	// KeyOnly counts the rows without cells, whose TTL the origin cannot tell.
+	// KeyOnly counts the copied rows that have no cells. The origin cannot report the TTL of such a row.
 	KeyOnly int64 `json:"key_only,omitempty"`
 	Done    bool  `json:"done,omitempty"`
 }
@@ -140,7 +147,7 @@ type CopyMark struct {
 // Moves reports whether a keyspace is being migrated.
 func (m *Migration) Moves(keyspace string) bool { return slices.Contains(m.Keyspaces, keyspace) }
 
-// MigrationChange replaces the Migration of the version before.
+// MigrationChange replaces the Migration record with Next. It is refused unless Next.Version is exactly one more than the current version.
 type MigrationChange struct {
 	Next Migration `json:"next"`
 	Step *Step     `json:"step,omitempty"`

@@ -11,44 +11,51 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Phase is how far a Move has come. In all phases a write must meet its consistency level among the old replicas and
-// among the new ones.
+// Phase is how far a Move has come. In every phase, a write must meet its consistency level both among the old replicas and among the new
+// replicas.
 type Phase uint8
 
-// The phases, in their order.
+// These are the phases of a move, in order.
 const (
-	Announced Phase = iota + 1 // coordinators learn of the new replicas
-	Moving                     // replicas refuse coordinators that have not, and the data are copied
-	Switched                   // reads go to the new replicas
-	Finishing                  // replicas refuse coordinators that still read from the old ones
+	// In Announced, the coordinators learn of the new replicas.
+	Announced Phase = iota + 1
+	// In Moving, the data are copied, and replicas refuse coordinators that do not know of the move.
+	Moving
+	// In Switched, reads go to the new replicas.
+	Switched
+	// In Finishing, replicas refuse coordinators that still read from the old replicas.
+	Finishing
 )
 
 // Kind is the reason for a Move, in the words of nodetool netstats. Source: StreamOperation.
 type Kind string
 
-// The kinds.
+// These are the kinds of move.
 const (
-	Joining     Kind = "Bootstrap" // also in the place of a dead node
-	Leaving     Kind = "Unbootstrap"
-	Removing    Kind = "Restore replica count"
-	Relocating  Kind = "Relocation"
-	Replicating Kind = "Rebuild" // a keyspace has another replication
+	// Joining is also the kind of a move that replaces a dead node.
+	Joining    Kind = "Bootstrap"
+	Leaving    Kind = "Unbootstrap"
+	Removing   Kind = "Restore replica count"
+	Relocating Kind = "Relocation"
+	// Replicating is the kind of a move that follows a change of a keyspace's replication.
+	Replicating Kind = "Rebuild"
 )
 
-// Move is a change of replicas that is under way. Several run at once if they change different ranges.
+// Move is a change of replicas that is under way. Several moves may run at once if they change different ranges.
 type Move struct {
 	// ID is unique in the cluster.
 	ID   uint64 `json:"id"`
 	Kind Kind   `json:"kind"`
-	// Node is the node that moves, and Tokens what changes on the ring. Both are zero for a keyspace.
+	// Node is the node that moves, and Tokens lists the changes to the ring. Both are zero if the move changes a keyspace's replication.
 	Node   schema.UUID   `json:"node,omitzero"`
 	Tokens []TokenChange `json:"tokens,omitempty"`
-	// Keyspace goes from its replication in State.Placed to Replication.
+	// Keyspace is set if the move changes that keyspace's replication. The old replication is in State.Placed, and the new one is
+	// Replication.
 	Keyspace    string            `json:"keyspace,omitempty"`
 	Replication map[string]string `json:"replication,omitempty"`
 
 	Phase Phase `json:"phase"`
-	// Epoch is when the phase began.
+	// Epoch is the epoch in which the current phase began.
 	Epoch uint64 `json:"epoch"`
 	// Ready lists the nodes that have finished copying.
 	Ready []schema.UUID `json:"ready,omitempty"`
@@ -64,16 +71,16 @@ type TokenChange struct {
 // Lost is a node that an operator has declared dead. No move waits for it or copies from it.
 type Lost struct {
 	Node schema.UUID `json:"node"`
-	// Successor is the node that takes its tokens. If it is zero, the other nodes take its ranges.
+	// Successor is the node that takes over the dead node's tokens. If it is zero, the remaining nodes take over the ranges.
 	Successor schema.UUID `json:"successor,omitzero"`
 	// Forced removes the node without copying its ranges.
 	Forced bool `json:"forced,omitempty"`
-	// Final says that a move has switched without the node, so it must not come back.
+	// Final is set once a move has switched its reads without the node. The node must then never come back.
 	Final bool `json:"final,omitempty"`
 }
 
-// Unclean is a node that has held rows of ranges that are not its own since an epoch. It must remove them before it
-// gains a range, because it misses their deletions.
+// Unclean names a node that still stores rows of ranges which it gave up in the epoch Epoch. The node must remove those rows before it
+// gains any range, because it has missed their deletions since then.
 type Unclean struct {
 	Node  schema.UUID `json:"node"`
 	Epoch uint64      `json:"epoch"`
@@ -88,7 +95,8 @@ type Motion struct {
 	Fence   uint64    `json:"fence,omitempty"`
 	Lost    []Lost    `json:"lost,omitempty"`
 	Unclean []Unclean `json:"unclean,omitempty"`
-	// Placed holds, for keyspaces whose data have not followed an ALTER yet, the replication that the data have.
+	// Placed has an entry for each keyspace whose replication was altered but whose data have not moved yet. The entry is the old
+	// replication, by which the data are still placed.
 	Placed map[string]map[string]string `json:"placed,omitempty"`
 }
 
@@ -154,13 +162,14 @@ func (m *Motion) predecessor(node schema.UUID) *Lost {
 // Replaces reports whether a node takes the place of a dead one.
 func (m *Motion) Replaces(node schema.UUID) bool { return m.predecessor(node) != nil }
 
-// Enters reports whether a node has begun to join or to replace another, and that can still be taken back.
+// Enters reports whether a node has begun to join or to replace a dead node, and its join can still be canceled.
 func (m *Motion) Enters(n *ring.Node) bool {
 	x := m.MoveOf(n.ID)
 	return len(n.Tokens) == 0 && (x != nil && x.Kind == Joining || x == nil && m.predecessor(n.ID) != nil)
 }
 
-// UncleanSince returns the epoch in which a node last lost ranges whose rows it still has, or 0.
+// UncleanSince returns the epoch in which a node last gave up ranges whose rows it still stores. It returns 0 if the node stores no such
+// rows.
 func (m *Motion) UncleanSince(node schema.UUID) uint64 {
 	for _, u := range m.Unclean {
 		if u.Node == node {
@@ -172,7 +181,8 @@ func (m *Motion) UncleanSince(node schema.UUID) uint64 {
 
 func switched(m *Move) bool { return m.Phase >= Switched }
 
-// arrange sets the nodes of the cluster, and makes the rings on both sides of the moves.
+// arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the ring in
+// which each running move is on the other side of its switch.
 func (s *State) arrange(nodes []*ring.Node) {
 	for i := 0; invariant.Enabled && i < len(nodes); i++ {
 		for _, other := range nodes[:i] {
@@ -187,7 +197,8 @@ func (s *State) arrange(nodes []*ring.Node) {
 	s.Topology, s.other = s.ringOf(nodes, switched), other
 }
 
-// ringOf returns the ring in which the moves are done for which done returns true, and the others have not begun.
+// ringOf builds a ring from the nodes. A move for which done returns true is treated as complete, and every other move is treated as not
+// begun.
 func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology {
 	for _, m := range s.Moves {
 		for _, c := range m.Tokens {
@@ -198,7 +209,8 @@ func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology
 			})
 		}
 	}
-	for _, known := range []*ring.Topology{s.Topology, s.other} { // these are sorted, and remember their placements
+	// Reuse an existing ring if it is equal, because it is already sorted and has cached its placements.
+	for _, known := range []*ring.Topology{s.Topology, s.other} {
 		if known != nil && slices.EqualFunc(known.Nodes(), nodes, sameNode) {
 			return known
 		}
@@ -208,7 +220,7 @@ func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology
 
 func sameNode(a, b *ring.Node) bool { return a == b || reflect.DeepEqual(a, b) }
 
-// edited returns a copy of nodes in which one is changed.
+// edited returns a copy of nodes in which edit has been applied to a copy of the node with the given id.
 func edited(nodes []*ring.Node, id schema.UUID, edit func(*ring.Node)) []*ring.Node {
 	nodes = slices.Clone(nodes)
 	for i, n := range nodes {

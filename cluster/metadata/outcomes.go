@@ -5,17 +5,19 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// maxOutcomes limits how many commands are remembered. A proposer gives up long before so many others are applied.
+// maxOutcomes limits how many outcomes of commands are remembered. A proposer stops retrying a command long before that many other
+// commands are applied.
 const maxOutcomes = 1024
 
-// outcomes holds the last commands and what became of them. It is immutable.
+// outcomes holds the outcomes of the most recent commands. It is immutable.
 type outcomes struct {
 	byCommand persistent.Map[schema.UUID, *Outcome]
 	byNumber  persistent.Map[int, *Outcome]
-	next      int // the number of the next one
+	// next is the number that the next outcome gets in byNumber.
+	next int
 }
 
-// with returns the outcomes after more commands. The oldest go when there are too many.
+// with returns a copy of l with more outcomes added. It drops the oldest outcomes beyond maxOutcomes.
 func (l outcomes) with(more ...Outcome) outcomes {
 	for _, o := range more {
 		if oldest := l.byNumber.At(l.next - maxOutcomes); oldest != nil {
@@ -26,7 +28,7 @@ func (l outcomes) with(more ...Outcome) outcomes {
 	return l
 }
 
-// all returns them, the oldest first.
+// all returns the remembered outcomes, oldest first.
 func (l outcomes) all() (list []Outcome) {
 	for i := l.next - l.byNumber.Len(); i < l.next; i++ {
 		list = append(list, *l.byNumber.At(i))

@@ -22,13 +22,15 @@ const snapshotTimeout = 30 * time.Second
 
 func (m *Machine) send(msg *raftpb.Message) {
 	sent := func(status raft.SnapshotStatus) {
-		if msg.GetType() == raftpb.MsgSnap { // Raft sends the member nothing else until it learns the result
+		// Raft sends the member nothing else until it learns whether the snapshot has arrived.
+		if msg.GetType() == raftpb.MsgSnap {
 			m.node.ReportSnapshot(msg.GetTo(), status)
 		}
 	}
 	addr, ok := m.address(msg.GetTo())
 	if !ok || m.mayHaveForked(msg.GetTo()) {
-		sent(raft.SnapshotFailure) // the member has left, or has to answer the roll call first
+		// The member has left, or must first answer a Discover request.
+		sent(raft.SnapshotFailure)
 		return
 	}
 	cluster, generation := m.joining, m.joiningAt
@@ -110,7 +112,8 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	if m.state != nil && m.doubts(from, msg) {
 		return errSilent
 	}
-	defer func() { // Raft panics on a broken invariant; the node must keep serving data
+	// Raft panics when one of its invariants is broken. Recover from that, because the node must keep serving data.
+	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v", p)
 			m.fail(err)
@@ -128,8 +131,9 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	return nil
 }
 
-// doubts reports whether a message must be dropped because the folder may be an older copy. A node takes part in an
-// election only with peers that have told what they know of it. A leader's commit index shows a loss that no beat did.
+// doubts reports whether a Raft message must be dropped because this node's folder may be an older copy. The node takes part in an
+// election only with peers that have answered its Discover request, because the answer would reveal an older copy. A leader's commit index
+// beyond the end of this node's log also proves that the node has lost entries.
 func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 	switch msg.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote, raftpb.MsgPreVoteResp, raftpb.MsgVoteResp:
@@ -146,7 +150,8 @@ func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 	return false
 }
 
-// restart discards this log to follow a recovered one. The current state stays until the new log's state arrives.
+// restart discards this node's log in order to follow a newer generation of the log, which another node has recovered. The current state
+// is kept until the new log's state arrives.
 func (m *Machine) restart(generation uint64) error {
 	m.opts.Log.Warn("The metadata log was recovered on another node: this node follows the new one", slog.Uint64("generation", generation))
 	next := *m.state
@@ -156,7 +161,8 @@ func (m *Machine) restart(generation uint64) error {
 		return err
 	}
 	if err := m.disk.forget(b); err != nil {
-		return err // the leader sends again
+		// The leader will send its message again.
+		return err
 	}
 	m.state, m.members, m.applied, m.leader, m.alone = &next, nil, 0, 0, false
 	return m.startRaft()
@@ -179,7 +185,8 @@ func (m *Machine) tick() {
 	}
 	if m.leader == m.id {
 		for _, ids := range [][]uint64{m.members.GetVoters(), m.members.GetLearners()} {
-			for _, id := range ids { // including members that never answered this leader
+			// This also counts for members that have never answered this leader.
+			for _, id := range ids {
 				m.lastSeen[id]++
 			}
 		}
@@ -188,8 +195,10 @@ func (m *Machine) tick() {
 		m.ready()
 		return
 	}
-	m.node.TickQuiesced()                                                        // advance the clock only; the code below starts elections
-	if m.quiet++; m.quiet >= m.patience && (m.state == nil || m.self() != nil) { // a removed node does not campaign
+	// Only advance Raft's clock. The code below starts elections, with a timeout that the simulator can seed.
+	m.node.TickQuiesced()
+	// A node that was removed from the cluster does not campaign.
+	if m.quiet++; m.quiet >= m.patience && (m.state == nil || m.self() != nil) {
 		m.quiet, m.patience = 0, m.drawPatience()
 		m.step(m.node.Campaign())
 	}

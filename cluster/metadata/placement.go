@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// replication returns the replication that a keyspace's data have, which may be older than that in the schema.
+// replication returns the replication by which a keyspace's data are placed now. After an ALTER KEYSPACE, that is the old replication
+// until the data have moved.
 func (s *State) replication(ks *schema.Keyspace) map[string]string {
 	if old, ok := s.Placed[ks.Name]; ok {
 		return old
@@ -22,7 +23,8 @@ func (s *State) replication(ks *schema.Keyspace) map[string]string {
 	return ks.Replication
 }
 
-// Placement returns where the rows of a keyspace are. self is the node of a LocalStrategy.
+// Placement returns which nodes are the replicas for each range of a keyspace. self is the only replica if the keyspace uses
+// LocalStrategy.
 func (s *State) Placement(ks *schema.Keyspace, self *ring.Node) (*ring.Placement, error) {
 	by, err := ring.ParseStrategy(s.replication(ks))
 	if err != nil {
@@ -59,10 +61,11 @@ func (s *State) Placement(ks *schema.Keyspace, self *ring.Node) (*ring.Placement
 // Shifts holds the ranges whose replicas change, by keyspace.
 type Shifts map[string][]ring.Shift
 
-// Shifts returns what a move changes.
+// Shifts returns the ranges whose replicas a move changes.
 func (s *State) Shifts(m *Move) Shifts { return s.shifts(m, switched) }
 
-// shifts returns what a move changes if those other moves are done for which done returns true.
+// shifts returns the ranges whose replicas the move m changes. It treats each other move as complete if done returns true for it, and
+// otherwise as not begun.
 func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	if m.Keyspace != "" {
 		return Shifts{m.Keyspace: s.between(s.Topology, s.Topology, s.Placed[m.Keyspace], m.Replication)}
@@ -81,9 +84,11 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	return out
 }
 
-// between returns the ranges whose replicas differ between two rings, each with its replication.
+// between returns the ranges whose replicas differ between the ring before, with the replication from, and the ring after, with the
+// replication to.
 func (s *State) between(before, after *ring.Topology, from, to map[string]string) []ring.Shift {
-	x, _ := ring.ParseStrategy(from) // Placement reports a strategy that cannot be parsed
+	// Errors are ignored here, because Placement reports a strategy that cannot be parsed.
+	x, _ := ring.ParseStrategy(from)
 	y, _ := ring.ParseStrategy(to)
 	if x == nil || y == nil || x.Kind == ring.Local || y.Kind == ring.Local {
 		return nil
@@ -91,7 +96,8 @@ func (s *State) between(before, after *ring.Topology, from, to map[string]string
 	return ring.Shifts(s.partitioner, ring.NewPlacement(before, x, nil), ring.NewPlacement(after, y, nil))
 }
 
-// replicates returns the keyspace with tables whose replication a schema change alters, and the new replication.
+// replicates checks whether a schema change alters the replication of a keyspace that has tables. If so, it returns the keyspace and its
+// new replication, and otherwise nil.
 func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string) {
 	if put, ok := c.(*schema.PutKeyspace); ok {
 		if ks := s.Schema.Keyspaces.At(put.Name); ks != nil && ks.Tables.Len() > 0 && !maps.Equal(ks.Replication, put.Replication) {
@@ -101,14 +107,14 @@ func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string
 	return nil, nil
 }
 
-// MustSpread reports whether a schema change alters the replication of data that are moving already. It then waits for
-// its turn, whatever the command says.
+// MustSpread reports whether a schema change alters the replication of a keyspace whose data are already being moved. Such a change must
+// be carried out by a move of its own, after the running moves, even if Command.Spread is not set.
 func (s *State) MustSpread(c schema.Change) bool {
 	ks, _ := s.replicates(c)
 	return ks != nil && (s.nodesMove() || s.Placed[ks.Name] != nil)
 }
 
-// ShiftsBy returns the ranges with data that a schema change gives other replicas.
+// ShiftsBy returns the ranges whose replicas a schema change would alter. It returns nil for a keyspace without tables.
 func (s *State) ShiftsBy(c schema.Change) Shifts {
 	ks, to := s.replicates(c)
 	if ks == nil {
@@ -117,7 +123,7 @@ func (s *State) ShiftsBy(c schema.Change) Shifts {
 	return Shifts{ks.Name: s.between(s.Topology, s.Topology, s.replication(ks), to)}
 }
 
-// Nodes returns the nodes that have a role in any shift, sorted by ID.
+// Nodes returns the nodes that the function role selects from any of the shifts, sorted by ID and without duplicates.
 func (all Shifts) Nodes(role func(*ring.Shift) []*ring.Node) (out []*ring.Node) {
 	for _, list := range all {
 		for i := range list {

@@ -11,18 +11,18 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Placements says where the rows of all keyspaces are in one State. Keyspaces with equal replication share a
-// placement, so a change of the schema need not visit them. It is immutable.
+// Placements holds the replica placement of every keyspace in one State. Keyspaces with equal replication share one placement, so a schema
+// change need not visit each keyspace. It is immutable.
 type Placements struct {
 	state    *State
 	distinct []*ring.Placement
-	// These hold places in distinct, counted from 1.
+	// The values of byKeyspace and byReplication are indexes into distinct plus 1, so that 0 means no entry.
 	byKeyspace    persistent.Map[string, int]
 	byReplication map[string]int
 }
 
-// Placements returns those of s. self is the node of a LocalStrategy. It takes what still holds from old, which may be
-// zero.
+// Placements returns the placements of all keyspaces in s. self is the only replica of keyspaces that use LocalStrategy. Placements that
+// are still valid are reused from old, which may be the zero value.
 func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) {
 	p := Placements{state: s, byReplication: map[string]int{}}
 	var known persistent.Map[string, *schema.Keyspace]
@@ -40,7 +40,7 @@ func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) 
 	return p, nil
 }
 
-// renewed returns an earlier placement that still holds, with the epoch of s.
+// renewed returns a placement from an earlier state with its epoch updated to the epoch of s. The placement must still be valid.
 func (s *State) renewed(p *ring.Placement) *ring.Placement {
 	if p.Strategy.Kind != ring.Local {
 		p = new(*p)

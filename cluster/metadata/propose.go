@@ -18,7 +18,7 @@ const (
 	slowLine = time.Microsecond
 )
 
-// RecoverAdvice ends a message about a missing majority of the voters.
+// RecoverAdvice is the last sentence of each message that reports that no majority of the voters is up.
 const RecoverAdvice = "If most of them are lost for good, stop one node and run helenus metadata recover on it"
 
 func timeFor(size int, least time.Duration) time.Duration {
@@ -52,8 +52,8 @@ func (m *Machine) propose(c *Command, own bool, done func(Outcome)) {
 	}
 }
 
-// tooLarge reports whether a command of size bytes exceeds the limits. The log's growth since the snapshot counts as
-// state. Small commands always pass, so that tables can be dropped.
+// tooLarge reports whether a command of size bytes exceeds the limits. The size of the state is estimated as the last snapshot plus the
+// log's growth since then. Small commands are accepted even when the state is at its limit, so that tables can still be dropped.
 func (m *Machine) tooLarge(size int) bool {
 	return size > m.opts.Limits.Command || size > smallCommand && m.disk.size+m.disk.grown+size > m.opts.Limits.State
 }
@@ -73,7 +73,9 @@ func (m *Machine) push(c *Command, b []byte, own bool) {
 	if addr, ok := m.address(m.leader); ok && m.leader != m.id {
 		m.env.Call(addr, out, nil)
 	} else if others := m.others(); own && m.leader == 0 && len(others) > 0 { // the leader cannot reach a node whose address changed
-		m.env.Call(others[m.env.Rand().IntN(len(others))], out, func([]byte, error) {}) // the outcome arrives through the log
+		// No leader is known, perhaps because the leader cannot reach this node at its new address, so ask any other node. The outcome
+		// arrives through the log.
+		m.env.Call(others[m.env.Rand().IntN(len(others))], out, func([]byte, error) {})
 	}
 	m.env.AfterFunc(out.Timeout, func() { m.push(c, b, own) })
 }
@@ -86,7 +88,7 @@ func (m *Machine) others() []netip.AddrPort {
 	return m.roll.addresses()
 }
 
-// decides reports whether this node is the only one that votes.
+// decides reports whether this node is the only voter.
 func (m *Machine) decides() bool {
 	return len(m.members.GetVoters()) == 1 && m.members.Voters[0] == m.id && len(m.members.VotersOutgoing) == 0
 }
@@ -97,7 +99,8 @@ func (m *Machine) offer(c *Command, b []byte) {
 		return
 	}
 	if m.leader != m.id && m.decides() {
-		m.step(m.node.Campaign()) // nobody else can lead
+		// This node is the only voter, so no other node can become the leader.
+		m.step(m.node.Campaign())
 	}
 	if _, ok := m.state.outcome(c.ID); ok || m.leader != m.id || m.proposed[c.ID] || m.tooEarly(c) {
 		return

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// defaultRack is the rack of a node that was told none.
+// defaultRack is the rack of a node whose settings name no rack.
 const defaultRack = "rack1"
 
-// chooseRack corrects the rack that a platform has given to a new node with a stable name. A node alone in its rack is a
-// replica of every row, so it would get far more data than its volume was made for. A replacement therefore takes the rack
-// of the node that it replaces, and with Options.StayInDefaultRack no node opens a second rack beside the default one.
+// chooseRack corrects the rack that a platform has given to a new node with a stable name. A node that is alone in its rack is a replica
+// of every row, so it would get far more data than its volume was sized for. A replacement node therefore takes the rack of the node that
+// it replaces. With Options.StayInDefaultRack, a node also joins the default rack if all other nodes of its data center are in it.
 func (m *Machine) chooseRack(s *search, members []NodeRecord) {
 	self := &m.opts.Self.Node
 	near := slices.DeleteFunc(slices.Clone(members), func(n NodeRecord) bool { return n.DC != self.DC })

@@ -16,31 +16,34 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// A node whose folder is an older copy has forgotten entries that it acknowledged and votes that it gave. Raft cannot
-// bear that, so the node stays silent until it has relearned the log. It copies the best log of so many voters that one
-// of them has each entry that was committed, and counts its vote in their newest term as given.
+// A node that runs from an older copy of its folder has forgotten entries that it acknowledged and votes that it gave. That would break
+// Raft's guarantees, so the node stays out of Raft (it is "silent") until it has relearned the log. It asks enough voters that at least
+// one of them has every committed entry, and copies the most advanced of their logs. It also treats its vote in their newest term as
+// already given.
 
 const relearnAgain = 300 * time.Millisecond
 
-// position says how far a node's log is. It is the answer to messaging.LogFetch.
+// position describes how far a node's log has advanced. It is the answer to messaging.LogFetch.
 type position struct {
-	ID         uint64   `json:"id"` // in Raft
-	Generation uint64   `json:"generation"`
-	Term       uint64   `json:"term"`
-	LastTerm   uint64   `json:"last_term"`
-	Last       uint64   `json:"last"`
-	Applied    uint64   `json:"applied"`
-	Epoch      uint64   `json:"epoch"`
-	Silent     int64    `json:"silent,omitempty"` // see life
-	Reunion    *reunion `json:"reunion,omitempty"`
+	ID         uint64 `json:"id"` // in Raft
+	Generation uint64 `json:"generation"`
+	Term       uint64 `json:"term"`
+	LastTerm   uint64 `json:"last_term"`
+	Last       uint64 `json:"last"`
+	Applied    uint64 `json:"applied"`
+	Epoch      uint64 `json:"epoch"`
+	// Silent is the time at which the node began to relearn the log, or 0 if it is not relearning.
+	Silent  int64    `json:"silent,omitempty"`
+	Reunion *reunion `json:"reunion,omitempty"`
 	// Log is a raftpb.Message with the state and the entries after it. It is sent if the request has a body.
 	Log []byte `json:"log,omitempty"`
 
 	at netip.AddrPort
 }
 
-// reunion lists since when each node had been silent when a generation was begun, by its id in Raft. A node that has
-// been silent ever since cannot have forgotten anything of that generation.
+// reunion describes a generation of the log that was started because no node had a log. Silent holds, by Raft id, the time since which
+// each node had been out of Raft at that moment. A node that has stayed out of Raft ever since cannot have forgotten a vote or an entry of
+// that generation.
 type reunion struct {
 	Generation uint64           `json:"generation"`
 	Silent     map[uint64]int64 `json:"silent"`
@@ -53,7 +56,8 @@ func (p *position) compare(q *position) int {
 func (m *Machine) position() *position {
 	p := &position{ID: m.id, Generation: m.state.Generation, Term: m.disk.hard.GetTerm(), Last: m.disk.last(), Applied: m.applied, Epoch: m.state.Epoch}
 	p.Silent, p.Reunion = m.life.Silent, m.reunion
-	p.LastTerm, _ = m.disk.storage.Term(p.Last) // the last entry is never compacted
+	// This cannot fail, because the term of the last entry is kept even after a compaction.
+	p.LastTerm, _ = m.disk.storage.Term(p.Last)
 	return p
 }
 
@@ -63,7 +67,7 @@ func (m *Machine) ownLog() (*raftpb.Message, error) {
 	return &raftpb.Message{Snapshot: snapshot, Entries: m.disk.entriesAfter(m.applied)}, err
 }
 
-// fetched answers a node that relearns the log.
+// fetched handles a LogFetch request from a node that is relearning the log.
 func (m *Machine) fetched(r *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -86,7 +90,8 @@ func (m *Machine) fetched(r *messaging.Request, reply func([]byte, error)) {
 	reply(json.Marshal(p))
 }
 
-// fetch asks a node for its position, and with whole for its log too. done gets nil if it does not answer.
+// fetch asks a node for the position of its log. If whole is set, it asks for the log itself too. done gets nil if the node does not
+// answer.
 func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 	out := messaging.Message{Verb: messaging.LogFetch, Timeout: discoverTimeout}
 	if whole {
@@ -104,10 +109,12 @@ func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 // silent reports whether this node must stay out of Raft for now.
 func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 
-// older handles the news that the folder lacks a part of this node's life, with the given beat if one is known.
+// older handles the discovery that this node's folder is an older copy, and starts to relearn the log. beat is a time at which the node
+// ran but which the folder does not cover, or 0 if no such time is known.
 func (m *Machine) older(beat int64) {
 	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
-	if err := m.life.lose(beat); err != nil { // after a crash the peers tell it again
+	// A failure to save is not fatal, because after a crash the peers reveal the older copy again.
+	if err := m.life.lose(beat); err != nil {
 		m.opts.Log.Warn("Cannot note that the folder is an older copy", slog.Any("reason", err))
 	}
 	if m.leader = 0; m.opts.Older != nil {
@@ -116,16 +123,16 @@ func (m *Machine) older(beat int64) {
 	m.resume()
 }
 
-// Lost reports whether the folder was found to be an older copy, which lacks rows.
+// Lost reports whether this node's folder was found to be an older copy, so that the node may lack rows.
 func (m *Machine) Lost() bool { return m.life.Lost }
 
-// Recouped resets Lost. Call it when the node will get those rows back even after a crash.
+// Recouped makes Lost return false again. Call it once the node is certain to get its missing rows back, even after a crash.
 func (m *Machine) Recouped() error {
 	m.life.Lost = false
 	return m.life.save()
 }
 
-// resume takes up this node's part in the log, or begins to relearn it.
+// resume makes this node take part in Raft again, or starts to relearn the log if the node's folder is an older copy.
 func (m *Machine) resume() {
 	switch {
 	case m.roll.opening() || m.relearning || m.broken != nil:
@@ -136,14 +143,15 @@ func (m *Machine) resume() {
 		if m.decides() && len(m.roll.met) == 0 && !m.opts.NoPeers {
 			m.witnessed(false)
 		}
-		if m.decides() && m.state.Topology.Size() > 1 { // after a recovery the others must learn of the new log
+		// Become the leader at once, because after a recovery the other nodes must learn of the new log.
+		if m.decides() && m.state.Topology.Size() > 1 {
 			m.step(m.node.Campaign())
 		}
 		m.tellAddresses()
 	}
 }
 
-// relearn asks all nodes how far their logs are, and copies the best.
+// relearn runs one round of relearning the log: it asks all nodes how far their logs have advanced, and copies the most advanced log.
 func (m *Machine) relearn(round int) {
 	at := m.roll.addresses()
 	var heard []*position
@@ -171,9 +179,11 @@ func (m *Machine) relearn(round int) {
 	}
 }
 
-// conclude ends the silence if this node has the best log of enough voters. Otherwise it tries again.
+// conclude ends a round of relearning. If this node now has the most advanced log, and has heard from enough voters, it takes part in Raft
+// again. Otherwise conclude schedules another round.
 func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
-	all := append(heard, m.position()) // snapshots that were taken one after the other may be of several generations
+	// The nodes may be in different generations of the log, if they were restored from snapshots that were taken at different times.
+	all := append(heard, m.position())
 	heard = slices.DeleteFunc(slices.Clone(all), func(p *position) bool { return p.Generation != m.state.Generation })
 	unheard := slices.Concat(m.unheard(m.members.GetVoters(), heard), m.unheard(m.members.GetVotersOutgoing(), heard))
 	if m.members == nil && hasBest {
@@ -218,7 +228,7 @@ func (m *Machine) relearnLater(round int) {
 	}
 }
 
-// noteRelearned ends the silence, unless that cannot be written down.
+// noteRelearned records on disk that the node has relearned the log. If the write fails, the node stays out of Raft.
 func (m *Machine) noteRelearned() error {
 	l, old := m.life, m.life.lifeRecord
 	l.Relearn, l.Silent, l.Unwitnessed = false, 0, false
@@ -229,8 +239,8 @@ func (m *Machine) noteRelearned() error {
 	return err
 }
 
-// reunite handles a cluster in which no node has a log, because all were restored from snapshots. When all have
-// answered, the one with the newest state begins the log anew. It returns the addresses of the silent nodes.
+// reunite handles a cluster in which no node has a log, because all nodes were restored from snapshots. Once all nodes have answered, the
+// node with the newest state starts a new generation of the log. reunite returns the addresses of the nodes that have not answered.
 func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort) {
 	for _, n := range m.roll.others() {
 		if !m.state.IsLost(n.ID) && !slices.ContainsFunc(heard, func(p *position) bool { return p.ID == raftID(n.ID) }) {
@@ -246,7 +256,8 @@ func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort
 	m.opts.Log.Warn("No node has a metadata log, so this one begins it anew", slog.Uint64("epoch", m.state.Epoch))
 	snapshot, err := recovered(m.state, m.disk)
 	if err == nil {
-		// All have answered, so the votes are spread at once. Otherwise the loss of this node would freeze the log.
+		// All nodes have answered, so choose the full set of voters at once. With this node as the only voter, losing it would stop the
+		// log.
 		staying := slices.DeleteFunc(slices.Clone(m.state.Topology.Nodes()), func(n *ring.Node) bool {
 			return n.ID != m.disk.host && (m.state.IsLost(n.ID) || m.state.leaves(n.ID))
 		})
@@ -265,7 +276,8 @@ func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort
 	return nil
 }
 
-// unheard returns the addresses of the silent voters, if they and this node could have been a majority.
+// unheard returns the addresses of the voters that have not answered, if those voters together with this node form a majority. Such a
+// majority could have committed an entry that none of the answering nodes has. Otherwise unheard returns nil.
 func (m *Machine) unheard(voters []uint64, heard []*position) (at []netip.AddrPort) {
 	if !slices.Contains(voters, m.id) {
 		return nil
@@ -282,7 +294,7 @@ func (m *Machine) unheard(voters []uint64, heard []*position) (at []netip.AddrPo
 	return at
 }
 
-// adopt replaces this node's log by a better one, and reports whether it did.
+// adopt replaces this node's log with the more advanced log in p, and reports whether it did so.
 func (m *Machine) adopt(round int, p *position) bool {
 	log := new(raftpb.Message)
 	if proto.Unmarshal(p.Log, log) != nil || p.compare(m.position()) <= 0 {
@@ -292,7 +304,8 @@ func (m *Machine) adopt(round int, p *position) bool {
 	if p.Generation == m.state.Generation {
 		term = max(term, m.disk.hard.GetTerm())
 	}
-	if p.Generation == m.state.Generation && p.Applied < m.applied { // the state must not go back
+	// This node has applied more entries than the other node, and its state must not go back. So keep the own state as the snapshot.
+	if p.Generation == m.state.Generation && p.Applied < m.applied {
 		own, err := m.ownLog()
 		if err != nil {
 			return false
@@ -307,8 +320,8 @@ func (m *Machine) adopt(round int, p *position) bool {
 	return true
 }
 
-// rebase starts Raft anew from a snapshot and the entries after it. The node has voted for itself in term, so it votes
-// for nobody else.
+// rebase restarts Raft from a snapshot and the entries after it. It records that the node has voted for itself in term, so that the node
+// cannot vote for another node in that term.
 func (m *Machine) rebase(log *raftpb.Message, term uint64) error {
 	if len(log.GetSnapshot().GetData()) == 0 {
 		return errors.New("a log without a state")

@@ -13,44 +13,51 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Timing of the roll call.
+// These constants control the roll call, by which the members of a cluster find each other.
 const (
-	// callEvery is how often a missing member is called. A node with an empty folder listens for such calls before it
-	// begins a cluster.
+	// callEvery is how often a missing member is called. A node with an empty folder listens for such calls before it founds a new
+	// cluster.
 	callEvery = 100 * time.Millisecond
-	// maxCalls bounds the calls of one tick, and witnesses is how many members are told of each beat.
+	// maxCalls limits the calls in one tick. witnesses is the number of members to which a node reports each beat, its periodic proof that
+	// it runs.
 	maxCalls, witnesses = 8, 3
-	// openingTime bounds the first round, which may follow one lead after the other.
+	// openingTime limits the first round of calls after a start. That round may take several calls in a row, because each answer can name
+	// more addresses.
 	openingTime = discoverTimeout * 3 / 2
-	// maxStrangers bounds the nodes that were found and that this node's state does not have yet.
+	// maxStrangers limits how many nodes are remembered that have answered but are not yet in this node's state.
 	maxStrangers = 64
 )
 
-// roll finds the members of a cluster, wherever they are, without a majority of the log. It calls their last addresses,
-// the seeds, whoever calls, and every address that an answer names. Only a node's own answer says where it is.
+// roll runs the roll call, which finds the members of a cluster at their current addresses without needing a majority of the voters. It
+// sends Discover requests to the members' last addresses, to the seeds, to every node that calls this node, and to every address that an
+// answer names. Only a node's own answer counts as proof of its address.
 //
-// The same calls tell a node that its folder is an older copy, or that it runs twice.
+// The same requests reveal that a node's folder is an older copy, or that two processes run with the same host id.
 type roll struct {
 	m *Machine
-	// found holds where each node last answered, and this node's own place. No two have the same internode address.
+	// found holds the addresses at which each node last answered, and this node's own addresses. No two entries have the same internode
+	// address.
 	found map[schema.UUID]place
-	// told holds the place on each node's last card. Earlier versions show none.
+	// told holds the addresses that each node gave for itself in its last answer. Nodes that run older versions give none.
 	told map[schema.UUID]place
-	// present holds when each node started whose address answered the last call.
+	// present has an entry for each node that answered the last call to its address. The value is the time at which that node started.
 	present map[schema.UUID]int64
 	// met holds the Raft ids of the nodes that have answered in this run.
 	met map[uint64]bool
-	// busy holds the addresses that were called a moment ago, with true for those that are to be called again.
+	// busy holds the addresses that were called a moment ago. The value is true if the address must be called again afterwards.
 	busy map[netip.AddrPort]bool
-	// aliases holds the seeds at which a member has answered that calls itself otherwise, since the last beat.
+	// aliases holds the addresses, such as seeds, at which a member has answered that gives a different address as its own. It is cleared
+	// at each beat.
 	aliases map[netip.AddrPort]bool
-	// opened is set until the first round is over, and calls counts the calls under way.
+	// opened is the callback for the end of the first round, and is nil once that round is over. calls counts the calls that are under
+	// way.
 	opened  func(error)
 	begun   bool
 	calls   int
 	ticking bool
 	ticks   int
-	// nextMissing and nextWitness let all nodes have their turn.
+	// nextMissing and nextWitness are round-robin counters that choose the next missing member to call, and the next member to report a
+	// beat to.
 	nextMissing, nextWitness int
 	beatFailed, vouching     bool
 }
@@ -62,10 +69,11 @@ func newRoll(m *Machine) *roll {
 	}
 }
 
-// opening reports whether a restarted node has yet to hear what the others know of it.
+// opening reports whether a restarted node is still in its first round of calls, in which it learns what the other nodes know about it.
 func (r *roll) opening() bool { return !r.begun }
 
-// open calls everybody once, this node's last address too. It calls done when they have answered or stayed silent.
+// open runs the first round of calls after a restart. It calls every member and every seed once, and also this node's own previous
+// address. It calls done when all of them have answered or timed out.
 func (r *roll) open(done func(error)) {
 	r.opened = done
 	if r.m.opts.NoPeers {
@@ -103,7 +111,7 @@ func (r *roll) finishOpening() {
 	done(r.m.halted)
 }
 
-// start begins to beat and to look for missing members, once the cluster has others.
+// start begins the periodic beats and the search for missing members. It does nothing until the cluster has other nodes.
 func (r *roll) start() {
 	if r.ticking || r.opening() || r.m.opts.NoPeers || r.m.self() == nil || len(r.m.state.Topology.Nodes()) < 2 {
 		return
@@ -114,7 +122,8 @@ func (r *roll) start() {
 }
 
 func (r *roll) tick() {
-	if r.m.halted != nil || r.m.self() == nil { // a node that has left must not lead new ones to its cluster
+	// A node that has left stops calling, so that it does not lead new nodes to its former cluster.
+	if r.m.halted != nil || r.m.self() == nil {
 		return
 	}
 	if r.ticks++; r.ticks%int(beatEvery/callEvery) == 0 && len(r.others()) > 0 {
@@ -134,8 +143,8 @@ func (r *roll) others() []*ring.Node {
 	return slices.DeleteFunc(slices.Clone(r.m.View().Topology.Nodes()), func(n *ring.Node) bool { return n.ID == r.m.disk.host })
 }
 
-// missing returns the addresses to call: those of the members that are away, and the seeds that are no member's. A node
-// that starts there with an empty folder would otherwise begin a cluster.
+// missing returns the addresses to call: the addresses of the members that do not answer, and the seeds at which no member runs. Without
+// such calls, a node that starts at one of these addresses with an empty folder would found a new cluster.
 func (r *roll) missing() (at []netip.AddrPort) {
 	others := r.others()
 	for _, n := range others {
@@ -154,7 +163,8 @@ func (r *roll) missing() (at []netip.AddrPort) {
 	return at
 }
 
-// announce makes a beat and tells it to count members. It calls done when they have answered or stayed silent.
+// announce makes a beat, which records that this node runs now, and reports the beat to count members. It calls done when they have
+// answered or timed out.
 func (r *roll) announce(count int, done func()) {
 	life, others := r.m.life, r.others()
 	maps.DeleteFunc(life.Seen, func(id schema.UUID, _ int64) bool { return r.m.state.Node(id) == nil })
@@ -182,7 +192,7 @@ func (r *roll) announce(count int, done func()) {
 	}
 }
 
-// call asks at an address, unless that was done a moment ago.
+// call sends a Discover request to an address, unless one was sent there a moment ago.
 func (r *roll) call(at netip.AddrPort) {
 	if _, busy := r.busy[at]; busy || at.Port() == 0 || at == r.m.place().Internode {
 		return
@@ -202,7 +212,8 @@ func (r *roll) call(at netip.AddrPort) {
 	})
 }
 
-// ask shows this node's card at an address and takes note of the answer. done gets nil unless a member gave one.
+// ask sends a Discover request with this node's description to an address, and records the answer. done gets the answer, or nil if no
+// member of this cluster answered.
 func (r *roll) ask(at netip.AddrPort, timeout time.Duration, done func(*discovery)) {
 	r.m.discover(at, r.m.card(), timeout, func(d *discovery) {
 		if d != nil && (d.Cluster == nil || d.Cluster.ID != r.m.state.Cluster.ID) {
@@ -231,7 +242,8 @@ func (r *roll) answered(at netip.AddrPort, d *discovery) {
 		return
 	}
 	if d.Host == m.disk.host {
-		return // a copy of this node, which ends when it finds this one
+		// The other process runs from a copy of this node's folder. It stops by itself when it finds this process.
+		return
 	}
 	if m.life.lacks(d.Seen) {
 		m.older(d.Seen)
@@ -248,11 +260,12 @@ func (r *roll) answered(at netip.AddrPort, d *discovery) {
 	}
 }
 
-// locate notes that a node has answered at an address.
+// locate records that a node has answered at an address.
 func (r *roll) locate(at netip.AddrPort, d *discovery) {
 	p, known := place{Internode: at}, r.m.View().Node(d.Host)
 	switch {
-	case d.Card != nil && d.Card.Internode != at: // another name of its machine
+	// The node answered at another address of its machine, so call the address that it gives as its own.
+	case d.Card != nil && d.Card.Internode != at:
 		r.aliases[at] = true
 		r.call(d.Card.Internode)
 		return
@@ -265,7 +278,8 @@ func (r *roll) locate(at netip.AddrPort, d *discovery) {
 	}
 	old := r.found[d.Host]
 	if began, here := r.present[d.Host]; here && old.Internode != at && began <= d.began() {
-		r.ask(old.Internode, discoverTimeout, func(*discovery) { // this may be a copy, so the node moves only when it has left
+		// The new answer may come from a copy of the node. Accept the new address only if the node no longer answers at its old address.
+		r.ask(old.Internode, discoverTimeout, func(*discovery) {
 			if _, here := r.present[d.Host]; !here {
 				r.locate(at, d)
 			}
@@ -285,7 +299,8 @@ func (r *roll) locate(at netip.AddrPort, d *discovery) {
 	}
 }
 
-// remember writes down a member's address that the log lacks, so that the next start finds the member without seeds.
+// remember saves a member's address to disk if the log does not have it, so that this node can find the member without seeds after a
+// restart.
 func (r *roll) remember(host schema.UUID, p place) {
 	life := r.m.life
 	switch n := r.m.state.Node(host); {
@@ -294,11 +309,13 @@ func (r *roll) remember(host schema.UUID, p place) {
 		delete(life.Moved, host)
 	default:
 		life.Moved[host] = p
-		_ = life.save() // the next beat tries again, and tells of a failure
+		// The error is ignored, because the next beat saves the file again and reports a failure.
+		_ = life.save()
 	}
 }
 
-// greeted handles a member's call. done gets the address at which an earlier run of that member answers, if any does.
+// greeted handles a Discover request from a member. If a process with the same host id started earlier and still answers, done gets that
+// process's address. Otherwise done gets the zero address.
 func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	known := r.m.View().Node(c.Host)
 	if known != nil && known.Internode == c.Internode {
@@ -306,7 +323,8 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	}
 	accept := func() {
 		if began, here := r.present[c.Host]; !here || began != c.Began {
-			if _, busy := r.busy[c.Internode]; busy { // that call may have come before the node did
+			// The recent call to that address may have been made before the node started, so repeat it.
+			if _, busy := r.busy[c.Internode]; busy {
 				r.busy[c.Internode] = true
 			}
 			r.call(c.Internode)
@@ -327,8 +345,8 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	})
 }
 
-// follow forgets what was found when the log has news against it. The log may be newer; if it is not, the next call
-// finds the node again. What the log says of this node or of its address is never newer.
+// follow drops each found address that a change in the log contradicts. The log's address may be the newer one, and if it is not, the next
+// call finds the node again. Log entries about this node or about its address are ignored, because this node knows its own address best.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {
 		for id, p := range r.found {
@@ -355,7 +373,7 @@ func (r *roll) follow(old, next *State) {
 	}
 }
 
-// addresses returns where other nodes of the cluster may be, in order.
+// addresses returns the addresses at which other nodes of the cluster may be, sorted.
 func (r *roll) addresses() (at []netip.AddrPort) {
 	at = lists.Append(nil, r.others(), func(n *ring.Node) netip.AddrPort { return n.Internode })
 	for _, p := range r.found {

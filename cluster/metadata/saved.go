@@ -12,17 +12,18 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Saved is a node's identity and metadata as a snapshot keeps them.
+// Saved holds a node's identity and metadata in the form in which a data snapshot stores them.
 //
-// A member of a cluster saves its state, but no entries and no vote. The snapshots of several nodes are from different
-// moments, and their logs could elect a leader that lacks a committed entry. So a restored member gets the log from the
-// others, and if none has one, the member with the newest state begins it anew.
+// A member of a cluster saves its state, but neither its log entries nor its vote. The snapshots of different nodes are taken at different
+// moments, so their logs could elect a leader that lacks a committed entry. Instead, a restored member gets the log from the other
+// members. If no member has a log, the member with the newest state starts a new log.
 type Saved struct {
 	// Log is what ReadLog would return for the file.
 	Log *Log `json:"-"`
 
 	Version format.Version `json:"version"`
-	Records [][]byte       `json:"records"` // of the log's file
+	// Records holds the records of the log's file.
+	Records [][]byte `json:"records"`
 }
 
 // Save returns the encoding of a Saved for a running node, whose log is at path and whose state is s.
@@ -32,7 +33,8 @@ func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *
 		return nil, err
 	}
 	x := Saved{Records: [][]byte{(&disk{host: host}).identity(), append([]byte{recordState}, state...)}}
-	if len(s.Topology.Nodes()) == 1 { // it has nobody to get a log from
+	// A single node saves its whole log, because it has no peer to get a log from.
+	if len(s.Topology.Nodes()) == 1 {
 		if x.Records, err = commitlog.ReadJournal(fsys, path); err != nil {
 			return nil, err
 		}
@@ -41,7 +43,7 @@ func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *
 	return json.Marshal(&x)
 }
 
-// DecodeSaved reads what Save returned. base is the schema of a new node, and name says where b is from.
+// DecodeSaved decodes the bytes that Save returned. base is the schema of a new node. name identifies the source of b in error messages.
 func DecodeSaved(name string, b []byte, base *schema.Snapshot) (*Saved, error) {
 	x := new(Saved)
 	if err := json.Unmarshal(b, x); err != nil {

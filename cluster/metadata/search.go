@@ -14,18 +14,18 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// Timing of a search.
+// These constants set the timing of a new node's search for its cluster.
 const (
 	searchAgain = 300 * time.Millisecond
 	// complainEvery is the number of rounds between two log messages about silent nodes.
 	complainEvery = 30
-	// The first seed begins a cluster when the others have been silent for firstPatience: with ordered starts they wait
-	// for it. Any other seed does so after seedPatience, which is Cassandra's ring delay.
+	// The first seed founds a cluster after the other seeds have been silent for firstPatience. That time is short because, when nodes
+	// start in order, the others wait for the first seed. Any other seed waits for seedPatience, which equals Cassandra's ring delay.
 	firstPatience, seedPatience = 3 * time.Second, 30 * time.Second
 	maxCallers                  = 8
 )
 
-// claim is a new node's right to begin a cluster. Among equals the lowest host id has it.
+// claim ranks a new node's right to found a cluster. Among nodes with equal claims, the node with the lowest host id founds it.
 type claim uint8
 
 const (
@@ -49,9 +49,9 @@ func (m *Machine) claim() claim {
 // search is the state of a new node that looks for its cluster.
 type search struct {
 	began time.Time
-	// callers are members of some cluster that have called at this node's address.
+	// callers holds the addresses of members of any cluster that have called this node.
 	callers []netip.AddrPort
-	// exists says that the cluster is known to exist, so this node must not begin it.
+	// exists is set once the cluster is known to exist, so that this node must not found it.
 	exists  bool
 	command *Command
 	done    func(error)
@@ -60,8 +60,9 @@ type search struct {
 	wake func()
 }
 
-// Knock handles a call by a member of a cluster that this node is not in. sameName says that this cluster is known to have
-// the name that this node is configured for. Members call their seeds and each member that is missing.
+// Knock handles a call from a member of a cluster to which this node does not belong. Members regularly call their seeds and each missing
+// member. sameName is set if the caller's cluster is known to have the name that this node is configured for. A new node then knows that
+// its cluster exists, and a node that has just founded a cluster of that name halts.
 func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	if s := m.searching; s != nil && m.state == nil {
 		if s.exists = s.exists || sameName; !slices.Contains(s.callers, from) {
@@ -76,7 +77,7 @@ func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	}
 }
 
-// rivalled is the error of a node that began a cluster while the real one was silent.
+// rivalled returns the error for a node that founded a new cluster while the existing cluster of the same name did not answer.
 func (m *Machine) rivalled() error {
 	return fmt.Errorf("this node began a new cluster, but %q exists already, and its node %v looks for a member or seed here. Start this "+
 		"node with an empty folder and --seeds %v. If it has lost its folder, add --replace-address %v, or the address that it had. Rows "+
@@ -84,9 +85,11 @@ func (m *Machine) rivalled() error {
 		m.opts.Self.Cluster, m.life.Rival, m.life.Rival, m.place().Internode, path.Clean(m.life.path))
 }
 
-// search asks the seeds and the callers until one has a cluster, or this node may begin it.
+// search runs one round of a new node's search for its cluster: it asks the seeds, and the nodes that have called. Rounds repeat until one
+// of those nodes belongs to a cluster, or this node may found the cluster.
 func (m *Machine) search(s *search) {
-	if m.self() != nil { // the answer was lost, but the log has arrived
+	// The answer to the registration was lost, but the log has arrived and lists this node.
+	if m.self() != nil {
 		s.done(nil)
 		return
 	}
@@ -95,7 +98,9 @@ func (m *Machine) search(s *search) {
 	seeds := slices.DeleteFunc(slices.Clone(m.opts.Seeds), func(a netip.AddrPort) bool { return a == m.place().Internode })
 	at := slices.Concat(seeds, s.callers)
 	m.discoverAll(at, func(answers []*discovery) {
-		newest := -1 // a seed that has left its cluster may still run, with an older state than the others
+		// Pick the answer with the newest state. A seed that has left its cluster may still be running, with an older state than the
+		// others.
+		newest := -1
 		for i, d := range answers {
 			if d == nil || d.Cluster == nil || i >= len(seeds) && d.Cluster.Name != m.opts.Self.Cluster {
 				continue
@@ -113,8 +118,8 @@ func (m *Machine) search(s *search) {
 	})
 }
 
-// consider begins a cluster if this node has the best claim and has waited long enough. called says that a caller has
-// not been asked yet.
+// consider founds a cluster if this node has the best claim and has waited long enough. Otherwise it schedules the next round. called is
+// set if a member has called this node and has not been asked yet.
 func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discovery, called bool) {
 	own, wait := m.claim(), m.opts.Listen
 	first := own != noClaim && !s.exists && !called
@@ -172,7 +177,8 @@ func (m *Machine) found() error {
 	if err != nil {
 		return err
 	}
-	if next, err = decodeState(b, m.opts.Base); err != nil { // decoding resolves the partitioner
+	// Encode and decode the state, because decoding sets its partitioner.
+	if next, err = decodeState(b, m.opts.Base); err != nil {
 		return err
 	}
 	next, o := next.apply(m.registration())

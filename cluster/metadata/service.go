@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Service runs a Machine on one goroutine and calls Options.Applied, which may be slow, on a second. Its methods may be
-// called from any goroutine but these two.
+// Service runs a Machine on one goroutine, and calls Options.Applied, which may be slow, on a second goroutine. Its methods may be called
+// from any goroutine except those two.
 type Service struct {
 	machine *Machine
 	net     loop.Network
@@ -53,7 +53,8 @@ func Open(o Options, net loop.Network, random *rand.Rand) (*Service, error) {
 	o.Moved = func(view *State) { o.Applied(view, view, nil) }
 	o.Applied = func(old, next *State, events []schema.Event) {
 		if s.machine == nil {
-			return // replay at start; the caller of Open reads the resulting state
+			// The log is being replayed at the start. The caller of Open reads the resulting state itself.
+			return
 		}
 		s.effects.Post(func() {
 			if applied != nil {
@@ -137,13 +138,13 @@ func (s *Service) State() *State {
 // Registration returns what this node was registered with.
 func (s *Service) Registration() *Register { return &s.machine.opts.Self }
 
-// Stalled is Machine.Stalled.
+// Stalled returns the reason why the log cannot be written now, or nil if it can.
 func (s *Service) Stalled() error { return s.machine.Stalled() }
 
-// Founded reports whether this run has begun the cluster. Call it after Join has returned.
+// Founded reports whether this run of the node founded the cluster. Call it after Join has returned.
 func (s *Service) Founded() bool { return s.machine.founded }
 
-// Join brings the node into its cluster and returns when it is in.
+// Join makes the node join or rejoin its cluster, and returns once the node is a member.
 func (s *Service) Join(ctx context.Context) error {
 	done := make(chan error, 1)
 	s.log.Post(func() { s.machine.Join(func(err error) { done <- err }) })
@@ -155,7 +156,8 @@ func (s *Service) Join(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	s.Reapply() // State has the addresses that were found
+	// Publish the state again, so that State has the addresses that were found during the join.
+	s.Reapply()
 	return s.wait(ctx, 1)
 }
 
@@ -167,7 +169,8 @@ func (s *Service) on(f func(m *Machine)) {
 	}
 }
 
-// Reapply calls Options.Applied with the newest state once more, in turn with all other calls, and waits for it.
+// Reapply calls Options.Applied once more with the newest state, and waits for that call to return. The call is queued behind all earlier
+// calls of Applied.
 func (s *Service) Reapply() {
 	done := make(chan struct{})
 	s.on(func(m *Machine) { m.opts.Moved(m.View()) })
@@ -181,39 +184,41 @@ func (s *Service) SetSeeds(seeds []netip.AddrPort) {
 	s.log.Post(func() { s.machine.opts.Seeds = seeds })
 }
 
-// Knock is Machine.Knock. It does not block.
+// Knock reports that a member of a cluster to which this node does not belong has called. It does not block. See Machine.Knock.
 func (s *Service) Knock(from netip.AddrPort, sameName bool) {
 	s.log.Post(func() { s.machine.Knock(from, sameName) })
 }
 
-// Lost is Machine.Lost.
+// Lost reports whether this node's folder was found to be an older copy, so that the node may lack rows.
 func (s *Service) Lost() (lost bool) {
 	s.on(func(m *Machine) { lost = m.Lost() })
 	return lost
 }
 
-// Relearning reports whether the node has yet to get the log back that its folder lacks. Its state may be old until then.
+// Relearning reports whether the node must still copy the log from its peers, because its folder is an older copy or has no log. Until
+// then, its state may be out of date.
 func (s *Service) Relearning() (is bool) {
 	s.on(func(m *Machine) { is = m.life.Relearn })
 	return is
 }
 
-// Recouped is Machine.Recouped.
+// Recouped makes Lost return false again. Call it once the node is certain to get its missing rows back, even after a crash.
 func (s *Service) Recouped() (err error) {
 	s.on(func(m *Machine) { err = m.Recouped() })
 	return err
 }
 
-// Outvoted is Machine.Outvoted.
+// Outvoted returns a message that names the voters that are down, if no majority of the voters is up. Otherwise it returns "".
 func (s *Service) Outvoted(up func(*ring.Node) bool) (wait string) {
 	s.on(func(m *Machine) { wait = m.Outvoted(up) })
 	return wait
 }
 
-// farewellTime is how long a stopping node waits for others to note its last beat.
+// farewellTime is how long a stopping node waits for other nodes to record the last time at which it ran.
 const farewellTime = 200 * time.Millisecond
 
-// Farewell tells some members that this node has run until now, so that they recognize any earlier copy of its folder.
+// Farewell reports to some members that this node has run until now, so that they can detect a later start from an older copy of its
+// folder.
 func (s *Service) Farewell() {
 	told := make(chan struct{})
 	s.on(func(m *Machine) {
@@ -248,7 +253,8 @@ func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
 	return err
 }
 
-// Removed reports whether a peer has a newer state without this node. The leader sends nothing to such a node.
+// Removed asks a peer whether it has a newer state that no longer lists this node. A removed node has to ask, because the leader sends it
+// nothing.
 func (s *Service) Removed(ctx context.Context, peer netip.AddrPort) bool {
 	return slices.ContainsFunc(s.discover(ctx, []netip.AddrPort{peer}), s.excludedBy)
 }
@@ -268,7 +274,7 @@ func (s *Service) CanMove(peers []netip.AddrPort) error {
 	return nil
 }
 
-// discover returns the answers of those peers that give one.
+// discover sends a Discover request to each peer, and returns the answers that arrive.
 func (s *Service) discover(ctx context.Context, peers []netip.AddrPort) (out []*discovery) {
 	answers := make(chan []byte, len(peers))
 	for _, p := range peers {
@@ -287,7 +293,7 @@ func (s *Service) discover(ctx context.Context, peers []netip.AddrPort) (out []*
 	return out
 }
 
-// wait returns when this node has an epoch.
+// wait blocks until this node has fully applied an epoch, or ctx ends.
 func (s *Service) wait(ctx context.Context, epoch uint64) error {
 	there := make(chan struct{})
 	if !s.Then(epoch, func() { close(there) }) {

@@ -6,11 +6,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A platform may give a name to one node at a time, as Kubernetes does for a pod of a StatefulSet. The last bytes of the
-// host id are then a hash of that name. So the cluster remembers the name when the node's folder is lost.
+// A platform may guarantee that only one node has a certain name at a time, as Kubernetes does for a pod of a StatefulSet. The last
+// markBytes bytes of the host id are then a hash of that stable name. So the cluster can still recognize the name after the node's folder
+// is lost.
 const markBytes = 6
 
-// marked returns a host id with the mark of a stable name. Without a name the id stays as it is.
+// marked returns the host id with its last bytes replaced by a hash of the stable name. If name is "", it returns the id unchanged.
 func marked(host schema.UUID, name string) schema.UUID {
 	if name != "" {
 		sum := sha256.Sum256([]byte(name))
@@ -19,5 +20,5 @@ func marked(host schema.UUID, name string) schema.UUID {
 	return host
 }
 
-// HasName reports whether a node had a stable name at its first start.
+// HasName reports whether the node with the given host id had the given stable name at its first start.
 func HasName(host schema.UUID, name string) bool { return name != "" && marked(host, name) == host }

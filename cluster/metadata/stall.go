@@ -11,8 +11,8 @@ import (
 // writeAgain is the delay before a failed write of the log is repeated.
 const writeAgain = 250 * time.Millisecond
 
-// stall holds the work that waits for a full or failing disk. Meanwhile the node takes no part in Raft, so to the other
-// members it looks like one that is cut off.
+// stall holds the work that is waiting for a full or failing disk. While work is waiting, the node takes no part in Raft, so the other
+// members see it as unreachable.
 type stall struct {
 	steps []func() error
 	// reason is nil unless the log waits for the disk. Any goroutine may read it.
@@ -30,7 +30,8 @@ func (m *Machine) Stalled() error {
 // absent returns the reason why this node takes no part in Raft, or nil.
 func (m *Machine) absent() error { return cmp.Or(m.broken, m.Stalled()) }
 
-// persist runs a step that Raft must not get ahead of. It repeats the step until that returns nil.
+// persist runs a step that writes to disk. If the step fails, the node stays out of Raft, and the step is retried in the background until
+// it returns nil.
 func (m *Machine) persist(step func() error) {
 	if m.Stalled() == nil {
 		err := step()
@@ -43,16 +44,17 @@ func (m *Machine) persist(step func() error) {
 	m.stall.steps = append(m.stall.steps, step)
 }
 
-// wait notes a failed write, and has it repeated later.
+// wait records the error of a failed write, and schedules a retry.
 func (m *Machine) wait(err error) {
 	m.stall.reason.Store(new(fmt.Errorf("metadata log: %w", err)))
 	m.env.AfterFunc(writeAgain, m.persistAgain)
 }
 
-// persistAgain repeats the steps that wait, and then lets Raft go on.
+// persistAgain retries the steps that are waiting for the disk. Once all have succeeded, it lets Raft continue.
 func (m *Machine) persistAgain() {
 	s := &m.stall
-	if m.life.Relearn && len(s.steps) > 0 { // the node must send nothing now, and gets a new Raft
+	// A node that is relearning the log must send nothing. It will get a new Raft instance, which drops these steps.
+	if m.life.Relearn && len(s.steps) > 0 {
 		m.env.AfterFunc(writeAgain, m.persistAgain)
 		return
 	}
@@ -68,7 +70,7 @@ func (m *Machine) persistAgain() {
 	m.ready()
 }
 
-// cannotRelearn logs a failed write of a node that relearns the log. The next round writes again.
+// cannotRelearn logs that a node which is relearning the log could not write it to disk. The next round of relearning tries again.
 func (m *Machine) cannotRelearn(round int, err error) {
 	if round%complainEvery == 1 {
 		m.opts.Log.Warn("Cannot write the metadata log that this node has relearned", slog.Any("reason", err))

@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// Cluster is what a cluster is for good.
+// Cluster holds the properties of a cluster that never change.
 type Cluster struct {
 	ID          schema.UUID `json:"id"`
 	Name        string      `json:"name"`
@@ -34,32 +34,35 @@ type State struct {
 	Topology *ring.Topology
 	Schema   *schema.Snapshot
 	Motion
-	// Generation counts how often the log was begun anew by hand, after its majority was lost.
+	// Generation counts how often the log was restarted, for example by an operator after a majority of the voters was lost.
 	Generation uint64
-	// Reused holds the schema's epoch at the creation of each table that was given its id, as a restore does. So a node
-	// that skips changes can tell it from an earlier table with that id.
+	// Reused has an entry for each table that was created with a given id instead of a new one, as a restore does. The value is the
+	// schema's epoch at that creation. With it, a node that skips changes can distinguish the table from an earlier table with the same
+	// id.
 	Reused map[schema.UUID]uint64
-	// Format is the newest format of which the schema has had a change, or 0. All nodes know it.
+	// Format is the newest storage format that a change in the log has needed, or 0. All nodes support that format.
 	Format    format.Version
 	Migration Migration
 
 	partitioner token.Partitioner
-	// other is the ring on the other side of all moves, nil while no node moves.
+	// other is the ring that reads do not use while nodes move: it has the new tokens of each move that has not switched, and the old
+	// tokens of each move that has. It is nil while no node moves.
 	other *ring.Topology
-	// outcomes are the last commands and what became of them: one that comes twice counts once.
+	// outcomes remembers the results of the most recent commands, so that a command which is proposed twice is applied only once.
 	outcomes outcomes
 }
 
-// Outcome is what became of a command: an epoch, or why it was refused.
+// Outcome is the result of a command: either the epoch that it created, or the reason why it was refused.
 type Outcome struct {
 	Command schema.UUID `json:"command"`
 	Epoch   uint64      `json:"epoch,omitempty"`
 	Refused string      `json:"refused,omitempty"`
-	// Stale says that the command may succeed if it is made again: the schema has changed, or it must wait for a move.
+	// Stale is set if a refused command may succeed when it is built again, because the schema has changed meanwhile or the command must
+	// wait for a move.
 	Stale bool `json:"stale,omitempty"`
 }
 
-// Node returns the node of an id, or nil.
+// Node returns the node with the given host id, or nil.
 func (s *State) Node(id schema.UUID) *ring.Node {
 	return lists.Find(s.Topology.Nodes(), func(n *ring.Node) bool { return n.ID == id })
 }
@@ -69,7 +72,7 @@ func (s *State) Precedes(other *State) bool {
 	return s.Generation < other.Generation || s.Generation == other.Generation && s.Epoch < other.Epoch
 }
 
-// outcome returns what became of a command, if it is remembered.
+// outcome returns the result of the command with the given id, if the state still remembers it.
 func (s *State) outcome(id schema.UUID) (Outcome, bool) {
 	if o := s.outcomes.byCommand.At(id); o != nil {
 		return *o, true

@@ -14,16 +14,24 @@ import (
 // Action is what a MoveStep does.
 type Action string
 
-// The actions, with the fields of MoveStep that each uses.
+// These are the actions. Each comment names the fields of MoveStep that the action uses.
 const (
-	Enter    Action = "enter"    // Node begins to join, with the tokens that Register asks for
-	Leave    Action = "leave"    // Node begins to leave
-	Relocate Action = "relocate" // Node begins to move to Token
-	Remove   Action = "remove"   // Node is dead; with Force its ranges are not copied
-	Cancel   Action = "cancel"   // the move or removal of Node is taken back
-	Ready    Action = "ready"    // Node has copied its data for Move
-	Advance  Action = "advance"  // Phase of Move is over
-	Cleaned  Action = "cleaned"  // Node has removed the rows that it lost up to Epoch
+	// Enter makes Node begin to join the ring, with the tokens that Register asks for.
+	Enter Action = "enter"
+	// Leave makes Node begin to leave the ring.
+	Leave Action = "leave"
+	// Relocate makes Node begin to move to Token.
+	Relocate Action = "relocate"
+	// Remove declares Node dead. If Force is set, its ranges are not copied to other nodes.
+	Remove Action = "remove"
+	// Cancel cancels the move or the removal of Node.
+	Cancel Action = "cancel"
+	// Ready reports that Node has copied its data for Move.
+	Ready Action = "ready"
+	// Advance ends Phase of Move.
+	Advance Action = "advance"
+	// Cleaned reports that Node has removed the rows of the ranges that it gave up until Epoch.
+	Cleaned Action = "cleaned"
 )
 
 // MoveStep begins, advances or ends a move. A step that comes twice or late is refused.
@@ -48,19 +56,20 @@ func (step *MoveStep) String() string {
 	return fmt.Sprintf("node %s: %s", step.Node, step.Action)
 }
 
-// ErrMoving is why a command has to wait for other moves. Source: StorageService.joinTokenRing.
+// ErrMoving is the refusal of a command that must wait until other moves have ended. Source: StorageService.joinTokenRing.
 var ErrMoving error = &refusal{"Other bootstrapping/leaving/moving nodes detected", true}
 
-// Try returns what would become of a step now. It spares the log the steps that must wait.
+// Try returns the outcome that a step would have now, without changing anything. Callers use it to keep steps that would only be refused
+// out of the log.
 func (s *State) Try(step *MoveStep) Outcome {
 	_, o := s.apply(&Command{Move: step})
 	return o
 }
 
-// Bootstrap adds a node to the directory without tokens. It enters the ring later, by a move.
+// Bootstrap adds a node without tokens to the cluster's list of nodes. The node enters the ring later, by a move.
 type Bootstrap struct {
 	Register
-	// Replaces is a dead node whose tokens it will take.
+	// Replaces is the dead node whose tokens the new node will take, or nil.
 	Replaces *schema.UUID `json:"replaces,omitempty"`
 }
 
@@ -83,7 +92,8 @@ func (b *Bootstrap) apply(s *State) error {
 		return refuse("Cannot replace node %v: it is not in the ring of this data center", *b.Replaces)
 	case s.IsLost(old.ID):
 		return refuse("Cannot replace node %v: it is being removed or replaced. nodetool cancelmove takes that back", old.ID)
-	case old.Internode == b.Node.Internode: // requests for the dead node must not reach the new one
+	// Remove the dead node's address, so that requests for the dead node do not reach the new node.
+	case old.Internode == b.Node.Internode:
 		s.arrange(edited(s.Topology.Nodes(), old.ID, func(n *ring.Node) { n.Internode, n.Native = netip.AddrPort{}, netip.AddrPort{} }))
 	}
 	s.declare(Lost{Node: old.ID, Successor: b.Node.ID})
@@ -167,7 +177,8 @@ func (s *State) remove(n *ring.Node, force bool) error {
 		return nil
 	}
 	if m := s.MoveOf(n.ID); len(n.Tokens) == 0 && (m == nil || !switched(m)) {
-		return s.takeBack(n) // it was joining
+		// The node was only joining, so cancel its join.
+		return s.takeBack(n)
 	}
 	if err := s.canSpare(n); err != nil {
 		return err
@@ -176,8 +187,9 @@ func (s *State) remove(n *ring.Node, force bool) error {
 	return nil
 }
 
-// declare notes a dead node. Its copies are restored first, so moves of live nodes and keyspaces are taken back if
-// they still can be: they might wait for it forever. Joins and keyspaces begin again by themselves.
+// declare records a node as dead. Restoring its replicas takes priority, and other moves might wait for the dead node forever. So declare
+// cancels the moves of live nodes and of keyspaces that have not switched their reads yet. Canceled joins and keyspace moves restart by
+// themselves later.
 func (s *State) declare(l Lost) {
 	for _, m := range slices.Clone(s.Moves) {
 		if switched(m) {
@@ -189,12 +201,12 @@ func (s *State) declare(l Lost) {
 	s.Lost = append(s.Lost, l)
 }
 
-// restores reports whether a move makes up for a dead node.
+// restores reports whether a move restores the replicas of a dead node, by removing or by replacing that node.
 func (s *State) restores(m *Move) bool {
 	return m.Kind == Removing || m.Kind == Joining && s.predecessor(m.Node) != nil
 }
 
-// takeBack cancels what a node is part of. A node that was joining leaves the directory.
+// takeBack cancels the move, removal or replacement in which a node takes part. A node that was joining is removed from the list of nodes.
 func (s *State) takeBack(n *ring.Node) error {
 	m, l := s.MoveOf(n.ID), s.lost(n.ID)
 	switch {
@@ -211,12 +223,14 @@ func (s *State) takeBack(n *ring.Node) error {
 	}
 	if len(n.Tokens) == 0 {
 		s.forget(n.ID)
-		l = nil // it was this node's entry, if any
+		// forget has already deleted this node's entry in s.Lost, if it had one.
+		l = nil
 	}
 	if p := s.predecessor(n.ID); p != nil {
 		l, p.Successor = p, schema.UUID{}
 		s.arrange(edited(s.Topology.Nodes(), p.Node, func(old *ring.Node) {
-			if !old.Internode.IsValid() { // the next successor finds it by this address
+			// Give the dead node its address back, so that the next replacement can find it by that address.
+			if !old.Internode.IsValid() {
 				old.Internode, old.Native = n.Internode, n.Native
 			}
 		}))
@@ -228,7 +242,7 @@ func (s *State) takeBack(n *ring.Node) error {
 	return nil
 }
 
-// begin starts a move. If that must wait, it returns the reason and changes nothing.
+// begin starts a move. If the move must wait, begin returns the reason and changes nothing.
 func (s *State) begin(m *Move) error {
 	if len(s.Lost) > 0 && !s.restores(m) || slices.ContainsFunc(m.Tokens, func(c TokenChange) bool { return s.MoveOf(c.Node) != nil }) {
 		return ErrMoving
@@ -276,7 +290,7 @@ func (step *MoveStep) advance(s *State) error {
 	return nil
 }
 
-// end completes a move whose reads have switched, and takes any other back.
+// end removes a move from the state. If its reads have switched, the move is completed. Otherwise it is canceled.
 func (s *State) end(m *Move) {
 	surplus := (*ring.Shift).Gainers
 	if switched(m) {
@@ -300,15 +314,15 @@ func (s *State) end(m *Move) {
 	}
 }
 
-// forget takes a node out of the directory.
+// forget removes a node from the cluster's list of nodes.
 func (s *State) forget(id schema.UUID) {
 	s.Lost = slices.DeleteFunc(s.Lost, func(l Lost) bool { return l.Node == id })
 	s.Unclean = slices.DeleteFunc(s.Unclean, func(u Unclean) bool { return u.Node == id })
 	s.arrange(slices.DeleteFunc(slices.Clone(s.Topology.Nodes()), func(n *ring.Node) bool { return n.ID == id }))
 }
 
-// beginWaiting starts the moves that no node of their own can start: those of dead nodes and of keyspaces. It runs
-// after every command, so one that must wait is tried again.
+// beginWaiting starts the moves that have no live node to propose them: removals of dead nodes, and changes of a keyspace's replication.
+// It runs after every accepted command, so a move that had to wait is tried again.
 func (s *State) beginWaiting() {
 	for _, l := range s.Lost {
 		if l.Successor == (schema.UUID{}) {

@@ -7,8 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// Waits says, in a sentence for each, which nodes that are down hold up a change of the ring, and which command ends
-// the wait.
+// Waits returns one message for each node that is down and delays a change of the ring. The message names the command that ends the wait.
 func (s *State) Waits(up func(*ring.Node) bool) (waits []string) {
 	var needed []*ring.Node
 	for _, m := range s.Moves {
@@ -38,7 +37,7 @@ func (s *State) Waits(up func(*ring.Node) bool) (waits []string) {
 	return waits
 }
 
-// Outvoted says for which voters the log waits if no majority of them is up, or returns "".
+// Outvoted returns a message that names the voters that are down, if no majority of the voters is up. Otherwise it returns "".
 func (m *Machine) Outvoted(up func(*ring.Node) bool) string {
 	for _, voters := range [][]uint64{m.members.GetVoters(), m.members.GetVotersOutgoing()} {
 		var down []string
