@@ -27,31 +27,33 @@ func (m *Messenger) accept(l net.Listener) {
 		if m.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 			return
 		}
-		// A temporary error: too many open files, or a peer that hung up at once.
+		// The error is temporary, such as too many open files, or a peer that hung up at once.
 		m.log.Warn("accepting a node failed", slog.String("error", err.Error()))
 		_ = backoff.Sleep(m.ctx, pause.Next())
 	}
 }
 
-// enter registers a connection that has not finished its handshake. If there are too many, it closes the oldest one
-// from the machine that has the most.
+// enter registers a connection that has not finished its handshake. If there are too many such connections, it closes the oldest
+// connection of the IP address that has the most. It returns false if the Messenger is closed.
 func (m *Messenger) enter(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
-		_ = c.Close() // it was never used
+		// An error from Close does not matter, because the connection was never used.
+		_ = c.Close()
 		return false
 	}
 	if len(m.greeting) >= maxGreeting {
 		i := crowd(m.greeting)
-		_ = m.greeting[i].Close() // its greet ends
+		// Closing the connection ends the goroutine that runs its handshake.
+		_ = m.greeting[i].Close()
 		m.greeting = slices.Delete(m.greeting, i, i+1)
 	}
 	m.greeting = append(m.greeting, c)
 	return true
 }
 
-// crowd returns the first connection from the machine that has most.
+// crowd returns the index of the first connection from the remote IP address that has the most connections.
 func crowd(all []net.Conn) (first int) {
 	machine := func(c net.Conn) netip.Addr {
 		a, _ := c.RemoteAddr().(*net.TCPAddr)
@@ -66,7 +68,8 @@ func crowd(all []net.Conn) (first int) {
 	return slices.IndexFunc(all, func(c net.Conn) bool { return count[machine(c)] == most })
 }
 
-// leave undoes enter. It returns false if the connection was closed meanwhile.
+// leave removes a connection from the list of connections in the handshake. It returns false if the connection or the Messenger was closed
+// meanwhile.
 func (m *Messenger) leave(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -82,7 +85,8 @@ func (m *Messenger) greet(nc net.Conn) {
 	cluster := m.id.Load().cluster
 	c, err := m.receiveHello(nc)
 	if !m.leave(nc) || err != nil {
-		_ = nc.Close() // it is refused already
+		// An error from Close does not matter, because the connection is already refused.
+		_ = nc.Close()
 		if err != nil {
 			m.refused(nc.RemoteAddr(), err)
 		}
@@ -96,10 +100,11 @@ func (m *Messenger) greet(nc net.Conn) {
 		c.hangUp()
 		return
 	}
-	if c.member { // it may have been away
+	// The peer may have been down until now, so reset the backoff for connecting to it.
+	if c.member {
 		c.p.retry()
 		m.watch(c.p.addr)
-	} else if m.id.Load().cluster != cluster { // Join has missed this connection, which would stay a stranger's
+	} else if m.id.Load().cluster != cluster { // Join ran during the handshake, so this peer wrongly counts as a non-member
 		c.hangUp()
 	}
 	if err := c.run(); m.broken(nc, err) {
@@ -160,7 +165,7 @@ func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err
 		return false, &refusal{wrongCluster, wrongCluster.String()}
 	case h.addr == m.opts.Address:
 		return false, &refusal{refusedHost, "it has this node's address"}
-	case strange, h.host == ours.host: // a copy of this node may ask whether this one runs
+	case strange, h.host == ours.host: // a process that runs from a copy of this node's folder may ask whether this node is up
 		return false, nil
 	}
 	if len(*m.peers.Load()) >= maxPeers && (*m.peers.Load())[h.addr] == nil {
@@ -184,14 +189,16 @@ func (p *peer) isOther(host [16]byte) bool {
 	return false
 }
 
-// newInbound wraps an accepted connection. That of a non-member shares no state with others.
+// newInbound wraps an accepted connection. A connection from a node that is not a member of the cluster shares no state with other
+// connections.
 func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 	c := &inbound{link: l, m: m, hello: h, member: member, r: m.newReader(l), done: make(chan struct{})}
 	if member {
 		c.p = m.peer(h.addr)
 	} else {
 		c.p = m.newPeer(h.addr)
-		c.p.closed = true // never send to an address that a non-member merely claims
+		// Never send to an address that a non-member merely claims to have.
+		c.p.closed = true
 		c.p.heard.Store(m.clock())
 	}
 	c.room = capacity{own: m.limits.Receive, peer: &c.p.receive, all: &m.receive}
@@ -199,7 +206,8 @@ func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 	return c
 }
 
-// enlist registers a connection. A peer has one per lane, so an older one must be dead and is replaced.
+// enlist registers an inbound connection, and reports whether it is allowed. A peer opens only one connection for each lane, so an older
+// connection of the same lane must be dead and is closed.
 func (m *Messenger) enlist(c *inbound) bool {
 	m.mu.Lock()
 	if !c.member && m.strangers >= maxStrangers || m.closed {

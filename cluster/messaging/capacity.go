@@ -11,8 +11,8 @@ type reserve struct {
 	used  atomic.Int64
 }
 
-// take reserves n bytes, all or nothing. More than a quarter of the limit is granted whenever some room is left, so that
-// no message is too large for a small reserve.
+// take reserves n bytes, or reserves nothing and returns false. A request for more than a quarter of the limit is granted whenever any
+// room is left, so that no message is too large for a small reserve.
 func (r *reserve) take(n int64) bool {
 	if used := r.used.Add(n); used <= r.limit || n > r.limit/4 && used-n < r.limit {
 		return true
@@ -21,16 +21,16 @@ func (r *reserve) take(n int64) bool {
 	return false
 }
 
-// capacity is the byte budget of one queue. Beyond its own share it borrows from the peer's reserve and the global one,
-// so one peer cannot starve others. The queue's lock guards it. Source:
-// org.apache.cassandra.net.OutboundConnection.acquireCapacity, ResourceLimits.EndpointAndGlobal.
+// capacity is the byte budget of one queue. Beyond its own share, a queue borrows from both its peer's reserve and the global reserve, so
+// one peer cannot starve the others. The queue's lock guards it. Source: org.apache.cassandra.net.OutboundConnection.acquireCapacity,
+// ResourceLimits.EndpointAndGlobal.
 type capacity struct {
 	own       int64
 	used      int64
 	peer, all *reserve
 }
 
-// beyond returns the part of n bytes that must come from the reserves.
+// beyond returns how many of n bytes exceed the queue's own share, and so must come from the shared reserves.
 func (c *capacity) beyond(n int64) int64 { return max(0, n-c.own) }
 
 // take reserves n bytes, all or nothing.
@@ -57,24 +57,26 @@ func (c *capacity) give(n int64) {
 	c.used -= n
 }
 
-// turnstile queues readers that wait for capacity. It admits those that fit, in order of arrival.
+// turnstile queues the connections that wait for receive capacity. It admits those whose requests fit, in the order of their arrival.
 type turnstile struct {
 	waiting atomic.Int32
 	mu      sync.Mutex // guards queue
 	queue   []*turn
 }
 
-// turn is one reader's place.
+// turn is one waiting connection's entry in a turnstile.
 type turn struct {
 	try func() bool
 	in  chan struct{}
 }
 
-// wait returns true as soon as try does, and false when done is closed. try is called under the turnstile's lock.
+// wait calls try now and whenever capacity is released, and returns true as soon as try does. It returns false if done is closed first.
+// try is called under the turnstile's lock.
 func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	me := &turn{try: try, in: make(chan struct{})}
 	t.mu.Lock()
-	t.waiting.Add(1) // before the last try, so that a later release sees the waiter
+	// Count the waiter before its first try, so that any release after that try sees it.
+	t.waiting.Add(1)
 	t.queue = append(t.queue, me)
 	t.admitLocked()
 	t.mu.Unlock()
@@ -92,7 +94,8 @@ func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 			return false
 		}
 	}
-	return true // it was let in meanwhile
+	// The waiter was admitted while done was being closed.
+	return true
 }
 
 // open admits the waiters that fit now. Call it after releasing capacity, without holding the capacity's lock.

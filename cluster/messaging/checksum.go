@@ -2,7 +2,7 @@ package messaging
 
 import "hash/crc32"
 
-// castagnoli is the polynomial of checksums: processors have an instruction for it.
+// castagnoli is the table for CRC32C, which is used because processors have an instruction for it.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // crc32c returns the checksum of a payload.

@@ -10,28 +10,33 @@ import (
 // errMore is returned by decoder.next when the input ends before the next message does.
 var errMore = errors.New("more bytes are needed")
 
-// message is a received message. Unless it is owned, its body points into the decoder's input or scratch and is valid
-// only until the next call.
+// message is a received message. Unless owned is set, its body points into the decoder's input or scratch buffer, and is valid only until
+// the next call of decoder.next.
 type message struct {
 	header
 	body  []byte
 	owned bool
 }
 
-// decoder extracts messages from bytes that the caller reads; it does no I/O. It buffers one decompressed frame and one
-// partial large message. That buffer is at most four times the bytes received.
+// decoder extracts messages from bytes that its caller has read. It does no I/O itself. It buffers one decompressed frame and one partly
+// received large message. Beyond 1 MiB, the buffer of that message is at most four times the size of the bytes received.
 type decoder struct {
 	// room, if set, is called before a large message is assembled. It may block; an error ends the connection.
 	room func(h *header) error
 	// maxMessage bounds the body of a message, in bytes.
 	maxMessage int
 
-	clock   uint32 // the sender's, when it wrote the frame
-	need    int    // bytes that the input must hold at least
-	frame   []byte // what is left of the frame of whole messages
-	scratch []byte // a frame that was compressed
+	// clock is the sender's clock at the time when it wrote the current frame, in microseconds.
+	clock uint32
+	// need is the number of input bytes that are needed to decode the next frame.
+	need int
+	// frame is the undecoded rest of the current frame, if that frame holds whole messages.
+	frame []byte
+	// scratch holds the decompressed payload of a compressed frame.
+	scratch []byte
 	large   message
-	within  bool // a large message has begun
+	// within is set while a large message is partly received.
+	within bool
 }
 
 // next returns the next message and the number of bytes consumed. After errMore, the caller adds bytes and calls again.
@@ -67,7 +72,8 @@ func (d *decoder) next(in []byte) (m message, n int, err error) {
 	return m, n, nil
 }
 
-// open checks the frame at the start of in, and returns its payload without the clock, and its size as sent.
+// open checks the frame at the start of in. It returns the frame's payload without the clock, the frame's size on the wire, and whether
+// the frame holds whole messages.
 func (d *decoder) open(in []byte) (payload []byte, n int, whole bool, err error) {
 	if len(in) < frameHeader {
 		d.need = frameHeader
@@ -101,7 +107,7 @@ func (d *decoder) open(in []byte) (payload []byte, n int, whole bool, err error)
 	return payload[clockSize:], n, v>>34&1 != 0, nil
 }
 
-// unpack decompresses a payload of raw bytes.
+// unpack decompresses a payload whose uncompressed size is raw bytes.
 func (d *decoder) unpack(payload []byte, raw int) ([]byte, error) {
 	if cap(d.scratch) < raw {
 		d.scratch = make([]byte, min(max(raw, 2*cap(d.scratch)), maxPayload))
@@ -113,7 +119,7 @@ func (d *decoder) unpack(payload []byte, raw int) ([]byte, error) {
 	return d.scratch[:raw], nil
 }
 
-// part takes the next part of a large message, and reports whether it is the last.
+// part adds a frame's payload to the large message that is being received, and reports whether the message is now complete.
 func (d *decoder) part(payload []byte) (done bool, err error) {
 	m := &d.large
 	if !d.within {
@@ -135,7 +141,8 @@ func (d *decoder) part(payload []byte) (done bool, err error) {
 	if have > m.size {
 		return false, errFrame("a large message of %d bytes has more", m.size)
 	}
-	if have > cap(m.body) { // grow with the bytes received, not with the claimed size
+	// Grow the buffer with the bytes received, because the size that the header claims cannot be trusted.
+	if have > cap(m.body) {
 		m.body = append(make([]byte, 0, min(m.size, max(1<<20, 4*have))), m.body...)
 	}
 	m.body = append(m.body, payload...)

@@ -28,7 +28,8 @@ func (m *Messenger) dialWith(e *Encryption, to netip.AddrPort, lane Lane) (*link
 	if m.id.Load().host == [16]byte{} {
 		return nil, errNotStarted
 	}
-	if to.Port() == 0 { // a node whose address is unknown
+	// Port 0 marks a node whose current address is unknown.
+	if to.Port() == 0 {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ErrUnreachable}
 	}
 	dial := m.opts.Dial

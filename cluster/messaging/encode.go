@@ -7,41 +7,43 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// The sizes of frames and messages, in bytes.
+// These constants are the sizes of frames and messages, in bytes.
 const (
-	// maxPayload is the most that a frame holds, as sent and uncompressed.
+	// maxPayload is the largest payload of a frame, both on the wire and after decompression.
 	maxPayload   = 1<<17 - 1
 	frameHeader  = 8
 	frameTrailer = 4
 	clockSize    = 4
 	// largeMessage is the size above which a body gets its own frames and uses the large lane.
 	largeMessage = 64 << 10
-	// smallestPacked is the smallest payload that is compressed: below, it costs more time than it saves bytes.
+	// smallestPacked is the size of the smallest payload that is compressed. Compressing a smaller payload costs more than it saves.
 	smallestPacked = 1 << 10
-	// writeStep is the most that is buffered before a write.
+	// writeStep is the number of buffered bytes at which the encoder's output is written to the connection.
 	writeStep = 256 << 10
 )
 
-// encoder puts messages into frames. Its caller writes what bytes returns and calls reset.
+// encoder puts messages into frames. Its caller writes the result of the method bytes to the connection, and then calls reset.
 type encoder struct {
-	buf      []byte
-	open     int // where the open frame begins, -1 for none
+	buf []byte
+	// open is the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
+	open     int
 	clock    uint32
 	compress bool
-	packed   []byte // scratch of compression
+	// packed is the scratch buffer for compression.
+	packed []byte
 }
 
 // encoders pools encoders between writes, so that an idle connection holds no buffer.
 var encoders = sync.Pool{New: func() any { return &encoder{open: -1} }}
 
-// newEncoder returns an encoder of the frames of one write. clock is the sender's time in microseconds, from any start.
+// newEncoder returns an encoder for the frames of one write. clock is the sender's time in microseconds, counted from an arbitrary start.
 func newEncoder(clock uint32, compress bool) *encoder {
 	e := encoders.Get().(*encoder)
 	e.clock, e.compress = clock, compress
 	return e
 }
 
-// free gives the encoder back.
+// free returns the encoder to the pool.
 func (e *encoder) free() {
 	e.reset()
 	if cap(e.buf) <= 2*writeStep {
@@ -49,7 +51,7 @@ func (e *encoder) free() {
 	}
 }
 
-// reset forgets what was written.
+// reset empties the encoder's buffer.
 func (e *encoder) reset() { e.buf, e.open = e.buf[:0], -1 }
 
 // begin opens a frame.
@@ -70,7 +72,8 @@ func (e *encoder) message(h *header, body []byte) {
 	e.buf = append(h.append(e.buf), body...)
 }
 
-// part adds a frame that holds the next part of a large message, and returns what is left of it. h is nil for all but the first.
+// part adds a frame that holds the next part of a large message, and returns the rest of the body. h is the message's header for the first
+// part, and nil for all later parts.
 func (e *encoder) part(h *header, body []byte) (rest []byte) {
 	if e.open >= 0 {
 		e.seal(true)
@@ -100,10 +103,10 @@ func (e *encoder) seal(whole bool) {
 	e.open = -1
 }
 
-// lz4Compressors holds compressors, whose tables are too large to belong to a connection.
+// lz4Compressors pools the compressors, because their tables are too large to keep one for each connection.
 var lz4Compressors = sync.Pool{New: func() any { return new(lz4.Compressor) }}
 
-// pack compresses payload into packed and returns the size, 0 when that does not make it smaller.
+// pack compresses payload into e.packed and returns the compressed size. It returns 0 if compression does not make the payload smaller.
 func (e *encoder) pack(payload []byte) int {
 	if cap(e.packed) < len(payload) {
 		e.packed = make([]byte, maxPayload)
@@ -111,13 +114,14 @@ func (e *encoder) pack(payload []byte) int {
 	c := lz4Compressors.Get().(*lz4.Compressor)
 	n, err := c.CompressBlock(payload, e.packed[:len(payload)-1])
 	lz4Compressors.Put(c)
-	if err != nil { // it does not fit
+	// The compressed payload would not be smaller than the original.
+	if err != nil {
 		return 0
 	}
 	return n
 }
 
-// full reports whether enough is gathered for a write.
+// full reports whether the encoder has buffered enough bytes for a write.
 func (e *encoder) full() bool { return len(e.buf) >= writeStep }
 
 // bytes seals the open frame and returns all frames. They are valid until reset.
@@ -128,8 +132,9 @@ func (e *encoder) bytes() []byte {
 	return e.buf
 }
 
-// putFrameHeader writes a frame's header to the first bytes of b: 17 bits size of the payload as sent, 17 bits its size
-// uncompressed or 0 when it is sent as it is, a bit that is set when it holds whole messages, 5 bits 0, 24 bits checksum.
+// putFrameHeader writes a frame's header to the first 8 bytes of b. The header has 17 bits for the payload's size on the wire, and 17 bits
+// for its uncompressed size, which are 0 if it is not compressed. Then come one bit that is set if the frame holds whole messages, 5 zero
+// bits, and a 24-bit checksum.
 func putFrameHeader(b []byte, size, raw int, whole bool) {
 	v := uint64(size) | uint64(raw)<<17
 	if whole {

@@ -6,19 +6,20 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// EncryptionOptions are server_encryption_options, by Cassandra's names.
+// EncryptionOptions holds the settings of server_encryption_options, with the names that Cassandra uses.
 type EncryptionOptions struct {
 	// InternodeEncryption selects the peers whose connections are encrypted. Those peers must also connect with TLS,
 	// unless Optional is set.
 	InternodeEncryption Scope
 	// Optional accepts both plain and encrypted connections, for use while a cluster switches over.
 	Optional bool
-	// Fallback connects in plain to a peer with which TLS fails, also for use while a cluster switches over.
+	// Fallback makes the node connect without encryption to a peer with which TLS fails. It is meant for the time in which a cluster is
+	// being switched to encryption.
 	Fallback bool
 	// RequireEndpointVerification requires a peer's certificate to list its internode IP address.
 	RequireEndpointVerification bool
-	// Options holds the certificates. If ClientAuth is unset, a client certificate is required; otherwise anybody who
-	// reaches the port could join.
+	// Options holds the certificates. If its ClientAuth is not set, a client certificate is required by default, because anybody who
+	// reaches the port could otherwise join the cluster.
 	certs.Options
 }
 
@@ -28,7 +29,7 @@ type Encryption struct {
 	o EncryptionOptions
 }
 
-// NewEncryption reads the stores and checks the options.
+// NewEncryption reads the key store and the trust store, and checks the options.
 func NewEncryption(o EncryptionOptions) (*Encryption, error) {
 	o.Block, o.ClientAuth, o.Dials = "server_encryption_options", cmp.Or(o.ClientAuth, "true"), true
 	s, err := certs.New(o.Options)

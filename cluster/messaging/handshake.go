@@ -17,7 +17,7 @@ const (
 // magic begins a handshake in both directions.
 const magic = "HLNS"
 
-// maxHandshake bounds what follows the magic and the length, in bytes.
+// maxHandshake is the largest size of a handshake message after its magic and its length field, in bytes.
 const maxHandshake = 256
 
 // hello is the first message of the connecting side.
@@ -28,10 +28,11 @@ type hello struct {
 	cluster  [16]byte // zero if the sender has no cluster yet
 	host     [16]byte
 	addr     netip.AddrPort // the sender's internode address
-	name     uint32         // see nameSum; 0 from versions that do not tell it
+	// name is the nameSum of the sender's cluster name. It is 0 if the sender runs an older version that does not send it.
+	name uint32
 }
 
-// nameSum stands for the name of a cluster in a hello. It is never 0.
+// nameSum returns the checksum that represents a cluster's name in a hello. It is never 0.
 func nameSum(name string) uint32 { return crc32c([]byte(name)) | 1 }
 
 // append appends the hello as it is sent.
@@ -64,13 +65,14 @@ var errStranger = errors.New("the peer is not a Helenus node")
 // errCassandra means that the input is the handshake of a Cassandra node or of sstableloader.
 var errCassandra = errors.New("this is a node or the sstableloader of Apache Cassandra, which cannot send tables here: use nodetool import")
 
-// cassandraMagic begins that handshake. Source: org.apache.cassandra.net.Message.PROTOCOL_MAGIC.
+// cassandraMagic is the first byte of Cassandra's internode handshake. Source: org.apache.cassandra.net.Message.PROTOCOL_MAGIC.
 const cassandraMagic = 0xCA
 
 // readSigned reads exactly one handshake message and returns its payload.
 func readSigned(r io.Reader) ([]byte, error) {
 	b := make([]byte, 6, 6+maxHandshake)
-	if _, err := io.ReadFull(r, b[:1]); err != nil { // check the first byte alone: another protocol may send only a few and then wait
+	// Check the first byte on its own, because a client of another protocol may send only a few bytes and then wait.
+	if _, err := io.ReadFull(r, b[:1]); err != nil {
 		return nil, err
 	}
 	if b[0] == cassandraMagic {
@@ -97,7 +99,8 @@ func readSigned(r io.Reader) ([]byte, error) {
 	return b[6:end], nil
 }
 
-// parseHello reads a hello without its frame. What follows the name belongs to later versions.
+// parseHello decodes the payload of a hello, as readSigned returns it. Any bytes after the cluster name's checksum are ignored, so that
+// later versions can add fields.
 func parseHello(b []byte) (h hello, err error) {
 	if len(b) < 39 || len(b) < 39+int(b[38]) || Lane(b[2]) > streamLane {
 		return h, errStranger
@@ -143,7 +146,7 @@ func (v verdict) String() string {
 	return fmt.Sprintf("refused for reason %d", uint8(v))
 }
 
-// welcome is the answer to a hello. A refusal says no more than the verdict.
+// welcome is the answer to a hello. In a refusal, only the verdict is set.
 type welcome struct {
 	verdict verdict
 	version uint8
@@ -157,7 +160,7 @@ func (w *welcome) append(dst []byte) []byte {
 	return sign(append(dst, w.host[:]...), at)
 }
 
-// parseWelcome reads a welcome without its frame.
+// parseWelcome decodes the payload of a welcome, as readSigned returns it.
 func parseWelcome(b []byte) (w welcome, err error) {
 	if len(b) < 18 {
 		return w, errStranger
@@ -165,7 +168,7 @@ func parseWelcome(b []byte) (w welcome, err error) {
 	return welcome{verdict: verdict(b[0]), version: b[1], host: [16]byte(b[2:])}, nil
 }
 
-// agree returns the highest version that two ranges have in common, 0 for none.
+// agree returns the highest version that two ranges of versions have in common, or 0 if they have none.
 func agree(min1, max1, min2, max2 uint8) uint8 {
 	if v := min(max1, max2); v >= max(min1, min2) {
 		return v

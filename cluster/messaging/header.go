@@ -13,23 +13,27 @@ import (
 // kind says what a message is.
 type kind uint8
 
-// The kinds, and the flags that share their byte.
+// These are the kinds of message, and the flags that are stored in the same byte.
 const (
 	kindRequest kind = 0
 	kindReply   kind = 1
 	kindFailure kind = 2 // a reply whose body is a Failure
 
-	kindBits   = 0x03
-	wantsReply = 0x04 // a request with an answer
-	traced     = 0x08 // a trace's id follows
+	kindBits = 0x03
+	// wantsReply marks a request whose sender wants an answer.
+	wantsReply = 0x04
+	// traced marks a request whose header includes a trace id.
+	traced = 0x08
 )
 
 // header precedes a message's body.
 type header struct {
 	kind   kind
 	answer bool // an answer is wanted
-	verb   Verb // of a request, as the three below
-	size   int  // of the body, bytes
+	// verb is set only in a request, as are epoch, budget and trace.
+	verb Verb
+	// size is the size of the body in bytes.
+	size int
 	// id matches a reply to its request. It is 0 if no reply is wanted.
 	id     uint64
 	epoch  uint64
@@ -37,7 +41,7 @@ type header struct {
 	trace  [16]byte
 }
 
-// The sizes of headers without a trace.
+// replyHeader and requestHeader are the sizes in bytes of headers without a trace id. maxHeader includes a trace id.
 const (
 	replyHeader   = 13
 	requestHeader = 27
@@ -105,7 +109,7 @@ func (h *header) parse(b []byte) (n int, err error) {
 // errCorrupt reports malformed input. It closes the connection.
 var errCorrupt = errors.New("bad frame")
 
-// errFrame says what is wrong with a frame.
+// errFrame returns an error that wraps errCorrupt and describes what is wrong with a frame.
 func errFrame(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{errCorrupt}, args...)...)
 }

@@ -13,21 +13,25 @@ import (
 // immediate answers. A temporary goroutine writes later answers.
 type inbound struct {
 	*link
-	m      *Messenger
-	p      *peer
-	hello  hello
-	member bool // of this node's cluster
+	m     *Messenger
+	p     *peer
+	hello hello
+	// member is set if the peer belongs to this node's cluster.
+	member bool
 	r      reader
-	count  InboundStats // since the last flush
-	now    int64        // a recent clock reading, for deadlines
+	// count holds the statistics since the last flush, which adds them to total.
+	count InboundStats
+	now   int64 // a recent clock reading, for deadlines
 
-	mu        sync.Mutex // guards the rest
-	total     InboundStats
-	served    pending[served]
-	room      capacity // of requests that are not answered
-	held      int64    // capacity reserved for a large request that is arriving
-	replies   outbox
-	gathering bool // the connection's goroutine will write what is queued
+	mu     sync.Mutex // guards the rest
+	total  InboundStats
+	served pending[served]
+	// room is the byte budget for requests that have not been answered yet.
+	room    capacity
+	held    int64 // capacity reserved for a large request that is arriving
+	replies outbox
+	// gathering is set while replies are only queued, because the connection's goroutine will write them at its next flush.
+	gathering bool
 	ended     bool
 	once      sync.Once
 	done      chan struct{} // closed when the connection is to end
@@ -35,7 +39,8 @@ type inbound struct {
 
 // served is a request that is not answered yet.
 type served struct {
-	id       uint64 // the peer's
+	// id is the id that the peer gave the request.
+	id       uint64
 	verb     Verb
 	deadline int64
 	cost     int64
@@ -80,7 +85,8 @@ func (c *inbound) run() error {
 // take dispatches a message by its kind.
 func (c *inbound) take(m *message) error {
 	if m.kind != kindRequest {
-		c.p.answer(m, c.now) // a reply that was too large for its request's lane
+		// This is a reply that was too large for the lane of its request.
+		c.p.answer(m, c.now)
 		return nil
 	}
 	if m.owned {
@@ -159,7 +165,8 @@ func (c *inbound) tryAdmit(s served) (id uint64) {
 // admitLarge reserves capacity for a large request while it arrives, waiting if necessary.
 func (c *inbound) admitLarge(h *header) error {
 	if h.kind != kindRequest {
-		return nil // a reply to a request of this node
+		// Replies to this node's own requests do not count against the capacity.
+		return nil
 	}
 	cost := int64(h.size)
 	try := func() bool {
@@ -176,7 +183,7 @@ func (c *inbound) admitLarge(h *header) error {
 	return c.await(try)
 }
 
-// release gives back what admitLarge took.
+// release frees the capacity that admitLarge has reserved.
 func (c *inbound) release() {
 	c.mu.Lock()
 	c.room.give(c.held)
@@ -211,7 +218,7 @@ func (c *inbound) expire(now int64) {
 	}
 }
 
-// end gives back all that the connection holds.
+// end closes the connection, and frees all capacity that it holds.
 func (c *inbound) end() {
 	c.hangUp()
 	c.mu.Lock()

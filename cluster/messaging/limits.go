@@ -8,26 +8,28 @@ import (
 // Limits bounds the send and receive queues and sets connection timeouts. A zero field means Cassandra's default, given
 // in parentheses.
 type Limits struct {
-	// Bytes that may wait for each lane to a peer, and what the lanes of one peer and of all peers may hold beyond that:
-	// internode_application_send_queue_capacity (4 MiB), _reserve_endpoint_capacity (128 MiB), _reserve_global_capacity (512 MiB).
-	// A message for which there is no room fails at once.
+	// Send is the number of bytes that may wait in each lane to a peer: internode_application_send_queue_capacity (4 MiB). SendPeer and
+	// SendAll are the bytes that the lanes to one peer, and to all peers, may hold beyond that: _reserve_endpoint_capacity (128 MiB) and
+	// _reserve_global_capacity (512 MiB). A message for which there is no room fails at once.
 	Send, SendPeer, SendAll int64
-	// The same limits for received requests: internode_application_receive_queue_capacity and so on. A connection at
-	// its limit is not read.
+	// Receive, ReceivePeer and ReceiveAll limit the bytes of received requests that are not answered yet. They work like the three send
+	// limits, and have the same defaults: internode_application_receive_queue_capacity and its two reserves. A connection that is at its
+	// limit is not read.
 	Receive, ReceivePeer, ReceiveAll int64
 	// MaxMessage is the largest body in bytes: internode_max_message_size (128 MiB).
 	MaxMessage int
-	// ConnectTimeout is for a connection and its handshake: internode_tcp_connect_timeout (2 s).
+	// ConnectTimeout limits the time for opening a connection, including its handshake: internode_tcp_connect_timeout (2 s).
 	ConnectTimeout time.Duration
 	// UserTimeout is how long sent data may stay unacknowledged: internode_tcp_user_timeout (30 s).
 	UserTimeout time.Duration
-	// SendBuffer and ReceiveBuffer are the sizes of sockets' buffers in bytes: internode_socket_send_buffer_size,
-	// internode_socket_receive_buffer_size. 0 leaves them to the system.
+	// SendBuffer and ReceiveBuffer are the sizes of a socket's buffers in bytes: internode_socket_send_buffer_size and
+	// internode_socket_receive_buffer_size. If they are 0, the operating system chooses.
 	SendBuffer, ReceiveBuffer int
 }
 
-// Within returns the limits for a node with some bytes of memory. Queue sizes that are not set follow the memory, up to
-// their defaults. The reserve of a peer is as large as the room for clients' requests, so those alone cannot fill it.
+// Within returns the limits for a node that may use the given number of bytes of memory. Each queue size that is not set becomes a
+// fraction of the memory, but no more than its default. A peer's reserve is as large as the memory for clients' requests, so those
+// requests alone cannot fill it.
 func (l Limits) Within(memory int64) Limits {
 	usual := Limits{}.withDefaults()
 	own, peer, all := min(memory/64, usual.Send), min(memory/8, usual.SendPeer), min(memory/4, usual.SendAll)
@@ -51,8 +53,8 @@ func (m *Messenger) Patience() Patience { return *m.patience.Load() }
 // SetPatience sets the timeouts of future connections.
 func (m *Messenger) SetPatience(p Patience) { m.patience.Store(&p) }
 
-// Limits on unknown peers: connections in the handshake, connections of nodes without a cluster, and the duration of a
-// handshake.
+// maxGreeting limits the connections that are in their handshake, and greetingTime limits how long a handshake may take. maxStrangers
+// limits the connections from nodes that are not members of the cluster.
 const (
 	maxGreeting   = 256
 	maxStrangers  = 256
@@ -63,7 +65,8 @@ const (
 	forgetTime    = 10 * time.Minute // a peer without traffic is forgotten after this
 	addressWait   = 3 * time.Second  // after this much silence, another host may take over a peer's address
 	keepAliveTime = 10 * time.Second
-	stallTime     = 30 * time.Second // for the next part of a large message
+	// stallTime is how long a reader waits for the next part of a large message.
+	stallTime = 30 * time.Second
 )
 
 // maxRetry is the longest delay between connection attempts. The urgent lane retries fastest and detects a peer's

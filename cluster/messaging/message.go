@@ -1,8 +1,8 @@
-// Package messaging carries requests between the nodes of a cluster. Its nouns are the Verb, which says what is asked, the
-// Message, and the Handler that answers it.
+// Package messaging carries requests between the nodes of a cluster. A Message is a request, its Verb says what is asked, and a Handler
+// answers it.
 //
-// A node is its host id; its address is only where to look for it. A message may be lost, late or reordered, but is never duplicated;
-// counters and Paxos rely on that. A caller gets exactly one result. Timeouts use the caller's clock.
+// A node is identified by its host id, and its address only says where to look for it. A message may be lost, delayed or reordered, but is
+// never duplicated, which counters and Paxos rely on. A caller gets exactly one result. Timeouts use the caller's clock.
 //
 // Real nodes use a Messenger. For tests, cluster/internal/simulator has a Host with the same methods.
 //
@@ -21,8 +21,9 @@ import (
 // Message is a request to a peer.
 type Message struct {
 	Verb Verb
-	// To is the host id of the receiver. The request is not sent if another host has the address. If To is zero, a verb
-	// for members goes to the host that Options.HostAt names, and an open verb goes to any host.
+	// To is the host id of the receiver. The request is not sent if another host has the address. If To is zero, the receiver must be the
+	// host that Options.HostAt names. The exception is a verb that non-members may use too, which then goes to whichever host has the
+	// address.
 	To [16]byte
 	// Body must not be changed after the message is sent.
 	Body []byte
@@ -46,11 +47,12 @@ type Request struct {
 	Note func(activity string)
 }
 
-// Handler answers requests of one verb. It must not block. reply is called at most once, from any goroutine, also after the handler
-// returned; the body is not changed after that. A verb without answers has a nil reply. An error reaches the caller as a *Failure.
+// Handler answers the requests of one verb. It must not block. It may call reply at most once, from any goroutine, even after it has
+// returned, and it must not change the body afterwards. reply is nil if the sender wants no answer. An error reaches the caller as a
+// *Failure.
 type Handler func(r *Request, reply func(body []byte, err error))
 
-// Failure is a peer's refusal or failure to do what it was asked. It crosses the network.
+// Failure is an error that a peer sends back when it refuses a request or fails to carry it out.
 type Failure struct {
 	Reason cql.FailureReason
 	Text   string
@@ -77,14 +79,15 @@ func FailureOf(err error) *Failure {
 	return &Failure{Reason: cql.ReasonUnknown, Text: err.Error()}
 }
 
-// The errors of a call that no peer answered.
+// These are the errors of a call that no peer answered.
 var (
-	// ErrTimeout is returned when no answer came in time: the request may have been carried out, or may yet be.
+	// ErrTimeout is returned when no answer came in time. The request may have been carried out, or may still be carried out later.
 	ErrTimeout = errors.New("no answer in time")
-	// ErrLost is an ErrTimeout that comes early: the connection ended after the request was sent.
+	// ErrLost is returned when the connection ended after the request was sent. It wraps ErrTimeout, because the outcome of the request is
+	// unknown.
 	ErrLost = fmt.Errorf("%w: the connection was lost", ErrTimeout)
 	// ErrUnreachable is returned when the request was not sent: it will not be carried out.
 	ErrUnreachable = errors.New("the node cannot be reached")
-	// ErrOverload is the ErrUnreachable of a request for which the send queue has no room.
+	// ErrOverload is returned when the send queue has no room for a request. It wraps ErrUnreachable, because the request was not sent.
 	ErrOverload = fmt.Errorf("%w: its send queue is full", ErrUnreachable)
 )

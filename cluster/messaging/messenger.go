@@ -33,20 +33,21 @@ type Options struct {
 	Encryption *Encryption
 	// HostAt, if set, returns the host id of the member that is known to be at an address, or zero. See Message.To.
 	HostAt func(addr netip.AddrPort) [16]byte
-	// Knocked, if set, is called when a member of another cluster connects, or of any while this node has none. sameName
-	// says that its cluster has the name ClusterName. Knocked must not block.
+	// Knocked, if set, is called when a member of another cluster connects. While this node has no cluster, a member of any cluster
+	// counts. sameName is true if the peer's cluster has the name ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
-	// FlushLog, if set, is called before each send, so that peers never see state that a kill would lose. After an error
-	// nothing is sent.
+	// FlushLog, if set, is called before each write to a connection, so that peers never see state that this node would lose if its
+	// process were killed. If it returns an error, nothing is sent.
 	FlushLog func() error
 	// Log records refused and lost connections. It may be nil.
 	Log *slog.Logger
 }
 
-// Messenger carries requests to peers over TCP, and those of peers to their handlers. DESIGN.md has its frames and its handshake.
+// Messenger sends requests to peers over TCP, and passes the peers' requests to their handlers. DESIGN.md describes its frames and its
+// handshake.
 //
-// Call New, then Handle, Epoch and Watch, then Start. Calls fail before Start and after Close.
+// Call New, then Handle, Epoch and Watch, and then Start. Calls fail before Start and after Close.
 type Messenger struct {
 	opts     Options
 	limits   Limits
@@ -59,15 +60,19 @@ type Messenger struct {
 	stats    stats
 	patience atomic.Pointer[Patience]
 
-	began         time.Time    // clock counts from here
-	ticked        atomic.Int64 // when the ticker ran last
-	send, receive reserve      // of all peers
+	// began is the time from which the method clock counts.
+	began time.Time
+	// ticked is the value of clock when the ticker last ran.
+	ticked atomic.Int64
+	// send and receive are the reserves that all peers share.
+	send, receive reserve
 	turnstile     turnstile
 	stall         time.Duration // stallTime, except in tests
 
-	self  *peer                                    // for calls to the node itself
-	peers atomic.Pointer[map[netip.AddrPort]*peer] // replaced, never changed
-	ctx   context.Context                          // cancels connection attempts on Close
+	self *peer // for calls to the node itself
+	// peers is copied on each change, so it can be read without the lock.
+	peers atomic.Pointer[map[netip.AddrPort]*peer]
+	ctx   context.Context // cancels connection attempts on Close
 	stop  context.CancelFunc
 
 	mu        sync.Mutex // guards the fields below and updates of peers; taken before a peer's lock
@@ -75,17 +80,18 @@ type Messenger struct {
 	listeners []net.Listener
 	greeting  []net.Conn // connections in the handshake, oldest first
 	inbound   map[*inbound]struct{}
-	strangers int // of inbound
+	// strangers counts the inbound connections from nodes that are not members.
+	strangers int
 	running   sync.WaitGroup
 }
 
 // identity holds the host id, zero until Start, and the cluster id, zero until Join.
 type identity struct{ host, cluster [16]byte }
 
-// Further reasons why a request is not sent.
+// These errors give further reasons why a request was not sent.
 var (
 	errOtherHost = fmt.Errorf("%w: another node has its address", ErrUnreachable)
-	// ErrTooLarge is an ErrUnreachable that no later attempt mends.
+	// ErrTooLarge is returned for a message that exceeds the size limit. It wraps ErrUnreachable, but retrying cannot help.
 	ErrTooLarge = fmt.Errorf("%w: the message is larger than internode_max_message_size", ErrUnreachable)
 )
 
@@ -131,7 +137,7 @@ func (m *Messenger) handler(v Verb) Handler {
 	return nil
 }
 
-// Start accepts peers from the listeners, which it closes at the end. host is the node's id.
+// Start begins to accept connections from the listeners, which Close will close. host is this node's host id.
 func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	m.identify(func(id *identity) { id.host = host })
 	for _, p := range *m.peers.Load() {
@@ -147,8 +153,9 @@ func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	}
 }
 
-// Call sends a request to a peer, or hands it to the node's own handler. done is called exactly once, from another goroutine, which it
-// must not block; nil says that no answer is wanted. The errors are *Failure, ErrTimeout and ErrUnreachable, or wrap these.
+// Call sends a request to a peer, or passes it to this node's own handler if to is this node's address. done is called exactly once, from
+// another goroutine, and must not block. A nil done means that no answer is wanted. The error is a *Failure, ErrTimeout or ErrUnreachable,
+// or wraps one of them.
 func (m *Messenger) Call(to netip.AddrPort, msg Message, done func(reply []byte, err error)) {
 	if to == m.opts.Address {
 		m.callSelf(&msg, done)
@@ -161,7 +168,7 @@ func (m *Messenger) Call(to netip.AddrPort, msg Message, done func(reply []byte,
 	p.call(&msg, done)
 }
 
-// peer returns the peer of an address, which may be new.
+// peer returns the peer with the given address, and creates it if it does not exist yet.
 func (m *Messenger) peer(addr netip.AddrPort) *peer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -177,7 +184,8 @@ func (m *Messenger) peer(addr netip.AddrPort) *peer {
 	return p
 }
 
-// Traffic returns when something last came from a peer, the zero time for never, and whether calls to it wait for answers.
+// Traffic returns the time at which this node last received anything from a peer, or the zero time if it never has. It also reports
+// whether any calls to the peer are waiting for answers.
 func (m *Messenger) Traffic(peer netip.AddrPort) (heard time.Time, waiting bool) {
 	p := (*m.peers.Load())[peer]
 	if p == nil {
@@ -242,7 +250,8 @@ func (m *Messenger) tick() {
 		for _, p := range *m.peers.Load() {
 			p.expire(now)
 		}
-		if n%25 == 0 { // a second
+		// This runs once a second.
+		if n%25 == 0 {
 			for _, c := range m.connections() {
 				if c.expire(now); !c.member && now-c.p.heard.Load() > int64(strangerTime) {
 					c.hangUp()
@@ -298,7 +307,7 @@ func (m *Messenger) Join(cluster [16]byte) {
 	}
 }
 
-// Close ends all connections and returns when nothing runs any more. Calls under way are lost.
+// Close ends all connections, and returns when all goroutines of the Messenger have ended. Calls that are under way fail with ErrLost.
 func (m *Messenger) Close() error {
 	m.mu.Lock()
 	m.closed = true
@@ -309,7 +318,8 @@ func (m *Messenger) Close() error {
 		}
 	}
 	for _, c := range m.greeting {
-		_ = c.Close() // nobody waits for it
+		// An error from Close does not matter, because the handshake is abandoned.
+		_ = c.Close()
 	}
 	m.mu.Unlock()
 	m.stop()
@@ -331,7 +341,8 @@ func unserved(v Verb) *Failure {
 
 const unservedText = "this node does not serve "
 
-// IsUnserved reports whether a peer has answered that it does not know a verb, as an earlier version does.
+// IsUnserved reports whether a peer has answered that it has no handler for a verb. A peer that runs an older version gives that answer
+// for newer verbs.
 func IsUnserved(err error) bool {
 	f, ok := errors.AsType[*Failure](err)
 	return ok && strings.HasPrefix(f.Text, unservedText)

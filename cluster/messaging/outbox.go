@@ -9,8 +9,9 @@ import (
 // link is a connection between two nodes after its handshake.
 type link struct {
 	net.Conn
-	host     [16]byte // at the other end, as its handshake says
-	compress bool     // frames may be compressed, in both directions
+	// host is the host id that the other end gave in the handshake.
+	host     [16]byte
+	compress bool // frames may be compressed, in both directions
 }
 
 // Close closes the connection without TLS's close_notify, which could block.
@@ -24,10 +25,12 @@ func (l *link) Close() error {
 // outgoing is a message that waits to be sent.
 type outgoing struct {
 	header
-	body     []byte
-	to       [16]byte // the host that it is for; zero for any
-	queued   int64    // nanoseconds since the messenger's start
-	deadline int64    // after it nobody waits for the message
+	body []byte
+	// to is the host id of the intended receiver, or zero if any host will do.
+	to     [16]byte
+	queued int64 // nanoseconds since the messenger's start
+	// deadline is the time after which nobody waits for the message, in the same unit as queued.
+	deadline int64
 }
 
 // isFor reports whether the message may go to the host at the other end of a link.
@@ -40,8 +43,10 @@ func (o *outgoing) cost() int64 { return int64(len(o.body)) + 128 }
 type outbox struct {
 	queue, spare []outgoing
 	room         capacity
-	cost         int64 // of queue
-	writing      bool  // somebody writes, and will look at the queue again
+	// cost is the total capacity that the messages in queue use.
+	cost int64
+	// writing is set while a goroutine is writing. That goroutine checks the queue again before it stops.
+	writing bool
 }
 
 // push appends a message. ok is false when there is no room for it.
@@ -62,7 +67,7 @@ func (b *outbox) take() (batch []outgoing, cost int64) {
 	return batch, cost
 }
 
-// maxSpare is how many messages a queue keeps room for.
+// maxSpare is the largest capacity, in messages, of a queue's slice that is kept for reuse.
 const maxSpare = 256
 
 // done releases a batch after it was written.

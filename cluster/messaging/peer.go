@@ -12,18 +12,21 @@ import (
 
 // peer holds the pending calls and the outbound lanes to another node.
 type peer struct {
-	m             *Messenger
-	addr          netip.AddrPort
-	heard         atomic.Int64 // when something last came from it, 0 for never
-	send, receive reserve      // the reserves that its queues share, per direction
+	m    *Messenger
+	addr netip.AddrPort
+	// heard is the time, by Messenger.clock, at which data last came from the peer, or 0 if none has come.
+	heard         atomic.Int64
+	send, receive reserve // the reserves that its queues share, per direction
 
 	mu     sync.Mutex // guards the rest
 	closed bool
 	used   int64 // when a message was last queued
 	calls  pending[call]
 	lanes  [lanes]outbound
-	from   [lanes]*inbound     // its newest inbound connection of each lane
-	past   [lanes]InboundStats // of those that ended
+	// from holds the peer's newest inbound connection for each lane.
+	from [lanes]*inbound
+	// past holds the statistics of the inbound connections that have ended.
+	past [lanes]InboundStats
 }
 
 // call is a request that waits for its answer.
@@ -34,7 +37,8 @@ type call struct {
 	begun int64
 }
 
-// outbound is a lane to a peer. A goroutine that connects and writes lives while there is something to send.
+// outbound is the sending side of one lane to a peer. It has a goroutine that connects and writes, but only while there is something to
+// send.
 type outbound struct {
 	outbox
 	conn    *link         // nil while there is none
@@ -43,7 +47,7 @@ type outbound struct {
 	stats   OutboundStats
 }
 
-// newPeer returns a peer to which nothing was sent.
+// newPeer returns a peer without connections or calls.
 func (m *Messenger) newPeer(addr netip.AddrPort) *peer {
 	p := &peer{m: m, addr: addr, send: reserve{limit: m.limits.SendPeer}, receive: reserve{limit: m.limits.ReceivePeer}}
 	for i := range p.lanes {
@@ -136,7 +140,7 @@ func (p *peer) drain(lane Lane) {
 	}
 }
 
-// misdirected ends the calls of a batch that were for another host than the one at the peer's address.
+// misdirected fails the calls in a batch that were meant for a different host than the one that answers at the peer's address.
 func (p *peer) misdirected(batch []outgoing, c *link) {
 	for i := range batch {
 		if o := &batch[i]; o.kind == kindRequest && o.answer && !o.isFor(c) {
@@ -160,13 +164,16 @@ func (p *peer) connect(lane Lane) {
 		p.m.running.Add(1)
 		go p.listen(lane, c)
 		p.mu.Unlock()
-		if p.m.id.Load().cluster != cluster { // Join has missed this connection, which would stay a stranger's
+		// The node has joined a cluster since the handshake, and Join did not see this connection. Close it, or the peer would keep
+		// treating this node as a non-member.
+		if p.m.id.Load().cluster != cluster {
 			p.lose(lane, c)
 		}
 		return
 	}
 	if err == nil {
-		_ = c.Close() // it was not used
+		// An error from Close does not matter, because the connection was never used.
+		_ = c.Close()
 	}
 	l.wait = min(max(2*l.wait, minRetry), maxRetry[lane])
 	l.retryAt = p.m.clock() + int64(l.wait)
@@ -220,7 +227,8 @@ func (p *peer) answer(m *message, now int64) {
 	p.mu.Lock()
 	c, ok := p.calls.take(m.id)
 	p.mu.Unlock()
-	if !ok { // it came too late, or the caller was told that the connection was lost
+	// The reply came too late, or the call has already failed with ErrLost.
+	if !ok {
 		return
 	}
 	p.m.stats.verb(c.verb).answer.Add(now - c.begun)
@@ -231,9 +239,10 @@ func (p *peer) answer(m *message, now int64) {
 	}
 }
 
-// lose closes a failed connection. Requests sent on it may have been executed.
+// lose closes a failed connection, and fails the calls that were sent on it with ErrLost. The peer may have executed those requests.
 func (p *peer) lose(lane Lane, c *link) {
-	_ = c.Close() // nothing is expected of it any more
+	// An error from Close does not matter, because the connection has already failed.
+	_ = c.Close()
 	l := &p.lanes[lane]
 	p.mu.Lock()
 	if l.conn != c {
@@ -271,7 +280,7 @@ func (p *peer) begin(c call, deadline int64) (id uint64, ok bool) {
 	return id, true
 }
 
-// end ends a call with a result that was made on this node.
+// end completes a call with a result that was produced on this node.
 func (p *peer) end(id uint64, reply []byte, err error) {
 	p.mu.Lock()
 	c, ok := p.calls.take(id)
@@ -291,7 +300,8 @@ func (p *peer) expire(now int64) {
 	}
 }
 
-// traffic returns when something last came from the peer, 0 for never, and whether calls to it wait for answers.
+// traffic returns the time at which data last came from the peer, or 0 if none has come. It also reports whether any calls to the peer are
+// waiting for answers.
 func (p *peer) traffic() (heard int64, waiting bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -323,12 +333,13 @@ func (p *peer) disconnect(is func(net.Conn) bool) {
 	p.mu.Unlock()
 	for _, c := range open {
 		if is(c.Conn) {
-			_ = c.Close() // its reader ends
+			// Closing the connection ends the goroutine that reads from it.
+			_ = c.Close()
 		}
 	}
 }
 
-// close ends the calls to the peer and takes no more.
+// close fails all pending calls to the peer, closes the outbound connections, and refuses further calls.
 func (p *peer) close() {
 	p.mu.Lock()
 	p.closed = true
@@ -344,7 +355,7 @@ func (p *peer) close() {
 	p.disconnect(func(net.Conn) bool { return true })
 }
 
-// retire closes the peer when it was not used for long, and reports whether it did.
+// retire closes the peer if it has no connections and has been idle for forgetTime. It reports whether it closed the peer.
 func (p *peer) retire(now int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -2,7 +2,7 @@ package messaging
 
 import "time"
 
-// Deadlines are kept by a wheel of buckets of this width.
+// Deadlines are tracked in a timer wheel of wheelSize buckets, each wheelStep wide.
 const (
 	wheelStep = 10 * time.Millisecond
 	wheelSize = 256
@@ -14,18 +14,22 @@ const (
 	maxPending = 1<<slotBits - 1
 )
 
-// pending holds values by ids until they are taken or their time is over. Times are nanoseconds from any start. It is guarded by
-// its owner's lock; the zero value is empty.
+// pending stores values under generated ids until they are taken or their deadlines pass. Times are nanoseconds from an arbitrary start.
+// It is guarded by its owner's lock, and its zero value is empty.
 type pending[T any] struct {
-	slots []slot[T] // the first is not used: 0 is no slot
-	free  uint32    // the first slot of those that are free
+	// slots[0] is never used, so that the index 0 can mean "no slot".
+	slots []slot[T]
+	// free is the index of the first slot in the list of free slots.
+	free  uint32
 	count int
 	added uint64
 	wheel [wheelSize]uint32 // the first slot of each bucket
-	step  int64             // the last step of the wheel that was looked at
+	// step is the last step of the wheel that expire has processed.
+	step int64
 }
 
-// slot is a place in pending. next and prev are its neighbours in the bucket, or the next free slot.
+// slot holds one value of a pending. next and prev are the indexes of its neighbours in its bucket. In a free slot, next is the index of
+// the next free slot.
 type slot[T any] struct {
 	value      T
 	id         uint64 // 0 when it is free
@@ -34,7 +38,7 @@ type slot[T any] struct {
 	next, prev uint32
 }
 
-// add adds a value and returns its id, 0 when there is no room.
+// add stores a value and returns its id. It returns 0 if there is no room.
 func (p *pending[T]) add(value T, deadline int64) (id uint64) {
 	at := p.free
 	switch {

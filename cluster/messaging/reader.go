@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// The bounds of a connection's read buffer, in bytes. It grows when reads fill it and shrinks after a run of small
-// reads.
+// These constants bound a connection's read buffer, in bytes. The buffer grows when reads fill it, and shrinks after calmReads small reads
+// in a row.
 const (
 	minReadBuffer = 4 << 10
 	maxReadBuffer = 256 << 10
@@ -18,19 +18,23 @@ const maxChunk = 16 << 10
 
 // reader takes messages from a connection. It belongs to one goroutine.
 type reader struct {
-	m     *Messenger
-	net   net.Conn
-	dec   decoder
-	buf   []byte
-	r, w  int  // buf[r:w] is not used up
-	calm  int  // reads in a row that used little of buf
-	timed bool // there is a deadline for reads
+	m   *Messenger
+	net net.Conn
+	dec decoder
+	buf []byte
+	// buf[r:w] holds the bytes that were read but not yet decoded.
+	r, w int
+	calm int // reads in a row that used little of buf
+	// timed is set while the connection has a read deadline.
+	timed bool
 
-	now  int64         // the time of the last read
-	away time.Duration // how long the socket went unread before that
+	now int64 // the time of the last read
+	// away is how long the socket went unread before the last read.
+	away time.Duration
 	way  transit
 
-	chunk []byte // what is left of the memory for bodies
+	// chunk is the unused rest of the allocation that small bodies share.
+	chunk []byte
 	msg   message
 }
 
@@ -58,7 +62,7 @@ func (r *reader) next() (*message, error) {
 	return &r.msg, nil
 }
 
-// own copies a body into memory that is not used again. Small ones of one frame share a piece.
+// own copies a body out of the read buffer, into memory that is never reused. The small bodies of one frame share one allocation.
 func (r *reader) own(b []byte) []byte {
 	if len(b) > len(r.chunk) {
 		if len(b) > maxChunk/4 {
@@ -72,11 +76,12 @@ func (r *reader) own(b []byte) []byte {
 	return own
 }
 
-// fill reads more, at least one byte.
+// fill reads at least one more byte from the connection into the buffer.
 func (r *reader) fill() error {
 	r.chunk = nil
 	r.makeRoom()
-	if r.dec.within || r.timed { // a partial large message holds capacity, so it must not stall
+	// A partly received large message holds capacity, so its next part must arrive within a deadline.
+	if r.dec.within || r.timed {
 		var until time.Time
 		if r.timed = r.dec.within; r.timed {
 			until = time.Now().Add(r.m.stall)
@@ -92,8 +97,8 @@ func (r *reader) fill() error {
 	}
 	r.w += n
 	r.now = r.m.clock()
-	// Data that was ready at once may have waited since the last read. The same is true if the whole process was
-	// paused.
+	// If the read returned at once, the data may have been waiting since the previous read. Data may also have been waiting while the
+	// whole process was paused, which shows as a late ticker.
 	r.away = 0
 	if r.now-asked < int64(time.Millisecond) {
 		r.away = time.Duration(asked - last)
@@ -127,5 +132,5 @@ func (r *reader) makeRoom() {
 	}
 }
 
-// late returns how long the frame at hand has waited to be read.
+// late returns how long the current frame has waited before it was read.
 func (r *reader) late() time.Duration { return r.way.late(r.dec.clock, r.now, r.away) }

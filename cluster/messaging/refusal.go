@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// refusal is why a peer is not let in.
+// refusal is the error that says why a peer's connection is refused.
 type refusal struct {
 	verdict verdict
 	reason  string

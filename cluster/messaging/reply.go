@@ -53,7 +53,7 @@ func (c *inbound) send(o *outgoing) {
 	}
 }
 
-// replyLarge sends an answer by the lane for large messages, and reports whether it will try.
+// replyLarge queues an answer on this node's outbound lane for large messages, and reports whether the answer was queued.
 func (p *peer) replyLarge(o *outgoing) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,7 +75,7 @@ func (p *peer) replyBack(answers []outgoing) {
 	}
 }
 
-// gather lets replies wait until flush.
+// gather makes replies stay in the queue until the next flush, so that they are written together.
 func (c *inbound) gather() {
 	c.mu.Lock()
 	c.gathering = true
@@ -94,7 +94,8 @@ func (c *inbound) flush() {
 	}
 	c.replies.writing = true
 	c.writeLocked()
-	if len(c.replies.queue) > 0 && !c.ended { // the connection's goroutine has to read
+	// More replies came during the write. Another goroutine writes them, because the connection's goroutine must go back to reading.
+	if len(c.replies.queue) > 0 && !c.ended {
 		c.m.running.Add(1)
 		go c.drain()
 		return
@@ -105,7 +106,8 @@ func (c *inbound) flush() {
 // drain writes replies until there are no more.
 func (c *inbound) drain() {
 	defer c.m.running.Done()
-	runtime.Gosched() // as in peer.drain
+	// Let other goroutines queue their replies, so that one write sends them all.
+	runtime.Gosched()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for len(c.replies.queue) > 0 && !c.ended {
@@ -114,13 +116,14 @@ func (c *inbound) drain() {
 	c.replies.writing = false
 }
 
-// writeLocked writes what is queued. The lock is not held meanwhile.
+// writeLocked writes the queued replies. The caller must hold c.mu, which is released during the write.
 func (c *inbound) writeLocked() {
 	batch, cost := c.replies.take()
 	c.mu.Unlock()
 	_, err := c.m.write(c.link, batch)
 	if err != nil {
-		_ = c.Close() // its reader ends
+		// Closing the connection ends the goroutine that reads from it.
+		_ = c.Close()
 	}
 	c.mu.Lock()
 	c.replies.done(batch, cost)

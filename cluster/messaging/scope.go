@@ -5,7 +5,7 @@ import "fmt"
 // Distance says how far a peer is from this node.
 type Distance uint8
 
-// The distances. A peer of which nothing is known is Remote.
+// These are the distances. A peer whose location is unknown counts as Remote.
 const (
 	SameRack Distance = iota
 	SameDC            // another rack of the same data center
@@ -15,11 +15,13 @@ const (
 // Scope says to which peers something applies.
 type Scope uint8
 
-// The scopes of internode_compression and internode_encryption.
+// These are the scopes that internode_compression and internode_encryption can have.
 const (
 	ScopeNone Scope = iota
-	ScopeDC         // between data centers
-	ScopeRack       // between racks too
+	// ScopeDC covers the peers in other data centers.
+	ScopeDC
+	// ScopeRack covers the peers in other racks or other data centers.
+	ScopeRack
 	ScopeAll
 )
 

@@ -21,7 +21,8 @@ func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first 
 	}
 	e := m.opts.Encryption
 	switch {
-	case first[0] != certs.ClientHello: // plain text; allowed may still refuse it
+	// The connection is not encrypted. The method allowed may still refuse it later.
+	case first[0] != certs.ClientHello:
 		return nc, first, nil
 	case e == nil:
 		return nil, nil, &refusal{notSecure, "it speaks TLS, and this node has no server_encryption_options or internode_secret_file"}
@@ -62,7 +63,7 @@ func (m *Messenger) distance(peer netip.AddrPort) Distance {
 	return m.opts.Distance(peer)
 }
 
-// tlsError is a handshake of TLS that has failed with a peer that could be reached.
+// tlsError is the error of a failed TLS handshake with a peer that could be reached.
 type tlsError struct{ error }
 
 func (e tlsError) Unwrap() error { return e.error }
@@ -79,8 +80,8 @@ func (m *Messenger) wrap(ctx context.Context, e *Encryption, c net.Conn, peer ne
 	return t, m.allowed(t, peer)
 }
 
-// ReloadCertificates reads the stores of certificates again, as happens by itself when the files change. Connections whose certificate is
-// not trusted any more are closed. Source: nodetool reloadssl.
+// ReloadCertificates reads the key store and the trust store again, which also happens automatically when their files change. It closes
+// the connections whose certificates are no longer trusted. Source: nodetool reloadssl.
 func (m *Messenger) ReloadCertificates() error {
 	e := m.opts.Encryption
 	if e == nil {
@@ -122,7 +123,7 @@ func (m *Messenger) refresh(now time.Time) {
 	}
 }
 
-// after returns a reader of first and then of what comes from c.
+// after returns a reader that yields the bytes in first, and then reads from c.
 func after(first []byte, c net.Conn) io.Reader {
 	if len(first) == 0 {
 		return c

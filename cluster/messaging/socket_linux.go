@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setUserTimeout bounds how long sent bytes may stay unacknowledged. Without it a connection to a machine that vanished lives for a
-// quarter of an hour.
+// setUserTimeout limits how long sent bytes may stay unacknowledged. Without that limit, a connection to a machine that has vanished stays
+// open for about 15 minutes.
 func setUserTimeout(c *net.TCPConn, d time.Duration) {
 	raw, err := c.SyscallConn()
 	if err != nil {

@@ -18,20 +18,27 @@ func (t *Tally) merge(more Tally) { t.Count += more.Count; t.Bytes += more.Bytes
 type OutboundStats struct {
 	ActiveConnections, ConnectionAttempts, SuccessfulConnectionAttempts int64
 	Pending, Sent                                                       Tally
-	Expired                                                             Tally // their time was over before they were sent
-	Overload                                                            Tally // there was no room for them
-	Error                                                               Tally // the connection failed
-	UsingBytes, UsingReserveBytes                                       int64
+	// Expired counts the messages whose deadline passed before they were sent.
+	Expired Tally
+	// Overload counts the messages for which the queue had no room.
+	Overload Tally
+	// Error counts the messages that were not sent because the connection failed.
+	Error                         Tally
+	UsingBytes, UsingReserveBytes int64
 }
 
 // InboundStats counts the messages of one lane from a peer, for system_views.internode_inbound.
 type InboundStats struct {
-	Received, Processed            Tally
-	Scheduled                      Tally // handled, but not answered yet
-	Expired                        Tally // their time was over when they were read
-	Error                          Tally // the verb has no handler
-	CorruptFramesUnrecovered       int64
-	ThrottledCount, ThrottledNanos int64 // waits for room
+	Received, Processed Tally
+	// Scheduled counts the requests that were passed to a handler and are not answered yet.
+	Scheduled Tally
+	// Expired counts the requests whose deadline had passed when they were read.
+	Expired Tally
+	// Error counts the requests whose verb has no handler.
+	Error                    Tally
+	CorruptFramesUnrecovered int64
+	// ThrottledCount and ThrottledNanos count how often and how long the connection waited for capacity.
+	ThrottledCount, ThrottledNanos int64
 	UsingBytes, UsingReserveBytes  int64
 }
 
@@ -46,37 +53,38 @@ func (s *InboundStats) merge(more *InboundStats) {
 	s.ThrottledNanos += more.ThrottledNanos
 }
 
-// PeerStats are the figures of one peer, by lane.
+// PeerStats holds the statistics of one peer, by lane.
 type PeerStats struct {
 	Peer     netip.AddrPort
 	Outbound [lanes]OutboundStats
 	Inbound  [lanes]InboundStats
 }
 
-// VerbStats are the figures of a verb, of all peers together.
+// VerbStats holds the statistics of one verb, summed over all peers.
 type VerbStats struct {
 	Verb Verb
 	// Sent and Received count requests. Dropped and DroppedReplies count requests and replies that expired before they
 	// were sent or handled.
 	Sent, Received, Dropped, DroppedReplies int64
-	// Queue is how long requests waited until they were written, Answer how long their answers took, in nanoseconds.
+	// Queue is how long requests waited until they were written, and Answer is how long their answers took. Both are in nanoseconds.
 	Queue, Answer latency.Distribution
 }
 
-// verbStats counts what VerbStats says.
+// verbStats holds the live counters from which a VerbStats is made.
 type verbStats struct {
 	sent, received, dropped, droppedReplies atomic.Int64
 	queue, answer                           latency.Histogram
 }
 
-// stats are the figures of the messenger itself.
+// stats holds the Messenger's counters that do not belong to one peer.
 type stats struct {
 	verbs                                       [len(traits)]verbStats
 	strangers, cluster, version, host, insecure atomic.Int64
-	told, garbled, unconnected, stores, expiry  seldom // what is logged
+	// Each of these limits the rate of one kind of log message.
+	told, garbled, unconnected, stores, expiry seldom
 }
 
-// verb returns the figures of a verb; unknown ones share theirs.
+// verb returns the counters of a verb. Verbs beyond the end of the verb table share one set of counters.
 func (s *stats) verb(v Verb) *verbStats {
 	if int(v) < len(s.verbs) {
 		return &s.verbs[v]
@@ -84,7 +92,7 @@ func (s *stats) verb(v Verb) *verbStats {
 	return &s.verbs[0]
 }
 
-// drop counts a message that was given up because its time was over.
+// drop counts a message that was dropped because its deadline had passed.
 func (s *stats) drop(h *header) {
 	if h.kind == kindRequest {
 		s.verb(h.verb).dropped.Add(1)
@@ -93,7 +101,7 @@ func (s *stats) drop(h *header) {
 	}
 }
 
-// Verbs returns the figures of all verbs, by number.
+// Verbs returns the statistics of all known verbs, ordered by verb number.
 func (m *Messenger) Verbs() []VerbStats {
 	all := make([]VerbStats, 0, len(traits))
 	for v := range m.stats.verbs {
@@ -107,7 +115,7 @@ func (m *Messenger) Verbs() []VerbStats {
 	return all
 }
 
-// Peers returns the figures of all peers, by address.
+// Peers returns the statistics of all peers, sorted by address.
 func (m *Messenger) Peers() []PeerStats {
 	peers := *m.peers.Load()
 	all := make([]PeerStats, 0, len(peers))
@@ -118,7 +126,7 @@ func (m *Messenger) Peers() []PeerStats {
 	return all
 }
 
-// figures returns the peer's figures.
+// figures returns the peer's statistics.
 func (p *peer) figures() PeerStats {
 	s := PeerStats{Peer: p.addr}
 	p.mu.Lock()
@@ -152,7 +160,8 @@ func (c *inbound) figures(s *InboundStats) {
 	s.UsingBytes, s.UsingReserveBytes = c.room.used, c.room.beyond(c.room.used)
 }
 
-// Totals returns the messages of a lane to and from all peers, for nodetool netstats: those that wait, were sent, and were given up.
+// Totals returns how many outbound messages of a lane are waiting, were sent, and were dropped, summed over all peers. nodetool netstats
+// shows these numbers.
 func (m *Messenger) Totals(l Lane) (pending, completed, dropped int64) {
 	for _, p := range m.Peers() {
 		o := &p.Outbound[l]

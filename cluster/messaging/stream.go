@@ -5,8 +5,8 @@ import (
 	"net/netip"
 )
 
-// streamLane marks, in a hello, a connection that carries files. It has the handshake and the encryption of the others,
-// and then belongs to cluster/stream.
+// streamLane is the lane number in the handshake of a connection that carries files. Such a connection has the same handshake and
+// encryption as the other connections, and is then handed to cluster/stream.
 const streamLane Lane = lanes
 
 // HandleStreams sets the function that serves a stream connection and closes it. Call it before Start. Close waits for
@@ -20,7 +20,8 @@ func (m *Messenger) DialStream(to netip.AddrPort, host [16]byte) (net.Conn, erro
 		return nil, err
 	}
 	if l.host != host {
-		_ = l.Close() // it was not used
+		// An error from Close does not matter, because the connection was never used.
+		_ = l.Close()
 		return nil, errOtherHost
 	}
 	return l.Conn, nil

@@ -5,18 +5,20 @@ import "time"
 // transitWindow is how long the minimum delay is remembered. Clocks drift only milliseconds in this time.
 const transitWindow = 30 * time.Second
 
-// transit estimates how long a frame was queued, without synchronized clocks. Each frame carries the sender's clock.
-// The smallest recent difference to the receiver's clock stands for no queueing. This lets a paused or overloaded node
-// drop expired requests.
+// transit estimates how long a frame was queued, without needing synchronized clocks. Each frame carries the sender's clock. The smallest
+// recent difference between that clock and the receiver's clock is taken to mean no queueing. The estimate lets a paused or overloaded
+// node drop expired requests.
 type transit struct {
-	seen        bool
-	least, next uint32 // the least differences of the last window and of this one, microseconds
-	until       int64  // nanoseconds, when this window ends
+	seen bool
+	// next is the smallest clock difference in the current window. least is the smallest difference in the current and the previous
+	// window. Both are in microseconds.
+	least, next uint32
+	// until is the end of the current window, in nanoseconds.
+	until int64
 }
 
-// late returns how long a frame was queued. sent is the sender's clock in microseconds, which wraps; now is the
-// receiver's in nanoseconds. The result is capped at away, the time for which the socket went unread, because the
-// sender's clock may have stalled.
+// late returns how long a frame was queued. sent is the sender's clock in microseconds, which wraps around. now is the receiver's clock in
+// nanoseconds. The result is capped at away, the time for which the socket went unread, because the sender's clock may have stalled.
 func (t *transit) late(sent uint32, now int64, away time.Duration) time.Duration {
 	d := uint32(now/1000) - sent
 	switch {

@@ -4,36 +4,45 @@ package messaging
 // org.apache.cassandra.net.Verb.
 type Verb uint16
 
-// The verbs, grouped by the package that handles them.
+// These are the verbs, grouped by the package that handles them.
 const (
-	// Liveness and what nodes tell about themselves: cluster/internal/gossip.
+	// The package cluster/internal/gossip handles these verbs, which carry liveness and the nodes' states.
 	Echo Verb = 1 // a reachability probe, answered at once
 	// GossipPacket and GossipStream carry what memberlist sends.
 	GossipPacket Verb = 2
 	GossipStream Verb = 3
-	// StateSyn and its answer, then StateAck2 exchange endpoint states that differ.
+	// StateSyn, its answer, and then StateAck2 exchange the endpoint states in which two nodes differ.
 	StateSyn  Verb = 4
 	StateAck2 Verb = 6
-	Shutdown  Verb = 7 // the sender stops on purpose
-	Quiesce   Verb = 8 // briefly hold back answers while the sender disconnects its clients
-	Sees      Verb = 9 // is the sender up, as far as you know
+	// Shutdown announces that the sender is stopping on purpose.
+	Shutdown Verb = 7
+	// Quiesce asks the receiver to hold back its answers briefly, while the sender disconnects its clients.
+	Quiesce Verb = 8
+	// Sees asks whether the receiver considers the sender to be up.
+	Sees Verb = 9
 
-	// ReadClock asks what a node's clocks say: cluster/internal/clock.
+	// ReadClock asks for the readings of a node's clocks. The package cluster/internal/clock handles it.
 	ReadClock Verb = 10
 
-	// The metadata log: cluster/metadata.
-	Discover    Verb = 20 // which cluster do you belong to
+	// The package cluster/metadata handles these verbs of the metadata log.
+	Discover    Verb = 20
 	RaftMessage Verb = 21
-	LogPropose  Verb = 22 // put a command into the log
-	LogAwait    Verb = 23 // answer when you have applied an epoch
-	LogFetch    Verb = 24 // how far is your log, and a copy of it
+	// LogPropose asks the receiver to put a command into the log.
+	LogPropose Verb = 22
+	// LogAwait is answered when the receiver has applied an epoch.
+	LogAwait Verb = 23
+	// LogFetch asks how far the receiver's log has advanced, and optionally for a copy of the log.
+	LogFetch Verb = 24
 
-	// Data: cluster/internal/coordinator asks, cluster/internal/replica answers. 41, 43, 54 and 55 are retired.
-	Write        Verb = 40
-	Read         Verb = 42
-	ReadRange    Verb = 44
-	ReadRepair   Verb = 45 // a write that the replica may not refuse for its size: a repair, or the replay of a batch
-	CounterLead  Verb = 46 // lead these increments
+	// These verbs carry data. The package cluster/internal/coordinator sends them, and cluster/internal/replica answers them. The numbers
+	// 41, 43, 54 and 55 are retired.
+	Write     Verb = 40
+	Read      Verb = 42
+	ReadRange Verb = 44
+	// ReadRepair is a write that the replica must not refuse for its size: a repair, or the replay of a batch.
+	ReadRepair Verb = 45
+	// CounterLead asks the receiver to be the leader of some counter increments.
+	CounterLead  Verb = 46
 	Hint         Verb = 47
 	BatchStore   Verb = 48
 	BatchRemove  Verb = 49
@@ -41,30 +50,42 @@ const (
 	PaxosPrepare Verb = 51
 	PaxosPropose Verb = 52
 	PaxosCommit  Verb = 53
-	TraceEvents  Verb = 56 // what the sender did for a request that is traced
-	Compare      Verb = 57 // a step of a repair
-	RepairNote   Verb = 58 // a repair begins or has ended
-	TruncateStep Verb = 59 // a step of a truncation that all replicas take together
-	SiftedHint   Verb = 60 // a hint that its keeper has found to be still valid
-	ReadParts    Verb = 61 // a read of several ranges, or with a limit on its size
-	PaxosRead    Verb = 62 // a prepare, or only a look at the state, with a read of the partition
+	// TraceEvents reports what the sender did for a traced request.
+	TraceEvents Verb = 56
+	// Compare is a step of a repair.
+	Compare Verb = 57
+	// RepairNote announces that a repair begins or has ended.
+	RepairNote Verb = 58
+	// TruncateStep is one of the steps of a truncation that all replicas take together.
+	TruncateStep Verb = 59
+	// SiftedHint is a hint that the node which stored it has checked and found to be still valid.
+	SiftedHint Verb = 60
+	// ReadParts is a read of several ranges, or a read with a limit on the size of its result.
+	ReadParts Verb = 61
+	// PaxosRead reads a partition together with a Paxos prepare, or together with the Paxos state alone.
+	PaxosRead Verb = 62
 
-	// A far data center: cluster/internal/coordinator.
-	Relay   Verb = 70 // pass this write on to some replicas; without a body, do you pass writes on
-	Relayed Verb = 71 // what one of those replicas has answered
-	Survey  Verb = 72 // checksums of many ranges and tables, for a repair
+	// The package cluster/internal/coordinator uses these verbs for a remote data center.
+	Relay Verb = 70
+	// Relayed carries the answer of a replica to which a write was forwarded.
+	Relayed Verb = 71
+	// Survey asks for the checksums of many ranges and tables, for a repair.
+	Survey Verb = 72
 
 	// Migration asks for a node's part in a live migration: cluster/migration.
 	Migration Verb = 80
 
-	// Transactions: cluster/internal/transaction.
-	TransactionPrepare Verb = 90 // a promise, or only a look at the state, with reads
+	// The package cluster/internal/transaction handles these verbs.
+	TransactionPrepare Verb = 90
 	TransactionAccept  Verb = 91
 	TransactionCommit  Verb = 92
-	TransactionFinish  Verb = 93 // the transaction is applied, or its coordinator has given up
-	TransactionOrder   Verb = 94 // about all transactions of a node
-	TransactionNewest  Verb = 95 // the greatest timestamp in some partitions
+	// TransactionFinish says that the transaction is applied, or that its coordinator has given up.
+	TransactionFinish Verb = 93
+	// TransactionOrder is a request that concerns all transactions on a node.
+	TransactionOrder Verb = 94
+	// TransactionNewest asks for the greatest timestamp in some partitions.
+	TransactionNewest Verb = 95
 
-	// Inspect asks how a node is, for nodetool checkup and vitals: cluster.Inspector.
+	// Inspect asks about a node's health, for nodetool checkup and vitals. cluster.Inspector handles it.
 	Inspect Verb = 100
 )

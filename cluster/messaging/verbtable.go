@@ -2,11 +2,11 @@ package messaging
 
 import "cmp"
 
-// Lane is one of the connections to a peer: what is urgent or small never waits behind what is large.
+// Lane names one of the three connections to a peer. They are separate so that urgent or small messages never wait behind large messages.
 // Source: org.apache.cassandra.net.ConnectionType.
 type Lane uint8
 
-// The lanes. A message uses its verb's lane, unless it is larger than 64 KiB.
+// These are the lanes. A message uses its verb's lane, unless it is larger than 64 KiB.
 const (
 	Urgent Lane = iota
 	Small
@@ -19,7 +19,8 @@ func (l Lane) String() string { return [...]string{"Gossip", "Small", "Large"}[l
 
 // trait holds the properties of a verb. An unknown verb has the zero value.
 type trait struct {
-	name string // Cassandra's, where it has such a verb
+	// name is Cassandra's name for the verb, if Cassandra has such a verb.
+	name string
 	lane Lane
 	late bool // executed even after its deadline
 	open bool // accepted from nodes outside the cluster too
@@ -88,7 +89,7 @@ func (v Verb) trait() *trait {
 	return &traits[0]
 }
 
-// Known reports whether the verb is one of the table.
+// Known reports whether this version of Helenus defines the verb.
 func (v Verb) Known() bool { return v.trait().name != "" }
 
 // String returns Cassandra's name for the verb, or "UNKNOWN".
