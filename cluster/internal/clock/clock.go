@@ -1,11 +1,12 @@
-// Package clock tells a node the time, although its machine's clock may be wrong. A Clock gives four readings:
+// Package clock gives a node a usable time even if its machine's clock is wrong. A Clock has four readings:
 //
-//	Wall      what the machine says. It decides what clients see as expired, as in Cassandra.
-//	Trusted   the node's best guess: its own reckoning by the monotonic clock, or the middle one of the cluster's.
-//	Earliest  the earlier of the two, for whatever removes data. Timestamps and tombstones take the later one.
-//	Count     the node's own counter. It never goes back, so it says what happened before what on this node.
+//   - Wall is what the machine's clock says. It decides what clients see as expired, as in Cassandra.
+//   - Trusted is the node's best guess at the true time. It is the node's own reckoning, which follows the wall clock except when that
+//     jumps, or the median of the cluster's reckonings if that differs.
+//   - Earliest is the earlier of Wall and Trusted, and is used by whatever removes data. Timestamps and tombstones use the later one.
+//   - Count is the node's own counter. It never goes back, so it orders the events on this node.
 //
-// All four are equal while the clocks are right. A Watch keeps a Clock up to date and asks the peers for theirs.
+// All four are equal while the clocks are right. A Watch keeps a Clock up to date, and asks the peers for their time.
 //
 // Floor: above cluster/messaging and storage/vfs.
 package clock
@@ -18,61 +19,65 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Times and spans in this package are microseconds, unless their type says otherwise.
+// Times and durations in this package are in microseconds, unless their type says otherwise.
 const (
 	// tolerance is how far two clocks may differ and count as equal.
 	tolerance = int64(time.Second / time.Microsecond)
-	// leastCount, in 1973, tells a Count from the small version numbers of earlier releases.
+	// leastCount is the lowest value of Count, a time in 1973. It distinguishes a Count from the small version numbers that earlier
+	// releases used in its place.
 	leastCount = int64(1e14)
-	// plausible, the start of 2025, is before this program was written.
+	// plausible is the start of 2025. A clock that shows an earlier time must be wrong, because this program was written later.
 	plausible = int64(1735689600e6)
 )
 
-// Options configure a Clock. The zero value uses the machine's clocks and remembers nothing.
+// Options configure a Clock. With the zero value, the Clock uses the machine's clocks and knows nothing of an earlier run.
 type Options struct {
-	// Now reads the monotonic clock, and Wall the wall clock. Without Wall, Now gives both.
+	// Now reads the monotonic clock, and Wall reads the wall clock. If Wall is nil, Now serves as both.
 	Now, Wall func() time.Time
-	// Past is what the last run has saved.
+	// Past is the state that the node's previous run has saved.
 	Past Past
-	// Member says that the node has peers. It then trusts only its own past until it has heard one of them.
+	// Member is set if the node has peers. Until it has heard one of them, it then trusts only the time at which its previous run ended.
 	Member bool
 }
 
-// Clock is safe for concurrent use.
+// Clock gives a node its time, and guards against a wrong wall clock. It is safe for concurrent use.
 type Clock struct {
 	now, wall func() time.Time
 	state     atomic.Pointer[state]
-	// timestamp and count are the last ones that were given out.
+	// timestamp and count are the last values that the methods Timestamp and Count have returned.
 	timestamp, count atomic.Int64
-	// saveDue is the count from which the saved Past is outdated. A use after that signals unsaved.
+	// saveDue is the count from which the saved Past is out of date. The first use of the clock after that sends a signal on unsaved.
 	saveDue atomic.Int64
 	unsaved chan struct{} // capacity 1
 
 	mu    sync.Mutex // guards the rest, and orders the changes of state
 	peers map[schema.UUID]sample
-	// unreporting are the peers whose version tells no clock.
+	// unreporting holds the peers that run an older version, which does not report its clocks.
 	unreporting map[schema.UUID]bool
-	// unheard is set until a member has heard a peer. pastEnd is then the end of the last run, as a sample's offset.
+	// unheard is set until a member of a cluster has heard from a peer. pastEnd is the time at which the previous run ended, stored so
+	// that adding the uptime advances it.
 	unheard bool
 	pastEnd int64
 	born    time.Time
-	slept   int64 // how long the machine had been suspended at the last look
-	// changed is the uptime at which the wall clock last left the node's own reckoning or came back to it.
+	// slept is the total time for which the machine had been suspended when the clock was last checked.
+	slept int64
+	// changed is the uptime at which the wall clock last jumped away from the node's own reckoning of the time, or came back to it.
 	changed int64
 }
 
-// state is a reading from which later ones follow by the monotonic clock.
+// state is a reading of the clocks at the monotonic time at. Later readings are derived from it by adding the time that has elapsed.
 type state struct {
 	reading
 	at time.Time
-	// lowest is how far the slowest node's trusted time is behind this node's.
+	// lowest is how far the trusted time of the slowest node is behind this node's trusted time.
 	lowest int64
 }
 
-// reading is the clocks of one moment. own is the node's own reckoning, which follows the wall clock but for its steps.
+// reading holds the values of all clocks at one moment. own is the node's own reckoning of the time, which follows the wall clock except
+// when the wall clock jumps.
 type reading struct{ wall, own, trusted, count int64 }
 
-// step is how far the wall clock has stepped away from the node's own reckoning.
+// step returns how far the wall clock has jumped away from the node's own reckoning. It is positive for a jump ahead.
 func (r reading) step() int64 { return r.wall - r.own }
 
 func (r reading) latest() int64 { return max(r.wall, r.trusted) }
@@ -94,14 +99,15 @@ func New(o Options) *Clock {
 	return c
 }
 
-// read returns the present reading, and its time by the monotonic clock.
+// read returns the current reading, and the time of the monotonic clock at which it was taken.
 func (c *Clock) read() (r reading, now time.Time) {
 	s := c.state.Load()
 	now = c.now()
 	r.wall = c.wallAt(now).UnixMicro()
 	elapsed := now.Sub(s.at).Microseconds()
 	r.own = s.own + elapsed
-	if s.step() < 0 && r.own > r.wall { // a wall clock that is behind catches up, and no timestamp goes back meanwhile
+	// The wall clock is behind, so let the own reckoning run at half speed. The wall clock then catches up, and no timestamp goes back.
+	if s.step() < 0 && r.own > r.wall {
 		r.own = max(r.own-elapsed/2, r.wall)
 	}
 	r.trusted = s.trusted + elapsed
@@ -111,7 +117,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	if s.trusted == s.own {
 		r.trusted = r.own
 	}
-	r.count = max(s.count+elapsed-elapsed/16, r.trusted) // a count that leads loses its lead, and still measures ages well
+	// A count that is ahead of the trusted time runs 1/16 slower. So it gradually loses its lead, and still measures ages well enough.
+	r.count = max(s.count+elapsed-elapsed/16, r.trusted)
 	return r, now
 }
 
@@ -127,8 +134,8 @@ func (c *Clock) wallAt(now time.Time) time.Time {
 // Wall returns what the machine's clock says.
 func (c *Clock) Wall() time.Time { return c.wallAt(c.now()).Round(0) }
 
-// Request returns the wall time of a client's request that has just arrived. It also returns the least time, in Unix
-// seconds, that the request's tombstones may have. An earlier one could pass for repaired, and be purged too soon.
+// Request returns the wall time of a client's request that has just arrived. It also returns the earliest deletion time, in Unix seconds,
+// that the request's tombstones may have. A tombstone with an earlier time could be mistaken for a repaired one, and be purged too soon.
 func (c *Clock) Request(arrived time.Time) (wall time.Time, deletedAt int64) {
 	s := c.state.Load()
 	c.use(s.count + arrived.Sub(s.at).Microseconds())
@@ -141,7 +148,8 @@ func (c *Clock) Trusted() time.Time {
 	return time.UnixMicro(r.trusted)
 }
 
-// Earliest returns a time that has surely come. Data may be removed by it.
+// Earliest returns the earlier of the wall time and the trusted time. That time has certainly been reached, so it is safe for deciding
+// which data to remove.
 func (c *Clock) Earliest() time.Time {
 	r, _ := c.read()
 	return time.UnixMicro(min(r.wall, r.trusted))
@@ -153,8 +161,8 @@ func (c *Clock) Latest() time.Time {
 	return time.UnixMicro(r.latest())
 }
 
-// Lowest returns a time that no tombstone goes below which any node makes from now on. known is false until a member has
-// heard a peer.
+// Lowest returns a lower bound for the deletion time of every tombstone that any node creates from now on. known is false while this node
+// has peers and has not heard from any of them.
 func (c *Clock) Lowest() (at time.Time, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -162,21 +170,23 @@ func (c *Clock) Lowest() (at time.Time, known bool) {
 	return time.UnixMicro(r.trusted - c.state.Load().lowest), !c.unheard
 }
 
-// Timestamp returns a write timestamp, later than the last one. It goes back only when a clock that was far ahead has
-// been corrected, or this node's writes would beat all others until that time has come. Source:
-// org.apache.cassandra.service.ClientState.getTimestamp.
+// Timestamp returns a write timestamp that is later than the previous one. The only exception is when a clock that was far ahead has been
+// corrected. Timestamps then go back, because this node's writes would otherwise win over all other writes until the wrong time is
+// reached. Source: org.apache.cassandra.service.ClientState.getTimestamp.
 func (c *Clock) Timestamp() int64 {
 	r, _ := c.read()
 	c.use(r.count)
 	if last := c.timestamp.Load(); last-r.latest() > 2*tolerance {
-		if r, _ = c.read(); last-r.latest() > 2*tolerance { // the first reading may be older than last
+		// Read the clock again, because the first reading may have been taken before last was given out.
+		if r, _ = c.read(); last-r.latest() > 2*tolerance {
 			c.timestamp.CompareAndSwap(last, r.latest())
 		}
 	}
 	return advance(&c.timestamp, r.latest())
 }
 
-// TimestampAt is Timestamp for callers that have read the wall clock.
+// TimestampAt returns a write timestamp as Timestamp does, but usually avoids reading the clock. wall is a wall time that the caller has
+// just read.
 func (c *Clock) TimestampAt(wall int64) int64 {
 	s := c.state.Load()
 	if wall < s.trusted || c.timestamp.Load()-wall > 2*tolerance {
@@ -185,8 +195,9 @@ func (c *Clock) TimestampAt(wall int64) int64 {
 	return advance(&c.timestamp, wall)
 }
 
-// Count returns the node's own counter, in microseconds. Each is higher than the last, also across restarts and whatever
-// the wall clock does. It keeps close to the trusted time, so a difference of two is an age.
+// Count returns the next value of the node's own counter, in microseconds. Each value is higher than the previous one, even across
+// restarts and whatever the wall clock does. The counter stays close to the trusted time, so the difference between two values measures
+// the time between them.
 func (c *Clock) Count() int64 {
 	r, _ := c.read()
 	count := advance(&c.count, r.count)
@@ -194,7 +205,8 @@ func (c *Clock) Count() int64 {
 	return count
 }
 
-// Pass makes all later counts higher than one that was stored.
+// Pass advances the counter so that all later results of Count are higher than count. Callers use it for counts that they find in stored
+// data.
 func (c *Clock) Pass(count int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -205,7 +217,7 @@ func (c *Clock) Pass(count int64) {
 	advance(&c.count, count)
 }
 
-// advance raises last to least, or else by one, and returns it.
+// advance sets last to the greater of least and last+1, and returns the new value.
 func advance(last *atomic.Int64, least int64) int64 {
 	for {
 		old := last.Load()

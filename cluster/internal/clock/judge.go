@@ -8,33 +8,35 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A wall clock that has jumped ahead is believed when it has held for holdFactor times its jump, or for longestHold.
+// A wall clock that has jumped ahead is accepted as right once it has kept the new time for holdFactor times the size of the jump, or for
+// longestHold if that is shorter.
 const (
 	holdFactor  = 10
 	longestHold = int64(24 * time.Hour / time.Microsecond)
 )
 
-// report is what a node tells of its clocks.
+// report holds the readings of a node's clocks, as the node sends them to its peers.
 type report struct {
 	wall, own, trusted int64
-	// steady is how long the wall clock has kept to the node's own reckoning; 0 while it does not.
+	// steady is how long the wall clock has agreed with the node's own reckoning of the time. It is 0 while the two disagree.
 	steady  int64
 	unheard bool
 }
 
-// sample is a peer's report. Its three times are relative to this node's uptime.
+// sample is a peer's report as this node stores it. This node's uptime has been subtracted from the three times, so adding the current
+// uptime gives their current values.
 type sample struct {
 	report
-	// blur is how far the times may be off, because the answer took a while.
+	// blur is the possible error of the times, which is half of the request's round trip.
 	blur int64
 	// steadySince is this node's uptime at which the peer's clock became steady.
 	steadySince int64
 }
 
-// uptimeLocked includes the time in which the machine was suspended.
+// uptimeLocked returns a monotonic time that also includes the periods in which the machine was suspended.
 func (c *Clock) uptimeLocked(now time.Time) int64 { return now.Sub(c.born).Microseconds() + c.slept }
 
-// tell returns this node's report.
+// tell returns the report of this node's clocks for a peer.
 func (c *Clock) tell() report {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -46,7 +48,7 @@ func (c *Clock) tell() report {
 	return out
 }
 
-// note takes a peer's answer to a question that was sent at a time by the monotonic clock.
+// note stores a peer's report. asked is the time of the monotonic clock at which the request for it was sent.
 func (c *Clock) note(peer schema.UUID, r report, asked time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,7 +60,7 @@ func (c *Clock) note(peer schema.UUID, r report, asked time.Time) {
 	delete(c.unreporting, peer)
 }
 
-// noteUnreporting takes the answer of a peer whose version tells no clock.
+// noteUnreporting records that a peer runs an older version, which does not report its clocks.
 func (c *Clock) noteUnreporting(peer schema.UUID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,15 +68,16 @@ func (c *Clock) noteUnreporting(peer schema.UUID) {
 	delete(c.peers, peer)
 }
 
-// PeerLacksClockReports reports whether a peer runs a version that tells no clock, and so orders events by comparing clocks.
+// PeerLacksClockReports reports whether any peer runs an older version that does not report its clocks. Such a version orders events by
+// comparing the wall clocks of different nodes.
 func (c *Clock) PeerLacksClockReports() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.unreporting) > 0
 }
 
-// look brings the clock up to date. It forgets the nodes that are no members any more. heard says that a peer has
-// answered, or that there is none.
+// look brings the clock up to date, and forgets the nodes that are no longer members. heard is true if a peer has answered, or if the node
+// has no peers.
 func (c *Clock) look(members []schema.UUID, heard bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -84,9 +87,11 @@ func (c *Clock) look(members []schema.UUID, heard bool) {
 	c.lookLocked()
 }
 
-// lookLocked notices steps of the wall clock, and settles those that have turned out right.
+// lookLocked detects jumps of the wall clock, and accepts a jump once it is confirmed to be right. It returns the current reading and the
+// time of the monotonic clock.
 func (c *Clock) lookLocked() (reading, time.Time) {
-	if slept := suspended(); slept-c.slept > tolerance/10 { // a laptop that wakes up has not jumped
+	// Account for the time in which the machine was suspended, so that a laptop that wakes up does not count as a jump.
+	if slept := suspended(); slept-c.slept > tolerance/10 {
 		s := *c.state.Load()
 		s.at, c.slept = s.at.Add(-time.Duration(slept-c.slept)*time.Microsecond), slept
 		c.state.Store(&s)
@@ -105,9 +110,9 @@ func (c *Clock) lookLocked() (reading, time.Time) {
 	return c.publishLocked(now, r), now
 }
 
-// confirmedLocked reports whether the wall clock is right, although it has left the node's own reckoning. Most of the
-// peers with a steady clock must agree with it. For a jump ahead, their clocks must have been steady since before the jump:
-// a node that has started since may have the same wrong time, and cannot know.
+// confirmedLocked reports whether the wall clock is right although it has jumped away from the node's own reckoning. That is so if most of
+// the peers with a steady clock agree with it, or if a jump ahead has lasted long enough. A peer confirms a jump ahead only if its clock
+// has been steady since before the jump, because a node that started later may have the same wrong time without knowing it.
 func (c *Clock) confirmedLocked(r reading, uptime int64) bool {
 	ahead, votes := r.step() > 0, 0
 	for _, s := range c.peers {
@@ -122,8 +127,8 @@ func (c *Clock) confirmedLocked(r reading, uptime int64) bool {
 	return votes > 0 || ahead && uptime-c.changed > min(holdFactor*r.step(), longestHold)
 }
 
-// publishLocked makes a reading the base of later ones. It derives the trusted time from the node's own reckoning and
-// those of its peers: the middle one, or the earlier of two.
+// publishLocked makes a reading the base for later readings. It sets the trusted time to the median of the own reckonings of this node and
+// its peers. If their number is even, it takes the earlier of the two middle values.
 func (c *Clock) publishLocked(now time.Time, r reading) reading {
 	uptime := c.uptimeLocked(now)
 	var votes []int64
@@ -151,7 +156,8 @@ func (c *Clock) publishLocked(now time.Time, r reading) reading {
 	return r
 }
 
-// Accept takes the wall clock for right, whatever it has done: nodetool acceptclock. The peers' clocks still count.
+// Accept treats the current wall clock as right, however it has jumped. It implements nodetool acceptclock. The peers' clocks still count
+// for the trusted time.
 func (c *Clock) Accept() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,11 +13,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file in a node's folder that holds its Past.
+// Name is the name of the file in a node's folder in which the clock's Past is saved.
 const Name = "node.clock"
 
 const (
-	// saveEvery is how often a clock that is in use is saved. After a crash, it may have run on for margin.
+	// saveEvery is how often a clock that is in use is saved. After a crash, the clock is assumed to have run for margin beyond its last
+	// save.
 	saveEvery = int64(5 * time.Second / time.Microsecond)
 	margin    = 2 * saveEvery
 	maxPast   = 1 << 10 // bytes
@@ -25,17 +26,19 @@ const (
 
 // Past is what a clock remembers across restarts, as JSON.
 type Past struct {
-	// Own is the node's own reckoning, and Count its counter.
+	// Own is the node's own reckoning of the time, and Count is the value of its counter.
 	Own   int64 `json:"own"`
 	Count int64 `json:"count"`
-	// Jump is how far the wall clock had jumped ahead, if that was not settled. Jumped is when, by the node's own reckoning.
+	// Jump is the size of a forward jump of the wall clock that was not yet accepted as right. Jumped is the time of that jump, by the
+	// node's own reckoning.
 	Jump   int64 `json:"jump,omitempty"`
 	Jumped int64 `json:"jumped,omitempty"`
-	// Stopped says that the clock was not used afterwards.
+	// Stopped is set if the node shut down in order, so that the clock was not used after this save.
 	Stopped bool `json:"stopped,omitempty"`
 }
 
-// ReadPast returns the zero value for a folder without the file. So it does with an error, for a file that is damaged.
+// ReadPast reads the saved state of the clock from a node's folder. It returns the zero value if the file does not exist, and the zero
+// value with an error if the file is damaged.
 func ReadPast(fsys vfs.FS, dir string) (p Past, err error) {
 	b, err := vfs.ReadSealed(fsys, path.Join(dir, Name), maxPast)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +53,7 @@ func ReadPast(fsys vfs.FS, dir string) (p Past, err error) {
 	return p, nil
 }
 
-// resume returns the first reading of a run.
+// resume returns the first reading of a new run, given the current wall time and the saved state p.
 func (p Past) resume(wall int64) reading {
 	r, unsaved := reading{wall: wall, own: wall, count: max(wall, leastCount)}, margin
 	if p.Stopped {
@@ -68,7 +71,7 @@ func (p Past) resume(wall int64) reading {
 	return r
 }
 
-// use notes that the clock is in use at a count.
+// use records that the clock was used at the given count, and requests a save if the last save is older than saveEvery.
 func (c *Clock) use(count int64) {
 	if due := c.saveDue.Load(); count >= due && c.saveDue.CompareAndSwap(due, count+saveEvery) {
 		c.expire()
@@ -80,7 +83,7 @@ func (c *Clock) expire() {
 	wake.Up(c.unsaved)
 }
 
-// past returns what a later run has to know.
+// past returns the state to save for the node's next run.
 func (c *Clock) past() Past {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -120,6 +123,7 @@ func (c *Clock) Close(fsys vfs.FS, dir string) error {
 }
 
 func save(fsys vfs.FS, dir string, p Past) error {
-	b, _ := json.Marshal(p) // it has nothing that could fail
+	// This cannot fail, because a Past has only numbers and a flag.
+	b, _ := json.Marshal(p)
 	return vfs.ReplaceFile(fsys, path.Join(dir, Name), vfs.Seal(b))
 }

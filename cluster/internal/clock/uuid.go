@@ -8,26 +8,30 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// UUIDs makes version 1 UUIDs, each later than the last. They go back only when timestamps do. It is safe for concurrent
-// use. Source: org.apache.cassandra.utils.TimeUUID.
+// UUIDs generates version 1 UUIDs, each later than the previous one. Their time goes back only when a clock that was far ahead has been
+// corrected. It is safe for concurrent use. Source: org.apache.cassandra.utils.TimeUUID.
 type UUIDs struct {
 	clock *Clock
 	node  [8]byte
 
-	mu   sync.Mutex // guards the rest
-	read int64      // the clock at the last UUID
-	last uint64     // in steps of 100 ns since 1582
+	mu sync.Mutex // guards the rest
+	// read is the clock's time when the last UUID was made.
+	read int64
+	// last is the time in the last UUID, in steps of 100 ns since 1582.
+	last uint64
 }
 
 // gregorianOffset is the number of 100 ns steps from 1582-10-15 to 1970-01-01.
 const gregorianOffset = 0x01b21dd213814000
 
-// NewUUIDs draws the node's part of its UUIDs from r.
+// NewUUIDs returns a generator of UUIDs. It draws the clock sequence and node fields of the UUIDs from r.
 func NewUUIDs(c *Clock, r *rand.Rand) *UUIDs {
 	t := &UUIDs{clock: c}
 	binary.BigEndian.PutUint64(t.node[:], r.Uint64())
-	t.node[0] = t.node[0]&0x3f | 0x80 // variant
-	t.node[2] |= 1                    // multicast: no real network card
+	// Set the variant bits.
+	t.node[0] = t.node[0]&0x3f | 0x80
+	// Set the multicast bit, which marks the node field as not being the address of a real network card.
+	t.node[2] |= 1
 	return t
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Offset returns how far a peer's wall clock is at least ahead of this node's, or behind it if negative. known is false for a
-// peer that has not told.
+// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The result is negative if the peer is behind, and it is
+// reduced by the possible error of the measurement. known is false if the peer has not reported its clock.
 func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -21,7 +21,8 @@ func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
 	return time.Duration(d-min(max(d, -s.blur), s.blur)) * time.Microsecond, true
 }
 
-// Error returns how far the wall clock is ahead of the trusted time, or behind it if negative. It is 0 within a second.
+// Error returns how far the wall clock is ahead of the trusted time. The result is negative if the wall clock is behind, and 0 if the two
+// are within a second.
 func (c *Clock) Error() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -30,16 +31,18 @@ func (c *Clock) Error() time.Duration {
 }
 
 func (c *Clock) errorLocked(r reading) int64 {
-	if c.unheard { // the trusted time lacks only the time in which the node was down
+	// Until a peer is heard, the trusted time lags by the time for which the node was down. That is no error of the wall clock.
+	if c.unheard {
 		return r.step()
 	}
 	return r.wall - r.trusted
 }
 
-// Warning is a sentence about a wrong clock. Two with the same Topic tell of the same fault, perhaps with other figures.
+// Warning is a message about a wrong clock. Two warnings with the same Topic describe the same fault, perhaps with different numbers.
 type Warning struct{ Topic, Text string }
 
-// Warnings says what is wrong with this node's clock, and which of the peers that are up have another time.
+// Warnings returns a warning if this node's clock is wrong, and one for each peer that is up and whose clock differs from this node's
+// clock.
 func (c *Clock) Warnings(peers []Peer) (all []Warning) {
 	if w := c.ownWarning(); w.Text != "" {
 		all = append(all, w)
@@ -76,7 +79,7 @@ func (c *Clock) ownWarning() Warning {
 	return Warning{}
 }
 
-// inWords returns a span with "ahead of" or "behind".
+// inWords formats a duration in microseconds as, for example, "3.0 hours ahead of". A negative duration ends in "behind".
 func inWords(span int64) string {
 	seconds, side := float64(span)/1e6, "ahead of"
 	if span < 0 {

@@ -24,9 +24,10 @@ type Peer struct {
 }
 
 const (
-	// lookEvery is how often a Watch looks at the clock and asks some peers. A slower answer would tell too little.
+	// lookEvery is how often a Watch checks the clock and asks some peers for their time. It is also the timeout, because a slower answer
+	// would be too imprecise.
 	lookEvery = time.Second
-	// asked is how many peers are asked at a time, and firstAsked how many at the start.
+	// asked is how many peers are asked in each round, and firstAsked is how many are asked at the start.
 	asked, firstAsked = 3, 8
 )
 
@@ -35,13 +36,14 @@ type Watch struct {
 	Clock *Clock
 	Env   Env
 	Peers func() []Peer
-	// Looked is called after each look, when the clock's readings may have changed.
+	// Looked is called after each check of the clock, when the clock's readings may have changed.
 	Looked func()
 
 	next int // the peer whose turn it is
 }
 
-// Start asks the first peers, up or not. It calls done when they have answered or stayed silent.
+// Start asks the first few peers for their time, whether or not they are up, and then begins the periodic checks. It calls done when those
+// peers have answered or timed out.
 func (w *Watch) Start(done func()) {
 	peers := w.Peers()
 	w.ask(peers[:min(len(peers), firstAsked)], func() {
@@ -99,7 +101,7 @@ func (c *Clock) Serve(_ *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// CountIn returns the peer's counter in its answer to messaging.ReadClock. It follows the report.
+// CountIn extracts the value of a peer's counter from its answer to messaging.ReadClock. The counter follows the report of the clocks.
 func CountIn(answer []byte) (count int64, ok bool) {
 	if len(answer) < reportSize+8 {
 		return 0, false
@@ -107,7 +109,8 @@ func CountIn(answer []byte) (count int64, ok bool) {
 	return int64(binary.BigEndian.Uint64(answer[reportSize:])), true
 }
 
-// reportSize is that of four big-endian numbers and a flag. Later versions may append to them.
+// reportSize is the size in bytes of an encoded report, which has four big-endian numbers and a flag. Later versions may append more
+// fields.
 const reportSize = 4*8 + 1
 
 func (r report) append(dst []byte) []byte {
