@@ -1,5 +1,5 @@
-// Package tableevents remembers when each table was truncated, dropped, imported into and repaired. Whatever has kept a
-// write for later asks here before it applies the write, so that deleted rows stay deleted.
+// Package tableevents remembers when each table was truncated, dropped, imported into and repaired. Code that has stored a write for
+// later, such as a hint or a logged batch, checks these records before it applies the write, so that deleted rows stay deleted.
 package tableevents
 
 import (
@@ -24,26 +24,32 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Log holds the events of one node. Its exported fields are set before Load. It is safe for concurrent use.
+// Log holds the table events that one node knows of. Set its exported fields before calling Load. It is safe for concurrent use.
 type Log struct {
 	Engine      *storage.Engine
 	Table       *schema.Table // system.local
 	Partitioner token.Partitioner
 	Clock       *clock.Clock
-	ByTime      bool // tombstone_gc: timeout
+	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged by their age alone.
+	ByTime bool
 
-	// started is a mark of this run's start: after all that earlier runs have kept, and before all that this one keeps.
+	// started is the result of Mark at the start of this run. It is later than every write that earlier runs have stored for later, and
+	// earlier than every write that this run stores.
 	started int64
 
-	mu    sync.Mutex              // orders the changes of known and repairs with their writes
-	known atomic.Pointer[Records] // without the repairs
-	// repairs does not expire as the node's ledger does, and includes the repairs of the nodes whose data this one took.
+	// mu orders the changes of known and repairs together with the writes that store them.
+	mu sync.Mutex
+	// known holds all records except the repairs.
+	known atomic.Pointer[Records]
+	// repairs records when each range was repaired. Unlike the repair scheduler's ledger, its entries do not expire, and it includes the
+	// repairs of the nodes from which this node has taken over data.
 	repairs autorepair.Ledger
-	// elsewhere has the newest repair of each table that other nodes told of: id to time.Time.
+	// elsewhere maps a table's id to the time.Time of the newest repair that other nodes have reported for the table.
 	elsewhere sync.Map
 }
 
-// A drop is remembered for the default of gc_grace_seconds. Clocks may leap that far, so the newest drops stay at any age.
+// A drop is remembered for dropKept, which is the default of gc_grace_seconds. A wrong clock may jump that far, so the newest dropsKept
+// drops are remembered at any age.
 const (
 	dropKept  = 10 * 24 * time.Hour
 	dropsKept = 1000
@@ -51,7 +57,7 @@ const (
 
 func (g *Log) column() schema.ColumnID { return g.Table.ByName["truncated_at"].ID }
 
-// Load reads what is stored.
+// Load reads the stored records from system.local.
 func (g *Log) Load(ctx context.Context) error {
 	open := request.KeyBound{Open: true}
 	it, err := g.Engine.Read(ctx, &request.Read{Table: g.Table, Range: request.KeyRange{Start: open, End: open}})
@@ -63,7 +69,8 @@ func (g *Log) Load(ctx context.Context) error {
 	for it.NextPartition() {
 		for x := it.NextRow(); x != nil; x = it.NextRow() {
 			all.add(Kind(it.Key()), x, g.column(), g.Clock.Earliest().Unix())
-			for _, c := range x.CellsOf(g.column()) { // the clock's own file may be lost, or newer than these
+			// Advance the node's counter past the stored timestamps, because the clock's own file may be lost or may not match them.
+			for _, c := range x.CellsOf(g.column()) {
 				g.Clock.Pass(c.Timestamp)
 			}
 		}
@@ -91,22 +98,23 @@ func (g *Log) Load(ctx context.Context) error {
 func (g *Log) forgetOldDrops(all Records) {
 	newestFirst := slices.SortedFunc(all[Dropped].Keys(), func(a, b schema.UUID) int { return cmp.Compare(all.Millis(Dropped, b), all.Millis(Dropped, a)) })
 	for _, id := range newestFirst[min(dropsKept, len(newestFirst)):] {
-		// A full disk must not stop the start. The next one tries again.
+		// An error is ignored, because a full disk must not stop the start. The next start tries again.
 		if g.started-all.Millis(Dropped, id) > dropKept.Milliseconds() && g.store(Dropped, id, nil) == nil {
 			all[Dropped] = all[Dropped].Without(id)
 		}
 	}
 }
 
-// Mark returns the present time for Note. The writes that the node keeps from now on are later.
+// Mark returns the current value of the node's counter in milliseconds, to be passed to Note. Every write that the node stores for later
+// from now on gets a later time.
 func (g *Log) Mark() int64 {
 	millis := g.Clock.Count() / 1000
 	g.Clock.Pass((millis + 1) * 1000)
 	return millis
 }
 
-// NoteFirstStart remembers the first start with other nodes, by the epochs of the metadata and of the schema. Truncations
-// and drops from before it were not missed.
+// NoteFirstStart records the epochs of the metadata and of the schema at this node's first start in a cluster. The node cannot have missed
+// a truncation or a drop from before that time. Later calls do nothing.
 func (g *Log) NoteFirstStart(generation, epoch, schemaEpoch uint64) error {
 	if g.Records().Millis(TruncationBegun, schema.UUID{}) != 0 {
 		return nil
@@ -115,12 +123,12 @@ func (g *Log) NoteFirstStart(generation, epoch, schemaEpoch uint64) error {
 		g.NoteMoment(TruncationBegun, Moment{uint32(generation), epoch, g.started}, schema.UUID{}))
 }
 
-// NoteMoment remembers a step of a TRUNCATE, unless that of a later one is known.
+// NoteMoment records that a TRUNCATE of a table has begun or completed, unless the same step of a later TRUNCATE is already recorded.
 func (g *Log) NoteMoment(kind Kind, m Moment, table schema.UUID) error {
 	return g.noteValue(kind, m.value(), func(f Records, id schema.UUID) bool { return m.after(f.Moment(kind, id)) }, table)
 }
 
-// Records returns what is known, without the repairs.
+// Records returns all of this node's records except the repairs.
 func (g *Log) Records() Records {
 	if f := g.known.Load(); f != nil {
 		return *f
@@ -128,19 +136,19 @@ func (g *Log) Records() Records {
 	return nil
 }
 
-// Note remembers a time for some tables, unless a later one is known. It does not wait for the disk.
+// Note records the time of an event for some tables, unless a later time is already recorded. It does not wait for the disk.
 func (g *Log) Note(kind Kind, millis int64, tables ...schema.UUID) error {
 	return g.noteWith(kind, nil, millis, tables...)
 }
 
-// noteWith is Note for a value that begins with head.
+// noteWith records the time of an event as Note does, and also stores head in the first bytes of the value.
 func (g *Log) noteWith(kind Kind, head []byte, millis int64, tables ...schema.UUID) error {
 	value := timeValue(millis)
 	copy(value, head)
 	return g.noteValue(kind, value, func(f Records, id schema.UUID) bool { return millis >= f.Millis(kind, id) }, tables...)
 }
 
-// noteValue remembers a value for the tables for which it is news.
+// noteValue stores a value for each of the tables for which isNews returns true.
 func (g *Log) noteValue(kind Kind, value []byte, isNews func(Records, schema.UUID) bool, tables ...schema.UUID) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -157,7 +165,7 @@ func (g *Log) noteValue(kind Kind, value []byte, isNews func(Records, schema.UUI
 	return err
 }
 
-// store writes a value, or deletes it for nil.
+// store writes the value of one record to system.local. A nil value deletes the record.
 func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	var b request.Builder
 	b.Reset(g.Table, []byte(kind), g.Partitioner.Token([]byte(kind)))
@@ -171,8 +179,8 @@ func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	return err
 }
 
-// NoteDrop remembers that a table is gone. A new table with its id must get none of the writes that were kept for it
-// before a mark.
+// NoteDrop records that a table was dropped at the time at, which comes from Mark. A new table with the same id must get none of the
+// writes that were stored for the old table before that time.
 func (g *Log) NoteDrop(d Drop, at int64) error {
 	table, head := d.Table, binary.BigEndian.AppendUint64(nil, d.Epoch)
 	if d.Exact {
@@ -188,8 +196,8 @@ func (g *Log) NoteDrop(d Drop, at int64) error {
 	return errors.Join(err, g.store(repaired, table, nil))
 }
 
-// Truncations returns the values of system.local.truncated_at, by the ids of tables. As in Cassandra, a table that has
-// left the schema has none.
+// Truncations returns the entries of system.local.truncated_at, by table id. As in Cassandra, a table that is no longer in the schema has
+// no entry.
 func (g *Log) Truncations(s *schema.Snapshot) map[schema.UUID][]byte {
 	all := map[schema.UUID][]byte{}
 	for id, value := range g.Records()[Truncated].All() {
@@ -200,13 +208,13 @@ func (g *Log) Truncations(s *schema.Snapshot) map[schema.UUID][]byte {
 	return all
 }
 
-// Recall takes a repair that is stored elsewhere, as earlier versions did.
+// Recall adds a repair to the records in memory only. It is for a repair that is stored outside this log, where older versions stored it.
 func (g *Log) Recall(table schema.UUID, r autorepair.Repaired) { g.repairs.Record(table, r) }
 
-// EmptiedAt returns the mark of a table's last truncation or drop; 0 for never.
+// EmptiedAt returns the time of a table's last truncation or drop, in the unit of Mark. It returns 0 if there was none.
 func (g *Log) EmptiedAt(table schema.UUID) int64 { return g.Records().EmptiedAt(table) }
 
-// LowerRepairs sets the repairs back that a clock which was ahead has recorded after a time.
+// LowerRepairs sets every repair time that is later than to back to that time. Such repair times were recorded by a clock that was ahead.
 func (g *Log) LowerRepairs(to time.Time) (err error) {
 	tables, _ := g.repairs.Lower(to)
 	for _, table := range tables {
@@ -215,7 +223,7 @@ func (g *Log) LowerRepairs(to time.Time) (err error) {
 	return err
 }
 
-// NoteRepairs remembers repairs among all replicas.
+// NoteRepairs records repairs of a table in which all replicas took part.
 func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -226,8 +234,9 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	return g.store(repaired, table, b)
 }
 
-// repairedBefore returns the time, in Unix seconds, before which all replicas have each write to a token or are given up on.
-// Only tombstones from before it can have been purged. Where they go by time alone, the time is at least least ago.
+// repairedBefore returns a time, in Unix seconds, for a token that was last repaired at the time repaired. Every replica has each write
+// from before that time, or has been given up on, so only tombstones from before it can have been purged. Where tombstones are purged by
+// age alone, the bound that follows from gc_grace_seconds lies at least the duration least in the past.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {
@@ -236,8 +245,8 @@ func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Dur
 	return at
 }
 
-// Purged returns the time, in Unix seconds, before which a write must not be applied again, because a tombstone that hides
-// it may be gone. shared says that the token has several replicas.
+// Purged returns a time in Unix seconds. A write from before that time must not be applied again, because a tombstone that hides the write
+// may have been purged. shared is true if the token has more than one replica.
 func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
 	now, grace := g.Clock.Trusted(), time.Duration(t.Options.GCGraceSeconds)*time.Second
 	before := g.repairedBefore(t, g.repairs.At(t.ID, at), replica.PaxosKept)
@@ -247,7 +256,8 @@ func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
 	return min(before, now.Add(-grace).Unix())
 }
 
-// PurgedAnywhere is like Purged for a node that need not be a replica. It knows only of the table as a whole.
+// PurgedAnywhere returns the time, in Unix seconds, before which tombstones may have been purged anywhere in a table. Unlike Purged, it
+// works on a node that is not a replica, which knows only the newest repair of the table as a whole.
 func (g *Log) PurgedAnywhere(t *schema.Table) int64 {
 	_, newest := g.repairs.Times(t.ID, token.Union(g.Partitioner, token.Range{}))
 	if at, ok := g.elsewhere.Load(t.ID); ok && at.(time.Time).After(newest) {

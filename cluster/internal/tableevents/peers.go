@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Fetch returns what another node remembers.
+// Fetch reads the records of table events from another node.
 func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) (Records, error) {
 	all, open := Records{}, request.KeyBound{Open: true}
 	return all, c.ScanNode(ctx, n, g.Table, []request.KeyRange{{Start: open, End: open}}, coordinator.AskData, func(p *answer.Partition) error {
@@ -29,8 +29,8 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 	})
 }
 
-// Learn takes over the truncations and drops from before this node's time. They get marks from before its first start,
-// whatever the other node's clock has said.
+// Learn copies another node's records of the truncations and drops for which this node has no record, because they happened before it
+// joined. Their times are set no later than this node's first start, whatever the other node's clock said.
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	for _, kind := range []Kind{Truncated, Dropped} {
@@ -55,7 +55,8 @@ func (g *Log) Learn(theirs Records) (err error) {
 	return err
 }
 
-// MissedTruncation returns the last TRUNCATE of a table if this node was there and has no trace of it; else nil.
+// MissedTruncation returns the last TRUNCATE of a table if this node was a member at the time but has no record of taking part. Otherwise
+// it returns nil.
 func (g *Log) MissedTruncation(table schema.UUID) *Moment {
 	f := g.Records()
 	if at := f.Moment(TruncationCompleted, table); at.after(f.Moment(TruncationBegun, table)) && at.includes(f.Moment(TruncationBegun, schema.UUID{})) {
@@ -64,13 +65,15 @@ func (g *Log) MissedTruncation(table schema.UUID) *Moment {
 	return nil
 }
 
-// MissedDrop returns a drop of a table that other nodes have seen and this one has not, although it was there; or nil.
+// MissedDrop returns a drop of a table that other nodes have seen and this node has not, although it was a member at the time. It returns
+// nil if there is no such drop.
 func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 	own := g.Records()
 	for _, f := range others {
 		d := f.Drop(table)
 		there := d.Epoch > uint64(own.Millis(firstSchema, schema.UUID{}))
-		if !own[firstSchema].Has(schema.UUID{}) { // an earlier version has noted only the time
+		// An older version recorded only the time of the first start, and not the schema's epoch.
+		if !own[firstSchema].Has(schema.UUID{}) {
 			there = f.Millis(Dropped, table) > own.Millis(TruncationBegun, schema.UUID{})
 		}
 		if there && d.Exact && d.Epoch > own.Drop(table).Epoch {
@@ -80,8 +83,8 @@ func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 	return nil
 }
 
-// NoteCaughtUp records that a table and its views were emptied for the results of MissedTruncation and MissedDrop. The
-// writes that the folder has brought along are void, and those of this run count.
+// NoteCaughtUp records that a table and its views were emptied to make up for a missed truncation or drop, as returned by MissedTruncation
+// and MissedDrop. Writes that earlier runs have stored for later become void, and writes from this run stay valid.
 func (g *Log) NoteCaughtUp(tables []schema.UUID, truncated *Moment, dropped *Drop) (err error) {
 	if truncated != nil {
 		err = errors.Join(g.Note(Truncated, g.started, tables...), g.NoteMoment(TruncationBegun, *truncated, tables[0]))
@@ -92,7 +95,7 @@ func (g *Log) NoteCaughtUp(tables []schema.UUID, truncated *Moment, dropped *Dro
 	return err
 }
 
-// Inherit takes over the repairs of ranges whose data come from another node.
+// Inherit copies another node's records of repairs for the ranges whose data this node takes over from that node.
 func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) error {
 	list := theirs.repairs(table)
 	for i := range list {
@@ -107,8 +110,8 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 // inFlight is how long a write may be on one replica and not yet on the others.
 const inFlight = 2 * time.Second
 
-// PurgedOn implements refill.Others.Purged with what the other node remembers. Rows that were imported here after a
-// repair are old by their timestamps, but no other replica has had them.
+// PurgedOn implements refill.Others.Purged with another node's records. It ignores the repairs from before the last import on this node,
+// because imported rows may have old timestamps although no other replica has ever had them.
 func (g *Log) PurgedOn(theirs Records, t *schema.Table) func(token.Token) int64 {
 	var repairs autorepair.Ledger
 	brought := time.UnixMilli(g.Records().Millis(Imported, t.ID))

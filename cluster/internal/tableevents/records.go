@@ -11,49 +11,60 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Kind is a kind of event. It is the key of a partition of system.local, whose
-// map truncated_at has the values by table. Clients see only the first. Other nodes read all, and earlier versions
-// ignore the rest.
+// Kind is a kind of table event. Each kind is the key of one partition of system.local, whose map column truncated_at holds the values by
+// table id. Clients see only the partition of the kind Truncated. Other nodes read all partitions, but older versions ignore the other
+// kinds.
 type Kind string
 
-// The kinds. Times are milliseconds in the last eight bytes of the value. They are by the counter of the node that has noted them,
-// so they are in order with the writes that this node keeps.
+// These are the kinds. The last eight bytes of a value hold a time in milliseconds. The time comes from the counter of the node that
+// recorded the event, so it can be compared with the times of the writes that this node has stored for later.
 const (
-	Truncated Kind = "local" // when this node has truncated the table
-	// A TRUNCATE has one Moment on all nodes, that of its coordinator. The zero id has the node's first start.
+	// Truncated is the time at which this node last truncated the table.
+	Truncated Kind = "local"
+	// TruncationBegun and TruncationCompleted hold the Moment of a TRUNCATE, which its coordinator chooses and which is the same on all
+	// nodes. Under the zero id, TruncationBegun holds the Moment of this node's first start.
 	TruncationBegun     Kind = "truncation begun"
 	TruncationCompleted Kind = "truncation completed"
-	Dropped             Kind = "dropped"         // its value begins with the epoch of a drop, and 1 if that is exact
-	Imported            Kind = "imported"        // when the table last took SSTables from an operator
-	ImportSorted        Kind = "import sorted"   // the last of those times for which it has removed the rows of other nodes
-	ImportRepaired      Kind = "import repaired" // and the last one after which it has repaired a table with views
-	firstSchema         Kind = "first schema"    // the zero id has the schema's epoch at the node's first start, in the place of a time
-	ForeignTaken        Kind = "foreign taken"   // when helenus import took some SSTables; the id is a hash of them and their table
-	// The zero id has when the node joined without data, and when it had fetched the ballots of all other nodes afterwards.
+	// Dropped is the time of a drop. Its value begins with the drop's epoch, followed by the byte 1 if that epoch is exact.
+	Dropped Kind = "dropped"
+	// Imported is the time at which an operator last imported SSTables into the table.
+	Imported Kind = "imported"
+	// ImportSorted is the time of the last import after which this node has removed the rows that belong to other nodes.
+	ImportSorted Kind = "import sorted"
+	// ImportRepaired is the time of the last import after which this node has repaired a table that has views.
+	ImportRepaired Kind = "import repaired"
+	// firstSchema holds, under the zero id, the schema's epoch at this node's first start. The epoch takes the place of the time.
+	firstSchema Kind = "first schema"
+	// ForeignTaken is the time at which helenus import took some SSTables. Its id is a hash of the SSTables and their table.
+	ForeignTaken Kind = "foreign taken"
+	// JoinedBare holds, under the zero id, the time at which this node joined without data. BallotsFetched holds the time at which the
+	// node had afterwards fetched the Paxos ballots of all other nodes.
 	JoinedBare     Kind = "joined bare"
 	BallotsFetched Kind = "ballots fetched"
-	repaired       Kind = "repaired" // []upkeep.Repaired as JSON
+	// repaired holds a table's repairs, as the JSON of a []autorepair.Repaired.
+	repaired Kind = "repaired"
 )
 
-// Drop says that a table has left the schema. A restore makes it again with the same id, and the new table must get
-// nothing of the old one.
+// Drop records that a table was removed from the schema. A restore can create a table with the same id again, and the new table must get
+// none of the old table's data.
 type Drop struct {
 	Table schema.UUID
-	// Epoch is that of the first schema that this node saw without the table. Exact says that it is the DROP's own.
+	// Epoch is the epoch of the first schema without the table that this node saw. Exact is set if that is the epoch of the DROP itself.
 	Epoch, Generation uint64
 	Exact             bool
 }
 
-// Moment places a TRUNCATE or a node's first start in the history of the cluster. Nodes join only with a new epoch, so all
-// nodes have seen the earlier TRUNCATEs of the same epoch, and the coordinator of the next one takes a higher Millis.
+// Moment places a TRUNCATE, or a node's first start, in the history of the cluster. Moments are ordered by generation, then by epoch, and
+// then by Millis. Millis is a safe order within one epoch: nodes join only with a new epoch, so the coordinator of a TRUNCATE has seen all
+// earlier TRUNCATEs of that epoch and chooses a higher Millis.
 type Moment struct {
-	// Generation and Epoch are those of the metadata. Epoch is 0 in the records of earlier versions.
+	// Generation and Epoch identify the state of the metadata. Epoch is 0 in records that older versions wrote.
 	Generation uint32
 	Epoch      uint64
 	Millis     int64
 }
 
-// compareEpochs returns 0 also if one of the moments has no epoch.
+// compareEpochs compares two moments by generation and epoch. It also returns 0 if either moment has no epoch.
 func (m Moment) compareEpochs(other Moment) int {
 	if m.Epoch == 0 || other.Epoch == 0 {
 		return 0
@@ -61,12 +72,13 @@ func (m Moment) compareEpochs(other Moment) int {
 	return cmp.Or(cmp.Compare(m.Generation, other.Generation), cmp.Compare(m.Epoch, other.Epoch))
 }
 
-// after reports whether a TRUNCATE came after another one. The steps of an earlier version's TRUNCATE may differ in their epochs.
+// after reports whether the TRUNCATE at m came after the TRUNCATE at other. Moments with equal Millis count as the same TRUNCATE, because
+// older versions may record different epochs for its steps.
 func (m Moment) after(other Moment) bool {
 	return m.Millis != other.Millis && cmp.Or(m.compareEpochs(other), cmp.Compare(m.Millis, other.Millis)) > 0
 }
 
-// includes reports whether a TRUNCATE came after a node's first start.
+// includes reports whether the TRUNCATE at m came after a node's first start, so that the node should have taken part in it.
 func (m Moment) includes(firstStart Moment) bool {
 	if m.Epoch == 0 || firstStart.Epoch == 0 {
 		return m.Millis > firstStart.Millis
@@ -78,10 +90,10 @@ func (m Moment) value() []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, m.Generation), m.Epoch), uint64(m.Millis))
 }
 
-// Records holds values by kind and table.
+// Records holds the encoded table events of one node, by kind and table id.
 type Records map[Kind]persistent.Map[schema.UUID, string]
 
-// Millis returns the time of an event, or 0.
+// Millis returns the time of a table's last event of a kind, in milliseconds, or 0 if there is none.
 func (f Records) Millis(kind Kind, table schema.UUID) int64 {
 	if b := []byte(f[kind].At(table)); len(b) >= 8 {
 		return int64(binary.BigEndian.Uint64(b[len(b)-8:]))
@@ -89,7 +101,8 @@ func (f Records) Millis(kind Kind, table schema.UUID) int64 {
 	return 0
 }
 
-// Moment returns that of the kinds TruncationBegun and TruncationCompleted, or the zero value.
+// Moment returns the Moment that is recorded for a table, or the zero value if there is none. kind must be TruncationBegun or
+// TruncationCompleted.
 func (f Records) Moment(kind Kind, table schema.UUID) Moment {
 	b := []byte(f[kind].At(table))
 	if len(b) < len(timeValue(0)) {
@@ -127,7 +140,8 @@ func (f Records) add(kind Kind, r *row.Row, column schema.ColumnID, now int64) {
 	}
 }
 
-// timeValue is a value of system.local.truncated_at: a commit log position, which means nothing to clients, and a time.
+// timeValue encodes a time as a value of system.local.truncated_at. The value begins with a commit log position, which is left zero
+// because it means nothing to clients.
 func timeValue(millis int64) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 12, 20), uint64(millis))
 }
