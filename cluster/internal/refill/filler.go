@@ -19,16 +19,16 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Others asks other nodes for more than rows.
+// Others gets from other nodes what a Filler needs besides rows: their Paxos state, and how far they have purged tombstones.
 type Others interface {
-	// Inherit takes over what another node still has of the Paxos state in a range of a keyspace.
+	// Inherit copies the Paxos state that another node has for a range of a keyspace.
 	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
-	// Purged asks another replica what it may have purged of a table.
+	// Purged asks another replica up to which time it may have purged the tombstones of a table.
 	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
 }
 
-// Purged returns a time, in Unix seconds, for each token: a replica may have purged the tombstones from before it, and has
-// had all rows from before it. It is nil if there is no such time.
+// Purged is a function that returns a time, in Unix seconds, for each token. A replica has received all rows from before that time, and
+// may have purged the tombstones from before it. A nil function means that the replica has no such time.
 type Purged func(token.Token) int64
 
 // Options connect a Filler to its node. All must be set.
@@ -39,22 +39,22 @@ type Options struct {
 	Coordinator *coordinator.Coordinator
 	// Placement returns nil for a table of a dropped keyspace.
 	Placement func(*schema.Table) *ring.Placement
-	// Alive reports whether another node is up, Lost whether it is dead for good.
+	// Alive reports whether another node is up. Lost reports whether an operator has declared the node dead for good.
 	Alive, Lost func(*ring.Node) bool
-	// Rejoin brings an older copy up to date with the schema, the ring and the truncations.
+	// Rejoin brings a node that runs from an older copy of its folder up to date with the schema, the ring and the truncations.
 	Rejoin func(context.Context) error
-	// Others is called for each pass over the gaps. Its result may keep what it hears.
+	// Others is called once for each pass over the gaps. Its result may cache the other nodes' answers for that pass.
 	Others func() Others
-	// Pruning is called before rows of a table are removed because the other replicas have purged them.
+	// Pruning is called before the Filler removes rows of a table whose tombstones the other replicas have already purged.
 	Pruning func(ctx context.Context, t *schema.Table) error
 	Log     *slog.Logger
 }
 
-// saveEvery is how often the progress in a large gap is stored.
+// saveEvery is how often the Filler saves its progress while it fetches a large range of lost rows.
 const saveEvery = 10 * time.Second
 
-// Filler closes gaps. It fetches from all other replicas, because a write that was acknowledged may be on any one of
-// them. It is safe for concurrent use.
+// Filler fetches the rows that this node has lost, and so closes the gaps. It fetches from all other replicas, because an acknowledged
+// write may be on any one of them. It is safe for concurrent use.
 type Filler struct {
 	opts Options
 
@@ -66,7 +66,7 @@ type Filler struct {
 // NewFiller returns a Filler. Call Run.
 func NewFiller(o Options) *Filler { return &Filler{opts: o, idle: make(chan struct{})} }
 
-// Run closes gaps until ctx ends.
+// Run fetches the lost rows of each gap that appears, until ctx ends.
 func (f *Filler) Run(ctx context.Context) {
 	g := f.opts.Gaps
 	pause := backoff.Pause{First: 50 * time.Millisecond, Most: time.Second}
@@ -93,7 +93,7 @@ func (f *Filler) Run(ctx context.Context) {
 	}
 }
 
-// Await returns when there is no gap, or when ctx ends.
+// Await waits until this node has no lost rows left to fetch, or until ctx ends.
 func (f *Filler) Await(ctx context.Context) {
 	for {
 		f.mu.Lock()
@@ -110,7 +110,7 @@ func (f *Filler) Await(ctx context.Context) {
 	}
 }
 
-// Waits says, one sentence each, why gaps are still open and what ends the wait.
+// Waits returns messages for the operator that say why lost rows have not been fetched yet, and what would end the wait.
 func (f *Filler) Waits() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -131,7 +131,7 @@ func (f *Filler) tell(waits []string) {
 	f.waits, f.idle = slices.Compact(waits), make(chan struct{})
 }
 
-// pass closes all gaps that can be closed now.
+// pass tries once to close every gap, and returns messages about the gaps that have to wait.
 func (f *Filler) pass(ctx context.Context) (waits []string) {
 	g := f.opts.Gaps
 	if err := f.spell(ctx); err != nil {
@@ -145,7 +145,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	for _, t := range f.opts.Engine.Tables() {
 		tables[t.ID] = t
 	}
-	// Logins need the system tables. Paxos state comes before the data, which then have each commit that it mentions.
+	// Fetch the system tables early, because logins need them. Fetch the Paxos state first of all, so that the data which are fetched
+	// afterwards include every commit that the state mentions.
 	rank := func(x Gap) int {
 		t := tables[x.Table]
 		return slices.Index([]bool{t == nil || isPaxos(t), t != nil && schema.IsSystem(t.Keyspace), true}, true)
@@ -153,7 +154,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	damaged, others := f.opts.Engine.Damaged(), f.opts.Others()
 	for _, x := range slices.SortedStableFunc(slices.Values(r.Gaps), func(a, b Gap) int { return cmp.Compare(rank(a), rank(b)) }) {
 		if slices.ContainsFunc(damaged, func(t *schema.Table) bool { return t.ID == x.Table }) {
-			continue // the file is still there, and a cache could show the rows that are about to go
+			// Skip the table while its damaged file is still there, because a cache could show rows that are about to be removed.
+			continue
 		}
 		w := &filling{Options: &f.opts, others: others, gap: x, table: tables[x.Table], saved: time.Now()}
 		if err := w.run(ctx); err != nil && ctx.Err() == nil {
@@ -164,7 +166,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	return waits
 }
 
-// spell turns a loss in all tables into a gap for each.
+// spell replaces a record that all tables have lost rows with one gap for each table. If the folder is an older copy, it first brings the
+// node's schema and truncations up to date.
 func (f *Filler) spell(ctx context.Context) error {
 	g := f.opts.Gaps
 	before := g.load()
@@ -191,17 +194,17 @@ func (f *Filler) spell(ctx context.Context) error {
 	})
 }
 
-// filling is one try to close a gap.
+// filling holds the state of one attempt to fetch the lost rows of one gap.
 type filling struct {
 	*Options
 	others Others
 	gap    Gap
 	table  *schema.Table // nil if it was dropped
 	waits  []string
-	// lacking are the sources that have gaps themselves.
+	// lacking lists the source replicas that have lost rows themselves.
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
-	// removals counts the batches of rows that were pruned.
+	// removals counts the batches of rows that were removed because the other replicas have purged their tombstones.
 	removals int
 	done     []token.Range
 	saved    time.Time
@@ -220,7 +223,8 @@ func (w *filling) run(ctx context.Context) error {
 		return w.save()
 	}
 	w.done = w.gap.Ranges.Without(w.own(p))
-	var unfinished []doubtful // they wait, and one wait serves all
+	// These ranges must wait before they are pruned. They are finished together, so that one wait serves them all.
+	var unfinished []doubtful
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
 			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows of %[1]s.%[2]s that no other node has, and reads of them fail: "+
@@ -246,16 +250,17 @@ func (w *filling) run(ctx context.Context) error {
 	return errors.Join(err, w.save())
 }
 
-// doubtful is a range with rows that only this node has, and whose timestamps do not tell their age. Coordinator.Prune
-// has returned finish.
+// doubtful is a range with rows that only this node has, and whose timestamps do not show whether they are old or new. finish is the
+// function that Coordinator.Prune returned to complete the removal of such rows.
 type doubtful struct {
 	token.Range
 	sources []*ring.Node
 	finish  func() error
 }
 
-// finishPruning ends the pruning of some ranges. The pruning writes tombstones with high timestamps, which would hide later writes
-// on this node. So a compaction purges those tombstones, and then the sources send the writes that were hidden so far.
+// finishPruning completes the removal of stale rows in some ranges. The removal writes tombstones with high timestamps, which would hide
+// later writes on this node. So a compaction purges those tombstones, and the ranges are then fetched again to recover the writes that
+// were hidden meanwhile.
 func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
 	var pruned []token.Range
 	for _, d := range list {
@@ -288,7 +293,7 @@ func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
 	return nil
 }
 
-// filled notes that a range is whole.
+// filled records that a range has all its rows again, and saves the progress if the last save is older than saveEvery.
 func (w *filling) filled(r token.Range) error {
 	if w.done = append(w.done, r); time.Since(w.saved) > saveEvery {
 		return w.save()
@@ -300,7 +305,8 @@ func (w *filling) own(p *ring.Placement) token.Ranges {
 	return p.Ranges(w.Gaps.by, func(replicas []*ring.Node) bool { return ring.Has(replicas, w.Self) })
 }
 
-// each calls f for the parts of the gap that this node holds and whose other replicas are all up.
+// each calls f for each part of the gap for which this node is a replica and all other replicas are up. For the remaining parts it adds a
+// message to w.waits.
 func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.Node) error) error {
 	mine := w.gap.Ranges.Within(w.own(p))
 	for _, span := range p.Spans() {
@@ -318,7 +324,7 @@ func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.
 	return nil
 }
 
-// save closes the parts of the gap that are done.
+// save syncs the fetched rows to disk, and then removes the finished ranges from the gap.
 func (w *filling) save() error {
 	if len(w.done) == 0 {
 		return nil
@@ -331,7 +337,7 @@ func (w *filling) save() error {
 	return w.Gaps.close(func(x *Gap) bool { return x.id == w.gap.id }, done)
 }
 
-// paxos closes a gap in system.paxos, which has the state of all keyspaces.
+// paxos fetches the lost rows of system.paxos. That table holds the Paxos state of all keyspaces, so the sources depend on the keyspace.
 func (w *filling) paxos(ctx context.Context) error {
 	open, seen := token.Ranges{}, map[string]bool{}
 	for _, t := range w.Engine.Tables() {
@@ -359,8 +365,9 @@ func (w *filling) paxos(ctx context.Context) error {
 	return w.save()
 }
 
-// fetch makes a range of the table whole. Sources that have gaps themselves give what they have: otherwise two such
-// replicas would wait for each other. finish is that of Coordinator.Prune.
+// fetch copies a range of the table from the sources, and then removes stale rows. A source that has lost rows itself is asked for
+// whatever it has, because two such replicas would otherwise wait for each other. If finish is not nil, the caller must call it to
+// complete the removal: see Coordinator.Prune.
 func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	for len(sources) > 0 {
 		err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(r), sources, w.lacking)
@@ -376,11 +383,13 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 	return nil, nil
 }
 
-// prune removes the rows whose tombstones were lost here and are purged elsewhere, so that no replica can send them.
+// prune removes rows that were deleted, but whose tombstones this node has lost and the other replicas have purged. No replica can send
+// those tombstones any more.
 func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	since := w.gap.Since
 	if len(w.lacking) > 0 {
-		since = 0 // such rows may have come from them
+		// Check rows of any age, because stale rows may have come from the sources that have lost rows too.
+		since = 0
 	}
 	var witnesses []*ring.Node
 	for _, n := range sources {
@@ -402,8 +411,8 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
 		return nil, nil
 	}
-	// Some timestamps do not tell old rows from new ones. A new row that a quorum has acknowledged is on a witness, if all
-	// other replicas are witnesses.
+	// Some timestamps do not show whether a row is old or new. Such a row can be judged only if all other replicas are witnesses, which
+	// means that they have lost no rows. A new row that a quorum has acknowledged is then on at least one witness.
 	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
 	before := func(at token.Token) (micros int64) {
 		for _, n := range witnesses {

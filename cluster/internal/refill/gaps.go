@@ -1,6 +1,6 @@
-// Package refill handles a replica that has lost rows: to a damaged SSTable, an emptied commit log or an older copy of
-// its folder. Gaps remembers what is missing, so that the replica does not answer for it. A Filler fetches it from the
-// other replicas.
+// Package refill handles a replica that has lost rows, for example through a damaged SSTable, an emptied commit log or a start from an
+// older copy of its folder. Gaps records the affected ranges, so that the replica does not answer reads for them. A Filler fetches the
+// missing rows from the other replicas.
 //
 // Floor: above cluster/internal/coordinator and storage, below cluster/internal/replica.
 package refill
@@ -23,8 +23,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file in the node's folder that lists the gaps. It exists only while there are any, and so does the
-// empty file markName, which tells when the list itself is lost.
+// Name is the file in the node's folder that lists the gaps. markName is an empty file next to it, whose presence reveals when the list
+// itself has been lost. Both files exist only while there are gaps.
 const (
 	Name     = "lost-rows.json"
 	markName = "lost-rows.mark"
@@ -33,17 +33,17 @@ const (
 // Cause says why a node has lost rows of all its tables.
 type Cause string
 
-// The causes.
+// These are the causes of a loss in all tables.
 const (
 	// LostLog means that the writes which were not flushed are gone.
 	LostLog Cause = "commit log"
 	// LostDisk means that SSTables of any age are gone.
 	LostDisk Cause = "data directory"
-	// OldCopy means that all since some unknown time is gone, truncations and cleanups too.
+	// OldCopy means that the folder is an older copy. It lacks everything since an unknown time, including truncations and cleanups.
 	OldCopy Cause = "older copy"
 )
 
-// unflushed is more than the time for which a write stays in the commit log alone.
+// unflushed is an upper bound on how long a write exists only in the commit log before it is flushed to an SSTable.
 const unflushed = time.Hour
 
 // Gap is a part of a table in which rows or deletions may be missing.
@@ -52,7 +52,7 @@ type Gap struct {
 	Ranges token.Ranges `json:"ranges"`
 	// Since is the time of the oldest deletion that may be missing, in Unix seconds.
 	Since int64 `json:"since"`
-	// Held keeps the gap open where no other replica exists, until GiveUp.
+	// Held keeps the gap open even in ranges that have no other replica, until GiveUp is called.
 	Held bool `json:"held,omitempty"`
 
 	id int
@@ -60,7 +60,8 @@ type Gap struct {
 
 // record is the state of Gaps at one moment.
 type record struct {
-	// All stands for a gap in each table, until the Filler knows which tables there are. Since is that of these gaps.
+	// All is set if every table may have lost rows. It stands for one gap in each table, until the Filler knows which tables exist. Since
+	// then gives the Gap.Since of all those gaps.
 	All   Cause `json:"all,omitempty"`
 	Since int64 `json:"since,omitempty"`
 	Gaps  []Gap `json:"gaps"`
@@ -68,8 +69,8 @@ type record struct {
 	byTable map[schema.UUID]token.Ranges
 }
 
-// Gaps lists what a replica has lost. Each change is durable when its method returns. It is safe for concurrent use. The
-// methods that only ask also work on nil, which has lost nothing.
+// Gaps lists the ranges in which a replica has lost rows. Each change is durable when its method returns. It is safe for concurrent use.
+// The methods that only read also work on a nil *Gaps, which has no gaps.
 type Gaps struct {
 	fs   vfs.FS
 	dir  string
@@ -81,7 +82,7 @@ type Gaps struct {
 	ids int
 }
 
-// Open loads the gaps of a node's folder. With dir "" nothing is stored.
+// Open loads the list of gaps from a node's folder. If dir is "", the list is kept only in memory.
 func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	g := &Gaps{fs: fsys, dir: dir, by: by, news: make(chan struct{}, 1)}
 	if dir == "" {
@@ -99,19 +100,20 @@ func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	}
 	r := new(record)
 	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, r) != nil {
-		r = &record{All: OldCopy} // the worst that the list may have said
+		// The list is damaged or missing, so assume the worst loss that it could have recorded.
+		r = &record{All: OldCopy}
 	}
 	g.publish(r)
 	return g, nil
 }
 
-// Lose records gaps. Call it before the rows go, or before the node serves without them.
+// Lose records gaps. Call it before the rows are removed, or before the node serves requests without them.
 func (g *Gaps) Lose(gaps ...Gap) error {
 	return g.change(func(r *record) { r.Gaps = append(r.Gaps, gaps...) })
 }
 
-// LoseAll records that any table may lack rows, also one that the node does not know yet. For LostLog, lastRan is
-// a time at which the node still had its log.
+// LoseAll records that any table may lack rows, including tables that the node does not know yet. If the cause is LostLog, lastRan must be
+// a time at which the node still had its commit log.
 func (g *Gaps) LoseAll(why Cause, lastRan time.Time) error {
 	return g.change(func(r *record) {
 		switch {
@@ -141,14 +143,14 @@ func (g *Gaps) close(which func(*Gap) bool, ranges token.Ranges) error {
 	})
 }
 
-// Everything returns the ranges of a gap in a whole table.
+// Everything returns the whole ring, for use as the ranges of a gap that covers a whole table.
 func (g *Gaps) Everything() token.Ranges { return token.Union(g.by, token.Range{}) }
 
 // Any reports whether there is a gap.
 func (g *Gaps) Any() bool { return g.load() != nil }
 
-// Outdated reports whether the node may still have rows of truncated tables. It must take no writes then, because it
-// may have to truncate.
+// Outdated reports whether the node runs from an older copy of its folder and may still have rows of tables that were truncated since. It
+// must accept no writes in that state, because it may still have to truncate those tables.
 func (g *Gaps) Outdated() bool {
 	r := g.load()
 	return r != nil && r.All == OldCopy
@@ -166,7 +168,8 @@ func (g *Gaps) Of(t *schema.Table) token.Ranges {
 	}
 }
 
-// hasCopies reports whether other nodes can have what a table of this one has lost.
+// hasCopies reports whether other nodes can have copies of a table's rows. That is not so for virtual tables, or for the local tables of
+// the keyspace system other than system.paxos.
 func hasCopies(t *schema.Table) bool { return !t.Virtual && (t.Keyspace != "system" || isPaxos(t)) }
 
 func isPaxos(t *schema.Table) bool { return t.Keyspace == "system" && t.Name == "paxos" }
@@ -268,7 +271,8 @@ func (g *Gaps) store(r *record) error {
 	if err := vfs.ReplaceFile(g.fs, name, vfs.Seal(b)); err != nil {
 		return err
 	}
-	if f, err := g.fs.Create(mark); err == nil { // the gaps are safe without it, so a full disk does not hold them up
+	// An error is ignored, because the gaps are already saved. A full disk must not block the change just for the marker file.
+	if f, err := g.fs.Create(mark); err == nil {
 		_ = f.Close()
 	}
 	return nil
