@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// Timing of the detector.
+// These constants set the timing of the failure detector.
 const (
-	interval = 250 * time.Millisecond // between two checks of all peers
+	// interval is the time between two checks of all peers.
+	interval = 250 * time.Millisecond
 	quiet    = time.Second            // after this much silence a peer gets an echo request
 	patience = 500 * time.Millisecond // timeout of one echo
 	silence  = 2 * time.Second        // a peer that ignores echoes this long is down, at phi_convict_threshold 8
@@ -16,7 +17,7 @@ const (
 	// this node.
 	minRetry = 500 * time.Millisecond
 	maxRetry = 5 * time.Second
-	// stall is the delay of a tick that shows this node itself was paused. Peers are not blamed for that time.
+	// If a tick is late by more than stall, this node itself was paused. That time does not count as silence of the peers.
 	stall = time.Second
 	// maxEchoes bounds concurrent echoes, so that they do not swamp a node in a large cluster.
 	maxEchoes = 32
@@ -24,16 +25,21 @@ const (
 
 // circuit is the liveness state of one peer.
 type circuit struct {
-	addr  netip.AddrPort
-	up    bool
-	heard time.Time     // when something last came from it
-	asked bool          // an echo is under way
-	again bool          // another echo is due after this one
-	since time.Time     // the first echo since heard, or zero
-	doubt bool          // a connection ended, or others say that it is gone: the next echo decides
-	after time.Time     // while it is down: when it is asked again
+	addr netip.AddrPort
+	up   bool
+	// heard is the time at which anything last came from the peer.
+	heard time.Time
+	asked bool // an echo is under way
+	again bool // another echo is due after this one
+	// since is the time of the first echo that was sent after heard, or zero if none was sent.
+	since time.Time
+	// doubt is set if a connection to the peer has ended, or other nodes report the peer as down. One failed echo then marks it as down.
+	doubt bool
+	// after is the time of the next echo while the peer is down.
+	after time.Time
 	wait  time.Duration // the current backoff
-	mean  float64       // seconds between signs of life, lately
+	// mean is a moving average of the seconds between two signs of life from the peer.
+	mean float64
 }
 
 // Event says that a peer became reachable or unreachable.
@@ -42,20 +48,22 @@ type Event struct {
 	Up   bool
 }
 
-// circuits is the state machine that decides which peers are reachable. It takes timestamped events and outputs
-// actions.
+// circuits is the state machine that decides which peers are reachable. It takes events with their times, and produces the echoes to send
+// and the changes to report.
 type circuits struct {
 	self    netip.AddrPort // this node
 	silence time.Duration
 	given   []netip.AddrPort
-	all     []*circuit // by address
-	last    time.Time  // when tick ran
-	// The pending actions, in order. The owner collects them after each call.
-	echo    []netip.AddrPort // whom to ask for a sign of life
+	// all holds the state of each peer, sorted by address.
+	all []*circuit
+	// last is the time of the last tick or echo result.
+	last time.Time
+	// The fields echo and changed hold the pending actions, in order. The owner collects them after each call.
+	echo    []netip.AddrPort
 	changed []Event
 }
 
-// find returns a peer's circuit, nil when there is no such peer.
+// find returns a peer's liveness state, or nil if there is no such peer.
 func (s *circuits) find(addr netip.AddrPort) *circuit {
 	if i, ok := slices.BinarySearchFunc(s.all, addr, func(c *circuit, a netip.AddrPort) int { return c.addr.Compare(a) }); ok {
 		return s.all[i]
@@ -91,7 +99,7 @@ func (s *circuits) set(peers []netip.AddrPort) {
 	}
 }
 
-// turn changes the verdict on a peer.
+// turn marks a peer as up or down, and queues an Event if that is a change.
 func (s *circuits) turn(c *circuit, up bool) {
 	if c.doubt = false; c.up != up {
 		c.up, c.wait = up, 0
@@ -99,7 +107,7 @@ func (s *circuits) turn(c *circuit, up bool) {
 	}
 }
 
-// ask sends an echo to a peer, after the pending one if there is one.
+// ask queues an echo request to a peer. If an echo is already under way, the new one is sent after that one has ended.
 func (s *circuits) ask(c *circuit, now time.Time) {
 	if c.again = c.asked; c.asked {
 		return
@@ -122,7 +130,8 @@ func (c *circuit) hear(at time.Time) {
 	}
 }
 
-// phi returns how unlikely the silence of a peer is, as Cassandra counts it. Source: FailureDetector.ArrivalWindow.phi.
+// phi returns Cassandra's measure of how unlikely a peer's current silence would be if the peer were up. Source:
+// FailureDetector.ArrivalWindow.phi.
 func (c *circuit) phi(now time.Time) float64 {
 	if c.heard.IsZero() {
 		return 0
@@ -130,7 +139,8 @@ func (c *circuit) phi(now time.Time) float64 {
 	return max(0, now.Sub(c.heard).Seconds()) / max(c.mean, 0.05) * 0.4342944819
 }
 
-// forgive extends all deadlines after this node was paused.
+// forgive checks whether this node itself was paused. If so, it restarts the timeouts of all peers, so that none is marked as down for the
+// pause.
 func (s *circuits) forgive(now time.Time) {
 	if !s.last.IsZero() && now.Sub(s.last) > interval+stall {
 		for _, c := range s.all {
@@ -143,7 +153,8 @@ func (s *circuits) forgive(now time.Time) {
 	s.last = now
 }
 
-// tick looks at all peers. traffic says when something last came from one, and whether requests to it wait for answers.
+// tick sends echo requests to the peers that are due for one, starting with the peers for which requests are waiting. traffic returns when
+// anything last came from a peer, and whether requests to the peer are waiting for answers.
 func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.Time, waiting bool)) {
 	s.forgive(now)
 	var first, then []*circuit
@@ -175,7 +186,7 @@ func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	}
 }
 
-// leave marks a peer down at its own request, then probes it, because the message may be old.
+// leave marks a peer as down at its own request. It then probes the peer, because the request may be out of date.
 func (s *circuits) leave(addr netip.AddrPort, now time.Time) {
 	if c := s.find(addr); c != nil {
 		s.turn(c, false)
@@ -188,13 +199,16 @@ type outcome int
 
 const (
 	answered outcome = iota
-	leaving          // answered that it is about to stop, or wants to be left alone
-	lost             // the connection ended meanwhile
+	// leaving means that the peer has answered, but is about to stop or wants to count as down.
+	leaving
+	// lost means that the connection ended before the answer came.
+	lost
 	silent
-	refused // there is no connection
+	// refused means that no connection could be made.
+	refused
 )
 
-// echoed notes how an echo to a peer ended.
+// echoed updates a peer's state with the outcome of an echo request.
 func (s *circuits) echoed(addr netip.AddrPort, o outcome, now time.Time) {
 	s.forgive(now)
 	c := s.find(addr)
@@ -207,10 +221,12 @@ func (s *circuits) echoed(addr netip.AddrPort, o outcome, now time.Time) {
 	case o == answered:
 		c.hear(now)
 		s.turn(c, true)
-	case o == silent && c.since.IsZero(): // something else came from it
+	// The echo timed out, but other traffic has come from the peer meanwhile.
+	case o == silent && c.since.IsZero():
 	case o == leaving, o == refused, c.doubt, now.Sub(c.since) >= s.silence:
 		s.turn(c, false)
-	default: // it has another chance
+	// The peer gets another chance to answer.
+	default:
 		c.doubt, again = o == lost, true
 	}
 	if !c.up {

@@ -84,7 +84,7 @@ func (f *fields) text() string {
 	return string(f.take(n))
 }
 
-// parseExchange decodes a message. It allocates by the actual input, not by claimed lengths.
+// parseExchange decodes a message. It allocates memory only for input that is really there, whatever lengths the message claims.
 func parseExchange(b []byte) (digests []digest, endpoints []Endpoint, err error) {
 	f := &fields{b: b}
 	for n := f.u16(); n > 0 && !f.bad; n-- {

@@ -14,37 +14,40 @@ import (
 
 // DetectorOptions configure a Detector.
 type DetectorOptions struct {
-	// Self is the node's own internode address: it is always up.
+	// Self is this node's internode address. The Detector always reports this node as up.
 	Self netip.AddrPort
 	// Peers returns the addresses of all registered nodes. It may include this one.
 	Peers func() []netip.AddrPort
-	// PhiConvictThreshold scales how long a peer may be silent: phi_convict_threshold, 8 by default for two to three seconds.
+	// PhiConvictThreshold is phi_convict_threshold, and scales how long a peer may be silent. The default of 8 allows two to three
+	// seconds.
 	PhiConvictThreshold float64
 	// Hidden makes this node appear down until Return.
 	Hidden bool
-	// Traffic, if set, says when something last came from a peer, and whether requests to it wait for answers.
+	// Traffic, if set, returns when anything last came from a peer, and whether requests to the peer are waiting for answers.
 	Traffic func(peer netip.AddrPort) (heard time.Time, waiting bool)
 	// Changed, if set, receives each change once, in order, and never concurrently.
 	Changed func(Event)
 }
 
-// Detector tells which peers can be reached from here. It asks them for a sign of life by messaging.Echo when nothing else comes from
-// them. Its methods may be called by many goroutines.
+// Detector is the failure detector: it decides which peers this node can reach. When nothing else comes from a peer, it sends the peer a
+// messaging.Echo request. It is safe for concurrent use.
 //
-// Source: org.apache.cassandra.gms.FailureDetector, whose verdicts take some 18 seconds.
+// Source: org.apache.cassandra.gms.FailureDetector, which takes about 18 seconds to mark a node as down.
 type Detector struct {
 	host Host
 	o    DetectorOptions
 	tell *teller
-	up   atomic.Pointer[map[netip.AddrPort]bool] // replaced, never changed
+	// up is the set of reachable nodes. It is copied on each change, so it can be read without the lock.
+	up atomic.Pointer[map[netip.AddrPort]bool]
 
 	mu       sync.Mutex // guards the rest
 	circuits circuits
-	stop     func() // the next tick; nil before Start and after Stop
-	leaving  bool   // this node wants to appear down
+	// stop cancels the next tick. It is nil before Start and after Stop.
+	stop    func()
+	leaving bool // this node wants to appear down
 }
 
-// NewDetector returns a detector that does nothing yet, but answers others' echoes.
+// NewDetector returns a Detector that already answers the echo requests of other nodes. It probes no peers until Start is called.
 func NewDetector(host Host, o DetectorOptions) *Detector {
 	o.PhiConvictThreshold = cmp.Or(o.PhiConvictThreshold, 8)
 	if o.Traffic == nil {
@@ -135,7 +138,7 @@ func (d *Detector) publishLocked() {
 	d.circuits.changed = nil
 }
 
-// outcomeOf says what the end of an echo means.
+// outcomeOf classifies the result of an echo request.
 func outcomeOf(reply []byte, err error) outcome {
 	switch {
 	case err == nil && len(reply) > 0 && reply[0] != 0:
@@ -150,11 +153,12 @@ func outcomeOf(reply []byte, err error) outcome {
 	return refused
 }
 
-// sign maps the leaving flag to the body of an echo and of its answer. An earlier version sends echoes without a body.
+// sign gives the body of an echo request or answer, depending on whether its sender wants to count as down. Older versions send echoes
+// without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo. If the sender is marked down, it is probed in turn. Two nodes that both appear down would
-// do that without end.
+// answer replies to an echo request. If the sender is marked as down, answer also probes it, because it may be back. It does not do that
+// if both nodes want to count as down, because they would probe each other forever.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -171,22 +175,23 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 // failed probe then marks it down, unless phi_convict_threshold is raised.
 func (d *Detector) Suspect(peer netip.AddrPort, doubt bool) {
 	doubt = doubt && d.circuits.silence <= silence
-	peers := d.o.Peers() // it may be new
+	// Get the list of peers again, because this peer may be new.
+	peers := d.o.Peers()
 	d.do(func(s *circuits, now time.Time) {
 		s.set(peers)
 		s.suspect(peer, doubt, now)
 	})
 }
 
-// Leave makes all peers mark this node down, although it may keep running. It calls done when they have, or after half
-// a second.
+// Leave makes all peers mark this node as down, although the node may keep running. It calls done when all peers have answered, or after
+// half a second.
 func (d *Detector) Leave(done func()) { d.announce(true, messaging.Shutdown, done) }
 
 // Return undoes Leave.
 func (d *Detector) Return() { d.announce(false, messaging.Echo, func() {}) }
 
-// announce changes this node's answer to echoes and prompts peers to probe it. A node that returns also prompts those that
-// appear down, because they may be starting too.
+// announce sets whether this node wants to count as down, and prompts its peers to probe it. A node that returns also prompts the peers
+// that appear to be down, because they may be starting too.
 func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	d.mu.Lock()
 	d.leaving = leaving
@@ -211,7 +216,8 @@ func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	}
 }
 
-// Phi returns how unlikely the present silence of each peer is, as nodetool failuredetector shows it.
+// Phi returns, for each peer, Cassandra's measure of how unlikely the peer's current silence is. nodetool failuredetector shows these
+// values.
 func (d *Detector) Phi() map[netip.AddrPort]float64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,10 +1,10 @@
-// Package gossip knows which nodes can be reached from here, and what nodes tell about themselves.
+// Package gossip tracks which nodes this node can reach, and the values that each node publishes about itself.
 //
-// The Detector probes peers over the connections that requests use, so its verdicts match what a coordinator sees.
-// States spreads each node's load, version and readiness by digests and deltas. HashiCorp's memberlist adds the
-// observations of other nodes. A Service combines the three.
+// The Detector probes peers over the connections that requests use, so its verdicts match what a coordinator sees. States spreads each
+// node's load, version and readiness by digests and deltas. HashiCorp's memberlist adds the observations of other nodes. A Service
+// combines the three.
 //
-// Membership is not decided here, but in the metadata log.
+// This package does not decide membership. The metadata log does.
 //
 // Floor: above messaging. Source: org.apache.cassandra.gms (Gossiper, FailureDetector, EndpointState); DESIGN.md.
 package gossip
@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// Host is the clock and the network of a node: a Messenger with the real clock, or a simulator's host.
+// Host gives this package a node's clock and network. It is either a Messenger with the real clock, or a host of the simulator.
 type Host interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())

@@ -11,18 +11,18 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// members runs this node's memberlist, in which all nodes share what they observe. Its verdicts only prompt the
-// Detector to probe. In a large cluster, a node thus learns early of the death of a peer that it rarely talks to.
+// members runs this node's memberlist, through which all nodes share what they observe. Its verdicts only prompt the Detector to probe a
+// peer. In a large cluster, a node thus learns early of the death of a peer that it rarely talks to.
 //
-// memberlist forgets long-dead nodes for good. So a peer is joined again when the Detector finds it up and memberlist
-// lacks it.
+// memberlist permanently forgets nodes that have been dead for long. So a peer is joined again when the Detector finds it up and
+// memberlist does not list it.
 type members struct {
 	list *memberlist.Memberlist
 	*hints
 	join chan netip.AddrPort
 	done chan struct{}
 	over chan struct{} // closed when run has ended
-	// leaving starts the announcement of a shutdown. left is closed when some peers have received it.
+	// leaving ensures that the shutdown is announced only once. left is closed when the announcement has been sent or has timed out.
 	leaving sync.Once
 	left    chan struct{}
 }
@@ -54,7 +54,7 @@ func (h *hints) hint(peer netip.AddrPort, doubt bool) {
 	}
 }
 
-// has reports whether memberlist has a live node of an address.
+// has reports whether memberlist lists a live node at the given address.
 func (h *hints) has(peer netip.AddrPort) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -83,10 +83,13 @@ func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, 
 	c.AdvertisePort, c.BindPort = int(t.self.Port()), int(t.self.Port())
 	c.Logger = log.New(io.Discard, "", 0) // only the detector's verdicts are worth logging
 	c.EnableCompression = false
-	c.UDPBufferSize = 8 << 10 // packets are messages here
-	c.DisableTcpPings = true  // they would use the same connections as other pings
+	// The packets travel as internode messages, so the size of a UDP datagram does not limit them.
+	c.UDPBufferSize = 8 << 10
+	// TCP pings would use the same connections as the other pings, so they would add nothing.
+	c.DisableTcpPings = true
 	c.DeadNodeReclaimTime = time.Second
-	c.GossipInterval = 50 * time.Millisecond // instead of 200: a node that stops waits for two of them
+	// The default is 200 ms. A shorter interval speeds up a shutdown, which waits for two intervals.
+	c.GossipInterval = 50 * time.Millisecond
 	t.open()
 	list, err := memberlist.Create(c)
 	if err != nil {
@@ -97,11 +100,12 @@ func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, 
 	return m, nil
 }
 
-// found queues a reachable peer for joining, unless memberlist has it.
+// found queues a reachable peer to be joined. The goroutine in run skips the peer if memberlist already lists it.
 func (m *members) found(peer netip.AddrPort) {
 	select {
 	case m.join <- peer:
-	default: // the queued peers will introduce the rest
+	// The queue is full. The peers in it will introduce the remaining peers.
+	default:
 	}
 }
 
@@ -120,7 +124,8 @@ func (m *members) run() {
 	}
 }
 
-// leave begins to tell some others that this node leaves. It does so with the next gossip, which takes a while.
+// leave starts to announce to other nodes that this node is leaving. It does not wait, because the announcement goes out only with the
+// next round of gossip.
 func (m *members) leave() {
 	m.leaving.Do(func() {
 		close(m.done)
@@ -131,7 +136,7 @@ func (m *members) leave() {
 	})
 }
 
-// stop shuts the memberlist down after the announcement.
+// stop announces that this node is leaving, waits for that announcement, and shuts the memberlist down.
 func (m *members) stop() error {
 	m.leave()
 	<-m.left

@@ -16,7 +16,7 @@ import (
 // Options configure a Service.
 type Options struct {
 	Self netip.AddrPort // the node's internode address
-	// Started is that of StatesOptions.
+	// Started is the wall time at which the node started, which determines its gossip generation. If it is zero, the current time is used.
 	Started time.Time
 	// Peers returns all registered nodes and may include this one. It is called several times a second.
 	Peers func() []netip.AddrPort
@@ -25,7 +25,7 @@ type Options struct {
 	// PhiConvictThreshold is phi_convict_threshold. The default of 8 allows three seconds of silence; higher values
 	// allow more.
 	PhiConvictThreshold float64
-	// Changed is called when a peer goes up or down, StateChanged when one of its values changes. Calls come one at a
+	// Changed is called when a peer goes up or down. StateChanged is called when one of a peer's values changes. The calls come one at a
 	// time, in order.
 	Changed      func(Event)
 	StateChanged func(Change)
@@ -38,7 +38,8 @@ type Service struct {
 	transport *transport
 	detector  *Detector
 	states    *States
-	// latest is the last value of members. Events read it, so that they do not wait while gossip stops.
+	// latest is the most recent non-nil value of members. Event handlers read it without taking mu, so that they do not block while gossip
+	// is stopping.
 	latest atomic.Pointer[members]
 
 	mu      sync.Mutex // guards the rest
@@ -47,19 +48,19 @@ type Service struct {
 	members *members // nil while gossip is off
 }
 
-// machine is a Messenger and the real clock.
+// machine implements Host with a Messenger and the real clock.
 type machine struct{ *messaging.Messenger }
 
 // Now returns the time.
 func (machine) Now() time.Time { return time.Now() }
 
-// AfterFunc calls f in d unless stop is called before.
+// AfterFunc calls f after the duration d, unless stop is called first.
 func (machine) AfterFunc(d time.Duration, f func()) (stop func()) {
 	t := time.AfterFunc(d, f)
 	return func() { t.Stop() }
 }
 
-// New returns a service that only answers others. It is called before the messenger starts.
+// New returns a Service that only answers other nodes until Start is called. Call New before the messenger starts.
 func New(m *messaging.Messenger, o Options) *Service {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	s := &Service{o: o}
@@ -125,7 +126,7 @@ func (s *Service) Leave() {
 // Return undoes Leave and Options.Hidden.
 func (s *Service) Return() { s.detector.Return() }
 
-// Close tells the others that this node stops, waits until they know, half a second at most, and ends.
+// Close announces to the other nodes that this node is stopping, waits up to half a second for them to answer, and stops gossip.
 func (s *Service) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,5 +184,5 @@ func (s *Service) Ask(peer netip.AddrPort, done func(ok bool)) { s.states.Ask(pe
 // Value returns a node's value, or "" if it is unknown.
 func (s *Service) Value(node netip.AddrPort, state State) string { return s.states.Value(node, state) }
 
-// Endpoints returns what is known of all nodes, by address: nodetool gossipinfo.
+// Endpoints returns the gossip state of all known nodes, sorted by address. nodetool gossipinfo shows it.
 func (s *Service) Endpoints() []Endpoint { return s.states.All() }

@@ -12,7 +12,8 @@ import (
 // org.apache.cassandra.gms.ApplicationState.
 type State uint8
 
-// The states, by Cassandra's order, in which nodetool gossipinfo shows them. X2 to X10 are left out.
+// These are the states, in Cassandra's order, which is also the order in which nodetool gossipinfo shows them. Cassandra's X2 to X10 are
+// left out.
 const (
 	Status State = iota
 	Load
@@ -23,7 +24,8 @@ const (
 	RemovalCoordinator
 	InternalIP
 	RPCAddress
-	SchemaDigest // ours, in the place of X_11_PADDING: how the node can compute Schema
+	// SchemaDigest says how the node can compute its Schema value. It exists only in Helenus, and uses the number of X_11_PADDING.
+	SchemaDigest
 	Severity
 	NetVersion
 	HostID
@@ -35,14 +37,15 @@ const (
 	SSTableVersions
 	DiskUsage
 	IndexStatus
-	PagingForms // ours, in the place of X1: not empty if the node takes Cassandra's paging states
+	// PagingForms is not empty if the node accepts Cassandra's paging states. It exists only in Helenus, and uses the number of X1.
+	PagingForms
 )
 
 var stateNames = strings.Fields("STATUS LOAD SCHEMA DC RACK RELEASE_VERSION REMOVAL_COORDINATOR INTERNAL_IP RPC_ADDRESS X_11_PADDING " +
 	"SEVERITY NET_VERSION HOST_ID TOKENS RPC_READY INTERNAL_ADDRESS_AND_PORT NATIVE_ADDRESS_AND_PORT STATUS_WITH_PORT SSTABLE_VERSIONS " +
 	"DISK_USAGE INDEX_STATUS X1")
 
-// String returns Cassandra's name of the state, "UNKNOWN" for one that a later version has.
+// String returns Cassandra's name for the state. It returns "UNKNOWN" for a state that only a later version defines.
 func (s State) String() string {
 	if int(s) < len(stateNames) {
 		return stateNames[s]
@@ -57,16 +60,16 @@ type Value struct {
 	Text    string
 }
 
-// Endpoint is what is known of a node. Source: org.apache.cassandra.gms.EndpointState.
+// Endpoint holds the gossip state of one node. Source: org.apache.cassandra.gms.EndpointState.
 type Endpoint struct {
 	Addr netip.AddrPort
-	// Generation increases with each start of the node. It begins as the start time in seconds, and outlive corrects a
-	// wrong clock. Heartbeat increases while the node runs.
+	// Generation increases with each start of the node. It begins as the start time in seconds, and the node raises it if a peer remembers
+	// a higher generation. Heartbeat increases while the node runs.
 	Generation, Heartbeat int32
 	Values                []Value // by State
 }
 
-// Value returns the text of a state, "" when there is none.
+// Value returns the node's value for a state, or "" if it has none.
 func (e *Endpoint) Value(s State) string {
 	if i, ok := e.find(s); ok {
 		return e.Values[i].Text
@@ -87,7 +90,7 @@ func (e *Endpoint) version() int32 {
 	return v
 }
 
-// put takes a value, and reports whether its text is new.
+// put stores a value, and reports whether its text has changed.
 func (e *Endpoint) put(v Value) bool {
 	i, ok := e.find(v.State)
 	if !ok {
@@ -99,27 +102,30 @@ func (e *Endpoint) put(v Value) bool {
 	return changed
 }
 
-// digest says how much is known of a node.
+// digest summarizes how recent the known gossip state of one node is.
 type digest struct {
 	addr                           netip.AddrPort
 	generation, version, heartbeat int32
 }
 
-// Limits on received gossip, so that a peer cannot exhaust memory.
+// These constants limit received gossip, so that a peer cannot exhaust this node's memory.
 const (
-	maxValue    = 4 << 10 // bytes of a text
-	maxDigests  = 256     // per exchange; the selection varies
+	// maxValue is the largest size of a value's text, in bytes.
+	maxValue = 4 << 10
+	// maxDigests is the most peers whose digests are sent in one exchange. They are chosen at random each time.
+	maxDigests  = 256
 	maxExchange = 256 << 10
-	// A clock gives a generation of at most lastStart. Those from there to lastGeneration are left for outlive.
+	// A generation that comes from the clock is at most lastStart. The generations from there up to lastGeneration are reserved, so that a
+	// node can always raise its generation above one that its peers remember.
 	lastStart, lastGeneration = math.MaxInt32 - 1<<24, math.MaxInt32 - 1
 )
 
-// endpoints is what is known of all nodes: a state machine that says what to ask and what to answer.
-// Source: org.apache.cassandra.gms.Gossiper.
+// endpoints holds the gossip state of all nodes. It is a state machine that computes what to ask of a peer and what to answer. Source:
+// org.apache.cassandra.gms.Gossiper.
 type endpoints struct {
 	self *Endpoint
 	all  map[netip.AddrPort]*Endpoint
-	// changed has the values whose text is new. The owner takes it after each call.
+	// changed collects the values whose text has changed. The owner empties it after each call.
 	changed []Change
 	// outlived says that this node has raised its generation and must announce it. The owner resets it.
 	outlived bool
@@ -141,7 +147,7 @@ func (s *endpoints) set(state State, text string) (changed bool) {
 	return true
 }
 
-// digests returns how much is known of the given nodes.
+// digests returns a digest of the known state of each given node.
 func (s *endpoints) digests(of []netip.AddrPort) []digest {
 	all := make([]digest, 0, len(of))
 	for _, addr := range of {
@@ -154,7 +160,8 @@ func (s *endpoints) digests(of []netip.AddrPort) []digest {
 	return all
 }
 
-// compare returns the nodes for which the peer has newer data, and the data that the peer lacks.
+// compare checks a peer's digests against the local state. wanted lists the nodes for which the peer has newer data, and news holds the
+// data that the peer lacks.
 func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) {
 	size := 0
 	for _, d := range theirs {
@@ -204,7 +211,7 @@ func (e *Endpoint) size() int {
 	return n
 }
 
-// merge applies a peer's data. It ignores nodes that are not in of.
+// merge applies the data that a peer has sent. It ignores data about nodes that are not in the set of.
 func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 	for i := range news {
 		n := &news[i]
@@ -218,7 +225,8 @@ func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 		case e == nil || e.Generation < n.Generation:
 			old := e
 			e = &Endpoint{Addr: n.Addr, Generation: n.Generation}
-			if old != nil { // values are told again only when they differ
+			// Keep the previous generation's values for now, so that listeners hear only of the values that differ.
+			if old != nil {
 				e.Values = slices.Clone(old.Values)
 				for i := range e.Values {
 					e.Values[i].Version = -1
@@ -245,11 +253,12 @@ func (s *endpoints) take(e *Endpoint, values []Value) {
 			s.changed = append(s.changed, Change{e.Addr, v.State, v.Text})
 		}
 	}
-	e.Values = slices.DeleteFunc(e.Values, func(v Value) bool { return v.Version < 0 }) // from an earlier generation
+	// Drop the values that only an earlier generation had.
+	e.Values = slices.DeleteFunc(e.Values, func(v Value) bool { return v.Version < 0 })
 }
 
-// outlive raises this node's generation above one that peers remember from an earlier run. That is needed if the clock
-// was ahead then, or after a restart within one second.
+// outlive raises this node's generation above a generation that peers remember from an earlier run. That is needed if the clock was ahead
+// during that run, or if the node has restarted within one second.
 func (s *endpoints) outlive(n *Endpoint) {
 	if n.Generation > s.self.Generation || n.Generation == s.self.Generation && n.version() > s.self.version() {
 		s.self.Generation = n.Generation + 1
@@ -257,8 +266,8 @@ func (s *endpoints) outlive(n *Endpoint) {
 	}
 }
 
-// reborn drops the values of a node that asks for its own state. It has restarted with an old generation and will now
-// raise it.
+// reborn drops the stored values of a node that has asked for its own state. Such a node has restarted with an old generation, and is
+// about to raise that generation.
 func (s *endpoints) reborn(node netip.AddrPort) {
 	if e := s.all[node]; e != nil && e != s.self {
 		s.all[node] = &Endpoint{Addr: node, Generation: e.Generation + 1}

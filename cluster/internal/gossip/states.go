@@ -13,30 +13,33 @@ import (
 // StatesOptions configure States.
 type StatesOptions struct {
 	Self netip.AddrPort
-	// Started is the wall time of the node's start, which gives its generation. Zero means the host's time.
+	// Started is the wall time at which the node started, which determines its gossip generation. If it is zero, the host's current time
+	// is used.
 	Started time.Time
 	// Peers returns the addresses of all registered nodes. Gossip about other nodes is ignored.
 	Peers func() []netip.AddrPort
-	// Alive says which of them can be reached.
+	// Alive reports whether a peer can be reached.
 	Alive func(netip.AddrPort) bool
-	// Changed, if set, is told of each new value of another node, in the order in which the node set them.
+	// Changed, if set, is called with each new value of another node, in the order in which that node set its values.
 	Changed func(Change)
 	Rand    *rand.Rand
 }
 
-// States holds the values that all nodes publish. Once a second it compares them with one peer. A local change is
-// pushed to three peers at once. It is safe for concurrent use.
+// States holds the values that all nodes publish. Once a second it compares them with one peer. A local change is pushed to three peers at
+// once. It is safe for concurrent use.
 //
-// Source: org.apache.cassandra.gms.Gossiper, whose heartbeats are left out: a Detector does their work.
+// Source: org.apache.cassandra.gms.Gossiper. Unlike there, heartbeats do not decide whether a node is up. A Detector does that.
 type States struct {
 	host Host
 	o    StatesOptions
 	tell *teller
 
-	mu     sync.Mutex // guards the rest, and Rand
-	known  endpoints
-	stop   func() // the next round; nil before Start and after Stop
-	urgent bool   // a round is about to begin
+	mu    sync.Mutex // guards the rest, and Rand
+	known endpoints
+	// stop cancels the next round. It is nil before Start and after Stop.
+	stop func()
+	// urgent is set while an early exchange is scheduled.
+	urgent bool
 }
 
 // round is the time between two exchanges. spread is the number of peers to which a local change is pushed.
@@ -45,7 +48,7 @@ const (
 	spread = 3
 )
 
-// NewStates returns states that know nothing yet.
+// NewStates returns a States that knows no values yet.
 func NewStates(host Host, o StatesOptions) *States {
 	if o.Started.IsZero() {
 		o.Started = host.Now()
@@ -57,7 +60,7 @@ func NewStates(host Host, o StatesOptions) *States {
 	return s
 }
 
-// Start begins to exchange.
+// Start begins the periodic exchanges with peers.
 func (s *States) Start() {
 	s.mu.Lock()
 	s.stop = func() {}
@@ -65,7 +68,7 @@ func (s *States) Start() {
 	s.tick()
 }
 
-// Stop ends it.
+// Stop ends the periodic exchanges with peers.
 func (s *States) Stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +87,7 @@ func (s *States) Set(state State, text string) {
 	}
 }
 
-// hurryLocked schedules an early exchange. It carries all changes made until it runs.
+// hurryLocked schedules an early exchange, which carries all changes that are made before it runs.
 func (s *States) hurryLocked() {
 	if !s.urgent && s.stop != nil {
 		s.urgent = true
@@ -92,7 +95,7 @@ func (s *States) hurryLocked() {
 	}
 }
 
-// All returns what is known of each node, by address.
+// All returns the gossip state of each known node, sorted by address.
 func (s *States) All() []Endpoint {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,7 +130,7 @@ func (s *States) tick() {
 	s.exchange(1)
 }
 
-// exchange compares with some nodes that can be reached.
+// exchange compares gossip states with randomly chosen reachable peers. with is the number of peers.
 func (s *States) exchange(with int) {
 	peers := slices.DeleteFunc(slices.Clone(s.o.Peers()), func(a netip.AddrPort) bool { return a == s.o.Self })
 	s.mu.Lock()
@@ -158,7 +161,7 @@ func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.ask(peer, appendExchange(nil, digests, nil), done)
 }
 
-// ask compares with a peer. done may be nil.
+// ask starts an exchange by sending the encoded digests to a peer. done may be nil.
 func (s *States) ask(peer netip.AddrPort, digests []byte, done func(ok bool)) {
 	s.host.Call(peer, messaging.Message{Verb: messaging.StateSyn, Body: digests, Timeout: round}, func(reply []byte, err error) {
 		if err == nil {

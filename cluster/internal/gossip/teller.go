@@ -2,7 +2,7 @@ package gossip
 
 import "sync"
 
-// teller runs functions in order, one at a time, with no lock held.
+// teller runs queued callbacks in order, one at a time, and with no lock held.
 type teller struct {
 	host Host
 

@@ -52,7 +52,7 @@ func newTransport(host Host, self netip.AddrPort) *transport {
 	return t
 }
 
-// errBusy is the answer to a stream that nobody takes.
+// errBusy is the answer to a stream request while memberlist is stopped or its queue of streams is full.
 var errBusy = &messaging.Failure{Text: "gossip is busy, or stopped"}
 
 // FinalAdvertiseAddr implements memberlist.Transport.
@@ -112,10 +112,11 @@ func (t *transport) Shutdown() error {
 	return nil
 }
 
-// ends are what both kinds of streams have in common. A stream needs no deadlines: its request has one.
+// ends implements the methods of net.Conn that the client end and the server end of a stream share. A stream needs no deadlines, because
+// the request that carries it has a timeout.
 type ends struct{ local, remote netip.AddrPort }
 
-// LocalAddr implements net.Conn, as those below.
+// LocalAddr returns this node's address.
 func (e ends) LocalAddr() net.Addr { return net.TCPAddrFromAddrPort(e.local) }
 
 // RemoteAddr returns the peer's address.
@@ -130,7 +131,7 @@ func (e ends) SetReadDeadline(time.Time) error { return nil }
 // SetWriteDeadline does nothing.
 func (e ends) SetWriteDeadline(time.Time) error { return nil }
 
-// asking is the client end of a stream. The first Read sends what was written.
+// asking is the client end of a stream. Writes are buffered, and the first Read sends them as one request.
 type asking struct {
 	ends
 	host    Host
@@ -169,12 +170,13 @@ func (a *asking) Read(b []byte) (int, error) {
 // Close implements net.Conn.
 func (a *asking) Close() error { return nil }
 
-// answering is the server end of a stream. Close sends what was written.
+// answering is the server end of a stream. Writes are buffered, and Close sends them as the answer.
 type answering struct {
 	ends
-	in    io.Reader
-	out   bytes.Buffer
-	reply func([]byte, error) // nil when it was called
+	in  io.Reader
+	out bytes.Buffer
+	// reply is nil once the answer has been sent.
+	reply func([]byte, error)
 }
 
 // Read implements net.Conn.
