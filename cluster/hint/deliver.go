@@ -19,7 +19,7 @@ func (k *Keeper) deliverLater() {
 	k.env.AfterFunc(deliverEvery, k.deliverLater)
 }
 
-// Deliver begins to send to all nodes that are back. Source: org.apache.cassandra.hints.HintsDispatchExecutor.
+// Deliver starts to send the stored hints to each node that is up. Source: org.apache.cassandra.hints.HintsDispatchExecutor.
 func (k *Keeper) Deliver() {
 	if k.paused.Load() {
 		return
@@ -34,7 +34,8 @@ func (k *Keeper) Deliver() {
 		addr, up, known := k.opts.Find(id)
 		switch {
 		case !known:
-			k.Truncate(id) // it left for good
+			// The node has left the cluster, so its hints are dropped.
+			k.Truncate(id)
 		case up && !k.sending[id]:
 			k.opts.Log.Info("Sending hints", slog.Any("to", addr))
 			k.sending[id] = true
@@ -110,7 +111,7 @@ func (k *Keeper) end(id schema.UUID, all bool) {
 	k.opts.Log.Info("All hints were taken", slog.String("by", id.String()))
 }
 
-// remove removes a file.
+// remove deletes a hint file, and subtracts its size from its node's total.
 func (k *Keeper) remove(f *file) {
 	k.files = slices.DeleteFunc(k.files, func(x *file) bool { return x == f })
 	k.mu.Lock()
@@ -141,7 +142,7 @@ func (k *Keeper) Truncate(id schema.UUID) {
 	}
 }
 
-// Pause ends sending until Pause(false): nodetool pausehandoff and resumehandoff.
+// Pause stops or resumes the delivery of hints. It implements nodetool pausehandoff and resumehandoff.
 func (k *Keeper) Pause(on bool) { k.paused.Store(on) }
 
 // Paused reports whether sending is paused.
@@ -150,7 +151,7 @@ func (k *Keeper) Paused() bool { return k.paused.Load() }
 // Enable turns the storing of hints on or off: nodetool enablehandoff, disablehandoff and statushandoff.
 func (k *Keeper) Enable(on bool) { k.enabled.Store(on) }
 
-// Enabled reports whether hints are kept.
+// Enabled reports whether new hints are stored.
 func (k *Keeper) Enabled() bool { return k.enabled.Load() }
 
 // SetThrottle limits delivery to a node in bytes per second; a negative value means no limit. Call it on the Env's
@@ -159,10 +160,11 @@ func (k *Keeper) SetThrottle(bytes int64) { k.opts.Throttle = bytes }
 
 // Pending describes the hints stored for a node.
 type Pending struct {
-	Host           schema.UUID
-	Files          int
-	Bytes          int64
-	Oldest, Newest time.Time // of the files
+	Host  schema.UUID
+	Files int
+	Bytes int64
+	// Oldest and Newest are the times at which the oldest and the newest file were created.
+	Oldest, Newest time.Time
 }
 
 // Pending flushes buffered hints and describes the stored ones, ordered by node id. Call it on the Env's goroutine.

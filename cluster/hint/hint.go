@@ -30,15 +30,16 @@ import (
 )
 
 const (
-	magic       = "HELENUSH"
-	recordHead  = 8
-	versionBody = 4 // bytes; shorter than any hint
+	magic      = "HELENUSH"
+	recordHead = 8
+	// versionBody is the size in bytes of the body of a version record. Every hint is longer, so the size identifies that record.
+	versionBody = 4
 	suffix      = ".hints"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Body is one hint as it is sent: when it was made, and the mutations.
+// Body is one hint as it is sent to its node: the time at which the hint was made, followed by the mutations.
 type Body []byte
 
 // Created returns when the hint was made, in milliseconds since 1970, and the mutations; ok is false for a malformed
@@ -101,11 +102,11 @@ type file struct {
 	size int64
 	// version is the format version of its records.
 	version format.Version
-	// found says that the file is from before the start. Its end may be torn, so nothing is appended to it.
+	// found is set if the file existed when the node started. Its end may be torn, so nothing is appended to it.
 	found bool
-	// read is the offset up to which it was delivered.
+	// read is the offset up to which the file's hints have been delivered.
 	read int64
-	// failedReads counts the deliveries in a row that could not read it.
+	// failedReads counts the consecutive deliveries that could not read the file.
 	failedReads int
 }
 
@@ -151,8 +152,8 @@ func list(fsys vfs.FS, dir string) ([]file, error) {
 	return out, err
 }
 
-// page reads about the given number of bytes of undelivered hints. next is the offset after them. A damaged record ends
-// the file, because the next record cannot be located.
+// page reads about the given number of bytes of a file's undelivered hints. next is the offset after those hints. A damaged record is
+// treated as the end of the file, because the following record cannot be located.
 func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64, err error) {
 	h, err := fsys.Open(path.Join(dir, f.name()))
 	if err != nil {
@@ -160,13 +161,15 @@ func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64
 	}
 	defer func() { err = errors.Join(err, h.Close()) }()
 	at := max(f.read, int64(len(magic)))
-	b := make([]byte, min(int64(bytes), max(f.size-at, 0))) // a power cut can leave a file without its magic
+	// A power cut can leave a file that is shorter than its magic.
+	b := make([]byte, min(int64(bytes), max(f.size-at, 0)))
 	if n, err := h.ReadAt(b, at); err != nil && !errors.Is(err, io.EOF) {
 		return nil, 0, err
 	} else if b = b[:n]; n < recordHead {
 		return nil, f.size, nil
 	}
-	if need := int64(recordHead) + int64(binary.LittleEndian.Uint32(b)); need > int64(len(b)) && at+need <= f.size { // one that is larger than a page
+	// The first record is larger than a page, so read that record whole.
+	if need := int64(recordHead) + int64(binary.LittleEndian.Uint32(b)); need > int64(len(b)) && at+need <= f.size {
 		b = make([]byte, need)
 		if _, err := h.ReadAt(b, at); err != nil && !errors.Is(err, io.EOF) {
 			return nil, 0, err
@@ -181,7 +184,8 @@ func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64
 			break
 		}
 		body := b[recordHead:n:n]
-		if len(body) == 0 || crc32.Checksum(body, castagnoli) != binary.LittleEndian.Uint32(b[4:]) { // zeros would pass for an empty record
+		// Refuse an empty body, because a run of zeros would otherwise pass as an empty record with a valid checksum.
+		if len(body) == 0 || crc32.Checksum(body, castagnoli) != binary.LittleEndian.Uint32(b[4:]) {
 			return hints, f.size, errDamaged
 		}
 		if len(body) != versionBody {

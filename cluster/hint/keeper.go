@@ -35,9 +35,9 @@ type Options struct {
 	Find func(id schema.UUID) (addr netip.AddrPort, up, known bool)
 	// Window is max_hint_window. No more hints are stored for a node once its oldest hint has this age.
 	Window time.Duration
-	// MaxBytes is max_hints_size_per_host; 0 is no bound.
+	// MaxBytes is max_hints_size_per_host. 0 means no limit.
 	MaxBytes int64
-	// FlushPeriod is hints_flush_period, FileBytes max_hints_file_size.
+	// FlushPeriod is hints_flush_period, and FileBytes is max_hints_file_size.
 	FlushPeriod time.Duration
 	FileBytes   int64
 	// Throttle is hinted_handoff_throttle in bytes per second, shared by all senders to one node. Negative means no
@@ -60,7 +60,7 @@ func (o Options) withDefaults() Options {
 }
 
 const (
-	// pageBytes is how much is sent before waiting for acknowledgements.
+	// pageBytes is how many bytes of hints are sent to a node before the Keeper waits for their acknowledgements.
 	pageBytes = 512 << 10
 	// deliverEvery is the interval between checks for nodes that have returned, and the longest wait after a failed
 	// read or write.
@@ -70,27 +70,31 @@ const (
 	maxFailedReads = 60
 )
 
-// Keeper stores and delivers hints. Keep and the counters are safe on any goroutine; everything else must run on the
-// Env's.
+// Keeper stores and delivers hints. Keep and the methods that read counters are safe on any goroutine. The other methods must run on the
+// Env's goroutine, unless their comments say otherwise.
 type Keeper struct {
 	env  Env
 	opts Options
 
-	mu       sync.Mutex // guards the next six
-	buffers  map[schema.UUID][]byte
-	buffered int64                     // the bytes of buffers, and of the running flush
-	hurried  bool                      // an early flush is due, or the last flush has failed
-	dropped  int                       // the hints that found the buffers full, since the last periodic flush
-	oldest   map[schema.UUID]time.Time // the time of each node's oldest hint
-	bytes    map[schema.UUID]int64     // the size of each node's hints, flushed or not
-	paused   atomic.Bool
-	enabled  atomic.Bool
-	window   atomic.Int64 // Options.Window as it is now, in ns
+	// mu guards the fields from buffers to bytes.
+	mu      sync.Mutex
+	buffers map[schema.UUID][]byte
+	// buffered counts the bytes in buffers, plus the bytes that a running flush is writing.
+	buffered int64
+	hurried  bool // an early flush is due, or the last flush has failed
+	// dropped counts the hints that were dropped since the last periodic flush because the buffers were full.
+	dropped int
+	oldest  map[schema.UUID]time.Time // the time of each node's oldest hint
+	bytes   map[schema.UUID]int64     // the size of each node's hints, flushed or not
+	paused  atomic.Bool
+	enabled atomic.Bool
+	// window is the current value of max_hint_window, in nanoseconds.
+	window atomic.Int64
 
 	files   []*file
 	nextSeq uint64
 	sending map[schema.UUID]bool
-	// Sent and Kept count hints.
+	// sent counts the hints that were delivered, and kept counts the hints that were stored.
 	sent, kept atomic.Int64
 }
 
@@ -115,7 +119,7 @@ func New(env Env, o Options) (*Keeper, error) {
 	return k, nil
 }
 
-// Newest reads all hints, and returns when the newest one was made. Call it before Start.
+// Newest reads all stored hints, and returns the time at which the newest hint was made. Call it before Start.
 func (k *Keeper) Newest() time.Time {
 	var newest int64
 	for _, stored := range k.files {
@@ -125,7 +129,8 @@ func (k *Keeper) Newest() time.Time {
 				made, _, _ := h.Created()
 				newest = max(newest, made)
 			}
-			if f.read = next; err != nil { // the delivery reports it
+			// Skip the rest of the file. The delivery will report the error.
+			if f.read = next; err != nil {
 				break
 			}
 		}
@@ -133,7 +138,7 @@ func (k *Keeper) Newest() time.Time {
 	return time.UnixMilli(newest)
 }
 
-// Start begins to write and to deliver.
+// Start begins the periodic flushing and delivery of hints.
 func (k *Keeper) Start() {
 	k.env.AfterFunc(k.opts.FlushPeriod, k.flushLater)
 	k.env.AfterFunc(deliverEvery, k.deliverLater)
@@ -142,7 +147,7 @@ func (k *Keeper) Start() {
 // Window returns the current max_hint_window.
 func (k *Keeper) Window() time.Duration { return time.Duration(k.window.Load()) }
 
-// SetWindow changes it.
+// SetWindow changes max_hint_window.
 func (k *Keeper) SetWindow(d time.Duration) { k.window.Store(int64(d)) }
 
 // Keep stores a hint for a node and reports whether it did.
@@ -150,7 +155,8 @@ func (k *Keeper) Keep(id schema.UUID, mutations []byte) bool {
 	return k.KeepSince(id, mutations, k.env.Now())
 }
 
-// KeepSince is Keep for a write that was made earlier. The receiver judges by that time whether it is too old.
+// KeepSince stores a hint for a write that was made at an earlier time, and reports whether it did. That time, and not the time of this
+// call, later decides whether the hint is too old to be applied.
 func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) bool {
 	now := k.env.Now()
 	k.mu.Lock()
@@ -160,7 +166,8 @@ func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) boo
 	switch {
 	case !k.enabled.Load(), !old.IsZero() && now.Sub(old) > k.Window(), k.opts.MaxBytes > 0 && k.bytes[id]+size > k.opts.MaxBytes:
 		return false
-	case k.buffered >= k.opts.BufferBytes: // the last hint may pass the bound, so that none is too large
+	// Only the bytes that are already buffered count, so that no single hint is too large to be stored.
+	case k.buffered >= k.opts.BufferBytes:
 		k.dropped++
 		return false
 	case old.IsZero():
@@ -243,7 +250,8 @@ func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 		}
 	}
 	version := k.opts.Folder.Version()
-	delivering := k.sending[id] && files == 1 // the oldest file goes first
+	// Do not append to a file that is being delivered. Delivery takes the oldest file first, so that concerns only a node's sole file.
+	delivering := k.sending[id] && files == 1
 	fresh := f == nil || f.found || f.size >= k.opts.FileBytes || delivering || f.version < version
 	if fresh {
 		k.nextSeq = max(k.nextSeq, uint64(k.env.Now().UnixMilli()))
@@ -273,7 +281,8 @@ func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 	}
 	if err != nil {
 		if fresh {
-			_ = k.opts.FS.Remove(name) // the next flush makes another file
+			// An error does not matter, because the next flush creates another file.
+			_ = k.opts.FS.Remove(name)
 		}
 		return err
 	}
