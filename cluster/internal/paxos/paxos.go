@@ -1,13 +1,13 @@
-// Package paxos has the acceptor's State and the messages of per-partition Paxos. It is pure.
+// Package paxos defines the acceptor's State and the messages of per-partition Paxos. It does no I/O.
 //
-// A change takes three steps, each on a majority of the partition's replicas (of one data center for LOCAL_SERIAL). In
-// Prepare they promise to refuse older ballots and report their state. In Propose they accept the change. In Commit
-// they apply it. A proposer that finds an accepted, uncommitted change finishes it first. A read or a failed condition
-// proposes an empty change, so that an older change accepted by a minority can never resurface. It need not wait for that if
-// no such change can exist: see Settled.
+// A change takes three steps, each on a majority of the partition's replicas (in one data center for LOCAL_SERIAL). In Prepare, the
+// replicas promise to refuse older ballots and report their state. In Propose, they accept the change. In Commit, they apply it. A
+// proposer that finds an accepted but uncommitted change finishes that change first. A read or a failed condition proposes an empty
+// change, so that an older change which only a minority has accepted can never resurface. It need not wait for that proposal if no such
+// older change can exist: see NoOpenRound.
 //
-// Two majorities overlap only if they have the same set of voters. So each request identifies the proposer's set, and
-// an acceptor with a different set refuses it.
+// Two majorities are certain to overlap only if they are majorities of the same set of voters. So each request identifies the proposer's
+// set of voters, and an acceptor that has a different set refuses the request.
 //
 // Floor: above cql/schema. Source: org.apache.cassandra.service.paxos.
 package paxos
@@ -22,11 +22,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Ballot identifies a round. Time, in microseconds, is also the timestamp of its write and is unique per partition. The
-// zero value means no round.
+// Ballot identifies a Paxos round. Its Time, in microseconds, is also the timestamp of the round's write, and is unique within a
+// partition. The zero value means no round.
 type Ballot struct {
 	Time int64
-	Node [8]byte // of the proposer
+	// Node identifies the proposer.
+	Node [8]byte
 }
 
 // Compare orders ballots.
@@ -34,25 +35,27 @@ func (b Ballot) Compare(c Ballot) int {
 	return cmp.Or(cmp.Compare(b.Time, c.Time), bytes.Compare(b.Node[:], c.Node[:]))
 }
 
-// IsZero reports whether b is no round.
+// IsZero reports whether b is the zero ballot, which means no round.
 func (b Ballot) IsZero() bool { return b == Ballot{} }
 
 // State is what an acceptor remembers of a partition.
 type State struct {
-	// Promised is the newest round that was promised: older ones are refused.
+	// Promised is the newest ballot that the acceptor has promised. The acceptor refuses older ballots.
 	Promised Ballot
-	// Accepted is a round whose change was accepted and is not known to be committed; Proposal is the change, which may be empty.
+	// Accepted is the ballot of a change that the acceptor has accepted and does not know to be committed. Proposal is that change, which
+	// may be empty. Accepted is either zero or later than Committed.
 	Accepted Ballot
 	Proposal []byte
-	// Committed is the newest round that was carried out; Update is its change.
+	// Committed is the newest ballot that the acceptor knows to be committed, and Update is the change of that ballot.
 	Committed Ballot
 	Update    []byte
 }
 
-// newer reports whether b may follow on promised: it is the same, or has a later time.
+// newer reports whether the ballot b is allowed after the ballot promised: b must be the same ballot, or have a later time.
 func newer(b, promised Ballot) bool { return b == promised || b.Time > promised.Time }
 
-// Prepare promises to take nothing older than b; false when something newer was promised.
+// Prepare is the acceptor's side of step 1: it promises to accept no ballot older than b. It returns false, and promises nothing, if
+// another ballot that is at least as new was promised or committed.
 func (s *State) Prepare(b Ballot) bool {
 	if !newer(b, s.Promised) || b.Time <= s.Committed.Time {
 		return false
@@ -61,7 +64,8 @@ func (s *State) Prepare(b Ballot) bool {
 	return true
 }
 
-// Propose accepts a change, unless a newer round was promised.
+// Propose is the acceptor's side of step 2: it accepts a change with the ballot b. It returns false if that would break a promise to a
+// newer ballot, or if a ballot that is at least as new was committed.
 func (s *State) Propose(b Ballot, proposal []byte) bool {
 	if !newer(b, s.Promised) || b.Time <= s.Committed.Time {
 		return false
@@ -70,7 +74,8 @@ func (s *State) Propose(b Ballot, proposal []byte) bool {
 	return true
 }
 
-// Commit records an applied change. It returns false if the same or a newer ballot was already committed.
+// Commit is the acceptor's side of step 3: it records that the change with the ballot b was applied. It returns false if the same or a
+// newer ballot was already committed.
 func (s *State) Commit(b Ballot, update []byte) bool {
 	if b.Time <= s.Committed.Time {
 		return false
@@ -82,15 +87,15 @@ func (s *State) Commit(b Ballot, update []byte) bool {
 	return true
 }
 
-// Void ends the rounds up to a time, in microseconds, that were not committed. It acts like an empty change that was
-// accepted then, so it also beats an older proposal that only another acceptor remembers.
+// Void cancels all uncommitted rounds up to the time until, in microseconds. It records an empty change as accepted just after that time,
+// so it also supersedes an older proposal that only another acceptor remembers.
 func (s *State) Void(until int64) {
 	if max(s.Accepted.Time, s.Committed.Time) <= until {
 		s.Accepted, s.Proposal = Ballot{Time: until + 1}, nil
 	}
 }
 
-// Merge adds what another acceptor remembers. That casts no vote: it only lets later rounds learn of a proposal.
+// Merge adds another acceptor's state to this state. That casts no vote. It only lets later rounds learn of the other acceptor's proposal.
 func (s *State) Merge(other *State) {
 	if other.Promised.Time > s.Promised.Time {
 		s.Promised = other.Promised
@@ -106,17 +111,17 @@ type Request struct {
 	Table  schema.UUID
 	Key    []byte
 	Ballot Ballot
-	// Electorate is the ring.Electorate that the proposer knows, by its ID. In a Commit it is 0 or Repeated.
+	// Electorate is the ID of the ring.Electorate, the set of voters, that the proposer uses. In a Commit it is 0 or Repeated.
 	Electorate uint64
-	// Change is that of Propose and Commit, as request.EncodeMutations writes it; empty for none.
-	// In a PaxosRead it says what to read, and a zero Ballot asks for no promise.
+	// Change is the change to propose or to commit, encoded by request.EncodeMutations. It is empty if there is none. In a PaxosRead it
+	// describes what to read instead, and a zero Ballot then asks for no promise.
 	Change []byte
-	// Read gives the acceptor the answer for a PaxosRead. It is not encoded.
+	// Read is the function that the acceptor calls to get the data for a PaxosRead. It is not sent over the network.
 	Read func() ([]byte, error)
 }
 
-// ElectorateOf returns Request.Electorate for a table's voters. An acceptor that knows the table to be transactional thus refuses
-// the proposers that do not.
+// ElectorateOf returns the value of Request.Electorate for a table, given the ID of its voters. The value differs for a transactional
+// table. So an acceptor that knows that the table is transactional refuses a proposer that does not know it yet.
 func ElectorateOf(t *schema.Table, voters uint64) uint64 {
 	if t.Transactional() {
 		return ^voters
@@ -124,28 +129,29 @@ func ElectorateOf(t *schema.Table, voters uint64) uint64 {
 	return voters
 }
 
-// Repeated marks the Commit of a change that an acceptor has reported as committed, however long ago.
+// Repeated is the value of Request.Electorate in a Commit that repeats a change which an acceptor has reported as committed. That change
+// may be of any age.
 const Repeated = 1
 
-// Reply answers Prepare and Propose. It says whether the acceptor agreed, and gives its state.
+// Reply is the answer to Prepare and to Propose. Done says whether the acceptor agreed, and State is the acceptor's state.
 type Reply struct {
 	Done bool
 	State
-	// Seen is set in the reply to a PaxosRead that is Done.
+	// Seen is set only in the reply to a PaxosRead to which the acceptor has agreed.
 	Seen *Seen
 }
 
-// Seen is what an acceptor has found, in one moment with its State.
+// Seen holds what an acceptor has read for a PaxosRead, atomically with the State in its reply.
 type Seen struct {
-	// Before is the newest ballot that it had promised until then.
+	// Before is the newest ballot that the acceptor had promised before this request.
 	Before Ballot
-	// Answer is that of the read, or empty if the read has failed.
+	// Answer is the encoded result of the read. It is empty if the read has failed.
 	Answer []byte
 }
 
-// NoOpenRound reports whether the replies of a majority to a PaxosRead show that no round is open. A change is proposed only after
-// a majority has promised, so one of these acceptors knows of each. They have then all committed the last change, and all older
-// proposals are beaten for good.
+// NoOpenRound reports whether the replies of a majority to a PaxosRead prove that no round is in progress. A change is proposed only after
+// a majority has promised its ballot, so at least one of these acceptors knows of every such ballot. If the result is true, they have all
+// committed the last change, and no older proposal can succeed any more.
 func NoOpenRound(replies []*Reply) bool {
 	first := replies[0]
 	decided := max(first.Committed.Time, first.Accepted.Time)
@@ -153,7 +159,8 @@ func NoOpenRound(replies []*Reply) bool {
 		if r.Committed != first.Committed || len(r.Proposal) > 0 {
 			return false
 		}
-		if r.Accepted != first.Accepted { // an empty change counts only if all have accepted it
+		// An accepted empty change counts as decided only if all these acceptors have accepted it.
+		if r.Accepted != first.Accepted {
 			decided = first.Committed.Time
 		}
 	}
