@@ -6,9 +6,9 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Allocate returns n tokens for a new node that keep its data center balanced. rf is the expected replication factor.
-// If there are as many racks as replicas, it balances the node's rack; otherwise the whole data center. Each token
-// splits a range of the node that owns most. The first node spaces its tokens evenly.
+// Allocate returns n tokens for a new node that keep its data center balanced. rf is the expected replication factor. If there are at
+// least as many racks as replicas, it balances the node's rack, and otherwise the whole data center. Each token splits a range of the node
+// that owns the most. The first node spaces its tokens evenly.
 //
 // Deviation: with fewer racks than replicas, org.apache.cassandra.dht.tokenallocator also weighs replicated ranges.
 func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *rand.Rand) []token.Token {
@@ -33,10 +33,11 @@ func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *r
 
 // allocation is the ring of the nodes that the new node is balanced against.
 type allocation struct {
-	topo  *Topology
-	p     token.Partitioner
-	taken map[token.Token]bool // of the whole cluster
-	ring  []owner              // sorted
+	topo *Topology
+	p    token.Partitioner
+	// taken holds every token that is in use in the whole cluster.
+	taken map[token.Token]bool
+	ring  []owner // sorted
 	nodes map[*Node]bool
 }
 
@@ -58,7 +59,7 @@ func (a *allocation) even(n int, r *rand.Rand) []token.Token {
 	return out
 }
 
-// split takes n parts, each from the largest range of the node that holds most.
+// split chooses n tokens. Each token splits the largest range of the node that owns the most at that point.
 func (a *allocation) split(n int) []token.Token {
 	target := 1 / float64(len(a.nodes)+1)
 	missing := target
@@ -78,7 +79,8 @@ func (a *allocation) split(n int) []token.Token {
 	return out
 }
 
-// free claims the first unused token at or after the given fraction of r.
+// free returns an unused token at the given fraction of the range r, and marks it as taken. If that token is in use, it tries slightly
+// smaller fractions.
 func (a *allocation) free(r token.Range, part float64) token.Token {
 	t := a.p.At(r, part)
 	for a.taken[t] {
@@ -93,13 +95,14 @@ func (a *allocation) rangeOf(i int) token.Range {
 	return token.Range{Start: a.ring[(i+len(a.ring)-1)%len(a.ring)].token, End: a.ring[i].token}
 }
 
-// fullest returns the largest range of the node that holds most, and what that node holds.
+// fullest finds the node that owns the largest share of the ring. It returns the index of that node's largest range, and the node's share.
 func (a *allocation) fullest() (i int, load float64) {
 	loads, largest := map[*Node]float64{}, map[*Node]int{}
 	shares := make([]float64, len(a.ring))
 	for i, o := range a.ring {
 		if o.node == nil {
-			continue // the new node's
+			// This token was just allocated to the new node.
+			continue
 		}
 		shares[i] = a.p.Share(a.rangeOf(i))
 		loads[o.node] += shares[i]
@@ -108,7 +111,8 @@ func (a *allocation) fullest() (i int, load float64) {
 		}
 	}
 	i = -1
-	for _, o := range a.ring { // ring order, so that all nodes pick the same
+	// Iterate in ring order and not over the map, so that all nodes pick the same range.
+	for _, o := range a.ring {
 		if o.node != nil && (i < 0 || loads[o.node] > load) {
 			i, load = largest[o.node], loads[o.node]
 		}

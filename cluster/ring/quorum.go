@@ -15,7 +15,7 @@ func (p *Placement) Replicas(tok token.Token) []*Node {
 	return p.replicas[p.Topology.first(tok)]
 }
 
-// Sets returns the distinct replica lists of the ring. A full scan must ask each. The slice is shared.
+// Sets returns the distinct replica lists of the ring. A full scan must ask a node of each list. The slice is shared.
 func (p *Placement) Sets() [][]*Node { return p.sets }
 
 // BlockFor returns how many answers a level needs, for a coordinator in data center dc. It uses the replication factor,
@@ -54,7 +54,8 @@ func (p *Placement) BlockFor(c cql.Consistency, dc string) int {
 func (p *Placement) Sufficient(c cql.Consistency, dc string, replicas []*Node, alive func(*Node) bool) *cql.Error {
 	switch {
 	case c == cql.Any:
-		return nil // a hint counts
+		// A hint satisfies ANY, so no replica needs to be up.
+		return nil
 	case c.IsLocal():
 		return short(c, p.BlockFor(c, dc), count(replicas, func(n *Node) bool { return n.DC == dc && alive(n) }))
 	case c == cql.EachQuorum && p.Strategy.Kind == NetworkTopology:
@@ -69,7 +70,8 @@ func (p *Placement) Sufficient(c cql.Consistency, dc string, replicas []*Node, a
 	return short(c, p.BlockFor(c, dc), count(replicas, alive))
 }
 
-// SufficientToWrite is Sufficient for a write of tok, which pending replicas must acknowledge too.
+// SufficientToWrite checks that enough nodes are up for a write of tok at the given level, and returns Cassandra's Unavailable if not.
+// While the token's range is moving, the level must be met among both the old and the new replicas.
 func (p *Placement) SufficientToWrite(c cql.Consistency, dc string, tok token.Token, alive func(*Node) bool) *cql.Error {
 	if err := p.Sufficient(c, dc, p.Replicas(tok), alive); err != nil || p.other == nil {
 		return err
@@ -106,7 +108,7 @@ func QuorumOf(c cql.Consistency) cql.Consistency {
 type Electorate struct {
 	Voters   []*Node
 	Majority int
-	// ID is a hash of the level and the voters. Their order does not matter.
+	// ID is a hash of the consistency level and the voters. It does not depend on the order of the voters.
 	ID uint64
 }
 

@@ -1,5 +1,6 @@
-// Package ring says who holds what: nodes and their tokens, replication strategies, the replicas of a token, and how
-// many of them a consistency level needs. It is pure and immutable: a change of the cluster makes a new Topology.
+// Package ring computes which nodes hold which data. It covers nodes and their tokens, replication strategies, the replicas of a token,
+// and how many replicas a consistency level needs. It does no I/O and its values are immutable: a change of the cluster makes a new
+// Topology.
 //
 // Floor: above cql, cql/schema, cql/token. Source: org.apache.cassandra.locator; db.ConsistencyLevel.
 package ring
@@ -21,7 +22,7 @@ type Token = token.Token
 // Node is one member of the cluster.
 type Node struct {
 	ID schema.UUID
-	// Internode is where peers reach it, Native where clients do.
+	// Internode is the node's address for other nodes, and Native is its address for clients.
 	Internode, Native netip.AddrPort
 	DC, Rack          string
 	Tokens            []token.Token
@@ -31,13 +32,13 @@ type Node struct {
 type Topology struct {
 	nodes []*Node
 	ring  []owner // sorted by token
-	// racks holds, for each data center, how many racks it has; sizes how many nodes.
+	// racks holds the number of racks in each data center, and sizes holds the number of nodes. Only nodes with tokens count.
 	racks, sizes map[string]int
 	dcs          []string // sorted
 	size         int      // how many nodes own tokens
 
 	mu sync.Mutex // guards placed
-	// placed holds the latest results of NewPlacement, by strategy. Each step of a move asks for them again.
+	// placed caches the latest results of NewPlacement by strategy, because each step of a move asks for them again.
 	placed map[string]*Placement
 }
 
@@ -46,8 +47,8 @@ type owner struct {
 	node  *Node
 }
 
-// New returns the topology of nodes. The nodes are kept and must not change. Where two nodes claim one token, the one
-// with the smaller id has it, so that all observers agree.
+// New returns the topology of the given nodes. It keeps the nodes, so they must not change afterwards. If two nodes claim the same token,
+// the node with the smaller id gets it, so that all observers agree.
 func New(nodes []*Node) *Topology {
 	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}, placed: map[string]*Placement{}}
 	seen, tokens := map[[2]string]bool{}, lists.Sum(nodes, func(n *Node) int { return len(n.Tokens) })
@@ -78,7 +79,7 @@ func New(nodes []*Node) *Topology {
 	return t
 }
 
-// Nodes returns all nodes, in the order of New. The slice is shared.
+// Nodes returns all nodes, in the order in which they were passed to New. The slice is shared.
 func (t *Topology) Nodes() []*Node { return t.nodes }
 
 // DataCenters returns the names of the data centers that have tokens, sorted. The slice is shared.
@@ -102,7 +103,8 @@ type Owned struct {
 	Node *Node
 }
 
-// first returns the index of the ring entry that owns tok: the first whose token is at or after it, else the first of all.
+// first returns the index of the ring entry that owns tok. That is the first entry whose token is at or after tok, or entry 0 if tok lies
+// after the last token.
 func (t *Topology) first(tok token.Token) int {
 	i := sort.Search(len(t.ring), func(i int) bool { return !t.ring[i].token.Less(tok) })
 	if i == len(t.ring) {

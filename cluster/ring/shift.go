@@ -23,18 +23,20 @@ func sameNodes(a, b []*Node) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *Node) bool { return !Has(b, n.ID) })
 }
 
-// Beside returns p while data move between it and another placement. Reads use p. A write must meet its consistency
-// level in both, so that a read of either finds it. Lost nodes never answer again, so the other side does without them.
+// Beside returns a copy of p for the time in which data move between p and another placement. Reads use p. A write must meet its
+// consistency level in both placements, so that a read from either placement finds it. The nodes in lost will never answer again, so they
+// are not required in the other placement.
 func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
 	q := *p
 	q.other, q.lost = other, lost
 	return &q
 }
 
-// Other returns the placement on the other side of a move, or nil while no data move.
+// Other returns the second placement that writes must reach during a move, which is the one that reads do not use. It returns nil while no
+// data move.
 func (p *Placement) Other() *Placement { return p.other }
 
-// Pending returns the nodes that hold tok only in the other placement.
+// Pending returns the nodes that are replicas of tok only in the placement that Other returns. Lost nodes are left out.
 func (p *Placement) Pending(tok token.Token) []*Node {
 	if p.other == nil {
 		return nil
@@ -51,7 +53,7 @@ func (p *Placement) Writers(tok token.Token) []*Node {
 	return append(slices.Clone(p.Replicas(tok)), more...)
 }
 
-// Complete returns the writers of tok that have its earlier data too.
+// Complete returns the nodes that receive the writes of tok and also have all its earlier data.
 func (p *Placement) Complete(tok token.Token) []*Node {
 	if slices.ContainsFunc(p.Switched, func(r token.Range) bool { return r.Contains(tok) }) {
 		return p.Writers(tok)
@@ -65,8 +67,8 @@ type Quota struct {
 	Among []*Node
 }
 
-// OtherQuotas returns what a write of tok needs in the other placement, or a step of Paxos if the level is serial. It
-// is empty unless tok is moving.
+// OtherQuotas returns the acknowledgements that a write of tok needs in the placement that Other returns. For a serial level, it returns
+// the votes that a Paxos step needs there. The result is empty unless the replicas of tok are changing.
 func (p *Placement) OtherQuotas(c cql.Consistency, dc string, tok token.Token) (out []Quota) {
 	o := p.other
 	if o == nil || c == cql.Any || sameNodes(o.Replicas(tok), p.Replicas(tok)) {
@@ -110,7 +112,8 @@ func (s *Span) Range(by token.Partitioner) token.Range {
 	return r
 }
 
-// Ranges returns the tokens whose replicas satisfy a condition, on either side of a move.
+// Ranges returns the token ranges whose replicas satisfy a condition. During a move, it is enough if either the old or the new replicas
+// satisfy it.
 func (p *Placement) Ranges(by token.Partitioner, where func(replicas []*Node) bool) token.Ranges {
 	var list []token.Range
 	if p.other != nil {
@@ -131,14 +134,14 @@ type Shift struct {
 	Old, New []*Node
 }
 
-// shifted is a result of Shifts, with what it depends on: the ends of the ring, and the spans after the change.
+// shifted caches a result of Shifts, together with its inputs: the lowest and highest token, and the spans after the change.
 type shifted struct {
 	ends  token.Range
 	after *Span
 	list  []Shift
 }
 
-// Shifts returns the ranges that have other replicas after a change than before, in the order of tokens. The slice is shared.
+// Shifts returns the ranges whose replicas differ between the placements before and after, in token order. The slice is shared.
 func Shifts(by token.Partitioner, before, after *Placement) []Shift {
 	x, ends := before.shifted.Load(), token.Range{Start: by.Min(), End: by.Max()}
 	if x == nil || x.ends != ends || x.after != &after.spans[0] {
@@ -172,15 +175,16 @@ func (s *Shift) Gainers() []*Node { return without(s.New, s.Old) }
 // Losers returns the nodes that stop being replicas.
 func (s *Shift) Losers() []*Node { return without(s.Old, s.New) }
 
-// Swap reports whether one node takes the place of another in the same data center. A copy of that one's data then
+// Swap reports whether exactly one node replaces another node of the same data center. Copying the data of the replaced node alone then
 // keeps every quorum intact.
 func (s *Shift) Swap() bool {
 	gainers, losers := s.Gainers(), s.Losers()
 	return len(gainers) == 1 && len(losers) == 1 && gainers[0].DC == losers[0].DC
 }
 
-// Takers returns the nodes that must copy data. If a loser has no successor in its data center, that includes the nodes
-// that stay replicas: the loser may have a write that they lack and that a smaller quorum must find.
+// Takers returns the nodes that must copy data for the range. Usually these are the new replicas. If a data center loses more replicas
+// than it gains, the remaining replicas must copy too: a departing replica may have a write that they lack, and that a smaller quorum must
+// still find.
 func (s *Shift) Takers() []*Node {
 	gainers, losers := s.Gainers(), s.Losers()
 	if slices.ContainsFunc(losers, func(n *Node) bool { return len(InDC(losers, n.DC)) > len(InDC(gainers, n.DC)) }) {

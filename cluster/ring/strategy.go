@@ -15,7 +15,7 @@ import (
 // Kind tells the replication strategies apart.
 type Kind uint8
 
-// The strategies. Source: org.apache.cassandra.locator.
+// These are the replication strategies. Source: org.apache.cassandra.locator.
 const (
 	Local Kind = iota
 	Simple
@@ -34,7 +34,8 @@ type Strategy struct {
 	PerDC map[string]int
 }
 
-// ParseStrategy reads a replication map as system_schema shows it. cql/schema has checked what a user gave.
+// ParseStrategy parses a replication map in the form in which system_schema shows it. It checks little, because cql/schema has already
+// validated the user's input.
 func ParseStrategy(replication map[string]string) (*Strategy, error) {
 	class := replication["class"]
 	s := &Strategy{Class: class}
@@ -104,19 +105,23 @@ type Placement struct {
 	Epoch    uint64
 	replicas [][]*Node // per entry of Topology.ring, or one list for all tokens
 	spans    []Span
-	sets     [][]*Node // the different lists among replicas
-	other    *Placement
-	lost     []*Node // see Beside
-	// shifted is the latest result of Shifts from this placement. Its copies share it.
+	// sets holds the distinct lists in replicas.
+	sets  [][]*Node
+	other *Placement
+	// lost holds the dead nodes that are not required in the placement other. See Beside.
+	lost []*Node
+	// shifted caches the latest result of Shifts with this placement as the one before the change. Copies of the placement share the
+	// cache.
 	shifted *atomic.Pointer[shifted]
-	// Switched lists the ranges that are moving and whose reads use the new replicas already.
+	// Switched lists the ranges that are moving and whose reads already use the new replicas.
 	Switched []token.Range
 }
 
 // keptPlacements is how many placements a Topology remembers.
 const keptPlacements = 16
 
-// NewPlacement returns the replicas of every range. self is the node of a LocalStrategy. The lists of nodes are shared.
+// NewPlacement computes the replicas of every range. self is the only replica if the strategy is LocalStrategy. The lists of nodes are
+// shared.
 func NewPlacement(t *Topology, s *Strategy, self *Node) *Placement {
 	if s.Kind == Local || len(t.ring) == 0 {
 		return place(t, s, self)
@@ -151,7 +156,8 @@ func place(t *Topology, s *Strategy, self *Node) *Placement {
 	p.sets = distinct(p.replicas)
 	p.spans = spans(t, p.replicas, len(p.sets))
 	if len(p.sets) == 1 {
-		p.replicas = p.sets // no token needs to be looked up
+		// All tokens have the same replicas, so no token needs to be looked up.
+		p.replicas = p.sets
 	}
 	return p
 }
@@ -192,7 +198,7 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 // distinct returns the different replica lists among all, in their order.
 func distinct(all [][]*Node) [][]*Node {
 	out := make([][]*Node, 0, len(all))
-	// Lists with one hash take the next free number after it.
+	// seen maps a list's hash to its index in out plus 1. If two different lists have the same hash, the second takes the next unused key.
 	seen := make(map[uint64]int, len(all))
 	for _, r := range all {
 		var hash uint64
@@ -224,8 +230,8 @@ func simple(t *Topology, i, n int) []*Node {
 	return out
 }
 
-// dcPick collects the replicas of one data center. It uses a rack twice only as often as there are more replicas than
-// racks. Source: NetworkTopologyStrategy.DatacenterEndpoints.
+// dcPick tracks the choice of replicas in one data center. A rack is used again only as many times as there are more replicas than racks.
+// Source: NetworkTopologyStrategy.DatacenterEndpoints.
 type dcPick struct {
 	left       int // copies still to place
 	repeatable int // how many may share a rack with another
