@@ -25,15 +25,16 @@ const (
 	frameHeader = 9
 	maxPiece    = 256 << 10
 	maxFrame    = 64 << 20
-	// A connection is dead after so many keep-alive periods without progress.
+	// A connection counts as dead after silentPeriods keep-alive periods without progress.
 	silentPeriods = 4
 )
 
-// The kinds of messages. An answer has the kind of its request, or FAILED.
+// These are the kinds of message. An answer has the same kind as its request, or the kind FAILED.
 const (
-	kindInit     = "INIT"
-	kindPrepare  = "PREPARE"
-	kindFile     = "FILE" // the pieces come before the answer
+	kindInit    = "INIT"
+	kindPrepare = "PREPARE"
+	// kindFile asks for a file. The pieces of the file are sent before the answer.
+	kindFile     = "FILE"
 	kindReceived = "RECEIVED"
 	kindComplete = "COMPLETE"
 	kindFailed   = "FAILED"
@@ -41,17 +42,19 @@ const (
 
 // message is a request or an answer. Each kind uses a few of the fields.
 type message struct {
-	Kind    string            `json:"kind"`
-	Plan    Plan              `json:"plan,omitzero"`
-	Session schema.UUID       `json:"session,omitzero"`
-	Control bool              `json:"control,omitempty"`
-	NoFiles bool              `json:"no_files,omitempty"`
-	Wants   []Want            `json:"wants,omitempty"`
-	Parts   [][]transfer.Part `json:"parts,omitempty"` // for each of Wants
-	Table   int               `json:"table,omitempty"` // Table and File are indexes of Parts
-	File    int               `json:"file,omitempty"`
-	Indexes bool              `json:"indexes,omitempty"` // the receiver takes the index file of an SSTable
-	Failure Failure           `json:"failure,omitzero"`
+	Kind    string      `json:"kind"`
+	Plan    Plan        `json:"plan,omitzero"`
+	Session schema.UUID `json:"session,omitzero"`
+	Control bool        `json:"control,omitempty"`
+	NoFiles bool        `json:"no_files,omitempty"`
+	Wants   []Want      `json:"wants,omitempty"`
+	// Parts lists the files for each entry of Wants.
+	Parts [][]transfer.Part `json:"parts,omitempty"`
+	Table int               `json:"table,omitempty"` // Table and File are indexes of Parts
+	File  int               `json:"file,omitempty"`
+	// Indexes is set if the receiver accepts an SSTable's index file too.
+	Indexes bool    `json:"indexes,omitempty"`
+	Failure Failure `json:"failure,omitzero"`
 }
 
 var (
@@ -66,16 +69,18 @@ func checksum(parts ...[]byte) (sum uint32) {
 	return sum
 }
 
-// link reads and writes the frames of a connection. One goroutine reads.
+// link reads and writes the frames of a connection. Only one goroutine may read, but several may write.
 type link struct {
-	rw      io.ReadWriter
-	socket  net.Conn // rw, if that has deadlines
+	rw io.ReadWriter
+	// socket is rw as a net.Conn, or nil if rw does not support deadlines.
+	socket  net.Conn
 	period  time.Duration
 	buf     []byte
 	writing sync.Mutex // keeps the frames of several goroutines apart
 }
 
-// keepAlive sends signs of life and watches for them until stop is called. Close the connection before.
+// keepAlive sends keep-alive frames until stop is called, and makes reads and writes time out if the other node stays silent. Close the
+// connection before calling stop.
 func (l *link) keepAlive(period time.Duration) (stop func()) {
 	socket, ok := l.rw.(net.Conn)
 	if !ok {
@@ -87,9 +92,11 @@ func (l *link) keepAlive(period time.Duration) (stop func()) {
 	running.Go(func() {
 		for {
 			select {
-			case <-time.After(min(period, time.Second)): // the other node may have a shorter period
+			// Send at least once a second, because the other node may be configured with a shorter period.
+			case <-time.After(min(period, time.Second)):
 				if l.write(frameKeepAlive, nil, nil) != nil {
-					_ = socket.Close() // half a frame may have gone out
+					// Close the connection, because half a frame may have been sent.
+					_ = socket.Close()
 					return
 				}
 			case <-end:
@@ -110,7 +117,8 @@ func (l *link) write(kind byte, head, body []byte) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if l.socket != nil {
-		_ = l.socket.SetWriteDeadline(time.Now().Add(silentPeriods * l.period)) // the write tells if it is closed
+		// An error is ignored, because the write itself fails if the socket is closed.
+		_ = l.socket.SetWriteDeadline(time.Now().Add(silentPeriods * l.period))
 	}
 	buffers := net.Buffers{b}
 	if len(body) > 0 {
@@ -136,7 +144,8 @@ func (l *link) sendPiece(component string, offset int64, b []byte) error {
 // read returns the next frame. The payload is valid until the next call. With errChecksum it still returns the kind.
 func (l *link) read() (kind byte, payload []byte, err error) {
 	if l.socket != nil {
-		_ = l.socket.SetReadDeadline(time.Now().Add(silentPeriods * l.period)) // the read tells if it is closed
+		// An error is ignored, because the read itself fails if the socket is closed.
+		_ = l.socket.SetReadDeadline(time.Now().Add(silentPeriods * l.period))
 	}
 	var h [frameHeader]byte
 	if _, err := io.ReadFull(l.rw, h[:]); err != nil {
@@ -160,8 +169,8 @@ func (l *link) read() (kind byte, payload []byte, err error) {
 	return h[0], l.buf, nil
 }
 
-// receive returns the next message, and gives the pieces before it to sink. If one of them was damaged, it reads on to
-// the message and returns errChecksum, so the connection stays usable.
+// receive returns the next message, and passes the pieces of files that come before it to sink. If a piece is damaged, receive still reads
+// up to the message and then returns errChecksum, so that the connection stays usable.
 func (l *link) receive(sink func(component string, offset int64, b []byte) error) (*message, error) {
 	var damaged error
 	for {
@@ -199,7 +208,7 @@ func (l *link) ask(q *message, sink func(component string, offset int64, b []byt
 	return l.answer(q, sink)
 }
 
-// answer returns the answer to the oldest request that has none yet, which is q.
+// answer reads the answer to the request q. Answers come in order, so q must be the oldest request that has not been answered.
 func (l *link) answer(q *message, sink func(component string, offset int64, b []byte) error) (*message, error) {
 	a, err := l.receive(sink)
 	switch {

@@ -26,19 +26,19 @@ type Progress struct {
 	Peer             netip.AddrPort
 	Sending          bool
 	Files, FilesDone int64
-	// Bytes is an estimate until the session has ended.
+	// Bytes is the total size of the session's files, and is only an estimate until the session has ended.
 	Bytes, BytesDone int64
 	Begun, Updated   time.Time
 	Ended            bool
 	Failure          string
 }
 
-// Speed returns the average in bytes per second.
+// Speed returns the session's average speed in bytes per second.
 func (p *Progress) Speed() int64 {
 	return int64(float64(p.BytesDone) / max(p.Updated.Sub(p.Begun).Seconds(), 0.001))
 }
 
-// SecondsLeft returns how long the rest takes at that speed, or 0 while that is unknown.
+// SecondsLeft estimates how long the remaining bytes will take at the average speed. It returns 0 while the speed is unknown.
 func (p *Progress) SecondsLeft() int64 {
 	if speed := p.Speed(); speed > 0 {
 		return (p.Bytes - p.BytesDone) / speed
@@ -118,7 +118,8 @@ func (t *tracker) ended(err error) {
 	t.update(func(p *Progress) {
 		if p.Ended = true; err != nil {
 			p.Failure = err.Error()
-			if !errors.Is(err, errBusy) { // the receiver logs that, and comes again
+			// The receiver logs a busy sender itself, and tries again.
+			if !errors.Is(err, errBusy) {
 				t.log.Warn("A stream failed", slog.Any("reason", err))
 			}
 		} else if p.Bytes = p.BytesDone; p.Files > 0 {

@@ -17,26 +17,27 @@ import (
 )
 
 const (
-	// fileTries is how often a file with a wrong checksum is asked for.
+	// fileTries is how many times the receiver asks for a file that keeps arriving with a wrong checksum.
 	fileTries = 3
-	// maxAhead is the most files of a connection that are asked for and not yet kept. The requests must fit into the
-	// sockets' buffers, because the sender reads none while it sends a file.
+	// maxAhead limits the files on one connection that have been requested but are not yet stored. The requests must fit into the sockets'
+	// buffers, because the sender reads no requests while it sends a file.
 	maxAhead = 64
-	// maxReceiving is how many sessions receive files at once. The others connect meanwhile.
+	// maxReceiving is how many sessions may receive files at once. Further sessions open their connections and then wait.
 	maxReceiving = 3
 )
 
-// receiving is a session at its receiver.
+// receiving is the receiver's state of one session.
 type receiving struct {
 	*tracker
 	control *link
 	data    []*link
-	turns   chan struct{} // those of the Service
+	// turns is Service.turns, which limits how many sessions receive files at once.
+	turns   chan struct{}
 	endTurn func()
 }
 
-// Pull copies data from another node. It calls committed with the index of each table whose files have become live, so
-// that another try can leave it out.
+// Pull copies the data in wants from another node. It calls committed with the index in wants of each table whose files have become live,
+// so that a retry can leave that table out.
 func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUID, plan Plan, wants []Want, committed func(i int)) (err error) {
 	if !s.opts.Engine.HasFiles() {
 		return ErrNoFiles
@@ -66,7 +67,8 @@ func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUI
 	r := &receiving{s.trackLocked(id, plan, from, false), links[0], links[1:], s.turns, sync.OnceFunc(func() { <-s.turns })}
 	s.mu.Unlock()
 	if err = r.run(ctx, wants, committed); err != nil && ctx.Err() == nil {
-		_ = r.control.send(failed(err)) // for the sender's log; closing the connection ends the session anyway
+		// This message is only for the sender's log. Closing the connection ends the session in any case.
+		_ = r.control.send(failed(err))
 	}
 	r.ended(err)
 	return err
@@ -88,7 +90,7 @@ func (r *receiving) run(ctx context.Context, wants []Want, committed func(i int)
 	return err
 }
 
-// receive waits for the session's turn, and receives the files if the disk has room for them.
+// receive waits until fewer than maxReceiving other sessions are receiving, and then receives the files if the disk has room for them.
 func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, wants []Want, committed func(i int)) error {
 	select {
 	case r.turns <- struct{}{}:
@@ -116,7 +118,8 @@ func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, wa
 	return r.files(ctx, tables, a.Parts, committed)
 }
 
-// files receives all files, and commits each table after its last one. Each data connection gets about the same bytes.
+// files receives all files, and commits each table after its last file has arrived. It spreads the files so that each data connection
+// carries about the same number of bytes.
 func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, parts [][]transfer.Part, committed func(i int)) error {
 	queues, loads, missing := make([][]asked, len(r.data)), make([]int64, len(r.data)), make([]int, len(tables))
 	for table, list := range parts {
@@ -140,7 +143,8 @@ func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, part
 			committed(table)
 		}
 		if slices.Max(missing) == 0 {
-			r.endTurn() // the next session need not wait for the last answers
+			// Let the next session start now. It need not wait for this session's last answers.
+			r.endTurn()
 		}
 		return err
 	}
@@ -157,8 +161,8 @@ type asked struct {
 	tries int
 }
 
-// drain receives some files on one connection. Another goroutine syncs, indexes and commits them: that can take minutes,
-// and the sender gives up a connection that is not read.
+// drain receives the queued files on one connection. Another goroutine syncs, indexes and commits them, because that can take minutes and
+// the sender gives up on a connection that is not being read.
 func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, arrived func(table int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -186,13 +190,15 @@ func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// writtenFile is a file that has arrived. keep is that of transfer.Incoming.Receive.
+// writtenFile is a file that has arrived but is not yet durable. keep is the function that transfer.Incoming.Receive has returned to sync
+// and index it.
 type writtenFile struct {
 	table int
 	keep  func(context.Context) error
 }
 
-// fetch asks ahead, so that the sender does not wait between two files. Each file takes a place from room.
+// fetch requests and receives the queued files. It sends requests ahead, so that the sender does not wait between two files. Each file
+// takes one element from room, which limits how many files are outstanding.
 func (r *receiving) fetch(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, written chan<- writtenFile, room <-chan struct{}) error {
 	var sent []asked
 	for len(queue)+len(sent) > 0 && ctx.Err() == nil {

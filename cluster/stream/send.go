@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/transfer"
 )
 
-// maxSending is how many sessions hold files of a node at once.
+// maxSending is how many sessions may hold this node's SSTables for sending at once.
 const maxSending = 4
 
 // lingerTime is how long a sender waits for the receiver to close a connection that has failed.
@@ -24,15 +24,17 @@ var (
 	errClosed = errors.New("the session has ended")
 )
 
-// sending is a session at its sender.
+// sending is the sender's state of one session.
 type sending struct {
 	*tracker
 	plan Plan
 	ctx  context.Context //nolint:containedctx // it ends with the session
 	stop context.CancelFunc
-	// files is held shared while a file is sent, and alone to change tables.
-	files  sync.RWMutex
-	tables []*transfer.Outgoing // nil for a table that was dropped; a session with this list has a slot
+	// files is read-locked while a file is being sent, and write-locked to change tables.
+	files sync.RWMutex
+	// tables holds the files of each wanted table, or nil for a table that was dropped. The slice is non-nil exactly while the session
+	// holds one of the Service's slots.
+	tables []*transfer.Outgoing
 }
 
 // Conn is the sender's end of a connection.
@@ -59,7 +61,8 @@ func (s *Service) Serve(ctx context.Context, from netip.AddrPort, socket net.Con
 	defer context.AfterFunc(ctx, hangUp)()
 	for c.Answer(ctx) == nil {
 	}
-	// A socket that is closed with unread requests is reset, and the receiver may then miss why the session has failed.
+	// Read the remaining requests before closing. A socket that is closed with unread data is reset, and the receiver may then miss why
+	// the session has failed.
 	c.Close()
 	_ = socket.SetReadDeadline(time.Now().Add(lingerTime))
 	_, _ = io.Copy(io.Discard, socket)
@@ -134,12 +137,15 @@ func (c *Conn) init(ctx context.Context, q *message) error {
 	return nil
 }
 
-// takeSlot waits in line for one keep-alive period. After that the receiver's turn is better spent on another sender.
+// takeSlot waits until this session may hold files for sending. It gives up after one keep-alive period, because the receiver should then
+// rather try another sender.
 func (c *Conn) takeSlot() error {
 	select {
 	case c.service.slots <- struct{}{}:
 		return nil
-	default: // the simulator's links have no period, and must not depend on the choice below
+	// A free slot is tried first on its own. The simulator's links have a period of 0, so the select below could choose the timeout at
+	// random.
+	default:
 	}
 	select {
 	case c.service.slots <- struct{}{}:
@@ -172,7 +178,8 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 			return nil, err
 		}
 		x.tables[i], parts[i] = out, out.Parts
-		if o.Whole != nil { // now that the files are held
+		// Check for lost rows only now, when the session holds the files.
+		if o.Whole != nil {
 			if err := o.Whole(w); err != nil {
 				return nil, err
 			}

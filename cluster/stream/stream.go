@@ -31,7 +31,7 @@ import (
 // Throttle names one of the limits on sent bytes.
 type Throttle int
 
-// The throttles. Bytes for another data center pass the general throttle and the one between data centers.
+// These are the throttles. Bytes for another data center must pass both the general throttle and the inter-DC throttle.
 const (
 	Outbound       Throttle = iota // stream_throughput_outbound
 	InterDC                        // inter_dc_stream_throughput_outbound
@@ -46,9 +46,9 @@ type Settings struct {
 	Throughput [throttles]int64
 	// Connections is the number of data connections of a session; 0 means 1.
 	Connections int
-	// KeepAlive is a quarter of the silence after which a connection counts as dead; 0 means 15 s.
+	// KeepAlive is the keep-alive period. A connection counts as dead after four periods of silence. 0 means 15 s.
 	KeepAlive time.Duration
-	// NoEntire rewrites also the SSTables that could go unchanged.
+	// NoEntire makes the sender rewrite every SSTable, even one that could be sent unchanged as a whole.
 	NoEntire bool
 }
 
@@ -58,7 +58,7 @@ type Options struct {
 	Engine *storage.Engine
 	// Dial connects to the Service of another node. A net.Conn gets keep-alives and deadlines.
 	Dial func(ctx context.Context, to netip.AddrPort, host schema.UUID) (io.ReadWriteCloser, error)
-	// Admit returns an error unless the metadata log has the plan as open.
+	// Admit returns an error unless the plan's move is still under way in the metadata log.
 	Admit func(ctx context.Context, p Plan) error
 	// Whole returns an error if this node has lost rows that a receiver wants.
 	Whole func(Want) error
@@ -73,7 +73,7 @@ type Options struct {
 type Plan struct {
 	ID        uint64 `json:"id"`
 	Operation string `json:"operation"`
-	// Epoch is the least that the sender must know.
+	// Epoch is the lowest metadata epoch that the sender must have reached.
 	Epoch uint64 `json:"epoch"`
 }
 
@@ -105,7 +105,8 @@ var ErrNoFiles = errors.New("the node has no SSTables")
 type Service struct {
 	opts   Options
 	limits [throttles]*compaction.Limiter
-	// turns has an element for each session that receives files, and slots for each that holds files to send.
+	// turns and slots are semaphores. turns holds an element for each session that is receiving files, and slots holds one for each
+	// session that holds files to send.
 	turns, slots chan struct{}
 
 	mu      sync.Mutex // guards the rest
@@ -123,7 +124,7 @@ func New(o Options) *Service {
 	return s
 }
 
-// Throughput returns a limit in bytes per second, 0 for none.
+// Throughput returns a throttle's limit in bytes per second, or 0 if it has no limit.
 func (s *Service) Throughput(t Throttle) int64 { return s.limits[t].Rate() }
 
 // SetThroughput changes a limit, also for running sessions.
