@@ -49,9 +49,10 @@ type Data struct {
 	Views []string
 	// Functions are the statements that create the user functions and aggregates. The caller must run them too.
 	Functions []schema.FunctionStatement
-	// Left lists the unsupported objects and files, one per line. Notes says why other SSTables are not needed.
+	// Left describes the unsupported objects and files, one in each entry. Notes explains why other SSTables are left out although they
+	// are supported.
 	Left, Notes []string
-	// tables and views are all that the schema has, supported or not, by keyspace and name.
+	// tables and views list all tables and views of the Cassandra schema, supported or not, by keyspace and name.
 	tables map[[2]string]schema.UUID
 	views  map[[2]string]bool
 	// Replication holds the replication options of each keyspace, system_auth among them.
@@ -73,8 +74,8 @@ func (f *Data) HasRoles() bool {
 	return slices.ContainsFunc(f.Tables, func(x folder.Listed) bool { return x.Keyspace == AuthKeyspace })
 }
 
-// Elsewhere returns the imported keyspaces that have no replica in data center dc according to s. A single node there
-// cannot serve them.
+// Elsewhere returns the imported keyspaces that have no replica in the data center dc according to the schema s. A single node in that
+// data center cannot serve them.
 func (f *Data) Elsewhere(s *schema.Snapshot, dc string) (keyspaces []string) {
 	for _, c := range f.Changes {
 		put, ok := c.(*schema.PutKeyspace)
@@ -99,7 +100,8 @@ func Read(ctx context.Context, fsys vfs.FS, dirs []string, o Options) (*Data, er
 	if err := f.CheckSupported(o); err != nil {
 		return nil, err
 	}
-	if n, err := readNode(ctx, fsys, dirs[0], f.Tables); err == nil { // it serves only a warning
+	// An error is ignored, because the number of peers is used only for a warning.
+	if n, err := readNode(ctx, fsys, dirs[0], f.Tables); err == nil {
 		f.Peers = len(n.Peers)
 	}
 	if !o.IgnoreLog {
@@ -110,7 +112,7 @@ func Read(ctx context.Context, fsys vfs.FS, dirs []string, o Options) (*Data, er
 	return f, nil
 }
 
-// CheckSupported returns an error if something would be left out without o.Skip.
+// CheckSupported returns an error if the data have unsupported objects and o.Skip does not allow leaving them out.
 func (f *Data) CheckSupported(o Options) error {
 	if len(f.Left) > 0 && !o.Skip {
 		return fmt.Errorf("the folders have unsupported objects:\n  %s\nNothing was imported. --skip-unsupported leaves them out", strings.Join(f.Left, "\n  "))
@@ -156,7 +158,8 @@ func noSchema(fsys vfs.FS, dirs []string) error {
 	return fmt.Errorf("%s: there is no system_schema: it is not a data directory of Cassandra 3.0 or later", strings.Join(dirs, ", "))
 }
 
-// readSchema merges the system_schema in the folders, which are those of dirs.
+// readSchema reads the schema by merging the system_schema tables in f.Tables. dirs are the data directories that hold those tables, and
+// are used only for an error message.
 func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error {
 	records := schema.Records{}
 	keys := schema.RecordKeys()
@@ -181,7 +184,7 @@ func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error
 	return f.takeSchema(records)
 }
 
-// DataOf returns the schema in the rows of a Cassandra's system_schema.
+// DataOf returns a Data with the schema that the rows of a Cassandra cluster's system_schema describe.
 func DataOf(records schema.Records) (*Data, error) {
 	f := new(Data)
 	return f, f.takeSchema(records)
@@ -190,7 +193,8 @@ func DataOf(records schema.Records) (*Data, error) {
 func (f *Data) takeSchema(records schema.Records) error {
 	f.Replication = map[string]map[string]string{}
 	for _, k := range records["keyspaces"] {
-		f.Replication[string(k["keyspace_name"])], _ = types.TextMap(k["replication"]) // as far as it is valid
+		// An error is ignored, so that whatever part of the map is valid is used.
+		f.Replication[string(k["keyspace_name"])], _ = types.TextMap(k["replication"])
 	}
 	f.tables, f.views = map[[2]string]schema.UUID{}, map[[2]string]bool{}
 	for _, t := range records["tables"] {
@@ -208,8 +212,8 @@ func (f *Data) takeSchema(records schema.Records) error {
 	return err
 }
 
-// readRecords returns the rows of a system_schema table that are live at now (in seconds). For keys see
-// offline.ReadFolders.
+// readRecords returns the rows of a system table that are live at the time now, in Unix seconds. offline.ReadFolders explains the
+// parameter keys.
 func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now int64) (records []schema.Record, err error) {
 	err = offline.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {
 		r := schema.Record{}
@@ -252,7 +256,7 @@ func checkLogs(fsys vfs.FS, dirs []string) error {
 	return nil
 }
 
-// cassandraTable is the name of a table's folder in a data directory of Cassandra.
+// cassandraTable matches the name of a table's folder in a Cassandra data directory.
 var cassandraTable = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[a-z_]+-[0-9a-f]{32}$`)
 })

@@ -13,24 +13,27 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// maxForeignDepth is deeper than any file of Cassandra lies in a data directory. It ends a loop of links.
+// maxForeignDepth limits how deep the inventory walks into a data directory, so that a loop of symbolic links ends. Cassandra puts no file
+// that deep.
 const maxForeignDepth = 8
 
-// inventory accounts for every Data.db below the data directories of a node: it is taken, or left out for a stated reason, or
-// an error. It walks the directories itself, so that it also meets what the import's own listing passes over.
+// inventory accounts for every Data.db file below the data directories of a node. Each file is imported, is left out for a stated reason,
+// or causes an error. The inventory walks the directories itself, so that it also finds the files that the import's own listing would
+// miss.
 type inventory struct {
 	*Data
 	fs vfs.FS
-	// tag is the snapshot that is taken, or "".
+	// tag is the name of the snapshot that is imported, or "" if the live files are imported.
 	tag string
 	// left counts the files that are left out, by their reason.
 	left map[string]int
-	// void holds the SSTables that the transaction logs in the folder voidIn have ended.
+	// void caches the SSTables in the folder voidIn that Cassandra's transaction logs mark as unfinished or replaced.
 	void   map[sstable.Descriptor]bool
 	voidIn string
 }
 
-// account gives the folders without an id that of their table, and adds what is left out to Left and Notes.
+// account checks every SSTable below the data directories, and adds the files that will not be imported to f.Left and f.Notes. It also
+// fills in the table id of each folder whose name has none.
 func (f *Data) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag string) error {
 	c := &inventory{Data: f, fs: fsys, tag: tag, left: map[string]int{}}
 	if err := c.identify(folders); err != nil {
@@ -47,8 +50,8 @@ func (f *Data) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag 
 	return nil
 }
 
-// identify sets the ids of the folders that Cassandra made before 2.1. It still uses such a folder if there is one. Source:
-// org.apache.cassandra.db.Directories.
+// identify sets the table ids of the folders that Cassandra created before version 2.1, whose names have no id. Later versions still use
+// such a folder if it exists. Source: org.apache.cassandra.db.Directories.
 func (c *inventory) identify(folders []folder.Listed) error {
 	for i, f := range folders {
 		if f.ID != (schema.UUID{}) {
@@ -70,7 +73,8 @@ func (c *inventory) identify(folders []folder.Listed) error {
 }
 
 func (c *inventory) hasData(dir string) bool {
-	names, _ := c.fs.List(dir) // the walk reports an error
+	// An error is ignored, because the walk over the directories reports it.
+	names, _ := c.fs.List(dir)
 	return slices.ContainsFunc(names, isDataFile)
 }
 
@@ -78,7 +82,7 @@ func isDataFile(name string) bool {
 	return strings.HasSuffix(name, "-"+sstable.CompData) && !vfs.IsClutter(name)
 }
 
-// walk judges the files in a folder and below it. within is its path below the data directory.
+// walk classifies the SSTables in a folder and in its subfolders. within is the folder's path below the data directory.
 func (c *inventory) walk(dir string, within []string, folders []folder.Listed) error {
 	names, err := c.fs.List(dir)
 	if err != nil {
@@ -104,7 +108,8 @@ func (c *inventory) judge(file string, within []string, folders []folder.Listed)
 	switch below := within[min(len(within), 2):]; {
 	case len(within) == 2 && within[0] == "system" && strings.HasPrefix(within[1], "tablets-"):
 		return fmt.Errorf("%s: these are folders of ScyllaDB with tablets. The tokens of its nodes do not say which rows each one owns", path.Dir(file))
-	case len(within) >= 2 && schema.IsSystem(within[0]) && within[0] != AuthKeyspace: // the schema is read, and the rest is the node's own
+	// System tables are not imported. The schema is read separately, and the other tables concern only the Cassandra node itself.
+	case len(within) >= 2 && schema.IsSystem(within[0]) && within[0] != AuthKeyspace:
 	case i >= 0:
 		c.judgeInTable(file, folders[i])
 	case len(below) > 0 && strings.HasPrefix(below[len(below)-1], "."):
@@ -119,14 +124,16 @@ func (c *inventory) judge(file string, within []string, folders []folder.Listed)
 	return nil
 }
 
-// judgeInTable judges a file in a folder that the import reads.
+// judgeInTable records whether an SSTable in a table's folder is left out of the import, and why.
 func (c *inventory) judgeInTable(file string, f folder.Listed) {
 	table, name := [2]string{f.Keyspace, f.Table}, path.Base(file)
 	id, known := c.tables[table]
-	d, _, _ := sstable.ParseFile(name) // the import refuses a version that it cannot read
+	// An error is ignored, because the import itself refuses a version that it cannot read.
+	d, _, _ := sstable.ParseFile(name)
 	if c.voidIn != f.Dir {
 		c.voidIn = f.Dir
-		c.void, _ = sstable.Void(c.fs, f.Dir) // the import reports an error
+		// An error is ignored, because the import itself reports it.
+		c.void, _ = sstable.Void(c.fs, f.Dir)
 	}
 	switch {
 	case c.views[table]:
@@ -140,13 +147,14 @@ func (c *inventory) judgeInTable(file string, f folder.Listed) {
 	}
 }
 
-// folderName returns the name of a table's own folder, also for a snapshot in it.
+// folderName returns the name of a table's folder. If f is a snapshot, it returns the name of the table's folder that contains the
+// snapshot.
 func (c *inventory) folderName(f folder.Listed) string {
 	return path.Base(strings.TrimSuffix(f.Dir, path.Join("/snapshots", c.tag)))
 }
 
-// LeftOutOf returns a line for each SSTable of a single folder that an import leaves out. An SSTable that it would not even
-// see is an error.
+// LeftOutOf returns one line for each SSTable in a folder that an import would leave out. It returns an error if the folder has an SSTable
+// that the import would not even recognize.
 func LeftOutOf(fsys vfs.FS, dir string) (lines []string, err error) {
 	if err := sstable.CheckNames(fsys, dir); err != nil {
 		return nil, err

@@ -20,13 +20,14 @@ import (
 
 // Node is a node of a Cassandra cluster, as its folders show it.
 type Node struct {
-	// Dir is its first data directory.
+	// Dir is the node's first data directory.
 	Dir     string
 	Folders []folder.Listed
-	// Self is nil if the folders do not say which tokens the node has. Peers are the others that it knows.
+	// Self describes the node itself. It is nil if the folders do not say which tokens the node has. Peers are the other nodes that it
+	// knew.
 	Self  *ring.Node
 	Peers []*ring.Node
-	// Cluster is the name of its cluster, and Partitioner is nil without Self.
+	// Cluster is the name of the node's cluster. Partitioner is nil if Self is nil.
 	Cluster     string
 	Partitioner token.Partitioner
 }
@@ -37,8 +38,8 @@ type Cluster struct {
 	Nodes []*Node
 }
 
-// ReadCluster inspects the data directories of each node of a Cassandra cluster without changing them. With a
-// tag it takes their snapshots of that name. The schema is merged from all nodes.
+// ReadCluster inspects the data directories of each node of a Cassandra cluster without changing them. If tag is not "", it reads the
+// snapshots with that name instead of the live files. The schema is merged from all nodes.
 func ReadCluster(ctx context.Context, fsys vfs.FS, nodes [][]string, tag string, o Options) (*Cluster, error) {
 	c := &Cluster{Data: &Data{}}
 	for _, dirs := range nodes {
@@ -92,7 +93,7 @@ func shareToken(a, b *ring.Node) bool {
 	return slices.ContainsFunc(a.Tokens, func(t token.Token) bool { return slices.Contains(b.Tokens, t) })
 }
 
-// Missing returns the nodes that the given ones know and whose folders were not given.
+// Missing returns the nodes that appear in the peers tables of c.Nodes, but whose own folders were not given.
 func (c *Cluster) Missing() (missing []*ring.Node) {
 	var seen []*ring.Node
 	for _, n := range c.Nodes {
@@ -110,7 +111,8 @@ func (c *Cluster) Missing() (missing []*ring.Node) {
 	return missing
 }
 
-// ReadSnapshot finds the folders of a snapshot in the data directories of one Cassandra node, and what they tell of that node.
+// ReadSnapshot finds the folders of the snapshot tag in the data directories of one Cassandra node, and reads that node's identity, tokens
+// and peers.
 func ReadSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (*Node, error) {
 	folders, err := tableFolders(fsys, dirs)
 	if err == nil {
@@ -122,7 +124,8 @@ func ReadSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (
 	return readNode(ctx, fsys, dirs[0], folders)
 }
 
-// snapshotFolders returns the folders of a snapshot. The live ones stand in for tables of the node's own that it lacks.
+// snapshotFolders returns the folders of the snapshot tag. If the snapshot lacks one of the node's own system tables, the table's live
+// folder is used instead.
 func snapshotFolders(fsys vfs.FS, dir string, live []folder.Listed, tag string) (out []folder.Listed, err error) {
 	found := false
 	for _, f := range live {
@@ -170,7 +173,8 @@ func readNode(ctx context.Context, fsys vfs.FS, dir string, folders []folder.Lis
 		return nil, err
 	}
 	peers, err := read("peers_v2", "peer", "peer_port")
-	if err == nil && len(peers) == 0 { // Cassandra 3
+	// Cassandra 3 has no table peers_v2.
+	if err == nil && len(peers) == 0 {
 		peers, err = read("peers", "peer")
 	}
 	for _, r := range peers {
@@ -186,7 +190,7 @@ func readNode(ctx context.Context, fsys vfs.FS, dir string, folders []folder.Lis
 	return n, err
 }
 
-// memberOf converts a row of system.local or of the peers.
+// memberOf converts a row of system.local, system.peers or system.peers_v2 into a node.
 func memberOf(r schema.Record, p token.Partitioner) (*ring.Node, error) {
 	n := &ring.Node{DC: string(r["data_center"]), Rack: string(r["rack"])}
 	copy(n.ID[:], r["host_id"])
