@@ -78,7 +78,7 @@ func versionOf(fsys vfs.FS, name string) (format.Version, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = h.Close() }() // it was only read
+	defer func() { _ = h.Close() }() // the file was only read, so an error loses nothing
 	b := make([]byte, len(magic)+recordHead+versionBody)
 	n, err := h.ReadAt(b, 0)
 	if err != nil && !errors.Is(err, io.EOF) {

@@ -125,8 +125,8 @@ const (
 	accepted     verdict = 0
 	wrongCluster verdict = 1
 	wrongVersion verdict = 2
-	refusedHost  verdict = 3 // the host is banned, or the address is another's
-	notSecure    verdict = 4 // the connection is not encrypted, or the certificate is not for it
+	refusedHost  verdict = 3 // the host is banned, or its address belongs to another host
+	notSecure    verdict = 4 // the connection is not encrypted, or the certificate does not match the peer's address
 )
 
 // String returns the reason of a refusal, for logs and errors.

@@ -7,7 +7,9 @@ type Verb uint16
 // These are the verbs, grouped by the package that handles them.
 const (
 	// The package cluster/internal/gossip handles these verbs, which carry liveness and the nodes' states.
-	Echo Verb = 1 // a reachability probe, answered at once
+
+	// Echo probes whether the receiver can be reached, and is answered at once.
+	Echo Verb = 1
 	// GossipPacket and GossipStream carry what memberlist sends.
 	GossipPacket Verb = 2
 	GossipStream Verb = 3
@@ -25,6 +27,8 @@ const (
 	ReadClock Verb = 10
 
 	// The package cluster/metadata handles these verbs of the metadata log.
+
+	// Discover asks which cluster the receiver belongs to.
 	Discover    Verb = 20
 	RaftMessage Verb = 21
 	// LogPropose asks the receiver to put a command into the log.
@@ -66,6 +70,8 @@ const (
 	PaxosRead Verb = 62
 
 	// The package cluster/internal/coordinator uses these verbs for a remote data center.
+
+	// Relay asks the receiver to forward a write to some replicas. Without a body, it asks whether the receiver can do that.
 	Relay Verb = 70
 	// Relayed carries the answer of a replica to which a write was forwarded.
 	Relayed Verb = 71
@@ -76,6 +82,8 @@ const (
 	Migration Verb = 80
 
 	// The package cluster/internal/transaction handles these verbs.
+
+	// TransactionPrepare asks for a promise, or only for the current state, together with the results of some reads.
 	TransactionPrepare Verb = 90
 	TransactionAccept  Verb = 91
 	TransactionCommit  Verb = 92

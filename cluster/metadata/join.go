@@ -20,8 +20,8 @@ const (
 	patientRounds = 10
 )
 
-// Join rejoins the node's cluster, joins that of its seeds, or starts a new one. It calls done when the node is a
-// member, or with an error when it cannot become one.
+// Join rejoins the node's cluster, joins the cluster of its seeds, or founds a new cluster. It calls done when the node is a member, or
+// with an error when the node cannot become a member.
 func (m *Machine) Join(done func(error)) {
 	switch {
 	case m.state == nil:

@@ -72,7 +72,7 @@ func (m *Machine) push(c *Command, b []byte, own bool) {
 	out := messaging.Message{Verb: messaging.LogPropose, Body: b, Timeout: timeFor(len(b), proposeAgain)}
 	if addr, ok := m.address(m.leader); ok && m.leader != m.id {
 		m.env.Call(addr, out, nil)
-	} else if others := m.others(); own && m.leader == 0 && len(others) > 0 { // the leader cannot reach a node whose address changed
+	} else if others := m.others(); own && m.leader == 0 && len(others) > 0 {
 		// No leader is known, perhaps because the leader cannot reach this node at its new address, so ask any other node. The outcome
 		// arrives through the log.
 		m.env.Call(others[m.env.Rand().IntN(len(others))], out, func([]byte, error) {})

@@ -56,7 +56,7 @@ const (
 	// A node that runs an older version does not know askIdle or the questions after it.
 	//
 	// askIdle is answered when the node no longer copies, reconciles or imports rows.
-	askIdle = "idle" // answer when you no longer copy, mend or import rows
+	askIdle = "idle"
 	// askRetry makes the node retry at once the work that an obstacle has stopped.
 	askRetry = "retry"
 	// askForget makes the node delete the login, because the migration has ended.

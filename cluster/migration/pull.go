@@ -16,6 +16,7 @@ import (
 // tombstone that has the cell's own timestamp: the origin's tombstone must be at least that new. It never deletes a whole row, except a
 // row of counters.
 
+// errLookAgain makes the caller compare a row once more before a guessed tombstone or row marker is written.
 var errLookAgain = errors.New("the row must be compared again before it is reconciled")
 
 // pull writes to this cluster the changes that make our row equal to the origin's row. After the switch it adds no elements to lists, and

@@ -103,7 +103,7 @@ type Placement struct {
 	Topology *Topology
 	// Epoch is the metadata epoch of the placement, which requests carry. It is 0 where unused.
 	Epoch    uint64
-	replicas [][]*Node // per entry of Topology.ring, or one list for all tokens
+	replicas [][]*Node // one list for each entry of Topology.ring, or a single list if all tokens have the same replicas
 	spans    []Span
 	// sets holds the distinct lists in replicas.
 	sets  [][]*Node

@@ -59,6 +59,7 @@ type circuits struct {
 	// last is the time of the last tick or echo result.
 	last time.Time
 	// The fields echo and changed hold the pending actions, in order. The owner collects them after each call.
+	// echo lists the peers to which an echo request must be sent.
 	echo    []netip.AddrPort
 	changed []Event
 }

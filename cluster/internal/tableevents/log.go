@@ -230,7 +230,7 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	for _, x := range list {
 		g.repairs.Record(table, x)
 	}
-	b, _ := json.Marshal(g.repairs.Repairs(table)) // it has nothing that could fail
+	b, _ := json.Marshal(g.repairs.Repairs(table)) // JSON can encode every field, so this cannot fail
 	return g.store(repaired, table, b)
 }
 
