@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
@@ -77,8 +78,13 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		return nil, nil, err
 	}
 	here, tidy := map[sstable.Descriptor]bool{}, true
+	prefix := "" // of the names of the last SSTable's files, which are adjacent
 	for _, n := range names {
-		if d, _, err := sstable.ParseFile(n); err == nil {
+		if prefix != "" && len(n) > len(prefix) && strings.HasPrefix(n, prefix) {
+			continue
+		}
+		if d, component, err := sstable.ParseFile(n); err == nil {
+			prefix = strings.TrimSuffix(n, component)
 			here[d] = true
 			f.noteGeneration(manifest.GenerationOf(d))
 			tidy = tidy && f.root.Manifest.IsLive(f.ID, d)

@@ -195,7 +195,7 @@ func (c *Saver) SaveAll() {
 // Load fills the caches that are configured to be saved.
 func (c *Saver) Load() {
 	if c.savesKeys() {
-		c.Root.Background.Report(c.loadSaved(savedKeys, c.loadKeys), "loading the key cache")
+		c.Root.Background.Report(c.loadSaved(savedKeys, (&keyLoader{c.Tables, map[schema.UUID]map[string]*sstable.Reader{}}).load), "loading the key cache")
 	}
 	if c.savesRows() {
 		c.Root.Background.Report(c.loadSaved(savedRows, c.loadRows), "loading the row cache")
@@ -257,21 +257,24 @@ func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool)
 	return nil
 }
 
-// loadKeys loads a block of keys.cache.
-func (c *Saver) loadKeys(id schema.UUID, r *row.Reader) bool {
-	name := string(r.Bytes())
-	st := c.Tables.Get(id)
-	if st == nil || st.Touched {
-		return true
-	}
-	v := st.Acquire()
-	defer v.Release()
-	var reader *sstable.Reader
-	for _, f := range v.Files() {
-		if f.Descriptor().String() == name {
-			reader = f.Reader()
+// keyLoader loads keys.cache. It has the SSTables of the tables that it has met by their names, because the file has a
+// block for each of thousands of SSTables. It needs no reference to them: keys of a closed SSTable are never asked for.
+type keyLoader struct {
+	tables  *table.Set
+	readers map[schema.UUID]map[string]*sstable.Reader
+}
+
+// load loads a block of keys.cache.
+func (l *keyLoader) load(id schema.UUID, r *row.Reader) bool {
+	if l.readers[id] == nil {
+		l.readers[id] = map[string]*sstable.Reader{}
+		if st := l.tables.Get(id); st != nil && !st.Touched {
+			for _, f := range st.Current().Files() {
+				l.readers[id][f.Descriptor().String()] = f.Reader()
+			}
 		}
 	}
+	reader := l.readers[id][string(r.Bytes())]
 	for reader != nil && len(r.B) > 0 && !r.Bad {
 		h1, h2 := r.Int64(), r.Int64()
 		if x := (cache.Entry{Position: r.Varint(), Index: r.Varint(), Size: r.Varint()}); !r.Bad {

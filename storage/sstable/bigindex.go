@@ -30,14 +30,14 @@ type bigIndex struct {
 // indexStep is the number of bytes read at once when all of Index.db is read.
 const indexStep = 64 << 10
 
-func openBig(r *Reader, onDemand bool) (partitionIndex, error) {
+func openBig(r *Reader) (partitionIndex, error) {
 	x := &bigIndex{r: r}
 	var err error
 	if x.pages, err = r.openIndex(CompIndex); err != nil {
 		return nil, err
 	}
 	x.name, x.size = x.pages.name, x.pages.length
-	if err := x.openSummary(onDemand); err != nil {
+	if err := x.openSummary(); err != nil {
 		x.close()
 		return nil, err
 	}

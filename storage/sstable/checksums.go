@@ -215,13 +215,13 @@ func readPieces(fsys vfs.FS, dir, name string, use func([]byte)) error {
 // AddChecksums gives an SSTable a Checksums.db unless it has a sound one. It takes the files as they are, so only damage
 // from now on is found that way; Reader.Verify finds the rest. The caller syncs the folder.
 func AddChecksums(fsys vfs.FS, dir string, d Descriptor) error {
-	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: d}
+	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: d, onDemand: true}
 	var err error
 	if r.statsSum, err = statisticsSum(fsys, dir, d); err != nil {
 		return err
 	}
 	if err = r.without(r.openChecksums()); err == nil && r.sums == nil {
-		err = r.openData(true)
+		err = r.openData()
 	}
 	if r.closeFiles(); err != nil || r.sums != nil {
 		return err
@@ -307,7 +307,7 @@ func (lostFile) ReadAt([]byte, int64) (int, error) { return 0, io.EOF }
 func (lostFile) Close() error                      { return nil }
 
 // openChecked opens Data.db, and makes the Reader check its other files if the SSTable has checksums.
-func (r *Reader) openChecked(onDemand bool) error {
+func (r *Reader) openChecked() error {
 	if err := r.without(r.openChecksums()); err != nil {
 		return err
 	}
@@ -320,7 +320,7 @@ func (r *Reader) openChecked(onDemand bool) error {
 		}
 	}
 	// A damaged offset of a chunk fails the checksum of that chunk. So it need not cost the whole table.
-	err := r.openData(onDemand)
+	err := r.openData()
 	if err == nil && r.sums != nil && r.data.length != r.sums.dataLength {
 		return corrupt(r.data.name, 0, "%d bytes of data, %s says %d", r.data.length, CompChecksums, r.sums.dataLength)
 	}

@@ -42,7 +42,7 @@ type dataFile struct {
 
 // openData opens Data.db with CompressionInfo.db or CRC.db, whichever exists. The caller closes r.data, also after an
 // error.
-func (r *Reader) openData(onDemand bool) error {
+func (r *Reader) openData() error {
 	df, err := r.openDataAlone()
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (r *Reader) openData(onDemand bool) error {
 		return err
 	}
 	defer rest(n.f)
-	if n.declare(); onDemand {
+	if n.declare(); r.onDemand {
 		return nil
 	}
 	return n.whole.preload(r, n.readAll)
@@ -72,7 +72,7 @@ func (r *Reader) openData(onDemand bool) error {
 // openDataAlone opens Data.db as r.data.
 func (r *Reader) openDataAlone() (*dataFile, error) {
 	name := r.desc.File(CompData)
-	f, err := r.handles.Open(r.plain, r.dir, name, r)
+	f, err := r.openFile(name)
 	if err != nil {
 		return nil, err
 	}

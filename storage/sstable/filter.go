@@ -34,7 +34,7 @@ func (f *filter) setBits(b []byte) {
 const filterHead = 8
 
 // openFilter finds out whether the table has a Bloom filter, and loads it if there is room.
-func (r *Reader) openFilter(onDemand bool) error {
+func (r *Reader) openFilter() error {
 	size := r.sums.of(CompFilter).size
 	if size == 0 {
 		info, err := r.fs.Stat(r.path(r.desc.File(CompFilter)))
@@ -45,7 +45,7 @@ func (r *Reader) openFilter(onDemand bool) error {
 			return err
 		}
 	}
-	if r.budget.declare(&r.filter.partState, max(size-filterHead, 1)); onDemand {
+	if r.budget.declare(&r.filter.partState, max(size-filterHead, 1)); r.onDemand {
 		return nil
 	}
 	err := r.filter.preload(r, r.readFilter)

@@ -42,6 +42,7 @@ type Reader struct {
 	refs     atomic.Int64
 	charged  atomic.Int64 // bytes that the budget counts as fixed for this table
 	opened   bool         // Open has ended
+	onDemand bool         // see OpenOptions
 	closed   atomic.Bool
 	suspect  atomic.Bool
 	damaged  func(error)
@@ -102,7 +103,8 @@ type OpenOptions struct {
 	// Budget bounds the table's memory; with nil all that reads need is loaded and kept. With a Budget, the Statistics
 	// lack their Cardinality and most empty buckets.
 	Budget *Budget
-	// OnDemand leaves it to reads to load the filter, the summary and the chunk offsets. It needs a Budget.
+	// OnDemand leaves it to reads to open the files, and to load the filter, the summary and the chunk offsets.
+	// It needs a Budget.
 	OnDemand bool
 	// Handles bounds the table's descriptors; nil has no limit. With a limit the files must keep their names until the
 	// last reference is gone, which is when Released is called, unless it is nil.
@@ -126,7 +128,8 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: desc, cache: o.Cache, waits: o.Waits, budget: o.Budget, handles: o.Handles, damaged: o.Damaged}
 	r.id = r.cache.NewFile()
 	r.refs.Store(1)
-	err := r.open(o.Table, o.OnDemand && o.Budget != nil)
+	r.onDemand = o.OnDemand && o.Budget != nil
+	err := r.open(o.Table)
 	if err == nil && o.Table == nil {
 		err = r.guessFrozen()
 	}
@@ -141,20 +144,13 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 
 // fixedBytes is the memory of an open SSTable without its parts and the slices of its statistics. It includes what the
 // engine, the manifest and compaction keep for each.
-const fixedBytes = 3 << 10
+const fixedBytes = 3400
 
-func (r *Reader) open(t *schema.Table, onDemand bool) error {
+func (r *Reader) open(t *schema.Table) error {
+	if err := r.readStatistics(); err != nil {
+		return err
+	}
 	name := r.desc.File(CompStatistics)
-	b, err := readSmall(r.fs, r.dir, name, maxStatistics)
-	if err != nil {
-		return err
-	}
-	if r.stats, err = parseStatistics(b, name, r.desc.Version); err != nil {
-		return err
-	}
-	if r.statsSum, r.statsSize = crc32.Checksum(b, castagnoli), int32(len(b)); r.budget != nil {
-		r.charge(fixedBytes + r.stats.slim())
-	}
 	if t != nil {
 		r.stats.Header = r.stats.Header.freezeAs(t)
 	}
@@ -169,7 +165,7 @@ func (r *Reader) open(t *schema.Table, onDemand bool) error {
 	if r.table, err = r.stats.Header.ownTable(); err != nil {
 		return corrupt(name, 0, "%v", err)
 	}
-	if err = r.openChecked(onDemand); err != nil {
+	if err = r.openChecked(); err != nil {
 		return err
 	}
 	if r.data.info == nil && r.stats.Stats.CompressionRatio != notCompressed {
@@ -183,14 +179,47 @@ func (r *Reader) open(t *schema.Table, onDemand bool) error {
 	if r.desc.BTI() {
 		r.index, err = openTries(r)
 	} else {
-		r.index, err = openBig(r, onDemand)
+		r.index, err = openBig(r)
 	}
 	if err != nil {
 		return err
 	}
 	r.first, r.last = r.index.ends()
 	r.firstToken, r.lastToken = r.order.token(r.first), r.order.token(r.last)
-	return r.openFilter(onDemand) // last, because it saves the fewest reads for its size
+	return r.openFilter() // last, because it saves the fewest reads for its size
+}
+
+// statisticsBuffers holds the memory into which tables with a Budget read Statistics.db. They keep nothing of it.
+var statisticsBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// readStatistics reads and verifies Statistics.db.
+func (r *Reader) readStatistics() (err error) {
+	name, slim, b := r.desc.File(CompStatistics), r.budget != nil, new([]byte)
+	if slim {
+		b = statisticsBuffers.Get().(*[]byte)
+		defer statisticsBuffers.Put(b)
+	}
+	if *b, err = readInto(*b, r.fs, r.dir, name, maxStatistics); err != nil {
+		return err
+	}
+	r.stats = &Statistics{}
+	r.stats.Stats.sparse = slim
+	if err := r.stats.parseFile(*b, name, r.desc.Version); err != nil {
+		return err
+	}
+	if r.statsSum, r.statsSize = crc32.Checksum(*b, castagnoli), int32(len(*b)); slim {
+		r.charge(fixedBytes + r.stats.slim())
+	}
+	return nil
+}
+
+// openFile returns a handle of a file that reads will need. An SSTable whose parts are loaded on demand also opens its files on
+// demand.
+func (r *Reader) openFile(name string) (*vfs.Handle, error) {
+	if r.onDemand {
+		return r.handles.Name(r.plain, r.dir, name, r)
+	}
+	return r.handles.Open(r.plain, r.dir, name, r)
 }
 
 // charge counts memory that the table keeps until it is closed.
@@ -399,7 +428,7 @@ func (r *Reader) openIndex(component string) (*paged, error) {
 // openPages opens a component for reading in pages, which are compared with sums.
 func (r *Reader) openPages(component string, sums *checksums) (*paged, error) {
 	name := r.desc.File(component)
-	f, err := r.handles.Open(r.plain, r.dir, name, r)
+	f, err := r.openFile(name)
 	if err != nil {
 		return nil, err
 	}

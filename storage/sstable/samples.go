@@ -26,11 +26,11 @@ const summaryHead = 24
 
 // openSummary finds the first and the last key, and loads the summary if there is room. If Summary.db is missing or
 // damaged, it samples Index.db.
-func (x *bigIndex) openSummary(onDemand bool) error {
+func (x *bigIndex) openSummary() error {
 	r := x.r
 	var err error
 	if x.summarySums = r.sums; r.sums.of(CompSummary).size > 0 && r.budget != nil {
-		err = x.openChecked(r.sums.of(CompSummary).size, onDemand)
+		err = x.openChecked(r.sums.of(CompSummary).size)
 	} else {
 		err = x.openWhole()
 	}
@@ -65,10 +65,10 @@ func (x *bigIndex) openWhole() error {
 }
 
 // openChecked is openSummary for a file with checksums. It reads only the two ends of a summary that it does not keep.
-func (x *bigIndex) openChecked(size int64, onDemand bool) error {
+func (x *bigIndex) openChecked(size int64) error {
 	r := x.r
 	r.budget.declare(&x.samples.partState, size+(r.EstimatedKeys()/defaultInterval+1)*sampleOverhead)
-	if !onDemand && r.budget.reserve(&x.samples.partState) {
+	if !r.onDemand && r.budget.reserve(&x.samples.partState) {
 		s, err := x.samples.load(r, x.readSamples)
 		if err == nil {
 			x.describe(&s.summary)

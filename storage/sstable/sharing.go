@@ -99,7 +99,6 @@ func (s *sharedColumns) keep(v Projection) {
 func (s *Statistics) slim() int64 {
 	st := &s.Stats
 	s.Cardinality, s.Partitioner = nil, unique.Make(s.Partitioner).Value()
-	st.PartitionSizes, st.PartitionCells = usedBuckets(st.PartitionSizes), usedBuckets(st.PartitionCells)
 	st.FirstKey, st.LastKey = bytes.Clone(st.FirstKey), bytes.Clone(st.LastKey)
 	values := [][][]byte{st.MinClustering, st.MaxClustering}
 	size := 16*(cap(st.PartitionSizes)+cap(st.PartitionCells)+cap(st.DropTimes)) + 32*cap(st.LogIntervals) + len(st.FirstKey) + len(st.LastKey)
@@ -114,17 +113,4 @@ func (s *Statistics) slim() int64 {
 		}
 	}
 	return int64(size)
-}
-
-// usedBuckets returns the buckets that count something, each with the one after it, which has its upper bound.
-func usedBuckets(all []Bucket) []Bucket {
-	used := all[:0]
-	follows := false
-	for _, b := range all {
-		if b.Count != 0 || follows {
-			used = append(used, b)
-		}
-		follows = b.Count != 0
-	}
-	return append([]Bucket(nil), used...)
 }

@@ -54,6 +54,11 @@ func ioError(file string, offset int64, err error) error {
 // readSmall reads a whole component of at most limit bytes into memory. If the file is missing, the error satisfies
 // errors.Is(err, fs.ErrNotExist).
 func readSmall(fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
+	return readInto(nil, fsys, dir, name, limit)
+}
+
+// readInto is readSmall with the memory of b, if that is large enough.
+func readInto(b []byte, fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(path.Join(dir, name))
 	if err != nil {
 		return nil, err
@@ -66,7 +71,7 @@ func readSmall(fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
 	if size > limit {
 		return nil, corrupt(name, 0, "%d bytes, more than the %d that this component may have", size, limit)
 	}
-	b := make([]byte, size)
+	b = grow(b[:0], int(size))
 	if err := readFull(f, name, b, 0); err != nil {
 		return nil, err
 	}

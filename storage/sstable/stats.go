@@ -63,6 +63,10 @@ type Stats struct {
 	PartitionDeletions bool
 	FirstKey, LastKey  []byte
 	TokenCoverage      float64
+
+	// sparse says that the histograms have only the buckets that count something, each with the one after it, which has
+	// its upper bound.
+	sparse bool
 }
 
 // notCompressed is the CompressionRatio of an uncompressed table.
@@ -86,6 +90,14 @@ const (
 
 // parseStatistics decodes the components. The table at the start says where they are, in any order.
 func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {
+	s := &Statistics{}
+	if err := s.parseFile(b, name, v); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Statistics) parseFile(b []byte, name string, v Version) error {
 	c := cursor{b: b, file: name}
 	n := c.count32(8)
 	if v.checksums() {
@@ -100,10 +112,10 @@ func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {
 			break
 		}
 		if kind < 0 || kind >= statComponents || offsets[kind] != 0 {
-			return nil, corrupt(name, at, "component %d is unknown or occurs twice", kind)
+			return corrupt(name, at, "component %d is unknown or occurs twice", kind)
 		}
 		if off <= 0 || off > len(b) {
-			return nil, corrupt(name, at+4, "component %d cannot be at %d of %d bytes", kind, off, len(b))
+			return corrupt(name, at+4, "component %d cannot be at %d of %d bytes", kind, off, len(b))
 		}
 		offsets[kind] = off
 		starts = append(starts, off)
@@ -112,15 +124,15 @@ func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {
 		c.checksum(b[:4], b[8:c.i])
 	}
 	if c.err != nil {
-		return nil, c.err
+		return c.err
 	}
-	s := &Statistics{FilterChance: math.NaN()}
+	s.FilterChance = math.NaN()
 	for kind, off := range offsets {
 		if off == 0 {
 			if kind == statCompaction {
 				continue
 			}
-			return nil, corrupt(name, 0, "component %d is missing", kind)
+			return corrupt(name, 0, "component %d is missing", kind)
 		}
 		end := len(b)
 		for _, o := range starts {
@@ -129,7 +141,7 @@ func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {
 			}
 		}
 		if off < c.i {
-			return nil, corrupt(name, int64(off), "component %d overlaps the table of components", kind)
+			return corrupt(name, int64(off), "component %d overlaps the table of components", kind)
 		}
 		part := cursor{b: b[off:end], file: name, base: int64(off)}
 		if v.checksums() {
@@ -137,10 +149,10 @@ func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {
 		}
 		s.parse(&part, kind, v)
 		if part.err != nil {
-			return nil, part.err
+			return part.err
 		}
 	}
-	return s, nil
+	return nil
 }
 
 // checksum reads a CRC32 and compares it with that of parts.
@@ -185,13 +197,17 @@ func (s *Statistics) parse(c *cursor, kind int, v Version) {
 	}
 }
 
-func parseBuckets(c *cursor) []Bucket {
-	n := c.count32(16)
-	buckets := make([]Bucket, n)
-	for i := range buckets {
-		buckets[i] = Bucket{c.i64(), c.i64()}
+func (s *Stats) parseBuckets(c *cursor) []Bucket {
+	var room [192]Bucket // more than Cassandra writes
+	buckets, follows := room[:0], false
+	for range c.count32(16) {
+		b := Bucket{c.i64(), c.i64()}
+		if !s.sparse || b.Count != 0 || follows {
+			buckets = append(buckets, b)
+		}
+		follows = b.Count != 0
 	}
-	return buckets
+	return append(make([]Bucket, 0, len(buckets)), buckets...)
 }
 
 func parseLogPosition(c *cursor) LogPosition { return LogPosition{c.i64(), c.i32()} }
@@ -208,7 +224,7 @@ func localOf(u uint32, v Version) int64 {
 }
 
 func (s *Stats) parse(c *cursor, v Version) {
-	s.PartitionSizes, s.PartitionCells = parseBuckets(c), parseBuckets(c)
+	s.PartitionSizes, s.PartitionCells = s.parseBuckets(c), s.parseBuckets(c)
 	s.LogUpper = parseLogPosition(c)
 	s.MinTimestamp, s.MaxTimestamp = c.i64(), c.i64()
 	s.MinLocal, s.MaxLocal = statLocal(c, v), statLocal(c, v)
