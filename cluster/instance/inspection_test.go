@@ -98,7 +98,7 @@ func TestCheckupFollowsFixes(t *testing.T) {
 
 	eventually(t, "the end of the moves", func() bool {
 		out, _ := s.tryTool(0, "checkup")
-		return strings.Contains(out, "11 ok, 1 unsafe, 0 unknown")
+		return strings.Contains(out, "12 ok, 1 unsafe, 0 unknown")
 	})
 	s.run(c, createTable+" WITH gc_grace_seconds = 2")
 	check(t, s.Nodes[2].Kill())
