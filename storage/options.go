@@ -166,7 +166,7 @@ const TinyBudgetVariable = "HELENUS_TINY_BUDGET"
 // The sizes of withTinyBudget. An eighth of tinySSTableMemory is left for filters, summaries, offsets and checksums.
 const (
 	tinyCache         = 256 << 10
-	tinySSTableMemory = 4 << 10
+	tinySSTableMemory = 12 << 10
 	tinyOpenFiles     = 4
 )
 

@@ -58,6 +58,8 @@ const (
 	// A search for cold parts looks at leastSearch parts, and at one more for each searchBytes that it needs.
 	leastSearch = 64
 	searchBytes = 1 << 10
+	// partOverhead is the memory of a part beside its content, in bytes.
+	partOverhead = 256
 	// coldestOf parts are compared when one has to go in any case.
 	coldestOf = 16
 )
@@ -95,9 +97,9 @@ func (b *Budget) nextLocked() evictable {
 
 // declare counts a new part, which is not resident.
 func (b *Budget) declare(s *partState, size int64) {
-	if s.size = size; b != nil {
+	if s.size = size + partOverhead; b != nil {
 		b.mu.Lock()
-		b.wanted += size
+		b.wanted += s.size
 		b.mu.Unlock()
 	}
 }

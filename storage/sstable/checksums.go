@@ -215,7 +215,7 @@ func readPieces(fsys vfs.FS, dir, name string, use func([]byte)) error {
 // AddChecksums gives an SSTable a Checksums.db unless it has a sound one. It takes the files as they are, so only damage
 // from now on is found that way; Reader.Verify finds the rest. The caller syncs the folder.
 func AddChecksums(fsys vfs.FS, dir string, d Descriptor) error {
-	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: d, onDemand: true}
+	r := &Reader{fs: fsys, place: vfs.Place{FS: fsys, Dir: dir}, dir: dir, desc: d, onDemand: true}
 	var err error
 	if r.statsSum, err = statisticsSum(fsys, dir, d); err != nil {
 		return err
@@ -312,7 +312,7 @@ func (r *Reader) openChecked() error {
 		return err
 	}
 	if r.sums != nil {
-		r.fs = checkedFS{r.plain, r.sums}
+		r.fs = checkedFS{r.place.FS, r.sums}
 	}
 	if r.sums.of(CompCRC).size > 0 {
 		if err := r.openUncompressed(); r.data != nil || err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"math"
+	"unique"
 
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -19,7 +20,7 @@ const (
 // CompressionInfo is the content of CompressionInfo.db without the chunk offsets.
 type CompressionInfo struct {
 	Compressor    string
-	Options       map[string]string
+	Options       map[string]string // nil if there are none
 	ChunkLength   int
 	MaxCompressed int   // a chunk whose compressed form is at least this long is stored uncompressed
 	Length        int64 // length of the uncompressed data
@@ -143,8 +144,11 @@ func (df *dataFile) readInfoWithin(f vfs.File, name string, v Version, most int6
 		return err
 	}
 	c := cursor{b: head, file: name}
-	info := &CompressionInfo{Compressor: c.utf(), Options: map[string]string{}}
+	info := &CompressionInfo{Compressor: unique.Make(c.utf()).Value()}
 	for range c.count32(4) {
+		if info.Options == nil {
+			info.Options = map[string]string{}
+		}
 		k := c.utf()
 		info.Options[k] = c.utf()
 	}

@@ -24,7 +24,7 @@ type numbers struct {
 // open opens the component that has the array.
 func (n *numbers) open(component string, width int) error {
 	r, name := n.r, n.r.desc.File(component)
-	f, err := r.handles.Open(r.plain, r.dir, name, r)
+	f, err := r.place.Open(name)
 	if err == nil {
 		n.f, n.name, n.width = f, name, width
 	}

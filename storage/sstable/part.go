@@ -52,12 +52,12 @@ func (s *partState) touch(b *Budget) {
 	}
 }
 
-// bytes returns the memory that the part takes now.
+// bytes returns the size of the part's content if that is in memory, else 0.
 func (p *part[T]) bytes() int64 {
 	if p.value.Load() == nil {
 		return 0
 	}
-	return p.size
+	return max(p.size-partOverhead, 0)
 }
 
 // preload loads the part if there is room for it.

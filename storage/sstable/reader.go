@@ -19,22 +19,21 @@ import (
 // Reader is an open SSTable. It is safe for concurrent use. It keeps the Bloom filter, the summary, the chunk offsets
 // and the checksums of pages in memory, as far as its Budget allows.
 type Reader struct {
-	// fs compares what it reads with Checksums.db, and plain does not.
-	fs, plain vfs.FS
-	dir       string
-	desc      Descriptor
-	stats     *Statistics
-	data      *dataFile
-	filter    part[filter] // its size is 0 if the table has none
-	order     partitioned
-	table     *schema.Table // schema according to the header
-	index     partitionIndex
-	cache     *cache.Cache
-	waits     *DiskWaits
-	budget    *Budget
-	handles   *vfs.Handles
-	id        uint64 // identifies the table's keys in the cache
-	murmur    bool   // tokens are hashes of the keys (Murmur3)
+	fs     vfs.FS // compares what it reads with Checksums.db, which place.FS does not
+	dir    string
+	desc   Descriptor
+	stats  *Statistics
+	data   *dataFile
+	filter part[filter] // its size is 0 if the table has none
+	order  partitioned
+	table  *schema.Table // schema according to the header
+	index  partitionIndex
+	cache  *cache.Cache
+	waits  *DiskWaits
+	budget *Budget
+	place  vfs.Place // makes the handles of the files
+	id     uint64    // identifies the table's keys in the cache
+	murmur bool      // tokens are hashes of the keys (Murmur3)
 	// first and last are the lowest and highest key, nil if the table is empty.
 	first, last           []byte
 	firstToken, lastToken token.Token
@@ -125,7 +124,8 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 	if len(options) > 0 {
 		o = options[0]
 	}
-	r := &Reader{fs: fsys, plain: fsys, dir: dir, desc: desc, cache: o.Cache, waits: o.Waits, budget: o.Budget, handles: o.Handles, damaged: o.Damaged}
+	r := &Reader{fs: fsys, dir: dir, desc: desc, cache: o.Cache, waits: o.Waits, budget: o.Budget, damaged: o.Damaged}
+	r.place = vfs.Place{Handles: o.Handles, FS: fsys, Dir: dir, Witness: r}
 	r.id = r.cache.NewFile()
 	r.refs.Store(1)
 	r.onDemand = o.OnDemand && o.Budget != nil
@@ -144,7 +144,7 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 
 // fixedBytes is the memory of an open SSTable without its parts and the slices of its statistics. It includes what the
 // engine, the manifest and compaction keep for each.
-const fixedBytes = 3400
+const fixedBytes = 3200
 
 func (r *Reader) open(t *schema.Table) error {
 	if err := r.readStatistics(); err != nil {
@@ -217,9 +217,9 @@ func (r *Reader) readStatistics() (err error) {
 // demand.
 func (r *Reader) openFile(name string) (*vfs.Handle, error) {
 	if r.onDemand {
-		return r.handles.Name(r.plain, r.dir, name, r)
+		return r.place.Name(name)
 	}
-	return r.handles.Open(r.plain, r.dir, name, r)
+	return r.place.Open(name)
 }
 
 // charge counts memory that the table keeps until it is closed.
@@ -234,7 +234,7 @@ func (r *Reader) path(name string) string { return path.Join(r.dir, name) }
 // Unchanged returns an error if another SSTable has taken the table's name since Open. It implements vfs.Witness.
 func (r *Reader) Unchanged() error {
 	name := r.desc.File(CompStatistics)
-	b, err := readSmall(r.plain, r.dir, name, maxStatistics)
+	b, err := readSmall(r.place.FS, r.dir, name, maxStatistics)
 	if err == nil && crc32.Checksum(b, castagnoli) == r.statsSum {
 		return nil
 	}

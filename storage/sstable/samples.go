@@ -111,7 +111,7 @@ func (s *samples) bytesInMemory() int64 {
 // readSamples reads all of Summary.db.
 func (x *bigIndex) readSamples() (*samples, error) {
 	r := x.r
-	b, err := readSmall(checkedFS{r.plain, x.summarySums}, r.dir, r.desc.File(CompSummary), maxSummary)
+	b, err := readSmall(checkedFS{r.place.FS, x.summarySums}, r.dir, r.desc.File(CompSummary), maxSummary)
 	if err = x.checkedOr(err); err != nil {
 		return nil, err
 	}

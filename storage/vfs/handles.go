@@ -48,11 +48,9 @@ type Witness interface {
 // Handle is a read-only File whose descriptor comes and goes. So its name must stay until Close: whoever renames,
 // replaces or removes the file earlier calls Pin first. It is safe for concurrent use.
 type Handle struct {
-	pool      *Handles
-	fs        FS
-	dir, name string
-	witness   Witness
-	size      int64 // when the Handle was made
+	at   *Place
+	name string
+	size int64 // when the Handle was made
 
 	mu       sync.Mutex // guards the rest but slot. It comes before Handles.mu, whose holder only tries it.
 	file     File       // nil while there is no descriptor
@@ -63,11 +61,24 @@ type Handle struct {
 	closed   bool
 }
 
-// Open returns a Handle for the file name in dir. It opens the file only if a descriptor is free. If the file later has
-// another size or time, reads fail with ErrReplaced, unless witness is not nil and vouches for it.
+// Place is what the handles of files that belong together have in common. It must not change once it has made one.
+type Place struct {
+	Handles *Handles
+	FS      FS
+	Dir     string
+	// Witness may be nil. If a file later has another size or time, reads fail with ErrReplaced unless it vouches for it.
+	Witness Witness
+}
+
+// Open is Place.Open for a single file.
 func (p *Handles) Open(fsys FS, dir, name string, witness Witness) (*Handle, error) {
-	h, err := p.Name(fsys, dir, name, witness)
-	if err != nil || p != nil && p.Count() >= p.limit {
+	return (&Place{p, fsys, dir, witness}).Open(name)
+}
+
+// Open returns a Handle for a file in the folder. It opens the file only if a descriptor is free.
+func (at *Place) Open(name string) (*Handle, error) {
+	h, err := at.Name(name)
+	if p := at.Handles; err != nil || p != nil && p.Count() >= p.limit {
 		return h, err
 	}
 	h.mu.Lock()
@@ -79,20 +90,20 @@ func (p *Handles) Open(fsys FS, dir, name string, witness Witness) (*Handle, err
 }
 
 // Name is Open for a file that may never be read. It takes no descriptor yet.
-func (p *Handles) Name(fsys FS, dir, name string, witness Witness) (*Handle, error) {
-	info, err := fsys.Stat(path.Join(dir, name))
+func (at *Place) Name(name string) (*Handle, error) {
+	info, err := at.FS.Stat(path.Join(at.Dir, name))
 	if err != nil {
 		return nil, err
 	}
-	return &Handle{pool: p, fs: fsys, dir: dir, name: name, witness: witness, size: info.Size, modified: info.ModTime.UnixNano()}, nil
+	return &Handle{at: at, name: name, size: info.Size, modified: info.ModTime.UnixNano()}, nil
 }
 
 // open gets a descriptor. With check it makes sure that the name still means the same file. The caller holds h.mu.
 func (h *Handle) open(check bool) error {
-	name := path.Join(h.dir, h.name)
-	f, err := h.fs.Open(name)
-	for isAny(err, syscall.EMFILE, syscall.ENFILE) && h.pool.closeIdle(true) { // connections have taken more than their half
-		f, err = h.fs.Open(name)
+	name := path.Join(h.at.Dir, h.name)
+	f, err := h.at.FS.Open(name)
+	for isAny(err, syscall.EMFILE, syscall.ENFILE) && h.at.Handles.closeIdle(true) { // connections have taken more than their half
+		f, err = h.at.FS.Open(name)
 	}
 	if err != nil {
 		return err
@@ -104,20 +115,20 @@ func (h *Handle) open(check bool) error {
 		}
 	}
 	h.file = f
-	h.pool.add(h)
+	h.at.Handles.add(h)
 	return nil
 }
 
 // check returns an error if the file with a name is not the one for which the Handle was made.
 func (h *Handle) check(name string) error {
-	info, err := h.fs.Stat(name)
+	info, err := h.at.FS.Stat(name)
 	if err != nil || info.Size == h.size && info.ModTime.UnixNano() == h.modified {
 		return err
 	}
-	if h.witness == nil {
+	if h.at.Witness == nil {
 		return &fs.PathError{Op: "open", Path: name, Err: ErrReplaced}
 	}
-	if err := h.witness.Unchanged(); err != nil {
+	if err := h.at.Witness.Unchanged(); err != nil {
 		return err
 	}
 	h.modified = info.ModTime.UnixNano()
@@ -129,7 +140,7 @@ func (h *Handle) use() (File, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
-		return nil, &fs.PathError{Op: "read", Path: path.Join(h.dir, h.name), Err: fs.ErrClosed}
+		return nil, &fs.PathError{Op: "read", Path: path.Join(h.at.Dir, h.name), Err: fs.ErrClosed}
 	}
 	if h.file == nil {
 		if err := h.open(true); err != nil {
@@ -183,10 +194,10 @@ func (h *Handle) release() error {
 	if f == nil {
 		return nil
 	}
-	if h.file = nil; h.pool != nil {
-		h.pool.mu.Lock()
-		h.pool.removeLocked(h)
-		h.pool.mu.Unlock()
+	if h.file = nil; h.at.Handles != nil {
+		h.at.Handles.mu.Lock()
+		h.at.Handles.removeLocked(h)
+		h.at.Handles.mu.Unlock()
 	}
 	return f.Close()
 }
