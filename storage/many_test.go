@@ -120,3 +120,15 @@ func TestReadsCostWhatTheyTouch(t *testing.T) {
 		errorsOf(t, e.Close())
 	}
 }
+
+// TestTinyBudget checks that the switch for tests makes an engine do without most parts, in the builds that obey it.
+func TestTinyBudget(t *testing.T) {
+	t.Setenv(TinyBudgetVariable, "1")
+	table := kvTable("t")
+	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), Compaction: CompactionOptions{Paused: true}}, table)
+	flushSideBySide(t, e, table, keysByToken(40), 10)
+	if s := e.Stats().SSTableMemory; s.Loaded < s.Wanted/2 != tinyBudgetAllowed || s.Shortage.Bytes != 0 {
+		t.Errorf("the switch is allowed: %t; the budget is %+v", tinyBudgetAllowed, s)
+	}
+	errorsOf(t, e.Close())
+}
