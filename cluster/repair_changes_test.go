@@ -45,13 +45,13 @@ func (r *rounds) round() int64 {
 	r.t.Helper()
 	for _, n := range r.nodes {
 		n.engine.Cache().Clear()
-		await(r.t, "the ring is at rest", func() bool { return len(n.ownedRepairRanges()) > 0 })
+		await(r.t, "the ring is at rest", func() bool { return len(n.Repairs.ownedRepairRanges()) > 0 })
 	}
 	before := r.reads.Load()
 	for _, n := range r.nodes {
-		for p := range n.ownedRepairRanges() {
+		for p := range n.Repairs.ownedRepairRanges() {
 			if p.Keyspace == "k" {
-				r.must(n.repairPart(r.t.Context(), p, true))
+				r.must(n.Repairs.repairPart(r.t.Context(), p, true))
 			}
 		}
 	}
@@ -117,10 +117,10 @@ func TestRoundsReadOnlyChanges(t *testing.T) {
 	b.net.Handle(messaging.RepairNote, func(q *messaging.Request, reply func([]byte, error)) {
 		note := new(repairNote)
 		r.must(json.Unmarshal(q.Body, note))
-		go func() { reply(nil, b.takeRepairNote(b.life, note)) }()
+		go func() { reply(nil, b.Repairs.takeRepairNote(b.life, note)) }()
 	})
 	reads("a replica has an earlier version", 1, 10*full)
-	b.net.Handle(messaging.RepairNote, b.serveRepairNote)
+	b.net.Handle(messaging.RepairNote, b.Repairs.serveRepairNote)
 	reads("that replica has missed a round", 1, 10*full)
 	reads("it has taken part again", 0, 0)
 }
@@ -161,7 +161,7 @@ func TestRoundsMissNothing(t *testing.T) {
 		column("m", 5, schema.Regular, -1, &types.Type{Kind: types.Map, Elems: []*types.Type{types.TInt, types.TInt}}),
 	}
 	tb.Finish()
-	_, err := r.nodes[0].ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
+	_, err := r.nodes[0].Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 		return schema.Result{Change: &schema.PutTable{Table: tb}}, nil
 	})
 	r.must(err)
