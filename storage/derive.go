@@ -85,11 +85,7 @@ func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutat
 		}
 	}
 	rd := request.Read{Table: t, Keys: [][]byte{ms[0].Key}, Slices: wanted, Now: d.now}
-	around := v
-	if len(v.SSTables) > table.FewSSTables {
-		around = new(table.Excerpt).At(v, ms[0].Token)
-	}
-	stored := func() row.Source { return d.reader.Whole(&rd, st, around) }
+	stored := func() row.Source { return d.reader.Whole(&rd, st, v) }
 	open := request.KeyBound{Open: true}
 	ctx := context.Background()
 	before := merge.Rows(ctx, v.Layout, stored())

@@ -3,14 +3,12 @@ package reading
 import (
 	"cmp"
 	"context"
-	"math"
 	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/storage/answer"
-	"github.com/helenusdb/helenus/storage/internal/interval"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -67,10 +65,8 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	}
 	v := st.Acquire()
 	defer v.Release()
-	if r.Keys != nil {
-		v = v.Around(rd.opts.Partitioner, r.Keys, r.Scratch).Only(r.Only, interval.Span{Last: math.MaxUint64})
-	} else {
-		v = v.Only(r.Only, table.SpanOf(r.Range))
+	if r.Only != request.AllData {
+		v = v.Only(r.Only, table.SpanOfRead(r, rd.opts.Partitioner))
 	}
 	var src row.Source
 	by := rd.lookups(r, st, v)
@@ -78,7 +74,7 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	if r.Keys != nil {
 		src = by
 	} else if src = rd.ranges(r, v); r.Reversed || r.Slices != nil || r.After != nil && r.After.Clustering != nil {
-		src = &lookedUp{heads: src, state: v, by: by}
+		src = &lookedUp{heads: src, by: by}
 	} else {
 		by.Close()
 	}

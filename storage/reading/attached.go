@@ -61,7 +61,7 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 	}
 	on := sstable.Range{Start: sstable.KeyBound(r.Range.Start), End: sstable.KeyBound(r.Range.End)}
 	v := a.store.Acquire()
-	sources := rd.indexer.Sources(v, func(t *table.SSTable) bool {
+	sources := rd.indexer.Sources(v.Within(table.SpanOfRead(r, rd.opts.Partitioner)), func(t *table.SSTable) bool {
 		if r.Keys != nil {
 			return t.Reader().MayContain(r.Keys[0])
 		}

@@ -19,10 +19,11 @@ type lookups struct {
 	reader *Reader
 	read   *request.Read
 	store  *table.Store
-	state  *table.State
-	next   int
-	passed bool
-	whole  bool // also return what tombstones hide from clients, for other replicas
+	// all is the state of the read, and state the part of it whose SSTables may have the current key.
+	all, state *table.State
+	next       int
+	passed     bool
+	whole      bool // also return what tombstones hide from clients, for other replicas
 	*finders
 	meter row.Meter
 	asked int64 // number of SSTables that had the partition
@@ -34,16 +35,17 @@ const maxPooledRows = 1 << 20
 
 // finders holds the reusable buffers of lookups. The engine pools them.
 type finders struct {
-	parts []*row.Partition
-	find  []*sstable.Finder // one for each SSTable of the read state
-	kept  rowcache.Partition
-	names merge.Names
+	parts  []*row.Partition
+	find   []*sstable.Finder // one for each SSTable of lookups.state
+	kept   rowcache.Partition
+	names  merge.Names
+	around table.Excerpt
 }
 
 // lookups returns a source over the keys of r, starting after r.After.
 func (rd *Reader) lookups(r *request.Read, st *table.Store, v *table.State) *lookups {
 	s := row.New[lookups](r.Scratch)
-	*s = lookups{reader: rd, read: r, store: st, state: v, passed: r.After == nil, finders: rd.finders.Get().(*finders)}
+	*s = lookups{reader: rd, read: r, store: st, all: v, state: v, passed: r.After == nil, finders: rd.finders.Get().(*finders)}
 	s.meter.Tab = r.Memory.Tab()
 	return s
 }
@@ -107,7 +109,7 @@ func (s *lookups) behind(clustering [][]byte) []row.Slice {
 
 // lookup returns the given slices of a partition, or nil if there is nothing.
 func (s *lookups) lookup(tok token.Token, key []byte, slices []row.Slice) *row.Partition {
-	s.asked = 0
+	s.asked, s.state = 0, s.around.At(s.all, tok)
 	p := s.merged(tok, key, slices)
 	s.store.Metrics.CountLookup(s.asked)
 	if x := s.reader.samplers; x.Active() && !s.store.OfIndex {
@@ -256,6 +258,9 @@ func (s *lookups) Err() error { return s.err }
 func (s *lookups) Close() {
 	if f := s.finders; f != nil {
 		s.finders = nil
+		if s.state != s.all { // the pool must not keep memtables alive
+			f.around, s.state = table.Excerpt{}, s.all
+		}
 		clear(f.parts)
 		f.parts = f.parts[:0]
 		for _, x := range f.find {

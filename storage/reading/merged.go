@@ -18,9 +18,9 @@ import (
 func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
 	switch {
 	case r.Keys != nil:
-		return merge.RowsIn(ctx, r.Scratch, v.Layout, rd.lookupsAround(r, st, v))
+		return merge.RowsIn(ctx, r.Scratch, v.Layout, rd.lookups(r, st, v))
 	case r.Reversed:
-		return merge.Rows(ctx, v.Layout, &lookedUp{heads: rd.ranges(r, v), state: v, by: rd.lookups(r, st, v)})
+		return merge.Rows(ctx, v.Layout, &lookedUp{heads: rd.ranges(r, v), by: rd.lookups(r, st, v)})
 	}
 	it := merge.Rows(ctx, v.Layout, rd.ranges(r, v))
 	if r.Slices != nil {
@@ -31,14 +31,9 @@ func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Sto
 		// that were already returned.
 		rest := *r
 		rest.Keys = [][]byte{a.Key}
-		return &following{Iterator: merge.Rows(ctx, v.Layout, rd.lookupsAround(&rest, st, v)), next: it}
+		return &following{Iterator: merge.Rows(ctx, v.Layout, rd.lookups(&rest, st, v)), next: it}
 	}
 	return it
-}
-
-// lookupsAround is lookups in only those SSTables whose range of tokens has one of the read's keys.
-func (rd *Reader) lookupsAround(r *request.Read, st *table.Store, v *table.State) *lookups {
-	return rd.lookups(r, st, v.Around(rd.opts.Partitioner, r.Keys, r.Scratch))
 }
 
 // following concatenates two iterators.
@@ -187,9 +182,6 @@ func (failed) Close() {}
 type lookedUp struct {
 	heads row.Source
 	by    *lookups
-	// state is that of the read. around holds the part of it in which by looks for the current partition.
-	state  *table.State
-	around table.Excerpt
 }
 
 // Next implements row.Source.
@@ -199,7 +191,6 @@ func (l *lookedUp) Next() *row.Partition {
 		if a := l.by.read.After; a != nil && a.Clustering != nil && bytes.Equal(a.Key, h.Key) {
 			slices = l.by.behind(a.Clustering)
 		}
-		l.by.state = l.around.At(l.state, h.Token)
 		if p := l.by.lookup(h.Token, h.Key, slices); p != nil || l.by.err != nil {
 			return p
 		}

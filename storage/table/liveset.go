@@ -8,7 +8,6 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/internal/interval"
 	"github.com/helenusdb/helenus/storage/request"
-	"github.com/helenusdb/helenus/storage/row"
 )
 
 // liveSet is what is derived from a list of SSTables. The states that have the same list share it, so a new memtable
@@ -60,6 +59,18 @@ func SpanOf(rg request.KeyRange) interval.Span {
 	return s
 }
 
+// SpanOfRead returns the token prefixes that the partitions of a read can have.
+func SpanOfRead(r *request.Read, p token.Partitioner) interval.Span {
+	switch {
+	case r.Keys == nil:
+		return SpanOf(r.Range)
+	case len(r.Keys) == 1:
+		at := p.Token(r.Keys[0]).Prefix
+		return interval.Span{First: at, Last: at}
+	}
+	return interval.Span{Last: math.MaxUint64}
+}
+
 // noSpans is the index of a state without SSTables.
 var noSpans interval.Index
 
@@ -68,7 +79,7 @@ func (v *State) Spans() *interval.Index {
 	switch {
 	case len(v.SSTables) == 0:
 		return &noSpans
-	case v.live == nil: // a state from Around or Only
+	case v.live == nil: // a state from Excerpt.At or Within
 		return &newLiveSet(v.SSTables).spans
 	}
 	return &v.live.spans
@@ -94,24 +105,8 @@ type Excerpt struct {
 	positionsRoom [2 * FewSSTables]int32
 }
 
-// Around returns a state that reads like v for some partition keys, but lacks most SSTables that cannot have them. It
-// is valid as long as v and scratch, and must not be released.
-func (v *State) Around(p token.Partitioner, keys [][]byte, scratch *row.Scratch) *State {
-	if len(v.SSTables) <= FewSSTables || v.live == nil {
-		return v
-	}
-	x := row.New[Excerpt](scratch)
-	x.positions = x.positionsRoom[:0]
-	for _, key := range keys {
-		at := p.Token(key).Prefix
-		if x.positions = v.live.spans.Append(x.positions, interval.Span{First: at, Last: at}); len(x.positions) >= len(v.SSTables) {
-			return v
-		}
-	}
-	return x.of(v)
-}
-
-// At is State.Around for one token. The result is valid until the next call.
+// At returns a state that reads like v for the partitions of a token, but lacks most SSTables that cannot have them. It is
+// valid as long as v and until the next call, and must not be released.
 func (x *Excerpt) At(v *State, tok token.Token) *State {
 	if len(v.SSTables) <= FewSSTables || v.live == nil {
 		return v
@@ -130,12 +125,22 @@ func (x *Excerpt) of(v *State) *State {
 		tables = x.tablesRoom[:0]
 	}
 	slices.Sort(x.positions)
-	for _, i := range slices.Compact(x.positions) {
+	for _, i := range x.positions {
 		tables = append(tables, v.SSTables[i])
 	}
 	x.state = *v
 	x.state.SSTables, x.state.live = tables, nil
 	return &x.state
+}
+
+// Within is Excerpt.At for a span of tokens.
+func (v *State) Within(s interval.Span) *State {
+	if len(v.SSTables) <= FewSSTables || v.live == nil || s == (interval.Span{Last: math.MaxUint64}) {
+		return v
+	}
+	x := &Excerpt{}
+	x.positions = v.live.spans.Append(x.positionsRoom[:0], s)
+	return x.of(v)
 }
 
 // Only returns the repaired or the unrepaired data that v has in a span of tokens, bypassing the row cache. It is valid

@@ -31,7 +31,7 @@ type State struct {
 	// SSTables; CachedRows is the number of rows cached per partition.
 	RowCacheID, SetID uint64
 	CachedRows        int
-	// live is nil without SSTables, and in the results of Around and Excerpt.At.
+	// live is nil without SSTables, and in the results of Excerpt.At and Within.
 	live *liveSet
 }
 
