@@ -11,7 +11,7 @@ import (
 // Status is the state of a request.
 type Status uint8
 
-// The states. Met and Failed are final.
+// The states of a request. Met and Failed are final.
 const (
 	Waiting Status = iota
 	Met            // enough replicas have answered
@@ -23,9 +23,12 @@ const (
 type Acks struct {
 	Consistency cql.Consistency
 	// Need is the number of answers that the level requires. Errors report it to the client.
-	Need     int
-	quotas   []quota
-	one      [1]quota
+	Need int
+	// quotas must all be filled for the level to be met. There are several at EACH_QUORUM, and for a write to a range that is moving.
+	quotas []quota
+	// one is the backing array of quotas in the usual case of one quota. It saves an allocation.
+	one [1]quota
+	// received is the number of answers that have counted for at least one quota.
 	received int
 	failures []cql.Failure
 	status   Status
@@ -33,7 +36,9 @@ type Acks struct {
 
 // quota is the number of answers needed from one data center, or from all replicas.
 type quota struct {
-	dc   string // "" for all
+	// dc is the data center whose replicas count. If it is empty, the replicas of all data centers count.
+	dc string
+	// need is the number of answers that are still missing. The request fails when a replica's failure leaves open below need.
 	need int
 	// open counts the contacted replicas that have neither answered nor failed.
 	open int
@@ -42,7 +47,7 @@ type quota struct {
 	among   []*ring.Node
 }
 
-// newAcks returns the Acks for level c over the contacted replicas. dc is the coordinator's data center.
+// newAcks returns the Acks that count the answers of the asked replicas towards consistency level c. dc is the coordinator's data center.
 func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node) *Acks {
 	a := &Acks{Consistency: c, Need: p.BlockFor(c, dc)}
 	a.quotas = append(a.one[:0], quota{need: a.Need})
@@ -60,12 +65,14 @@ func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node
 	return a
 }
 
-// newWriteAcks is newAcks for a write of tok. While tok moves, the level must be met in both placements.
+// newWriteAcks returns the Acks for a write to the partition with token tok. While that token moves to other nodes, the consistency level
+// must be met among both the old and the new replicas.
 func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
 }
 
-// joint adds the quotas of the other placement while tok moves. The present quotas then count only p's own replicas.
+// joint makes a write to a moving token wait for both the old and the new replicas. It limits the existing quotas to the replicas in
+// placement p, and adds quotas for the replicas on the other side of the move. It changes nothing if tok is not moving.
 func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	others := p.OtherQuotas(a.Consistency, dc, tok)
 	if len(others) == 0 {
@@ -145,7 +152,7 @@ func (a *Acks) Fail(n *ring.Node, f cql.Failure) Status {
 // Status returns the present state.
 func (a *Acks) Status() Status { return a.status }
 
-// WriteTimeout is the error of a write that timed out. Source: WriteTimeoutException.
+// WriteTimeout returns the client's error for a write that timed out. Source: WriteTimeoutException.
 func (a *Acks) WriteTimeout(t cql.WriteType) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeWriteTimeout, Message: a.timeoutText(),
@@ -153,8 +160,8 @@ func (a *Acks) WriteTimeout(t cql.WriteType) *cql.Error {
 	}
 }
 
-// CASTimeout is the error of a conditional write that timed out. t is WriteCAS before the decision and WriteSimple
-// after it. Source: CasWriteTimeoutException.
+// CASTimeout returns the client's error for a conditional write that timed out. t is WriteCAS if Paxos has not decided the write yet, and
+// WriteSimple if only its commit timed out. Source: CasWriteTimeoutException.
 func (a *Acks) CASTimeout(t cql.WriteType, contentions int) *cql.Error {
 	return &cql.Error{
 		Code:    cql.CodeWriteTimeout,

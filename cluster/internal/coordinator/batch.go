@@ -59,7 +59,7 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 	})
 }
 
-// writeAll writes mutations that may span keyspaces.
+// writeAll writes the mutations of a logged batch, which may belong to several keyspaces, to their replicas.
 func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made time.Time, done func(error)) {
 	var parts [][]request.Mutation
 	for start := 0; start < len(ms); {
@@ -76,9 +76,11 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 	}
 }
 
-// keepers returns the nodes that store a batch before it is applied, and the consistency level of that write. In a data
-// center of one or two nodes these are all nodes, up or down. In a larger one they are two other live nodes, chosen by
-// the BatchlogStrategy. The spares stand in for keepers that refuse the batch: the remaining live nodes, and then this one.
+// keepers returns the nodes that store a logged batch before it is applied, and the consistency level for storing it. In a data center of
+// one or two nodes, all nodes are keepers, whether they are up or down. In a larger data center the BatchlogStrategy chooses two other
+// live nodes.
+//
+// The spares replace keepers that refuse the batch. They are the remaining live nodes, followed by this node.
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
@@ -106,7 +108,8 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 		return found[:2:2], append(found[2:], c.self), cql.Two, nil
 	case len(found) == 1:
 		return found, nil, cql.One, nil
-	case cl == cql.Any: // Cassandra falls back to this node alone, which is still too few
+	// At ANY, Cassandra falls back to this node alone. One node is still too few, so the error reports one live node.
+	case cl == cql.Any:
 		return nil, nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
 	}
 	err := cql.UnavailableError(cql.Two, "", 2, 0)
@@ -114,11 +117,11 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 	return nil, nil, 0, err
 }
 
-// BatchlogStrategy is batchlog_endpoint_strategy: how a logged batch chooses its keepers. Source:
-// org.apache.cassandra.config.Config.BatchlogEndpointStrategy. Deviation: the default is DynamicRemote.
+// BatchlogStrategy is the setting batchlog_endpoint_strategy. It chooses the nodes that store a logged batch before the batch is applied.
+// Source: org.apache.cassandra.config.Config.BatchlogEndpointStrategy. Deviation: the default is DynamicRemote.
 type BatchlogStrategy string
 
-// The strategies. Each takes its two keepers from different racks if it can. The zero value means DynamicRemote.
+// The batchlog strategies. Each strategy chooses two nodes from different racks if it can. The zero value means DynamicRemote.
 const (
 	RandomRemote  BatchlogStrategy = "random_remote"  // any nodes, of other racks if possible
 	PreferLocal   BatchlogStrategy = "prefer_local"   // any node of this rack, and any of another
@@ -126,10 +129,12 @@ const (
 	Dynamic       BatchlogStrategy = "dynamic"        // the fastest nodes, of which one may be of this rack
 )
 
-// evenMicros is the latency below which keepers count as equally fast, so that they share the batches.
+// evenMicros is the latency, in microseconds, below which nodes count as equally fast for storing logged batches. Equally fast nodes share
+// the batches.
 const evenMicros = 2000
 
-// rankKeepers orders the live nodes of this rack and of the other racks by the BatchlogStrategy, the best first.
+// rankKeepers orders the candidates for storing a logged batch by the BatchlogStrategy, the best first. near holds the live nodes of this
+// node's rack, and far holds the live nodes of the other racks.
 func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
 	slowness := func(n *ring.Node) int { return bucket(c.speeds.of(n.ID).micros.Load() / evenMicros) }
 	rank := func(list []*ring.Node) []*ring.Node {
@@ -152,7 +157,8 @@ func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
 	return append(far, near...)
 }
 
-// twoRacksFirst gives the second place to the best node that is not in the rack of the first, if there is one.
+// twoRacksFirst reorders ranked nodes so that the first two are in different racks, if possible. It moves the best node of another rack to
+// the second position.
 func twoRacksFirst(nodes []*ring.Node) []*ring.Node {
 	if i := slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.Rack != nodes[0].Rack }); i > 1 {
 		other := nodes[i]
@@ -162,7 +168,7 @@ func twoRacksFirst(nodes []*ring.Node) []*ring.Node {
 	return nodes
 }
 
-// batch is a logged batch that is stored on its keepers.
+// batch is the coordinator's state for one logged batch. The keepers are the nodes that store the batch in their batch logs.
 type batch struct {
 	c    *Coordinator
 	id   schema.UUID
@@ -170,13 +176,16 @@ type batch struct {
 
 	mu      sync.Mutex   // guards the rest
 	keepers []*ring.Node // the nodes that were asked
-	spares  []*ring.Node
-	acks    *Acks
-	left    int
-	done    func(error) // nil once it was called
+	// spares are the nodes that will be asked, in this order, when a keeper refuses the batch.
+	spares []*ring.Node
+	acks   *Acks
+	// left is the number of requests to keepers that have not ended.
+	left int
+	done func(error) // nil once it was called
 }
 
-// store sends the batch to the keepers.
+// store sends the batch to the nodes that keep it in their batch logs. It calls done when enough of them have stored it, or when that has
+// failed.
 func (b *batch) store(record []byte, done func(error)) {
 	b.left, b.done, b.body = len(b.keepers), done, append(b.id[:], record...)
 	for _, n := range b.keepers {
@@ -184,7 +193,7 @@ func (b *batch) store(record []byte, done func(error)) {
 	}
 }
 
-// ask sends the batch to one keeper.
+// ask asks one node to store the batch in its batch log.
 func (b *batch) ask(n *ring.Node) {
 	if b.c.isSelf(n) {
 		b.end(n, b.c.local.KeepBatch(b.id, b.body[len(b.id):]))
@@ -198,6 +207,7 @@ func (b *batch) ask(n *ring.Node) {
 	})
 }
 
+// end records the result of asking node n to store the batch. If n has refused, end asks a spare node instead.
 func (b *batch) end(n *ring.Node, err error) {
 	b.mu.Lock()
 	b.left--
@@ -232,7 +242,8 @@ func (b *batch) end(n *ring.Node, err error) {
 	}
 }
 
-// remove tells the keepers that the batch is done. Their list no longer changes by then.
+// remove asks the nodes that store the batch to delete it, because it has been applied. It needs no lock, because b.keepers no longer
+// changes at this point.
 func (b *batch) remove() {
 	for _, n := range b.keepers {
 		if b.c.isSelf(n) {
@@ -246,13 +257,14 @@ func (b *batch) remove() {
 // KeptBatch is a batch in a node's batch log.
 type KeptBatch struct {
 	ID schema.UUID
-	// Made is when the node stored it, by its own counter. At is that moment by its trusted time.
+	// Made is when the node stored the batch, by the node's own counter (see Options.Count). At is the same moment by the node's trusted
+	// time.
 	Made, At time.Time
 	Record   []byte
 }
 
-// ReplayBatches applies the stored batches whose coordinators have not reported completion in time. A part of such a batch
-// may be applied already, so the replicas get it as decided.
+// ReplayBatches applies the stored batches whose coordinators have not reported completion in time. A part of such a batch may be applied
+// already, so the replicas must not refuse the rest: they apply it with ApplyDecided.
 func (c *Coordinator) ReplayBatches() error {
 	replayer := *c
 	replayer.replaying = true
@@ -261,7 +273,8 @@ func (c *Coordinator) ReplayBatches() error {
 		ms, err := request.DecodeMutations(b.Record, c.table)
 		defer c.Depart().Add(-1)
 		if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table != nil && c.Truncating(m.Table.ID) }) {
-			return // the next replay knows whether it was truncated
+			// A TRUNCATE is under way. The next replay will know whether it has removed the batch's rows.
+			return
 		}
 		known := ms[:0]
 		for _, m := range ms {
@@ -291,8 +304,9 @@ func (c *Coordinator) ReplayBatches() error {
 // ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second
 
-// outlived reports whether a stored write is so old that tombstones which hide it may have been purged. If
-// gc_grace_seconds is short, a batch is still completed within an hour, unless that is known to be too late.
+// outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. If
+// gc_grace_seconds is less than an hour, the batch is still replayed for an hour, unless tombstones of its time may already have been
+// purged on some node.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
 	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)

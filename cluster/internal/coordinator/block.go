@@ -18,10 +18,14 @@ import (
 
 // The first byte of a Read or ReadRange request says what to return. An encoded request.Read follows.
 const (
-	AskData    byte = iota // the answer
-	AskDigest              // its answer.Digest
-	AskMatches             // the live rows that match filters and index, as an answer
-	AskAsIs                // the answer, even if the replica has lost rows
+	// AskData asks for the rows, encoded as an answer.
+	AskData byte = iota
+	// AskDigest asks only for the answer.Digest of the rows.
+	AskDigest
+	// AskMatches asks for the live rows that match the read's filters and index, encoded as an answer.
+	AskMatches
+	// AskAsIs asks for the rows that the replica has, even if it knows that it has lost some.
+	AskAsIs
 )
 
 // block is one read request for a partition, or for a range with one set of replicas. One replica sends data and the
@@ -32,12 +36,14 @@ type block struct {
 	c   *Coordinator
 	ctx context.Context
 	rd  *request.Read
-	// replicas are the live replicas that count for the level, nearest first. need is how many must agree.
+	// replicas are the live replicas that count for the consistency level, nearest first. need is how many of them must answer.
 	replicas []*ring.Node
 	need     int
-	epoch    uint64 // of their placement
-	begun    time.Time
-	doubted  bool
+	// epoch is the epoch of the placement from which replicas were taken.
+	epoch uint64
+	begun time.Time
+	// doubted is set if the replicas are known to differ. Then all of them are asked for data instead of digests.
+	doubted bool
 
 	mu    sync.Mutex // guards the rest
 	acks  *Acks
@@ -45,13 +51,14 @@ type block struct {
 	stop  func()    // stops the speculative retry timer; may be nil
 	done  func(*answer.Answer, error)
 
-	// Room for the usual numbers of replicas and contacts.
+	// three and two are the backing arrays of replicas and asked. They save allocations at the usual replication factor.
 	three [3]*ring.Node
 	two   [2]contact
 }
 
 // contact is the state of the request to one replica.
 type contact struct {
+	// data is set if the replica was asked for data rather than a digest. ended is set when its reply or error has arrived.
 	data, ended bool
 	err         error
 	answer      []byte // nil when only the digest was sent
@@ -63,7 +70,8 @@ func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *req
 	(&block{c: c, ctx: ctx, rd: rd, done: done}).start(p, replicas, cl)
 }
 
-// startDoubted is startBlock where the replicas are known to differ. All send data, which saves a round trip.
+// startDoubted reads rd from replicas that are known to differ, and calls done with the merged answer. It asks all of them for data at
+// once. That saves the round trip in which their digests would be compared.
 func (c *Coordinator) startDoubted(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	(&block{c: c, ctx: ctx, rd: rd, doubted: true, done: done}).start(p, replicas, cl)
 }
@@ -76,7 +84,9 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
 		b.replicas = ofEach(b.replicas, b.acks.quotas)
 	}
-	if b.need > len(b.replicas) { // a Paxos majority may be smaller than the level needs, or replicas went down after the check
+	// Too few replicas are up. Either they went down after the check, or the check was for a Paxos majority, which can be smaller than the
+	// level needs.
+	if b.need > len(b.replicas) {
 		done(nil, cql.UnavailableError(cl, "", b.need, len(b.replicas)))
 		return
 	}
@@ -86,7 +96,8 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	}
 	b.speculateLocked()
 	b.mu.Unlock()
-	for i := b.need - 1; i >= 0; i-- { // nearest last: a local read blocks, and the others can work meanwhile
+	// The nearest replica is asked last. If it is this node, the read blocks, and the other replicas can work meanwhile.
+	for i := b.need - 1; i >= 0; i-- {
 		b.send(i, i == 0 || b.doubted)
 	}
 }
@@ -96,7 +107,7 @@ func (c *Coordinator) candidates(replicas []*ring.Node, cl cql.Consistency) []*r
 	return c.appendCandidates(make([]*ring.Node, 0, len(replicas)), replicas, cl)
 }
 
-// appendCandidates is candidates into an empty slice.
+// appendCandidates appends to the empty slice out the live replicas whose answers count at level cl, the nearest first.
 func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
 	for _, n := range replicas {
 		if c.alive(n) && (!cl.IsLocal() || n.DC == c.self.DC) {
@@ -124,8 +135,9 @@ func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	return out
 }
 
-// nextLocked picks the next replica and returns a function that sends its request; call that without the lock. It asks
-// for data unless they have arrived, because the replica that owes them may be the one that hangs or fails.
+// nextLocked picks one more replica to ask. It returns a function that sends the request, which the caller must call after releasing the
+// lock. The request asks for data unless some replica has already sent data, because the replica that was asked for data may be the one
+// that hangs or has failed.
 func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
@@ -161,7 +173,8 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	if rd.HasParts() {
 		m.Verb = messaging.ReadParts
 	}
-	begun, large := c.clock.Now(), rd.HasParts() || len(rd.Keys) > 1 // its time says nothing of the node
+	// The latency of a read of several partitions or ranges depends on its size, so it does not show how fast the node is.
+	begun, large := c.clock.Now(), rd.HasParts() || len(rd.Keys) > 1
 	c.call(n, m, func(reply []byte, err error) {
 		if !large || isSilent(err) {
 			c.speeds.add(n, c.clock.Now().Sub(begun), err)
@@ -170,7 +183,7 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	})
 }
 
-// Reply appends what a replica sends when it is asked for kind.
+// Reply runs a read on a replica and appends the reply to dst. kind is one of the Ask constants, and says what the reply contains.
 func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
 	if rd.Within != nil && (kind != AskMatches || !rd.Searches()) {
 		return replyRanges(ctx, r, dst, rd, kind)
@@ -182,7 +195,8 @@ func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind by
 			return dst, err
 		}
 		b, err := answer.AppendRows(dst, rd, it)
-		return b, cmp.Or(rd.Memory.Err(), err) // an iterator that is refused memory may just end
+		// An iterator that was refused memory may end without an error, so the memory account is checked too.
+		return b, cmp.Or(rd.Memory.Err(), err)
 	case AskDigest:
 		b, err := r.Answer(ctx, nil, rd)
 		d := answer.DigestOf(b)
@@ -244,8 +258,8 @@ func isSilent(err error) bool {
 	return errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrUnreachable)
 }
 
-// isRefusal reports whether a replica has answered with an error, as one with a full or failing disk does. Another node
-// may take the write in its place.
+// isRefusal reports whether a replica has answered with an error, for example because its disk is full or failing. Another node may then
+// take the write instead.
 func isRefusal(err error) bool {
 	_, answered := errors.AsType[*messaging.Failure](err)
 	return answered || err != nil && !isSilent(err)
@@ -256,7 +270,8 @@ func isEarly(err error) bool {
 	return !errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrLost)
 }
 
-// judgeLocked returns the next step, or nil if more replies are needed.
+// judgeLocked decides how the read goes on after a reply. It returns a function that the caller must call after releasing the lock, or nil
+// if more replies are needed.
 func (b *block) judgeLocked() func() {
 	good, open := 0, 0
 	var data *contact
@@ -306,7 +321,8 @@ func (b *block) errorLocked(data bool) error {
 			b.acks.Fail(b.replicas[i], failure(b.replicas[i], err))
 		}
 	}
-	if b.acks.Status() == Failed || b.rd.Keys == nil && len(b.acks.failures) > 0 { // a scan tries again with fewer spans
+	// A range read reports a failure if any replica has failed, because the scan then tries again with fewer spans of the ring.
+	if b.acks.Status() == Failed || b.rd.Keys == nil && len(b.acks.failures) > 0 {
 		return b.acks.ReadFailure(data)
 	}
 	return b.acks.ReadTimeout(data)
@@ -322,7 +338,8 @@ func (b *block) endLocked(a *answer.Answer, err error) func() {
 	return func() { done(a, err) }
 }
 
-// StartReadAmong is StartRead at QUORUM for replicas that may differ. It asks only the responsive ones, if they are enough.
+// StartReadAmong reads the first block of one partition at QUORUM, when the replicas are likely to differ. If enough of the responsive
+// nodes are live replicas, it asks only them, and all for data. Otherwise it falls back to StartRead.
 func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd *request.Read, responsive []*ring.Node, done func(*answer.Answer, error)) {
 	replicas := p.Replicas(c.token(rd.Keys[0]))
 	responds := func(n *ring.Node) bool { return c.alive(n) && ring.Has(responsive, n.ID) }

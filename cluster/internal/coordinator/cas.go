@@ -19,15 +19,15 @@ type Conditional struct {
 	Placement *ring.Placement
 	// Read selects the rows that Decide needs. It has exactly one key.
 	Read *request.Read
-	// Decide checks the condition and returns the mutations, or applied = false. They must use the ballot's timestamp,
-	// in microseconds. It is called again for each Paxos retry.
+	// Decide checks the condition and returns the mutations, or applied = false. The mutations must have ballot, which is in microseconds,
+	// as their timestamp. Decide is called again for each Paxos retry.
 	Decide func(it row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
-	// Serial is the consistency level of Paxos, Commit that of the write.
+	// Serial is the consistency level of the Paxos rounds. Commit is the consistency level at which the decided write is applied.
 	Serial, Commit cql.Consistency
 }
 
-// CAS runs a conditional write. Those of one partition are linearizable. A single-node cluster decides in one step.
-// Source: StorageProxy.cas.
+// CAS runs a conditional write. The conditional writes of one partition are linearizable. A cluster of one node decides in one step,
+// without a Paxos round. Source: StorageProxy.cas.
 func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err error) {
 	replicas := w.Placement.Replicas(c.token(w.Read.Keys[0]))
 	if err := c.canAgree(replicas, w.Serial); err != nil {
@@ -72,6 +72,7 @@ func (c *Coordinator) canAgree(replicas []*ring.Node, serial cql.Consistency) er
 	return nil
 }
 
+// casAlone runs a conditional write in a cluster of one node. The local replica reads, decides and writes in one step.
 func (c *Coordinator) casAlone(ctx context.Context, w *Conditional, replicas []*ring.Node) (applied bool, err error) {
 	if err := w.Placement.Sufficient(ring.QuorumOf(w.Serial), c.self.DC, replicas, c.alive); err != nil {
 		return false, err // too few replicas are up to read the condition
@@ -98,7 +99,7 @@ func (c *Coordinator) casAlone(ctx context.Context, w *Conditional, replicas []*
 	return applied, c.WriteError(cmp.Or(err, c.current(w.Placement.Epoch)), w.Commit, cql.WriteCAS)
 }
 
-// StartCAS is CAS for callers that cannot wait.
+// StartCAS is the asynchronous form of CAS.
 func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(applied bool, err error)) {
 	if isAlone(w.Placement) {
 		done(c.casAlone(ctx, &w, w.Placement.Replicas(c.token(w.Read.Keys[0]))))
@@ -113,7 +114,8 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 			return nil, false, err
 		}
 		if short := r.p.SufficientToWrite(w.Commit, c.self.DC, c.token(w.Read.Keys[0]), c.alive); short != nil {
-			return nil, false, short // fail before proposing, because another node would finish the proposal
+			// Fail before proposing. After a proposal, another node would finish the write.
+			return nil, false, short
 		}
 		if err := c.CheckProposal(ms); err != nil {
 			return nil, false, err
@@ -125,7 +127,8 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 	r.begin()
 }
 
-// startSerial is like startBlock, but linearizable with the partition's conditional writes.
+// startSerial reads the first block of one partition at SERIAL or LOCAL_SERIAL, and calls done with the answer. The read is linearizable
+// with the partition's conditional writes.
 func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	if err := c.canAgree(replicas, cl); err != nil {
 		done(nil, err)
@@ -134,8 +137,8 @@ func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *re
 	c.newRound(ctx, p, rd, cl).beginRead(done)
 }
 
-// FinishRound leaves no proposal of a partition undecided. All replicas take part, because the proposal may have been
-// made at SERIAL or at LOCAL_SERIAL.
+// FinishRound runs a Paxos round on a partition, so that no earlier proposal stays undecided. All replicas must take part, because the
+// proposal may have been made at either SERIAL or LOCAL_SERIAL.
 func (c *Coordinator) FinishRound(ctx context.Context, t *schema.Table, key []byte) error {
 	p := c.placed(t)
 	if p == nil {
@@ -147,7 +150,7 @@ func (c *Coordinator) FinishRound(ctx context.Context, t *schema.Table, key []by
 	return waitUntil(ctx, func(done func(error)) { r.beginRead(func(_ *answer.Answer, err error) { done(err) }) })
 }
 
-// beginRead starts a round that changes nothing itself.
+// beginRead starts a Paxos round that only reads. It may finish the change of another proposer, but it has no change of its own.
 func (r *round) beginRead(done func(*answer.Answer, error)) {
 	r.reading = true
 	r.decide = func(*answer.Answer, int64) ([]request.Mutation, bool, error) { return nil, false, nil }
@@ -169,7 +172,7 @@ func (c *Coordinator) finishRounds(ctx context.Context, p *ring.Placement, rd *r
 	return nil
 }
 
-// Bounds of the backoff after a round loses to another ballot. It doubles with each retry.
+// These constants bound the backoff after a Paxos round has lost to another ballot. The backoff doubles with each retry.
 const (
 	firstBackoff = 5 * time.Millisecond
 	lastBackoff  = 100 * time.Millisecond

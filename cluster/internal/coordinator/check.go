@@ -5,10 +5,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// A write that all replicas would refuse must be refused before any of it is stored. Afterwards a hint, a batch log or a vote
-// has it, and brings it to the replicas as decided.
+// The checks in this file refuse a write that all replicas would refuse, before any part of it is stored. Later is too late: once a hint,
+// a batch log or a Paxos vote holds the write, the replicas have to accept it.
 
-// messageOverhead is more than a message holds besides its mutations and their keys, in bytes.
+// messageOverhead is an upper bound on the bytes that a message needs besides its mutations and their keys.
 const messageOverhead = 4 << 10
 
 // checkWrite returns an error if the replicas would refuse one of the partitions, or if no message could carry it.
@@ -17,7 +17,8 @@ func (c *Coordinator) checkWrite(ms []request.Mutation) error {
 	if c.check(ms, limit) == nil {
 		return nil
 	}
-	for _, partition := range byPartition(ms) { // each goes into a message and a log record of its own
+	// The limits apply to each partition alone, because each partition gets its own message and its own commit log record.
+	for _, partition := range byPartition(ms) {
 		if err := c.check(partition, limit); err != nil {
 			return err
 		}
@@ -25,8 +26,8 @@ func (c *Coordinator) checkWrite(ms []request.Mutation) error {
 	return nil
 }
 
-// CheckProposal returns an error if mutations must not be proposed in a conditional write or a transaction. They may take
-// half of a message, because a promise carries the last committed change beside the accepted one.
+// CheckProposal returns an error if mutations must not be proposed in a conditional write or a transaction. The mutations may fill only
+// half of a message, because a Paxos promise carries two changes: the last committed one and the accepted one.
 func (c *Coordinator) CheckProposal(ms []request.Mutation) error {
 	return c.check(ms, (c.maxMessage-messageOverhead)/2)
 }

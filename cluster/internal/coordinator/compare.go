@@ -11,21 +11,29 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The steps of a comparison. The body of a Compare request is the step, a request.RepairState, a list of numbers with
-// its length, and an encoded request.Read. Each step gives more detail about less data, so equal rows never travel.
+// The steps in which a repair compares replicas. Each step gives more detail about less data, so equal rows are never sent. An element is
+// the hash of one item of data, such as a row (see answer.Element).
+//
+// The body of a Compare request is the step, a request.RepairState, a list of numbers with its length, and an encoded request.Read.
 const (
-	askOutline  byte = iota // the answer's digest, number of elements and end position
-	askSums                 // one checksum per group of elements; the number is the group count
-	askElements             // the element hashes of some groups; the numbers are the group count, then the groups
-	askParts                // the data of the elements whose hashes are given, as an answer
-	askAll                  // the whole answer
+	// askOutline asks for the digest of the replica's answer, its number of elements, and the position at which it ends.
+	askOutline byte = iota
+	// askSums asks for one checksum for each group of elements. The request's only number is the count of groups.
+	askSums
+	// askElements asks for the elements of some groups. The request's numbers are the count of groups, followed by the wanted groups.
+	askElements
+	// askParts asks for the data of some elements, encoded as an answer. The request's numbers are the wanted elements.
+	askParts
+	// askAll asks for the whole answer.
+	askAll
 )
 
-// asIs is added to the RepairState for request.Read.AsIs. Only a replica that has answered ErrLacking knows it.
+// asIs is a flag in the RepairState byte of a request. It stands for request.Read.AsIs. It is sent only to a replica that has answered
+// ErrLacking, because an older version does not know the flag.
 const asIs = 0x80
 
-// withSince is added to the step if request.Read.Since follows the RepairState, as a uvarint. An earlier version fails on
-// such a step.
+// withSince is a flag in the step byte of a request. It says that request.Read.Since follows the RepairState, as a uvarint. A node that
+// runs an older version fails on such a step.
 const withSince = 0x80
 
 // Compare answers one step of a repair. The reply is empty if the data has grown since the outline step and no longer
@@ -110,7 +118,8 @@ func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *re
 		for _, g := range numbers[1:] {
 			wanted[g] = true
 		}
-		out := []byte{0} // never empty
+		// The first byte keeps the reply from being empty. An empty reply would mean that the data have grown.
+		out := []byte{0}
 		for _, e := range names {
 			if wanted[group(e, numbers[0])] {
 				out = binary.LittleEndian.AppendUint64(out, uint64(e))
@@ -127,7 +136,7 @@ func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *re
 	return nil, row.ErrEncoding
 }
 
-// maxGroups bounds how many sums are asked for.
+// maxGroups is the largest number of groups into which a repair divides the elements of one piece.
 const maxGroups = 1 << 12
 
 // group assigns an element to one of n groups.
@@ -147,7 +156,8 @@ type outline struct {
 	count  int // upper bound on the number of elements
 	key    []byte
 	after  [][]byte
-	before bool // the range was cut before key
+	// before is set if the range was cut before key, so that the partition with that key has not been compared yet.
+	before bool
 }
 
 func outlineOf(encoded []byte, a *answer.Answer) *outline {
@@ -164,8 +174,9 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 	return p
 }
 
-// restrict makes the digest and the count stand for a part of the answer. Replicas read different SSTables for that part, so
-// their answers end at different places. The digest therefore covers only the elements.
+// restrict makes the outline's digest and count describe only part, which holds the data from the repair's Since timestamp on. Replicas
+// read different SSTables for those data, so their answers end at different positions. The digest therefore covers only the elements, and
+// not the encoded answer.
 func (p *outline) restrict(part *answer.Answer) {
 	var names []byte
 	for _, e := range part.Elements() {
@@ -206,7 +217,8 @@ func decodeOutline(b []byte, t *schema.Table) (*outline, error) {
 	return p, nil
 }
 
-// reaches reports whether a covers all of rd, a read that was cut at the end of an earlier answer.
+// reaches reports whether the answer a covers the whole range of rd. The coordinator has cut rd at the end of an earlier answer, so a
+// falls short only if the data have grown since then.
 func reaches(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 {
 		return true

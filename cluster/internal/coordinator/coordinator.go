@@ -34,12 +34,14 @@ type Replica interface {
 	// Apply writes the mutations atomically and returns when they are as durable as commitlog_sync requires. It does
 	// not retain ms.
 	Apply(ms []request.Mutation) error
-	// ApplyDecided is Apply for a write that other replicas have or will get. It is not refused for what it holds. kind names
-	// it in reports if it fails all the same.
+	// ApplyDecided applies a write that other replicas have or will get. Unlike Apply, it does not refuse the write because of its size or
+	// content. If the write fails anyway, it is reported as a stuck write of the given kind.
 	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
-	// Check returns the error that Apply would return for the mutations whatever the replica holds, such as for their size.
+	// Check returns the error that Apply would return regardless of the data on the replica, for example because the mutations are too
+	// large.
 	Check(ms []request.Mutation) error
-	// Lead turns increments into counter contexts of this node, applies those, and returns them for the other replicas.
+	// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the
+	// contexts, and returns them for the other replicas.
 	Lead(ms []request.Mutation) ([]request.Mutation, error)
 	// Agree runs a conditional write in one step, for a partition with no other replica. It is ordered with the Paxos
 	// rounds of other nodes. decide receives the timestamp and returns the mutations, if any.
@@ -48,7 +50,8 @@ type Replica interface {
 	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
 	// Answer appends the answer to a read, as package answer encodes it.
 	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
-	// KeepBatch stores a logged batch until DropBatch. Batches lists those that have been stored for some time.
+	// KeepBatch stores a logged batch until DropBatch is called with its id. Batches calls f for each batch that has been stored for
+	// longer than age.
 	KeepBatch(id schema.UUID, record []byte) error
 	DropBatch(id schema.UUID) error
 	Batches(age time.Duration, f func(KeptBatch)) error
@@ -72,14 +75,14 @@ type Clock interface {
 
 // Hints keep writes for nodes that missed them.
 type Hints interface {
-	// Keep stores a hint for n and reports whether it did. mutations are one partition's, encoded by
-	// request.EncodeMutations. made is the time of the write by Options.Count.
+	// Keep stores a hint for n and reports whether it did. mutations belong to one partition, and are encoded by request.EncodeMutations.
+	// made is the time of the write, as Options.Count gave it.
 	Keep(n *ring.Node, mutations []byte, made time.Time) bool
 	// Save syncs all hints and reports the result to done.
 	Save(done func(ok bool))
 }
 
-// noHints keeps nothing.
+// noHints implements Hints for a node that stores no hints.
 type noHints struct{}
 
 func (noHints) Keep(*ring.Node, []byte, time.Time) bool { return false }
@@ -101,12 +104,13 @@ type Options struct {
 	// Micros returns a unique write timestamp in microseconds. Random returns a number below n.
 	Micros func() int64
 	Random func(n int64) int64
-	// Count is the node's own counter, and Trusted its best guess of the time: see package clock. Nil means Clock.
+	// Count returns the node's own counter, which never goes back. Trusted returns the node's best guess of the time. Package clock
+	// explains both. If either is nil, Clock is used instead.
 	Count   func() int64
 	Trusted func() time.Time
 	// NewID returns a unique version 1 UUID.
 	NewID func() schema.UUID
-	// Table looks up a table by id. Placement returns its replicas. Both return nil for something that was dropped.
+	// Table looks up a table by id. Placement returns the replicas of a table. Both return nil if the table or its keyspace was dropped.
 	Table     func(id schema.UUID) *schema.Table
 	Placement func(t *schema.Table) *ring.Placement
 	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. It may be nil.
@@ -116,17 +120,17 @@ type Options struct {
 	Purged func(*schema.Table) int64
 	// Lacks reports whether the local replica would refuse a read with ErrLacking. Nil means never.
 	Lacks func(*request.Read) bool
-	// Held estimates what the local replica holds of a table. Nil means nothing.
+	// Held estimates how many partitions and rows of a table the local replica holds. If Held is nil, every table counts as empty.
 	Held func(*schema.Table) request.Held
 	// PeerLacksPaxosRead reports whether a peer is known to run a version without messaging.PaxosRead. Nil means never.
 	PeerLacksPaxosRead func() bool
 	// Fence returns the oldest epoch whose requests the local replica accepts. Nil means 0.
 	Fence func() uint64
-	// Contended, unless nil, is told when a Paxos round has to be repeated.
+	// Contended, unless nil, is called when a Paxos round has to be repeated because of a competing ballot.
 	Contended func(t *schema.Table, key []byte)
 	// MaxMessage is the largest message between nodes, in bytes. 0 means messaging.DefaultMaxMessage.
 	MaxMessage int
-	// Hints is nil when none are kept.
+	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
 	Hints    Hints
 	Batchlog BatchlogStrategy
 	Timeouts Timeouts
@@ -138,26 +142,29 @@ type Coordinator struct {
 	local    Replica
 	net      Network
 	timeouts *atomic.Pointer[Timeouts]
-	// traced says that no write is relayed, because each replica sends its events to the node that has asked it.
+	// traced is set if the request is traced. A traced write is never relayed through a forwarder, because each replica sends its trace
+	// events to the node that has asked it.
 	traced bool
-	// replaying says that the writes are those of a stored batch, which replicas must apply as decided.
+	// replaying is set if the writes come from a stored logged batch. Replicas must not refuse such writes, so they apply them with
+	// ApplyDecided.
 	replaying bool
 }
 
 // state is shared between a Coordinator and the copies that With and Within return.
 type state struct {
-	self               *ring.Node
-	clock              Clock
-	token              func(key []byte) ring.Token
-	micros             func() int64
-	counter            func() int64
-	trusted            func() time.Time
-	random             func(n int64) int64
-	newID              func() schema.UUID
-	turns              turns
-	table              func(id schema.UUID) *schema.Table
-	placed             func(t *schema.Table) *ring.Placement
-	emptied            func(table schema.UUID) int64 // TruncatedAt
+	self    *ring.Node
+	clock   Clock
+	token   func(key []byte) ring.Token
+	micros  func() int64
+	counter func() int64
+	trusted func() time.Time
+	random  func(n int64) int64
+	newID   func() schema.UUID
+	turns   turns
+	table   func(id schema.UUID) *schema.Table
+	placed  func(t *schema.Table) *ring.Placement
+	// emptied is Options.TruncatedAt.
+	emptied            func(table schema.UUID) int64
 	fence              func() uint64
 	lacks              func(*request.Read) bool
 	hints              Hints
@@ -165,10 +172,12 @@ type state struct {
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
 	yields             yields
-	paces              sync.Map // by paceKey: *pace
-	layouts            [256]atomic.Pointer[row.Layout]
-	repairs            atomic.Int64
-	rounds             atomic.Uint32 // counts Paxos rounds; does not start at 0
+	// paces maps a paceKey to the *pace that times the speculative retries of such reads.
+	paces   sync.Map
+	layouts [256]atomic.Pointer[row.Layout]
+	repairs atomic.Int64
+	// rounds counts the Paxos ballots of this node, to make them unique. It starts at a random number.
+	rounds atomic.Uint32
 
 	maxMessage  int
 	relays      relays
@@ -225,7 +234,7 @@ func (c *Coordinator) With(local func(Replica) Replica, net func(Network) Networ
 	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts, traced: true}
 }
 
-// Within returns a copy of the coordinator that waits for replicas for d, or c itself if d is 0.
+// Within returns a copy of the coordinator in which all timeouts are d. If d is 0, it returns c itself.
 func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	if d == 0 {
 		return c
@@ -235,10 +244,10 @@ func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	return own
 }
 
-// Network returns the coordinator's way to other nodes, which records messages if the request is traced.
+// Network returns the network through which the coordinator reaches other nodes. It records the messages if the request is traced.
 func (c *Coordinator) Network() Network { return c.net }
 
-// Hints returns the keeper of the writes that nodes have missed.
+// Hints returns the store of hints for the nodes that have missed writes.
 func (c *Coordinator) Hints() Hints { return c.hints }
 
 // Repairs returns how many reads have found that replicas do not agree.
@@ -253,7 +262,8 @@ func (c *Coordinator) SetTimeouts(t Timeouts) {
 	c.timeouts.Store(&t)
 }
 
-// made returns the time of a write that may be kept for later. It is in order with TruncatedAt, whatever the wall clock does.
+// made returns the time with which a write is stored as a hint or in a batch log. The time comes from the node's counter, so it can be
+// compared with Options.TruncatedAt even if the wall clock jumps.
 func (c *Coordinator) made() time.Time { return time.UnixMicro(c.counter()) }
 
 // isSelf reports whether n is this node. It compares ids too, because a ring change creates new Node values.
@@ -262,7 +272,8 @@ func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == 
 // ErrOutdated means that a request used an outdated placement. The sender can retry once it has the new metadata.
 var ErrOutdated = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replicas have changed since the request was made"}
 
-// current returns ErrOutdated if epoch is older than the fence.
+// current returns ErrOutdated if a request with this epoch is too old for the local replica (see Options.Fence). Epoch 0 is always
+// accepted.
 func (c *Coordinator) current(epoch uint64) error {
 	if epoch != 0 && epoch < c.fence() {
 		return ErrOutdated
@@ -302,8 +313,8 @@ func wait(start func(done func(error))) error {
 	return <-ended
 }
 
-// fenced runs an operation on the local replica unless its epoch is outdated. It looks again afterwards: a stream may
-// have taken its copy meanwhile, or a cleanup may have removed rows.
+// fenced runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards. During the
+// operation, a stream to a new replica may have taken its copy of the data, or a cleanup may have removed rows.
 func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
 	if err := c.current(epoch); err != nil {
 		return err

@@ -46,7 +46,8 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 	}
 }
 
-// startCounter hands one partition's increments to their leader.
+// startCounter hands one partition's increments to the replica that leads the write. If this node is the leader and refuses the write as
+// overloaded, another replica is asked.
 func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	replicas := p.Replicas(ms[0].Token)
 	if c.holds(replicas) && !slices.ContainsFunc(ms, c.lacksShard) {
@@ -69,7 +70,8 @@ func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl 
 	c.askLeader(p, ms, cl, slices.DeleteFunc(nodes, c.isSelf), done)
 }
 
-// askLeader hands increments to the first of nodes that has its shard and takes writes.
+// askLeader asks one of nodes to lead a counter write, and prefers the local data center. If that node has lost its counter shard or
+// refuses writes, askLeader asks the next node.
 func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, nodes []*ring.Node, done func(error)) {
 	if len(nodes) == 0 {
 		done(cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0))
@@ -102,7 +104,8 @@ func isOverloaded(err error) bool {
 	return ok && e.Code == cql.CodeOverloaded
 }
 
-// lacksShard reports whether this node may have lost its count of a counter, from which it would have to go on.
+// lacksShard reports whether this node may have lost its own shard of the counter that m changes. The node cannot lead the write then,
+// because a leader adds the increment to its shard.
 func (c *Coordinator) lacksShard(m request.Mutation) bool {
 	return m.Counter && c.lacks(&request.Read{Table: m.Table, Keys: [][]byte{m.Key}})
 }
@@ -169,7 +172,7 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 	})
 }
 
-// ledOutcome is the error that a counter's leader sends back to the coordinator.
+// ledOutcome is the error that the leader of a counter write sends back to the coordinator, as JSON.
 type ledOutcome struct {
 	Code    cql.ErrorCode     `json:"code"`
 	Message string            `json:"message"`

@@ -11,10 +11,12 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// differences returns the elements that each replica has in some groups, and the data of those that one lacks.
+// differences finds out how the replicas differ in some groups of elements. has[i] is the set of elements that the i-th replica has in
+// those groups. parts holds the data of the elements that at least one replica lacks.
 //
-// An element is named by its content, so a write between two steps renames it, and an older difference in it would be
-// missed. So each step is checked against the one before. If a replica has changed, more is asked for in one step.
+// An element is a hash of its content. A write between two steps therefore changes the element, and would hide an older difference in the
+// same row. So each step is checked against the step before. If a replica has changed, differences asks for more in a single step: for all
+// elements, or for all rows.
 func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, sums, err := r.elements(rd, differing)
 	if err == nil && differing[0] > 1 && !slices.Equal(sums, r.sums) {
@@ -34,7 +36,7 @@ func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[an
 	return has, parts, err
 }
 
-// elements returns the elements that each replica has in some groups, and their sum.
+// elements asks each replica for its elements in some groups. has[i] is the set of elements of the i-th replica, and sums[i] is their sum.
 func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.Element]bool, sums []uint64, err error) {
 	has, sums = make([]map[answer.Element]bool, len(r.nodes)), make([]uint64, len(r.nodes))
 	err = r.all(askElements, groups, rd, func(i int, b []byte) error {
@@ -52,7 +54,8 @@ func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.E
 	return has, sums, err
 }
 
-// whole is differences in one step: each replica sends all its rows of the piece.
+// whole returns the same results as differences, but needs only one step, so that no write can come between steps. Each replica sends all
+// its rows of the piece.
 func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, all := make([]map[answer.Element]bool, len(r.nodes)), make([]*answer.Answer, len(r.nodes))
 	err = r.all(askAll, nil, rd, func(i int, b []byte) (err error) {
@@ -69,7 +72,9 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 		return nil
 	})
 	if err != nil {
-		if !isSilent(err) { // a node of an older version lacks the step, and a smaller piece may not need it
+		// A node that runs an older version does not know this step. errGrown makes the repair try a smaller piece, which may not need the
+		// step.
+		if !isSilent(err) {
 			err = errors.Join(err, errGrown)
 		}
 		return nil, nil, err
@@ -85,7 +90,8 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 	return has, parts, nil
 }
 
-// groups divides about count elements into groups. It returns their number, followed by those in which replicas differ.
+// groups divides about count elements into groups, and compares the replicas' checksums of each group. The first number of the result is
+// the count of groups. The other numbers are the groups in which the replicas differ.
 func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	n := uint64(min(max(count/groupElements, 1), maxGroups))
 	r.sums = make([]uint64, len(r.nodes))
@@ -139,7 +145,8 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	return from
 }
 
-// fetch reads elements from the replicas that sources picked. changed says that some are gone.
+// fetch reads the data of the elements in from[i] from the i-th replica. changed reports that a replica no longer has some of these
+// elements.
 func (r *repair) fetch(rd *request.Read, from [][]uint64) (out []*answer.Answer, changed bool, err error) {
 	var nodes []*ring.Node
 	var names [][]uint64

@@ -12,14 +12,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// serveRelays makes this node a forwarder for far coordinators, and takes the reports of its own forwarders.
+// serveRelays registers the handlers for relayed writes. This node then forwards writes for coordinators in other data centers, and
+// receives the reports of the nodes that forward its own writes.
 func (c *Coordinator) serveRelays(s Server) {
 	s.Handle(messaging.Relay, c.forward)
 	s.Handle(messaging.Relayed, func(q *messaging.Request, _ func([]byte, error)) { c.takeReport(q.From, q.Body) })
 }
 
-// forward passes a relayed write on to its replicas, as an ordinary request with the coordinator's epoch and deadline. The
-// first replica is this node, and its result is the reply. Each other result goes back as a report.
+// forward passes a relayed write on to its replicas, as an ordinary request with the coordinator's epoch and deadline. The first replica
+// is this node, and its result is the reply to the Relay request. The result of each other replica goes back to the coordinator in a
+// Relayed message.
 func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -27,8 +29,10 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	report := func(body []byte) {
 		c.net.Call(q.From, messaging.Message{Verb: messaging.Relayed, Body: body, Timeout: c.timeouts.Load().Write}, nil)
 	}
-	if len(q.Body) == 0 { // a probe
-		report(nil) // this opens the connection for reports
+	// An empty request is a probe, with which a coordinator asks whether this node forwards writes.
+	if len(q.Body) == 0 {
+		// The empty report opens the connection that later reports will use.
+		report(nil)
 		reply(nil, nil)
 		return
 	}
@@ -42,7 +46,8 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 		m.To = s.host
 		c.net.Call(s.addr, m, func(_ []byte, err error) {
 			switch {
-			case !isEarly(err): // the coordinator's time is over too
+			// After a timeout nothing is reported, because the coordinator's deadline has passed too.
+			case !isEarly(err):
 			case i == 0:
 				reply(appendResult(nil, err), nil)
 			default:
@@ -52,27 +57,29 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// route follows the write in the body of a Relay request, so that the write need not be copied:
+// route lists the replicas to which a forwarder passes a write on. In the body of a Relay request the route comes after the write, so that
+// it can be appended without copying the write:
 //
 //	verb (uvarint) | ticket (8 bytes) | for each replica: host id, address with its length | size of the route (4 bytes)
 //
-// A Relayed report has the ticket, the replica's place in the route (1 byte) and its result.
+// A Relayed report has the ticket, the replica's position in the route (1 byte), and the replica's result.
 type route struct {
 	verb   messaging.Verb
 	ticket uint64
 	stops  []stop
 }
 
-// stop is a replica of a route.
+// stop is one replica to which a relayed write must be delivered.
 type stop struct {
 	host schema.UUID
 	addr netip.AddrPort
 }
 
-// maxStops is the most replicas of a route.
+// maxStops is the largest number of replicas that one relayed write can name.
 const maxStops = 256
 
-// routeRoom returns how many bytes a route to some of the replicas may need. It is 0 if none of them is far.
+// routeRoom returns an upper bound on the bytes of the route that a relayed write to these replicas carries. It returns 0 if all replicas
+// are in the local data center.
 func (c *Coordinator) routeRoom(replicas []*ring.Node) (bytes int) {
 	const frameBytes, stopBytes = 3 + 8 + 4, 16 + 1 + 18
 	for _, n := range replicas {
@@ -93,7 +100,7 @@ func (r *route) append(dst []byte) []byte {
 	return binary.LittleEndian.AppendUint32(dst, uint32(len(dst)-start))
 }
 
-// decodeRoute splits the body of a Relay request. Only writes are passed on.
+// decodeRoute splits the body of a Relay request into the write and its route. It refuses all verbs except Write and PaxosCommit.
 func decodeRoute(b []byte) (write []byte, r route, err error) {
 	end := len(b) - 4
 	if end < 0 || uint64(binary.LittleEndian.Uint32(b[end:])) > uint64(end) {
@@ -123,7 +130,7 @@ func decodeReport(b []byte) (ticket uint64, at int, result []byte, ok bool) {
 	return binary.LittleEndian.Uint64(b), int(b[8]), b[9:], true
 }
 
-// The first byte of a replica's result.
+// These are the values of the first byte of a replica's result, as a forwarder reports it.
 const (
 	resultApplied   byte = iota
 	resultFailed         // the replica's reason (2 bytes) and text follow

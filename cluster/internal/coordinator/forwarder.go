@@ -9,10 +9,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// forwarder is what a coordinator knows of a far node that may pass its writes on. A node forwards only after it has
-// answered a probe, which is an empty Relay request. So neither an earlier version nor a silent node gets such writes.
+// forwarder is what a coordinator knows about a node in another data center that may pass writes on to the replicas there. A node is used
+// as a forwarder only after it has answered a probe, which is an empty Relay request. So a node that is silent, or that runs an older
+// version, gets no relayed writes.
 type forwarder struct {
-	mu      sync.Mutex // guards the rest
+	mu sync.Mutex // guards the rest
+	// trusted is set when the node has answered a probe. It is cleared when the node refuses a relayed write or falls silent.
 	trusted bool
 	took    time.Duration // the moving average of its round trips
 	last    time.Time     // when it last answered or reported
@@ -20,16 +22,17 @@ type forwarder struct {
 }
 
 const (
-	// probeEvery is the pause between the probes of a node that is silent or slow. askOlderPeerEvery is that for a node of an
-	// earlier version.
+	// probeEvery is the pause between two probes of a forwarder that is silent or slow. askOlderPeerEvery is the pause between two probes
+	// of a node that runs an older version.
 	probeEvery, askOlderPeerEvery = time.Second, 10 * time.Second
-	// A forwarder is slow if it takes a quarter and evenTrip longer than the best one.
+	// A forwarder counts as slow if its round trip exceeds the best forwarder's round trip by more than a quarter plus evenTrip.
 	evenTrip = 5 * time.Millisecond
-	// A relayed write is overdue after two round trips, spareTime, and byteTime for each of its bytes.
+	// A relayed write is overdue after two round trips, plus spareTime, plus byteTime for each of its bytes.
 	spareTime, byteTime = 50 * time.Millisecond, time.Microsecond
 )
 
-// pickForwarder returns the first of some nodes that is trusted and not slow, or nil. It probes those that it passes over.
+// pickForwarder chooses the first of nodes that is trusted to forward writes and is not slow. It returns the node's position and its
+// state, or a nil state if no node qualifies. It probes the nodes that are untrusted or slow, so that they can qualify later.
 func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forwarder) {
 	var room [8]*forwarder // enough for most, without an allocation
 	all, best := room[:0], time.Duration(math.MaxInt64/2)
@@ -84,7 +87,7 @@ func (f *forwarder) state() (took time.Duration, trusted bool) {
 	return f.took, f.trusted
 }
 
-// patience returns how long the results of a write of some bytes may take.
+// patience returns how long the coordinator waits for the results of a relayed write of the given size, before the write is overdue.
 func (f *forwarder) patience(bytes int) time.Duration {
 	took, _ := f.state()
 	return 2*took + spareTime + time.Duration(bytes)*byteTime
@@ -97,7 +100,7 @@ func (f *forwarder) answered(now time.Time, took time.Duration) {
 	f.took, f.last = f.took+(took-f.took)/4, now
 }
 
-// heard notes a report.
+// heard records that the forwarder has just reported a replica's result.
 func (f *forwarder) heard(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -111,7 +114,7 @@ func (f *forwarder) silentSince(at time.Time) bool {
 	return !f.last.After(at)
 }
 
-// distrust keeps writes from the forwarder until it has answered a probe. No probe is sent before until.
+// distrust stops the use of this forwarder until it has answered a probe. No probe is sent before the time until.
 func (f *forwarder) distrust(until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

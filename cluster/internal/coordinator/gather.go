@@ -12,36 +12,38 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// gather reads several partitions or spans of the ring in one round trip. Each chosen replica gets one request with all its
-// pieces, and sends data. Digests would not do, because the answers of two replicas cover different pieces.
+// gather reads several pieces in one round trip. A piece is a partition or a span of the ring. Each chosen replica gets one request with
+// all its pieces, and sends data. Digests could not be compared, because the answers of two replicas cover different pieces.
 type gather struct {
-	c     *Coordinator
-	ctx   context.Context
-	p     *ring.Placement
-	rd    *request.Read
-	cl    cql.Consistency
-	kind  byte // AskData or AskMatches
-	need  int  // the answers for each piece
+	c    *Coordinator
+	ctx  context.Context
+	p    *ring.Placement
+	rd   *request.Read
+	cl   cql.Consistency
+	kind byte // AskData or AskMatches
+	// need is the number of answers that each piece needs to meet the consistency level.
+	need  int
 	spans []ring.Span
 	begun time.Time
-	// maxBytes is that of each request.
+	// maxBytes limits the size of each replica's answer. 0 means the default limit.
 	maxBytes int
 
 	mu     sync.Mutex // guards the rest
 	pieces []piece
 	calls  []*call
-	// met is the number of pieces, from the first on, that have their answers.
+	// met is the number of leading pieces that have enough answers. The gather is over when met reaches end.
 	met int
-	// end is the first piece that cannot get them, or the number of pieces. err is its error.
+	// end is the position of the first piece that cannot get enough answers, and err is the error of that piece. If there is no such
+	// piece, end is len(pieces).
 	end  int
 	err  error
 	stop func() // stops the speculative retry timer; may be nil
 	done func(fetched)
 }
 
-// piece is a partition or a span.
+// piece is one partition or one span of the ring that a gather reads.
 type piece struct {
-	// replicas are the live replicas that count for the level, nearest first. Those before next were asked.
+	// replicas are the live replicas that count for the consistency level, nearest first. replicas[:next] have been asked.
 	replicas []*ring.Node
 	next     int
 	calls    []*call
@@ -50,26 +52,28 @@ type piece struct {
 
 // call is the request to one replica.
 type call struct {
-	to     *ring.Node
-	pieces []int // in order
+	to *ring.Node
+	// pieces lists the pieces that the replica is asked for, as ascending positions in gather.pieces.
+	pieces []int
 	ended  bool
 	err    error
 	reply  []byte
 
-	// The join reads the reply, and collects what the replica lacks.
+	// While the replies are merged, cursor is the position in this reply, and repairs collects the mutations that the replica lacks.
 	cursor  answer.Cursor
 	repairs []request.Mutation
 }
 
 func (x *call) good() bool { return x.ended && x.err == nil }
 
-// The answers of one wave have about waveBytes together, but each may have leastBytes.
+// The answers to one gather are limited to about waveBytes in total, but each answer may have at least leastBytes.
 const (
 	waveBytes  = 4 * answer.MaxBytes
 	leastBytes = 64 << 10
 )
 
-// startGather reads the keys or the range of rd. With search set the replicas send the live rows that match, and otherwise all.
+// startGather reads the keys or the range of rd in one round trip, and calls done with the merged block. If search is set, the replicas
+// send only the live rows that match the filters and the index. Otherwise they send all rows and tombstones.
 func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, search bool, done func(fetched)) {
 	g := &gather{c: c, ctx: ctx, p: p, rd: rd, cl: cl, need: p.BlockFor(cl, c.self.DC), begun: c.clock.Now(), done: done}
 	if search {
@@ -81,7 +85,8 @@ func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *re
 	g.mu.Lock()
 	g.chooseLocked()
 	fresh := g.assignLocked(func(*piece) int { return g.need })
-	if len(fresh)*answer.MaxBytes > waveBytes && rd.Nearest == nil { // a search of vectors that ends early begins anew
+	// A vector search gets no byte limit, because it would have to begin again if an answer ended early.
+	if len(fresh)*answer.MaxBytes > waveBytes && rd.Nearest == nil {
 		g.maxBytes = max(waveBytes/len(fresh), leastBytes)
 	}
 	g.speculateLocked()
@@ -109,7 +114,8 @@ func (g *gather) chooseLocked() {
 		n := len(replicas)
 		x := piece{replicas: room[:0:n], calls: calls[:0:n]}
 		room, calls = room[n:], calls[n:]
-		if i > 0 && sameNodes(replicas, previous) { // the same choice makes fewer and longer ranges
+		// Neighboring pieces with the same replicas use them in the same order. The requests then have fewer and longer ranges.
+		if i > 0 && sameNodes(replicas, previous) {
 			x.replicas = append(x.replicas, g.pieces[i-1].replicas...)
 		} else if x.replicas = g.c.appendCandidates(x.replicas, replicas, g.cl); len(quotas) > 1 {
 			x.replicas = ofEach(x.replicas, quotas)
@@ -122,7 +128,8 @@ func (g *gather) chooseLocked() {
 	}
 }
 
-// assignLocked gives each piece as many further replicas as more says, if it has them. It returns the calls to be sent.
+// assignLocked assigns more(x) further replicas to each open piece x, as far as the piece has replicas that were not asked yet. It returns
+// the new calls, which the caller must send.
 func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 	of := map[*ring.Node]*call{}
 	for i := g.met; i < g.end; i++ {
@@ -143,7 +150,8 @@ func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 	return fresh
 }
 
-// widenLocked lets each chosen replica search the vectors of all its spans. That is cheaper than to pass over most of them.
+// widenLocked makes each replica that was chosen for a vector search cover all spans that it holds. Searching all its vectors costs a
+// replica less than skipping most of them.
 func (g *gather) widenLocked(of map[*ring.Node]*call) {
 	for _, x := range of {
 		x.pieces = x.pieces[:0]
@@ -165,7 +173,8 @@ func (g *gather) widenLocked(of map[*ring.Node]*call) {
 	}
 }
 
-// speculateLocked arranges to ask one more replica for each piece that is still open when the answers take longer than usual.
+// speculateLocked starts the timer for speculative retry. If the answers take longer than usual, each piece that is still open is
+// requested from one more replica.
 func (g *gather) speculateLocked() {
 	if !slices.ContainsFunc(g.pieces[:g.end], func(x piece) bool { return x.next < len(x.replicas) }) {
 		return
@@ -188,7 +197,8 @@ func (g *gather) speculateLocked() {
 	})
 }
 
-// proceedAndUnlock ends the gather if all pieces before its end have their answers. Otherwise it sends the fresh calls.
+// proceedAndUnlock finishes the gather if all pieces before g.end have enough answers. Otherwise it sends the calls in fresh. It releases
+// g.mu in both cases.
 func (g *gather) proceedAndUnlock(fresh []*call) {
 	for g.met < g.end && g.pieces[g.met].good >= g.need {
 		g.met++
@@ -206,7 +216,7 @@ func (g *gather) proceedAndUnlock(fresh []*call) {
 	g.finish(done)
 }
 
-// send asks this node last: a local read blocks, and the others can work meanwhile.
+// send sends calls to their replicas. This node is asked last, because a local read blocks, and the other replicas can work meanwhile.
 func (g *gather) send(calls []*call) {
 	for _, local := range [...]bool{false, true} {
 		for _, x := range calls {
@@ -217,7 +227,7 @@ func (g *gather) send(calls []*call) {
 	}
 }
 
-// readOf returns the read of a call's pieces.
+// readOf returns the read that asks a replica for the pieces of call x.
 func (g *gather) readOf(x *call) *request.Read {
 	rd := *g.rd
 	if rd.MaxBytes = g.maxBytes; rd.Keys != nil {

@@ -8,17 +8,19 @@ import (
 // heldAtMost is how long the local write of a table with views waits for another replica.
 const heldAtMost = 500 * time.Millisecond
 
-// heldWrite is the coordinator's own part in a write to a table with views. A replica tells the views at once. If the
-// coordinator did so and were lost before another replica had the write, the views would differ from the table for good.
+// heldWrite is the coordinator's postponed local write to a table with views. A replica updates the views as soon as it applies a write.
+// If the coordinator applied the write first and were lost before another replica had it, the views would differ from the table forever.
 type heldWrite struct {
-	apply    func() error
-	flying   *atomic.Int64
+	apply func() error
+	// flying is the counter from Depart in which the write counts until it has ended.
+	flying *atomic.Int64
+	// stop cancels the timer that releases the write.
 	stop     func()
 	released bool
 }
 
-// hold postpones the local write until another replica has it, none can, or heldAtMost has passed. The client's answer
-// waits for it. Call hold before any replica is asked.
+// hold postpones the local write until another replica has applied the write, all other replicas have failed, or heldAtMost has passed.
+// The client gets no answer before the local write has ended. Call hold before any replica is asked.
 func (w *writing) hold(apply func() error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -30,7 +32,8 @@ func (w *writing) hold(apply func() error) {
 	})
 }
 
-// release starts the held write, away from the network's goroutine. The caller holds w.mu.
+// release starts the postponed local write. It uses a timer, so that the write does not block the network's goroutine. The caller holds
+// w.mu.
 func (w *writing) release() {
 	h := w.held
 	if h == nil || h.released {

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// fewGroups is the most groups of rows in a piece that are compared again partition by partition.
+// fewGroups limits how many groups of rows may differ in a piece for an incremental repair to recheck single partitions. If more groups
+// differ, the repair compares all data of the piece.
 const fewGroups = 32
 
 // recheck handles a piece whose repaired or unrepaired data differ. That alone proves nothing: one replica can have a
@@ -46,11 +47,13 @@ func (r *repair) recheck(rd *request.Read, count int) error {
 	return nil
 }
 
+// inFull repairs a range by comparing all its data, both repaired and unrepaired.
 func (r *repair) inFull(keys request.KeyRange) error {
 	all := *r.Repair
 	all.Range, all.Only = keys, request.AllData
 	begun := r.c.clock.Now()
 	err := r.c.Repair(r.ctx, &all)
-	r.waited += r.c.clock.Now().Sub(begun) // that repair has rested for its own work
+	// The inner repair has already rested for its own work, so its time does not count as work again.
+	r.waited += r.c.clock.Now().Sub(begun)
 	return err
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// finish makes one block of the replies to a gather. As for one partition, replicas get what they lack before the client sees it.
+// finish merges the replies to a gather into one block, and passes the block to done. Read repair blocks, as it does for a single
+// partition: the replicas get the rows that they lack before the client sees the result.
 func (g *gather) finish(done func(fetched)) {
 	if g.end == 0 {
 		done(fetched{err: g.err})
@@ -31,7 +32,8 @@ func (g *gather) finish(done func(fetched)) {
 	})
 }
 
-// join goes through the pieces until a reply ends short, or the block has the rows that were asked for.
+// join merges the replies into one block, piece by piece. It stops where a replica's reply was cut short, or when the block has as many
+// rows as the read asks for.
 func (g *gather) join() (o fetched, err error) {
 	o.block = &answer.Answer{Paid: g.rd.Memory.Tab()}
 	answered := slices.DeleteFunc(g.calls, func(x *call) bool { return !x.good() })
@@ -69,7 +71,8 @@ func (g *gather) join() (o fetched, err error) {
 	return o, nil
 }
 
-// joinPiece adds the partitions of a piece to the block, and reports whether they are all.
+// joinPiece adds the partitions of the i-th piece to the block. It reports whether the piece is complete, which it is not if a replica's
+// reply was cut short.
 func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	calls := slices.DeleteFunc(g.pieces[i].calls, func(x *call) bool { return !x.good() })
 	var rg request.KeyRange
@@ -101,14 +104,17 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	}
 }
 
-// joinPartition makes p of the next partition of first, and of the same one of the other calls.
+// joinPartition decodes the next partition in the reply to call first into p, and merges into p the versions of that partition in the
+// replies to the other calls. If the versions differ, it records a read repair for each stale replica. In a search it marks p as doubted
+// instead.
 func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
 	encoded := first.cursor.Take(p)
 	if err := first.cursor.Err(); err != nil {
 		return err
 	}
 	block.Size += len(encoded)
-	var parts []*answer.Partition // by calls; nil while all are equal
+	// parts[i] is the version of the partition in the reply to calls[i]. parts stays nil while all versions are equal.
+	var parts []*answer.Partition
 	for i, x := range calls {
 		if x == first || x.cursor.Skip(encoded) {
 			continue
@@ -123,7 +129,8 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 			}
 		}
 	}
-	if parts == nil || g.kind == AskMatches && g.need == 1 && g.rd.Nearest == nil { // at ONE any replica's rows will do
+	// Nothing is merged if all versions are equal. A search at ONE also needs no merge, because the rows of any replica will do.
+	if parts == nil || g.kind == AskMatches && g.need == 1 && g.rd.Nearest == nil {
 		return nil
 	}
 	if err := block.Paid.Take(2 * len(encoded) * len(parts)); err != nil {
@@ -149,10 +156,11 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 	return nil
 }
 
-// errNotRepaired makes a scan go on with fewer pieces. The read repair of a single one can turn to another replica.
+// errNotRepaired means that a replica has refused a read repair. The scan then tries again with fewer pieces, because the read repair of a
+// single piece can use another replica instead.
 var errNotRepaired = errors.New("a replica has refused a read repair")
 
-// repair sends the replicas what they lack, and calls done when all have it.
+// repair sends each replica the mutations that it lacks, and calls done when all replicas have applied them or one has failed.
 func (g *gather) repair(done func(error)) {
 	if !slices.ContainsFunc(g.calls, func(x *call) bool { return len(x.repairs) > 0 }) {
 		done(nil)

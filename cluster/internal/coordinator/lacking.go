@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// ErrLacking is the refusal of a replica that has lost rows which a request needs. It has done nothing, so the
-// coordinator asks another one. Nodes know it by its text.
+// ErrLacking is the error with which a replica refuses a request because it has lost rows that the request needs. The replica has done
+// nothing, so the coordinator asks another replica. Nodes recognize the error by its text.
 var ErrLacking = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replica has lost rows and does not have them back yet; its log says why"}
 
 // IsLacking reports whether err is ErrLacking, from this node or another.
@@ -30,21 +30,26 @@ func IsLacking(err error) bool {
 
 // Pruning says which rows Prune may remove.
 type Pruning struct {
-	// Before returns the timestamp below which the witnesses have had all rows of a partition, or 0.
+	// Before returns a timestamp for the partition with the given token. The witnesses, which are the replicas that Prune compares with,
+	// have received all rows of the partition with lower timestamps. Before returns 0 if no such timestamp is known.
 	Before func(token.Token) int64
-	// Timeless also removes the rows whose timestamps do not tell their age: see merge.Timeless.
+	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless).
 	Timeless bool
 	// Begin is called before each removal.
 	Begin func() error
 
-	// doubted holds the timeless data that the witnesses lacked in the first pass. second is set in the next one.
+	// doubted holds the elements that only this node had in the first pass, in pieces with rows of unknown age. The second pass may remove
+	// only these elements. second is set during the second pass.
 	doubted map[answer.Element]bool
 	second  bool
 }
 
-// Prune removes old data of this node that none of the witnesses has. The witnesses have had them, so they were deleted
-// and their tombstones purged. Timeless data may as well be new. If there are any, the caller must call finish. That
-// removes those which the witnesses still lack when their write has timed out.
+// Prune removes old data from this node that none of the witnesses has. The witnesses are other replicas that once had these data, so the
+// data must have been deleted and their tombstones purged.
+//
+// Data whose timestamps do not show their age may instead be new writes that are still on their way. If Prune finds such data, it returns
+// a function finish, which the caller must call. finish waits until those writes have timed out, and removes the data that the witnesses
+// still lack.
 func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
 	nodes := append([]*ring.Node{c.self}, witnesses...)
 	pass := func() error {
@@ -64,7 +69,8 @@ func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyR
 	}, nil
 }
 
-// dropSurplus is the last step of a piece of Prune. This node is the first of the replicas.
+// dropSurplus removes the old data of one piece that only this node has. It is the last step for each piece of Prune. has[0] holds the
+// elements of this node, and the rest of has holds the elements of the other replicas.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
 	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1

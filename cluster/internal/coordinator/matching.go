@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// readMatching reads the rows that match filters or an index. With several replicas, a row may match on one and be
-// overwritten or deleted on another. So a row that not all replicas find with the same cells is read again from all, merged,
-// and filtered again.
+// readMatching reads the rows that match filters or an index. With several replicas, a row may match on one replica and be overwritten or
+// deleted on another. So unless all replicas find a row with the same cells, the row is read again from all of them, merged, and filtered
+// again.
 //
 // Source: org.apache.cassandra.service.reads.ReplicaFilteringProtection.
 func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
@@ -42,7 +42,8 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	again := *rd
 	again.Columns = rd.ColumnsWith(terms)
 	if loose.Columns = again.Columns; len(loose.Filter) < len(rd.Filter) && loose.RowLimit > 0 {
-		loose.RowLimit = max(loose.RowLimit, verifyRows) // the other filters drop candidates
+		// The replicas apply only some of the filters. The other filters will drop candidates, so more rows are requested.
+		loose.RowLimit = max(loose.RowLimit, verifyRows)
 	}
 	found := c.newScan(ctx, p, loose, cl)
 	found.start = nil
@@ -50,9 +51,9 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
-// candidates loosens rd so that at least one replica finds every row that matches after merging. It keeps the
-// restrictions on the key and only those on one other column, because the newest values of two columns may be on different replicas.
-// ofRows says that this restriction selects rows rather than partitions.
+// candidates returns a looser form of rd, with which at least one replica finds every row that matches after merging. The looser read
+// keeps the restrictions on the primary key, and the restrictions on only one other column. It cannot keep two columns, because their
+// newest values may be on different replicas. ofRows reports whether the looser read selects single rows rather than whole partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd
 	out.Filter = nil
@@ -68,7 +69,8 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 		}
 	}
 	static := rd.Index != nil && rd.Index.Column.Kind == schema.Static || rd.Index == nil && one != nil && one.Column.Kind == schema.Static
-	if static && rd.Nearest == nil { // the replica with the newest static row may lack the rows
+	// The replica with the newest static row may lack the other rows of the partition, so the restrictions on rows are dropped.
+	if static && rd.Nearest == nil {
 		out.Filter, ofRows = slices.DeleteFunc(out.Filter, func(f request.Filter) bool { return !f.OfPartition() }), false
 	}
 	if rd.Index != nil {
@@ -77,7 +79,8 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	if one == nil {
 		return &out, ofRows
 	}
-	for i := range rd.Filter { // the newest value of one cell meets all its restrictions on one replica
+	// All restrictions on the same cell can be kept, because the replica with the newest value of the cell meets them all.
+	for i := range rd.Filter {
 		if f := &rd.Filter[i]; f == one || f.Column == one.Column && !f.Column.Type.IsMultiCell() {
 			out.Filter = append(out.Filter, *f)
 		}
@@ -85,7 +88,7 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	return &out, ofRows || !one.OfPartition()
 }
 
-// merit is higher for a filter that is likely to leave fewer candidates at less cost.
+// merit rates a filter for use on the replicas. The rating is higher if the filter is likely to leave fewer candidates at less cost.
 func merit(t *schema.Table, f *request.Filter) (n int) {
 	for _, good := range [...]bool{f.IndexOf(t) != nil, !f.OfPartition(), f.Op < request.OpLT || f.Op > request.OpNEQ} {
 		if n *= 2; good {

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// askParts is ask for a read that may have Within or MaxBytes. A node of an earlier version is asked range by range.
+// askParts sends one replica a read that may have several ranges (Within) or a size limit (MaxBytes). A node that runs an older version
+// knows neither, so it is asked again for each range separately.
 func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func([]byte, error)) {
 	c.ask(ctx, epoch, n, rd, kind, func(reply []byte, err error) {
 		if !messaging.IsUnserved(err) || !rd.HasParts() {
@@ -29,10 +30,11 @@ func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, 
 	})
 }
 
-// mostRanges is how many ranges an earlier version is asked for at once.
+// mostRanges is the largest number of ranges that are requested at the same time from a node that runs an older version.
 const mostRanges = 16
 
-// askRanges asks for the next n ranges of a chain, then for twice as many, until the chain is full.
+// askRanges requests the next n ranges of a chain in parallel, and adds the replies to the chain. It repeats this with twice as many
+// ranges, until the chain is full or has no ranges left. Then it calls done with the chain's answer.
 func askRanges(chain *answer.Chain, n int, ask func(*request.Read, func([]byte, error)), done func([]byte, error)) {
 	if n = min(n, chain.Left(), mostRanges); n == 0 {
 		done(chain.Bytes(), nil)
@@ -62,7 +64,8 @@ func askRanges(chain *answer.Chain, n int, ask func(*request.Read, func([]byte, 
 	}
 }
 
-// replyRanges is Reply for a read with Within that no index serves.
+// replyRanges appends a replica's reply to a read of several ranges (Within) that uses no index. It reads the ranges one after the other,
+// and joins the results into one answer.
 func replyRanges(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
 	chain := answer.NewChain(rd)
 	var b []byte

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// PullFrom returns the Among of a Repair or a Part by which this node pulls from some sources.
+// PullFrom returns a function for the field Among of a Repair or a Part. The function selects the sources and this node, whatever the
+// replicas of the range are, so that this node can pull data from the sources.
 func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring.Node, error) {
 	if !c.holds(sources) {
 		sources = append(slices.Clip(sources), c.self)
@@ -18,13 +19,13 @@ func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring
 	return func([]*ring.Node) ([]*ring.Node, error) { return sources, nil }
 }
 
-// PullAsIs gives this node the rows and deletions in a range that any of the sources has and it lacks. Some of the sources
-// may have answered ErrLacking. They give what they have.
+// PullAsIs fetches the rows and deletions in a range that any of the sources has and this node lacks. lacking lists the sources that have
+// answered ErrLacking. They are asked for the rows that they still have.
 func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) error {
 	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, Among: c.PullFrom(sources)})
 }
 
-// copy writes all rows that the source has in the range, with one round trip.
+// copy fetches all rows of the range from r.source in one round trip, and writes them to this node without comparing.
 func (r *repair) copy() error {
 	var all *answer.Answer
 	r.nodes = []*ring.Node{r.source}
@@ -99,7 +100,7 @@ func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Tabl
 	}
 }
 
-// waitUntil is wait for an operation that the caller may give up.
+// waitUntil runs an asynchronous operation and waits for its result, or until ctx is done.
 func waitUntil(ctx context.Context, start func(done func(error))) error {
 	ended := make(chan error, 1)
 	start(func(err error) { ended <- err })

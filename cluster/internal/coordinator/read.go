@@ -32,7 +32,7 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 		return rows, nil
 	}
 	scratch := rd.Scratch
-	// Requests and read repairs may outlive the iterator.
+	// The read is cloned, because requests to replicas and read repairs may outlive the iterator.
 	if rd, err = rd.Clone(); err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (c *Coordinator) Stored(ctx context.Context, p *ring.Placement, rd *request
 	return c.newScan(ctx, p, rd, cl), nil
 }
 
-// layoutOf is row.NewLayout with a small cache.
+// layoutOf returns the row layout of a table. It keeps recent layouts in a small cache.
 func (c *Coordinator) layoutOf(t *schema.Table) *row.Layout {
 	kept := &c.layouts[t.ID[2]^t.ID[3]]
 	l := kept.Load()
@@ -77,8 +77,9 @@ func (c *Coordinator) IsLocal(p *ring.Placement, rd *request.Read, cl cql.Consis
 	return local && err == nil
 }
 
-// Route returns the number of partitions or token ranges of rd, how many replicas of each are asked, and how many there
-// are at most. local is the result of IsLocal.
+// Route describes how a read would be executed. units is the number of partitions or token ranges in rd. asked is the number of replicas
+// that are asked for each unit, and replicas is the largest number of replicas that a unit has. local reports whether the local replica
+// alone can answer.
 func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool) {
 	for _, group := range c.asked(p, rd) {
 		replicas = max(replicas, len(group))
@@ -94,7 +95,8 @@ func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consiste
 // judge checks that enough replicas are up for rd, and reports whether the local replica alone can answer.
 func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consistency) (local bool, err error) {
 	serial := cl.IsSerial() && rd.Keys != nil
-	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p)) // a sole replica may have accepted a proposal and not applied it yet
+	// A serial read needs a Paxos round even with one replica, which may have accepted a proposal and not applied it yet.
+	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p))
 	for _, replicas := range c.asked(p, rd) {
 		if serial {
 			err = c.canAgree(replicas, cl)

@@ -19,21 +19,25 @@ import (
 // Source: org.apache.cassandra.service.reads.repair.BlockingReadRepair.
 type readRepair struct {
 	*block
-	layout  *row.Layout
-	nodes   []*ring.Node
-	answers [][]byte // nil where only the digest came
+	layout *row.Layout
+	nodes  []*ring.Node
+	// answers[i] is the encoded answer of nodes[i]. It is nil if that node has sent only a digest.
+	answers [][]byte
 	done    func(*answer.Answer, error)
 
-	mu     sync.Mutex // guards the rest
-	left   int        // pending replies or, later, pending repair writes
-	spare  int        // how many of them may fail
+	mu sync.Mutex // guards the rest
+	// left counts the pending requests of the current phase. The first phase reads the missing answers, and the second writes the repairs.
+	left int
+	// spare is how many more requests may fail before the read misses its consistency level.
+	spare  int
 	result *answer.Answer
-	next   func() // runs when none is pending; nil once it was called
-	// standIns are the replicas that got the result because others refused their repairs.
+	// next runs when the current phase has no pending request. It is nil once it was called.
+	next func()
+	// standIns are the replicas that were not read, but were sent the whole result because another replica refused its repair.
 	standIns []*ring.Node
 }
 
-// start asks for the answers that are missing.
+// start begins the read repair. It asks for data from the replicas that have sent only a digest.
 func (m *readRepair) start() {
 	m.c.repairs.Add(1)
 	m.spare = len(m.nodes) - m.need
@@ -85,7 +89,8 @@ func (m *readRepair) end(err error) {
 	}
 }
 
-// merged merges answers. The result is no larger than all of them, and shares their bytes, so it takes over their bill.
+// merged merges the replicas' answers into one. The result shares their bytes and is no larger than their sum, so the memory that was
+// charged for the answers is charged to the result instead.
 func (m *readRepair) merged(answers []*answer.Answer) (*answer.Answer, error) {
 	paid, sum := m.rd.Memory.Tab(), 0
 	for _, a := range answers {
@@ -136,7 +141,7 @@ func (m *readRepair) merge() {
 	m.end(nil)
 }
 
-// write sends a repair to a replica. If that one refuses it, a replica that was not read gets the whole result instead.
+// write sends a read repair to a replica. If the replica refuses it, a replica that was not read gets the whole result instead.
 func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
 	m.c.writeRepair(to, m.epoch, ms, func(err error) {
 		if !isRefusal(err) || !m.writeElsewhere() {
@@ -159,14 +164,15 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
 }
 
-// writeElsewhere sends the result to a further replica, and reports whether there was one. Source:
+// writeElsewhere sends the whole result of the read to a replica that was not read, and reports whether it did. Source:
 // BlockingPartitionRepair.maybeSendAdditionalWrites.
 func (m *readRepair) writeElsewhere() bool {
 	defer m.c.Depart().Add(-1)
 	var ms []request.Mutation
 	m.mu.Lock()
 	i := slices.IndexFunc(m.replicas, func(n *ring.Node) bool { return !slices.Contains(m.nodes, n) && !slices.Contains(m.standIns, n) })
-	if i >= 0 && m.next != nil && !m.c.truncating(m.rd.Table.ID, m.begun) { // without next the read is over, and its memory is reused
+	// If m.next is nil, the read is over, and the memory of its result may have been reused.
+	if i >= 0 && m.next != nil && !m.c.truncating(m.rd.Table.ID, m.begun) {
 		m.standIns, ms = append(m.standIns, m.replicas[i]), answer.Diff(m.layout, m.result, &answer.Answer{}, m.rd.Columns, m.rd.Reversed)
 	}
 	m.mu.Unlock()

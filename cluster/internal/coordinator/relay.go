@@ -12,29 +12,34 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// relay is a write on its way to the replicas of another data center. It crosses the link once, to the forwarder. The
-// forwarder passes it on, and reports each replica's result as soon as it has it. The coordinator counts the results and
-// keeps the hints. It sends the write itself to the replicas that the forwarder does not reach in time.
+// relay is a write on its way to the replicas of another data center. The write crosses the link only once, to one replica there, the
+// forwarder. The forwarder passes the write on, and reports each replica's result as soon as it has it. The coordinator counts the results
+// and stores the hints. If the forwarder does not reach a replica in time, the coordinator sends the write to that replica directly.
 //
-// Source: org.apache.cassandra.service.StorageProxy.sendMessagesToNonlocalDC. Deviation: the results come back through
-// the forwarder, and a silent forwarder is bypassed.
+// Source: org.apache.cassandra.service.StorageProxy.sendMessagesToNonlocalDC. Deviation: the results come back through the forwarder, and
+// a silent forwarder is bypassed.
 type relay struct {
-	w      *writing
-	m      messaging.Message // as the replicas get it
+	w *writing
+	// m is the message as the replicas get it, without the route.
+	m messaging.Message
+	// ticket identifies the write in the forwarder's reports.
 	ticket uint64
 	begun  time.Time
 	via    *forwarder
-	// flying counts the write until the forwarder can no longer pass it on.
+	// flying is the counter from Depart. The write counts in it until the forwarder can no longer pass the write on.
 	flying *atomic.Int64
 
-	mu   sync.Mutex // guards the rest
-	legs []leg      // the forwarder's is the first
-	stop func()     // cancels the timer
-	due  []func()   // what runs when the lock is released
-	over bool       // no leg is relayed any more
+	mu sync.Mutex // guards the rest
+	// legs has one entry for each replica. The first entry is for the forwarder itself.
+	legs []leg
+	stop func() // cancels the timer
+	// due holds the functions that unlock runs after it has released mu.
+	due []func()
+	// over is set when the relay waits for no further report from the forwarder.
+	over bool
 }
 
-// leg is the way of a relayed write to one replica.
+// leg is the state of a relayed write for one replica.
 type leg struct {
 	to      *ring.Node
 	relayed bool // the forwarder may still report
@@ -43,8 +48,8 @@ type leg struct {
 	ended   bool // the write has the replica's result
 }
 
-// spread sends a write to other nodes, which are up. It reorders nodes, and may use the spare capacity of m.Body. The
-// requests count in flying, which the caller has from Depart.
+// spread sends a write to other nodes, which must be up. The nodes of a remote data center get it through a forwarder if possible. spread
+// reorders nodes, and may use the spare capacity of m.Body. The requests are counted in flying, which the caller got from Depart.
 func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) {
 	c := w.c
 	for len(nodes) > 0 {
@@ -66,7 +71,8 @@ func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic
 	}
 }
 
-// relay sends a write to some nodes of one data center through one of them. It reports false if none can forward.
+// relay sends a write to some nodes of one remote data center, through one of them as the forwarder. It sends nothing and returns false if
+// none of the nodes can forward.
 func (w *writing) relay(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) bool {
 	c := w.c
 	first, via := c.pickForwarder(nodes)
@@ -89,13 +95,14 @@ func (w *writing) relay(nodes []*ring.Node, m messaging.Message, flying *atomic.
 	return true
 }
 
-// answered takes the forwarder's reply, which has the result of its own replica.
+// answered handles the forwarder's reply, which carries the result of the write on the forwarder itself.
 func (r *relay) answered(reply []byte, err error) {
 	switch now := r.w.c.clock.Now(); {
 	case err == nil:
 		r.via.answered(now, now.Sub(r.begun))
 		r.reported(0, decodeResult(reply))
-	case errors.Is(err, messaging.ErrLost): // it may have passed the write on
+	// The forwarder may have passed the write on before the connection was lost, so its reports are still awaited.
+	case errors.Is(err, messaging.ErrLost):
 		r.bypass()
 		r.reported(0, err)
 	case errors.Is(err, messaging.ErrTimeout):
@@ -105,8 +112,8 @@ func (r *relay) answered(reply []byte, err error) {
 	}
 }
 
-// refused starts over for the replicas behind a forwarder that has not taken the write. A forwarder that was rolled back
-// to an earlier version is among them.
+// refused handles a forwarder that has not accepted the write. It starts the write again for the other replicas of that data center. If
+// the forwarder refused because it was rolled back to an older version, the write is started again for the forwarder too.
 func (r *relay) refused(err error) {
 	unserved, again := messaging.IsUnserved(err), r.w.c.clock.Now()
 	if unserved {
@@ -132,7 +139,7 @@ func (r *relay) refused(err error) {
 	r.due = append(r.due, func() { r.w.spread(rest, r.remaining(), r.flying) })
 }
 
-// reported takes a replica's result from the forwarder.
+// reported handles the result of one replica, as the forwarder has reported it. at is the replica's position in r.legs.
 func (r *relay) reported(at int, result error) {
 	r.mu.Lock()
 	defer r.unlock()
@@ -149,8 +156,9 @@ func (r *relay) reported(at int, result error) {
 	r.endLocked(l, result)
 }
 
-// overdue runs when the results should be here. A forwarder that still reports other writes may only be behind a full
-// link. More copies would fill the link further, so such a forwarder is bypassed only for a client that waits.
+// overdue runs when the results of a relayed write should have arrived. If the forwarder has been silent, the coordinator sends the write
+// to the replicas directly. A forwarder that still reports other writes may only be slowed by a full link, which more copies would fill
+// further. Such a forwarder is bypassed only if the client still waits.
 func (r *relay) overdue() {
 	c := r.w.c
 	silent := r.via.silentSince(r.begun)
@@ -167,7 +175,7 @@ func (r *relay) overdue() {
 	}
 }
 
-// bypass sends the write to the replicas behind the forwarder whose results are missing.
+// bypass sends the write directly to each replica whose result is missing, except to the forwarder itself.
 func (r *relay) bypass() {
 	r.mu.Lock()
 	defer r.unlock()
@@ -176,7 +184,7 @@ func (r *relay) bypass() {
 	}
 }
 
-// expire gives up the results that the forwarder has not reported.
+// expire runs when the write has timed out. It stops waiting for the results that the forwarder has not reported.
 func (r *relay) expire() {
 	r.mu.Lock()
 	defer r.unlock()
@@ -185,15 +193,16 @@ func (r *relay) expire() {
 	}
 }
 
-// giveUpLocked stops waiting for the forwarder's report of a leg. The leg ends, unless the coordinator's own request is
-// under way.
+// giveUpLocked stops waiting for the forwarder's report about one replica. The write to that replica counts as timed out, unless the
+// coordinator's direct request to it is still under way.
 func (r *relay) giveUpLocked(l *leg) {
 	if l.relayed = false; !l.resent || l.missed {
 		r.endLocked(l, messaging.ErrTimeout)
 	}
 }
 
-// resendLocked sends the write to a replica, once. If that gets no answer, the forwarder may still report one.
+// resendLocked sends the write directly to a replica, at most once. If the direct request gets no answer, the forwarder may still report a
+// result for the replica.
 func (r *relay) resendLocked(l *leg) {
 	if l.ended || l.resent {
 		return
@@ -209,7 +218,7 @@ func (r *relay) resendLocked(l *leg) {
 	r.due = append(r.due, func() { r.w.send(l.to, r.remaining(), r.flying, answered) })
 }
 
-// endLocked gives a replica's first result to the write.
+// endLocked passes a replica's result on to the write. Only the first result for each replica counts.
 func (r *relay) endLocked(l *leg, err error) {
 	if l.ended {
 		return
@@ -220,10 +229,11 @@ func (r *relay) endLocked(l *leg, err error) {
 	r.due = append(r.due, func() { r.w.end(l.to, err) })
 }
 
-// unlock releases the lock and runs what is due. The relay is over once it waits for no report.
+// unlock releases r.mu and then runs the functions in r.due. If no report is awaited any more, it also ends the relay.
 func (r *relay) unlock() {
 	due, last := r.due, !r.over && !slices.ContainsFunc(r.legs, func(l leg) bool { return l.relayed })
-	r.flying.Add(1) // until the hints are kept
+	// The write counts as under way until the functions in r.due have stored its hints.
+	r.flying.Add(1)
 	if r.due = nil; last {
 		r.over = true
 		r.stop()
@@ -237,7 +247,7 @@ func (r *relay) unlock() {
 	r.flying.Add(-1)
 }
 
-// remaining returns the replicas' message with the rest of its time.
+// remaining returns the message for the replicas, with its timeout reduced by the time that has passed.
 func (r *relay) remaining() messaging.Message {
 	m := r.m
 	m.Timeout = max(m.Timeout-r.w.c.clock.Now().Sub(r.begun), 0)
@@ -246,10 +256,13 @@ func (r *relay) remaining() messaging.Message {
 
 // relays is what a coordinator knows of its relayed writes and their forwarders.
 type relays struct {
-	// tickets begins at a random number, so that a report for an earlier life of the node matches no write.
-	tickets    atomic.Uint64
-	open       sync.Map // by ticket: *relay
-	forwarders sync.Map // by address: *forwarder
+	// tickets numbers the relayed writes. It begins at a random number, so that a report for a write from before this node's restart
+	// matches no current write.
+	tickets atomic.Uint64
+	// open maps the ticket of each unfinished relayed write to its *relay.
+	open sync.Map
+	// forwarders maps the address of a node to its *forwarder.
+	forwarders sync.Map
 }
 
 // takeReport handles a Relayed message.

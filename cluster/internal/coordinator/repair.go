@@ -29,39 +29,46 @@ type Repair struct {
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
 	// Rows is how many live rows are compared at a time; 0 means the default.
 	Rows int
-	// Lane groups the replicas. Those with the same lane name are asked one at a time. Nil asks all in parallel.
+	// Lane returns a name for a replica. Replicas with the same name are asked one at a time. If Lane is nil, all replicas are asked in
+	// parallel.
 	Lane func(*ring.Node) string
 	// Rest returns the pause after a piece, given how long this node has worked on it. Nil means no pause.
 	Rest func(worked time.Duration) time.Duration
-	// Reached, unless nil, is told after a piece up to which token the range is repaired.
+	// Reached, unless nil, is called after a piece, with the token up to which the range is now repaired.
 	Reached func(token.Token)
 	// Preview finds the differences without repairing them.
 	Preview bool
-	// Pull changes only this node.
+	// Pull makes the repair write only to this node. The other replicas serve as sources.
 	Pull bool
-	// Only restricts where differences are looked for.
+	// Only restricts the search for differences to the repaired or to the unrepaired data.
 	Only request.RepairState
 	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one.
 	Since int64
-	// Tally may be read while the repair runs.
+	// Tally receives the counts of what the repair does. It may be read while the repair runs.
 	Tally *Tally
 
-	// lacking are the replicas that take part with what they have left. With Pull this node always does.
+	// lacking lists replicas that have lost rows. They take part with the rows that they still have, instead of answering ErrLacking. With
+	// Pull, this node always takes part in that way.
 	lacking []*ring.Node
-	prune   *Pruning
-	// source, unless nil, has all that a pull needs. Its rows are copied without a comparison, if they fit into one answer.
+	// prune, unless nil, makes the repair remove surplus data from this node instead of adding missing data (see Prune).
+	prune *Pruning
+	// source, unless nil, is a replica that has all rows that a pull needs. Its rows are copied without a comparison, if they fit into one
+	// answer.
 	source *ring.Node
-	// hasty says that a timeout ends the repair. heard, unless nil, is told how long each answer took.
+	// hasty makes the first timeout end the repair. heard, unless nil, is called with the time that each answer took.
 	hasty bool
 	heard func(from *ring.Node, took time.Duration)
 }
 
-// Tally counts what a repair has done. Bytes are those of messages between nodes.
+// Tally counts what a repair has done. Its byte counts cover only the messages between nodes.
 type Tally struct {
 	Pieces, Differing atomic.Int64
-	Elements          atomic.Int64 // that some replica lacked
-	Compared, Fetched atomic.Int64 // bytes of hashes, and of rows fetched
-	Sent              atomic.Int64 // bytes of rows that replicas lacked
+	// Elements counts the elements, such as rows, that at least one replica lacked.
+	Elements atomic.Int64
+	// Compared counts the bytes of requests and hashes. Fetched counts the bytes of rows that were fetched from other replicas.
+	Compared, Fetched atomic.Int64
+	// Sent counts the bytes of rows that were sent to replicas that lacked them.
+	Sent atomic.Int64
 }
 
 const (
@@ -73,14 +80,15 @@ const (
 	// repairTries is the number of attempts per piece. repairPause is the delay between them.
 	repairTries = 4
 	repairPause = 500 * time.Millisecond
-	// lackingTries gives a replica time to fetch rows, because the repair itself may have found them damaged.
+	// lackingTries is the number of attempts per piece if a replica answers ErrLacking. The replica needs time to fetch its lost rows, and
+	// the repair's own read may just have found them damaged.
 	lackingTries = 20
 )
 
 // errGrown means that a piece grew during the comparison and no longer fits into one reply.
 var errGrown = errors.New("a partition grows faster than it can be compared")
 
-// errTruncating means that the rows of a piece may be from before a truncation, so the piece begins again.
+// errTruncating means that the rows of a piece may have been read before a truncation. The repair of that piece begins again.
 var errTruncating = errors.New("the table is being truncated")
 
 // Repair repairs a range of a table piece by piece. It compares the replicas' hashes, sends each replica what it lacks,
@@ -139,7 +147,7 @@ func (r *repair) rest() error {
 	return r.c.sleep(r.ctx, r.Rest(r.c.clock.Now().Sub(r.begun)-r.waited))
 }
 
-// sleep returns after a while.
+// sleep waits for d by the coordinator's clock, or until ctx is done.
 func (c *Coordinator) sleep(ctx context.Context, d time.Duration) error {
 	over := make(chan struct{})
 	stop := c.clock.AfterFunc(d, func() { close(over) })
@@ -158,26 +166,29 @@ type repair struct {
 	c      *Coordinator
 	ctx    context.Context //nolint:containedctx // of one call
 	layout *row.Layout
-	left   request.KeyRange
-	// within is the position at which to resume a partition that is larger than a piece, or nil. It precedes left.
+	// left is the part of the range that has not been repaired yet.
+	left request.KeyRange
+	// within is the position at which to resume a partition that is larger than one piece, or nil. The rest of that partition is repaired
+	// before the range in left.
 	within *request.Position
-	rows   int
+	// rows is the number of live rows in the next piece. It shrinks when a piece has outgrown one reply.
+	rows int
 	// rechecked is the last partition that recheck has compared in full.
 	rechecked []byte
-	// begun is when the current piece was begun. waited is how long it has waited for other nodes.
+	// begun is when the repair of the current piece began. waited is how much of the time since then was spent waiting for other nodes.
 	begun  time.Time
 	waited time.Duration
-	// copied says that the source was tried.
+	// copied is set once the repair has tried to copy the rows from Repair.source.
 	copied bool
 
 	// p and nodes are the placement and the replicas of the current piece.
 	p     *ring.Placement
 	nodes []*ring.Node
-	// sums has for each replica the sum of its elements in the groups that differ.
+	// sums[i] is the sum of the elements that nodes[i] has in the groups that differ.
 	sums []uint64
 }
 
-// next repairs a piece; more says that something may be left.
+// next repairs the next piece of the range. more reports whether a part of the range may be left.
 func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
@@ -231,7 +242,8 @@ func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) 
 	return r.left, nil, true
 }
 
-// pass advances past a piece that stopped at end.
+// pass moves the repair's position past a piece that stopped at end, and reports whether a part of the range may be left. last says that
+// rd reaches the end of the repair's range.
 func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	switch {
 	case end.after != nil:
@@ -275,7 +287,7 @@ func (r *repair) piece(rd *request.Read) (*outline, error) {
 	return end, r.reconcile(r.until(rd, end), count)
 }
 
-// compare tells which of two answers ends first.
+// compare orders two answers by the position at which they end. The result is negative if a ends first.
 func (r *repair) compare(a, b *outline) int {
 	switch {
 	case a.key == nil || b.key == nil:
@@ -288,8 +300,8 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns rd cut off at end. If end is inside a partition, the range stops before that partition, unless it is
-// the first.
+// until returns a copy of rd that stops at end. If end lies inside a partition, the copy stops before that partition, and end is changed
+// to say so. But if rd begins with that partition, the copy reads only its rows up to end.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -348,7 +360,8 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	return r.send(lacks)
 }
 
-// send writes to each replica what it lacks. Pending replicas receive all of these writes.
+// send writes lacks[i] to the i-th replica. During a move, the pending replicas of a partition also receive all writes to it, unless the
+// repair is a pull.
 func (r *repair) send(lacks [][]request.Mutation) error {
 	nodes := slices.Clone(r.nodes)
 	for _, ms := range lacks[:len(r.nodes)] {
@@ -420,7 +433,7 @@ func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read
 	})
 }
 
-// call sends a request, and tells heard how long its answer took.
+// call sends a request to another node, and reports the time that the answer took to r.heard.
 func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
 	begun := r.c.clock.Now()
 	r.c.call(n, m, func(b []byte, err error) {
@@ -431,8 +444,8 @@ func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error
 	})
 }
 
-// each calls begin for each node, one at a time per lane, and passes the results to take. This node comes last, so that
-// the others work meanwhile. It returns the first error.
+// each calls begin for each node, and passes the replies to take. Nodes of the same lane (see Repair.Lane) are asked one at a time. This
+// node is asked last, because its work blocks, and the other nodes can work meanwhile. each returns the first error.
 func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, error)), take func(i int, b []byte) error) error {
 	type reply struct {
 		i   int

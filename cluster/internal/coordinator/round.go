@@ -17,8 +17,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// round runs Paxos for one operation on a partition: prepare, read, decide, propose, commit. shortround.go joins or leaves out
-// steps where it can. It retries with new ballots. Package paxos explains the protocol. Source: org.apache.cassandra.service.paxos.Paxos.
+// round runs Paxos for one operation on a partition. The steps are prepare, read, decide, propose and commit. The functions in
+// shortround.go combine or skip steps where that is safe. After a conflict the round retries with a new ballot. Package paxos explains the
+// protocol. Source: org.apache.cassandra.service.paxos.Paxos.
 type round struct {
 	c   *Coordinator
 	ctx context.Context
@@ -26,23 +27,29 @@ type round struct {
 	rd  *request.Read
 	// serial is SERIAL or LOCAL_SERIAL.
 	serial cql.Consistency
-	// replicas serve the read. During a move, pending replicas also vote and receive the commit.
-	replicas            []*ring.Node
-	writers             []*ring.Node
-	electorate          ring.Electorate
-	commitAt            cql.Consistency
-	reading             bool
-	unanimous           bool // every replica must take each step
-	looked              bool // a read has tried to do without a ballot
+	// replicas are the nodes that serve the read. writers are the nodes that receive the commit. During a move, writers also has the
+	// pending replicas, which vote too.
+	replicas   []*ring.Node
+	writers    []*ring.Node
+	electorate ring.Electorate
+	// commitAt is the consistency level at which the client wants the decided write to be applied.
+	commitAt cql.Consistency
+	// reading is set if the round serves a read, and so has no change of its own.
+	reading   bool
+	unanimous bool // every replica must take each step
+	// looked is set once a serial read has tried to do without a ballot (see look).
+	looked              bool
 	voterLacksPaxosRead bool // a voter does not know PaxosRead
 	decide              func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
 	done                func(a *answer.Answer, applied bool, err error)
 
-	deadline    time.Time
-	ballot      paxos.Ballot
-	seen        atomic.Int64 // the time of the newest ballot that replicas have reported
+	deadline time.Time
+	ballot   paxos.Ballot
+	seen     atomic.Int64 // the time of the newest ballot that replicas have reported
+	// contentions counts the retries that competing proposers have caused.
 	contentions int
-	// flying counts the requests of the present ballot as writes, because they carry changes that a TRUNCATE must wait for.
+	// flying is the counter from Depart in which the requests of the current ballot count as writes. They can carry changes, so a TRUNCATE
+	// must wait for them.
 	flying atomic.Pointer[atomic.Int64]
 }
 
@@ -64,21 +71,24 @@ func (r *round) elect() {
 	if r.unanimous {
 		r.electorate.Majority = len(r.replicas)
 	}
-	if len(r.writers) > len(r.replicas) { // ask adds the majority of the other placement
+	// During a move the pending replicas vote too. The method ask then requires a majority of both the old and the new replicas.
+	if len(r.writers) > len(r.replicas) {
 		r.electorate.Voters = ring.Elect(r.writers, r.serial, r.c.self.DC).Voters
 	}
 }
 
 // votes gathers the replies to one step.
 type votes struct {
-	mu       sync.Mutex // guards the rest
-	acks     *Acks
-	left     int
-	replies  []vote // from the voters that agreed
+	mu   sync.Mutex // guards the rest
+	acks *Acks
+	// left counts the requests that have not ended, plus one until all requests were sent.
+	left    int
+	replies []vote // from the voters that agreed
+	// refused counts the voters that have rejected the step.
 	refused  int
 	silent   int  // voters that did not answer and may have agreed
 	unserved bool // a voter does not know the verb
-	// held delays next until this node has voted.
+	// held delays the call of next until this node's own vote, which brings the data of the read, has been counted.
 	held bool
 	next func(*votes) // nil once it was called
 }
@@ -139,9 +149,11 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 	})
 }
 
+// take counts one voter's reply, and calls s.next once the outcome of the step is known. A nil from means that all requests were sent.
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
-	if s.next == nil && s.unserved { // lost reads the votes without the lock
+	// The votes must not change any more, because round.lost reads them without the lock.
+	if s.next == nil && s.unserved {
 		s.mu.Unlock()
 		return
 	}
@@ -152,7 +164,8 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	case errors.Is(err, messaging.ErrUnreachable):
 	case messaging.IsUnserved(err):
 		s.unserved = true
-	case err != nil && isSilent(err): // also a replica that found the epoch outdated after it had voted
+	// The voter may have agreed. That also holds for a replica that found the epoch outdated after it had voted.
+	case err != nil && isSilent(err):
 		s.silent++
 	case err != nil:
 		s.acks.Fail(from, failure(from, err))
@@ -173,13 +186,14 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	next(s)
 }
 
-// know remembers the time of a ballot.
+// know records the time of a ballot that the round has seen, so that its next ballot is higher.
 func (r *round) know(at int64) {
 	for old := r.seen.Load(); at > old && !r.seen.CompareAndSwap(old, at); old = r.seen.Load() {
 	}
 }
 
-// begin begins with a new ballot.
+// begin starts an attempt of the round with the prepare step, under a ballot that is higher than all that the round has seen. A serial
+// read may first try to do without a ballot.
 func (r *round) begin() {
 	now := r.c.clock.Now()
 	if now.After(r.deadline) {
@@ -192,7 +206,8 @@ func (r *round) begin() {
 	}
 	flying := r.c.Depart()
 	defer flying.Add(-1)
-	if r.reading && r.c.StopsWrites(r.rd.Table.ID) { // it could carry a change to a replica that has truncated
+	// A read waits during a TRUNCATE, because its round could commit an older change on a replica that has already truncated.
+	if r.reading && r.c.StopsWrites(r.rd.Table.ID) {
 		r.c.clock.AfterFunc(firstBackoff, r.begin)
 		return
 	}
@@ -234,7 +249,7 @@ func (r *round) again() {
 
 func (r *round) fail(err error) { r.done(nil, false, err) }
 
-// timeout is the error of a step that too few answered.
+// timeout returns the client's error for a step that too few voters have answered.
 func (r *round) timeout(received int) error {
 	a := Acks{Consistency: r.serial, Need: r.electorate.Majority}
 	if r.reading {
@@ -244,7 +259,7 @@ func (r *round) timeout(received int) error {
 	return a.CASTimeout(cql.WriteCAS, r.contentions)
 }
 
-// unknown is the error of a change that a minority accepted: the next ballot may finish it, or not.
+// unknown returns the client's error for a change that only a minority has accepted. A later ballot may or may not finish the change.
 // Source: CasWriteUnknownResultException.
 func (r *round) unknown(accepted int) error {
 	return &cql.Error{
@@ -260,7 +275,7 @@ func (s *votes) untouched() bool {
 	return s.left == 0 && s.silent == 0 && len(s.replies) == 0 && len(s.acks.failures) == 0
 }
 
-// doubtful is the error of a change that some may have accepted.
+// doubtful returns the client's error for a proposal that has no majority, but that some voters may have accepted.
 func (r *round) doubtful(s *votes) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -291,8 +306,9 @@ func (r *round) lost(s *votes) {
 	}
 }
 
-// prepared handles the promises. Before the read, a decided change must be committed on the voters that lack it, and a
-// possibly decided one must be finished.
+// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes. So a
+// change that was accepted but not committed is finished first, because it may have been decided. The last committed change is first sent
+// to the voters that lack it.
 func (r *round) prepared(s *votes) {
 	if s.acks.Status() != Met {
 		r.lost(s)
@@ -378,7 +394,8 @@ func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func
 	}
 }
 
-// read reads all requested rows from a majority of the voters.
+// read is the read step of the round. It reads the requested rows from a quorum of the replicas, and goes on with propose. A conditional
+// write reads block after block until it has all rows, while a serial read needs only the first block.
 func (r *round) read() {
 	var all *answer.Answer
 	rd := *r.rd
@@ -407,8 +424,9 @@ func (r *round) read() {
 	r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
 }
 
-// propose evaluates the condition and proposes the result, which is an empty change if there is nothing to write. settled says
-// that no other round is open.
+// propose is the propose step of the round. It evaluates the condition on the rows in a, and proposes the resulting change. If there is
+// nothing to write, it proposes an empty change, so that an older proposal which a minority has accepted can never be finished. noneOpen
+// says that no such proposal can exist.
 func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	ms, applied, err := r.decide(a, r.ballot.Time)
 	if err != nil {
@@ -419,7 +437,8 @@ func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	if applied && len(ms) > 0 {
 		change = request.EncodeMutations(nil, ms)
 	}
-	if change == nil && noneOpen { // the empty change only closes this round, for the next one
+	// No older proposal exists, so the client need not wait. The empty change only shows the next round that this round is over.
+	if change == nil && noneOpen {
 		r.ask(messaging.PaxosPropose, nil, func(*votes) {})
 		r.done(a, applied, nil)
 		return
@@ -432,13 +451,16 @@ func (r *round) propose(a *answer.Answer, noneOpen bool) {
 			r.carryOut(change)
 		case change == nil || s.untouched():
 			r.lost(s)
-		default: // another ballot may still finish this proposal, and a retry would mistake it for somebody else's write
+		// The round must not retry. Another ballot may still finish this proposal, and a retry would mistake it for another client's
+		// write.
+		default:
 			r.fail(r.doubtful(s))
 		}
 	})
 }
 
-// carryOut commits the round's own change at the level that the client asked for.
+// carryOut is the commit step for the round's own change, which a majority has accepted. It waits for the consistency level that the
+// client asked for.
 func (r *round) carryOut(change []byte) {
 	acks := newWriteAcks(r.p, r.commitAt, r.c.self.DC, r.writers, r.c.token(r.rd.Keys[0]))
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Change: change}

@@ -14,10 +14,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// scan is a row.Source that fetches partitions from replicas block by block, on demand. A block ends where the shortest
-// replica answer ends, because that replica could hold a tombstone for any later row.
+// scan is a row.Source that fetches partitions from replicas on demand, one block of rows at a time. A block ends where the shortest
+// answer of a replica ends, because that replica could hold a tombstone for any later row.
 //
-// Source: org.apache.cassandra.service.reads.range.RangeCommandIterator. The rule above replaces
+// Source: org.apache.cassandra.service.reads.range.RangeCommandIterator. Ending a block at the shortest answer replaces
 // ShortReadRowsProtection.
 type scan struct {
 	c   *Coordinator
@@ -25,44 +25,52 @@ type scan struct {
 	p   *ring.Placement
 	rd  *request.Read
 	cl  cql.Consistency
-	// start asks for a block of one partition, or of spans with the same replicas. It is nil in a search, which gathers every block.
+	// start requests a block of one partition, or of spans that have the same replicas. It is nil in a search by filters or an index,
+	// which uses startGather for every block.
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
-	// What has not arrived yet. resumed is the partition in whose middle a range begins.
+	// The next five fields describe what has not been fetched yet. resumed, unless nil, is the position inside a partition at which a
+	// range read continues. The rest of that partition is fetched first.
 	resumed *request.Position
 	keys    [][]byte
-	after   *request.Position // within the first of keys
-	rest    request.KeyRange
-	ranged  bool // rest has something
+	// after, unless nil, is the position inside the partition keys[0] at which the read continues.
+	after *request.Position
+	rest  request.KeyRange
+	// ranged is set while the range in rest has something left to fetch.
+	ranged bool
 
 	size sizer
-	// narrow is set when there was no memory to read ahead.
+	// narrow is set once the scan was refused memory for reading ahead. From then on it fetches one piece at a time, and only on demand.
 	narrow bool
-	// next asks for the first of keys or of rest. It is on its way if it has a reply.
-	next  wave
-	block *answer.Answer // what is unread of it
-	// failure is why nothing follows the block.
+	// next is the wave of requests for the beginning of keys or of rest. It has been sent if next.reply is not nil.
+	next wave
+	// block holds the partitions of the current block that have not been read yet.
+	block *answer.Answer
+	// failure, unless nil, is the error that the scan returns after the current block has been read.
 	failure error
 	part    row.Partition
 	rows    scanRows
 	err     error
 }
 
-// wave is the requests for one block: of some partitions, or of a range that has some spans of the ring.
+// wave is the set of requests that fetch one block. It covers either some partitions, or a range that consists of some spans of the ring.
 type wave struct {
 	rd     *request.Read
 	pieces int  // the number of partitions or spans
 	last   bool // the range ends where that of the scan does
 	reply  chan fetched
-	ahead  ram.Account // pays for a wave that the scan can do without, or with less of
+	// ahead is the memory account of a wave that reads ahead or has several pieces. If this account is refused memory, the scan asks for
+	// less instead of failing.
+	ahead ram.Account
 }
 
 // fetched is the result of a wave.
 type fetched struct {
-	// block may come with err, which is then about what follows it.
+	// block and err may both be set. The block is valid then, and err concerns the data that follow it.
 	block *answer.Answer
 	err   error
-	// If the block has More, keys is the number of partitions that it has covered, or rest is where it ends in the range.
+	// keys and rest say where the block ends if block.More is set. For a list of keys, keys is the number of partitions that the block
+	// covers. For a range, rest is the bound at which the remainder begins.
 	keys int
 	rest request.KeyBound
 }
@@ -76,7 +84,8 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 		if s.rest.Start = (request.KeyBound{Token: c.token(a.Key), Key: a.Key}); a.Clustering != nil {
 			s.resumed = a
 		}
-	default: // earlier pages have finished the partitions before it
+	// Earlier pages have finished the partitions before the key at which this page resumes.
+	default:
 		i := slices.IndexFunc(s.keys, func(key []byte) bool { return bytes.Equal(key, a.Key) })
 		if i < 0 {
 			s.keys = nil
@@ -89,7 +98,8 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 	return s
 }
 
-// ask sends the next wave, if anything is left and none is on its way. ahead says that the reader does not wait for it yet.
+// ask sends the next wave of requests, unless nothing is left to read or a wave is already under way. ahead is set if the scan reads
+// ahead, that is, if the reader does not wait for the block yet.
 func (s *scan) ask(ahead bool) {
 	if s.next.reply != nil || len(s.keys) == 0 && !s.ranged || ahead && s.narrow {
 		return
@@ -114,7 +124,7 @@ func (s *scan) ask(ahead bool) {
 	s.send(&s.next, ahead)
 }
 
-// renew takes the newest placement, because a node may leave the ring during a long scan.
+// renew switches the scan to the newest placement, because a node may leave the ring during a long scan.
 func (s *scan) renew() {
 	if p := s.c.placed(s.rd.Table); p != nil && p.Epoch != s.p.Epoch {
 		s.p = p
@@ -148,7 +158,8 @@ func (s *scan) send(w *wave, ahead bool) {
 	})
 }
 
-// replicasOf returns the replicas of a wave's only partition, or those that all its spans have. Otherwise it returns nil.
+// replicasOf returns the replicas of rd, if it reads a single partition or spans that all have the same replicas. Otherwise it returns
+// nil.
 func (s *scan) replicasOf(rd *request.Read) []*ring.Node {
 	switch {
 	case len(rd.Keys) > 1:
@@ -200,9 +211,12 @@ func (s *scan) fetch() *answer.Answer {
 		case o.err == nil:
 		case w.ahead.Err() != nil:
 			s.narrow, s.size.most = true, 1
-		case w.pieces > 1 && !isTimeout(o.err): // a replica has failed for all its pieces, and the reader may not need the bad one
+		// Try again with half the pieces. A replica fails for all its pieces at once, and the reader may never reach the piece that caused
+		// the failure.
+		case w.pieces > 1 && !isTimeout(o.err):
 			s.size.most = w.pieces / 2
-		case w.pieces > 1 && s.start == nil && s.rd.RowLimit == 0: // an aggregate may take any time, if each span is in time
+		// Try again span by span. An aggregate may take any time in total, as long as no single span times out.
+		case w.pieces > 1 && s.start == nil && s.rd.RowLimit == 0:
 			s.size.most = 1
 		default:
 			s.failure = o.err
@@ -219,7 +233,7 @@ func isTimeout(err error) bool {
 	return ok && e.Code == cql.CodeReadTimeout
 }
 
-// advance goes past a block. It asks for the next one at once if the reader is likely to need that.
+// advance moves the scan's position past a block that has arrived. It requests the next block at once if the reader is likely to need it.
 func (s *scan) advance(w *wave, o *fetched) {
 	if !s.ranged {
 		covered := w.pieces
@@ -245,7 +259,7 @@ func (s *scan) advance(w *wave, o *fetched) {
 	}
 }
 
-// partition returns a block of one partition, or nil after an error.
+// partition fetches one block of a single partition and waits for it. After an error it returns nil and sets s.err.
 func (s *scan) partition(key []byte, after *request.Position, distinct bool) *answer.Answer {
 	one := *s.rd
 	one.Keys, one.After, one.Distinct = [][]byte{key}, after, distinct
@@ -295,17 +309,22 @@ func (s *scan) Close() {
 	}
 }
 
-// scanRows gives the rows of a partition, asking for more where the block ends.
+// scanRows iterates over the rows of one partition of a scan. If the block ends inside the partition, it fetches further blocks.
 type scanRows struct {
-	s       *scan
-	p       *answer.Partition
-	left    []row.Unfiltered
-	whole   bool
-	doubted bool     // of left: see answer.Partition
+	s *scan
+	p *answer.Partition
+	// left holds the rows that were fetched but not returned yet.
+	left []row.Unfiltered
+	// whole is set if left reaches the end of the partition.
+	whole bool
+	// doubted is the answer.Partition.Doubted of the block that left comes from.
+	doubted bool
 	last    [][]byte // the clustering of the last row
-	end     [][]byte // of left: see answer.Partition
-	paid    ram.Tab  // for the last of the further blocks
-	err     error
+	// end is the answer.Partition.End of the block that left comes from.
+	end [][]byte
+	// paid is the memory that is charged for the latest block that the method more has fetched.
+	paid ram.Tab
+	err  error
 }
 
 // fill reports whether a row is left, and fetches it if need be.
@@ -332,7 +351,7 @@ func (r *scanRows) Next() *row.Unfiltered {
 	return u
 }
 
-// more requests the rows after the last one.
+// more fetches the next block of the partition, which begins after the last row that was read.
 func (r *scanRows) more() {
 	var after *request.Position
 	if r.end != nil {

@@ -9,28 +9,33 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// segment is a part of a surveyed range.
+// segment is a part of a range for which a survey has compared the replicas' checksums.
 type segment struct {
 	keys request.KeyRange
-	// weight is that of its data on one replica, or 0 if it was not surveyed.
+	// weight is roughly the size of the segment's data on one replica, in bytes. It is 0 if the segment could not be surveyed.
 	weight int64
-	equal  bool
-	// sources, if any, have the same data, of which this node has next to nothing.
+	// equal is set if the replicas have the same data in the segment, so that it needs no repair.
+	equal bool
+	// sources, unless nil, are replicas that all have the same data in the segment, while this node has almost none. A pull can copy the
+	// segment from any one of them.
 	sources []*ring.Node
 }
 
-// witness is a replica with its profile of a range.
+// witness is a replica together with the checksums that it has sent for one range of a survey.
 type witness struct {
 	node *ring.Node
 	profile
 }
 
-// sparsePart is how many times more a source must have than this node, for a pull to copy without comparing.
+// sparsePart decides when a pull copies rows without comparing them. A source must have more than sparsePart times as much data as this
+// node.
 const sparsePart = 8
 
-// segments cuts a range at the marks of one replica, and tells which parts are equal on all. Those are the parts between
-// marks that all have, if the sums agree. If a replica has stopped early, the last segment ends there, and rest is what
-// follows. For a pull it does not count that a source has nothing.
+// segments cuts a surveyed range at the marks of one replica, the guide, and determines which segments are equal on all replicas. Segments
+// are equal if they lie between two marks that all replicas have, and the checksums between those marks agree.
+//
+// If a replica has stopped early, the last segment ends where it stopped, and rest is the remainder of the range. A pull ignores the
+// sources that have no data in the range.
 func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) (out []segment, rest *request.KeyRange) {
 	if slices.ContainsFunc(all, func(w witness) bool { return len(w.marks) == 0 }) {
 		return []segment{{keys: keys}}, nil
@@ -76,7 +81,8 @@ func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) 
 	return out, &request.KeyRange{Start: start, End: keys.End}
 }
 
-// compareGuides puts the replica first that has stopped earliest, or else has the most data.
+// compareGuides orders replicas for the choice of the guide, at whose marks a range is cut. The replica whose survey stopped earliest
+// comes first. If two stopped at the same position, the replica with more data comes first.
 func (c *Coordinator) compareGuides(a, b witness) int {
 	x, y := a.last(), b.last()
 	switch {
@@ -88,8 +94,9 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 	return cmp.Or(c.token(x.key).Compare(c.token(y.key)), bytes.Compare(x.key, y.key))
 }
 
-// pullFrom returns the replicas that a pull compares. If this node has little beside the guide's weight, it is left out,
-// and the others are returned as sources too.
+// pullFrom returns the replicas whose checksums a pull compares. It leaves out the other nodes that have no data in the range. If this
+// node has very little data compared with weight, it is left out too, and the remaining replicas are also returned as sources to copy
+// from.
 func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {

@@ -8,14 +8,16 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// isShort reports whether the voters may read with their promise. A majority of them must be a quorum for the read, which is
-// not so while data move. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
+// isShort reports whether the round may combine the prepare step with the read, so that each voter sends its rows with its promise. All
+// voters must know the verb PaxosRead. A majority of the voters must also be a quorum for the read, which is not so while data move.
+// Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
 	return !r.unanimous && !r.voterLacksPaxosRead && !r.c.peerLacksPaxosRead() && r.p.Other() == nil &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
 }
 
-// question returns the read for a PaxosRead. If this node votes, it has the data, and the others send digests.
+// question returns the encoded read that a PaxosRead request carries. If this node is a voter, it reads the data itself, and the other
+// voters are asked for digests.
 func (r *round) question() []byte {
 	kind := AskData
 	if r.c.holds(r.electorate.Voters) {
@@ -26,7 +28,8 @@ func (r *round) question() []byte {
 
 func (r *round) readHere() ([]byte, error) { return r.c.local.Answer(r.ctx, nil, r.rd) }
 
-// look tries to read without a ballot. That writes nothing, and disturbs no other round.
+// look tries to serve a serial read without a ballot, which writes nothing and disturbs no other round. That is safe if a majority shows
+// that no round is open and returns the same rows. Otherwise the read goes on as a normal round.
 func (r *round) look() {
 	r.looked, r.ballot = true, paxos.Ballot{}
 	r.ask(messaging.PaxosRead, r.question(), func(s *votes) {
@@ -55,8 +58,8 @@ func noOpenRound(votes []vote) bool {
 	return paxos.NoOpenRound(replies)
 }
 
-// agreed returns the answer that came with the votes, if it is the same in all and is all that the round needs. Otherwise the round
-// reads as any read at a quorum does, which repairs the replicas or tells their errors.
+// agreed returns the rows that came with the votes, if all voters have read the same rows and the round needs no further ones. Otherwise
+// it returns nil. The round then makes an ordinary quorum read, which repairs the replicas or reports their errors.
 func (r *round) agreed(votes []vote) *answer.Answer {
 	var data []byte
 	var digest answer.Digest

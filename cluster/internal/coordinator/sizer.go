@@ -12,26 +12,32 @@ import (
 
 const (
 	mostPieces = math.MaxInt32
-	// mostKeys are looked up one after the other, on a cold disk too, well within a time-out.
+	// mostKeys is the largest number of partitions in one wave of a scan. A replica can look them up one after the other well within a
+	// timeout, even on a cold disk.
 	mostKeys = 256
-	// mostTested is about how many rows the replicas test against filters in one wave. That is far within a time-out.
+	// mostTested is about the largest number of rows that the replicas test against filters in one wave of a scan. That takes much less
+	// than a timeout.
 	mostTested = 1_000_000
-	// filterShare is the share of rows that filters are taken to pass, until a block tells.
+	// filterShare is the share of rows that are assumed to pass the filters, until the first block shows the real share.
 	filterShare = 0.01
 )
 
-// sizer decides how much a wave of a scan asks for. Too little costs a further round trip. Too much wakes nodes whose rows
-// are thrown away. Neither changes the result.
+// sizer decides how much a scan asks for in each wave of requests. Asking for too little costs another round trip. Asking for too much
+// makes nodes read rows that are thrown away. Neither changes the result.
 type sizer struct {
 	rd *request.Read
-	// most bounds the pieces of a wave after one has failed. keys is the number of partitions for the next wave.
+	// most is the largest number of partitions or spans in a wave. It is lowered when a wave fails. keys is the number of partitions for
+	// the next wave of a read by keys.
 	most, keys int
 
-	rows, blocks int // what has arrived
-	// expected is what the ring gives to this read, and held the number of rows that it has. Both are 0 before the first wave.
+	// rows and blocks count the live rows and the blocks that have arrived.
+	rows, blocks int
+	// expected estimates what this read would return from the whole ring. held estimates how many rows of the whole ring the filters must
+	// test. Both are 0 before the first wave.
 	expected yield
 	held     float64
-	begun    bool
+	// begun is set once guess has made the first estimate.
+	begun bool
 }
 
 // yield is the live rows and the bytes that a read would get from the whole ring.
@@ -40,10 +46,11 @@ type yield struct {
 	rows, bytes float64
 }
 
-// yields remembers the yield of recent reads for their next pages.
+// yields caches the estimated result sizes of recent range reads, so that their next pages can use them.
 type yields [256]atomic.Pointer[yield]
 
-// limit returns the RowLimit of the next wave. A reader that has got its limit and goes on has dropped rows, and may drop more.
+// limit returns the RowLimit for the next wave. If the reader has received its limit of rows and still goes on, it must have dropped rows.
+// It may drop more, so the limit then grows.
 func (z *sizer) limit() int {
 	switch n := z.rd.RowLimit; {
 	case n == 0:
@@ -67,7 +74,8 @@ func (z *sizer) spans(c *Coordinator, p *ring.Placement, spans []ring.Span, rest
 	if n := z.limit(); n > 0 {
 		want = min(want, float64(n))
 	}
-	want += want/20 + 3*math.Sqrt(want) // rows lie on the ring by chance
+	// Add a margin, because rows are spread over the ring at random.
+	want += want/20 + 3*math.Sqrt(want)
 	sum, end := 0.0, endOf(p)
 	for i := range spans[:most] {
 		rg := clip(rest, &spans[i])
@@ -79,8 +87,8 @@ func (z *sizer) spans(c *Coordinator, p *ring.Placement, spans []ring.Span, rest
 	return most
 }
 
-// guess estimates the yield by this node's own share of the table, or takes it from an earlier page. An index is
-// expected to find little.
+// guess makes the first estimate of what the read would return from the whole ring. It extrapolates from this node's share of the table,
+// or reuses the estimate of an earlier page. A search by an index is expected to find few rows.
 func (z *sizer) guess(c *Coordinator, p *ring.Placement) {
 	rd := *z.rd
 	rd.Range, rd.After, rd.Now, rd.RowLimit = request.KeyRange{}, nil, 0, 0
@@ -108,7 +116,7 @@ func (z *sizer) guess(c *Coordinator, p *ring.Placement) {
 	}
 }
 
-// got counts a block, which may be nil, and returns its live rows.
+// got records that a block has arrived, and returns the number of its live rows. The block may be nil.
 func (z *sizer) got(block *answer.Answer) (rows int) {
 	if block == nil {
 		return 0
@@ -120,7 +128,8 @@ func (z *sizer) got(block *answer.Answer) (rows int) {
 	return rows
 }
 
-// liveRows counts a static row alone as one, as a reader does.
+// liveRows returns the number of live rows in a partition. A partition with only a static row counts as one row, as it does in a query's
+// result.
 func liveRows(p *answer.Partition, now int64) (n int) {
 	for _, u := range p.Items {
 		if u.Row != nil && u.Row.IsLive(now) {
@@ -133,7 +142,8 @@ func liveRows(p *answer.Partition, now int64) (n int) {
 	return n
 }
 
-// learn counts a block of a range, and expects the rest of the ring to be like it.
+// learn records a block of a range read that covers the ring between from and to. It updates the estimate, assuming that the rest of the
+// ring is as dense as this block.
 func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, from, to request.KeyBound) {
 	rows := z.got(block)
 	if w := width(&from, &to, endOf(p)); z.begun && w > 0 {
@@ -142,8 +152,8 @@ func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, f
 	}
 }
 
-// needsMore reports whether the reader is likely to go on to the block after this one. One without a limit may stop anywhere,
-// so it must have passed a block first.
+// needsMore reports whether the reader is likely to need the block after this one. A reader without a row limit may stop anywhere, so it
+// is expected to go on only after it has consumed a whole block.
 func (z *sizer) needsMore(block *answer.Answer) bool {
 	if z.rd.RowLimit == 0 {
 		return z.blocks > 1
@@ -152,7 +162,8 @@ func (z *sizer) needsMore(block *answer.Answer) bool {
 	return z.rows < z.rd.RowLimit && (n == 0 || block.Partitions[n-1].Whole)
 }
 
-// hasSmallPartitions reports whether a page is likely to go on after the partition in which it begins.
+// hasSmallPartitions reports whether the table's partitions are so small that a page is likely to reach beyond the partition in which it
+// begins.
 func (c *Coordinator) hasSmallPartitions(rd *request.Read) bool {
 	held := c.held(rd.Table)
 	return held.Partitions > 0 && held.Rows/held.Partitions < int64(rd.RowLimit/2)

@@ -30,7 +30,7 @@ func cut(rg request.KeyRange, x *ring.Span) (out request.KeyRange, some bool) {
 	return rg, rg.Start.Open || rg.End.Open || rg.Start.Token.Compare(rg.End.Token) <= 0
 }
 
-// clip is cut for a span that the range overlaps.
+// clip returns the intersection of a range and a span. The caller knows that they overlap.
 func clip(rg request.KeyRange, x *ring.Span) request.KeyRange {
 	if !x.OpenStart && (rg.Start.Open || rg.Start.Token.Compare(x.Start) <= 0) {
 		rg.Start = request.KeyBound{Token: x.Start}
@@ -41,13 +41,13 @@ func clip(rg request.KeyRange, x *ring.Span) request.KeyRange {
 	return rg
 }
 
-// behind returns the start of what follows the end of a range.
+// behind returns the start bound of the range that directly follows a range with the given end.
 func behind(end request.KeyBound) request.KeyBound {
 	end.Inclusive = !end.Inclusive
 	return end
 }
 
-// width returns the length of a range as a share of 2^64 tokens. ringEnd stands for an open end.
+// width returns the length of a range as a fraction of 2^64 tokens. If the range has an open end, it ends at the position ringEnd.
 func width(from, to *request.KeyBound, ringEnd float64) float64 {
 	start, end := position(from.Token), position(to.Token)
 	if from.Open {
@@ -61,7 +61,8 @@ func width(from, to *request.KeyBound, ringEnd float64) float64 {
 
 func position(t ring.Token) float64 { return float64(t.Prefix) / math.MaxUint64 }
 
-// endOf guesses the position of the highest token. Those of the RandomPartitioner end halfway.
+// endOf guesses the position of the highest possible token, as a fraction of 2^64. The tokens of the RandomPartitioner end at 0.5, and
+// other tokens end at 1.
 func endOf(p *ring.Placement) float64 {
 	if spans := p.Spans(); len(spans) > fewSpans && position(spans[len(spans)-1].Start) < 0.5 {
 		return 0.5
@@ -69,7 +70,8 @@ func endOf(p *ring.Placement) float64 {
 	return 1
 }
 
-// fewSpans may all lie in the first half of the ring by chance.
+// fewSpans is the number of spans up to which endOf does not guess the partitioner. So few tokens may all lie in the first half of the
+// ring by chance.
 const fewSpans = 8
 
 // sameNodes reports whether two lists of one placement have the same nodes, in any order.

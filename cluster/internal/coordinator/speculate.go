@@ -15,7 +15,8 @@ import (
 // pace holds a table's read latencies and the resulting delay of speculative retries. Source: the option
 // speculative_retry, org.apache.cassandra.service.reads.SpeculativeRetryPolicy.
 type pace struct {
-	took  atomic.Pointer[latency.Histogram] // microseconds, of the last reads
+	// took holds the latencies of the recent reads, in microseconds.
+	took  atomic.Pointer[latency.Histogram]
 	reads atomic.Int64
 	// wait is the delay before a speculative retry, in microseconds. While it is 0, half the timeout is used.
 	wait atomic.Int64
@@ -26,7 +27,7 @@ type pace struct {
 // judgeEvery is the number of reads after which the delay is recomputed. Older reads are then forgotten.
 const judgeEvery = 1024
 
-// paceKey names a pace. wide is for ranges and lists of keys.
+// paceKey identifies the reads that share one delay of speculative retries. wide is set for reads of a range or of several keys.
 type paceKey struct {
 	table schema.UUID
 	wide  bool
@@ -42,10 +43,12 @@ func (c *Coordinator) paceOf(key paceKey) *pace {
 	return v.(*pace)
 }
 
-// leastWide is the least wait of a wide read by a percentile. Such reads differ much in size, and cost much to repeat.
+// leastWide is the shortest delay before a speculative retry of a read of a range or of several keys, if speculative_retry is a
+// percentile. Such reads vary much in size, and are expensive to repeat.
 const leastWide = 50 * time.Millisecond
 
-// patience returns the pace of a read, and after how long one more replica is asked. ok is false for never.
+// patience returns the latency statistics for reads like rd, and the delay after which a speculative retry asks one more replica. ok is
+// false if there is to be no speculative retry.
 func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, ok bool) {
 	wide, timeout := len(rd.Keys) != 1, c.timeouts.Load().Read
 	if rd.Keys == nil {

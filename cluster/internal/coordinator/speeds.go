@@ -24,9 +24,8 @@ type speed struct {
 // smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// slowAnswer is the latency recorded for an unanswered request. A node whose average latency reaches the threshold
-// "asleep" is ranked after
-// other data centers.
+// slowAnswer is the least latency that is recorded for a request that failed or got no answer. A node whose average latency reaches asleep
+// counts as unresponsive, and is ranked even after the nodes of other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond
 	asleep     = slowAnswer / 5
@@ -81,7 +80,8 @@ func (c *Coordinator) order(nodes []*ring.Node) {
 	}
 }
 
-// bucket is the logarithm of a time, so that sorting is consistent.
+// bucket returns the binary logarithm of a latency. Nodes are sorted by it, so that similar latencies count as equal and the order is
+// still consistent.
 func bucket(micros int64) int {
 	n := 0
 	for ; micros > 0; micros >>= 1 {

@@ -15,47 +15,55 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// survey asks a replica for the checksums of many ranges, of any tables. The replica cuts each range at marks that follow
-// from the data alone. So equal replicas choose the same marks, and after a difference they soon do so again.
+// survey is a request to a replica for the checksums of many ranges, which may belong to any tables. The replica cuts each range at marks,
+// which are partition boundaries that it chooses from the data alone. So equal replicas choose the same marks, and replicas that differ in
+// one place soon choose the same marks again.
 //
-// The body of a Survey request has a request.RepairState, the numbers below as uvarints, and each read with its length. A
-// read with Since has before it a length of 0 and that timestamp as a uvarint. An earlier version fails on it.
+// The body of a Survey request has a request.RepairState, then rows, rest, weight and time as uvarints, and then each read with its
+// length. A read with Since is preceded by a length of 0 and by that timestamp as a uvarint. A node that runs an older version fails on
+// such a read.
 type survey struct {
 	only request.RepairState
 	asIs bool
-	// rows is how many live rows the replica reads at a time. After each step it rests rest times as long as that took.
+	// rows is how many live rows the replica reads in one step. After each step the replica pauses for the duration of the step multiplied
+	// by rest.
 	rows, rest int
-	// The replica stops at the first mark after so much weight or time.
+	// weight and time limit the survey. The replica stops at the first mark after it has read that weight of data, or after that time has
+	// passed.
 	weight int64
 	time   time.Duration
-	reads  []*request.Read // only their tables, ranges, times and Since count
+	// reads are the ranges to survey. Only the fields Table, Range, Now and Since of each read are used.
+	reads []*request.Read
 }
 
 // profile is a replica's answer for one range of a survey.
 type profile struct {
-	// marks are in the order of the range. The last one has no key if it is the end of the range. A replica that could not
-	// read the range has none.
+	// marks are in token order. If the replica has reached the end of the range, the last mark has no key. marks is empty if the replica
+	// could not read the range.
 	marks []mark
 }
 
-// mark is the end of a partition, with totals from the start of the range.
+// mark is a point at which a survey cuts a range. It lies at the end of the partition with the given key. Its numbers are totals from the
+// start of the range.
 type mark struct {
-	key    []byte
-	sum    uint64 // of the elements
+	key []byte
+	// sum is the checksum of the data, which is the sum of their answer.Element hashes.
+	sum    uint64
 	weight int64
 	// skipped counts the partitions that were too large to be read to their end.
 	skipped int64
 }
 
 const (
-	// The weight of data is roughly their size in bytes, with so much more for each partition, row and cell.
+	// The weight of data is roughly their size in bytes. Each partition and each row adds rowWeight, and each cell adds cellWeight.
 	rowWeight, cellWeight = 128, 16
-	// A mark comes after usualWeight on average, and after mostWeight at the latest. The data between two marks then fit
-	// into one answer, unless they end with a large partition.
+	// Two marks of a survey are usualWeight apart on average, and a mark is set at the latest after mostWeight. The data between two marks
+	// therefore fit into one answer, unless they end with a large partition.
 	usualWeight, mostWeight = 256 << 10, 640 << 10
-	// maxSurveyWeight bounds the marks of a reply. The key of a mark counts keyCost times, so long keys do too.
+	// maxSurveyWeight is the most data that a replica reads for one survey, which bounds the number of marks in its reply. Each byte of a
+	// mark's key counts as keyCost bytes of data, so that long keys cannot make the reply too large.
 	maxSurveyWeight, keyCost = 256 << 20, 64
-	// leastRest is the shortest pause. Shorter ones are added up.
+	// leastRest is the shortest pause that a survey takes. Shorter pauses are added up until they reach it.
 	leastRest = 2 * time.Millisecond
 )
 
@@ -109,8 +117,9 @@ func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID)
 	return s.answer(ctx, r, now)
 }
 
-// answer returns the reply: the microseconds that it took (8 bytes), then a profile for each of the first reads. A profile
-// has the number of its marks. A mark has its key with the length, its sum (8 bytes), its weight and skipped.
+// answer runs the survey on a replica and returns the encoded reply. The reply begins with the microseconds that the survey took (8
+// bytes). A profile follows for each read that the replica got to. A profile is the number of its marks, followed by the marks. A mark is
+// its key with the key's length, its sum (8 bytes), its weight, and its count of skipped partitions.
 func (s *survey) answer(ctx context.Context, r Replica, now func() time.Time) ([]byte, error) {
 	x := &surveyor{survey: s, replica: r, now: now, begun: now()}
 	out := make([]byte, 8)
@@ -135,7 +144,7 @@ func (s *survey) answer(ctx context.Context, r Replica, now func() time.Time) ([
 	return out, nil
 }
 
-// decodeProfiles decodes the reply to a survey of some reads, and how long the replica took.
+// decodeProfiles decodes the reply to a survey with the given number of reads. It also returns how long the replica worked on the survey.
 func decodeProfiles(b []byte, reads int) (out []profile, took time.Duration, err error) {
 	in := row.Reader{B: b}
 	took = time.Duration(in.Int64()) * time.Microsecond
@@ -165,16 +174,17 @@ type surveyor struct {
 	now     func() time.Time
 	begun   time.Time
 	buf     []byte
-	spent   int64         // the weight that was read
-	owed    time.Duration // the rest that was not taken yet
+	spent   int64 // the weight that was read
+	// owed is the time of the pauses that are due but have not been taken yet.
+	owed time.Duration
 }
 
 func (x *surveyor) late() bool { return x.now().Sub(x.begun) > x.time }
 
 func (x *surveyor) tired() bool { return x.spent >= x.weight || x.late() }
 
-// profile reads a range to its end, or to a mark at which the survey is over. It returns nil after an error. The
-// coordinator then compares that range by the steps of a repair, which report the error.
+// profile reads a range and returns its marks. It stops early, at a mark, when the survey has used up its weight or time. After an error
+// it returns nil. The coordinator then compares the range with an ordinary Repair, which reports the error.
 func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	if of.Table == nil {
 		return nil
@@ -192,7 +202,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			return nil
 		}
 		parts, more := a.Partitions, a.More
-		if rd.Keys != nil { // the head of the partition was counted with its first rows
+		// This read continues a partition, whose deletion and static row were already counted with its first rows.
+		if rd.Keys != nil {
 			if more = true; len(parts) == 0 {
 				parts = []answer.Partition{{Key: rd.Keys[0], Token: whole.Range.Start.Token, Whole: true}}
 			}
@@ -207,7 +218,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			if of.Since <= 0 || !counted[i].Empty() {
 				x.spent += m.weigh(&counted[i])
 			}
-			// Among much older data the next mark may be far away, so the survey then sets one of its own.
+			// With Since, older data do not count, so the next regular mark may be far away. A survey that is out of time sets an extra
+			// mark.
 			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
 			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true
@@ -231,7 +243,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			return append(m.marks, m.total)
 		}
 		last := &parts[len(parts)-1]
-		key := bytes.Clone(last.Key) // the next answer takes the buffer
+		// The key is copied, because the next answer reuses the buffer.
+		key := bytes.Clone(last.Key)
 		whole.Range.Start = request.KeyBound{Token: last.Token, Key: key}
 		if rd = whole; !last.Whole {
 			after := last.Last()
@@ -244,7 +257,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	}
 }
 
-// pause rests after a step that took some time. It leaves the time to reach the next mark and to answer.
+// pause rests after a step of the survey, in proportion to the time that the step took. It cuts the pause short so that enough time is
+// left to reach the next mark and to reply.
 func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
 	if x.owed += took * time.Duration(x.rest); x.owed < leastRest {
 		return ctx.Err()
@@ -263,7 +277,7 @@ type marker struct {
 	partition, marked int64
 }
 
-// weigh counts a partition, or its next rows, and returns their weight.
+// weigh adds the weight of a partition, or of the next rows of the current partition, to the totals. It returns the added weight.
 func (m *marker) weigh(p *answer.Partition) (weight int64) {
 	if m.partition == 0 {
 		weight = rowWeight + int64(len(p.Key)) + weightOf(p.Static)
@@ -289,14 +303,15 @@ func weightOf(r *row.Row) (weight int64) {
 	return weight
 }
 
-// endsAt ends the current partition, and reports whether it gets a mark. The chance of that grows with its weight.
+// endsAt ends the current partition, and reports whether a mark is to be set after it. The choice depends on a hash of the key, and a
+// heavier partition is more likely to get a mark.
 func (m *marker) endsAt(key []byte) bool {
 	weight := m.partition
 	m.partition = 0
 	return len(key) > 0 && (int64(crc32.ChecksumIEEE(key)%usualWeight) < weight || m.total.weight-m.marked >= mostWeight)
 }
 
-// add adds the elements of some partitions to the sum.
+// add adds the element hashes of some partitions to the checksum of the range.
 func (m *marker) add(parts []answer.Partition) {
 	for _, e := range (&answer.Answer{Partitions: parts}).Elements() {
 		m.total.sum += uint64(e)

@@ -19,23 +19,24 @@ import (
 // Sweep describes the repair of many ranges and tables.
 type Sweep struct {
 	Parts []Part
-	// Lane, Preview, Pull, Only and Tally are those of Repair.
+	// Lane, Preview, Pull, Only and Tally have the same meaning as the fields of Repair with these names.
 	Lane          func(*ring.Node) string
 	Preview, Pull bool
 	Only          request.RepairState
 	Tally         *Tally
-	// Threads is how many tables are repaired at a time among near nodes; 0 means 1.
+	// Threads is how many tables are repaired at a time while all replicas are near, that is, have short round trips. 0 means 1.
 	Threads int
-	// Window bounds the bytes of rows that are on their way from and to far nodes. With 0 the sweep starts no goroutine,
-	// as the simulator needs it.
+	// Window limits the bytes of rows that are in flight to and from distant nodes. If it is 0, the sweep starts no goroutine, which the
+	// simulator requires.
 	Window int64
-	// Rest, unless 0, makes room for clients: each node works in small steps, and then rests so many times as long.
+	// Rest, unless 0, slows the repair down in favor of clients. Each node then works in small steps, and after each step it pauses Rest
+	// times as long as the step took.
 	Rest int
-	// Reached is told of each range that is repaired, in any order, and Ended of each part. They may be nil, and are called
-	// one at a time.
+	// Reached is called for each token range that has been repaired, in any order. Ended is called with the position in Parts of each part
+	// that is complete. Both may be nil. No two calls of them run at the same time.
 	Reached func(token.Range)
 	Ended   func(part int)
-	// Excused, unless nil, reports whether a table's error does not matter.
+	// Excused, unless nil, reports whether an error in the repair of a table can be ignored, so that the sweep goes on.
 	Excused func(ctx context.Context, t *schema.Table, err error) bool
 }
 
@@ -43,31 +44,33 @@ type Sweep struct {
 type Part struct {
 	Table *schema.Table
 	Range token.Range
-	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one. No replica may have an
-	// earlier version then.
+	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one. It must not be set if a replica runs
+	// an older version.
 	Since int64
 	// Among selects the replicas that take part. Nil selects all.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
 }
 
 const (
-	// maxStretches and leastStretches bound the ranges of a survey.
+	// maxStretches and leastStretches are the upper and lower bounds of the limit on the number of ranges in one survey.
 	maxStretches, leastStretches = 4096, 64
-	// surveyRows is how many live rows a survey reads at a time. gentleRows is that for a sweep which rests, and keeps the
-	// latency of clients low.
+	// surveyRows is how many live rows a survey reads at a time. gentleRows replaces it in a sweep with Rest, to keep the latency of
+	// clients low.
 	surveyRows, gentleRows = 1000, 200
 	// surveyTries is how often a survey is sent to replicas that are silent.
 	surveyTries = 2
 )
 
-// Sweep repairs many ranges with few round trips. A survey finds the segments in which the replicas differ, and Repair
-// mends those. Repair also takes what a survey cannot tell, and all that involves a node of an earlier version.
+// Sweep repairs many ranges with few round trips. It first asks the replicas for checksums, in a survey, and then runs Repair on the
+// segments in which they differ. Repair also handles the ranges that could not be surveyed, including all ranges with a replica that runs
+// an older version.
 func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
 	s := &sweep{Sweep: *what, c: c, window: newWindow(max(what.Threads, 1), what.Window), open: make([]int, len(what.Parts))}
 	if s.Tally == nil {
 		s.Tally = new(Tally)
 	}
-	if s.Lane != nil { // the operator wants little at once
+	// With lanes the operator has asked for a sequential repair, so the window is turned off.
+	if s.Lane != nil {
 		s.window.most = 0
 	}
 	ctx, s.fail = context.WithCancelCause(ctx)
@@ -94,11 +97,13 @@ type sweep struct {
 	running sync.WaitGroup
 	fail    context.CancelCauseFunc
 
-	mu   sync.Mutex // guards open, and is held during Reached and Ended
-	open []int      // for each part, its stretches and segments that are not repaired yet
+	mu sync.Mutex // guards open, and is held during Reached and Ended
+	// open[i] counts the stretches and segments of Parts[i] that are not repaired yet.
+	open []int
 }
 
-// stretch is what is left to survey of a range whose keys have the same replicas.
+// stretch is a range of one part in which all keys have the same replicas. keys shrinks as the surveys advance, and holds what is left to
+// survey.
 type stretch struct {
 	part      int
 	keys      request.KeyRange
@@ -110,13 +115,14 @@ type surveyGroup struct {
 	*sweep
 	nodes []*ring.Node // nil if they are not known
 	left  []stretch
-	// weight and stretches are the limits of the next survey. elder says that a node knows no surveys.
+	// weight and stretches limit the amount of data and the number of ranges in the next survey.
 	weight    int64
 	stretches int
+	// noSurveys is set if one of the nodes runs an older version that does not know surveys.
 	noSurveys bool
 }
 
-// spawn runs f beside the caller, if the sweep has a window.
+// spawn runs f in a new goroutine. If the sweep's Window is 0, it runs f in the caller's goroutine instead.
 func (s *sweep) spawn(f func()) {
 	if s.Window == 0 {
 		f()
@@ -125,11 +131,12 @@ func (s *sweep) spawn(f func()) {
 	s.running.Go(f)
 }
 
-// plan cuts the parts into stretches and groups them.
+// plan cuts the parts into stretches, which are ranges with one set of replicas. It groups the stretches by keyspace, thread and replicas.
 func (s *sweep) plan() (groups []*surveyGroup) {
 	byKey, threads := map[string]*surveyGroup{}, map[schema.UUID]int{}
 	weight := int64(maxSurveyWeight)
-	if s.Pull { // the link is idle during the first survey
+	// A pull begins with a smaller survey, because the link is idle until the first survey has ended.
+	if s.Pull {
 		weight /= 8
 	}
 	for i, part := range s.Parts {
@@ -172,7 +179,7 @@ func (p *Part) among(replicas []*ring.Node) []*ring.Node {
 	return slices.SortedFunc(slices.Values(replicas), func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
 }
 
-// count changes the number of a part's open stretches and segments.
+// count adds by to the number of a part's unrepaired stretches and segments. It calls Ended when that number reaches 0.
 func (s *sweep) count(part, by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,20 +190,22 @@ func (s *sweep) count(part, by int) {
 
 // reach reports that the keys between two tokens are repaired.
 func (s *sweep) reach(from, to token.Token) {
-	if s.Reached != nil && from != to { // equal ends stand for the whole ring
+	// An empty range is not reported, because a token.Range with equal ends would mean the whole ring.
+	if s.Reached != nil && from != to {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.Reached(token.Range{Start: from, End: to})
 	}
 }
 
-// job is a segment that Repair has to look at.
+// job is a segment that must be passed to Repair, because the replicas differ in it or it could not be surveyed.
 type job struct {
 	part int
 	segment
 }
 
-// run surveys the stretches, and starts a job for each segment that differs. Far nodes work on the next survey meanwhile.
+// run surveys the group's stretches, and starts a repair job for each segment that differs. If a replica is distant, the next survey runs
+// while these jobs are being started.
 func (g *surveyGroup) run(ctx context.Context) {
 	var starting sync.WaitGroup
 	defer starting.Wait()
@@ -215,7 +224,8 @@ func (g *surveyGroup) run(ctx context.Context) {
 	}
 }
 
-// next takes some stretches, or a part of the first, and returns their jobs.
+// next runs one survey, removes the ranges that it has covered from g.left, and returns the repair jobs for them. A survey may cover
+// several stretches, or only a part of the first one.
 func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 	profiles := g.survey(ctx)
 	if profiles == nil {
@@ -245,7 +255,8 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 		}
 		g.count(x.part, -1)
 	}
-	// What a quick replica reads beyond the others is wasted, so the next survey asks for little more than all have managed.
+	// Whatever a fast replica reads beyond the slowest one is wasted. So the next survey asks for only a little more than all replicas
+	// have covered.
 	if done < min(g.stretches, len(g.left)) {
 		g.weight = min(max(weight+weight/4, 4*mostWeight), maxSurveyWeight)
 	}
@@ -253,7 +264,8 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 	return jobs
 }
 
-// survey returns each node's profiles of the first stretches, or nil if the first one cannot be surveyed.
+// survey asks the group's nodes for the checksums of the first stretches in g.left. The result has one list of profiles for each node. It
+// is nil if the first stretch cannot be surveyed.
 func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	for try := 1; !g.noSurveys && len(g.nodes) > 1; try++ {
 		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.timeouts.Load().Range / 3}
@@ -279,7 +291,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	return nil
 }
 
-// holds reports whether a stretch still has the nodes of the group. Unless anew is set, an unchanged placement is proof enough.
+// holds reports whether the replicas of a stretch are still the nodes of the group. If the placement has not changed, the replicas are
+// looked up again only if anew is set.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
 	r := repair{p: g.c.placed(part.Table), left: x.keys}
@@ -306,7 +319,8 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 			own := *q
 			own.asIs = g.Pull
 			var b []byte
-			g.window.own <- struct{}{} // the surveys before it end with the context
+			// This wait need not watch the context, because the surveys that hold the slots end when the context is done.
+			g.window.own <- struct{}{}
 			defer func() { <-g.window.own }()
 			err := c.fenced(epoch, func() (err error) {
 				b, err = own.answer(ctx, c.local, c.clock.Now)
@@ -330,8 +344,8 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 	})
 }
 
-// start runs a job as soon as the window has room. A job that times out beside others may have been crowded out, so it
-// enters the window again.
+// start runs a repair job as soon as the window has room for it. If a job for distant nodes times out, the other jobs may have overloaded
+// the link. The job then waits for room in the window again, and is repeated.
 func (s *sweep) start(ctx context.Context, j job) {
 	leave, err := s.window.enter(ctx, j.weight)
 	if err != nil {
@@ -367,7 +381,8 @@ func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 		s.reach(at, to)
 		at = to
 	}
-	if j.weight == 0 { // it may be large
+	// A segment that was not surveyed may be large, so its progress is reported after each piece.
+	if j.weight == 0 {
 		what.Reached = reach
 	}
 	if s.Rest > 0 {

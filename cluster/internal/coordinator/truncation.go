@@ -16,13 +16,14 @@ import (
 // truncations keeps a coordinator from carrying rows across a TRUNCATE. Replicas truncate one after the other, so a row
 // read from one could be written to another that is done.
 type truncations struct {
-	// flying counts the writes that are on their way. New ones count in the slot that turn names.
+	// flying counts the writes that are under way, in two slots. New writes count in flying[turn%2], so that Land can wait for the other
+	// slot to drain.
 	flying [2]atomic.Int64
 	turn   atomic.Uint32
-	// landing is held while the slots are emptied.
+	// landing is held while Land waits for the slots to drain.
 	landing sync.Mutex
 
-	// begun spares writes the lock until the first truncation.
+	// begun is set at the first truncation. Until then, writes need not take mu.
 	begun atomic.Bool
 
 	mu     sync.Mutex // guards tables
@@ -31,27 +32,32 @@ type truncations struct {
 
 // truncated holds the truncations of one table.
 type truncated struct {
-	open  map[int64]time.Time // when each is given up, by its coordinator's time
-	begun time.Time           // the beginning of the last one
-	ended time.Time           // the end of the last one
+	// open holds the truncations that are under way. The key is the time that a truncation's coordinator gave it, and the value is when
+	// this node stops waiting for its end.
+	open map[int64]time.Time
+	// begun is when the latest truncation began.
+	begun time.Time
+	// ended is when the latest truncation ended.
+	ended time.Time
 }
 
-// landedEvery is how often BeginTruncation looks whether the writes have ended.
+// landedEvery is the interval at which Land checks whether the writes have ended, and Admit checks whether a truncation has ended.
 const landedEvery = time.Millisecond
 
-// Depart counts a write that is on its way to a replica. The caller subtracts 1 from the result when the write has
-// ended and its hint is kept.
+// Depart counts a write as under way, so that a TRUNCATE waits for it. The caller must subtract 1 from the returned counter when the write
+// has ended and any hint for it is stored.
 func (c *Coordinator) Depart() *atomic.Int64 {
 	slot := &c.truncations.flying[c.truncations.turn.Load()%2]
 	slot.Add(1)
 	return slot
 }
 
-// maxWriteStop is how long a truncation keeps writes out. Its coordinator may have died.
+// maxWriteStop is the longest time for which a truncation blocks writes. The limit is needed because the truncation's coordinator may have
+// died.
 const maxWriteStop = 10 * time.Second
 
-// Admit is Depart for a client's write. It waits while one of the tables is truncated: the write would stay on the
-// replicas that are done, and vanish from the others.
+// Admit counts a client's write as under way, as Depart does. It first waits while one of the write's tables is being truncated. Otherwise
+// the write would stay on the replicas that have already truncated, and vanish from the others.
 func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (*atomic.Int64, error) {
 	var deadline time.Time
 	for {
@@ -68,7 +74,8 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 	}
 }
 
-// StopsWrites reports whether a truncation keeps the writes of a table out. A caller that writes otherwise must have called Depart before.
+// StopsWrites reports whether a truncation currently blocks the writes to a table. A caller that will write if the result is false must
+// call Depart first, so that a truncation which begins later waits for the write.
 func (c *Coordinator) StopsWrites(table schema.UUID) bool {
 	t := &c.truncations
 	if !t.begun.Load() {
@@ -90,7 +97,7 @@ func (c *Coordinator) BeginTruncation(ctx context.Context, tables []schema.UUID,
 	return c.Land(ctx)
 }
 
-// Land returns when the writes that have departed so far have ended.
+// Land waits until all writes that Depart has counted so far have ended.
 func (c *Coordinator) Land(ctx context.Context) error {
 	t := &c.truncations
 	t.landing.Lock()
@@ -105,7 +112,8 @@ func (c *Coordinator) Land(ctx context.Context) error {
 	return nil
 }
 
-// EndTruncation says that no replica is going to truncate any more.
+// EndTruncation lets the writes to some tables go on, after no replica is going to truncate them any more. at is the value that was passed
+// to BeginTruncation.
 func (c *Coordinator) EndTruncation(tables []schema.UUID, at int64) {
 	c.truncations.each(tables, func(x *truncated) {
 		x.ended = c.clock.Now()
@@ -137,8 +145,8 @@ func (c *Coordinator) TruncationGuard() func(table schema.UUID) bool {
 	return func(table schema.UUID) bool { return c.truncating(table, since) }
 }
 
-// truncating reports whether rows that were read since a time may be from before a truncation. A caller that writes them
-// otherwise must have called Depart before.
+// truncating reports whether rows of a table that were read after the time since may predate a truncation. A caller that will write these
+// rows if the result is false must call Depart first, so that a truncation which begins later waits for the write.
 func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 	t := &c.truncations
 	t.mu.Lock()
@@ -153,6 +161,7 @@ func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 			return true
 		}
 	}
-	at := c.emptied(table) // by a DROP, or by a version that truncates without steps
+	// The table may also have been emptied by a DROP, or by a node whose older version truncates without BeginTruncation.
+	at := c.emptied(table)
 	return at > 0 && c.made().Sub(time.UnixMilli(at)) < c.clock.Now().Sub(since)
 }

@@ -12,7 +12,9 @@ type turns struct {
 }
 
 type turn struct {
-	taken chan struct{} // full while somebody has it
+	// taken has capacity 1, and is full while the key is locked.
+	taken chan struct{}
+	// users counts the goroutines that hold the key or wait for it.
 	users int
 }
 

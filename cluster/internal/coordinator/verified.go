@@ -9,15 +9,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// verified reads the doubted candidates of a search again at the full consistency level. The others need no second read: a
-// cell that is live on each replica is deleted on none.
+// verified is the row.Source for the candidates of a search by filters or an index. A candidate is doubted if the replicas did not all
+// find it with the same cells. verified reads the doubted candidates again, without filters, at the full consistency level. The other
+// candidates need no second read, because a cell that is live on every replica is deleted on none.
 type verified struct {
-	found  *scan
-	rd     *request.Read
-	ofRows bool // rows were found, not whole partitions
-	// resumed is the key of the partition in whose middle the read goes on, until that has been read.
+	found *scan
+	rd    *request.Read
+	// ofRows is set if the candidates are single rows rather than whole partitions.
+	ofRows bool
+	// resumed is the key of the partition inside which this page begins. It is nil once that partition has been read.
 	resumed []byte
-	// early has the second reads that were sent before their turn.
+	// early holds the second reads that were sent ahead, before the reader reached their partitions.
 	early map[*answer.Partition]*scan
 	part  row.Partition
 	rows  verifiedRows
@@ -27,7 +29,7 @@ type verified struct {
 const (
 	// verifyRows is how many rows of a partition are read again at once.
 	verifyRows = 256
-	// verifyAhead is how many partitions are.
+	// verifyAhead is how many partitions are read again at once.
 	verifyAhead = 64
 )
 
@@ -44,7 +46,8 @@ func (v *verified) Next() *row.Partition {
 				return nil
 			}
 			v.rows = verifiedRows{v: v, key: first.Key, found: &v.found.rows}
-			// A merge keeps deleted counters, so those of a later block need the partition's deletion.
+			// A merge keeps deleted counters. So a counter partition that continues in a later block is read again, to get its partition
+			// deletion.
 			if p := v.found.rows.p; p.Doubted || v.rd.Table.Counter && !p.Whole {
 				first = v.again(p)
 			}
@@ -58,7 +61,7 @@ func (v *verified) Next() *row.Partition {
 	return nil
 }
 
-// again reads a doubted partition. The reads of the next ones go out together with it.
+// again reads a doubted partition a second time. It sends the second reads of the following doubted partitions at the same time.
 func (v *verified) again(p *answer.Partition) *row.Partition {
 	if len(v.early) == 0 && !v.found.narrow {
 		v.early = map[*answer.Partition]*scan{}
@@ -76,7 +79,7 @@ func (v *verified) again(p *answer.Partition) *row.Partition {
 	return v.rows.open(s)
 }
 
-// askEarly sends the second read of a partition, if it is doubted and one read covers it.
+// askEarly sends the second read of a partition ahead of time, if the partition is doubted and a single read can cover its candidates.
 func (v *verified) askEarly(p *answer.Partition) {
 	if !p.Doubted || v.ofRows && (!p.Whole || len(p.Items) > verifyRows || len(p.Items) == 0) {
 		return
@@ -89,7 +92,8 @@ func (v *verified) askEarly(p *answer.Partition) {
 	v.early[p].ask(true)
 }
 
-// readOf returns the read of a whole partition, from where the page begins or from after the clustering last.
+// readOf returns the second read of a partition, which has no filters and no limits. If whole partitions are candidates, the read begins
+// after the clustering last, or where the page begins if last is nil.
 func (v *verified) readOf(key []byte, last [][]byte) *request.Read {
 	one := *v.rd
 	one.Keys, one.Filter, one.Index, one.Term, one.After = [][]byte{key}, nil, nil, nil, nil
@@ -140,12 +144,12 @@ func (v *verified) Close() {
 	v.found.Close()
 }
 
-// verifiedRows gives the rows of one partition.
+// verifiedRows iterates over the candidate rows of one partition, and reads the doubted rows again.
 type verifiedRows struct {
 	v     *verified
 	key   []byte
 	found *scanRows // the candidates; nil for a resumed partition
-	// again is the last second read, and rows what is left of it.
+	// again is the latest second read of the partition. rows holds its rows that have not been returned yet.
 	again *scan
 	rows  row.Unfiltereds
 	ended bool // no candidate is left
@@ -172,7 +176,7 @@ func (r *verifiedRows) more() *row.Partition {
 	return nil
 }
 
-// open goes on with the rows of a second read. It returns nil if that has found no partition.
+// open makes the second read s the source of the next rows, and returns its partition. It returns nil if s has found no partition.
 func (r *verifiedRows) open(s *scan) *row.Partition {
 	r.close()
 	r.again = s

@@ -11,32 +11,38 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// window limits how much of a sweep is under way. Among near nodes that is one job for each thread. With a far node it is
-// enough jobs to keep the link full: the window grows until answers wait a round trip longer than they must.
+// window limits how many repair jobs of a sweep run at once. While all nodes are near, one job runs for each thread. With a distant node,
+// enough jobs run to keep the link full. The window then grows until answers are delayed by more than one extra round trip.
 type window struct {
 	threads int
-	most    int64 // bytes; with 0 all nodes count as near
-	// own has an element for each survey that this node works on.
+	// most is the upper bound of size, in bytes. If it is 0, all nodes count as near.
+	most int64
+	// own is a semaphore that limits how many of the sweep's surveys the local replica works on at once.
 	own chan struct{}
 
 	mu      sync.Mutex    // guards the rest
 	changed chan struct{} // closed when there may be room
-	// size is the weight of the jobs that may run, and used that of those which do.
-	size, used   int64
+	// size is the total weight, roughly in bytes, of the jobs that may run at once. used is the total weight of the running jobs.
+	size, used int64
+	// jobs counts the running jobs, and groups counts the groups of replicas that are being surveyed.
 	jobs, groups int
-	surveyed     map[schema.UUID]int           // the groups of each other node
-	trips        map[schema.UUID]time.Duration // the shortest round trip to each node
-	longest      time.Duration                 // of trips
-	delays       int                           // counts the answers that have waited too long
-	rested       time.Time                     // when the rests of all jobs are over
+	// surveyed counts, for each other node, the groups with that node that are being surveyed.
+	surveyed map[schema.UUID]int
+	trips    map[schema.UUID]time.Duration // the shortest round trip to each node
+	// longest is the largest value in trips.
+	longest time.Duration
+	delays  int // counts the answers that have waited too long
+	// rested is the time at which the pauses of all jobs are over.
+	rested time.Time
 }
 
 const (
-	// farTrip is the round trip from which waiting for a node costs more than the work on a segment.
+	// farTrip is the round trip time from which a node counts as far. Waiting for such a node takes longer than the work on a segment.
 	farTrip = 5 * time.Millisecond
-	// leastWindow is the size of one answer, which any link must carry in time.
+	// leastWindow is the smallest size of the window. It is the size of one answer, which any link must be able to carry within a timeout.
 	leastWindow = 1 << 20
-	// The most jobs, the most groups of replicas that are surveyed at once, and the most surveys that one node works on.
+	// maxJobs limits the repair jobs that run at once. maxGroupsAtOnce limits the groups of replicas that are surveyed at once.
+	// maxSurveysOfNode limits the surveys that one node works on at once.
 	maxJobs, maxGroupsAtOnce, maxSurveysOfNode = 256, 128, 8
 )
 
@@ -47,7 +53,7 @@ func newWindow(threads int, most int64) *window {
 	}
 }
 
-// far reports whether a node has turned out to be far.
+// far reports whether the round trip to some node of the sweep has turned out to be at least farTrip.
 func (w *window) far() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -75,7 +81,8 @@ func (w *window) nearest(nodes []*ring.Node) *ring.Node {
 	return slices.MinFunc(nodes, func(a, b *ring.Node) int { return int(w.trips[a.ID]/farTrip - w.trips[b.ID]/farTrip) })
 }
 
-// enterGroup waits until a group with some other nodes may be surveyed. The caller calls leave afterwards.
+// enterGroup waits until one more group of replicas may be surveyed. others are the group's nodes without this node. The caller must call
+// leave when the group is done.
 func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave func(), err error) {
 	count := func(by int) {
 		w.groups += by
@@ -93,8 +100,8 @@ func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave fun
 	})
 }
 
-// enter waits until a job of some weight may run. A weight of 0 is unknown. The caller calls leave afterwards, and says
-// whether the job has timed out.
+// enter waits until the window has room for a job of the given weight. A weight of 0 means that the weight is unknown. The caller must
+// call leave when the job has ended. leave shrinks the window if the job has timed out or answers were delayed, and grows it otherwise.
 func (w *window) enter(ctx context.Context, weight int64) (leave func(timedOut bool), err error) {
 	cost, delays := weight, 0
 	if weight == 0 {
@@ -122,8 +129,8 @@ func (w *window) enter(ctx context.Context, weight int64) (leave func(timedOut b
 	})
 }
 
-// rest adds a pause to those of the other jobs, and returns how long the caller has to wait. So jobs that run at once do no
-// more work in a second than one job would.
+// rest queues a job's pause behind the pauses of the other jobs, and returns how long the job has to wait. In this way concurrent jobs
+// together do no more work per second than a single job would.
 func (w *window) rest(now time.Time, pause time.Duration) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -43,10 +43,11 @@ func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	c.startWrites(p, ms, cl, t, c.made(), done)
 }
 
-// SufficientForAll is the check of live replicas for mutations that span keyspaces.
+// SufficientForAll returns an error if a mutation has too few live replicas for level cl. The mutations may belong to several keyspaces.
 func (c *Coordinator) SufficientForAll(ms []request.Mutation, cl cql.Consistency) error {
 	for i := range ms {
-		if p := c.placed(ms[i].Table); p != nil { // else the write fails when it gets there
+		// If the keyspace was dropped, the write itself fails later.
+		if p := c.placed(ms[i].Table); p != nil {
 			if err := c.sufficient(p, ms[i:i+1], cl); err != nil {
 				return err
 			}
@@ -74,7 +75,7 @@ func (c *Coordinator) onlyLocal(p *ring.Placement, ms []request.Mutation) bool {
 	return true
 }
 
-// writeLocal is the fast path for a write with no remote replica: no goroutine, timer or allocation.
+// writeLocal is the fast path for a write that has no remote replica. It needs no goroutine, timer or allocation.
 func (c *Coordinator) writeLocal(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
 	return c.WriteError(c.fenced(p.Epoch, func() error { return c.local.Apply(ms) }), cl, t)
 }
@@ -140,8 +141,9 @@ func isUnapplied(err error) bool {
 	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
 }
 
-// PartlyApplied returns the error for a write of which one part has ended with err, while another may have been applied.
-// A refusal becomes a WriteFailure, because a client would repeat a refused write, even that of a counter.
+// PartlyApplied returns the client's error for a write of which one part has ended with err, while another part may have been applied.
+// Overloaded and Unavailable become a WriteFailure. They would say that nothing was applied, so the client would repeat the write, even a
+// counter increment.
 func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
 	if !isUnapplied(err) {
 		return err
@@ -153,7 +155,7 @@ func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteTy
 	return failed
 }
 
-// byPartition splits ms into runs of one partition, keeping their order.
+// byPartition groups mutations by partition key, and keeps their order within each group.
 func byPartition(ms []request.Mutation) [][]request.Mutation {
 	if len(ms) == 1 {
 		return [][]request.Mutation{ms}
@@ -177,22 +179,28 @@ type writing struct {
 	c    *Coordinator
 	kind cql.WriteType
 	body []byte // the mutations as they are sent
+	// made is the time that hints of this write get (see Coordinator.made).
 	made time.Time
-	// shared says that other replicas, their hints or a batch log get the write. Overloaded would say that nobody has it.
+	// shared is set if other replicas, their hints or a batch log get the write too. A local refusal must then not reach the client as
+	// Overloaded, which would mean that no node has the write.
 	shared bool
-	// decided says that a majority has accepted the write in Paxos. The next proposer would commit it, so it meets ANY.
+	// decided is set if a majority has accepted the write in Paxos. The next proposer would commit the write, so it already meets the
+	// level ANY.
 	decided bool
 
-	mu     sync.Mutex // guards the rest
-	acks   *Acks
-	left   int        // replicas that have not ended
-	held   *heldWrite // nil unless the local write has to wait, and once it has ended
+	mu   sync.Mutex // guards the rest
+	acks *Acks
+	// left counts the replicas whose results are missing, plus one until all replicas were asked.
+	left int
+	// held is the postponed local write. It is nil if the local write was not postponed, or has ended.
+	held *heldWrite
+	// hinted is set once the write is stored in a way that meets the level ANY, usually as a hint.
 	hinted bool
 	done   func(error) // nil once it was called
 }
 
-// startWrite sends one partition's mutations to all replicas; the local one may have them already. Replicas that are
-// down or silent get hints, which are as old as made. It does not retain ms.
+// startWrite sends one partition's mutations to all its replicas. If applied is set, the local replica has them already. Replicas that are
+// down or do not answer get hints, whose age counts from made. startWrite does not retain ms.
 func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
@@ -232,7 +240,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	w.end(nil, nil) // everybody was asked
 }
 
-// applyHere is the local replica's part in startWrite.
+// applyHere applies the mutations of startWrite on the local replica.
 func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error {
 	return c.fenced(p.Epoch, func() error {
 		if c.replaying {
@@ -242,7 +250,7 @@ func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error 
 	})
 }
 
-// send sends the write to one replica. Its result goes to done, or ends the replica's part if done is nil.
+// send sends the write to one replica. It passes the result to done, or to w.end if done is nil.
 func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
 	c, begun := w.c, w.c.clock.Now()
 	flying.Add(1)
@@ -266,7 +274,8 @@ func (w *writing) awaited() bool {
 // end records a replica's result. With a nil node it records that all replicas were asked.
 func (w *writing) end(n *ring.Node, err error) {
 	silent := isSilent(err)
-	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch // ANY is not met by late hints for a logged batch
+	// The hint for a replica that has not answered does not meet the level ANY if the write belongs to a logged batch.
+	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch
 	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
 	w.mu.Lock()
 	w.left--
@@ -297,8 +306,9 @@ func (w *writing) end(n *ring.Node, err error) {
 	done(out)
 }
 
-// hintsRefusal reports whether a replica that has refused the write gets a hint, which meets ANY. A node keeps no hints
-// for itself, and a dropped table would never take one. Source: StorageProxy.mutate.
+// hintsRefusal reports whether a replica that has refused the write gets a hint. That happens only at the level ANY, which the hint meets.
+// A node stores no hints for itself. It also stores none if the replica does not know the table, because a hint for a dropped table could
+// never be delivered. Source: StorageProxy.mutate.
 func (w *writing) hintsRefusal(n *ring.Node, err error) bool {
 	return err != nil && w.acks.Consistency == cql.Any && !w.decided && !w.c.isSelf(n) &&
 		messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema
