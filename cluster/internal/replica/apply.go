@@ -12,16 +12,17 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// A replica takes new writes, which it may refuse, and decided writes, which it refuses only while it can write nothing.
-// cluster/DESIGN.md lists the reasons for a refusal, and what becomes of each kind of write.
+// A replica gets two kinds of writes. It may refuse a new write. A decided write can no longer be taken back, because other replicas, a
+// hint or a batch log have it, so the replica refuses it only while it can write nothing at all. cluster/DESIGN.md lists the reasons for a
+// refusal, and what becomes of each kind of write.
 
-// Stuck returns the list of the decided writes that this node cannot carry out.
+// Stuck returns the list of stuck writes. These are writes that can no longer be taken back, but that this node fails to apply or deliver.
 func (r *Replica) Stuck() *stuck.List { return r.opts.Stuck }
 
 // Check implements coordinator.Replica.
 func (r *Replica) Check(ms []request.Mutation) error { return r.engine.Check(ms) }
 
-// Apply returns when the mutations of a new write are in memory and as durable as commitlog_sync asks.
+// Apply applies a new write. It returns when the mutations are in the memtable and as durable as commitlog_sync requires.
 func (r *Replica) Apply(ms []request.Mutation) error { return durable(r.apply(ms)) }
 
 // ApplyDecided implements coordinator.Replica.
@@ -29,7 +30,7 @@ func (r *Replica) ApplyDecided(kind stuck.Kind, ms []request.Mutation) error {
 	return durable(r.applyDecided(kind, ms))
 }
 
-// durable waits until a write that has not failed is as durable as commitlog_sync asks.
+// durable returns err if the write has failed. Otherwise it waits until the write is as durable as commitlog_sync requires.
 func durable(commit storage.Commit, err error) error {
 	if err != nil {
 		return err
@@ -37,7 +38,7 @@ func durable(commit storage.Commit, err error) error {
 	return commit.Wait()
 }
 
-// apply puts the mutations of a new write into memory and the log.
+// apply puts the mutations of a new write into the memtable and the commit log. It does not wait for a sync.
 func (r *Replica) apply(ms []request.Mutation) (storage.Commit, error) {
 	if err := r.checkOpen(ms); err != nil {
 		return storage.Commit{}, err
@@ -45,7 +46,8 @@ func (r *Replica) apply(ms []request.Mutation) (storage.Commit, error) {
 	return r.engine.Apply(ms)
 }
 
-// applyDecided puts the mutations of a decided write, or Paxos states, into memory and the log. It reports a failure to Options.Stuck.
+// applyDecided puts mutations that must not be refused, such as a committed change or Paxos state, into the memtable and the commit log.
+// It reports a failure to Options.Stuck.
 func (r *Replica) applyDecided(kind stuck.Kind, ms []request.Mutation) (commit storage.Commit, err error) {
 	if err = r.checkOpen(ms); err == nil {
 		commit, err = r.engine.ApplyDecided(ms)
@@ -65,7 +67,8 @@ func (r *Replica) applyDecided(kind stuck.Kind, ms []request.Mutation) (commit s
 	return commit, err
 }
 
-// isRoutine reports whether a refusal needs no operator: the node stops or catches up, or the table was dropped.
+// isRoutine reports whether a write was refused for a reason that needs no operator: the node is stopping, it is catching up after a start
+// from an older copy of its folder, or the table was dropped.
 func isRoutine(err error) bool {
 	return errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrDrained) || errors.Is(err, storage.ErrUnknownTable) || coordinator.IsLacking(err)
 }
@@ -84,8 +87,8 @@ func (r *Replica) checkOpen(ms []request.Mutation) error {
 	return nil
 }
 
-// refusal returns the error with which the replica would now refuse any new write to a table, although it can still store votes.
-// It then must not vote for one.
+// refusal returns the error with which the replica would now refuse any new write to a table, or nil. In such a state the replica can
+// still store votes, but it must not vote for a new write to the table.
 func (r *Replica) refusal(t *schema.Table) error {
 	if err := r.checkOpen([]request.Mutation{{Table: t}}); err != nil {
 		return err

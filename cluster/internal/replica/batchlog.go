@@ -19,14 +19,14 @@ func (r *Replica) KeepBatch(id schema.UUID, record []byte) error {
 	return r.Apply([]request.Mutation{r.batch(id, record)})
 }
 
-// batch is the row of system.batches that keeps mutations from now on.
+// batch returns the mutation that stores a batch in system.batches, stamped with the current time.
 func (r *Replica) batch(id schema.UUID, record []byte) request.Mutation {
 	at := r.opts.Now()
 	return r.batchRow(coordinator.KeptBatch{ID: id, Made: time.UnixMicro(r.opts.Count()), At: at, Record: record})
 }
 
-// batchRow has a batch's Made as the timestamp of its mutations, and At as that of its version. The time in its id is
-// another node's, and decides nothing.
+// batchRow returns the mutation that stores a batch in system.batches. The batch's two times are stored as cell timestamps: k.Made on the
+// column mutations, and k.At on the column version. The time inside the batch's id comes from another node's clock, and is never used.
 func (r *Replica) batchRow(k coordinator.KeptBatch) request.Mutation {
 	id, record, at := k.ID, k.Record, k.Made.UnixMicro()
 	t := r.batches
@@ -47,8 +47,8 @@ func (r *Replica) DropBatch(id schema.UUID) error {
 	return r.Apply([]request.Mutation{b.Borrow()})
 }
 
-// Batches calls f for each batch that has been stored for some time. An older copy of a folder shows none until it knows what was
-// truncated since.
+// Batches calls f for each batch that has been stored for longer than age. A node that has started from an older copy of its folder lists
+// no batches until it has learned which tables were truncated since the copy.
 func (r *Replica) Batches(age time.Duration, f func(coordinator.KeptBatch)) error {
 	if r.opts.Gaps.Outdated() {
 		return nil

@@ -11,39 +11,42 @@ import (
 )
 
 const (
-	// PaxosKept is the least time for which the state of a partition stays on disk. An older ballot is refused, so no
-	// promise is broken when it goes. Source: SystemKeyspace.legacyPaxosTtlSec.
+	// PaxosKept is the least time for which the Paxos state of a partition stays on disk. Ballots that are older than this are refused, so
+	// removing the state breaks no promise. Source: SystemKeyspace.legacyPaxosTtlSec.
 	PaxosKept = 3 * time.Hour
-	// roundTime is more than any round takes. A proposal is not void before, however short gc_grace_seconds is.
+	// roundTime is longer than any Paxos round takes. An accepted proposal stays valid for at least this long, however short
+	// gc_grace_seconds is.
 	roundTime = time.Minute
 	// clockSlack is how far clocks may differ and count as equal.
 	clockSlack = time.Second
-	// orphanKept is how long state stays whose table is unknown, but not known to be dropped.
+	// orphanKept is how long Paxos state is kept if its table is not in the schema, but is not known to have been dropped.
 	orphanKept = 10 * 24 * time.Hour
 )
 
-// limits say how old the Paxos state of a partition may be. The state has copies of writes, which would bring rows back
-// after a truncation, or after the purge of their tombstone. Each is the last microsecond that is too old.
+// limits say how old the Paxos state of a partition may be. The state holds copies of writes, which would bring rows back after a
+// truncation, or after the purge of their tombstone. Each field is the latest ballot time, in microseconds, that counts as too old.
 type limits struct {
-	// truncated is the last truncation while a peer runs an earlier version, and else 0. Only clocks can then tell that a
-	// late step of that peer is from before it.
+	// truncated is the time of the table's last truncation while a peer runs an older version whose rounds can outlast a TRUNCATE.
+	// Otherwise it is 0. Only clocks can show that a late Paxos step of such a peer began before the truncation.
 	truncated int64
-	// repeat limits the changes that were committed, and that a proposer would commit again. All replicas have them by now.
+	// repeat is the limit for committed changes that a proposer would commit again. All replicas already have the older changes.
 	repeat int64
-	// open is for changes that were only accepted. Nobody has read them, so they may as well never happen.
+	// open is the limit for changes that were accepted but not committed. Nobody has read such a change, so an old one can safely be
+	// discarded.
 	open int64
-	// floor is for new ballots.
+	// floor is the limit for new ballots. A prepare or propose whose ballot is not above it is refused.
 	floor int64
 }
 
-// limitsOf returns no limits for an unknown table.
+// limitsOf returns the age limits for the Paxos state of a partition. If t is nil, all limits are 0.
 func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	if t == nil {
 		return l
 	}
 	o := &a.r.opts
 	if at := o.TruncatedAt(t.ID); at > 0 && o.PeerRoundsOutlastTruncate() {
-		l.truncated = a.timeOf(at*1000 + 999) // the counter may lead, and ballots must not follow it
+		// The counter's value is converted to the trusted time, because the counter may be ahead, and ballots must not follow it.
+		l.truncated = a.timeOf(at*1000 + 999)
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
 	l.repeat = max(l.truncated, purged)
@@ -52,11 +55,13 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	return l
 }
 
-// leastCount is more than any version that an earlier release gave a row of system.paxos, and less than any count.
+// leastCount distinguishes two kinds of timestamps on rows of system.paxos. Older releases wrote small version numbers, which are all
+// below leastCount. This release writes values of the node's counter, which are all above it.
 const leastCount = 1e13
 
-// dropTruncated takes the changes out of a state if it was stored before a truncation. version is its row's timestamp, and
-// truncatedAt is by the counter of the node that has stored it. All replicas truncate, so each forgets its own changes.
+// dropTruncated removes the committed and the accepted change from a Paxos state that was stored before the table's last truncation.
+// version is the timestamp of the state's row. truncatedAt is in milliseconds, by the counter of the node that stored the state. Every
+// replica truncates, so each replica judges its own state.
 func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	committed, accepted := version, version
 	if version < leastCount {
@@ -70,8 +75,9 @@ func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	}
 }
 
-// dropPurged takes a committed change out of a state that was stored before tombstones that may be purged. The limits
-// cannot do that if the ballot is from a fast clock. storedAt is in microseconds of the trusted time.
+// dropPurged removes the committed change from a Paxos state that was stored so long ago that later tombstones may have been purged. It
+// handles ballots from a fast clock, which look too young to limits.expire. storedAt is when the change was stored, in microseconds of the
+// trusted time.
 func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, storedAt int64) {
 	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
 		return
@@ -86,10 +92,12 @@ func (a *acceptor) timeOf(count int64) int64 {
 	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
 }
 
-// timeOf returns the trusted time at which any node's counter had a value. counter is its value at the trusted time now.
+// timeOf converts count, an earlier value of some node's counter, to the trusted time. counter is the value that the same counter had at
+// the trusted time now. All values are in microseconds.
 func timeOf(count, counter, now int64) int64 {
 	age := counter - count
-	if counter-now > clockSlack.Microseconds() { // a counter that leads runs a sixteenth slower
+	// A counter that is ahead of the trusted time runs a sixteenth slower, so more time has passed than it shows.
+	if counter-now > clockSlack.Microseconds() {
 		age += age / 15
 	}
 	return now - age
@@ -111,18 +119,19 @@ func (l limits) reply(done bool, s *paxos.State) *paxos.Reply {
 	return r
 }
 
-// admit reports whether the change of a commit may be applied. The acceptor that has reported it may have had other
-// limits. Source: PaxosState.commitDirect.
+// admit reports whether the change in a commit request is young enough to be applied. The check is needed here, because the acceptor from
+// which the proposer learned the change may have had other limits. Source: PaxosState.commitDirect.
 func (l limits) admit(q *paxos.Request, ms []request.Mutation) bool {
 	if q.Electorate == paxos.Repeated && q.Ballot.Time <= l.repeat {
 		return false
 	}
-	// A change that another proposer has finished has a new ballot, but the timestamps of the old one.
+	// The timestamps are checked too. A change that another proposer has finished has a new ballot, but keeps the timestamps of its first
+	// ballot.
 	return l.truncated == 0 ||
 		q.Ballot.Time > l.truncated && slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Stats.MaxTimestamp > l.truncated })
 }
 
-// Obsolete reports whether a row of system.paxos can go, because no round would learn anything from it.
+// Obsolete reports whether compaction may drop a row of system.paxos, because no round would learn anything from it.
 func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	if len(x.Clustering[0]) != len(schema.UUID{}) {
 		return false
@@ -136,7 +145,8 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	if stored < leastCount {
 		stored = last
 	}
-	if stored/1000 <= r.opts.TruncatedAt(id) { // no round is left that relies on its promise, and no row that its ballots must beat
+	// The state is older than the last truncation. No running round relies on its promise, and no row is left that its ballots must beat.
+	if stored/1000 <= r.opts.TruncatedAt(id) {
 		return true
 	}
 	t := r.opts.Table(id)

@@ -18,21 +18,23 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// HintEnv is the Env of a node's hint.Keeper. Its time is the node's own counter, and it sifts the hints that it sends.
+// HintEnv is the hint.Env of a node's hint.Keeper. It uses the node's own counter as the time, and removes outdated mutations from each
+// hint before sending it.
 //
-// The keeper judges a hint, because only its own counter tells whether the hint is older than a truncation. The body of a
-// SiftedHint is like that of a hint, with the age in milliseconds in the place of the time.
+// The sender has to judge its hints, because only its own counter shows whether a hint is older than a truncation. The body of a
+// SiftedHint message has the format of a stored hint, but begins with the hint's age in milliseconds instead of its time.
 type HintEnv struct {
 	hint.Env
 	Count func() int64
-	// Node returns nils until the node's data are open.
+	// Node returns the node's replica and coordinator. Both are nil until the node's data are open.
 	Node func() (*Replica, *coordinator.Coordinator)
 }
 
 // Now implements hint.Env.
 func (e HintEnv) Now() time.Time { return time.UnixMicro(e.Count()) }
 
-// Call implements hint.Env. It fails while the hint cannot be judged, so that the keeper tries again later.
+// Call implements hint.Env. It fails while the node cannot know whether the hint is still valid, so that the hint.Keeper tries again
+// later.
 func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, error)) {
 	end := func(err error) { e.AfterFunc(0, func() { done(nil, err) }) }
 	r, c := e.Node()
@@ -70,7 +72,8 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 	})
 }
 
-// noteDelivery reports a hint that its node has refused, or that no message can carry. The later hints for that node wait until it is delivered.
+// noteDelivery updates the list of stuck writes after an attempt to deliver a hint. A hint is stuck if its target refuses it, or if it is
+// too large for a message. All later hints for that node wait until it is delivered.
 func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err error) {
 	refusal, refused := errors.AsType[*messaging.Failure](err)
 	switch {
@@ -83,7 +86,8 @@ func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err err
 
 var errNotYet = &messaging.Failure{Text: "it is not known yet whether the hint is still valid"}
 
-// decodeHint returns the number that a hint begins with, and its mutations of the tables that exist.
+// decodeHint returns the number at the start of a hint, which is its time or its age, and the hint's mutations. It leaves out the
+// mutations of dropped tables.
 func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation, err error) {
 	head, record, ok := body.Created()
 	if !ok {
@@ -93,8 +97,8 @@ func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation,
 	return head, slices.DeleteFunc(ms, func(m request.Mutation) bool { return m.Table == nil }), err
 }
 
-// sift leaves out the mutations from before their table's last truncation. It also leaves out those older than
-// gc_grace_seconds, because tombstones that cover them may have been purged. Times are milliseconds. Source:
+// sift removes the mutations of a hint that were made before their table's last truncation. It also removes the mutations that are older
+// than gc_grace_seconds, because tombstones that cover them may have been purged. made and age are in milliseconds. Source:
 // org.apache.cassandra.hints.Hint.apply.
 func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutation {
 	return slices.DeleteFunc(ms, func(m request.Mutation) bool {
@@ -102,7 +106,7 @@ func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutatio
 	})
 }
 
-// takeHint applies a hint that its keeper has sifted.
+// takeHint applies a hint from which the sender has already removed the outdated mutations.
 func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 	age, ms, err := r.decodeHint(q.Body)
 	if err != nil {
@@ -111,12 +115,14 @@ func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
 	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return r.opts.Remade(m.Table.ID, q.Epoch) }) {
-		return nil, errNotYet // the keeper has yet to hear of the DROP
+		// The table may have been dropped and created again, and the sender of the hint does not know that yet.
+		return nil, errNotYet
 	}
 	return nil, r.applyHint(ms, age)
 }
 
-// takeLegacyHint applies a hint of an earlier version. Only the two nodes' clocks can tell whether it is still valid.
+// takeLegacyHint applies a hint from a node that runs an older version. Such a node does not remove outdated mutations, so this node does,
+// by comparing the two nodes' clocks.
 func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
 	made, ms, err := r.decodeHint(q.Body)
 	if err != nil {
@@ -128,7 +134,7 @@ func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
 	return nil, r.applyHint(r.sift(ms, made, age), age)
 }
 
-// applyHint writes the mutations of one partition, which have an age in milliseconds.
+// applyHint writes the mutations of a hint, which belong to one partition. age is the hint's age in milliseconds.
 func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	if len(ms) == 0 {
 		return nil
@@ -136,7 +142,8 @@ func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	if p := r.opts.Placement(ms[0].Table); p == nil || ring.Has(p.Writers(ms[0].Token), r.opts.Host) {
 		return r.ApplyDecided(stuck.Hint, ms)
 	}
-	// The range has moved since. A stored batch is replayed to its present replicas, and expires as the hint would.
+	// This node is no longer a replica of the partition. It stores the hint as a batch, which is replayed to the current replicas and
+	// expires when the hint would.
 	age = max(age, 0)
 	made := r.opts.Count()/1000 - age
 	for _, m := range ms {

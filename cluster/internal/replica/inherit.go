@@ -16,13 +16,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Inherit takes over another node's Paxos state in some ranges of a keyspace. Without it, the new replicas could miss a
-// change that the old ones have decided and not committed.
+// Inherit copies another node's Paxos state for some ranges of a keyspace to this node. Without that state, the new replicas of a range
+// could miss a change that the old replicas have decided but not committed.
 func (r *Replica) Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
 	return r.inherit(ctx, c, from, keyspace, ranges, coordinator.AskData)
 }
 
-// InheritAsIs is Inherit from a node that may have lost some of its state too.
+// InheritAsIs copies another node's Paxos state as Inherit does, but also accepts a node that has lost some of that state.
 func (r *Replica) InheritAsIs(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
 	return r.inherit(ctx, c, from, keyspace, ranges, coordinator.AskAsIs)
 }
@@ -40,7 +40,8 @@ func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from 
 	})
 }
 
-// unlessTruncated stores state that was read from another node, unless a truncation has come between.
+// unlessTruncated calls store to save Paxos state that was read from another node. If the table was truncated since that read, it returns
+// errTruncated instead.
 func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Table, store func() error) error {
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
@@ -50,8 +51,8 @@ func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Ta
 	return store()
 }
 
-// InheritBallots makes this node refuse the ballots that another one would refuse in some ranges of a keyspace. It takes no
-// changes, so it brings no rows.
+// InheritBallots makes this node refuse the same old ballots as node from, in some ranges of a keyspace. It copies no accepted or
+// committed changes, so it adds no rows to the tables.
 func (r *Replica) InheritBallots(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
 	return r.paxosOf(ctx, c, from, ranges, coordinator.AskAsIs, func(t *schema.Table, key []byte, s *paxos.State) error {
 		if t.Keyspace != keyspace {
@@ -78,8 +79,10 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 // paxosOf calls take with a node's Paxos state of each partition in some ranges.
 func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, ranges token.Ranges, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
-	var truncatedAt func(schema.UUID) int64 // that node's
-	var counter, now int64                  // its counter, and the trusted time at which it had that
+	// truncatedAt returns the truncation times of node n. It is fetched when it is first needed.
+	var truncatedAt func(schema.UUID) int64
+	// counter is the value that the counter of node n had at this node's trusted time now.
+	var counter, now int64
 	keys := lists.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
@@ -102,7 +105,9 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				if version >= leastCount {
 					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
 				}
-				if s.Committed.Time > storedAt+clockSlack.Microseconds() { // a fast ballot would look young here, and its change comes with the data
+				// The ballot is from a fast clock, so the change would look younger here than it is. The change can be dropped, because it
+				// arrives with the table's data.
+				if s.Committed.Time > storedAt+clockSlack.Microseconds() {
 					s.Update = nil
 				}
 				if err := take(t, p.Key, s); err != nil {
@@ -114,8 +119,8 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 	})
 }
 
-// merge adds another acceptor's state of a partition to this one's. It does not wait for the log. The caller
-// holds replaying.
+// merge adds another acceptor's Paxos state of a partition to the local state. It does not wait for the commit log. The caller holds
+// Replica.replaying.
 func (a *acceptor) merge(t *schema.Table, key []byte, other *paxos.State) error {
 	a.asked.Store(true)
 	defer a.r.engine.LockPartition(a.table, key)()
@@ -124,7 +129,8 @@ func (a *acceptor) merge(t *schema.Table, key []byte, other *paxos.State) error 
 		return err
 	}
 	var ms []request.Mutation
-	// An old commit comes with the data. Applied again, it could bring back a row that was truncated or purged.
+	// An old committed change arrives with the table's data. If it were applied again here, it could bring back a row that was truncated
+	// or purged.
 	a.limitsOf(t, key).expire(other)
 	if other.Committed.Time > s.Committed.Time && len(other.Update) > 0 {
 		if ms, err = a.r.decode(other.Update); err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 )
 
-// look answers a PaxosRead without a ballot. The partition's lock makes state and rows those of one moment.
+// look answers a PaxosRead that has no ballot, and changes nothing. It holds the partition's lock, so the Paxos state and the rows in the
+// reply are from the same moment.
 func (a *acceptor) look(q *paxos.Request, l limits) (*paxos.Reply, error) {
 	defer a.r.engine.LockPartition(a.table, q.Key)()
 	s, _, err := a.load(q.Table, q.Key)
@@ -21,7 +22,8 @@ func (a *acceptor) look(q *paxos.Request, l limits) (*paxos.Reply, error) {
 	return reply, nil
 }
 
-// seen reads for a PaxosRead. The vote counts without an answer, and the proposer's own read then tells the error.
+// seen reads the rows for the reply to a PaxosRead. If the read fails, the vote is sent without rows and still counts. The proposer then
+// makes an ordinary read, which reports the error.
 func seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
 	b, err := q.Read()
 	if err != nil {
@@ -30,8 +32,8 @@ func seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
 	return &paxos.Seen{Before: before, Answer: b}
 }
 
-// unsynced counts the accepted proposals that wait for the commit log. A look must not rely on one, because a power cut
-// would take it back. Partitions share counters.
+// unsynced counts the accepted proposals that are not synced to the commit log yet. A serial read without a ballot must not rely on such a
+// proposal, because a power cut could undo it. Several partitions share each counter.
 type unsynced [1024]atomic.Int32
 
 func (u *unsynced) of(key []byte) *atomic.Int32 { return &u[crc32.ChecksumIEEE(key)%uint32(len(u))] }

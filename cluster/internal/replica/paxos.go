@@ -20,15 +20,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// acceptor keeps what this replica promised and accepted in the table system.paxos, until they expire (expiry.go).
-// Source: org.apache.cassandra.db.SystemKeyspace.savePaxosWritePromise.
+// acceptor is the Paxos acceptor of a replica. It stores its promises and accepted proposals in the table system.paxos, until they expire
+// (see expiry.go). Source: org.apache.cassandra.db.SystemKeyspace.savePaxosWritePromise.
 type acceptor struct {
 	r       *Replica
 	table   *schema.Table // system.paxos
 	started int64         // the trusted time of the node's start
-	// asked is set once other nodes may have run Paxos rounds here. Until then Agree stores no Paxos state. Instead,
-	// alone holds the time of its last decision, or of the node's start, and older ballots are refused.
-	asked    atomic.Bool
+	// asked is set once other nodes may have run Paxos rounds on this replica. Until then, Agree stores no Paxos state.
+	asked atomic.Bool
+	// alone is the time of the last decision that Agree made without storing Paxos state, or else the time of the node's start. Ballots
+	// that are not later are refused.
 	alone    atomic.Int64
 	unsynced unsynced
 	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
@@ -37,7 +38,7 @@ type acceptor struct {
 // lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
 const lastBallot = 1e17
 
-// jumped is how far a timestamp is ahead of the trusted time when the wall clock has jumped.
+// jumped is the limit by which a timestamp may be ahead of the trusted time. A larger lead means that the wall clock has jumped.
 const jumped = time.Second
 
 func newAcceptor(r *Replica, table *schema.Table) *acceptor {
@@ -75,7 +76,8 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	if v != messaging.PaxosCommit && !a.elects(q) {
 		return &paxos.Reply{}, nil
 	}
-	if v != messaging.PaxosCommit && r.opts.Gaps.HasKey(a.table, q.Key) { // it may have forgotten a vote
+	// The replica has lost Paxos state of this partition. It may have forgotten a vote, so it must not vote.
+	if v != messaging.PaxosCommit && r.opts.Gaps.HasKey(a.table, q.Key) {
 		return nil, coordinator.ErrLacking
 	}
 	if v == messaging.PaxosPropose {
@@ -115,7 +117,8 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	if at := max(a.alone.Load(), limits.floor); v != messaging.PaxosCommit && q.Ballot.Time <= at {
 		unlock()
-		s.Promised.Time = max(s.Promised.Time, at) // what the proposer has to beat
+		// The reply names the ballot time that the proposer has to beat.
+		s.Promised.Time = max(s.Promised.Time, at)
 		return limits.reply(false, s), nil
 	}
 	done, before := false, s.Promised
@@ -129,7 +132,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	if !done {
 		unlock()
-		if len(ms) > 0 && q.Electorate != paxos.Repeated { // the write is acknowledged, so it must be here
+		// The Paxos state did not take this commit. The change is applied anyway, because the reply counts as an acknowledgement of the
+		// write.
+		if len(ms) > 0 && q.Electorate != paxos.Repeated {
 			err = r.ApplyDecided(stuck.Conditional, ms)
 		}
 		return limits.reply(false, s), err
@@ -151,8 +156,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	return reply, err
 }
 
-// checkProposal returns an error for a new change that the replica could not apply now. A change that another proposer finishes
-// has the timestamps of an earlier ballot. It may be decided already, so it is never refused.
+// checkProposal returns an error if a proposal has a new change that the replica could not apply now. It never refuses an earlier change
+// that another proposer is finishing, because that change may be decided already. Such a change is recognized by its timestamps, which
+// come from an earlier ballot.
 func (a *acceptor) checkProposal(q *paxos.Request) error {
 	t := a.r.opts.Table(q.Table)
 	if t == nil || len(q.Change) == 0 {
@@ -169,8 +175,8 @@ func (a *acceptor) checkProposal(q *paxos.Request) error {
 	return nil
 }
 
-// leftByTransactions returns a timestamp that the ballot of a conditional write must beat, or 0. Transactions may have left
-// timestamps from the future in a table that has lost its mode since, and those would hide a write that was answered as applied.
+// leftByTransactions returns a timestamp that the ballot of a conditional write must exceed, or 0. If the table used to be transactional,
+// transactions may have left cells with timestamps in the future. Those cells would hide a conditional write that was reported as applied.
 func (r *Replica) leftByTransactions(t *schema.Table, key []byte, ballot int64) (int64, error) {
 	if t == nil || t.Transactional() || r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
 		return 0, nil
@@ -188,7 +194,9 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	if err != nil {
 		return err
 	}
-	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() { // later timestamps may be lower, and only stored ballots are not
+	// Later timestamps of this node may be lower than this one. Only stored ballots keep the writes in order then, so the node begins to
+	// store Paxos state.
+	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() {
 		a.asked.Store(true)
 	}
 	if a.asked.Load() {
@@ -203,7 +211,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	return r.Apply(ms)
 }
 
-// agree is Agree with stored Paxos state, for when other nodes may run rounds too. Its ballot is above floor.
+// agree decides a conditional write in one step and stores its Paxos state, so that the rounds of other nodes are ordered with it. The
+// ballot that it chooses is above floor.
 func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	s, version, err := a.load(t.ID, key)
 	if err != nil {
@@ -211,7 +220,8 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 	}
 	limits := a.limitsOf(t, key)
 	limits.expire(s)
-	if len(s.Proposal) > 0 { // an accepted proposal may already count as decided
+	// An accepted proposal may already count as decided, so it is committed first.
+	if len(s.Proposal) > 0 {
 		open, err := a.r.decode(s.Proposal)
 		if err != nil {
 			return err
@@ -227,7 +237,8 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 	if err != nil || len(ms) == 0 {
 		return err
 	}
-	if err := cmp.Or(a.r.refusal(t), a.r.Check(ms)); err != nil { // the state, which holds the change again, does not count for the limits
+	// The limits are checked on the change alone. The Paxos state holds a second copy of the change, which must not count.
+	if err := cmp.Or(a.r.refusal(t), a.r.Check(ms)); err != nil {
 		return err
 	}
 	s.Promised = b
@@ -242,7 +253,8 @@ func (a *acceptor) elects(q *paxos.Request) bool {
 	if t == nil {
 		return false
 	}
-	// While data move, proposers may be on either side. The fence refuses those that are too far behind.
+	// While data move, a proposer may use the old or the new replicas, so both are accepted. The epoch check (Peers.Fence) refuses
+	// proposers that are too far behind.
 	for p := a.r.opts.Placement(t); p != nil; p = p.Other() {
 		replicas, dc := p.Replicas(a.r.opts.Token(q.Key)), a.r.opts.DC
 		for _, serial := range [...]cql.Consistency{cql.Serial, cql.LocalSerial} {
@@ -271,7 +283,8 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
 			if len(s.Update) > 0 && version >= leastCount {
 				a.dropPurged(table, key, s, a.timeOf(a.committedAt(x, s, version)))
-			} else if s.Committed.Time > a.started+clockSlack.Microseconds() { // an earlier version has stored a fast ballot, of unknown age
+				// An older version has stored a ballot from a fast clock. The real age of its change is unknown, so the change is dropped.
+			} else if s.Committed.Time > a.started+clockSlack.Microseconds() {
 				s.Update = nil
 			}
 		}
@@ -279,7 +292,7 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 	return s, version, it.Err()
 }
 
-// stateOf decodes a row of system.paxos. The state shares its memory.
+// stateOf decodes a row of system.paxos, and returns the state and the row's timestamp. The state shares memory with the row.
 func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 	s = &paxos.State{}
 	value := func(id schema.ColumnID) []byte {
@@ -295,12 +308,14 @@ func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 	return s, version
 }
 
-// commitMark names a commit. Its cell is written only with that commit, so later rounds do not make the commit look younger.
+// commitMark returns a value that identifies the last commit in s. The cell with this value is written only together with that commit. So
+// the cell's timestamp shows when the commit was stored, even after later rounds have rewritten the other cells.
 func commitMark(s *paxos.State) []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(s.Committed.Time))
 }
 
-// committedAt returns the node's counter at the commit in a row. Earlier versions write no mark.
+// committedAt returns the value of the node's counter when the last commit in a row of system.paxos was stored. Older versions do not
+// record that (see commitMark), and the result is then the row's timestamp.
 func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 {
 	if c := x.Cell(a.columns.commitMark); c != nil && bytes.Equal(c.Value, commitMark(s)) {
 		return c.Timestamp

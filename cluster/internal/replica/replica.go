@@ -33,11 +33,12 @@ type Options struct {
 	Engine *storage.Engine
 	// Host is the id of this node. It identifies the node's counter shards.
 	Host schema.UUID
-	// Micros returns unique write timestamps, Count the node's own counter, and Now its trusted time: see package clock.
+	// Micros returns unique write timestamps. Count returns the node's own counter, which never goes back. Now returns the time that the
+	// node trusts. Package clock explains all three.
 	Micros, Count func() int64
 	Now           func() time.Time
 	Token         func(key []byte) token.Token
-	// Table returns the table of an id, or nil; those of the keyspace system are always there.
+	// Table returns the table with an id, or nil. The tables of the keyspace system always exist.
 	Table func(id schema.UUID) *schema.Table
 	// Placement returns a table's replicas, or nil if its keyspace was dropped. DC is this node's data center.
 	Placement func(t *schema.Table) *ring.Placement
@@ -46,30 +47,33 @@ type Options struct {
 	// asks another node for its own TruncatedAt. Both may be nil.
 	TruncatedAt func(table schema.UUID) int64
 	TruncatedOn func(context.Context, *ring.Node) (func(table schema.UUID) int64, error)
-	// CountOn asks another node for its Count. It gives 0 for an earlier version, and may be nil.
+	// CountOn asks another node for the value of its counter. It returns 0 if that node runs an older version. CountOn may be nil.
 	CountOn func(context.Context, *ring.Node) (int64, error)
 	// PeerRoundsOutlastTruncate reports whether a peer runs a version whose Paxos rounds may outlast a TRUNCATE. Nil means never.
 	PeerRoundsOutlastTruncate func() bool
 	// Remade reports whether a table may have been dropped and made again since an epoch. Nil means never.
 	Remade func(table schema.UUID, epoch uint64) bool
-	// Purged returns the time, in Unix seconds, before which each replica of a token has all writes and may have purged
-	// their tombstones. It may be nil.
+	// Purged returns a time, in Unix seconds, for the replicas of a token. All of them have every write from before that time, and may
+	// have purged the tombstones among those writes. Purged may be nil.
 	Purged func(t *schema.Table, at token.Token) int64
-	// FailWrites is a keyspace whose writes fail, for the tests of drivers, or "".
+	// FailWrites, unless empty, names a keyspace in which all writes fail. The tests of drivers use it.
 	FailWrites string
 	// Gaps says which rows this node has lost. It may be nil.
 	Gaps *refill.Gaps
-	// Stuck is told of the decided writes that cannot be applied. It may be nil.
+	// Stuck records the writes that can no longer be taken back, but cannot be applied either. It may be nil.
 	Stuck *stuck.List
-	// Transactions has the options of the voter that are not among these. HasTransactions reports whether the cluster has
-	// ever had a transactional table. Nil means never.
-	Transactions    transaction.Options
+	// Transactions holds the further options for the transaction voter. The options that the voter shares with the replica are filled in
+	// by New.
+	Transactions transaction.Options
+	// HasTransactions reports whether the cluster has ever had a transactional table. Nil means never.
 	HasTransactions func() bool
-	// NewID returns a unique version 1 UUID. Send delivers view updates, encoded by request.EncodeMutations, to another
-	// replica; view is one of their views. Alive reports whether a node is up. A single node needs none of them.
+	// NewID returns a unique version 1 UUID. A cluster of one node needs none of NewID, Alive and Send.
 	NewID func() schema.UUID
+	// Alive reports whether a node is up.
 	Alive func(*ring.Node) bool
-	Send  func(to *ring.Node, view schema.UUID, record []byte, done func(error))
+	// Send delivers view updates, encoded by request.EncodeMutations, to another replica. view is the id of one of the views that they
+	// update.
+	Send func(to *ring.Node, view schema.UUID, record []byte, done func(error))
 }
 
 // Replica answers for the data of this node. It implements coordinator.Replica and is safe for concurrent use.
@@ -79,7 +83,8 @@ type Replica struct {
 	acceptor *acceptor
 	voter    *transaction.Voter
 	batches  *schema.Table // system.batches
-	// replaying is held shared from the look at TruncatedAt until the write that it has allowed.
+	// replaying lets AwaitReplays wait for replayed writes. A hint or a Paxos step holds it for reading, from its check of TruncatedAt
+	// until it has written.
 	replaying sync.RWMutex
 }
 
@@ -115,7 +120,8 @@ func New(o Options) *Replica {
 	return r
 }
 
-// AwaitReplays returns when no hint or commit that has seen an earlier TruncatedAt is being applied.
+// AwaitReplays waits for the hints and Paxos commits that are being applied. They may have checked TruncatedAt before the latest
+// truncation was recorded.
 func (r *Replica) AwaitReplays() {
 	r.replaying.Lock()
 	defer r.replaying.Unlock()
@@ -127,7 +133,8 @@ func (r *Replica) Read(ctx context.Context, rd *request.Read) (row.Iterator, err
 		return nil, coordinator.ErrLacking
 	}
 	it, err := r.engine.Read(ctx, rd)
-	if err == nil && r.opts.Gaps.Touches(rd) { // a file was set aside just now
+	// A damaged SSTable was set aside during the read, so the result may lack rows.
+	if err == nil && r.opts.Gaps.Touches(rd) {
 		it.Close()
 		return nil, coordinator.ErrLacking
 	}
@@ -140,7 +147,8 @@ func (r *Replica) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]b
 		return dst, coordinator.ErrLacking
 	}
 	b, err := r.engine.Answer(ctx, dst, rd)
-	if r.opts.Gaps.Touches(rd) || errors.Is(err, sstable.ErrCorrupt) { // a file was set aside just now, or will be
+	// A damaged SSTable was set aside during the read, or will be soon, so the answer may lack rows.
+	if r.opts.Gaps.Touches(rd) || errors.Is(err, sstable.ErrCorrupt) {
 		return dst, coordinator.ErrLacking
 	}
 	return b, reasoned(err)
@@ -160,7 +168,8 @@ func reasoned(err error) error {
 	return err
 }
 
-// Lead turns increments into counter contexts of this node, applies those, and returns them for the other replicas.
+// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the contexts,
+// and returns them for the other replicas.
 func (r *Replica) Lead(ms []request.Mutation) ([]request.Mutation, error) {
 	if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Counter && r.opts.Gaps.HasKey(m.Table, m.Key) }) {
 		return nil, coordinator.ErrLacking

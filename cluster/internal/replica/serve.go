@@ -26,7 +26,7 @@ type Peers struct {
 	// Fence returns the oldest epoch that a request may carry. Older requests were routed by an outdated placement. Nil
 	// means 0.
 	Fence func() uint64
-	// Await calls then once this node has reached epoch, unless the deadline has passed.
+	// Await calls the function then as soon as this node's metadata have reached epoch. It never calls it if the deadline passes first.
 	Await func(epoch uint64, deadline time.Time, then func())
 	// Spawn runs blocking work, such as disk access, off the network goroutine.
 	Spawn func(func())
@@ -34,8 +34,8 @@ type Peers struct {
 	Context func(time.Time) (context.Context, context.CancelFunc)
 }
 
-// current returns an error if a request's epoch is outdated. It is checked before the work and again after it: a stream
-// may have taken its copy meanwhile, or a cleanup may have removed rows.
+// current returns an error if a request's epoch is outdated. Handlers call it both before and after their work. During the work, a stream
+// to a new replica may have taken its copy of the data, or a cleanup may have removed rows.
 func (p *Peers) current(q *messaging.Request) error {
 	if q.Epoch < p.Fence() {
 		return coordinator.ErrOutdated
@@ -130,8 +130,8 @@ func (r *Replica) Serve(p Peers) {
 	}
 }
 
-// serveWrite applies quick writes on the network goroutine, so that their answers can be sent together. kind is "" for
-// new writes.
+// serveWrite returns the handler for the writes of other nodes. It applies writes that will not block on the network goroutine, so that
+// their replies can be sent together. kind is empty for new writes. Otherwise the writes are applied with ApplyDecided, under that kind.
 func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 	return func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil {
@@ -156,7 +156,7 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 	}
 }
 
-// begin puts mutations that a peer sent into memory and the log.
+// begin puts mutations that a peer sent into the memtable and the commit log. It does not wait for a sync.
 func (r *Replica) begin(record []byte, kind stuck.Kind) (commit storage.Commit, err error) {
 	ms, err := r.decode(record)
 	if err != nil {
@@ -181,8 +181,8 @@ func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 	return reasoned(r.noting(q).Apply(ms))
 }
 
-// kindOf returns the kind of a peer's write, whose verb says ofVerb. View updates are decided under any verb, because the peer
-// has written their base rows.
+// kindOf returns the kind under which a peer's write is applied. That is ofVerb, the kind that the request's verb implies, except for view
+// updates. A view update must never be refused as a new write, because the peer has already written its base row.
 func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	if len(ms) > 0 && ms[0].Table.View != nil {
 		return stuck.ViewUpdate

@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// routeViews implements storage.ViewRouter. Each base replica sends its view updates to one view replica, itself if
-// possible. Updates for other nodes are stored as a batch, atomically with the base write, until they are acknowledged.
-// If they are not, ReplayBatches sends them to all view replicas.
+// routeViews implements storage.ViewRouter. Each base replica sends its view updates to one view replica, which is the node itself if
+// possible. Updates for other nodes are stored as a batch, atomically with the base write, until they are acknowledged. If no
+// acknowledgement comes, ReplayBatches sends the updates to all view replicas.
 //
 // Source: org.apache.cassandra.service.StorageProxy.mutateMV.
 func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here []request.Mutation, then func()) {
@@ -62,9 +62,12 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 	}
 }
 
-// spreadRemovals returns what sends updates to the other live view replicas of this data center too, or nil if none of them
-// removes a row. After a failed write this node may be the only one that has had the old row, while reads have brought
-// its view row to all view replicas. These copies are sent once. If they get lost, a repair of the view does their work.
+// spreadRemovals returns a function that also sends view updates to the other live view replicas of this data center. It returns nil if no
+// update removes a row.
+//
+// After a failed write, this node may be the only base replica that had the old row, while read repairs have copied its view row to all
+// view replicas. No other base replica would remove those copies. The extra updates are sent only once. If they get lost, a repair of the
+// view removes the row.
 func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) func() {
 	if !slices.ContainsFunc(changes, removesRow) {
 		return nil
@@ -98,25 +101,27 @@ func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) f
 	}
 }
 
-// removesRow reports whether a view update deletes its row or ends its marker.
+// removesRow reports whether a view update deletes its row or expires the row's liveness marker.
 func removesRow(m request.Mutation) (removes bool) {
 	if m.Stats.MinLocal == row.NoLocal {
 		return false
 	}
 	var x row.Row
-	_ = m.EachRow(&x, func([]byte) { // this node has just built the mutation
+	// Decoding cannot fail, because this node has just built the mutation.
+	_ = m.EachRow(&x, func([]byte) {
 		removes = removes || x.Liveness.TTL == row.ExpiredTTL || !x.Deletion.IsLive() && x.Deletion.Deletes(x.Liveness.Timestamp)
 	})
 	return removes
 }
 
-// near returns the replicas of a token among which partners are chosen.
+// near returns the replicas of a token among which base replicas and view replicas are paired. With NetworkTopologyStrategy these are the
+// replicas in this data center, and otherwise all replicas.
 func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
 	return lists.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 }
 
-// targets returns the view replicas that this node sends an update to. While data move, nodes may disagree on their
-// partners. So each base replica that has the old rows sends to all view replicas.
+// targets returns the view replicas to which this node sends a view update. While data move, nodes may disagree on how base replicas and
+// view replicas are paired. During a move, each base replica that has the old rows therefore sends to all view replicas.
 func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node {
 	switch p := r.opts.Placement(view); {
 	case p == nil:
@@ -128,12 +133,12 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 	return nil
 }
 
-// partners returns the view replica that this base replica updates, or nil if this node is no base replica. A node that
-// is in both lists is its own partner. The remaining base and view replicas are paired by position.
-// NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
+// partners returns the view replicas that this node updates, or nil if this node is not a base replica. Each base replica is paired with
+// one view replica, its partner. A node that is both a base replica and a view replica is its own partner. The remaining replicas are
+// paired by position. NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
 //
-// The partners of base replicas that are down are added. This node may be the only other one that has the old row, and
-// one view replica alone cannot take that row out of a read at QUORUM.
+// The result also has the live partners of base replicas that are down. This node may be the only live base replica that has the old row,
+// and updating one view replica is not enough to hide that row from a read at QUORUM.
 func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring.Node) {
 	bases, views := r.near(p, base), r.near(p, of)
 	if !ring.Has(bases, r.opts.Host) {

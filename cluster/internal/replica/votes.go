@@ -16,10 +16,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Voter returns the replica's part in transactions.
+// Voter returns the transaction voter of this replica.
 func (r *Replica) Voter() *transaction.Voter { return r.voter }
 
-// newVoter adds the replica's own options to those for transactions.
+// newVoter returns the transaction voter of a replica. It completes Options.Transactions with the replica's own options.
 func newVoter(r *Replica) *transaction.Voter {
 	o, t := &r.opts, r.opts.Transactions
 	t.Self, t.Engine, t.DC, t.Replica, t.Gaps, t.Stuck, t.Refusal = o.Host, o.Engine, o.DC, r, o.Gaps, o.Stuck, r.refusal
@@ -37,7 +37,7 @@ func (r *Replica) serveVotes(p Peers) {
 	}
 }
 
-// inheritVotes takes over what another node remembers of transactions in some ranges of a keyspace.
+// inheritVotes copies another node's transaction state for some ranges of a keyspace to this node.
 func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges, kind byte) error {
 	if r.opts.HasTransactions == nil || !r.opts.HasTransactions() {
 		return nil
@@ -46,7 +46,8 @@ func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, 
 	if err := r.voter.Meet(ctx, c, from); err != nil {
 		return err
 	}
-	var truncatedAt func(schema.UUID) int64 // that node's
+	// truncatedAt returns the truncation times of the other node. It is fetched when it is first needed.
+	var truncatedAt func(schema.UUID) int64
 	err := c.ScanNode(ctx, from, r.acceptor.table, lists.Map(ranges, request.Between), kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			t := r.voter.TableOf(item.Row)
