@@ -23,14 +23,14 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// Acceptor is this node's part in Paxos.
+// Acceptor is this node's Paxos acceptor.
 type Acceptor interface {
-	// Inherit takes over what another node has promised and accepted in some ranges of a keyspace.
+	// Inherit copies what another node has promised and accepted in some ranges of a keyspace to this node.
 	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
 
-// Learner takes over when a source has truncated and dropped tables, and repaired some ranges of a keyspace. It may be
-// called for several sources at once.
+// Learner copies the history of tables from a source node: when tables were truncated and dropped, and when some ranges of a keyspace were
+// repaired. Learn may be called for several sources at once.
 type Learner interface {
 	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
@@ -46,19 +46,21 @@ type Data struct {
 	Engine      *storage.Engine
 	Coordinator *coordinator.Coordinator
 	Acceptor    Acceptor
-	// Gaps lets a replacement end while a replica that it needs is down.
+	// Gaps records ranges in which this node may lack rows. It lets the replacement of a dead node finish while another replica that it
+	// needs is down.
 	Gaps *refill.Gaps
-	// Learner is called for each copy.
+	// Learner returns a new Learner. It is called once for each call of Copy.
 	Learner func() Learner
 	Streams *stream.Service
 	// Sessions is how many streams are open at once.
 	Sessions int
-	// Window is that of coordinator.Sweep. With 0 the sources are asked for their Paxos state one at a time too.
+	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). If it is 0, the sources are also asked for
+	// their Paxos state one at a time.
 	Window   int64
 	Receipts Receipts
 	Log      *slog.Logger
 
-	// cleaning lets an operator wait for the automatic cleanup.
+	// cleaning is held during Clean, so that an operator's cleanup waits for the automatic one.
 	cleaning sync.Mutex
 }
 
@@ -66,7 +68,7 @@ func (d *Data) usable(s *metadata.State, n *ring.Node) bool {
 	return !s.IsLost(n.ID) && (n.ID == d.Self || d.Alive(n))
 }
 
-// Admit returns an error unless a stream belongs to a move that copies data now.
+// Admit returns an error unless a stream belongs to a move that is in the phase Moving, in which data are copied.
 func Admit(s *metadata.State, p stream.Plan) error {
 	if m := s.Move(p.ID); m == nil || m.Phase != metadata.Moving {
 		return &stream.Failure{Reason: fmt.Sprintf("move %d is not open in epoch %d", p.ID, s.Epoch), Retry: s.Epoch < p.Epoch}
@@ -74,10 +76,12 @@ func Admit(s *metadata.State, p stream.Plan) error {
 	return nil
 }
 
-// sources returns the old replicas that together have every acknowledged write which this node needs, the best first.
-// That is the node whose place it takes. If there is none, or with majority set, it is all that are up, and these must
-// be a majority. A replacement does with fewer, and is told so by partial: the other node may be dead too. For a
-// system keyspace it even does with none.
+// sources returns the old replicas of a range from which this node must copy to get every acknowledged write, the best first. Usually that
+// is only the node that hands the range over to this one. If there is no such node, or if majority is set, the sources are all old
+// replicas that are up, and they must be a majority.
+//
+// A node that replaces a dead node may go on with fewer sources, because the replica that is down may be dead too. partial is set then.
+// For a system keyspace, a replacement may even go on with no source.
 func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
@@ -85,7 +89,8 @@ func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) 
 	if x.Swap() && !majority && ring.Has(up, losers[0].ID) {
 		return losers, false, nil
 	}
-	needed := losers // their rows are removed afterwards
+	// The nodes that lose the range are always needed, because their rows are removed after the move.
+	needed := losers
 	if len(up) <= len(x.Old)/2 {
 		needed = x.Old
 	} else if near := ring.InDC(x.Old, dc); len(ring.InDC(up, dc)) <= len(near)/2 {
@@ -101,14 +106,15 @@ func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) 
 	return up, partial, nil
 }
 
-// piece is a range of a table and its sources. The first source sends files. The others add the rows that it lacks.
+// piece is a range of a table that this node must copy, with the nodes to copy from. The first source streams its SSTables. The other
+// sources add the rows that the first one lacks.
 type piece struct {
 	table   *schema.Table
 	ranges  token.Range
 	sources []*ring.Node
-	// streamed says that the data of the first source are here.
+	// streamed is set when the SSTables of the first source have arrived.
 	streamed bool
-	// partial says that a node which is down may have more.
+	// partial is set if a replica that is down may have rows that the sources lack.
 	partial bool
 }
 
@@ -149,7 +155,8 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	return nil
 }
 
-// noteGaps keeps the node from answering for partial pieces, until the node that is down is back or removed.
+// noteGaps records the ranges that were copied while a needed replica was down. This node does not answer for them until that replica is
+// back or removed.
 func (d *Data) noteGaps(pieces []*piece) error {
 	ranges, paxos := map[schema.UUID][]token.Range{}, schema.TableID("system", "paxos")
 	for _, p := range pieces {
@@ -167,8 +174,8 @@ func (d *Data) noteGaps(pieces []*piece) error {
 	return d.Gaps.Lose(gaps...)
 }
 
-// prepare chooses the sources and inherits their Paxos state. That comes before the data, so the data include every
-// commit that the state mentions.
+// prepare chooses the sources for each range that this node gains, and copies their Paxos state. The state is copied before the data, so
+// that the data include every commit that the state mentions.
 func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move) (pieces []*piece, err error) {
 	shifts, tables := s.Shifts(m), sorted(d.Engine.Tables())
 	var legacies []*legacy
@@ -209,18 +216,21 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 	return pieces, d.inherit(ctx, legacies)
 }
 
-// legacy is what a source remembers of some ranges of a keyspace, beside their rows.
+// legacy names the state, apart from rows, that this node must copy from one source for some ranges of a keyspace. That state is the
+// history of the tables and the Paxos state.
 type legacy struct {
 	from     *ring.Node
 	keyspace string
 	ranges   token.Ranges
 }
 
-// Paxos state comes in answers of at most answerBytes, and maxInheriting answers come at once.
+// answerBytes is the largest size of one answer with Paxos state. maxInheriting is the largest number of such answers that are requested
+// at once.
 const answerBytes, maxInheriting = 1 << 20, 32
 
-// inherit takes over the sources' events, and then their Paxos state, which has rows that were removed since. One request names
-// many ranges. Few sources get several requests each, so that a large state keeps the link full.
+// inherit copies the history of the tables from the sources, and then their Paxos state. The history comes first, because the Paxos state
+// can hold rows that were truncated or purged since. One request names many ranges. If there are few sources, each gets several requests
+// at once, so that a large state keeps the link full.
 func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 	atOnce := int(min(d.Window/answerBytes, maxInheriting))
 	var sources []*ring.Node
@@ -250,7 +260,8 @@ func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })
 }
 
-// forEach calls f for each element, for some of them at once. Those that fail beside the others are tried again alone.
+// forEach calls f for each element, with up to atOnce calls in parallel. After a failure, it handles the failed and the remaining elements
+// one at a time, and returns the first error that occurs then.
 func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) error {
 	done := make([]bool, len(all))
 	if atOnce > 1 {
@@ -265,7 +276,8 @@ func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) e
 				return err
 			})
 		}
-		_ = group.Wait() // an error that stays is returned below
+		// The error is ignored here. If it persists, the loop below returns it.
+		_ = group.Wait()
 	}
 	for i, x := range all {
 		if done[i] {
@@ -278,7 +290,7 @@ func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) e
 	return nil
 }
 
-// stream copies the files of some pieces from their first source, except those that an earlier try has brought.
+// stream copies the SSTables of some pieces from their first source. It skips the tables that an earlier attempt has already streamed.
 func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pieces []*piece) error {
 	var wants []stream.Want
 	index := map[schema.UUID]int{}
@@ -306,11 +318,12 @@ func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pi
 	return nil
 }
 
-// Clean removes the partitions whose writes this node does not take. jobs is the number of concurrent compactions, 0
-// for as many as are allowed.
+// Clean removes the partitions for which this node is neither a replica nor a pending replica. jobs is the number of concurrent
+// compactions, or 0 for as many as are allowed.
 func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) error {
 	if !d.Engine.HasFiles() {
-		return nil // it has no compaction
+		// An engine in memory has no compaction, which a cleanup needs.
+		return nil
 	}
 	d.cleaning.Lock()
 	defer d.cleaning.Unlock()
@@ -318,7 +331,8 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 		if slices.Equal(d.kept(t), wholeRing) {
 			continue
 		}
-		if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) { // a cleanup would stop the salvage
+		// A cleanup would stop the salvage of the damaged SSTable.
+		if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) {
 			return fmt.Errorf("%s.%s has a damaged SSTable, which the node replaces first", t.Keyspace, t.Name)
 		}
 		err := d.Engine.Flush(ctx, t.ID)
@@ -346,13 +360,15 @@ func (d *Data) kept(t *schema.Table) []token.Range {
 		return wholeRing
 	}
 	keep := p.Ranges(d.Partitioner, func(replicas []*ring.Node) bool {
-		return ring.Has(replicas, d.Self) || len(replicas) == 0 // without any replica these are the last copies
+		// A range without any replica is kept, because this node may have the last copy of its rows.
+		return ring.Has(replicas, d.Self) || len(replicas) == 0
 	})
 	if len(token.Union(d.Partitioner, wholeRing...).Without(keep)) == 0 {
 		return wholeRing
 	}
 	if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
-		keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least}) // just the token of the empty key
+		// This range holds only the token of the empty key.
+		keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least})
 	}
 	return keep
 }

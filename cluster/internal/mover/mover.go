@@ -1,8 +1,9 @@
-// Package mover does one node's part in the moves of the metadata log: it joins the ring, copies the data that the node
-// gains, advances the phases, and removes the data that the node has lost.
+// Package mover does one node's part in the moves of the metadata log. A move is any change of replicas, such as a join or a decommission.
+// The package joins the ring, copies the data that the node gains, advances the phases of a move, and removes the data that the node no
+// longer owns.
 //
-// The Mover is a state machine that only looks at the newest metadata, so a move goes on after any crash. Data does
-// the slow work, one job at a time. So no file of a cancelled move can arrive after the cleanup that follows it.
+// The Mover is a state machine that looks only at the newest metadata, so a move goes on after any crash. The type Data does the slow
+// work, one job at a time. So no file of a cancelled move can arrive after the cleanup that follows the cancellation.
 package mover
 
 import (
@@ -33,28 +34,30 @@ type Env interface {
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 }
 
-// Options connect a Mover to its node. All but JoinerPatience must be set. Callbacks run where those of the Env do.
+// Options connect a Mover to its node. All but JoinerPatience must be set. The callbacks must run on the goroutine on which the Env calls
+// back.
 type Options struct {
 	Data *Data
 	// Propose puts a step into the metadata log, and calls done when it is applied or has timed out.
 	Propose func(step *metadata.MoveStep, done func())
 	// Work runs a job in the background. It calls done when the job has returned, also after cancel.
 	Work func(job func(context.Context) error, done func(error)) (cancel func())
-	// JoinerPatience is how long a joiner may be down before its join is taken back; 0 means a minute. Writes count on
-	// the joiner meanwhile.
+	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute. The limit is needed because
+	// writes depend on the joining node while the join lasts.
 	JoinerPatience time.Duration
 }
 
 const (
-	// drain is the time that requests get to end before replicas refuse their epoch. Safety does not depend on it.
+	// drain is the time that running requests get to finish before replicas refuse their epoch. Safety does not depend on it.
 	drain     = time.Second
 	lookEvery = 100 * time.Millisecond
 	askWait   = 2 * time.Second
-	// refusedRetry is the delay after a failure that only an operator can end.
+	// refusedRetry is the delay before a job is retried after a failure that only an operator can fix.
 	refusedRetry = 5 * time.Minute
 )
 
-// Mover is the state machine. Its methods must be called where the Env calls back, except Fence.
+// Mover is the state machine that carries out this node's part in moves. All its methods except Fence must be called on the goroutine on
+// which the Env calls back.
 type Mover struct {
 	env  Env
 	opts Options
@@ -63,33 +66,40 @@ type Mover struct {
 
 	// entry is set while the node wants to join.
 	entry *entry
-	// state is the one for which shifts and awaited were computed; these are by move.
+	// shifts and awaited are caches that were computed from state, by the id of a move. shifts has the changes of replicas of each move in
+	// the phase Finishing. awaited has the nodes that still have to copy data, for each move in the phase Moving.
 	state   *metadata.State
 	shifts  map[uint64]metadata.Shifts
 	awaited map[uint64][]*ring.Node
 
+	// proposed holds the steps whose proposals to the metadata log are under way.
 	proposed map[metadata.MoveStep]bool
 	polls    map[question]*poll
 	job      job
-	// absent holds since when each joiner has been down.
+	// absent holds, for each joining node that is down, the time since which it has been down.
 	absent map[schema.UUID]time.Time
-	fence  atomic.Uint64
+	// fence is the epoch of this node's latest cleanup. Requests with older epochs are refused.
+	fence atomic.Uint64
 }
 
+// entry is this node's wish to join the ring.
 type entry struct {
 	register *metadata.Register
 	done     func(error)
+	// tried is the last metadata state in which the join had to wait, and waitsFor is the reason that was logged for it.
 	tried    *metadata.State
 	waitsFor string
 }
 
-// job is slow work. When it has succeeded, its step is proposed.
+// job is the slow work that runs in the background: copying data, or a cleanup. When the job has succeeded, step is proposed to the
+// metadata log.
 type job struct {
 	step     metadata.MoveStep
 	cancel   func() // nil unless it runs
 	finished bool
 	pause    backoff.Pause
-	again    time.Time
+	// again is the earliest time for the next attempt after a failure.
+	again time.Time
 }
 
 // New returns a Mover. Call Look once, and whenever the metadata change.
@@ -101,12 +111,14 @@ func New(env Env, o Options) *Mover {
 // Fence returns the oldest epoch from which this node accepts requests for data.
 func (m *Mover) Fence(s *metadata.State) uint64 {
 	if s.IsLost(m.data.Self) {
-		return math.MaxUint64 // moves go on without it, so it may lack data
+		// A node that was declared dead refuses all requests. Moves go on without it, so it may lack data.
+		return math.MaxUint64
 	}
 	return max(s.Fence, m.fence.Load())
 }
 
-// Join brings the node into the ring, and calls done when it is there with its data, or never will be.
+// Join brings the node into the ring. It calls done when the node has joined and has its data, or with an error when the join has failed
+// for good.
 func (m *Mover) Join(r *metadata.Register, done func(error)) {
 	m.entry = &entry{register: r, done: done}
 	m.Look()
@@ -156,7 +168,7 @@ func (m *Mover) Look() {
 	}
 }
 
-// watchJoiners takes back the joins and replacements of nodes that have died.
+// watchJoiners cancels the joins and replacements of nodes that have been down for longer than JoinerPatience.
 func (m *Mover) watchJoiners(s *metadata.State) {
 	before, now := m.absent, m.env.Now()
 	m.absent = map[schema.UUID]time.Time{}
@@ -212,9 +224,9 @@ func (m *Mover) enter(s *metadata.State) {
 	}
 }
 
-// leads reports whether this node advances a move. The moving node does, or else the first node that is up. A move
-// that has switched cannot be taken back, so it does not wait for its node. It does no harm if two believe that they
-// lead.
+// leads reports whether this node is the one that advances a move to its next phase. Normally the moving node does that. The first live
+// node does it if the move belongs to a keyspace or to a dead node. It also takes over if the moving node is down after reads have
+// switched, because the move cannot be cancelled then. It does no harm if two nodes believe that they lead.
 func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	if x.Keyspace == "" && !s.IsLost(x.Node) && (x.Phase < metadata.Switched || m.data.usable(s, s.Node(x.Node))) {
 		return x.Node == m.data.Self
@@ -222,7 +234,7 @@ func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	return m.first(s)
 }
 
-// first reports whether this node is the first of those that are up.
+// first reports whether this node is the first live node of the topology.
 func (m *Mover) first(s *metadata.State) bool {
 	nodes := s.Topology.Nodes()
 	i := slices.IndexFunc(nodes, func(n *ring.Node) bool { return m.data.usable(s, n) })
@@ -240,8 +252,8 @@ func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	return m.drained(s, x.Epoch)
 }
 
-// fenced reports whether so many old replicas refuse outdated reads that the rest cannot answer one. Only then may
-// writes leave the old replicas out.
+// fenced reports whether enough old replicas refuse reads with an outdated epoch, so that the other old replicas cannot answer such a
+// read. Only then may writes stop going to the old replicas.
 func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	quorum := func(nodes []*ring.Node) bool {
 		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2
@@ -264,7 +276,8 @@ func (m *Mover) drained(s *metadata.State, epoch uint64) bool {
 	return p.complete() && m.env.Now().Sub(p.completed) >= drain
 }
 
-// due returns the job that the node should do, and the step that reports it. The job is nil if there is none.
+// due returns the job that this node should run now, and the step that reports the job's success to the metadata log. The job is nil if
+// there is nothing to do.
 func (m *Mover) due(s *metadata.State) (metadata.MoveStep, func(context.Context) error) {
 	self := m.data.Self
 	for _, x := range s.Moves {
@@ -274,7 +287,8 @@ func (m *Mover) due(s *metadata.State) (metadata.MoveStep, func(context.Context)
 		}
 	}
 	if epoch := s.UncleanSince(self); epoch != 0 && !s.IsLost(self) && m.drained(s, epoch) {
-		m.fence.Store(epoch) // a late write would outlive the cleanup
+		// Refuse older epochs before cleaning, because a late write to a lost range would survive the cleanup.
+		m.fence.Store(epoch)
 		return metadata.MoveStep{Action: metadata.Cleaned, Node: self, Epoch: epoch},
 			func(ctx context.Context) error { return m.data.Clean(ctx, m.data.Engine.Tables(), 0) }
 	}
@@ -323,12 +337,14 @@ type poll struct {
 	yes, asked map[schema.UUID]bool
 	// completed is when all nodes that were up had said yes.
 	completed time.Time
-	used      bool
+	// used is set if the current Look has needed this poll. Look drops the unused polls.
+	used bool
 }
 
 func (p *poll) complete() bool { return !p.completed.IsZero() }
 
-// poll asks the nodes that are up and have not said yes. The answers are kept as long as each Look polls.
+// poll sends a question to each live node that has not answered yes yet, and returns the answers so far. The answers are forgotten as soon
+// as one call of Look does not ask the question.
 func (m *Mover) poll(s *metadata.State, q question) *poll {
 	p := m.polls[q]
 	if p == nil {
@@ -336,7 +352,8 @@ func (m *Mover) poll(s *metadata.State, q question) *poll {
 		m.polls[q] = p
 	}
 	p.used = true
-	all := q.verb != messaging.Sees || len(p.yes) > 1 // a new node sees nobody at first
+	// A new node sees no live peer at first, so the question Sees needs a yes from at least one other node.
+	all := q.verb != messaging.Sees || len(p.yes) > 1
 	for _, n := range s.Topology.Nodes() {
 		if p.yes[n.ID] || !m.data.usable(s, n) {
 			continue
