@@ -11,27 +11,30 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Ledger knows when each range of a table was last repaired among all its replicas, and so which tombstones all of
-// them have. It is safe for concurrent use.
+// Ledger records when each range of a table was last repaired among all its replicas. That shows which tombstones every replica has, and
+// so which may be purged. A Ledger is safe for concurrent use.
 type Ledger struct {
 	Self        schema.UUID
 	Partitioner token.Partitioner
-	// ByTime reports whether a table's tombstones go after gc_grace_seconds, repaired or not.
+	// ByTime reports whether a table's tombstones are purged after gc_grace_seconds even without a repair.
 	ByTime func(*schema.Table) bool
 
-	mu      sync.Mutex // guards repairs and newest
-	newest  time.Time
-	repairs map[schema.UUID][]Repaired // disjoint
-	limits  sync.Map                   // table id to *limit
+	mu sync.Mutex // guards repairs and newest
+	// newest is an upper bound on the times in repairs.
+	newest time.Time
+	// repairs holds the last repairs of each table. The ranges of one table's entries do not overlap.
+	repairs map[schema.UUID][]Repaired
+	// limits maps a table id to its cached *limit.
+	limits sync.Map
 }
 
-// Repaired says that all replicas of some ranges have the data that any of them had at a time.
+// Repaired records a repair. All replicas of Ranges have the data that any of them had at the time At.
 type Repaired struct {
 	Ranges token.Ranges `json:"ranges"`
 	At     time.Time    `json:"at"`
 }
 
-// limit is a result of PurgeLimit. It holds until the next repair or the next change of the metadata.
+// limit is a cached result of PurgeLimit. It is valid until the next repair or the next change of the metadata.
 type limit struct {
 	placement *ring.Placement
 	before    int64
@@ -58,8 +61,11 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 	l.limits.Delete(table)
 }
 
-// Lower sets the repairs that are after a time back to it, and returns their tables and the longest way back. A clock
-// that was ahead has recorded them, or one that is behind makes tombstones that would pass for repaired.
+// Lower moves every recorded repair that is later than the time to back to that time. It returns the affected tables and the largest
+// correction.
+//
+// Such a repair was either recorded by a clock that was ahead, or some node's clock is now behind. In both cases new tombstones would
+// otherwise count as repaired.
 func (l *Ledger) Lower(to time.Time) (tables []schema.UUID, by time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,7 +99,7 @@ func (l *Ledger) Repairs(table schema.UUID) []Repaired {
 	return slices.Clone(l.repairs[table])
 }
 
-// At returns the last repair of a token, or zero.
+// At returns the time of the last repair of a token, or the zero time if none is known.
 func (l *Ledger) At(table schema.UUID, at token.Token) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -161,7 +167,7 @@ func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, sha
 	return before, len(ranges) > 0
 }
 
-// copies reports whether a move may bring this node data.
+// copies reports whether this node gains a range in a move that is under way, and so may receive data.
 func (l *Ledger) copies(p *ring.Placement) bool {
 	return p.Other() != nil &&
 		slices.ContainsFunc(ring.Shifts(l.Partitioner, p, p.Other()), func(x ring.Shift) bool { return ring.Has(x.Takers(), l.Self) })

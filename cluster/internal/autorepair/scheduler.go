@@ -1,8 +1,7 @@
-// Package upkeep schedules automatic repairs. Its Scheduler is a state machine that decides which range a node repairs
-// next, and when.
+// Package autorepair schedules automatic repairs. Its Scheduler is a state machine that decides which range a node repairs next, and when.
 //
-// A tombstone must reach all replicas before one purges it, after gc_grace_seconds. So each range is repaired within
-// half of that time, by its first replica. No other node stands in, because a repair needs all replicas anyway.
+// A tombstone must reach all replicas before any of them purges it, after gc_grace_seconds. So each range is repaired within half of that
+// time, by its first replica. No other node takes over if that replica is down, because a repair needs all replicas anyway.
 //
 // Floor: above cql/token.
 package autorepair
@@ -50,13 +49,14 @@ type Options struct {
 // State is the repair status of a part.
 type State struct {
 	Part
+	// Every is the interval within which the part must be repaired again.
 	Every time.Duration
 	// Last is the start of the last successful repair, or zero if none is known.
 	Last time.Time
-	// Due is when the next one must have succeeded.
+	// Due is the time by which the next repair must have succeeded.
 	Due     time.Time
 	Running bool
-	// Failure is why the last try failed, "" when it did not.
+	// Failure is the error of the last attempt, or empty if that attempt did not fail.
 	Failure string
 }
 
@@ -67,8 +67,9 @@ type Scheduler struct {
 	paused bool
 	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
 	parts  map[Part]*part
-	// begun is when the last repair of each interval began. rested is when short intervals have their next turn.
-	begun   map[time.Duration]time.Time
+	// begun holds, for each repair interval, when the last repair of a part with that interval began.
+	begun map[time.Duration]time.Time
+	// rested is the time before which no part with an interval below shortInterval is repaired.
 	rested  time.Time
 	running *part
 	cancel  context.CancelFunc
@@ -88,8 +89,8 @@ const (
 	handoverTime = 5 * time.Minute
 	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
 	lookEvery, leastLook = time.Minute, time.Second
-	// The repairs of an interval below shortInterval may never keep up. Each is followed by shortRest times as long without
-	// them, so that they neither fill the node's time nor hold back the others.
+	// Repairs with an interval below shortInterval may never keep up with their schedule. After each such repair, all of them pause for
+	// shortRest times as long as it took. So they neither fill the node's time nor hold back the repairs with longer intervals.
 	shortInterval, shortRest = time.Hour, 4
 )
 
@@ -101,7 +102,7 @@ func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
 	return &Scheduler{env: env, opts: o, known: known, paused: paused, parts: map[Part]*part{}, begun: map[time.Duration]time.Time{}, stop: func() {}}
 }
 
-// Start begins to look for what is due.
+// Start schedules the first call of Look, after a short random delay.
 func (s *Scheduler) Start() {
 	s.stop = s.env.AfterFunc(time.Duration(s.env.Rand().Int64N(int64(leastLook))), s.Look)
 }
@@ -113,7 +114,7 @@ func (s *Scheduler) Pause(on bool) {
 	}
 }
 
-// Paused reports whether it is paused.
+// Paused reports whether the scheduler is paused.
 func (s *Scheduler) Paused() bool { return s.paused }
 
 // States returns the status of each part, the most urgent first.
@@ -121,8 +122,8 @@ func (s *Scheduler) States() []State {
 	return lists.Map(s.sorted(), func(p *part) State { return p.State })
 }
 
-// Look starts the next repair that is due, and cancels one whose part has a new owner. Call it after a metadata change.
-// It also runs periodically.
+// Look starts the next repair that is due. It cancels the running repair if this node no longer owns that part. Call Look after a metadata
+// change. It also runs periodically.
 func (s *Scheduler) Look() {
 	now := s.env.Now()
 	least := s.take(s.opts.Parts(), now)
@@ -147,7 +148,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 	for key, p := range s.parts {
 		if _, ours := parts[key]; !ours {
 			delete(s.parts, key)
-			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every { // it may come back: parts have no owner during a move
+			// Remember the last repair, because the part may come back to this node. During a move no part has an owner.
+			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every {
 				s.known[key] = p.Last
 			}
 		}
@@ -164,7 +166,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		}
 		p.Every = every
 		p.Due = p.Last.Add(every)
-		if p.Last.IsZero() { // the previous owner may have used up most of the interval
+		// The last repair is unknown, and the previous owner may have used up most of the interval. So the part is due early.
+		if p.Last.IsZero() {
 			p.Due = p.since.Add(every / 4)
 		}
 	}
