@@ -11,13 +11,13 @@ import (
 type NativeTransport interface {
 	Running() bool
 	Start() error
-	// Stop returns when clients have their answers, or ctx ends.
+	// Stop stops serving clients. It returns when the running requests are answered, or when ctx ends.
 	Stop(ctx context.Context) error
-	// Quiesce holds back answers until it is called with false.
+	// Quiesce(true) makes the server hold back its answers to clients, until Quiesce(false) is called.
 	Quiesce(on bool)
 }
 
-// clientService turns the server of CQL clients on and off, and tells clients about the other nodes.
+// clientService turns the CQL server on and off, and sends clients the events about other nodes.
 type clientService struct {
 	*core
 	gossiper *gossipService
@@ -34,7 +34,7 @@ func (cs *clientService) NativeRunning() bool {
 	return t != nil && (*t).Running()
 }
 
-// SwitchNative implements admin.Switches. Clients of other nodes are told.
+// SwitchNative implements admin.Switches. It gossips the change, so that the other nodes notify their clients.
 func (cs *clientService) SwitchNative(ctx context.Context, on bool) error {
 	t := cs.native.Load()
 	switch {

@@ -25,10 +25,12 @@ const (
 	MovedNode
 )
 
-// announcedNode is what clients were told of a node.
+// announcedNode is what this node's clients have last heard about another node.
 type announcedNode struct {
-	node  *ring.Node
-	old   bool // clients need no NewNode event for it
+	node *ring.Node
+	// old is set if clients already know the node, so that they need no NewNode event.
+	old bool
+	// up is set if the last event said that the node is up.
 	up    bool
 	going bool // a delayed down event is pending
 }
@@ -39,6 +41,7 @@ type announcedNode struct {
 type announcedNodes struct {
 	self *ring.Node
 	all  []*announcedNode
+	// tell sends an event about a node to the clients.
 	tell func(*ring.Node, Reach)
 	// later calls a function after downDelay.
 	later func(func())
@@ -48,7 +51,8 @@ type announcedNodes struct {
 // and the connections of a dead process take a moment to close.
 const downDelay = 100 * time.Millisecond
 
-// look sends events for all changes in the set of nodes and in which of them serve clients.
+// look sends the events for all changes since the last call: nodes that have joined, left or moved, and nodes that have begun or ceased to
+// serve clients.
 func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 	a.all = slices.DeleteFunc(a.all, func(x *announcedNode) bool {
 		gone := !slices.ContainsFunc(nodes, func(n *ring.Node) bool { return n.ID == x.node.ID })
@@ -59,7 +63,9 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 		return gone
 	})
 	for _, n := range nodes {
-		if n.ID == a.self.ID || n.Native == a.self.Native { // Cassandra too is silent about nodes that all say "localhost"
+		// No events are sent about a node that has the same client address as this one, as when all say "localhost". Cassandra sends none
+		// either.
+		if n.ID == a.self.ID || n.Native == a.self.Native {
 			continue
 		}
 		x := a.find(n.ID)
@@ -70,7 +76,8 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 		if x.old && len(x.node.Tokens) > 0 && len(n.Tokens) > 0 && !slices.Equal(x.node.Tokens, n.Tokens) {
 			a.tell(n, MovedNode)
 		}
-		if x.up && x.node.Native != n.Native { // drivers know a node by its address
+		// Drivers know a node by its address, so the old address is reported as down.
+		if x.up && x.node.Native != n.Native {
 			x.going = true
 			a.gone(x)
 		}
@@ -79,7 +86,8 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 		}
 		x.node = n
 		switch up := serves(n); {
-		case up && x.going: // it returned before the down event was sent
+		// The node came back before its down event was sent. Clients get that event first.
+		case up && x.going:
 			a.gone(x)
 			fallthrough
 		case up && !x.up:
@@ -95,7 +103,7 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 	}
 }
 
-// gone sends the down event, unless it was already sent.
+// gone sends the pending down event for a node, unless it was already sent or cancelled.
 func (a *announcedNodes) gone(x *announcedNode) {
 	if x.going {
 		x.going, x.up = false, false
@@ -112,8 +120,8 @@ type eventNotifier struct {
 	*loop.Loop
 	*core
 	known announcedNodes
-	// asked records whether each node has sent its gossip state since it became reachable. Until then, the known state
-	// may be from before a restart.
+	// asked records, for each peer, whether it has sent its gossip state since it became reachable. Until then, the state that this node
+	// knows may be from before the peer's restart.
 	asked map[netip.AddrPort]*bool
 }
 
@@ -145,7 +153,7 @@ func (cs *clientService) peerChanged(e gossip.Event) {
 	}
 }
 
-// checkNodeEvents has the events sent that are due.
+// checkNodeEvents makes the notifier send clients the node events that are due. It does not wait for that.
 func (cs *clientService) checkNodeEvents() {
 	if h := cs.notifier.Load(); h != nil {
 		h.Post(h.look)
@@ -163,7 +171,8 @@ func (h *eventNotifier) look() {
 
 // reached handles a peer that just became reachable or unreachable.
 func (h *eventNotifier) reached(peer netip.AddrPort, up bool) {
-	// The event that a peer is up can come after its answer. Forgetting the answer would tell clients that it is down.
+	// The event that a peer is up can arrive after the peer's gossip state. That earlier answer is kept, or clients would hear that the
+	// peer is down.
 	before := h.asked[peer]
 	answered := new(up && before != nil && *before)
 	h.asked[peer] = answered

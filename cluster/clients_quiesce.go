@@ -30,7 +30,8 @@ func (cs *clientService) quiesceOthers(on bool) {
 	wg.Wait()
 }
 
-// serveQuiesce answers another node's quiesceOthers.
+// serveQuiesce handles the request of a stopping node to hold back or release the answers to this node's clients. The answers are released
+// after quiesceTime in any case.
 func (cs *clientService) serveQuiesce(r *messaging.Request, reply func([]byte, error)) {
 	if t := cs.native.Load(); t != nil && len(r.Body) == 1 {
 		on := r.Body[0] == 1

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// timers is the monotonic clock in the form that the coordinator takes.
+// timers implements coordinator.Clock with the real monotonic clock.
 type timers struct{}
 
 func (timers) Now() time.Time { return time.Now() }
@@ -26,12 +26,13 @@ func (timers) AfterFunc(d time.Duration, f func()) (stop func()) {
 	return func() { t.Stop() }
 }
 
-// clockService watches the node's clock and those of its peers, and says when one is wrong.
+// clockService compares this node's clock with the clocks of its peers, and warns when a clock is wrong.
 type clockService struct {
 	*core
 	repairs *repairService
 	watch   atomic.Pointer[clockWatch] // nil until the node is in its cluster
-	logged  []string                   // the topics of the warnings that hold; used on the watch's goroutine
+	// logged holds the topics of the current warnings, which have been logged already. Only the watch's goroutine uses it.
+	logged []string
 }
 
 // clockWatch is a clock.Watch and the goroutine that it runs on.
@@ -40,7 +41,7 @@ type clockWatch struct {
 	loop *loop.Loop
 }
 
-// openClock makes the node's clock from what its folder remembers.
+// openClock creates the node's clock from the state that the last run saved in the folder. It returns when the node last ran.
 func (n *core) openClock() (lastRan time.Time) {
 	o := clock.Options{Wall: n.opts.Wall, Member: n.opts.Peers != nil}
 	if n.opts.Dir != "" {
@@ -56,7 +57,8 @@ func (n *core) openClock() (lastRan time.Time) {
 // Clock returns the node's clock.
 func (n *core) Clock() *clock.Clock { return n.clock }
 
-// watchClocks returns when the first peers have told their clocks, so that the node knows whether to trust its own.
+// watchClocks starts to compare clocks with the peers. It returns when the first peers have reported their time, so that the node knows
+// whether to trust its own clock.
 func (cs *clockService) watchClocks(ctx context.Context) {
 	l := loop.New(cs.net, nil)
 	w, heard := &clockWatch{clock.Watch{Clock: cs.clock, Env: l, Peers: cs.clockPeers, Looked: cs.looked}, l}, make(chan struct{})
@@ -78,7 +80,7 @@ func (cs *clockService) clockPeers() (all []clock.Peer) {
 	return all
 }
 
-// askClock is called when a peer has come up, perhaps with another clock.
+// askClock asks a peer for its time. It is called when the peer has come up, because its clock may have changed.
 func (cs *clockService) askClock(at netip.AddrPort) {
 	if w := cs.watch.Load(); w != nil {
 		w.loop.Post(func() {
@@ -87,7 +89,8 @@ func (cs *clockService) askClock(at netip.AddrPort) {
 	}
 }
 
-// looked logs each warning once while it lasts.
+// looked runs after each comparison of clocks. It logs each clock warning once for as long as it lasts, and corrects repair records whose
+// time lies in the future.
 func (cs *clockService) looked() {
 	var topics []string
 	for _, w := range cs.clock.Warnings(cs.clockPeers()) {
@@ -102,7 +105,7 @@ func (cs *clockService) looked() {
 	cs.repairs.lowerRepairs()
 }
 
-// clockWarnings returns the sentences for nodetool status.
+// clockWarnings returns the warnings about wrong clocks that nodetool status prints.
 func (cs *clockService) clockWarnings() (texts []string) {
 	return lists.Append(nil, cs.clock.Warnings(cs.clockPeers()), func(w clock.Warning) string { return w.Text })
 }

@@ -26,16 +26,18 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// core is what all parts of a node need. Open sets its plain fields, which do not change afterwards.
+// core holds what all parts of a node share. Open sets the fields that are not atomic, and they do not change afterwards.
 type core struct {
-	opts     Options
-	started  time.Time
-	self     *ring.Node     // as it was at the start
-	folder   *format.Folder // nil in memory
-	disks    *dataDisks
-	meta     *metadata.Service
-	net      network
-	peers    *peers // net, or nil on a standalone node
+	opts    Options
+	started time.Time
+	// self is this node's record as it was at the start. inRing returns the current record.
+	self   *ring.Node
+	folder *format.Folder // nil in memory
+	disks  *dataDisks
+	meta   *metadata.Service
+	net    network
+	// peers is the same object as net if the node has peers. It is nil on a standalone node.
+	peers    *peers
 	engine   *storage.Engine
 	coord    *coordinator.Coordinator
 	replica  *replica.Replica
@@ -45,21 +47,24 @@ type core struct {
 	events   *tableevents.Log
 	settings *tuning.Store
 	clock    *clock.Clock
-	lastRan  time.Time // as far as the folder tells
-	uuids    *clock.UUIDs
-	// gaveBallots has the ids of the nodes that have answered fetchBallots.
+	// lastRan is when the node last ran before this start, according to its folder.
+	lastRan time.Time
+	uuids   *clock.UUIDs
+	// gaveBallots is the set of the ids of the nodes from which fetchBallots has fetched Paxos ballots.
 	gaveBallots  sync.Map
 	migrationBar migrationBar
 
-	opened atomic.Pointer[storage.Engine] // the engine, for callers that may run before the node is open
-	loaded atomic.Bool                    // the node has read its own tables, and caught up with the drops that it has missed
+	// opened holds the engine once it is open, and nil before. Code that may run during the start uses it instead of engine.
+	opened atomic.Pointer[storage.Engine]
+	// loaded is set when the node has read its system tables, and has carried out the table drops that it missed while it was down.
+	loaded atomic.Bool
 	state  atomic.Pointer[state]
 	facts  atomic.Pointer[Facts]
-	// retiring says that the node leaves its cluster. expelled says that it was removed while it was cut off, so its
-	// metadata are outdated for good.
+	// drained is set when nodetool drain begins. retiring is set when the node leaves its cluster. expelled is set if the node was removed
+	// from the cluster while it was cut off, so that its metadata will never be updated again.
 	drained, retiring, expelled atomic.Bool
 
-	// undrained ends when a drain begins.
+	// undrained is a context that ends when a drain begins. beginDrain cancels it.
 	undrained  context.Context //nolint:containedctx // for the verbs that a drain ends
 	beginDrain context.CancelFunc
 
@@ -123,7 +128,7 @@ func (n *core) Partitioner() token.Partitioner { return n.opts.Partitioner }
 // SetFacts sets the node's Facts.
 func (n *core) SetFacts(f Facts) { n.facts.Store(&f) }
 
-// metadata returns the state of the metadata by which requests are served now.
+// metadata returns the metadata state by which this node currently serves requests.
 func (n *core) metadata() *metadata.State { return n.state.Load().meta }
 
 // publish installs a metadata state together with the placements of its keyspaces.
@@ -145,7 +150,7 @@ func (n *core) publish(s *metadata.State) error {
 	return nil
 }
 
-// placementOf returns nil for a table of a dropped keyspace.
+// placementOf returns the replicas of a table's keyspace, or nil if the keyspace was dropped.
 func (n *core) placementOf(t *schema.Table) *ring.Placement {
 	return n.state.Load().placements.Of(t.Keyspace)
 }
@@ -172,7 +177,8 @@ func (n *core) awaitMetadata(ctx context.Context, holds func(*metadata.State) bo
 	return nil
 }
 
-// awaitEpoch calls then once this node has reached epoch, unless the deadline has passed.
+// awaitEpoch calls the function then as soon as this node's metadata have reached epoch. If it has to wait, and the deadline passes first,
+// it never calls the function.
 func (n *core) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	if s := n.state.Load(); s != nil && s.epoch >= epoch {
 		then()
@@ -185,13 +191,14 @@ func (n *core) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	})
 }
 
-// awaitReplication returns when the data of a keyspace have followed its last ALTER. Operators run repair, rebuild and
-// cleanup right after that statement.
+// awaitReplication waits until the data of a keyspace have moved to the replicas that its last ALTER KEYSPACE has chosen. Operators run
+// repair, rebuild and cleanup right after that statement, so these commands wait here.
 func (n *core) awaitReplication(ctx context.Context, keyspace string) error {
 	return n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Placed[keyspace] == nil })
 }
 
-// movedSince reports whether a move was under way in an earlier state, or has begun since.
+// movedSince reports whether data may have moved between nodes since the state before: a move was under way in that state, or has begun
+// since.
 func (n *core) movedSince(before *metadata.State) bool {
 	return len(before.Moves) > 0 || before.LastMove != n.metadata().LastMove
 }
@@ -205,7 +212,8 @@ func (n *core) Undrained() context.Context { return n.undrained }
 // Retiring reports whether the node is leaving its cluster, and so must not take clients.
 func (n *core) Retiring() bool { return n.retiring.Load() }
 
-// noteOldCopy records that the metadata log has found the folder to be an older copy.
+// noteOldCopy marks all data as possibly incomplete, if the metadata service has found that the node was started from an older copy of its
+// folder.
 func (n *core) noteOldCopy() error {
 	if !n.meta.Lost() {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// noteBareJoin records that the node has joined with auto_bootstrap: false. It does so at the first start, and only if the
-// cluster has keyspaces.
+// noteBareJoin records that the node has joined with auto_bootstrap: false, so that fetchBallots later fetches the Paxos ballots that it
+// lacks. It does so only at the first start, and only if the cluster has user keyspaces.
 func (n *core) noteBareJoin() error {
 	if !n.opts.Peers.JoinWithoutData || n.events.Records().Millis(tableevents.TruncationBegun, schema.UUID{}) != 0 {
 		return nil
@@ -23,9 +23,11 @@ func (n *core) noteBareJoin() error {
 	return nil
 }
 
-// fetchBallots gives a node that has joined without data the ballots that go with the rows of a repair or a rebuild. Without
-// them, a conditional write could get a lower timestamp than the one before it. The former owners may have the only
-// copies, so it asks all nodes. The next call asks those that have not answered.
+// fetchBallots copies the Paxos ballots of this node's ranges from the other nodes, if this node has joined without data. It runs with a
+// repair or a rebuild, which brings the rows. Without the ballots, a conditional write could get a lower timestamp than the write before
+// it.
+//
+// All nodes are asked, because the former owners of a range may have the only copies. The next call asks the nodes that have not answered.
 func (n *core) fetchBallots(ctx context.Context) {
 	if known := n.events.Records(); known.Millis(tableevents.JoinedBare, schema.UUID{}) <= known.Millis(tableevents.BallotsFetched, schema.UUID{}) {
 		return
@@ -45,7 +47,8 @@ func (n *core) fetchBallots(ctx context.Context) {
 		}
 	}
 	if all {
-		_ = n.events.Note(tableevents.BallotsFetched, n.events.Mark(), schema.UUID{}) // the caller's sync reports a failing disk
+		// The error can be ignored, because the caller's sync reports a failing disk.
+		_ = n.events.Note(tableevents.BallotsFetched, n.events.Mark(), schema.UUID{})
 	}
 }
 

@@ -35,7 +35,7 @@ func (n *core) nodes() []*ring.Node {
 	return nil
 }
 
-// alive reports whether a node can be reached from here; this one always can.
+// alive reports whether a node can be reached from this node. This node itself always can.
 func (n *core) alive(x *ring.Node) bool { return x.ID == n.self.ID || n.net.Alive(x) }
 
 // livePeers returns the addresses of the other nodes that are up.
@@ -59,11 +59,12 @@ func (n *core) hostAt(a netip.AddrPort) (host [16]byte) {
 	return host
 }
 
-// distance says how far away a peer is.
+// distance reports whether a peer is in the same rack, in the same data center, or in another data center.
 func (n *core) distance(peer netip.AddrPort) messaging.Distance {
 	nodes, rack := n.nodes(), n.opts.Rack
 	if i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.Internode == n.opts.Internode }); i >= 0 {
-		rack = nodes[i].Rack // a node with a stable name may have chosen another one
+		// The registered rack counts, because a node with a stable name may have joined another rack than the configured one.
+		rack = nodes[i].Rack
 	}
 	for _, x := range nodes {
 		switch {
@@ -94,7 +95,7 @@ func (n *core) byID(id schema.UUID) *ring.Node {
 	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.ID == id })
 }
 
-// byAddress returns the node at an address, with a port or without, or nil.
+// byAddress returns the node with an internode address, or nil. The address may be given with or without a port.
 func (n *core) byAddress(text string) *ring.Node {
 	at, err := netip.ParseAddrPort(text)
 	if err != nil {
@@ -107,7 +108,7 @@ func (n *core) byAddress(text string) *ring.Node {
 	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.Internode == at || at.Port() == 0 && x.Internode.Addr() == at.Addr() })
 }
 
-// stateOf is a node's state in nodetool status.
+// stateOf returns a node's state as nodetool status shows it.
 func stateOf(s *metadata.State, id schema.UUID) string {
 	switch x, m := s.Node(id), s.MoveOf(id); {
 	case x == nil:

@@ -81,8 +81,8 @@ func (n *core) load() (bytes int64, err error) {
 	return bytes, nil
 }
 
-// hasData reports whether a new node must copy its share: there are roles, or a table that clients can write at any
-// moment.
+// hasData reports whether a joining node must copy data from the others. It must if the cluster has roles, or has any user table, because
+// clients can write to such a table at any moment.
 func (n *core) hasData(s *schema.Snapshot) bool {
 	e := n.opened.Load()
 	for _, t := range s.ByID.All() {
@@ -110,8 +110,8 @@ func unlessDropped(err error) error {
 	return err
 }
 
-// unlessGone passes on an error of an operation on a table, unless the table was dropped or its files were truncated
-// meanwhile.
+// unlessGone returns the error of an operation on a table. It returns nil instead if the table was dropped or truncated during the
+// operation.
 func (n *core) unlessGone(t *schema.Table, err error) error {
 	if _, unknown := n.engine.Dir(t.ID); unknown != nil || errors.Is(err, compaction.ErrGone) {
 		return nil //nolint:nilerr // a table that is gone needs no work
@@ -119,7 +119,8 @@ func (n *core) unlessGone(t *schema.Table, err error) error {
 	return unlessDropped(err)
 }
 
-// orUnknown returns the error of a statement. If its table was dropped meanwhile, that is the one that it would get now.
+// orUnknown returns err, unless the table was dropped while the statement ran. In that case it returns the error that a new statement
+// would get, which says that the table or its keyspace does not exist.
 func (n *core) orUnknown(t *schema.Table, err error) error {
 	switch {
 	case err == nil || !system.Stored(t) || n.engine.Serves(t):

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// deadline is context.WithDeadline for work that nearly always only asks Err. It starts no timer before Done is called.
+// deadline is a cheaper form of context.WithDeadline, for work that usually calls only Err. It starts no timer until Done is called.
 type deadline struct {
 	context.Context //nolint:containedctx // it is one
 	at              time.Time

@@ -22,8 +22,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Policy is a value of disk_failure_policy or commit_failure_policy. With any other than these, only the requests that
-// meet a failure fail.
+// Policy is a value of disk_failure_policy or commit_failure_policy. With a value other than the constants below, the node keeps running,
+// and only the requests that hit a disk failure fail.
 type Policy string
 
 // The policies.
@@ -34,15 +34,16 @@ const (
 	BestEffort   Policy = "best_effort"
 )
 
-// DiskOptions say where SSTables are besides Options.Dir, and what follows a failure.
+// DiskOptions name the further data directories, and say how the node reacts to a disk failure.
 type DiskOptions struct {
+	// More lists the directories that hold SSTables in addition to Options.Dir.
 	More                     []string
 	DiskPolicy, CommitPolicy Policy
-	// Probe has the start try what it needs from the file system of each folder.
+	// Probe makes the node test at its start whether the file system of each folder supports the operations that it needs.
 	Probe bool
 }
 
-// Halt is a failure after which the node has to stop serving. With Die, the process has to end.
+// Halt is a failure after which the node has to stop serving. If Die is set, the process has to exit too.
 type Halt struct {
 	Err error
 	Die bool
@@ -51,17 +52,21 @@ type Halt struct {
 // dataDisks holds the data directories and their failures.
 type dataDisks struct {
 	*disks.Set
-	opts    *Options
-	plain   vfs.FS // without the reserve, the watch and the merged directories
+	opts *Options
+	// plain is the file system as it was given, without the wrappers for reserved space, failure detection and several data directories.
+	plain   vfs.FS
 	reserve *reserve.FS
-	lost    chan struct{} // capacity 1: SSTables may have gone with a directory
-	halts   chan Halt     // gets at most one without Die and one with it
+	// lost is signalled when a data directory is given up, because SSTables may have gone with it. Its capacity is 1.
+	lost chan struct{}
+	// halts receives at most two values: one without Die and one with Die. stopped and dying record that these were sent.
+	halts   chan Halt
 	stopped atomic.Bool
 	dying   atomic.Bool
-	failure atomic.Pointer[error] // the first that only a restart ends
+	// failure is the first failure from which only a restart can recover, or nil.
+	failure atomic.Pointer[error]
 }
 
-// Halts returns the failures that the caller has to act on.
+// Halts returns the channel of failures after which the caller has to stop the node from serving, or end the process.
 func (n *core) Halts() <-chan Halt { return n.disks.halts }
 
 // Healthy returns an error if only a restart can make the node work again.
@@ -72,7 +77,8 @@ func (n *core) Healthy() error {
 	return nil
 }
 
-// watchDisks replaces the file system of the options by one that spreads SSTables and reports failures, as far as needed.
+// watchDisks wraps o.FS as the options require. The wrappers keep a reserve of disk space, report disk failures, and spread SSTables over
+// several data directories.
 func watchDisks(o *Options) *dataDisks {
 	d := &dataDisks{opts: o, plain: o.FS, lost: make(chan struct{}, 1), halts: make(chan Halt, 2)}
 	if d.reserve = reserve.New(o.FS, o.Dir); o.Dir != "" {
@@ -103,11 +109,11 @@ func watchDisks(o *Options) *dataDisks {
 	return d
 }
 
-// eventsID is the table in which a node records truncations and drops.
+// eventsID is the id of the table in which a node records truncations and drops.
 var eventsID = schema.TableID("system", "local")
 
-// standingShare returns how much of the reserve a file may use at any time. A node must follow the metadata log to
-// hear of a DROP, and it releases its commit log through the manifest.
+// standingShare returns how much of the reserved disk space a file may use at any time. Some files must stay writable on a full disk. The
+// node must follow the metadata log to learn of a DROP, and must write the manifest to free its commit log.
 func standingShare(name string) reserve.Share {
 	switch strings.TrimSuffix(name, ".new") {
 	case metadataName, format.Name:
@@ -118,8 +124,8 @@ func standingShare(name string) reserve.Share {
 	return reserve.None
 }
 
-// lendReserve lets the node's bookkeeping, and the snapshots and last flushes of some tables, use the reserve until the
-// result is called. A start, TRUNCATE and DROP need that on a full disk.
+// lendReserve opens the reserved disk space to the node's own records, and to the snapshots and last flushes of the given tables, until
+// the caller calls end. A start, a TRUNCATE and a DROP need that space on a full disk.
 func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 	folders := make(map[string]bool, len(tables))
 	for _, id := range tables {
@@ -135,7 +141,8 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 		case id == own, folders[id] && len(parts) > 2 && parts[2] == "snapshots":
 			return reserve.All
 		case folders[id], parts[0] == "cdc_raw":
-			return reserve.Half // a large memtable or backlog must leave room for the rest
+			// These files get only half, because a large memtable or CDC backlog must leave room for the other files.
+			return reserve.Half
 		}
 		return reserve.None
 	})
@@ -149,7 +156,7 @@ func (d *dataDisks) halt(setting string, p Policy, err error) {
 	}
 }
 
-// isDiskFailure tells a broken disk from a full one, a missing file and a limit of the process.
+// isDiskFailure reports whether an error shows a broken disk, as opposed to a full disk, a missing file or a limit of the process.
 func isDiskFailure(op vfs.Op, err error) bool {
 	return vfs.IsBroken(err) || (op == vfs.OpCreate || op == vfs.OpMkdir) && errors.Is(err, fs.ErrPermission)
 }
@@ -162,7 +169,8 @@ func (d *dataDisks) diskFailed(op vfs.Op, name string, err error) {
 	_, inLog := disks.Within(cmp.Or(o.Storage.CommitLogDir, path.Join(o.Dir, "commitlog")), name)
 	switch {
 	case i < 0 || inLog:
-	case i == 0 || o.Disks.DiskPolicy != BestEffort: // the first directory has the manifest
+	// The first directory cannot be given up, because it holds the manifest.
+	case i == 0 || o.Disks.DiskPolicy != BestEffort:
 		d.halt("disk_failure_policy", o.Disks.DiskPolicy, err)
 	default:
 		d.giveUp(i, err)
@@ -177,7 +185,7 @@ func (d *dataDisks) giveUp(i int, reason error) {
 	wake.Up(d.lost)
 }
 
-// dropLostSSTables runs until ctx ends.
+// dropLostSSTables removes SSTables from the engine whenever their data directory is given up. It runs until ctx ends.
 func (d *dataDisks) dropLostSSTables(ctx context.Context, e *storage.Engine) {
 	for {
 		select {
@@ -191,7 +199,7 @@ func (d *dataDisks) dropLostSSTables(ctx context.Context, e *storage.Engine) {
 	}
 }
 
-// inspect checks that the further directories of the last start are all there. It changes no file.
+// inspect checks that all additional data directories of the last run are still configured and present. It changes no file.
 func (d *dataDisks) inspect() error {
 	o := d.opts
 	listed, err := disks.Listed(o.FS, o.Dir)
@@ -220,7 +228,8 @@ func (d *dataDisks) inspect() error {
 	return nil
 }
 
-// list records the further directories, which an older program would not look into.
+// list records the additional data directories in the node's folder. It first raises the folder's format version, because an older version
+// of Helenus would not look into those directories.
 func (d *dataDisks) list(folder *format.Folder) error {
 	if len(d.opts.Disks.More) == 0 {
 		return nil

@@ -26,8 +26,8 @@ import (
 // files.
 const InitMark = "init.pending"
 
-// freshNames are the names allowed in the folder of a new node: leftovers of an interrupted start, and what an empty
-// volume contains. Any other name that is not clutter means that the folder belongs to somebody else.
+// freshNames are the file names allowed in the folder of a new node. They are leftovers of an interrupted start, or entries that an empty
+// volume has. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter accepts it.
 var freshNames = []string{"lost+found", lockName, InitMark, format.Name, format.Name + ".new", metadataName, metadataName + ".new"}
 
 func isFresh(name string) bool { return slices.Contains(freshNames, name) || vfs.IsClutter(name) }
@@ -49,8 +49,8 @@ func Vacant(fsys vfs.FS, dir string) (bool, error) {
 	return log == nil, err
 }
 
-// inspect returns an error when a folder that the node was given is not its own, or was made with other options. r is
-// the snapshot that was put into the data folder, or nil.
+// inspect returns an error if one of the node's folders belongs to somebody else, or was created with other options. r is the snapshot
+// that an operator has put into the data folder to restore the node, or nil.
 func (o *Options) inspect(r *nodeRestore) error {
 	names, err := o.FS.List(o.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -82,7 +82,8 @@ func (o *Options) inspect(r *nodeRestore) error {
 	}
 	for _, b := range o.externalFolders() {
 		if r != nil && b.setting == "data_file_directories" && !exists(o.FS, path.Join(b.dir, format.Name)) {
-			continue // a new disk with its part of the snapshot
+			// This is a new disk, which holds only its part of the snapshot.
+			continue
 		}
 		if err := b.inspect(o.FS, log, mark != nil, o.Dir); err != nil {
 			return err
@@ -121,15 +122,16 @@ func firstNames(names []string) string {
 type externalFolder struct {
 	setting, dir string
 	own          *regexp.Regexp // the names of files that a node makes there
-	// inherited says that a new node may use the files of a former one: they do no harm without its data folder.
+	// inherited is set if a new node may use the files that a former node has left there. Such files do no harm without the former node's
+	// data folder.
 	inherited bool
 }
 
-// homeName is a file in such a folder, with the path of the data folder. It tells a new node in that data folder that
-// the former owner is gone.
+// homeName is the name of a file in each external folder, such as the commit log directory. The file holds the path of the data folder. If
+// a new node starts in that data folder, it knows that the former owner of the external folder is gone.
 const homeName = "helenus.home"
 
-// hasHome reports whether the folder was last used with a data folder.
+// hasHome reports whether the external folder was last used together with the data folder home.
 func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
 	const maxPath = 64 << 10
 	text, err := vfs.ReadFile(fsys, path.Join(b.dir, homeName), maxPath)
@@ -137,7 +139,7 @@ func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
 	return err == nil && whole && vfs.Same(fsys, was, home)
 }
 
-// externalFolders returns the folders that were given separately.
+// externalFolders returns the configured folders that lie outside the data folder.
 func (o *Options) externalFolders() []externalFolder {
 	list := []externalFolder{
 		{"commitlog_directory", o.Storage.CommitLogDir, regexp.MustCompile(`^(commitlog-[0-9a-f]{16}\.log|archived\.journal(\.new)?)$`), false},
@@ -159,8 +161,8 @@ func (o *Options) externalFolders() []externalFolder {
 	})
 }
 
-// inspect returns an error if the folder belongs to somebody else. log is nil for a new node. marked says that the data
-// folder has a format mark; the first release wrote none.
+// inspect returns an error if the external folder belongs to another node or program. log is nil for a new node. marked says whether the
+// data folder has a format mark, which the first release did not write.
 func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, home string) error {
 	names, err := fsys.List(b.dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -22,22 +22,26 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Backup tools restore a node by putting the SSTables of a snapshot into the folders of its tables, as Cassandra keeps
-// everything in tables. So a snapshot has two parcels. One has the node: its identity, the ring and the schema. The other
-// has the schema alone, because tools leave out system.peers when they restore into another cluster.
+// Backup tools restore a node by putting the SSTables of a snapshot into the folders of its tables, because Cassandra keeps everything in
+// tables. Helenus keeps its metadata in a log instead, so a snapshot carries them in two parcels. A parcel is an SSTable that wraps other
+// bytes.
+//
+// The parcel in the table nodeCarrier holds the node's identity, the ring and the schema. The parcel in the table schemaCarrier holds the
+// schema alone, because tools leave out system.peers when they restore into another cluster.
 
 func nodeCarrier(s *schema.Snapshot) *schema.Table   { return s.Table("system", "peers") }
 func schemaCarrier(s *schema.Snapshot) *schema.Table { return s.Table("system_schema", "keyspaces") }
 
 const (
-	// restoreMark is a file that exists while a start restores the node. It holds a sealed savedSchema, or nothing.
+	// restoreMark is the name of a file that exists while a start restores the node from a snapshot. It is empty, or holds a savedSchema
+	// that vfs.Seal has wrapped.
 	restoreMark = "restore.pending"
-	// replacedName is the metadata log that the last restore has replaced.
+	// replacedName is the file in which a restore keeps the metadata log that it has replaced.
 	replacedName   = metadataName + ".replaced"
 	maxSavedSchema = 1 << 30 // bytes
 )
 
-// savedSchema is the parcel with the schema, as JSON.
+// savedSchema is the schema as a snapshot carries it, encoded as JSON.
 type savedSchema struct {
 	Epoch   uint64   `json:"epoch"`
 	Changes [][]byte `json:"changes"`
@@ -48,15 +52,17 @@ type nodeRestore struct {
 	fs   vfs.FS
 	dir  string
 	base *schema.Snapshot
-	// node is nil if only the schema was restored. Then schema is its parcel, and anew says that the operator has removed
-	// the identity of the node that had the folder.
-	node   *metadata.Saved
+	// node holds the saved identity, ring and schema. It is nil if the operator has restored only the schema.
+	node *metadata.Saved
+	// schema is the encoded savedSchema, if node is nil.
 	schema []byte
-	anew   bool
+	// anew is set if only the schema was restored and the operator has removed the identity of the folder's former node. The folder then
+	// starts as a new node.
+	anew bool
 }
 
-// findNodeRestore returns nil if the folder has no such snapshot, and no start was interrupted while it restored one. It
-// changes nothing. Of several snapshots the newest counts.
+// findNodeRestore looks for a snapshot of a whole node in a data folder, and changes nothing. If there are several snapshots, it uses the
+// newest. It returns nil if there is none and no interrupted restore has to be finished.
 func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	base := schema.NewSnapshot(system.Keyspaces()...)
 	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, folder.Dir(dir, nodeCarrier(base))
@@ -110,10 +116,11 @@ func exists(fsys vfs.FS, name string) bool {
 
 func (r *nodeRestore) path(name string) string { return path.Join(r.dir, name) }
 
-// replaces reports whether the folder's own metadata log is given up.
+// replaces reports whether the restore discards the metadata log that is in the folder.
 func (r *nodeRestore) replaces() bool { return r.node != nil || r.anew }
 
-// putBack gives a locked folder the metadata of the snapshot. The parcels go last, so that a start after a crash does it again.
+// putBack installs the metadata of the snapshot in a locked folder. Only at the end does it remove the SSTables that carried the metadata,
+// so that a start after a crash repeats the restore.
 func (r *nodeRestore) putBack(folder *format.Folder) error {
 	fsys, log := r.fs, r.path(metadataName)
 	if r.node == nil && r.schema == nil {
@@ -128,9 +135,11 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	if r.schema != nil {
 		mark = vfs.Seal(slices.Clone(r.schema))
 	}
-	// Without the record of the last run, no table counts as dropped and no newer schema is awaited.
+	// The record of the last run is removed. Otherwise tables that the snapshot lacks would count as dropped, and the node would wait for
+	// a newer schema.
 	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
-	if err == nil && r.replaces() { // then peers that have seen this node run later know that it lacks rows
+	// Without the record of its past runs, the node learns from peers that have seen it run later that it lacks rows.
+	if err == nil && r.replaces() {
 		err = remove(fsys, r.path(metadata.LifeName))
 	}
 	switch {
@@ -141,7 +150,8 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 		err = errors.Join(remove(fsys, log), fsys.SyncDir(r.dir))
 	}
 	if err == nil {
-		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base)) // first: alone it would make this node a new one
+		// The schema-only parcel is removed first. If a crash left it alone, the next start would make this node a new one.
+		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base))
 	}
 	if err == nil {
 		err = snapshot.RemoveParcels(fsys, r.dir, nodeCarrier(r.base))
@@ -177,7 +187,7 @@ func remove(fsys vfs.FS, name string) error {
 	return nil
 }
 
-// beginRestore puts back the snapshot that inspect has found, or does nothing if r is nil.
+// beginRestore installs the metadata of a snapshot that findNodeRestore has found. It does nothing if r is nil.
 func (n *Node) beginRestore(r *nodeRestore) error {
 	if r == nil {
 		return nil
@@ -193,8 +203,8 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 	}
 	var err error
 	if r.replaces() {
-		// Hints and the commit log would bring later writes back. Tools empty commitlog_directory, but look in Cassandra's
-		// place if that is not set.
+		// Hints and the commit log are set aside, because they would bring back writes from after the snapshot. Backup tools empty
+		// commitlog_directory themselves, but if it is not set, they look in Cassandra's default location and miss this node's log.
 		hints := n.opts.hintsDir()
 		if err = r.setAside(hints, hint.Pattern, path.Join(hints, "replaced")); err == nil && n.opts.Storage.CommitLogDir == "" {
 			err = r.setAside(r.path("commitlog"), "commitlog-*", r.path("commitlog.replaced"))
@@ -209,7 +219,8 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 	return nil
 }
 
-// finishRestore creates the tables of a snapshot that came without its node, and loads their SSTables.
+// finishRestore ends a restore. If the snapshot had only the schema, and not the node's identity, finishRestore creates its tables and
+// loads their SSTables.
 func (n *Node) finishRestore(ctx context.Context) error {
 	if !n.opts.Storage.Restored {
 		return nil

@@ -19,19 +19,20 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// gossipService tells the other nodes how this one is, and reads what they tell.
+// gossipService publishes this node's gossip state, and reads the states of the other nodes.
 type gossipService struct {
 	*core
-	// off is the switch of a standalone node. It has no effect there, but operators' scripts set it and read it back.
+	// off records nodetool disablegossip on a standalone node. It has no effect there, but operators' scripts set it and read it back.
 	off atomic.Bool
-	// announcing keeps an older version of the schema from being published after a newer one.
+	// announcing is held while the schema version is published, so that an older version cannot overwrite a newer one.
 	announcing sync.Mutex
-	// pagesKnown is when TakeCassandraPages has last found that all peers do, as the time since the start.
+	// pagesKnown is when TakeCassandraPages last found that all peers accept Cassandra's paging states. It is a duration since the node's
+	// start, or 0 for never.
 	pagesKnown atomic.Int64
 }
 
-// ExchangeDisks announces the state of this node's disk, and returns the states of all nodes. It returns nil if no node
-// is above a threshold.
+// ExchangeDisks gossips how full this node's disk is. It returns a function that gives the state of the fullest disk among the replicas of
+// a partition, or nil if no node's disk is above a threshold.
 func (gs *gossipService) ExchangeDisks(own guardrail.Disk) guardrail.Disks {
 	if p := gs.peers; p != nil && guardrail.ParseDisk(p.gossip.Value(gs.self.Internode, gossip.DiskUsage)) != own {
 		p.gossip.Set(gossip.DiskUsage, own.String())
@@ -84,7 +85,8 @@ func (gs *gossipService) SwitchGossip(on bool) error {
 func (gs *gossipService) endpoints() []gossip.Endpoint {
 	if gs.peers != nil {
 		all := gs.peers.gossip.Endpoints()
-		for i := range all { // Cassandra has no such states
+		// Two states are left out, because Cassandra does not have them.
+		for i := range all {
 			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool {
 				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms
 			})
@@ -139,7 +141,7 @@ func (gs *gossipService) gossipStates() {
 	}
 }
 
-// loadEvery is how often a node tells the others how much data it has. Source: LoadBroadcaster.BROADCAST_INTERVAL.
+// loadEvery is how often a node gossips the size of its data. Source: LoadBroadcaster.BROADCAST_INTERVAL.
 const loadEvery = time.Minute
 
 // gossipLoad periodically gossips this node's data size.

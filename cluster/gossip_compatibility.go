@@ -15,17 +15,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// An expiry after 2038 is only safe if every replica keeps it, also a future one. So the cluster steps up to format.V7
-// when all nodes have left the mode CASSANDRA_4, and takes such writes only from then on.
+// An expiry time after 2038 is safe only if every replica can store it, including nodes that join later. So the cluster raises its format
+// to format.V7 when all nodes have left the storage_compatibility_mode CASSANDRA_4, and accepts such writes only from then on.
 
-// A node tells its mode as Cassandra 5.0 does, by the version of its messages.
+// A node announces its storage_compatibility_mode as Cassandra 5.0 does, by the messaging version that it gossips.
 const (
 	netVersion4 = "12" // CASSANDRA_4
 	netVersion5 = "13" // UPGRADING and NONE
 )
 
-// LatestExpiry returns the latest expiry time that the cluster takes through this node now, in Unix seconds:
-// row.LastExpiry or row.LastLateExpiry. Source: org.apache.cassandra.db.rows.Cell.getVersionedMaxDeletiontionTime.
+// LatestExpiry returns the latest expiry time, in Unix seconds, that a write through this node may have now. It is either row.LastExpiry
+// or row.LastLateExpiry. Source: org.apache.cassandra.db.rows.Cell.getVersionedMaxDeletiontionTime.
 func (gs *gossipService) LatestExpiry() int64 {
 	mode := gs.opts.Storage.Compatibility
 	if mode == format.Cassandra4 || gs.meta.State().Format < format.V7 ||
@@ -35,7 +35,8 @@ func (gs *gossipService) LatestExpiry() int64 {
 	return row.LastLateExpiry
 }
 
-// anyPeerTells reports whether the version of messages of another node matches. It is "" if gossip does not know it.
+// anyPeerTells reports whether matches returns true for the gossiped messaging version of any other node. The version is "" if gossip does
+// not know it.
 func (gs *gossipService) anyPeerTells(matches func(netVersion string) bool) bool {
 	s := gs.meta.State()
 	return slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {
@@ -43,7 +44,8 @@ func (gs *gossipService) anyPeerTells(matches func(netVersion string) bool) bool
 	})
 }
 
-// TakeCassandraPages implements exec.PagingPeers. A yes holds for a second, which spares each page a look at all nodes.
+// TakeCassandraPages implements exec.PagingPeers. It reports whether all peers accept paging states in Cassandra's format. A positive
+// result is cached for a second, so that not every page has to check all nodes.
 func (gs *gossipService) TakeCassandraPages() bool {
 	if gs.peers == nil {
 		return true
@@ -62,7 +64,8 @@ func (gs *gossipService) TakeCassandraPages() bool {
 	return true
 }
 
-// allowLateExpiry steps the cluster up if this node's mode asks for it: at once if possible, else in the background.
+// allowLateExpiry enables expiry times after 2038 for the cluster, unless this node runs in the mode CASSANDRA_4. If that is not possible
+// yet, it keeps trying in the background.
 func (gs *gossipService) allowLateExpiry(ctx context.Context) {
 	if gs.opts.Storage.Compatibility == format.Cassandra4 || gs.stepToLateExpiry(ctx) {
 		return
@@ -78,7 +81,7 @@ func (gs *gossipService) allowLateExpiry(ctx context.Context) {
 	})
 }
 
-// stepToLateExpiry makes one attempt, and reports whether the cluster has format.V7.
+// stepToLateExpiry tries once to raise the cluster's format to format.V7, and reports whether the cluster has that format now.
 func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
 	s := gs.meta.State()
 	if s.Format >= format.V7 {
@@ -91,7 +94,7 @@ func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
 	defer cancel()
 	step, err := gs.meta.StepTo(ctx, format.V7)
 	if step != nil {
-		// A step is part of a schema change. This one leaves the schema as it is.
+		// The format can be raised only as part of a schema change. This change leaves the schema as it is.
 		k := s.Schema.Keyspaces.At("system_traces")
 		same := schema.AppendChange(nil, &schema.PutKeyspace{Name: k.Name, DurableWrites: k.DurableWrites, Replication: k.Replication})
 		_, err = gs.meta.Propose(ctx, &metadata.Command{ID: gs.TimeUUID(), Schema: &metadata.SchemaChange{Base: s.Schema.Epoch, Change: same, Step: step}})

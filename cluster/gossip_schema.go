@@ -8,11 +8,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// summedDigest is the gossip.SchemaDigest of nodes that know schema.Snapshot.Version. Earlier releases gossip none.
+// summedDigest is the value of gossip.SchemaDigest on nodes that compute the schema version as schema.Snapshot.Version does. Older
+// releases do not gossip that state.
 const summedDigest = "sum"
 
-// SchemaVersion returns the version of s that clients, operators and peers see. While a node of an earlier release is
-// up, that is the version which it computes, so that all nodes agree. Source: Schema.getAltVersion of Cassandra 3.11.
+// SchemaVersion returns the version of schema s that clients, operators and peers see. While a node of an older release is up, the version
+// is computed as that release computes it, so that all nodes agree. Source: Schema.getAltVersion of Cassandra 3.11.
 func (n *core) SchemaVersion(s *schema.Snapshot) schema.UUID {
 	if p := n.peers; p != nil && slices.ContainsFunc(n.livePeers(), func(a netip.AddrPort) bool {
 		return p.gossip.Value(a, gossip.Schema) != "" && p.gossip.Value(a, gossip.SchemaDigest) == ""

@@ -21,13 +21,14 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// hintService runs the node's hint.Keeper, and answers the verbs about hints.
+// hintService runs the node's hint.Keeper, and carries out the nodetool commands about hints.
 type hintService struct {
 	*core
 	keeper  atomic.Pointer[hintKeeper] // nil without peers, and until the engine opens
 	without sync.Map                   // its keys are the data centers that get no hints
 
-	// reported is what a node without a keeper shows. It has no effect, but operators' scripts set it and read it back.
+	// reported holds the hinted handoff settings that a node without peers reports. They have no effect, but operators' scripts set them
+	// and read them back.
 	reported   admin.Handoff
 	reportedMu sync.Mutex // guards reported
 }
@@ -38,7 +39,7 @@ type hintKeeper struct {
 	loop *loop.Loop
 }
 
-// keptHints adapts the keeper to the coordinator.
+// keptHints adapts a hint.Keeper to coordinator.Hints. It stores no hints for the data centers in without.
 type keptHints struct {
 	*hint.Keeper
 	without *sync.Map
@@ -60,14 +61,14 @@ func (hs *hintService) onHints(f func(k *hint.Keeper)) bool {
 	return true
 }
 
-// deliverHints is called when a peer has come up.
+// deliverHints starts the delivery of stored hints. It is called when a peer has come up.
 func (hs *hintService) deliverHints() {
 	if k := hs.keeper.Load(); k != nil {
 		k.loop.Post(k.Deliver)
 	}
 }
 
-// showHandoff puts the switches into system_views.settings.
+// showHandoff publishes the current hinted handoff settings in system_views.settings.
 func (hs *hintService) showHandoff() {
 	h, window := hs.Handoff(), ""
 	if h.WindowMS != hs.opts.Handoff.WindowMS {
@@ -78,7 +79,8 @@ func (hs *hintService) showHandoff() {
 	hs.settings.Show("max_hint_window", window)
 }
 
-// changeHints runs f like onHints. On a node without peers it calls reported to update the reported settings instead.
+// changeHints changes a setting of hinted handoff, by running f on the hint goroutine. A node without peers stores no hints, so it calls
+// reported instead, which updates only the settings that the node reports.
 func (hs *hintService) changeHints(f func(k *hint.Keeper), reported func(h *admin.Handoff)) error {
 	switch {
 	case hs.opts.Peers == nil:
@@ -208,7 +210,8 @@ func (hs *hintService) openHints() (coordinator.Hints, error) {
 	if err != nil {
 		return nil, fmt.Errorf("hints: %w", err)
 	}
-	if hs.lastRan.UnixMicro() == 0 { // the clock's own file is lost
+	// The clock's saved state is lost, so the node's counter is advanced past the newest hint.
+	if hs.lastRan.UnixMicro() == 0 {
 		hs.clock.Pass(k.Newest().Add(time.Millisecond).UnixMicro())
 	}
 	go l.Run()

@@ -10,8 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// Lookout is for a new node without seeds, which would run alone. It listens for p.Listen, and returns an error if a
-// cluster of the node's name calls for a member at its address. It closes p.Listener.
+// Lookout checks that a new node without seeds, which would run alone, is not a member of a cluster that has lost its folder. It listens
+// for the duration p.Listen. It returns an error if a cluster with the node's cluster name tries to reach a member at this address. It
+// closes p.Listener.
 func Lookout(o *Options, p *PeerOptions) error {
 	callers := make(chan netip.AddrPort, 1)
 	m := messaging.New(messaging.Options{

@@ -26,11 +26,11 @@ import (
 )
 
 const (
-	// moveTimeout limits a step of the metadata log.
+	// moveTimeout limits the wait for the metadata log to decide or deliver one step of a move.
 	moveTimeout = 10 * time.Second
-	// sessionsIn is how many streams to this node are open at once. Only a few of them bring files at a time.
+	// sessionsIn is how many streams to this node may be open at once. Only a few of them transfer files at the same time.
 	sessionsIn = 16
-	// receiptsDir is in the node's folder. No keyspace can have this name.
+	// receiptsDir is the directory in the node's folder that records which tables a move has streamed. No keyspace can have this name.
 	receiptsDir = "streamed.tmp"
 )
 
@@ -44,9 +44,9 @@ type membership struct {
 
 	data  *mover.Data           // set before the engine counts as open
 	moves atomic.Pointer[moves] // nil without peers
-	// outside says that the node waits for nodetool join. decommissioned says that it has left.
+	// outside is set while the node waits for nodetool join. decommissioned is set when the node has left the cluster.
 	outside, decommissioned atomic.Bool
-	// importing counts the imports that are running. A stream that began now would miss their rows.
+	// importing counts the running SSTable imports. No stream may begin during an import, because it would miss the imported rows.
 	importing atomic.Int32
 }
 
@@ -58,7 +58,8 @@ type moves struct {
 	departed chan struct{}
 }
 
-// newMoverData makes what copies and removes this node's data. whole is that of stream.Options.
+// newMoverData creates the mover.Data that copies and removes this node's data during moves. whole returns an error if this node has lost
+// rows that the receiver of a stream wants.
 func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	streams := stream.New(stream.Options{
 		Settings: mb.opts.Streams, Engine: mb.engine, Now: time.Now, NewID: mb.uuids.Next, Log: mb.opts.Log,
@@ -89,7 +90,8 @@ func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	}
 }
 
-// holdStreams keeps other nodes from copying this node's rows until release is first called. It fails as refuseWhileMoving does.
+// holdStreams keeps other nodes from starting to stream this node's rows, until release is called. release may be called more than once.
+// holdStreams fails if a move of the table's data to or from this node is already under way.
 func (mb *membership) holdStreams(t *schema.Table) (release func(), err error) {
 	mb.importing.Add(1)
 	release = sync.OnceFunc(func() { mb.importing.Add(-1) })
@@ -100,15 +102,16 @@ func (mb *membership) holdStreams(t *schema.Table) (release func(), err error) {
 	return release, nil
 }
 
-// refuseWhileMoving returns an error if other nodes may have copied this node's rows of a table for a move that is under way.
-// Rows that come without a write would not follow.
+// refuseWhileMoving returns an error if a move is under way in which other nodes may already have copied this node's rows of a table.
+// Imported rows bypass the write path, so they would not reach those nodes.
 func (mb *membership) refuseWhileMoving(t *schema.Table) error {
 	s := mb.state.Load()
 	p := s.placements.Of(t.Keyspace)
 	if p == nil || s.meta.AtRest() {
 		return nil
 	}
-	var ends []token.Token // each range that moves ends at one of them
+	// Each range that moves ends at one of the tokens in ends.
+	var ends []token.Token
 	for _, x := range s.topology.Nodes() {
 		ends = append(ends, x.Tokens...)
 	}
@@ -132,7 +135,7 @@ func (mb *membership) serveStream(from netip.AddrPort, c net.Conn) {
 	mb.data.Streams.Serve(mb.life, from, c)
 }
 
-// startMover begins this node's part in moves.
+// startMover starts the mover.Mover, which does this node's part in changes of the ring.
 func (mb *membership) startMover() {
 	l := loop.New(mb.peers, nil)
 	work := func(job func(context.Context) error, done func(error)) func() {
@@ -202,5 +205,5 @@ func (mb *membership) EnterRing(ctx context.Context) error {
 	return fmt.Errorf("%w while it joined: start it again with an empty folder", metadata.ErrRemoved)
 }
 
-// Founded reports whether this start of the node has begun the cluster.
+// Founded reports whether this node has created the cluster during its current run.
 func (mb *membership) Founded() bool { return mb.meta.Founded() }

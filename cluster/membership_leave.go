@@ -14,14 +14,15 @@ import (
 )
 
 const (
-	// removedLook is how often a node asks another whether it is still a member.
+	// removedLook is how often a node asks a peer whether it is still a member of the cluster.
 	removedLook = 3 * time.Second
 	leaveLook   = 100 * time.Millisecond
 	// handOverTime is how long a node that has left tries to deliver its hints and batches.
 	handOverTime = 30 * time.Second
 )
 
-// leaveWhenRemoved ends the service of a node when it leaves the cluster. The process can be stopped afterwards.
+// leaveWhenRemoved waits until this node is decommissioned or removed. It then stops serving clients, hands over its hints and batches,
+// and announces its departure. The process can be stopped afterwards.
 func (mb *membership) leaveWhenRemoved() {
 	if !mb.awaitDeparture() {
 		return
@@ -49,7 +50,7 @@ func (mb *membership) leaveWhenRemoved() {
 	mb.decommissioned.Store(true)
 }
 
-// handedOver sends the batches and hints that this node keeps for others, and reports whether none are left.
+// handedOver sends the logged batches and hints that this node stores for other nodes, and reports whether none are left.
 func (mb *membership) handedOver() bool {
 	left := 0
 	err := errors.Join(mb.coord.ReplayBatches(), mb.replica.Batches(0, func(coordinator.KeptBatch) { left++ }))
@@ -61,7 +62,8 @@ func (mb *membership) handedOver() bool {
 	return err == nil && left == 0
 }
 
-// awaitDeparture returns true once reads go to other nodes for good, or false when the node is closed.
+// awaitDeparture waits until this node serves no more reads, because its decommission has switched reads to other nodes or because it was
+// removed. It returns false if the node is closed first.
 func (mb *membership) awaitDeparture() bool {
 	departs := func(s *metadata.State) bool {
 		m := s.MoveOf(mb.self.ID)
@@ -80,7 +82,7 @@ func (mb *membership) awaitDeparture() bool {
 	}
 }
 
-// seenRemoved asks another node whether this one was removed.
+// seenRemoved asks a random peer whether this node was removed from the cluster.
 func (mb *membership) seenRemoved() bool {
 	all := mb.others()
 	return len(all) > 0 && mb.meta.Removed(mb.life, all[rand.IntN(len(all))])

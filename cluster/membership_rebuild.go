@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Rebuild implements admin.Mover: this node gets the rows of its ranges that other replicas have and it lacks. Source:
+// Rebuild implements admin.Mover. It fetches the rows of this node's ranges that other replicas have and this node lacks. Source:
 // StorageService.rebuild.
 func (mb *membership) Rebuild(ctx context.Context, o admin.RebuildOptions) error {
 	switch dcs := mb.Datacenters(); {
@@ -63,7 +63,7 @@ func (mb *membership) rebuildKeyspace(ctx context.Context, name string, ranges t
 		})
 		among := mb.coord.PullFrom(sources)
 		for _, r := range (token.Ranges{span.Range(by)}).Within(own).Within(ranges) {
-			// System keyspaces ignore data centers unless the operator has changed them, so a range may have no source there.
+			// By default the replication of system keyspaces ignores data centers, so their ranges may have no source in the chosen one.
 			if len(sources) == 0 && len(span.Replicas) > 1 && !schema.IsSystem(name) {
 				return admin.Failed("Unable to find sufficient sources for streaming range %s in keyspace %s", mb.rangeText(r), name)
 			}

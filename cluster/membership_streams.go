@@ -37,7 +37,7 @@ func (mb *membership) runningStreams() (out []admin.Stream) {
 	return out
 }
 
-// showThroughputs puts the limits of streams into system_views.settings.
+// showThroughputs publishes the throughput limits of streams in system_views.settings.
 func (mb *membership) showThroughputs() {
 	for i, prefix := range []string{"", "inter_dc_", "entire_sstable_", "entire_sstable_inter_dc_"} {
 		name, rate := prefix+"stream_throughput_outbound", mb.data.Streams.Throughput(stream.Throttle(i))

@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// mode is this node's state in nodetool netstats. Source: StorageService.Mode.
+// mode returns this node's state as nodetool netstats shows it. Source: StorageService.Mode.
 func (mb *membership) mode() string {
 	switch {
 	case mb.decommissioned.Load():
@@ -31,7 +31,7 @@ func (mb *membership) mode() string {
 	return stateOf(mb.metadata(), mb.self.ID)
 }
 
-// tokenCount returns how many tokens a node has, will have or had.
+// tokenCount returns the number of a node's tokens. While the node joins or leaves, it counts the tokens that the node will have or had.
 func tokenCount(s *metadata.State, x *ring.Node) int {
 	if m := s.MoveOf(x.ID); m != nil {
 		return max(len(m.Tokens[0].Before), len(m.Tokens[0].After))
@@ -72,7 +72,8 @@ func (mb *membership) Move(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	if mode := mb.mode(); mode != "NORMAL" && mode != "MOVING" { // the step would wait for a move that may never end
+	// Refuse at once, because the new move would otherwise wait for a move that may never end.
+	if mode := mb.mode(); mode != "NORMAL" && mode != "MOVING" {
 		return notNormal(mode)
 	}
 	step := &metadata.MoveStep{Action: metadata.Relocate, Node: mb.self.ID, Token: to}
@@ -101,8 +102,8 @@ func (mb *membership) CancelMove(ctx context.Context, id string) error {
 	return admin.Failed("Host ID not found.")
 }
 
-// Decommission implements admin.Mover. After a restart it waits for the move that goes on. Source:
-// StorageService.decommission.
+// Decommission implements admin.Mover. If the node is already leaving, as after a restart during a decommission, it waits for that move.
+// Source: StorageService.decommission.
 func (mb *membership) Decommission(ctx context.Context, force bool) error {
 	switch mode := mb.mode(); mode {
 	case "LEAVING":
@@ -128,7 +129,8 @@ func (mb *membership) Decommission(ctx context.Context, force bool) error {
 	return nil
 }
 
-// checkReplicasRemain returns an error unless each keyspace has enough nodes without this one.
+// checkReplicasRemain returns an error if a keyspace would have fewer nodes than its replication factor without this node, unless force is
+// set.
 func (mb *membership) checkReplicasRemain(force bool) error {
 	s := mb.state.Load()
 	near := lists.Count(s.topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.self.DC && len(x.Tokens) > 0 })
@@ -148,7 +150,8 @@ func (mb *membership) checkReplicasRemain(force bool) error {
 	return nil
 }
 
-// beginStep puts an operator's step into the metadata log. It waits for moves and cleanups that are in the way.
+// beginStep proposes a step of a move that an operator has asked for to the metadata log. It first waits for the moves and cleanups that
+// conflict with the step.
 func (mb *membership) beginStep(ctx context.Context, step *metadata.MoveStep) error {
 	if err := mb.meta.CanMove(mb.livePeers()); err != nil {
 		return admin.Failed("%v", err)
@@ -178,7 +181,7 @@ func (mb *membership) beginStep(ctx context.Context, step *metadata.MoveStep) er
 	}
 }
 
-// removeDead declares a node dead and returns when it is gone.
+// removeDead declares a node dead, and waits until the node has been removed from the ring.
 func (mb *membership) removeDead(ctx context.Context, id schema.UUID, force bool) error {
 	if err := mb.beginStep(ctx, &metadata.MoveStep{Action: metadata.Remove, Node: id, Force: force}); err != nil {
 		return err
@@ -198,7 +201,7 @@ func (mb *membership) RemoveNode(ctx context.Context, id string) error {
 	return mb.removeDead(ctx, x.ID, false)
 }
 
-// findDead returns the node that matches. It must be down.
+// findDead returns the node for which the function is returns true. It returns an error if there is no such node, or if that node is up.
 func (mb *membership) findDead(is func(*ring.Node) bool) (*ring.Node, error) {
 	nodes := mb.nodes()
 	i := slices.IndexFunc(nodes, is)
@@ -240,7 +243,8 @@ func removals(s *metadata.State) (out []schema.UUID) {
 	return out
 }
 
-// ForceRemoval implements admin.Mover. A full repair must make the missing copies afterwards.
+// ForceRemoval implements admin.Mover. It completes the pending removals without copying their data, so a full repair must restore the
+// missing copies afterwards.
 func (mb *membership) ForceRemoval(ctx context.Context) error {
 	ids := removals(mb.metadata())
 	if len(ids) == 0 {

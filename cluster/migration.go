@@ -23,7 +23,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// MigrationPort is what a live migration needs of a node besides reads and writes: the log, the peers and tombstones.
+// MigrationPort gives a live migration what it needs from a node besides ordinary reads and writes: the metadata log, calls to peers, and
+// reads that include tombstones.
 type MigrationPort struct{ n *core }
 
 // MigrationPort returns the port of an open node.
@@ -32,14 +33,14 @@ func (n *core) MigrationPort() MigrationPort { return MigrationPort{n} }
 // Self returns this node.
 func (p MigrationPort) Self() *ring.Node { return p.n.self }
 
-// State returns the metadata, and a channel that is closed when there are newer ones.
+// State returns the current metadata state, and a channel that is closed when a newer state replaces it.
 func (p MigrationPort) State() (*metadata.State, <-chan struct{}) {
 	s := p.n.state.Load()
 	return s.meta, s.replaced
 }
 
-// Propose makes next the migration's record, and reports false if another change came first. After an error the outcome
-// is unknown.
+// Propose stores next as the migration's record in the metadata log. It returns false if another change came first. After an error the
+// outcome is unknown.
 func (p MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -54,7 +55,8 @@ func (p MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bo
 	return o.Refused == "", nil
 }
 
-// Serve lets f answer the calls of other nodes, once this node has the metadata that the caller had.
+// Serve registers f to answer the migration's calls from other nodes. Each call waits until this node's metadata are as new as the
+// caller's.
 func (p MigrationPort) Serve(f func(ctx context.Context, body []byte) ([]byte, error)) {
 	if p.n.peers == nil {
 		return
@@ -74,7 +76,7 @@ func (p MigrationPort) Serve(f func(ctx context.Context, body []byte) ([]byte, e
 	})
 }
 
-// Call asks another node.
+// Call sends a request of the migration to another node, and waits for the answer.
 func (p MigrationPort) Call(to *ring.Node, body []byte, timeout time.Duration) (answer []byte, err error) {
 	if !p.n.alive(to) {
 		return nil, errors.New("it is down")
@@ -88,7 +90,7 @@ func (p MigrationPort) Call(to *ring.Node, body []byte, timeout time.Duration) (
 	return answer, err
 }
 
-// Stored returns what all replicas together hold for a read, with the tombstones.
+// Stored reads from all replicas and returns the merged partitions, including their tombstones.
 func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source, error) {
 	placement, err := p.n.placement(rd.Table)
 	if err != nil {
@@ -97,7 +99,7 @@ func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source
 	return p.n.coord.Stored(ctx, placement, rd, cql.All)
 }
 
-// Empty truncates a table that the migration's record lists as Emptying. All nodes must have that record.
+// Empty truncates a table that the migration's record lists as Emptying. All nodes must already know that record.
 func (p MigrationPort) Empty(t *schema.Table) error {
 	tr, before := &truncator{p.n}, p.n.metadata()
 	if err := tr.truncateAll(t, p.n.coord.Timeouts().Truncate); err != nil || !tr.movedSince(before) {
@@ -106,7 +108,7 @@ func (p MigrationPort) Empty(t *schema.Table) error {
 	return errors.New("the ring has changed during a truncation")
 }
 
-// Leaves reports whether this node has left its cluster, or is past the point at which it could stay.
+// Leaves reports whether this node has left its cluster, or has got so far in leaving that this cannot be cancelled.
 func (p MigrationPort) Leaves() bool { return p.n.retiring.Load() || p.n.expelled.Load() }
 
 // CheckBatchLog returns an error if this node has kept a batch for longer than age, and so may still replay it.
@@ -115,8 +117,8 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	return cmp.Or(err, found)
 }
 
-// Bar lets no write, import or restore into some keyspaces begin for a time. It waits for the writes that are running, and
-// fails if an import is. It replaces the bar before it.
+// Bar blocks new writes, imports and restores in some keyspaces for the duration d. It waits for the running writes, and fails if an
+// import or a restore is running there. Each call replaces the block of the previous call.
 func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
 	if err := p.n.migrationBar.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
 		return err
@@ -135,7 +137,7 @@ func (g *migrationBar) bar(keyspaces []string, d time.Duration) error {
 	return nil
 }
 
-// checkLocked returns an error if a keyspace is barred.
+// checkLocked returns an error if MigrationPort.Bar currently blocks a keyspace.
 func (g *migrationBar) checkLocked(keyspace string) error {
 	if left := time.Until(g.until); left > 0 && slices.Contains(g.barred, keyspace) {
 		return fmt.Errorf("%s is about to be migrated. If helenus migrate mirror has failed, try again in %v", keyspace, left.Round(time.Second))
@@ -143,7 +145,8 @@ func (g *migrationBar) checkLocked(keyspace string) error {
 	return nil
 }
 
-// checkUnbarred refuses a write that the mirror would not see. The caller must have called Coordinator.Depart.
+// checkUnbarred refuses writes to a keyspace that is about to be migrated, because they would not be mirrored to the origin cluster yet.
+// The caller must have called Coordinator.Depart, so that MigrationPort.Bar waits for a write that has passed this check.
 func (n *core) checkUnbarred(ms []request.Mutation) error {
 	g := &n.migrationBar
 	if !g.bars.Load() {
@@ -151,7 +154,8 @@ func (n *core) checkUnbarred(ms []request.Mutation) error {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Now().After(g.until) { // nobody has lifted it
+	// The block has expired without being lifted.
+	if time.Now().After(g.until) {
 		g.bars.Store(false)
 	}
 	for i := range ms {
@@ -162,13 +166,17 @@ func (n *core) checkUnbarred(ms []request.Mutation) error {
 	return nil
 }
 
-// migrationBar keeps imports and writes apart from the beginning of a migration.
+// migrationBar keeps imports and writes from running while a migration of their keyspace begins.
 type migrationBar struct {
-	bars    atomic.Bool // spares writes the lock
-	mu      sync.Mutex  // guards the rest
-	running []string    // the keyspace of each import
-	barred  []string
-	until   time.Time // the end of the bar
+	// bars is set while keyspaces may be blocked. Writes take mu only then.
+	bars atomic.Bool
+	mu   sync.Mutex // guards the rest
+	// running has the keyspace of each running import or restore.
+	running []string
+	// barred lists the blocked keyspaces.
+	barred []string
+	// until is when the block expires.
+	until time.Time
 }
 
 // beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise no migration of it begins
@@ -177,7 +185,8 @@ func (n *core) beginImport(keyspace string) (end func(), err error) {
 	return n.beginRestore(keyspace, schema.UUID{}, "")
 }
 
-// beginRestore is beginImport for a step of a restore. It admits the job that brings the origin's snapshots of a table.
+// beginRestore returns an error if a keyspace is being migrated, or is about to be. The exception is the migration's own restore job,
+// which loads the origin cluster's snapshots of a table. After a success, no migration of the keyspace begins until the caller calls end.
 func (n *core) beginRestore(keyspace string, table schema.UUID, job string) (end func(), err error) {
 	g := &n.migrationBar
 	g.mu.Lock()
@@ -208,8 +217,8 @@ func refuseWhileMigrating(s *metadata.State, keyspace, what string) error {
 	return nil
 }
 
-// refuseLateTruncation returns an error for the request of another node to truncate a table that is being migrated, unless the migration
-// is emptying it. Such a request was delayed, and would remove rows that have been copied since.
+// refuseLateTruncation returns an error if another node asks this node to truncate a table that is being migrated, unless the migration
+// itself is emptying the table. Such a request was delayed, and would remove rows that have been copied since.
 func refuseLateTruncation(s *metadata.State, t *schema.Table) error {
 	if slices.Contains(s.Migration.Emptying, t.ID) {
 		return nil
@@ -217,8 +226,8 @@ func refuseLateTruncation(s *metadata.State, t *schema.Table) error {
 	return refuseWhileMigrating(s, t.Keyspace, "TRUNCATE")
 }
 
-// refuseImport returns an error if a keyspace is being migrated. Imported rows would not reach the origin, and a
-// comparison would delete them here.
+// refuseImport returns an error if a keyspace is being migrated. Imported rows would not reach the origin cluster, and the migration's
+// comparison of the two clusters would then delete them here.
 func refuseImport(s *metadata.State, keyspace string) error {
 	if err := refuseWhileMigrating(s, keyspace, "an import or a restore"); err != nil {
 		return admin.Refused("%v", err)
@@ -226,7 +235,8 @@ func refuseImport(s *metadata.State, keyspace string) error {
 	return nil
 }
 
-// checkChangeWhileMigrating allows only a change of the replication in a keyspace that is being migrated.
+// checkChangeWhileMigrating returns an error for a schema change in a keyspace that is being migrated. Only ALTER KEYSPACE is allowed, so
+// that the replication can be changed.
 func checkChangeWhileMigrating(s *metadata.State, events []schema.Event) error {
 	for _, e := range events {
 		if err := refuseWhileMigrating(s, e.Keyspace, "a schema change"); err != nil && (e.Target != "KEYSPACE" || e.Change != "UPDATED") {

@@ -1,5 +1,6 @@
-// Package cluster implements a Node. Its core holds the metadata log, the storage engine and the coordinator. Its
-// parts own the rest, and their files begin with their names. It is the Writer that planner/exec calls.
+// Package cluster implements a Node. The type core holds the metadata log, the storage engine and the coordinator. The other parts of a
+// node, such as repair and gossip, own the remaining state, and the names of their files begin with the name of the part. A node
+// implements the Writer that planner/exec calls.
 //
 // Floor: above storage and the packages below cluster; it never sees parser or session. Source:
 // org.apache.cassandra.service.CassandraDaemon, StorageService.
@@ -47,14 +48,17 @@ type Node struct {
 	Inspector *Inspector
 
 	transactions *transactionHost
-	lock         io.Closer // of the folder; nil in memory
-	// following is held while a state of the metadata is applied, and while the engine is put in place. It guards the rest.
-	following  sync.Mutex
-	listeners  []func(schema.Event)
-	earlyDrops []tableevents.Drop // those that came before the engine was open
+	// lock keeps other processes out of the node's folder. It is nil for a node in memory.
+	lock io.Closer
+	// following is held while a new metadata state is applied, and while the engine is installed at the start. It guards the fields below.
+	following sync.Mutex
+	listeners []func(schema.Event)
+	// earlyDrops holds the table drops that the metadata log has delivered before the engine was open.
+	earlyDrops []tableevents.Drop
 }
 
-// newNode makes all parts, because peers may call before the engine is open. A part gets only those above it here.
+// newNode creates all parts of a node at once, because peers may call before the engine is open. Each part refers only to parts that were
+// created before it.
 func newNode(o Options, random *rand.Rand) *Node {
 	c := newCore(o, random)
 	n := &Node{core: c, Proxy: newProxy(c), Schemas: &schemaService{core: c}, Truncator: &truncator{c}}
@@ -86,14 +90,14 @@ func newNode(o Options, random *rand.Rand) *Node {
 const DefaultTokensForRF = 3
 
 const (
-	// metadataName is the file of the node's identity and of the cluster's metadata, in the node's folder.
+	// metadataName is the name of the metadata log in the node's folder. The log holds the node's identity and the cluster's metadata.
 	metadataName = "metadata.log"
 	// lockName is the file that keeps a second process out of the folder.
 	lockName = "node.lock"
 )
 
-// Open loads a node's identity, metadata and data, so that it can serve requests. It creates a missing folder and
-// refuses a foreign one without changing it. A new node waits for its cluster until ctx ends.
+// Open loads a node's identity, metadata and data, so that the node can serve requests. It creates the folder if it is missing, and
+// refuses a folder that belongs to somebody else without changing it. A new node waits for its cluster until ctx ends.
 func Open(ctx context.Context, o Options) (*Node, error) {
 	o.Timeouts, o.TokensForRF = o.Timeouts.WithDefaults(), cmp.Or(o.TokensForRF, DefaultTokensForRF)
 	if err := o.ResolvePaths(); err != nil {

@@ -22,7 +22,7 @@ func (n *Node) Backend() *Backend {
 	return &Backend{n.core, n.Proxy, n.Schemas, n.Truncator, n.Gossiper, n.Settings}
 }
 
-// AdminParts returns, for each group of nodetool's verbs, the parts that carry those verbs out.
+// AdminParts returns, for each group of nodetool commands, the parts of the node that carry those commands out.
 func (n *Node) AdminParts() admin.Parts {
 	return admin.Parts{
 		admin.Archiver(struct {

@@ -56,11 +56,13 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	return metadata.Open(m, n.net, random)
 }
 
-// Registered returns the internode address that a cluster of several nodes has for the node in a folder, and whether
-// there is such a node.
+// Registered returns the internode address under which the node in a folder is registered in its cluster. It returns false unless the
+// folder holds a member of a cluster of several nodes.
 func Registered(fsys vfs.FS, dir string) (netip.AddrPort, bool) {
-	log, _ := metadata.ReadLog(fsys, path.Join(dir, metadataName), schema.NewSnapshot(system.Keyspaces()...)) // Open reports errors
-	if r, _ := findNodeRestore(fsys, dir); r != nil && r.node != nil {                                        // Open will put this one back
+	// Errors are ignored here, because Open reports them.
+	log, _ := metadata.ReadLog(fsys, path.Join(dir, metadataName), schema.NewSnapshot(system.Keyspaces()...))
+	// If the folder holds a snapshot to restore, Open will use the snapshot's metadata.
+	if r, _ := findNodeRestore(fsys, dir); r != nil && r.node != nil {
 		log = r.node.Log
 	}
 	if log == nil || len(log.State.Topology.Nodes()) < 2 || log.State.Node(log.Host) == nil {
@@ -107,7 +109,8 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	case len(known.Tokens) != o.NumTokens:
 		return fmt.Errorf("cannot change the number of tokens from %d to %d", len(known.Tokens), o.NumTokens)
 	}
-	if saved := tokenTexts(o.Partitioner, known); len(o.InitialTokens) > 0 && s.LastMove == 0 { // nodetool move changes tokens
+	// The tokens are compared only if the cluster has never had a move, because nodetool move changes tokens.
+	if saved := tokenTexts(o.Partitioner, known); len(o.InitialTokens) > 0 && s.LastMove == 0 {
 		given := slices.Clone(o.InitialTokens)
 		slices.Sort(given)
 		slices.Sort(saved)

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// applied handles a new metadata state. The log calls it for each state in order.
+// applied makes the node follow a new metadata state. The metadata log calls it for each state, in order.
 func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	n.following.Lock()
 	defer n.following.Unlock()
@@ -18,7 +18,8 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		n.earlyDrops = append(n.earlyDrops, dropsBetween(before, next)...)
 		return // the node is starting and reads the state itself
 	}
-	if now := n.metadata(); next.Precedes(now) || next == now { // at the same epoch, a node may have moved
+	// A different state with the same epoch is still applied, because a node's address may have changed.
+	if now := n.metadata(); next.Precedes(now) || next == now {
 		return
 	}
 	drops := dropsBetween(before, next)
@@ -29,14 +30,16 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	defer n.disks.lendReserve(gone...)()
 	n.Truncator.noteDrops(drops)
 	old := n.state.Load().snapshot
-	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next) // when nodetool status shows it too
+	// The changes are logged last, when nodetool status shows them too.
+	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next)
 	if old != next.Schema {
 		if remade := remadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.metadata().Generation {
 			n.engine.SetSchema(without(old, remade, old.Epoch))
 		}
 		n.Views.forgetViews(n.engine, next, old.Epoch)
 		n.engine.SetGeneration(next.Generation)
-		n.engine.SetSchema(next.Schema) // first: whoever sees the new schema must find its tables
+		// The engine gets the schema before it is published, because whoever sees the new schema must find its tables.
+		n.engine.SetSchema(next.Schema)
 	}
 	for _, d := range drops {
 		if next.Schema.ByID.At(d.Table) == nil || next.Generation == n.metadata().Generation {
@@ -74,7 +77,8 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 }
 
-// SchemaAfterChange implements admin.Changer. The engine drops a table before Schema shows that.
+// SchemaAfterChange implements admin.Changer. It returns the schema after any change that is being applied has ended. The wait is needed
+// because the engine drops a table before Schema shows the drop.
 func (n *Node) SchemaAfterChange() *schema.Snapshot {
 	n.following.Lock()
 	defer n.following.Unlock()
@@ -89,7 +93,7 @@ func (n *Node) OnSchemaEvent(f func(schema.Event)) {
 	n.listeners = append(n.listeners, f)
 }
 
-// catchUp waits for the changes made while this node was down. It runs after peers see the node as up and before
+// catchUp waits for the metadata changes that were made while this node was down. It runs after peers see the node as up, and before
 // clients do. Later schema changes wait for this node, so a client finds every acknowledged change on it.
 func (n *Node) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)

@@ -12,14 +12,14 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// A node whose schema is older than its data looks for a newer one every schemaLook, and complains every schemaPatience.
+// A node whose schema is older than its data checks for a newer schema every schemaLook, and logs a warning every schemaPatience.
 const (
 	schemaLook     = 20 * time.Millisecond
 	schemaPatience = 5 * time.Second
 )
 
-// awaitSchemaOfData returns the first state, s or a later one, with the schema that the data were written with. A flush
-// or a compaction with an older one would leave out the columns that it lacks.
+// awaitSchemaOfData waits until the schema is at least as new as the schema that the node's data were written with. It returns s or the
+// first later state with such a schema. With an older schema, a flush or a compaction would drop the columns that the schema lacks.
 func (n *Node) awaitSchemaOfData(ctx context.Context, s *metadata.State) (*metadata.State, error) {
 	if n.opts.Dir == "" {
 		return s, nil

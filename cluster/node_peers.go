@@ -71,7 +71,7 @@ func (n *Node) newPeers() *peers {
 	return p
 }
 
-// serve answers the requests of other nodes for data.
+// serve registers the handlers for the data requests of other nodes, and starts the background work that a node with peers needs.
 func (n *Node) serve() {
 	p, spawn := n.peers, n.workers.Go
 	late := lateNetwork{p}
@@ -101,6 +101,7 @@ func (n *Node) serve() {
 		if reply == nil || len(q.Body) != len(schema.UUID{}) {
 			return
 		}
-		spawn(func() { reply(nil, unlessDropped(n.Truncator.truncate(schema.UUID(q.Body)))) }) // a drop has removed the rows too
+		// A dropped table is no error, because the drop has removed its rows too.
+		spawn(func() { reply(nil, unlessDropped(n.Truncator.truncate(schema.UUID(q.Body)))) })
 	})
 }

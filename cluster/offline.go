@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// MetadataLog is the metadata log of a node that does not run.
+// MetadataLog is the metadata log of a stopped node, opened by an offline tool.
 type MetadataLog struct {
 	*metadata.Log
 	lock io.Closer

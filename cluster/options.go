@@ -36,13 +36,13 @@ type Options struct {
 	// TokensForRF is the replication factor that token allocation optimizes for. 0 means 3.
 	TokensForRF   int
 	InitialTokens []string
-	// KeepTokens lets a node start that has other tokens than NumTokens and InitialTokens say.
+	// KeepTokens lets a node start with its stored tokens even if they contradict NumTokens or InitialTokens.
 	KeepTokens bool
-	// FailWrites is a keyspace whose writes fail on this replica, for the tests of drivers, or "".
+	// FailWrites, unless empty, names a keyspace in which all writes fail on this replica. The tests of drivers use it.
 	FailWrites  string
 	Partitioner token.Partitioner
-	// Internode is the address advertised to peers, Native the one advertised to clients. Listen is the bound address,
-	// if it differs from Internode.
+	// Internode is the address advertised to peers, and Native is the address advertised to clients. Listen is the address on which the
+	// node listens for peers, if it differs from Internode.
 	Internode, Native, Listen netip.AddrPort
 
 	// Peers is nil for a standalone node.
@@ -50,12 +50,13 @@ type Options struct {
 	// Handoff holds the initial hint settings that a node without peers reports.
 	Handoff admin.Handoff
 	Streams stream.Settings
-	// PurgeByTime is tombstone_gc: timeout. Tombstones then go after gc_grace_seconds without waiting for a repair.
+	// PurgeByTime stands for the setting tombstone_gc: timeout. Tombstones are then purged after gc_grace_seconds, without waiting for a
+	// repair.
 	PurgeByTime bool
 
 	Snapshots SnapshotOptions
 	Timeouts  Timeouts
-	// Tuning holds the first values of the settings that nodetool can change.
+	// Tuning holds the initial values of the settings that nodetool can change.
 	Tuning tuning.Values
 	// MaterializedViews allows clients to create materialized views.
 	MaterializedViews bool

@@ -10,13 +10,14 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ResolvePaths gives each folder of the options its absolute and clean name, so that all parts of the node spell it alike.
-// It refuses data directories that overlap. Open calls it, and so does a caller that needs the names earlier.
+// ResolvePaths makes the path of each folder in the options absolute and clean, so that all parts of the node use the same name for it. It
+// refuses data directories that overlap. Open calls ResolvePaths, but a caller that needs the paths earlier may call it too.
 func (o *Options) ResolvePaths() (err error) {
 	if o.Dir == "" {
 		return nil
 	}
-	o.Disks.More = slices.Clone(o.Disks.More) // the caller keeps its own values
+	// The slice is cloned, so that the caller's values stay unchanged.
+	o.Disks.More = slices.Clone(o.Disks.More)
 	dirs := []*string{&o.Dir, &o.Storage.CommitLogDir, &o.Storage.SavedCaches.Dir}
 	for i := range o.Disks.More {
 		dirs = append(dirs, &o.Disks.More[i])
@@ -47,7 +48,8 @@ func (o *Options) ResolvePaths() (err error) {
 	return nil
 }
 
-// probe tries what the node needs from the file system of one of its folders, if the options ask for that.
+// probe tests whether the file system of a folder supports the operations that the node needs. It does nothing unless DiskOptions.Probe is
+// set.
 func (d *dataDisks) probe(dir string, hasSSTables bool) error {
 	if !d.opts.Disks.Probe {
 		return nil
@@ -63,8 +65,9 @@ func (d *dataDisks) probe(dir string, hasSSTables bool) error {
 	return nil
 }
 
-// importSource returns the name under which the engine knows a folder that an operator has spelt. A folder within a data
-// directory gets its name in the first one, so that an import takes the parts of a snapshot in all of them.
+// importSource converts the path of a folder that an operator wants to import to the path that the engine uses. A folder inside any data
+// directory is mapped to the same place in the first data directory. The import then finds the parts of a snapshot in all data
+// directories.
 func (d *dataDisks) importSource(dir string) (string, error) {
 	dir, err := d.plain.Abs(dir)
 	if err != nil {

@@ -20,17 +20,17 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// PeerOptions say how a node speaks with others.
+// PeerOptions configure how a node communicates with other nodes.
 type PeerOptions struct {
 	// Listener accepts peers at Options.Internode, or at the address that it maps to. The node closes it.
 	Listener net.Listener
 	// Dial connects to peers. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Seeds are where a node looks for its cluster. Only a seed begins one, after it has listened for Listen and no
-	// member of an existing cluster has called.
+	// Seeds are the addresses at which a node looks for its cluster. Only a seed creates a new cluster. It first listens for the duration
+	// Listen, and goes ahead only if no member of an existing cluster has called it.
 	Seeds  []netip.AddrPort
 	Listen time.Duration
-	// SeedSource, if set, replaces Seeds at the start and while the node misses others.
+	// SeedSource, if set, replaces Seeds. It is resolved at the start, and again while some members cannot be reached.
 	SeedSource SeedSource
 	// JoinWithoutData is auto_bootstrap: false.
 	JoinWithoutData bool
@@ -40,10 +40,11 @@ type PeerOptions struct {
 	EnterLater bool
 	// Replace is the address of the dead node that this one replaces at its first start, or the zero value.
 	Replace netip.AddrPort
-	// StableName and StayInDefaultRack are those of metadata.Options.
-	StableName        string
+	// StableName, unless empty, is a name that only one node has at a time. A new node replaces the dead node of that name.
+	StableName string
+	// StayInDefaultRack makes a new node with a StableName join rack1, if all nodes of its data center are in that rack.
 	StayInDefaultRack bool
-	// JoinerPatience is that of mover.Options.
+	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute.
 	JoinerPatience time.Duration
 	// Hints configures hinted handoff. The node fills in FS, Dir, Find and Log.
 	Hints hint.Options
@@ -52,9 +53,10 @@ type PeerOptions struct {
 	PhiConvictThreshold float64
 	// Batchlog is batchlog_endpoint_strategy.
 	Batchlog string
-	// RepairWindow bounds the bytes of rows that one repair, rebuild or move has on their way; 0 means 32 MiB.
+	// RepairWindow limits the bytes of rows that one repair, rebuild or move has in flight. 0 means 32 MiB.
 	RepairWindow int64
-	// FullRepairInterval is auto_repair_full_interval; 0 means 30 days. If it is negative, each round compares all data.
+	// FullRepairInterval is the setting auto_repair_full_interval. 0 means 30 days. If it is negative, every scheduled repair compares all
+	// data.
 	FullRepairInterval time.Duration
 	// NoSchedule is auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
@@ -65,13 +67,13 @@ type PeerOptions struct {
 	Encryption  *messaging.Encryption
 }
 
-// SeedSource knows the seeds by their names.
+// SeedSource looks up the addresses of seeds that are given as host names.
 type SeedSource interface {
-	// Resolve returns their present addresses in order, with a zero value for a name that has none.
+	// Resolve returns the current addresses of the seeds, in order. A name that has no address gives a zero value.
 	Resolve(ctx context.Context) []netip.AddrPort
 }
 
-// resolveEvery is how often a node that misses others looks up its seeds.
+// resolveEvery is how often a node looks up its seeds again while it cannot reach some members.
 const resolveEvery = time.Second
 
 // alone is the network of a cluster of one node.
@@ -87,14 +89,14 @@ func (alone) Alive(*ring.Node) bool { return false }
 
 func (alone) Handle(messaging.Verb, messaging.Handler) {}
 
-// peers is the network of a node that has others.
+// peers is the network of a node that is not standalone.
 type peers struct {
 	*messaging.Messenger
 	gossip *gossip.Service
-	// late are the handlers of verbs that are answered once the storage engine is open.
+	// late holds the handlers of the dataVerbs, by verb. They are set once the storage engine is open.
 	late [256]atomic.Pointer[messaging.Handler]
 	meta *metadata.Service // nil before start
-	// resolving waits for followSeeds, which ends with the node's life.
+	// resolving lets Close wait for followSeeds, which ends when the node's context life is cancelled.
 	resolving sync.WaitGroup
 }
 
@@ -143,7 +145,7 @@ func (p *peers) start(ctx context.Context, n *core) error {
 	return p.gossip.Start(host, n.meta.State().Cluster.ID)
 }
 
-// followSeeds looks up the seeds again while the node has no cluster or misses a member.
+// followSeeds looks up the seeds again and again, while the node has not found its cluster or cannot reach some member.
 func (p *peers) followSeeds(n *core) {
 	for backoff.Sleep(n.life, resolveEvery) == nil {
 		if nodes := n.nodes(); len(nodes) == 0 || slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) {
@@ -152,7 +154,7 @@ func (p *peers) followSeeds(n *core) {
 	}
 }
 
-// Close announces the shutdown and closes the network. The node's life must have ended.
+// Close announces the shutdown and closes the network. The node's context life must have been cancelled before.
 func (p *peers) Close() error {
 	if p.resolving.Wait(); p.meta != nil {
 		p.meta.Farewell()

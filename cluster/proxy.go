@@ -27,7 +27,8 @@ type proxy struct {
 	*core
 	times  proxyTimes
 	tracer *tracing.Tracer
-	tables *system.Tables // those that are made when they are read
+	// tables produces the system tables whose rows are generated when they are read.
+	tables *system.Tables
 }
 
 func newProxy(n *core) *proxy {
@@ -45,7 +46,8 @@ func (px *proxy) NewTrace(client, request string, parameters map[string]string) 
 	return px.tracer.Start(client, request, parameters)
 }
 
-// coordinatorOf returns the coordinator with the trace and the time-out of a request. first is the trace's next event.
+// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. first is the text of the next trace
+// event.
 func (px *proxy) coordinatorOf(ctx context.Context, first string) *coordinator.Coordinator {
 	return tracing.Coordinator(ctx, px.coord.Within(cql.Remaining(ctx)), first)
 }
@@ -59,7 +61,7 @@ func (px *proxy) Route(rd *request.Read, cl cql.Consistency) (units, asked, repl
 	return px.coord.Route(p, rd, cl)
 }
 
-// Read implements exec.Reader: the live rows of rd at level cl.
+// Read implements exec.Reader. It returns the live rows of rd at consistency level cl.
 func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	p, err := px.placement(rd.Table)
 	if err != nil {
@@ -86,7 +88,8 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 		k = casReads
 	}
 	var t timing
-	if rd.Tally == nil { // Split times the whole
+	// A read with a Tally is one part of a split scan, and Split times the whole scan.
+	if rd.Tally == nil {
 		t = px.times.time(k, rd.Table, !px.HasPeers())
 	}
 	it, err := px.coordinatorOf(ctx, "").Read(ctx, p, rd, cl)
@@ -97,10 +100,10 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
 }
 
-// DiskWaits tells whether reads wait for the disk. It is nil for a node in memory.
+// DiskWaits returns the tracker that shows whether reads wait for the disk. It returns nil for a node in memory.
 func (px *proxy) DiskWaits() *sstable.DiskWaits { return px.engine.DiskWaits() }
 
-// Split implements exec.Splitter, for scans that this node answers alone.
+// Split implements exec.Splitter. It splits only scans that this node can answer alone, and returns nil for all other reads.
 func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 	p, err := px.placement(rd.Table)
 	if err != nil || !system.Stored(rd.Table) || !px.coord.IsLocal(p, rd, px.plainLevel(rd.Table, cl)) {
@@ -117,14 +120,15 @@ func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 	return s
 }
 
-// Write implements exec.Writer: ms become one atomic change.
+// Write implements exec.Writer. It applies ms as one atomic change.
 func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (err error) {
 	if len(ms) == 0 {
 		return nil
 	}
 	t := px.times.timeWrite(ms, !px.HasPeers())
 	defer func() {
-		// A write to several tables keeps its error, because those that remain may have got their part.
+		// The error is replaced only if all tables of the write were dropped. Otherwise the remaining tables may have got their part of
+		// it.
 		if t.end(err); err != nil && lists.All(ms, func(m request.Mutation) bool { return !px.engine.Serves(m.Table) }) {
 			err = px.orUnknown(ms[0].Table, err)
 		}
@@ -172,7 +176,8 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	return nil
 }
 
-// admit is Coordinator.Admit on a node that follows the metadata. Any other would acknowledge writes to dropped tables.
+// admit checks that a client's write may begin, and counts it as under way (see Coordinator.Admit). It refuses the write while this node
+// cannot store the metadata log, because such a node could acknowledge writes to tables that were dropped.
 func (px *proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (flying *atomic.Int64, _ error) {
 	if !px.HasPeers() {
 		flying = c.Depart()

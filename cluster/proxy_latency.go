@@ -21,7 +21,8 @@ type proxyTimes struct {
 	counts [kinds]atomic.Int64
 	failed [kinds]failures
 	kinds  [kinds]latency.Histogram
-	tables sync.Map // by id: *tableTimes
+	// tables maps a table id to its *tableTimes.
+	tables sync.Map
 }
 
 // failures counts the errors of one kind of request.
@@ -57,12 +58,12 @@ const (
 // tableTimes holds one table's latencies of reads, scans and writes.
 type tableTimes struct {
 	kinds [writes + 1]latency.Histogram
-	// written counts the requests without a condition that have written to the table. A live migration out of this
-	// cluster needs the exact number.
+	// written counts the unconditional writes to the table. A live migration out of this cluster needs the exact number.
 	written atomic.Int64
 }
 
-// timedShare says that one in this many local requests is timed. Timing all would cost about 5 %.
+// timedShare is the sampling rate of latencies on a node without peers: one request in timedShare is timed. Timing all requests would cost
+// about 5 %.
 const timedShare = 32
 
 // timing measures one request. The zero value measures nothing.

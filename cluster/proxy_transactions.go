@@ -28,7 +28,8 @@ func (px *proxy) Transact(ctx context.Context, t *request.Transaction, cl cql.Co
 	return px.runner.Run(ctx, px.coordinatorOf(ctx, "Running a transaction"), t, cl)
 }
 
-// readTransactional reads a transactional table. It returns no iterator if the read is a plain one, at the level that it returns.
+// readTransactional reads a transactional table. If the read is to run as a plain read instead of a transaction, it returns a nil
+// iterator, and the consistency level that the caller must use.
 func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, cql.Consistency, error) {
 	plain := px.plainLevel(rd.Table, cl)
 	if rd.Keys == nil || rd.Table.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial() {
@@ -36,7 +37,8 @@ func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql
 	}
 	t, rows := transaction.Reading(rd)
 	indexed := rd.Index != nil || rd.Nearest != nil || slices.ContainsFunc(rd.Filter, func(f request.Filter) bool { return f.IndexOf(rd.Table) != nil })
-	if indexed { // the transaction only waits for those before it
+	// A transaction cannot use an index. This one reads no rows, and only waits for earlier transactions. A plain read follows.
+	if indexed {
 		t, rows = transaction.Reading(&request.Read{Table: rd.Table, Keys: rd.Keys, Slices: []row.Slice{}, Now: rd.Now})
 	}
 	err := px.Transact(ctx, t, cl)
@@ -49,7 +51,8 @@ func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql
 	return nil, plain, err
 }
 
-// plainLevel returns the level of a read that is no transaction. A quorum has all transactions that were acknowledged.
+// plainLevel returns the consistency level for a read that does not run as a transaction. Where such a read must see all acknowledged
+// transactions, the level is at least a quorum.
 func (px *proxy) plainLevel(t *schema.Table, cl cql.Consistency) cql.Consistency {
 	switch {
 	case !t.Transactional() || cl == cql.All || t.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial():
@@ -68,8 +71,8 @@ func (px *proxy) exceedsQuorum(t *schema.Table, cl cql.Consistency) bool {
 	return p != nil && p.BlockFor(cl, px.self.DC) > p.BlockFor(cql.Quorum, px.self.DC)
 }
 
-// checkPlain refuses a write that was planned before its table got a mode. The caller must have called Coordinator.Depart, because
-// the change of the mode waits for that.
+// checkPlain refuses a plain write that was planned before its table became transactional. The caller must have called Coordinator.Depart,
+// so that a change of transactional_mode waits for a write that has passed this check.
 func (px *proxy) checkPlain(ms []request.Mutation) error {
 	if !px.hasTransactions() {
 		return nil

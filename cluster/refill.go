@@ -17,11 +17,12 @@ import (
 	"github.com/helenusdb/helenus/storage/compaction"
 )
 
-// refillWait is how long a start waits for lost rows. After that the node takes clients, and has others answer for it.
+// refillWait is how long a starting node waits to fetch the rows that it has lost. After that it serves clients anyway, and other replicas
+// answer for the missing rows.
 const refillWait = 3 * time.Second
 
-// refillService finds out which rows this node has lost, and gets them back. The salvager adds to the gaps, and the
-// filler fetches them.
+// refillService finds out which rows this node has lost, and fetches them from other replicas. The salvager records the ranges with lost
+// rows as gaps, and the filler fetches the rows of the gaps.
 type refillService struct {
 	*core
 	members  *membership
@@ -33,7 +34,7 @@ func newRefillService(n *core, members *membership) *refillService {
 	return &refillService{core: n, members: members, salvager: &salvager{core: n, found: make(chan struct{}, 1)}}
 }
 
-// newFiller makes what fetches the rows that this node has lost.
+// newFiller creates the refill.Filler, which fetches the rows that this node has lost.
 func (rf *refillService) newFiller() *refill.Filler {
 	return refill.NewFiller(refill.Options{
 		Gaps: rf.gaps, Self: rf.self.ID, Engine: rf.engine, Coordinator: rf.coord, Alive: rf.alive, Rejoin: rf.rejoin, Log: rf.opts.Log,
@@ -44,14 +45,15 @@ func (rf *refillService) newFiller() *refill.Filler {
 	})
 }
 
-// awaitRefill lets a start end without gaps where that is quick.
+// awaitRefill waits up to refillWait for lost rows to be fetched, so that a node with small losses starts with all its data.
 func (rf *refillService) awaitRefill(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, refillWait)
 	defer cancel()
 	rf.filler.Await(ctx)
 }
 
-// beforePruning keeps a way back, because the rows are judged by their timestamps, which clients can choose.
+// beforePruning takes a snapshot of a table before the node removes rows that the other replicas have deleted and purged. The removal
+// could be wrong, because it judges rows by their timestamps, which clients can choose.
 func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) error {
 	if !rf.engine.HasFiles() {
 		return nil
@@ -62,9 +64,10 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 	return rf.engine.Snapshots().Take(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)
 }
 
-// rejoin does to an older copy of the folder what the node has done since: truncations, drops and cleanups.
+// rejoin brings a node up to date that was started from an older copy of its folder. It repeats the truncations, drops and cleanups that
+// have happened since the copy was made.
 func (rf *refillService) rejoin(ctx context.Context) error {
-	// A copy from the time when the node was alone must not conclude that nobody has its rows.
+	// The copy may be from a time when the node was alone. The node must then not conclude that no other node has its rows.
 	if relearning := rf.meta.Relearning(); len(rf.meta.State().Topology.Nodes()) <= 1 {
 		if relearning {
 			return errors.New("it has yet to learn which other nodes there are")
@@ -96,7 +99,7 @@ func (rf *refillService) rejoin(ctx context.Context) error {
 	return errors.Join(rf.members.data.Clean(ctx, rf.engine.Tables(), 0), rf.engine.Sync())
 }
 
-// errNoPeer means that a node needs any other one.
+// errNoPeer means that this node needs to ask another node, and none is up.
 var errNoPeer = errors.New("no other node is up: start one")
 
 // fetchTableEvents asks the nodes that are up what was truncated, dropped and repaired.
@@ -132,7 +135,9 @@ func (rf *refillService) startRefills() {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)
-	rf.background.Go(func() { // the batch log of a node that was down needs the repairs, and a new node the truncations
+	// Fetch the other nodes' history of tables. A node that was down needs their repair times to replay its batch log, and a new node
+	// needs their truncations.
+	rf.background.Go(func() {
 		for _, err := rf.fetchTableEvents(rf.life); err != nil; _, err = rf.fetchTableEvents(rf.life) {
 			if backoff.Sleep(rf.life, time.Second) != nil {
 				return
@@ -149,8 +154,8 @@ func (rf *refillService) checkNoGaps(w stream.Want) error {
 	return nil
 }
 
-// The SSTables of system.paxos are looked at every paxosLook, and written again at the age paxosAge. Otherwise expired
-// state would stay when conditional writes stop.
+// The node checks the SSTables of system.paxos every paxosLook, and rewrites the SSTables that are older than paxosAge. Otherwise expired
+// Paxos state would stay on disk when conditional writes stop.
 const (
 	paxosLook = time.Hour
 	paxosAge  = 24 * time.Hour

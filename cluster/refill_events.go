@@ -12,11 +12,12 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// peerEvents asks each other node once what it remembers, for one copy or refill. It implements refill.Others. Several
-// goroutines may use it for different nodes.
+// peerEvents fetches from other nodes their records of truncations, drops and repairs. One peerEvents serves one copy of data for a move,
+// or one fetch of lost rows, and asks each node only once. It implements refill.Others. Several goroutines may use it for different nodes.
 type peerEvents struct {
 	*core
-	mu    sync.Mutex // guards heard, and is held while events are taken over
+	// mu guards heard. It is also held while another node's records are merged into this node's records.
+	mu    sync.Mutex
 	heard map[schema.UUID]tableevents.Records
 }
 

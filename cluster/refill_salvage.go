@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// salvager takes damaged SSTables out of a node's tables, and records the rows that go with them as gaps. A node that is
-// alone keeps those whose rows are damaged until nodetool scrub: nobody waits for it, and nobody has the rows.
+// salvager replaces the damaged SSTables of a node, and records the ranges in which rows were lost as gaps. A node without peers keeps an
+// SSTable with damaged rows until the operator runs nodetool scrub, because no other node has those rows or waits for this one.
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
@@ -33,10 +33,11 @@ func (s *salvager) damaged(err error) {
 	wake.Up(s.found)
 }
 
-// run salvages until ctx ends.
+// run replaces damaged SSTables whenever one is found, and retries after failures, until ctx ends.
 func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	var again <-chan time.Time
-	hopeless := false // alone, and each salvage would lose rows
+	// hopeless is set when a further salvage would lose rows. A node without peers then waits until new damage is found.
+	hopeless := false
 	pause := backoff.Pause{First: 100 * time.Millisecond, Most: 5 * time.Second}
 	for {
 		select {
@@ -61,7 +62,7 @@ func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	}
 }
 
-// salvage replaces the damaged SSTables. A node that is alone gives up only rows that it keeps for itself.
+// salvage replaces the damaged SSTables by their readable parts. A node without peers accepts a loss of rows only in the keyspace system.
 func (s *salvager) salvage(ctx context.Context, e *storage.Engine) (err error) {
 	for _, t := range e.Damaged() {
 		if !s.HasPeers() && t.Keyspace != "system" {
@@ -83,7 +84,8 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	if !s.HasPeers() {
 		return nil
 	}
-	// An operator who lets the node give up disks wants it to go on.
+	// A held gap stays open even if no other replica has its rows. The gap of a lost disk is not held, because an operator who lets the
+	// node give up disks wants it to go on.
 	held := !l.DiskLost && t.Keyspace != "system"
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
 }
@@ -97,7 +99,8 @@ func (s *salvager) alone(t *schema.Table) token.Ranges {
 	return p.Ranges(s.opts.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) == 1 && replicas[0].ID == s.self.ID })
 }
 
-// replicated implements storage.Hooks.Replicated. What a node keeps for itself, it learns again or can do without.
+// replicated implements storage.Hooks.Replicated. Tables of the keyspace system count as replicated, because a node with peers can learn
+// their content again or do without it.
 func (s *salvager) replicated(t *schema.Table) bool {
 	return s.HasPeers() && (t.Keyspace == "system" || len(s.alone(t)) == 0)
 }

@@ -29,7 +29,8 @@ const (
 	onlyWhenNamed = "system_distributed"
 )
 
-// repairService runs the repairs that this node coordinates, by hand or by its schedule, and takes part in the others.
+// repairService runs the repairs that this node coordinates, whether an operator or the schedule has started them. It also takes part in
+// the repairs that other nodes coordinate.
 type repairService struct {
 	*core
 	proxy    *proxy
@@ -40,11 +41,14 @@ type repairService struct {
 
 // repairs holds the repairs that this node coordinates.
 type repairs struct {
-	mu       sync.Mutex // guards the rest but pending, and each repairRun
-	ids      int
-	commands int // one per keyspace
+	// mu guards the fields below except pending, and the fields of each repairRun.
+	mu sync.Mutex
+	// ids is the id of the latest repairRun.
+	ids int
+	// commands counts the repair commands. A repair runs one command for each keyspace.
+	commands int
 	list     []*repairRun
-	// pending holds the incremental repairs that this node takes part in: id to *repairNote.
+	// pending holds the unfinished incremental repairs that this node takes part in. It maps their ids to *repairNote.
 	pending sync.Map
 }
 
@@ -55,18 +59,19 @@ type repairRun struct {
 	err   string
 	lines []admin.RepairLine
 	news  chan struct{} // closed when there is new output
-	// scheduled marks an automatic repair, which yields to one started by an operator.
+	// scheduled marks an automatic repair. It is cancelled if an operator starts a repair of the same data.
 	scheduled bool
-	// done and total count tables, also parts of one.
+	// done and total measure the progress in tables. done includes the fraction of a table that is partly repaired.
 	done, total float64
 
-	// The running command:
+	// The remaining fields describe the running command. cancel is nil while no command runs.
 	session schema.UUID
 	cancel  context.CancelFunc
-	over    chan struct{} // closed at its end
-	tables  []*schema.Table
-	ranges  []token.Range
-	nodes   []string
+	// over is closed when the command ends.
+	over   chan struct{}
+	tables []*schema.Table
+	ranges []token.Range
+	nodes  []string
 }
 
 // Repair implements admin.Repairer.
@@ -102,7 +107,7 @@ func (rs *repairService) Repair(o admin.RepairOptions, tables []*schema.Table) (
 	return run.id, nil
 }
 
-// repairTable repairs all of a table that this node has, and returns when that is done.
+// repairTable runs a full repair of a table in all ranges that this node holds, and waits for its end.
 func (rs *repairService) repairTable(t *schema.Table) error {
 	run := rs.repairs.add(false)
 	defer rs.repairs.remove(run)
@@ -170,7 +175,7 @@ func (rs *repairService) announce(run *repairRun, format string, args ...any) {
 	rs.addLine(run, format, args...)
 }
 
-// advance notes that a part of a table is repaired.
+// advance adds to the progress of a repair. part is the fraction of one table that has just been repaired.
 func (r *repairs) advance(run *repairRun, part float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -205,7 +210,7 @@ func (rs *repairService) repairKeyspace(run *repairRun, o *admin.RepairOptions, 
 	}
 	rs.announce(run, "%s", result)
 	rs.announce(run, "Repair command #%d finished in %s", c.number, inWords(time.Since(c.started)))
-	// Cassandra's nodetool asks once more.
+	// Cassandra's nodetool queries the status once more at the end, and prints these two lines.
 	rs.addLine(run, "condition satisfied queried for parent session status and discovered repair completed.")
 	rs.addLine(run, "%s", result)
 	return nil

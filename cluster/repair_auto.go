@@ -27,17 +27,18 @@ type schedule struct {
 const (
 	// pausedMark is an empty file in the node's folder that says that the schedule is paused.
 	pausedMark = "repairs-paused"
-	// restShare is the pause after each step, as a multiple of the time that the node has worked on it. So a busy node does
-	// less repair work, and a far one does as much as a near one.
+	// restShare sets the pause after each step of a scheduled repair, as a multiple of the time that the node has worked on the step. So a
+	// busy node does less repair work. Waiting does not count as work, so distant replicas do not lengthen the pauses.
 	restShare = 9
-	// usualGrace stands in for gc_grace_seconds where that is 0.
+	// usualGrace is the number of seconds that the schedule uses instead of gc_grace_seconds for a table in which that option is 0.
 	usualGrace = 864000
 )
 
 // unscheduled lists the keyspaces that the schedule skips. They hold histories and traces, which expire.
 var unscheduled = []string{onlyWhenNamed, "system_traces"}
 
-// lookSoon has the schedule follow the schema within a second. A look costs by the number of tables, so changes share one.
+// lookSoon makes the scheduler notice a schema change within a second. The cost of Look grows with the number of tables, so all changes
+// within that second share one call.
 func (s *schedule) lookSoon() {
 	if !s.due {
 		s.due = true
@@ -73,8 +74,8 @@ func (rs *repairService) openSchedule() error {
 	return nil
 }
 
-// ownedRepairRanges returns the ranges that this node repairs and their intervals. A range belongs to its first replica. During a
-// move there are none, because two nodes could claim the same range.
+// ownedRepairRanges returns the ranges that this node must repair, each with its repair interval. The first replica of a range repairs it.
+// During a move the result is empty, because two nodes could claim the same range.
 func (rs *repairService) ownedRepairRanges() map[autorepair.Part]time.Duration {
 	s, m := rs.state.Load(), rs.meta.State()
 	if !m.AtRest() || s.topology.Size() < 2 {
@@ -101,7 +102,7 @@ func (rs *repairService) ownedRepairRanges() map[autorepair.Part]time.Duration {
 	return out
 }
 
-// graceOf returns the seconds within which a table is repaired twice.
+// graceOf returns the gc_grace_seconds by which the repairs of a table are scheduled. The table is repaired twice within that time.
 func graceOf(t *schema.Table) int32 { return cmp.Or(t.Options.GCGraceSeconds, usualGrace) }
 
 // tablesOfPart returns the tables that a part stands for.
@@ -109,7 +110,8 @@ func tablesOfPart(s *schema.Snapshot, p autorepair.Part) []*schema.Table {
 	return slices.DeleteFunc(tablesOf(s, p.Keyspace), func(t *schema.Table) bool { return graceOf(t) != p.Grace })
 }
 
-// lastRepairs returns when all tables of each part of this node were last repaired, by the monotonic clock.
+// lastRepairs returns, for each range that this node must repair, the oldest of the last repairs of its tables. The times are by the
+// monotonic clock.
 func (rs *repairService) lastRepairs() map[autorepair.Part]time.Time {
 	out := map[autorepair.Part]time.Time{}
 	for p := range rs.ownedRepairRanges() {
@@ -161,7 +163,7 @@ func (rs *repairService) repairPart(ctx context.Context, p autorepair.Part, late
 	return err
 }
 
-// pausedBefore reports whether the schedule was paused when the node ended.
+// pausedBefore reports whether the schedule was paused when the node last stopped.
 func (rs *repairService) pausedBefore() (bool, error) {
 	if rs.opts.Dir == "" {
 		return false, nil

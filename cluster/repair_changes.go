@@ -12,17 +12,19 @@ import (
 	"github.com/helenusdb/helenus/storage/arrivals"
 )
 
-// A scheduled repair compares only what has changed since the last round. It first asks each replica for its baseline
-// (package arrivals). If all name the same last round, they were equal after it. Then only data with timestamps from the
-// lowest one that any replica has received since can differ.
+// A scheduled repair compares only the data that have changed since the previous one. It first asks each replica for its baseline (package
+// arrivals), which names the last scheduled repair and the lowest timestamp that the replica has received since. If all replicas name the
+// same repair, they were equal after it. They can then differ only in data at or above the lowest of those timestamps.
 
 // DefaultFullRepair is the default of auto_repair_full_interval.
 const DefaultFullRepair = 30 * 24 * time.Hour
 
-// baselines is a replica's answer to a repairNote in the state beginning. It lacks the tables that have no baseline.
+// baselines is a replica's answer to a repairNote whose State is beginning. It maps table ids to baselines, and omits the tables that have
+// none.
 type baselines map[schema.UUID]arrivals.Baseline
 
-// beginRound answers a repairNote in the state beginning. Such a note has one range.
+// beginRound starts a scheduled repair on this replica, and returns the replica's baselines as JSON. It handles a repairNote whose State
+// is beginning. Such a note has exactly one range.
 func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]byte, error) {
 	out := baselines{}
 	for _, id := range note.Tables {
@@ -30,7 +32,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 		if t == nil || len(note.Ranges) != 1 {
 			continue
 		}
-		stale := time.Duration(graceOf(t)) * time.Second / 8 // half of the shortest time between two rounds
+		// stale is half of the shortest time between two scheduled repairs of the table.
+		stale := time.Duration(graceOf(t)) * time.Second / 8
 		if last, ok := rs.engine.Arrivals().Begin(ctx, id, note.Ranges[0], note.ID, stale); ok {
 			out[id] = last
 		}
@@ -38,8 +41,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 	return json.Marshal(out)
 }
 
-// findChanges sets from which timestamp on a scheduled repair compares each table. A table stays without one, and is
-// compared in full, unless every replica has answered.
+// findChanges fills c.since with the timestamp from which a scheduled repair must compare each table. A table gets no entry, and is
+// compared in full, unless every replica has sent a usable baseline for it.
 func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSession) {
 	replies, err := c.ask(ctx, sessions, beginning)
 	if err != nil || len(replies) == 0 {
@@ -60,8 +63,8 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 	}
 }
 
-// changedSince returns the lowest timestamp in which the replicas of a table can differ, or 0 if all data must be compared.
-// The last full comparison must have begun between due and now.
+// changedSince returns the lowest timestamp of the data in which the replicas of a table can differ, or 0 if all data must be compared. It
+// also returns 0 unless the last full comparison began between due and now.
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {
@@ -71,15 +74,16 @@ func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 		}
 		since = min(since, b.Oldest)
 	}
-	// A counter is the sum of its older shards too, and a row of a strict view shows only with its older marker.
+	// New cells of these tables cannot be judged alone. A counter's value includes its older shards, and a row of a strict view is visible
+	// only with its row marker, which may be older.
 	if since != arrivals.Nothing && (t.Counter || t.IsStrict()) {
 		return 0
 	}
 	return max(since, 0)
 }
 
-// fullAfter returns how long a range goes without a full comparison: between half of the interval and all of it. So the
-// ranges of a node are not all read in the same round.
+// fullAfter returns how long a range may go without a full comparison. The result lies between half of interval and all of it, and differs
+// by range, so that a node does not read all its ranges in full at the same time.
 func fullAfter(interval time.Duration, r token.Range) time.Duration {
 	end, _ := r.End.MarshalText() // it cannot fail
 	return interval - interval/2/1024*time.Duration(crc32.ChecksumIEEE(end)%1024)

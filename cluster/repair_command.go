@@ -33,10 +33,11 @@ type repairCommand struct {
 	ks     string
 	tables []*schema.Table
 	ranges []token.Range
-	// started is by the monotonic clock, and begun by the trusted time.
+	// started and begun are both the start of the command. started is by the monotonic clock, and begun is by the node's trusted time.
 	started, begun time.Time
-	rest           int // see coordinator.Sweep
-	// since has the tables of which only the changes are compared, each with its coordinator.Part.Since.
+	// rest slows the repair down in favor of clients (see coordinator.Sweep.Rest).
+	rest int
+	// since lists the tables in which only recent changes are compared. It maps a table id to the lowest timestamp that is compared.
 	since map[schema.UUID]int64
 }
 
@@ -55,8 +56,8 @@ func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err
 	return c.carryOut(ctx, s, local)
 }
 
-// own sets the ranges to repair and returns all ranges that this node holds. Source: StorageService.getPrimaryRanges,
-// RepairCoordinator.
+// own sets c.ranges to the ranges that the command repairs, and returns all ranges that this node holds. Source:
+// StorageService.getPrimaryRanges, RepairCoordinator.
 func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.Range, err error) {
 	for _, r := range t.Ranges() {
 		replicas := p.Replicas(r.End)
@@ -79,7 +80,7 @@ func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.
 	return local, err
 }
 
-// contains reports whether all of y is in x.
+// contains reports whether range x contains all of range y.
 func contains(x, y token.Range) bool {
 	return x.Contains(y.End) && (x.Start == y.Start || x.Contains(y.Start)) && (x.End == y.End || !y.Contains(x.End))
 }
@@ -100,7 +101,7 @@ func (c *repairCommand) options() string {
 		strings.Join(c.o.DataCenters, ", "), strings.Join(c.o.Hosts, ", "), preview, len(c.ranges), c.o.Pull, c.o.Force, c.o.IgnoreUnreplicated, c.o.PaxosOnly, c.o.PaxosOnly)
 }
 
-// only returns the data in which the command looks for differences.
+// only returns which data the command compares: the repaired data, the unrepaired data, or all data.
 func (c *repairCommand) only() request.RepairState {
 	switch {
 	case c.o.Validate:
@@ -137,7 +138,7 @@ func (c *repairCommand) living(nodes []*ring.Node) (out []*ring.Node, err error)
 	return out, nil
 }
 
-// skipped says why no range was repaired.
+// skipped returns the message that explains why the command has repaired no range.
 func (c *repairCommand) skipped() string {
 	ranges := strings.Join(c.texts(c.ranges), ", ")
 	if !c.o.IgnoreUnreplicated {
@@ -150,14 +151,17 @@ func (c *repairCommand) skipped() string {
 
 // repairSession groups the ranges that have the same replicas.
 type repairSession struct {
-	id     schema.UUID
-	nodes  []*ring.Node // without this one
+	id schema.UUID
+	// nodes are the other replicas that take part. This node is not in the list.
+	nodes  []*ring.Node
 	ranges []token.Range
-	// partial says that the session does not make all replicas equal.
+	// partial is set if the session does not make all replicas equal, as in a preview or when some replicas are left out. Such a session
+	// is not recorded as a repair.
 	partial bool
 }
 
-// sessions groups the ranges. Source: RepairCoordinator.getNeighborsAndRanges, ActiveRepairService.getNeighbors.
+// sessions groups the command's ranges into sessions, by their replicas. Source: RepairCoordinator.getNeighborsAndRanges,
+// ActiveRepairService.getNeighbors.
 func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*repairSession, error) {
 	if len(c.o.Hosts) > 0 && !slices.ContainsFunc(c.o.Hosts, func(h string) bool { return isNamed(c.rs.self, h) }) {
 		return nil, admin.Failed("The current host must be part of the repair")
@@ -243,7 +247,8 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 	return fmt.Sprintf("Preview complete\n%s: %d rows or deletions are not on all replicas; %d bytes would be sent to other nodes, and %d come here", c.ks, differ, sent, fetched), nil
 }
 
-// enter registers a command, unless it overlaps a running one. An overlapping scheduled repair is cancelled first.
+// enter registers a command as running. It fails if another running repair covers some of the same data. But if that repair is a scheduled
+// one and this command is not, enter cancels the scheduled repair and waits for its end.
 func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFunc) error {
 	r := &c.rs.repairs
 	r.mu.Lock()
@@ -269,7 +274,8 @@ func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFu
 	return nil
 }
 
-// rival returns an overlapping repair and the table that they share. The caller holds repairs.mu.
+// rival returns a running repair that covers some of the same data as this command, and a table that both repair. It returns nil if there
+// is none. The caller holds repairs.mu.
 func (c *repairCommand) rival() (*repairRun, *schema.Table) {
 	for _, other := range c.rs.repairs.list {
 		if other.cancel == nil {
@@ -297,7 +303,8 @@ func (c *repairCommand) leave() {
 	close(c.run.over)
 }
 
-// awaitDrop reports whether a repair has failed because its table was dropped. A replica may know that before this node.
+// awaitDrop reports whether a repair has failed because its table was dropped. A replica may learn of the drop before this node does, so
+// awaitDrop waits a while for the metadata if err suggests a drop.
 func (rs *repairService) awaitDrop(ctx context.Context, t *schema.Table, err error) bool {
 	gone := func(s *metadata.State) bool { return s.Schema.ByID.At(t.ID) == nil }
 	if !errors.Is(err, storage.ErrUnknownTable) && messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema {

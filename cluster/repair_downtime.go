@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// heartbeatName is an empty file in the node's folder. Its time says when the node last ran.
+	// heartbeatName is the name of an empty file in the node's folder. Its modification time shows when the node last ran.
 	heartbeatName  = "node.heartbeat"
 	heartbeatEvery = time.Minute
 )
 
-// checkAbsence refuses to start a node that was down for longer than gc_grace_seconds, if tombstones are purged by
-// time. Otherwise the other replicas have kept them. Source: org.apache.cassandra.service.DataResurrectionCheck.
+// checkAbsence refuses to start a node that was down for longer than gc_grace_seconds, because it could bring deleted rows back. The check
+// applies only if tombstones are purged by time. Otherwise the other replicas have kept their tombstones until a repair. Source:
+// org.apache.cassandra.service.DataResurrectionCheck.
 func (rs *repairService) checkAbsence() error {
 	if rs.opts.Dir == "" || rs.opts.Peers == nil {
 		return nil
@@ -47,7 +48,7 @@ func (rs *repairService) checkAbsence() error {
 	return nil
 }
 
-// renewHeartbeat renews the heartbeat until the node ends.
+// renewHeartbeat rewrites the heartbeat file every heartbeatEvery, until the node stops.
 func (rs *repairService) renewHeartbeat() {
 	for {
 		f, err := rs.opts.FS.Create(path.Join(rs.opts.Dir, heartbeatName))

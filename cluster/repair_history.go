@@ -20,7 +20,7 @@ import (
 // The repair history is written to system_distributed for operators and their tools. Source:
 // org.apache.cassandra.schema.SystemDistributedKeyspace.
 
-// writeStart writes that a command has begun.
+// writeStart records in parent_repair_history that a repair command has begun.
 func (c *repairCommand) writeStart(ctx context.Context) {
 	names := lists.Map(c.tables, func(t *schema.Table) string { return t.Name })
 	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, map[string]any{
@@ -33,7 +33,7 @@ func (c *repairCommand) writeStart(ctx context.Context) {
 	}))
 }
 
-// writeEnd writes how it ended.
+// writeEnd records in parent_repair_history how a repair command has ended.
 func (c *repairCommand) writeEnd(ctx context.Context, err error) {
 	columns := map[string]any{"finished_at": time.Now()}
 	if err == nil {
@@ -44,7 +44,8 @@ func (c *repairCommand) writeEnd(ctx context.Context, err error) {
 	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, columns))
 }
 
-// jobHistory writes the ends of jobs. Those that end during a write share the next one, so no job waits for a far node.
+// jobHistory records the ends of repair jobs in repair_history, in the background. The jobs that end during one write share the next
+// write, so no job waits for a distant node.
 type jobHistory struct {
 	c       *repairCommand
 	writing sync.WaitGroup
@@ -111,7 +112,7 @@ func (h *jobHistory) write() {
 	}
 }
 
-// close records that the open jobs have failed with err, and returns when all is written.
+// close records that the unfinished jobs have failed with err, and waits until all history rows are written.
 func (h *jobHistory) close(jobs []*repairJob, err error) {
 	for _, j := range jobs {
 		if j.open > 0 {
@@ -127,7 +128,7 @@ func (rs *repairService) historyRow(table string, key, clustering [][]byte, colu
 	return rs.rowOf(t, key, clustering, columns, t.Options.DefaultTTL)
 }
 
-// historyRows is the most rows of the history in one write. They stay far below the size of a mutation.
+// historyRows is the largest number of history rows in one write. So many rows stay far below the size limit of a mutation.
 const historyRows = 1024
 
 // writeHistory writes rows of system_distributed, at ONE; a failure is logged, as in Cassandra.

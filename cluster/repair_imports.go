@@ -11,8 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wake"
 )
 
-// importRepairs repairs tables with views after an import. A view has the rows of all replicas, and those of a stale one
-// leave it only when that replica learns better. The debt is in the table's events, so it outlasts failures and restarts.
+// importRepairs repairs a table with materialized views after an import. A view holds rows that were derived from every replica, and the
+// rows from a stale replica are removed only when that replica is repaired. The need for the repair is recorded in the table's events, so
+// it survives failures and restarts.
 type importRepairs struct {
 	repairs *repairService
 	failed  chan struct{} // wakes run
@@ -22,7 +23,8 @@ func newImportRepairs(rs *repairService) *importRepairs {
 	return &importRepairs{repairs: rs, failed: make(chan struct{}, 1)}
 }
 
-// now repairs a table if it needs that. If it fails it returns a warning for the operator, and run takes over.
+// now repairs a table at once, if an import has made that necessary. If the repair fails, now returns a warning for the operator, and the
+// method run retries in the background.
 func (ir *importRepairs) now(t *schema.Table) (warning string) {
 	err := ir.repair(t)
 	if err == nil {
@@ -46,10 +48,10 @@ func (ir *importRepairs) repair(t *schema.Table) error {
 	return rs.events.Note(tableevents.ImportRepaired, brought, t.ID)
 }
 
-// run makes up for the repairs that failed or that a restart has cut short, until the node ends.
+// run retries the repairs after imports that have failed or that a restart has interrupted. It runs until the node stops.
 func (ir *importRepairs) run() {
 	rs := ir.repairs
-	// The cause may be a disk of any replica, and a node must go on soon after that disk works again.
+	// The pauses stay short, because the cause may be the disk of any replica, and the repair must go on soon after that disk works again.
 	pause := backoff.Pause{First: time.Second, Most: 5 * time.Second}
 	for {
 		failed := false

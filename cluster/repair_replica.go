@@ -26,7 +26,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// The states of a repair that replicas are told. Source: ConsistentSession.State.
+// The states of a repair, which its coordinator sends to the replicas in a repairNote. Source: ConsistentSession.State.
 const (
 	preparing int32 = 0
 	syncing   int32 = 3
@@ -36,10 +36,12 @@ const (
 	beginning int32 = 100
 )
 
-// pendingFor is how long a replica waits for the end of an incremental repair. Its coordinator may have died.
+// pendingFor is how long a replica waits for the end of an incremental repair. The limit is needed because the repair's coordinator may
+// have died.
 const pendingFor = 24 * time.Hour
 
-// repairNote tells a replica about a repair among all replicas of some ranges.
+// repairNote is the message with which a repair's coordinator reports the state of the repair to a replica. It covers only ranges in which
+// all replicas take part.
 type repairNote struct {
 	ID           schema.UUID      `json:"id"`
 	State        int32            `json:"state"`
@@ -47,9 +49,9 @@ type repairNote struct {
 	Ranges       []token.Range    `json:"ranges"`
 	Begun        time.Time        `json:"begun"`
 	Participants []netip.AddrPort `json:"participants"` // the coordinator first
-	// Took is the time since Begun, by the coordinator's monotonic clock. Earlier versions do not tell.
+	// Took is the time since Begun, by the coordinator's monotonic clock. Older versions do not send it.
 	Took time.Duration `json:"took,omitempty"`
-	// Changed lists the tables of which a scheduled repair has compared only the changes.
+	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
 
 	// prepared is when this replica had flushed for an incremental repair, by its monotonic clock.
@@ -89,7 +91,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	if note.State != finalized {
 		return nil
 	}
-	// Whichever node makes a tombstone during the repair or after it, that must not pass for repaired.
+	// The repair is recorded by the slowest clock of the cluster. A tombstone that any node creates during or after the repair must not
+	// count as repaired.
 	lowest, _ := rs.clock.Lowest()
 	if begun := lowest.Add(-note.Took); begun.Before(note.Begun) {
 		note.Begun = begun
@@ -101,7 +104,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			continue
 		}
 		done := autorepair.Repaired{Ranges: ranges, At: note.Begun}
-		if err := rs.events.NoteRepairs(id, done); err != nil { // first: the ledger lets tombstones go
+		// The repair is stored first, because recording it in the ledger allows tombstones to be purged.
+		if err := rs.events.NoteRepairs(id, done); err != nil {
 			return err
 		}
 		rs.ledger.Record(id, done)
@@ -120,7 +124,7 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	return errors.Join(err, rs.keepRepaired(note, 2*grace))
 }
 
-// markCovered marks the SSTables that full repairs have covered entirely, if the table has repaired SSTables already.
+// markCovered marks as repaired the SSTables that full repairs have covered entirely, but only if the table already has repaired SSTables.
 // Otherwise, once incremental repairs stop, new tombstones would never be compacted with the data that they hide.
 func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error {
 	split, p := false, rs.state.Load().placements.Of(t.Keyspace)
@@ -132,22 +136,23 @@ func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error
 	return rs.engine.MarkRepaired(ctx, t.ID, ranges, rs.monotonic(oldest).Add(-autorepair.Slack(t)))
 }
 
-// monotonic converts a trusted time that has passed to one of the monotonic clock.
+// monotonic converts a past time from the node's trusted clock to the monotonic clock.
 func (rs *repairService) monotonic(at time.Time) time.Time {
 	now := time.Now()
 	off := now.Sub(rs.clock.Trusted()).Round(time.Second)
 	return now.Add(min(at.Add(off).Sub(now), 0))
 }
 
-// lowerRepairs sets back the repairs whose time has not come on all nodes. Their records would let later tombstones go
-// that no repair has seen.
+// lowerRepairs corrects the records of repairs whose time is still in the future on some node. Such records would allow the purge of later
+// tombstones, which no repair has seen.
 func (rs *repairService) lowerRepairs() {
 	lowest, known := rs.clock.Lowest()
 	if !known || !rs.loaded.Load() {
 		return
 	}
 	var err error
-	if _, by := rs.ledger.Lower(lowest); by > time.Second { // less comes from measuring the peers' clocks
+	// A difference of up to a second is only the error of measuring the peers' clocks.
+	if _, by := rs.ledger.Lower(lowest); by > time.Second {
 		err = rs.eachRepaired(func(key []byte, r autorepair.Repaired, _ []schema.UUID) error {
 			if !r.At.After(lowest) {
 				return nil
@@ -186,7 +191,8 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 func (rs *repairService) loadRepaired() error {
 	return rs.eachRepaired(func(_ []byte, r autorepair.Repaired, tables []schema.UUID) error {
 		for _, id := range tables {
-			rs.events.Recall(id, r) // for those of an earlier version
+			// An older version has stored its repairs only in system.repairs, so the table events learn them here.
+			rs.events.Recall(id, r)
 			rs.ledger.Record(id, r)
 		}
 		return nil
@@ -231,13 +237,14 @@ func (rs *repairService) eachRepaired(f func(key []byte, r autorepair.Repaired, 
 	return it.Err()
 }
 
-// notify tells the replicas about the sessions that have all replicas of their ranges.
+// notify sends the state of the repair to its replicas. It leaves out the sessions in which not all replicas take part.
 func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) error {
 	_, err := c.ask(ctx, sessions, state)
 	return err
 }
 
-// ask is notify, and returns the replies in any order.
+// ask sends the state of the repair to its replicas, and returns their replies in any order. It leaves out the sessions in which not all
+// replicas take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
 	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
 	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
@@ -276,8 +283,8 @@ func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, stat
 	return replies, err
 }
 
-// conclude tells the replicas how the repair ended. It counts only if no data have moved since before: a new replica
-// may have copied a range that was not repaired yet.
+// conclude reports the outcome of the repair to the replicas. The repair counts as successful only if no data have moved between nodes
+// since the state before, because a new replica may have copied a range that was not repaired yet.
 func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *state, succeeded bool) {
 	state := abandoned
 	// Tombstones that the repair has brought must be durable everywhere before any replica purges its own.
@@ -320,7 +327,8 @@ func (rs *repairService) RepairSummary(tables []*schema.Table) ([]admin.RepairSu
 	return out, nil
 }
 
-// appendRange appends a range as system.repairs has it: both tokens with their lengths. Source: LocalSessions.serializeRange.
+// appendRange appends a range in the format of system.repairs, which is both tokens with their lengths. Source:
+// LocalSessions.serializeRange.
 func (rs *repairService) appendRange(dst []byte, r token.Range) []byte {
 	for _, t := range []token.Token{r.Start, r.End} {
 		b := rs.opts.Partitioner.Append(nil, t)
@@ -343,7 +351,8 @@ func (rs *repairService) decodeRange(b []byte) (r token.Range, ok bool) {
 	return r, len(b) == 0
 }
 
-// newLedger returns a ledger that knows of no repair, so it lets no replicated tombstone go.
+// newLedger returns an empty ledger of repairs. Until repairs are recorded in it, it allows no purge of the tombstones that wait for a
+// repair.
 func (rs *repairService) newLedger() *autorepair.Ledger {
 	return &autorepair.Ledger{Self: rs.self.ID, Partitioner: rs.opts.Partitioner, ByTime: func(t *schema.Table) bool {
 		return rs.opts.PurgeByTime || t.Options.GCGraceSeconds == 0 || slices.Contains(unscheduled, t.Keyspace)
@@ -353,7 +362,8 @@ func (rs *repairService) newLedger() *autorepair.Ledger {
 func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
 	from, shared = rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace))
 	if m := &rs.metadata().Migration; m.Moves(t.Keyspace) && m.Phase != metadata.Mirroring {
-		from = 0 // the rows that a tombstone hides may still come from the origin
+		// During a migration no tombstone is purged, because the rows that it hides may still be copied from the origin cluster.
+		from = 0
 	}
 	return max(from, row.LongAgo+1), shared
 }

@@ -17,10 +17,11 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// maxSweepParts is about the most ranges of tables that one sweep holds in memory.
+// maxSweepParts is the approximate limit on the parts of one coordinator.Sweep, which holds them all in memory. A part is one range of one
+// table.
 const maxSweepParts = 16384
 
-// sweepWindow returns the Window of this node's sweeps.
+// sweepWindow returns how many bytes of rows a repair, rebuild or move of this node may have in flight (see coordinator.Sweep.Window).
 func (o *Options) sweepWindow() int64 {
 	if o.Peers == nil {
 		return 0
@@ -32,7 +33,8 @@ func (o *Options) sweepWindow() int64 {
 type repairJob struct {
 	session *repairSession
 	table   *schema.Table
-	open    int // its parts that have not ended
+	// open counts the job's ranges that are not repaired yet.
+	open int
 }
 
 // runSessions repairs the sessions, many at a time, so that they share their round trips.
@@ -121,7 +123,8 @@ func (c *repairCommand) newSweep(tally *coordinator.Tally) *coordinator.Sweep {
 	return what
 }
 
-// finishRounds is the sweep of --paxos-only.
+// finishRounds carries out nodetool repair --paxos-only. Instead of comparing rows, it finishes the undecided Paxos rounds in each part of
+// what.
 func (c *repairCommand) finishRounds(ctx context.Context, what *coordinator.Sweep, jobOf []*repairJob) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(what.Threads)

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Checkup asks all nodes for their facts, and has them judged.
+// Checkup carries out nodetool checkup. It asks all nodes for their checkup.Facts, and passes them to checkup.Judge.
 func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 	rep := in.rep
 	c := checkup.Cluster{Keyspaces: map[string]*ring.Placement{}}
@@ -60,8 +60,8 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	return f, in.noteDisks(f)
 }
 
-// noteRepairs finds the late ranges among those that this node repairs. A repair by hand counts, although the schedule does
-// not know of it. Without a schedule, a range is late when gc_grace_seconds have passed, which are two intervals.
+// noteRepairs adds to f the keyspaces in which a range that this node must repair is overdue. A manual repair counts as a repair, although
+// the scheduler does not know of it. Without a schedule, a range is overdue after gc_grace_seconds, which is two repair intervals.
 func (in *Inspector) noteRepairs(ctx context.Context, f *checkup.Facts) error {
 	schedule, err := in.repairs.RepairSchedule(ctx)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// reporter tells what the other parts do: to nodetool, in system tables and as metrics. It changes nothing.
+// reporter reports the state of the other parts of a node to nodetool, in system tables and as metrics. It changes nothing.
 type reporter struct {
 	*core
 	proxy    *proxy
@@ -86,7 +86,7 @@ func (rep *reporter) caches(stats *storage.EngineStats) (key, row, chunk admin.C
 // cacheKeyShare says that 1/cacheKeyShare of the SSTable cache holds keys.
 const cacheKeyShare = 8
 
-// DiskUsage returns the bytes of all SSTables and memtables, and the bytes that the disk has for them.
+// DiskUsage returns the bytes of all SSTables and memtables as used. total is the bytes of the SSTables plus the free space of the disk.
 func (rep *reporter) DiskUsage() (used, total int64, err error) {
 	load, err := rep.load()
 	if err != nil {

@@ -15,33 +15,34 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// Inspector asks all nodes how they are, and answers such questions of the others. It does nothing between two questions.
+// Inspector collects the vitals and the checkup facts of all nodes, and answers the same questions from other nodes. It does no work
+// between two questions.
 type Inspector struct {
 	rep     *reporter
 	repairs *repairService
 	above   Inspected
 }
 
-// Inspected is what only the server above a node knows.
+// Inspected holds the facts about a node that only the server which runs the node knows.
 type Inspected struct {
 	Version     string
 	InMemory    bool
 	MemoryLimit int64 // bytes
 	// Guards fills in Logins, Permissions and OpenPort.
 	Guards func(*checkup.Facts)
-	// Spelling returns the one spelling of a setting's value, and its default for "".
+	// Spelling returns the canonical form of a setting's value. For an empty value it returns the setting's default.
 	Spelling func(name, value string) string
 	// FirstPassword reports whether the role cassandra can log in with the password cassandra.
 	FirstPassword func() (bool, error)
 }
 
-// A question is the body of messaging.Inspect. The answer is JSON.
+// These are the questions that a messaging.Inspect request can have as its body. The answer is JSON.
 const (
 	askVitals = "vitals"
 	askFacts  = "facts"
 )
 
-// How long a node may take to answer. The console asks for vitals every two seconds.
+// These constants limit how long a node may take to answer each question. The web console asks for vitals every two seconds.
 const (
 	vitalsTime = 2 * time.Second
 	factsTime  = 10 * time.Second
@@ -81,7 +82,7 @@ func (in *Inspector) answer(ctx context.Context, question string) ([]byte, error
 	return nil, fmt.Errorf("unknown question %q", question)
 }
 
-// told is a member's answer, or the reason why there is none.
+// told is one member's answer to a question of the Inspector, or the reason why it has not answered.
 type told[T any] struct {
 	// node has the addresses by which operators know the member.
 	node    *ring.Node

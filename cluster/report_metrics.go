@@ -23,10 +23,10 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// requestKinds are Cassandra's names of the kinds.
+// requestKinds holds the name that Cassandra's metrics give to each kind of request.
 var requestKinds = [kinds]string{reads: "Read", scans: "RangeSlice", writes: "Write", casReads: "CASRead", casWrites: "CASWrite"}
 
-// Metrics returns the node's figures, except for those of the server above it.
+// Metrics returns the node's metrics. The metrics of the server that runs the node are not included.
 func (rep *reporter) Metrics() *metrics.Node {
 	now, engine := time.Now(), rep.engine.Stats()
 	m := &metrics.Node{
@@ -48,7 +48,7 @@ func (rep *reporter) Metrics() *metrics.Node {
 	return m
 }
 
-// diskMetrics returns the room in each data directory and in that of the commit log.
+// diskMetrics returns the free and total space of each data directory and of the commit log directory.
 func diskMetrics(n *core) (all []metrics.Disk) {
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(append(n.disks.Dirs(), n.opts.Storage.CommitLogDir)))) {
 		if free, total, err := n.disks.FS.Space(dir); dir != "" && n.opts.Dir != "" && err == nil {
@@ -105,7 +105,8 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	writes := rep.replica.Stuck().Writes()
 	m.Own("stuck_writes", "Decided writes that this node cannot carry out. nodetool checkup names their keys and causes.", int64(len(writes)))
 	byLabels := map[string]int64{}
-	for _, w := range writes { // the key and the cause would show data to a reader without a login
+	// The labels leave out the partition key and the cause, which would show data to a reader without a login.
+	for _, w := range writes {
 		keyspace, table, _ := strings.Cut(w.Table, ".")
 		byLabels[fmt.Sprintf("keyspace=%q,table=%q,kind=%q", keyspace, table, w.Kind)]++
 	}
@@ -114,12 +115,14 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	}
 }
 
-// peerMetrics adds the members of the ring. A node is named with its port only if that is not this node's.
+// peerMetrics adds the metrics of the ring's members and of the connections to them. A member's name includes its port only if the port
+// differs from this node's port.
 func (rep *reporter) peerMetrics(m *metrics.Node) {
 	names := map[netip.AddrPort]string{}
 	for _, x := range rep.nodes() {
 		if names[x.Internode] != "" || !x.Internode.IsValid() {
-			continue // a node and its replacement
+			// A node and its replacement can have the same address, which is listed once.
+			continue
 		}
 		if names[x.Internode] = x.Internode.String(); x.Internode.Port() == rep.self.Internode.Port() {
 			names[x.Internode] = x.Internode.Addr().String()
@@ -143,7 +146,7 @@ func (rep *reporter) peerMetrics(m *metrics.Node) {
 	}
 }
 
-// snapshotsEvery is how often metrics measure the snapshots, which reads all their folders.
+// snapshotsEvery is how often the metrics measure the size of snapshots. It is rare because all snapshot folders must be read.
 const snapshotsEvery = 5 * time.Minute
 
 // metricsCache holds the figures that are too slow to compute for each scrape.
@@ -178,7 +181,8 @@ func (rep *reporter) tableMetrics(now time.Time) []metrics.Table {
 	})
 	out, files := make([]metrics.Table, 0, len(tables)), make(map[fileSet]*metrics.Files, len(tables))
 	for _, t := range tables {
-		stats, _ := rep.engine.TableStats(t.ID) // Live fails too if the table was dropped
+		// The error is ignored, because the call of Live fails too if the table was dropped.
+		stats, _ := rep.engine.TableStats(t.ID)
 		live, err := rep.engine.Live(t.ID)
 		if err != nil {
 			continue

@@ -26,13 +26,13 @@ func (rep *reporter) NetStats() admin.NetStats {
 	return s
 }
 
-// gossipVerbs are those that Cassandra's GossipStage handles.
+// gossipVerbs are the message verbs that Cassandra's GossipStage handles.
 var gossipVerbs = map[messaging.Verb]bool{
 	messaging.Echo: true, messaging.GossipPacket: true, messaging.GossipStream: true, messaging.StateSyn: true, messaging.StateAck2: true,
 	messaging.Shutdown: true,
 }
 
-// monitoredVerbs are reported also if no such message has come, because monitoring scripts look for their lines.
+// monitoredVerbs are listed by nodetool tpstats even if no such message has arrived, because monitoring scripts look for their lines.
 var monitoredVerbs = []messaging.Verb{
 	messaging.Write, messaging.Read, messaging.ReadRange, messaging.ReadRepair, messaging.CounterLead, messaging.Hint, messaging.BatchStore, messaging.BatchRemove,
 }
@@ -69,7 +69,8 @@ func (rep *reporter) PoolStats() admin.PoolStats {
 		}
 	}
 	compaction := admin.Pool{Name: "CompactionExecutor"}
-	if c, err := rep.tableOps.CompactionStats(); err == nil { // else there is nothing to compact
+	// An error means that the node is in memory, and has nothing to compact.
+	if c, err := rep.tableOps.CompactionStats(); err == nil {
 		compaction.Completed, compaction.Active = c.Completed, int64(len(c.Active))
 		for _, p := range c.Pending {
 			compaction.Pending += int64(p)

@@ -15,7 +15,8 @@ import (
 func (s systemSource) Gossip() []gossip.Endpoint  { return s.rep.gossiper.endpoints() }
 func (s systemSource) Streams() []stream.Progress { return s.rep.members.data.Streams.Sessions() }
 
-// internode returns the statistics of each peer. tell sums them over the lanes.
+// internode returns a row of connection statistics for each peer. The function tell fills in the row's figures, summed over the lanes of
+// that peer's connections.
 func (s systemSource) internode(tell func(*messaging.PeerStats, map[string]int64)) (out []system.Internode) {
 	p := s.rep.peers
 	if p == nil {
@@ -40,7 +41,7 @@ func (s systemSource) internode(tell func(*messaging.PeerStats, map[string]int64
 	return out
 }
 
-// tally adds a count and bytes.
+// tally adds the count and the bytes of t to the figures name_count and name_bytes.
 func tally(to map[string]int64, name string, t messaging.Tally) {
 	to[name+"_count"] += t.Count
 	to[name+"_bytes"] += t.Bytes
@@ -85,7 +86,7 @@ func (s systemSource) Inbound() []system.Internode {
 	})
 }
 
-// Latencies implements system.Source. The storage engine counts the requests that involved no other node.
+// Latencies implements system.Source. For tables whose reads involve no other node, the read counts come from the storage engine.
 func (s systemSource) Latencies() (out []system.TableLatencies) {
 	up := time.Since(s.rep.started).Seconds()
 	row := func(d latency.Distribution, count int64) system.Latency {

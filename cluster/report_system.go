@@ -62,7 +62,8 @@ func (s systemSource) Peers() []system.Peer {
 	version := s.rep.SchemaVersion(st.snapshot)
 	var out []system.Peer
 	for _, x := range st.topology.Nodes() {
-		if x.ID == s.rep.self.ID || len(x.Tokens) == 0 || metadata.Displaced(x) { // drivers must not take these for peers
+		// Drivers must not see this node itself, a node without tokens, or a node without an address as a peer.
+		if x.ID == s.rep.self.ID || len(x.Tokens) == 0 || metadata.Displaced(x) {
 			continue
 		}
 		out = append(out, system.Peer{
@@ -91,7 +92,7 @@ func (s systemSource) Prepared() []system.Prepared { return supplied(s.rep.facts
 func (s systemSource) Queries() []system.Query     { return supplied(s.rep.facts.Load().Queries) }
 func (s systemSource) ThreadPools() []admin.Pool   { return s.rep.PoolStats().Pools }
 
-// supplied calls one of the Facts, if it is set.
+// supplied returns the result of f, which is a function of Facts, or the zero value if f is nil.
 func supplied[T any](f func() T) (none T) {
 	if f == nil {
 		return none

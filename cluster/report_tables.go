@@ -41,7 +41,8 @@ func (s systemSource) Snapshots() (out []admin.Snapshot) {
 	}
 	for _, x := range all {
 		if last := len(out) - 1; last >= 0 && out[last].Tag == x.Tag && out[last].Keyspace == x.Keyspace && out[last].Table == x.Table {
-			out[last].Size, out[last].True = out[last].Size+x.Size, out[last].True+x.True // a dropped table of the same name
+			// A dropped table of the same name has a snapshot with the same tag, so the two share one row.
+			out[last].Size, out[last].True = out[last].Size+x.Size, out[last].True+x.True
 			continue
 		}
 		out = append(out, x)

@@ -84,7 +84,8 @@ func mean(r table.Recent) float64 {
 
 // tableSums adds up the statistics of a table's SSTables.
 type tableSums struct {
-	now              int64 // older tombstones are droppable
+	// now is the current time minus gc_grace_seconds, in Unix seconds. Tombstones from before it count as droppable.
+	now              int64
 	compressed       bool
 	stored, length   int64 // bytes of compressed SSTables, after and before compression
 	partitions       float64

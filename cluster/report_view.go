@@ -18,12 +18,12 @@ type Member struct {
 	// Shown has the addresses by which operators know the node.
 	Shown    *ring.Node
 	Self, Up bool
-	// State and Load are those of admin.Member.
+	// State is the node's state in nodetool status, such as NORMAL. Load is the size of its data in bytes, or admin.UnknownLoad.
 	State string
 	Load  int64
 }
 
-// View answers from memory, so it needs no other node.
+// View returns what this node currently believes about its cluster. It asks no other node.
 func (rep *reporter) View() View {
 	s := rep.state.Load()
 	v := View{Mode: rep.members.mode(), Topology: s.topology, Members: map[*ring.Node]Member{}}

@@ -37,10 +37,12 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 		v.RequestMemory = pool.Used()
 	}
 	if !v.InMemory {
-		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir) // a disk that fails has no room
+		// If the disk fails, its free space is reported as 0.
+		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir)
 	}
 	rep.hints.onHints(func(k *hint.Keeper) { v.Hints = lists.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes }) })
-	v.Compactions, _ = rep.tableOps.CompactionStats() // a node in memory has none
+	// The error is ignored, because it only means that a node in memory has no compactions.
+	v.Compactions, _ = rep.tableOps.CompactionStats()
 
 	var read, written latency.Summary
 	times := &rep.proxy.times

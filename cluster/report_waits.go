@@ -7,10 +7,12 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// waitsEvery is how often a node looks at what waits. It logs what it has seen twice, so a quick restart is no news.
+// waitsEvery is how often a node checks which operations are waiting for other nodes. It logs a wait only after seeing it twice, so that a
+// quick restart of a peer logs nothing.
 const waitsEvery = 3 * time.Second
 
-// waits names the nodes that hold something up, and the command that ends each wait.
+// waits returns a sentence for each operation that is waiting for another node. Each sentence names that node and the command that ends
+// the wait.
 func (rep *reporter) waits() []string {
 	var waits []string
 	if rep.opened.Load() != nil {
@@ -26,7 +28,8 @@ func (rep *reporter) waits() []string {
 	return waits
 }
 
-// logWaits logs each wait once while it lasts, until the node ends.
+// logWaits logs a warning for each operation that keeps waiting for another node, once for as long as the wait lasts. It runs until the
+// node stops.
 func (rep *reporter) logWaits() {
 	var seen, logged []string
 	for backoff.Sleep(rep.life, waitsEvery) == nil {

@@ -35,7 +35,8 @@ const (
 // schemaService proposes changes of the schema, and builds the indexes that they add.
 type schemaService struct {
 	*core
-	indexes sync.Map // its keys are the *indexBuild that no statement has waited for yet
+	// indexes is the set of the *indexBuild values that no statement has waited for yet.
+	indexes sync.Map
 }
 
 // ApplySchema changes the schema. make computes the change from the current snapshot, and is called again if another
@@ -54,7 +55,8 @@ func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snap
 	return res, err
 }
 
-// propose is ApplySchema without the wait for a table's transactional mode.
+// propose makes a schema change through the metadata log, as ApplySchema describes. Unlike ApplySchema, it does not wait for a change of a
+// table's transactional_mode to finish.
 func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -111,10 +113,11 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 				"in time. It may still be made. %s", metadata.RecoverAdvice)
 		case o.Stale:
 			moving = o.Refused == metadata.ErrMoving.Error()
-			// The engine may take long to carry out the change that came first. Until then, each new attempt would be
-			// made on the old schema, and would cost a synced entry of the metadata log.
+			// Wait until the engine has carried out the change that came first, which may take long. Until then, each new attempt would be
+			// based on the old schema, and would waste a synced entry of the metadata log.
 			newest := ss.meta.State().Schema.Epoch
-			_ = ss.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Schema.Epoch >= newest }) // the next attempt sees the end of ctx
+			// The error is ignored, because the next attempt notices that ctx has ended.
+			_ = ss.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Schema.Epoch >= newest })
 			_ = backoff.Sleep(ctx, rand.N(changeAgain))
 			continue
 		case o.Refused != "":
@@ -125,7 +128,7 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 	}
 }
 
-// awaitPeers waits until the nodes that are up have an epoch, or returns a warning.
+// awaitPeers waits until all live peers have applied the metadata up to epoch. If some are late, it returns a warning that names them.
 func (ss *schemaService) awaitPeers(epoch uint64) (warnings []string) {
 	up := func(a netip.AddrPort) bool { return slices.Contains(ss.livePeers(), a) }
 	if late := ss.meta.Await(epoch, ss.livePeers(), ss.coord.Timeouts().Misc, up); len(late) > 0 {
@@ -163,7 +166,9 @@ func (ss *schemaService) buildIndexes(old, next *schema.Snapshot) {
 			continue
 		}
 		for _, x := range t.Indexes {
-			if o := was.Index(x.Name); o == nil || !o.SameEntries(x) { // a node that skips changes sees no DROP INDEX between the two
+			// The definitions are compared too, because a node that skips changes may miss a DROP INDEX between two indexes of the same
+			// name.
+			if o := was.Index(x.Name); o == nil || !o.SameEntries(x) {
 				b := &indexBuild{name: x.Name, done: make(chan struct{})}
 				ss.indexes.Store(b, nil)
 				ss.background.Go(func() {
@@ -236,7 +241,8 @@ func (ss *schemaService) CreateMissing(ctx context.Context, c schema.Change) err
 	return err
 }
 
-// plainName reports whether CQL allows a name for a keyspace, table or index. These names become names of folders.
+// plainName reports whether CQL allows a name for a keyspace, table or index. The check matters because these names become names of
+// folders.
 func plainName(name string) bool {
 	return name != "" && !strings.ContainsFunc(name, func(r rune) bool {
 		return r > unicode.MaxASCII || r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
@@ -257,8 +263,9 @@ func checkNewTable(s *schema.Snapshot, env *schema.Env, t *schema.Table) error {
 	return nil
 }
 
-// needsMove reports whether the data follow a schema change by a move, with a warning if a node is down that this needs.
-// A change that only drops replicas then takes effect at once: operators make it to get along without those nodes.
+// needsMove reports whether a schema change must start a move, which copies data to the new replicas. It returns a warning if a node that
+// the move needs is down. In that case a change that only removes replicas takes effect at once, without a move, because operators make
+// such a change to get along without the nodes that are down.
 func (ss *schemaService) needsMove(c schema.Change) (spread bool, warnings []string) {
 	s := ss.metadata()
 	shifts := s.ShiftsBy(c)

@@ -15,7 +15,8 @@ import (
 // modeWait is how long an ALTER TABLE waits for the change of its transactional_mode.
 const modeWait = 5 * time.Second
 
-// checkClosing refuses to turn a mode off while a node is down. The table's writes would wait for that node.
+// checkClosing refuses to turn a table's transactional_mode off while a node is down, because the table's writes would have to wait for
+// that node.
 func (ss *schemaService) checkClosing(s *metadata.State, c schema.Change) error {
 	t := changingTable(s.Schema, c)
 	if t == nil || t.Options.Transactions.Mode != schema.TransactionsOff {
@@ -28,7 +29,7 @@ func (ss *schemaService) checkClosing(s *metadata.State, c schema.Change) error 
 	return nil
 }
 
-// changingTable returns the table whose mode a change begins to change, or nil.
+// changingTable returns the table whose transactional_mode the schema change c begins to change, or nil.
 func changingTable(before *schema.Snapshot, c schema.Change) *schema.Table {
 	var tables []*schema.Table
 	switch c := c.(type) {
@@ -43,7 +44,8 @@ func changingTable(before *schema.Snapshot, c schema.Change) *schema.Table {
 	})
 }
 
-// awaitMode waits for some time until a table has its new mode, on all nodes that are up. It returns a warning otherwise.
+// awaitMode waits up to modeWait until a table has its new transactional_mode on all live nodes. If that takes longer, it returns a
+// warning.
 func (ss *schemaService) awaitMode(ctx context.Context, t *schema.Table) (warnings []string) {
 	ctx, cancel := context.WithTimeout(ctx, modeWait)
 	defer cancel()
@@ -60,7 +62,7 @@ func (ss *schemaService) awaitMode(ctx context.Context, t *schema.Table) (warnin
 	return []string{fmt.Sprintf("The %s of %s.%s is still being changed. %s", schema.ModeOption, t.Keyspace, t.Name, then)}
 }
 
-// turnOff takes the mode from tables that are about to be dropped.
+// turnOff turns transactional_mode off in tables that are about to be dropped, and waits until their transactions have ended.
 func (ss *schemaService) turnOff(ctx context.Context, tables []*schema.Table) error {
 	for _, t := range tables {
 		if _, err := ss.propose(ctx, func(s *schema.Snapshot, _ *schema.Env) (schema.Result, error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 )
 
-// settingsService answers the verbs that read and change settings while the node runs.
+// settingsService carries out the nodetool commands that read and change settings while the node runs.
 type settingsService struct{ *core }
 
 // timeout returns the adjustable request timeout named kind, or nil.

@@ -46,7 +46,7 @@ func (ops *tableOps) ownSpans(p *ring.Placement) []admin.Span {
 	return SpansOf(p, ops.self.ID, ops.opts.Partitioner)
 }
 
-// SpansOf returns the ranges of which a node is a replica, with neighbours joined.
+// SpansOf returns the token ranges of which a node is a replica. Adjacent ranges are joined.
 func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) (out []admin.Span) {
 	joined := false
 	for _, s := range p.Spans() {
@@ -103,7 +103,8 @@ func (ops *tableOps) HoldSnapshot(tag string, d time.Duration) { ops.engine.Snap
 // HoldTransactions implements admin.Archiver.
 func (ops *tableOps) HoldTransactions(ctx context.Context, h admin.Hold) error {
 	switch {
-	case !ops.hasTransactions(): // other nodes may not know the order
+	// The cluster has never had transactions, so other nodes may run a version that does not know this request.
+	case !ops.hasTransactions():
 		return nil
 	case h.Seconds == 0:
 		return ops.replica.Voter().Release(ctx, ops.coord, h.ID)
@@ -130,7 +131,8 @@ func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int6
 	}{io.NewSectionReader(f, 0, size), f}, size, nil
 }
 
-// restoreStaging returns a table and the place where a restore collects its files. A truncation or a change of the node's ranges begins a new attempt.
+// restoreStaging returns the table of a restore, and the staging area in which the restore collects its files. After a truncation or a
+// change of the node's ranges, the restore gets a new staging area and begins again.
 func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
 	s := ops.state.Load()
 	t := s.snapshot.ByID.At(r.TableID)
@@ -194,7 +196,7 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 	return state, err
 }
 
-// tally sums up this node's rows of a table that are live at now, in Unix seconds.
+// tally returns the counts and the checksum of this node's rows of a table. It includes the rows that are live at now, in Unix seconds.
 func (ops *tableOps) tally(ctx context.Context, t *schema.Table, now, latest int64) (all row.Tally, err error) {
 	it, err := ops.engine.ReadAll(ctx, t.ID)
 	if err == nil {

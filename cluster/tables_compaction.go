@@ -147,7 +147,8 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 			if err == nil {
 				err = ops.refills.salvager.giveUp(t)
 			}
-			if err == nil && len(lost) > 0 && !ops.HasPeers() { // in a ring the rows come back
+			// Only a node without peers rebuilds its views. In a ring the lost rows are fetched from other replicas.
+			if err == nil && len(lost) > 0 && !ops.HasPeers() {
 				err = ops.views.renewViews(t)
 			}
 		default:
@@ -248,7 +249,7 @@ func (ops *tableOps) SetAutoCompaction(on bool, tables []*schema.Table) error {
 	return nil
 }
 
-// StopCompactions implements admin.Compactor. A kind that this node never runs stops nothing.
+// StopCompactions implements admin.Compactor. If kind names a type of compaction that this node never runs, nothing is stopped.
 func (ops *tableOps) StopCompactions(kind, id string) error {
 	m, err := ops.compactions()
 	if err != nil {

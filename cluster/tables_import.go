@@ -20,7 +20,8 @@ import (
 	"github.com/helenusdb/helenus/storage/transfer"
 )
 
-// RestoreLog restores archived segments of a commit log, as storage.Engine.Restore does. No client is let in before it returns.
+// RestoreLog replays archived commit log segments (see storage.Engine.Restore). The node must not serve clients before RestoreLog has
+// returned.
 func (ops *tableOps) RestoreLog(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
 	return ops.engine.Restore(ctx, until, segments)
 }
@@ -65,7 +66,8 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			notes = append(notes, left...)
 			count, err = ops.engine.Transfers().ImportFolder(ctx, t.ID, from, o)
 		}
-		if err != nil && (ctx.Err() != nil || !ops.engine.Serves(t)) { // the folder is not at fault
+		// The import was cancelled or the table was dropped, so the folder is not reported as failed.
+		if err != nil && (ctx.Err() != nil || !ops.engine.Serves(t)) {
 			return r, err
 		}
 		if errors.Is(err, transfer.ErrForeign) {
@@ -86,7 +88,8 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			log.Info("Imported", slog.Int("sstables", count))
 		}
 	}
-	if release(); r.Imported > 0 { // the repair after an import waits for a move, which must not wait for the import
+	// Streams are released first. The repair after an import waits for a running move, so the move must not wait for the import.
+	if release(); r.Imported > 0 {
 		r.Warning, err = ops.afterImport(ctx, t)
 	}
 	r.Warning = strings.TrimSpace(strings.Join(append(notes, r.Warning), "\n"))
@@ -112,8 +115,8 @@ func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning 
 	return ops.imports.now(t), err
 }
 
-// dropForeign removes imported rows of which this node is no replica. It would not hear of their deletion, and they would
-// be back when it gains their range.
+// dropForeign removes the imported rows of a table for which this node is not a replica. The node would miss deletions of such rows, and
+// the rows would come back if it later gained their range.
 func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	brought := ops.events.Records().Millis(tableevents.Imported, t.ID)
 	if brought <= ops.events.Records().Millis(tableevents.ImportSorted, t.ID) || !ops.HasPeers() || len(ops.inRing().Tokens) == 0 {
@@ -141,7 +144,8 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	return ops.events.Note(tableevents.ImportSorted, brought, t.ID)
 }
 
-// dropAllForeign does that for the SSTables that a start has taken in, and for an import that a crash has cut short.
+// dropAllForeign removes, from all tables, the imported rows for which this node is not a replica. It runs at the start, for SSTables that
+// were copied in while the node was stopped, and for imports that a crash has interrupted.
 func (ops *tableOps) dropAllForeign() {
 	for _, t := range ops.engine.Tables() {
 		if err := ops.unlessGone(t, ops.dropForeign(ops.life, t)); err != nil && ops.life.Err() == nil {
@@ -224,8 +228,8 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *foreign.Data, o forei
 	return nil
 }
 
-// importOnce imports a folder of Cassandra, unless the table has taken the same SSTables before. They may be compacted by
-// now, and would bring back what was truncated or purged since.
+// importOnce imports the SSTables in a table folder of Cassandra, unless the table has imported the same SSTables before. The first copies
+// may be compacted away by now, and a second import would bring back rows that were truncated or purged since.
 func (ops *tableOps) importOnce(ctx context.Context, t *schema.Table, dir string, o transfer.ImportOptions) (int, error) {
 	id, err := folder.Identify(ops.opts.FS, dir, t.ID)
 	if err != nil {

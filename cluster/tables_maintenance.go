@@ -41,7 +41,7 @@ func (ops *tableOps) SetCompactionThresholds(t *schema.Table, low, high int) err
 	return err
 }
 
-// recompress rewrites the SSTables whose compression is not that of their table.
+// recompress rewrites the SSTables whose compression differs from their table's current compression options.
 func (ops *tableOps) recompress(ctx context.Context, m *compaction.Manager, t *schema.Table, jobs int) error {
 	differs := map[string]bool{}
 	if err := ops.eachLive(t, func(f *table.File) { differs[f.Descriptor().String()] = !f.Reader().CompressedAs(t) }); err != nil {
@@ -119,7 +119,8 @@ func (ops *tableOps) Flush(ctx context.Context, tables []*schema.Table) error {
 	if len(tables) == 0 {
 		return nil
 	}
-	defer tellLoad(ops.core) // whoever has flushed looks at nodetool status next
+	// The new load is gossiped at once, because operators often run nodetool status right after a flush.
+	defer tellLoad(ops.core)
 	return unlessDropped(ops.engine.Flush(ctx, ids(tables)...))
 }
 
@@ -173,7 +174,7 @@ func (ops *tableOps) verifyFiles(ctx context.Context, v admin.Verify, t *schema.
 			//lint:ignore ST1005 the text is Cassandra's
 			return fmt.Errorf("Invalid SSTable %s, please force repair: %w", name, err)
 		}
-		// An SSTable of an earlier version has no checksums of its index. Now that is known to be sound.
+		// An SSTable of an older version has no checksums for its index. They can be added now that the index is known to be intact.
 		if err := sstable.AddChecksums(ops.opts.FS, f.Dir(), f.Descriptor()); err != nil {
 			ops.opts.Log.Warn("A sound SSTable stays without its checksums", slog.String("sstable", name), slog.Any("reason", err))
 		}

@@ -88,7 +88,7 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error {
 	o := ops.snapshotOptions(ttl)
 	o.SkipFlush, o.Parcel = skipFlush, ops.snapshotParcel
-	// The metadata come last, so that the saved schema has every column of the saved rows.
+	// The tables that carry the node's metadata are saved last, so that the saved schema has every column of the saved rows.
 	tables = slices.Clone(tables)
 	for _, carrier := range []*schema.Table{nodeCarrier(ops.Schema()), schemaCarrier(ops.Schema())} {
 		if i := slices.IndexFunc(tables, func(t *schema.Table) bool { return t.ID == carrier.ID }); i >= 0 {
@@ -149,7 +149,8 @@ func (ops *tableOps) expireSnapshots() {
 	}
 }
 
-// snapshotParcel returns what a snapshot of a table has to carry, or nil.
+// snapshotParcel returns the metadata that a snapshot of table t must carry besides its rows. It returns nil unless t is the nodeCarrier
+// or the schemaCarrier.
 func (ops *tableOps) snapshotParcel(t *schema.Table) ([]byte, error) {
 	switch s := ops.meta.State(); t.ID {
 	case nodeCarrier(s.Schema).ID:

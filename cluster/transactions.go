@@ -30,12 +30,13 @@ type transactionHost struct {
 	ticking sync.Once
 }
 
-// voterOptions returns the options that a replica does not have itself.
+// voterOptions returns the options of the transaction voter that package replica cannot fill in itself.
 func (h *transactionHost) voterOptions() transaction.Options {
 	return transaction.Options{
 		Clock: timers{}, Epoch: func() uint64 { return h.state.Load().epoch }, Fence: h.members.fence, Keep: time.Minute, Land: h.land,
 		Spawn: func(f func()) {
-			if h.life.Err() == nil { // timers outlive the engine
+			// A timer can fire after the node has stopped and its engine is closed.
+			if h.life.Err() == nil {
 				h.workers.Go(f)
 			}
 		},
@@ -46,7 +47,7 @@ func (h *transactionHost) voterOptions() transaction.Options {
 	}
 }
 
-// assemble makes the runner and the changer of modes, once the node has a replica and a coordinator.
+// assemble creates the node's transaction.Runner and transaction.Modes. Call it once the node has a replica and a coordinator.
 func (h *transactionHost) assemble() {
 	h.runner = transaction.NewRunner(h.replica.Voter())
 	h.modes = &transaction.Modes{
@@ -62,7 +63,8 @@ func (h *transactionHost) assemble() {
 // hasTransactions reports whether the cluster has ever had a transactional table.
 func (n *core) hasTransactions() bool { return n.metadata().Format >= format.V8 }
 
-// follow passes a new schema on. old is nil at the start.
+// follow passes a new schema to transaction.Modes, and starts the periodic search for unfinished transactions if it is not running yet.
+// old is the previous schema, or nil at the start.
 func (h *transactionHost) follow(old *schema.Snapshot) {
 	if !h.hasTransactions() || !h.loaded.Load() {
 		return

@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// The steps around a TRUNCATE. The body of a TruncateStep is the step, the table's id and the coordinator's time.
-// With the message's epoch that is a tableevents.Moment.
+// These are the steps that a coordinator sends before and after the truncation itself. The body of a TruncateStep message is the step, the
+// table's id, and the coordinator's time. That time and the message's epoch form a tableevents.Moment.
 const (
 	truncationBegins byte = iota
 	truncationCompleted
@@ -27,10 +27,10 @@ const (
 	stepSize = 1 + len(schema.UUID{}) + 8
 )
 
-// truncator empties tables on all nodes, and on this one when another asks.
+// truncator coordinates a TRUNCATE on all nodes, and truncates this node's data when another node coordinates one.
 type truncator struct{ *core }
 
-// Truncate implements exec.Writer. All nodes must be up, because one that missed it would bring the rows back. Source:
+// Truncate implements exec.Writer. All nodes must be up, because a node that missed the truncation would bring the rows back. Source:
 // StorageProxy.truncateBlocking.
 func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
 	before, timeout := tr.metadata(), tr.coord.Within(cql.Remaining(ctx)).Timeouts().Truncate
@@ -40,11 +40,12 @@ func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
 	if err := tr.truncateAll(t, timeout); err != nil || !tr.movedSince(before) {
 		return tr.orUnknown(t, err)
 	}
-	// A node may have copied rows, after its own truncation, from one that had not truncated yet.
+	// Data have moved meanwhile, so truncate again. A node that had already truncated may have copied rows from a node that had not.
 	return tr.orUnknown(t, tr.truncateAll(t, timeout))
 }
 
-// truncateAll first has all nodes finish their writes and stop copying rows between replicas. Then all truncate.
+// truncateAll truncates a table on all nodes, in three steps. First all nodes finish their running writes, and stop copying the table's
+// rows between replicas. Then all truncate, which is safe because no row is in flight. Finally all resume their writes.
 func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	view := tr.state.Load()
 	nodes := view.topology.Nodes()
@@ -80,15 +81,16 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	if err != nil || begun != nil {
 		last = truncationFailed
 	}
-	_ = step(last) // a node that misses it goes on after the timeout
+	// The error is ignored, because a node that misses this step resumes its writes after a timeout.
+	_ = step(last)
 	if err != nil {
 		return &cql.Error{Code: cql.CodeTruncate, Message: "Error during truncate: " + err.Error()}
 	}
 	return nil
 }
 
-// sendViewUpdates implements replica.Options.Send. During a TRUNCATE the updates stay in the batch log, whose replay knows
-// whether they are from before it.
+// sendViewUpdates implements replica.Options.Send. During a TRUNCATE it sends nothing, and the updates stay in the batch log. The replay
+// of that log later knows whether they are older than the truncation.
 func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []byte, done func(error)) {
 	flying := tr.coord.Depart()
 	end := func(_ []byte, err error) {
@@ -144,8 +146,10 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	if err != nil {
 		return err
 	}
-	// The rows are gone, so nothing may fail the TRUNCATE now. The first record is durable, and the engine repeats a flush.
-	if err = note(); err == nil && tr.HasPeers() && tr.engine.HasFiles() { // the time must outlive the commit log, as the truncation does
+	// The rows are gone, so no error may fail the TRUNCATE now. The first record of the truncation is already durable, and the engine
+	// retries a failed flush.
+	// The record is flushed, because it must survive a loss of the commit log, as the truncation itself does.
+	if err = note(); err == nil && tr.HasPeers() && tr.engine.HasFiles() {
 		err = tr.engine.Flush(tr.life, tr.events.Table.ID)
 	} else if err == nil {
 		err = tr.engine.Sync()
@@ -156,7 +160,7 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	return nil
 }
 
-// rewriteEvery is how often a truncation that the disk has refused is written again.
+// rewriteEvery is how often the node retries to write a truncation to disk after that write has failed.
 const rewriteEvery = 100 * time.Millisecond
 
 // awaitDurableTruncation reports whether a truncation that has happened in memory becomes durable within the timeout.

@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// dropsBetween returns the tables that a state has lost, also those that it has made again since. old may be nil.
+// dropsBetween returns the tables that were dropped between two metadata states. It includes tables that were created again with the same
+// id. old may be nil.
 func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 	if old == nil || old.Schema == next.Schema {
 		return nil
@@ -32,8 +33,9 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 	return list
 }
 
-// remadeSince returns the tables that were created WITH the ID of a table that the node had at an epoch of the schema. A
-// node that skips the changes in between must drop the earlier table first, because the two may have nothing else in common.
+// remadeSince returns the tables that were dropped and created again WITH the same ID after an epoch of the schema. had reports whether
+// the node had a table at that epoch. A node that skips the changes in between must drop the earlier table first, because the two tables
+// may have nothing but the id in common.
 func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (ids []schema.UUID) {
 	if s.Schema.Epoch <= epoch+1 { // a drop and a creation are two changes
 		return nil
@@ -46,8 +48,8 @@ func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (i
 	return ids
 }
 
-// without returns a schema that lacks some tables and their views. With the epoch that the node had before, a start after a
-// crash finds the same tables remade, and finishes their drops.
+// without returns a copy of schema s that lacks some tables and their views, and has the given epoch. Callers pass the epoch that the node
+// had before. A start after a crash then finds again that these tables were recreated, and finishes their drops.
 func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Snapshot {
 	var changes []schema.Change
 	removed := map[schema.UUID]bool{}
@@ -63,7 +65,8 @@ func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Sna
 	return less
 }
 
-// noteDrops remembers drops. A single node keeps no write for later, so it need not.
+// noteDrops records that tables were dropped, so that stored hints, batches and Paxos state cannot bring their rows back. A node without
+// peers stores no writes for later, so it records nothing.
 func (tr *truncator) noteDrops(list []tableevents.Drop) {
 	if len(list) == 0 || !tr.HasPeers() {
 		return
@@ -73,14 +76,18 @@ func (tr *truncator) noteDrops(list []tableevents.Drop) {
 			tr.opts.Log.Warn("Cannot record the drop of a table", slog.Any("reason", err))
 		}
 	}
-	_ = tr.engine.Sync()      // before the engine records the new epoch, after which no start repeats the drop
-	tr.background.Go(func() { // the record must outlive the commit log, as the drop does
+	// The sync must come before the engine records the new epoch, because after that no start would repeat the drop.
+	_ = tr.engine.Sync()
+	// The record is flushed, because it must survive a loss of the commit log, as the drop itself does.
+	tr.background.Go(func() {
 		defer tr.disks.lendReserve()()
-		_ = tr.engine.Flush(tr.life, tr.events.Table.ID) // the engine repeats it
+		// The error is ignored, because the engine retries a failed flush.
+		_ = tr.engine.Flush(tr.life, tr.events.Table.ID)
 	})
 }
 
-// noteGone notes the drops again whose tables have left the schema. Requests could still store Paxos state until then.
+// noteGone records drops a second time, after their tables have left the published schema. Until that moment, requests could still store
+// Paxos state for those tables.
 func (tr *truncator) noteGone(list []tableevents.Drop) {
 	list = slices.DeleteFunc(slices.Clone(list), func(d tableevents.Drop) bool { return tr.Schema().ByID.Has(d.Table) })
 	if len(list) > 0 {
@@ -96,7 +103,8 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 	if last == nil {
 		return nil
 	}
-	for id, made := range s.Reused { // the last run may have ended after the log took a snapshot, and before the engine saw it
+	// The last run may have ended after the metadata log took a snapshot, but before the engine saw the drop in it.
+	for id, made := range s.Reused {
 		if last.Had(id) && tr.HasPeers() && s.Generation == last.Generation && tr.events.Records().Drop(id).Epoch < last.Epoch {
 			drops = append(drops, tableevents.Drop{Table: id, Epoch: made - 1, Generation: s.Generation, Exact: false})
 		}
@@ -105,11 +113,15 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 		if d.Generation > last.Generation || d.Generation == last.Generation && d.Epoch > last.Epoch {
 			tr.noteDrops([]tableevents.Drop{d})
 		}
-		if d.Generation > last.Generation { // else the engine has started without the earlier table
+		// Within the same generation of the metadata log no truncation is needed, because the engine has started without the earlier
+		// table.
+		if d.Generation > last.Generation {
 			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table, nil)))
 		}
 	}
-	var unrecorded []tableevents.Drop // the metadata log has them, and the commit log has failed or lost its end
+	// unrecorded collects the drops that are in the metadata log but have no record here, because the commit log has failed or lost its
+	// end.
+	var unrecorded []tableevents.Drop
 	for _, id := range last.Dropped(s.Generation, tr.Schema()) {
 		if tr.events.Records().Drop(id).Epoch < last.Epoch {
 			unrecorded = append(unrecorded, tableevents.Drop{Table: id, Epoch: s.Schema.Epoch, Generation: s.Generation})

@@ -20,25 +20,27 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// viewBuilder fills new materialized views with this node's rows. Finished builds are stored by view id in
-// system.built_views; the rows that clients see there are derived from that.
+// viewBuilder fills new materialized views from this node's base rows. It stores finished builds in system.built_views, by view id. The
+// rows that clients see in that table are generated from the stored ones.
 type viewBuilder struct {
 	*core
 	proxy *proxy
 	slots slots
-	// running counts the builds that read their base table now, or wait for their turn to.
+	// running counts the view builds that are reading their base table, or are waiting for a slot to do so.
 	running atomic.Int32
 
-	// noting is held while the record of a view is written. It guards voided, which counts how often a view's record
-	// was taken back, so that a build which began before does not count.
+	// noting is held while a view's record in system.built_views is written. It also guards voided.
 	noting sync.Mutex
+	// voided counts, for each view, how often the view was marked as not built. A build does not count if this number has changed while it
+	// ran.
 	voided map[schema.UUID]int
 
 	mu   sync.Mutex             // guards the other maps
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
-	seen *persistent.Map[schema.UUID, *schema.Table] // the views that the maps stand for; nil before the first schema
+	// seen is the set of views for which the maps above were last updated. It is nil before the first schema.
+	seen *persistent.Map[schema.UUID, *schema.Table]
 }
 
 func newViewBuilder(n *core, px *proxy) *viewBuilder {
@@ -86,7 +88,8 @@ func (vb *viewBuilder) noteView(e *storage.Engine, id schema.UUID, built bool) {
 	}
 }
 
-// voidView records that a view lacks rows, whatever the builds find that have begun.
+// voidView marks a view as not built, because it lacks rows. A build that is already running cannot mark the view as built, and runs
+// again.
 func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noting.Lock()
 	defer vb.noting.Unlock()
@@ -94,8 +97,8 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
-// forgetViews forgets what is known of earlier views whose ids were given to new ones after an epoch of the schema. Call it
-// before the engine gets the schema of s, after which no start would know of them.
+// forgetViews resets the build state of each view that was created after an epoch of the schema with the id of an earlier view. Call it
+// before the engine gets the schema of s, because after that no start would notice that the id was reused.
 func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {
 	if len(s.Reused) == 0 {
 		return
@@ -115,11 +118,13 @@ func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch u
 		vb.seen, forgotten = nil, true
 	}
 	if forgotten {
-		_ = e.Sync() // a failed log takes no rows of the new view either
+		// The error is ignored, because a failed commit log accepts no rows of the new view either.
+		_ = e.Sync()
 	}
 }
 
-// complete calls build, and records that the view is built. It calls build again if the view was voided meanwhile.
+// complete calls build, and then records that the view is built. If voidView was called for the view meanwhile, it calls build again
+// first.
 func (vb *viewBuilder) complete(id schema.UUID, build func() error) error {
 	vb.noting.Lock()
 	defer vb.noting.Unlock()
@@ -151,7 +156,8 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 			vb.keys[id] = statusKey(t)
 			continue
 		}
-		key, dropped := vb.keys[id], vb.clock.Timestamp() // a later view may have its name
+		// The timestamp is taken now, so that the deletion cannot hide the status of a later view with the same name.
+		key, dropped := vb.keys[id], vb.clock.Timestamp()
 		if stop := vb.stop[id]; stop != nil {
 			stop()
 		}
@@ -159,7 +165,8 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 		delete(vb.keys, id)
 		delete(vb.stop, id)
 		vb.background.Go(func() {
-			if vb.Schema().ByID.At(id) == nil { // else forgetViews has seen to it
+			// If a new view has the same id, forgetViews has already reset the record.
+			if vb.Schema().ByID.At(id) == nil {
 				vb.noteView(vb.engine, id, false)
 			}
 			if key != nil { // nil if the view was dropped while this node was down
@@ -180,7 +187,7 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 	}
 }
 
-// viewRetry is the delay after a failed build of a view, as on a full disk.
+// viewRetry is the delay before a view build is retried after a failure, such as a full disk.
 const viewRetry = 2 * time.Second
 
 func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
@@ -198,7 +205,8 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 		}
 	}
 	vb.mu.Lock()
-	if ctx.Err() == nil { // else the view was dropped, and another may have its id
+	// If ctx has ended, the view was dropped, and another view may have its id by now.
+	if ctx.Err() == nil {
 		vb.done[t.ID] = true
 		delete(vb.stop, t.ID)
 	}
@@ -207,8 +215,8 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 	vb.opts.Log.Info("Marking view(" + t.Keyspace + "." + t.Name + ") as built")
 }
 
-// fillView derives a view's rows from this node's base rows. If data move meanwhile, it does so again afterwards:
-// streamed rows update no view, and their old owner may not have reached them.
+// fillView derives a view's rows from this node's base rows. If data move between nodes meanwhile, it repeats the work after the move.
+// Streamed rows update no view, and the build on their old owner may not have reached them.
 func (vb *viewBuilder) fillView(ctx context.Context, t *schema.Table) error {
 	for {
 		before := vb.metadata()
@@ -246,8 +254,8 @@ func (vb *viewBuilder) writeBuildStatus(ctx context.Context, key []byte, status 
 	}
 }
 
-// refillViews rebuilds a table's materialized views after an import, whose rows bypass the write path. It takes the views that
-// the table has now, because one may have been created and built during the import.
+// refillViews rebuilds a table's materialized views after an import, whose rows bypass the write path. It looks up the table's current
+// views, because a view may have been created and built during the import.
 func (vb *viewBuilder) refillViews(ctx context.Context, t *schema.Table) error {
 	for _, id := range vb.withViews(t.ID)[1:] {
 		if err := vb.complete(id, func() error { return vb.engine.BuildView(ctx, id) }); unlessDropped(err) != nil {
@@ -280,15 +288,16 @@ func (vb *viewBuilder) ViewBuildStatus(ctx context.Context, keyspace, view strin
 	return out, it.Err()
 }
 
-// renewViews empties and builds the views of a table that has lost rows, or a view that has. It is for a node without
-// peers, whose views have only its own rows.
+// renewViews empties and rebuilds views after a loss of rows. t is either a base table, whose views are all rebuilt, or a single view. Use
+// it only on a node without peers, because only there all rows of a view come from the node's own base rows.
 func (vb *viewBuilder) renewViews(t *schema.Table) error {
 	views := t.Views
 	if t.View != nil {
 		views = []*schema.Table{t}
 	}
 	for _, v := range views {
-		vb.voidView(vb.engine, v.ID) // the truncation syncs this record, so a start finishes the build
+		// The truncation syncs this record, so after a crash the next start finishes the build.
+		vb.voidView(vb.engine, v.ID)
 		err := vb.engine.Truncate(v.ID, nil)
 		if err == nil {
 			err = vb.complete(v.ID, func() error { return vb.engine.BuildView(vb.life, v.ID) })

@@ -142,7 +142,7 @@ func (c *Coordinator) ReadError(err error, cl cql.Consistency) error {
 	return a.ReadFailure(false)
 }
 
-// localRows wraps the local replica's iterator, so that clients see its failures like those of a remote replica.
+// localRows wraps the local replica's iterator, so that its failures reach clients in the same form as a remote replica's failures.
 type localRows struct {
 	row.Iterator
 	c  *Coordinator

@@ -57,7 +57,7 @@ type scan struct {
 type wave struct {
 	rd     *request.Read
 	pieces int  // the number of partitions or spans
-	last   bool // the range ends where that of the scan does
+	last   bool // set if the wave reaches the end of the scan's range
 	reply  chan fetched
 	// ahead is the memory account of a wave that reads ahead or has several pieces. If this account is refused memory, the scan asks for
 	// less instead of failing.
