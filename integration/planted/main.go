@@ -125,8 +125,8 @@ var bugs = []bug{
 	{"a leader does not notice the absence of voters that it never heard from", "cluster/metadata/peers.go",
 		"m.lastSeen[id]++", "if _, heard := m.lastSeen[id]; heard {\nm.lastSeen[id]++\n}", metadata, "TestMembers"},
 	{"a membership change that Raft refused as too early counts as in progress", "cluster/metadata/machine.go",
-		"m.reshaped, _ = m.disk.storage.LastIndex()" + and + "return nil // a new leader's first",
-		"m.reshaped = 0" + and + "if m.reshaped == m.applied {\nm.reshaped = ^uint64(0)\n}\nreturn nil //", metadata, "TestMembers"},
+		"m.reshaped, _ = m.disk.storage.LastIndex()" + and + "if len(e.Data) == 0 {",
+		"m.reshaped = 0" + and + "if len(e.Data) == 0 {\nif m.reshaped == m.applied {\nm.reshaped = ^uint64(0)\n}", metadata, "TestMembers"},
 	{"a node that was down cannot answer a leader that joined meanwhile", "cluster/metadata/machine.go",
 		"if addr, ok := m.heard[id]; ok &&", "if addr, ok := m.heard[id]; ok && m.state == nil &&", metadata, "TestMembers"},
 }
