@@ -9,6 +9,7 @@ import (
 	"go/types"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -203,6 +204,9 @@ var unmeasured = map[string]string{
 	"refill.go dropAllForeign imports.run": "they run after a loss, an import or a move, and are made of Scrub, Cleanup and repair",
 }
 
+// partOfNode matches the field by which a Node reaches a method of one of its parts.
+var partOfNode = regexp.MustCompile(`^[A-Z]\w*\.`)
+
 // kindsOfWork reads the source for all kinds of statements, of compaction tasks, and of goroutines that a node keeps. It names
 // a goroutine by its method, or by its file if it is a function literal. The result maps each name to its position.
 func kindsOfWork(t *testing.T) map[string]string {
@@ -228,7 +232,7 @@ func kindsOfWork(t *testing.T) map[string]string {
 				return
 			}
 			if _, method, ok := strings.Cut(types.ExprString(n.Args[0]), "."); ok && !strings.Contains(method, " ") && method != "run" {
-				note(method, n)
+				note(partOfNode.ReplaceAllString(method, ""), n)
 			} else {
 				note(filepath.Base(name), n)
 			}
