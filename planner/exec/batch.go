@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// BatchItem is a statement of a BATCH message with its bound values. Of Env, only the literals and values are used; the
-// rest comes from the request.
+// BatchItem is a statement of a BATCH message with its bound values. Only the literals and the values of Env are used. Batch fills in the
+// other fields of Env from the request.
 type BatchItem struct {
 	Plan *planner.Plan
 	Env  *planner.Env
@@ -27,8 +27,8 @@ type batchStatement struct {
 	env  *planner.Env
 }
 
-// Batch executes the statements of a BATCH message together. env is that of the request. It only accepts INSERT, UPDATE
-// and DELETE, in allowed combinations. Source: org.apache.cassandra.cql3.statements.BatchStatement.execute.
+// Batch executes the statements of a BATCH message together. env is the environment of the whole request. Batch accepts only INSERT,
+// UPDATE and DELETE, in the combinations that Cassandra allows. Source: org.apache.cassandra.cql3.statements.BatchStatement.execute.
 func (m *Modifier) Batch(
 	ctx context.Context, kind cql.BatchKind, items []BatchItem, env *planner.Env, o *Options, sink Sink,
 ) (Result, error) {
@@ -60,7 +60,7 @@ func (m *Modifier) BatchText(ctx context.Context, p *planner.BatchPlan, env *pla
 	return m.batch(ctx, p.Kind, list, p.Timestamp, env, o, sink)
 }
 
-// batch executes a batch. timestamp is its own USING TIMESTAMP, else nil.
+// batch executes the statements of a batch. timestamp is the USING TIMESTAMP clause of the whole batch, or nil if there is none.
 func (m *Modifier) batch(
 	ctx context.Context, kind cql.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
 	sink Sink,
@@ -119,7 +119,8 @@ func (m *Modifier) BatchSizes(kind cql.BatchKind) latency.Distribution {
 	return m.sizes[kind].Distribution()
 }
 
-// checkBatch checks the combination of a batch's statements.
+// checkBatch returns an error if the statements cannot stand together in a batch of this kind, or if the plan of a statement holds a
+// refusal. timestamp says that the batch has a USING TIMESTAMP clause.
 func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error {
 	plans := make([]*planner.ModificationPlan, len(list))
 	for i := range list {
@@ -136,7 +137,8 @@ func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error
 	return nil
 }
 
-// batched adds a statement of a batch. ts is its timestamp unless it has its own.
+// batched adds the changes of one statement of a batch to st. The changes get the timestamp ts, unless the statement has a USING TIMESTAMP
+// clause.
 func (st *writeState) batched(s batchStatement, ts int64) (err error) {
 	st.env = s.env
 	if s.plan.JSON != nil {
@@ -180,7 +182,7 @@ func graceWarning(kind cql.BatchKind, list []batchStatement) []string {
 		"batchlog entries to expire before being replayed.", plural(len(tables)), tableNames(tables))}
 }
 
-// hasTable reports whether tables contains t, in any version.
+// hasTable reports whether tables contains t. It compares IDs, so another schema version of t also counts.
 func hasTable(tables []*schema.Table, t *schema.Table) bool {
 	return slices.ContainsFunc(tables, func(x *schema.Table) bool { return x.ID == t.ID })
 }

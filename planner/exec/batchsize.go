@@ -78,8 +78,8 @@ func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	return size
 }
 
-// maxGrowth is the maximum ratio of Cassandra's size to the encoded size: a cell without a value counts 20 bytes there
-// and has 7 here.
+// maxGrowth bounds the ratio between the size that Cassandra computes for a mutation and the size of its encoding in Helenus. For example,
+// Cassandra counts 20 bytes for a cell without a value, which Helenus encodes in 7 bytes.
 const maxGrowth = 8
 
 // The sizes that Cassandra counts for the parts of a change besides its values, in bytes. Source: dataSize of
@@ -152,7 +152,7 @@ func valuesSize(values [][]byte) (n int) {
 	return n
 }
 
-// bodySize returns the size of a row's cells and of its marker's expiry.
+// bodySize returns the size that Cassandra counts for the cells of a row, for its collections, and for the expiry time of its row marker.
 func bodySize(r *row.Row) (n int) {
 	if r.Liveness.TTL > 0 {
 		n += sizeExpiry

@@ -26,7 +26,7 @@ func (m *Modifier) conditional(
 	return m.runCAS(ctx, c, o, sink)
 }
 
-// runCAS executes c and returns its result rows.
+// runCAS executes a conditional change and passes its result rows to sink.
 func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink Sink) (Result, error) {
 	switch {
 	case c.table.Transactional() && o.Serial.IsSerial():
@@ -53,7 +53,8 @@ func (m *Modifier) runCAS(ctx context.Context, c *casRequest, o *Options, sink S
 	return res, c.answer(applied, sink)
 }
 
-// existence says whether a row must exist (IF EXISTS), must not (IF NOT EXISTS), or neither, for conditions on columns.
+// existence is the kind of condition on a row: IF EXISTS (rowExists), IF NOT EXISTS (rowMissing), or conditions on the values of columns
+// (columnsHold).
 type existence uint8
 
 const (
@@ -79,7 +80,8 @@ type boundCondition struct {
 type casStatement struct {
 	plan *planner.ModificationPlan
 	env  *planner.Env
-	// target is nil unless the statement has conditions or reads. It is evaluated once, because it may call now().
+	// target holds the rows that the statement changes. It is set only if the statement has conditions or must read before it writes. It
+	// is evaluated once for all Paxos rounds, because the WHERE clause may call now().
 	target *target
 }
 
@@ -93,21 +95,23 @@ type casRequest struct {
 	table *schema.Table
 	key   []byte
 	masks *planner.Masks
-	// static holds the conditions on the static row, rows those on rows, in clustering order.
+	// static holds the conditions on the static row, or is nil if there are none.
 	static *rowCondition
-	rows   []*rowCondition
+	// rows holds the conditions on regular rows, in clustering order.
+	rows []*rowCondition
 	// exists says that a statement has IF EXISTS or IF NOT EXISTS. Then the result shows all columns.
 	exists bool
-	// shown holds the columns with conditions, in the order of the statements.
+	// shown lists the columns that have conditions, in the order of the statements. The result shows them if a condition is not met.
 	shown      []*schema.Column
 	statements []casStatement
-	// reads lists rows without conditions that operations must read.
+	// reads lists the clusterings of the rows that must be read because an operation depends on their stored values.
 	reads [][][]byte
-	// updatesRows and updatesStatic say what the statements write.
+	// updatesRows says that a statement writes regular rows. updatesStatic says that a statement writes static columns.
 	updatesRows, updatesStatic bool
 	// found holds the rows read in the last call of Decide.
 	found readRows
-	// warned is the number of guardrail warnings before the first call of Decide.
+	// warned is the number of guardrail warnings before the first call of Decide. Each call drops the later warnings, so that a repeated
+	// Paxos round does not repeat them.
 	warned int
 }
 
@@ -116,7 +120,8 @@ func newCAS(m *Modifier, env *planner.Env) *casRequest { return &casRequest{m: m
 // errCASPartitions is the error for a conditional batch on several partitions.
 var errCASPartitions = cql.Invalidf("Batch with conditions cannot span multiple partitions")
 
-// add adds a statement. Source: ModificationStatement.makeCasRequest, BatchStatement.makeCasRequest.
+// add adds a statement and its conditions to the conditional change. Source: ModificationStatement.makeCasRequest,
+// BatchStatement.makeCasRequest.
 func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	if p.JSON != nil {
 		bound, err := p.JSON.Bind(env)
@@ -239,9 +244,9 @@ func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowConditio
 	return c.rows[i], !found
 }
 
-// Read returns a read for the rows that conditions and operations need. If all conditions are on the static row, it
-// reads the first row of the partition, because the result depends on whether there is one, or all rows if operations
-// need rows.
+// Read returns the read of the rows that the conditions and the operations need. If all conditions are on the static row, the result
+// depends on whether the partition has any row, so the read asks for the first row. If operations also need stored values in that case,
+// the read asks for all rows.
 func (c *casRequest) Read() *request.Read {
 	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Memory: c.env.Memory.Account()}
 	if len(c.table.Clustering) == 0 {
@@ -262,7 +267,8 @@ func (c *casRequest) Read() *request.Read {
 	return rd
 }
 
-// Decide tests the conditions and computes the change.
+// Decide tests the conditions on the current rows and, if they are met, computes the mutations. It is called once for each Paxos round,
+// and discards what earlier calls have computed.
 func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error) {
 	c.found = readRows{}
 	c.env.Guard.Rewind(c.warned)
@@ -345,8 +351,8 @@ func (r *rowCondition) holds(found *row.Row) (bool, error) {
 // appliedName is the result column that says whether a conditional statement was applied.
 const appliedName = "[applied]"
 
-// answer returns the result rows: only [applied] or, if a condition was not met, also the current values. Source:
-// ModificationStatement.buildCasResultSet.
+// answer passes the result of the conditional change to sink. The result has the column [applied] and, if a condition was not met, also
+// the current values. Source: ModificationStatement.buildCasResultSet.
 func (c *casRequest) answer(applied bool, sink Sink) error {
 	if applied {
 		return c.send(true, nil, nil, sink)

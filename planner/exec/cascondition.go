@@ -37,7 +37,8 @@ func (c *boundCondition) holds(found *row.Row) (bool, error) {
 	return false, nil
 }
 
-// values evaluates the right side: a single value, or those of IN. Unset values in a list are ignored.
+// values evaluates the right side of the condition. It returns a single value or, for IN, all values of the list. Unset values in the list
+// are left out.
 func (c *boundCondition) values() ([][]byte, error) {
 	if c.Op != request.OpIN {
 		v, unset, err := c.Value.Eval(c.env)
@@ -126,7 +127,7 @@ func (c *boundCondition) element(found *row.Row) ([]byte, error) {
 	return planner.ElementAt(c.Column.Type, v, key)
 }
 
-// compare tests current op value.
+// compare reports whether the comparison "current op value" is true. A nil slice stands for null.
 func (c *boundCondition) compare(op request.Op, current, value []byte) (bool, error) {
 	if value == nil {
 		switch op {

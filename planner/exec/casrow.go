@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// looksAt reports whether a column is read to test the conditions: columns with conditions, all static columns if one
-// is written, and all regular columns if rows are written. Source: CQL3CasRequest.columnsToRead.
+// looksAt reports whether Cassandra reads a column to test the conditions. It reads the columns that have conditions, all static columns
+// if a static column is written, and all regular columns if rows are written. Source: CQL3CasRequest.columnsToRead.
 func (c *casRequest) looksAt(col *schema.Column) bool {
 	if col.Kind == schema.Static && c.updatesStatic || col.Kind != schema.Static && c.updatesRows {
 		return true
@@ -19,8 +19,9 @@ func (c *casRequest) looksAt(col *schema.Column) bool {
 	return slices.Contains(c.shown, col)
 }
 
-// foundRows returns the values of columns in the rows to show if the conditions are not met. These are the existing
-// rows with conditions. If there are none, it is the static row, if that has any values to show.
+// foundRows returns the rows that the result shows if the conditions are not met, each with the values of the given columns. The result
+// shows the rows that have conditions and exist. If there is no such row, it shows the static row, provided that the static row has a
+// value to show.
 func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	found := c.found.rows
 	if len(c.rows) > 0 {
@@ -33,7 +34,8 @@ func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	} else if len(found) > 0 {
 		found = found[:1]
 		if !c.updatesRows && !found[0].Liveness.IsLive(c.env.Now) {
-			found = nil // none of its columns was read, so the row only counts as existing if INSERT wrote it
+			// Cassandra reads no regular column in this case, so the row counts as existing only if it has the row marker of an INSERT.
+			found = nil
 		}
 	}
 	rows := lists.Append(nil, found, func(r *row.Row) [][]byte { return c.values(columns, r) })

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// describeSpecs holds the result columns of DESCRIBE. Listings do not have the last one.
+// describeSpecs holds the result columns of DESCRIBE. Statements that only list names, such as DESCRIBE TABLES, lack the last column.
 var describeSpecs = []planner.Spec{
 	{Keyspace: "system", Table: "describe", Name: "keyspace_name", Type: types.TText},
 	{Keyspace: "system", Table: "describe", Name: "type", Type: types.TText},
@@ -70,7 +70,7 @@ func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current stri
 	return res, nil
 }
 
-// describeStart decodes a paging state. n is the total number of rows.
+// describeStart decodes a paging state of DESCRIBE and returns the index of the first row of the page. n is the total number of rows.
 func describeStart(state []byte, snap *schema.Snapshot, n int) (int, error) {
 	if state == nil {
 		return 0, nil

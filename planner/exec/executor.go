@@ -23,33 +23,33 @@ type Options struct {
 	PageSize int
 	// PagingState continues after an earlier page; nil starts at the beginning.
 	PagingState []byte
-	// Peers is nil if no other node gets this node's paging states.
+	// Peers knows which form of paging state the other nodes accept. It is nil if no other node can receive this node's paging states.
 	Peers PagingPeers
 	// Timestamp is the default timestamp of writes in microseconds, if HasTimestamp is set.
 	Timestamp    int64
 	HasTimestamp bool
 	// Now is the time when the request arrived, in Unix microseconds.
 	Now int64
-	// FixedNow says that the client has named the time for expiry, which is in Env.Now.
+	// FixedNow says that the client has set the current time that decides which cells have expired. That time is in Env.Now.
 	FixedNow bool
-	// ReadLimits is nil if there are none.
+	// ReadLimits holds the limits on the size of a result. It is nil if there are no limits.
 	ReadLimits *ReadLimits
-	// Cores is nil if a scan must stay on its goroutine.
+	// Cores lends idle processors to a range scan. It is nil if the scan must stay on the calling goroutine.
 	Cores Cores
-	// Mirror is nil unless a write goes to tables that are being migrated.
+	// Mirror also sends the write to the origin of a live migration. It is nil unless the write goes to tables that are being migrated.
 	Mirror Mirror
 }
 
 // Sink receives the rows of a result while they are computed.
 type Sink interface {
-	// Begin is called before the first row. columns is the plan's Result or, if the plan does not know it, determined
-	// by the execution. Each attempt of a transaction calls Begin again, which discards the rows so far.
+	// Begin is called before the first row. columns is the Result of the plan, unless the columns are only known at execution. Each
+	// attempt of a transaction calls Begin again, and the sink must then discard the rows that it has received.
 	Begin(columns []planner.Spec) error
 	// Row receives a row with one cell per column, nil for null. The cells are only valid during the call.
 	Row(cells [][]byte) error
 }
 
-// Result holds the other parts of a result.
+// Result holds what a statement returns besides its rows, which go to a Sink.
 type Result struct {
 	// PagingState is nil if there are no more pages.
 	PagingState []byte

@@ -16,14 +16,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Router is a Reader that can tell where a read goes.
+// Router is a Reader that can report which replicas a read would go to. EXPLAIN uses it.
 type Router interface {
-	// Route returns the number of partitions or token ranges of rd, how many replicas of each are asked at level cl, and
-	// how many there are. local says that this node answers alone.
+	// Route describes how rd would be read at level cl. units is the number of partitions or token ranges. Each unit has replicas
+	// replicas, and asked is how many of them get the request. local says that this node answers alone.
 	Route(rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool)
 }
 
-// explanation stands between a statement and both its reader and its sink. It notes what passes.
+// explanation collects the result of EXPLAIN. It acts as both the Reader and the Sink of the explained statement, so it sees the read that
+// the statement makes, and counts the rows that are read and returned.
 type explanation struct {
 	row.Iterator
 	of      *selecting
@@ -37,7 +38,8 @@ type explanation struct {
 	cost                       request.Cost
 }
 
-// explain executes EXPLAIN. Without ANALYZE the statement runs too, but over no rows. So it has the same errors.
+// explain executes EXPLAIN. Without ANALYZE the explained statement still runs, but reads no rows, so that EXPLAIN returns the same errors
+// as the statement.
 func explain(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, opts *Options, sink Sink) (Result, error) {
 	body, whole := p.Body.(*planner.SelectPlan), *opts
 	e := &explanation{reader: x, analyze: body.Analyze}
@@ -103,7 +105,8 @@ func (e *explanation) addIndexes(rd *request.Read) {
 	if n := rd.Nearest; n != nil {
 		note(&indexes, rd.Table.AttachedOn(n.Column, schema.TargetSimple).Name)
 	}
-	if rd.Index != nil { // its restriction is no filter if it is on a clustering column
+	// The indexed restriction is not among the filters if it is on a clustering column, so the loop below could miss the index.
+	if rd.Index != nil {
 		note(&indexes, rd.Index.Name)
 	}
 	for i := range rd.Filter {

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// FunctionEnv returns the environment of functions on a node with Writer w. It is safe for concurrent use.
+// FunctionEnv returns the clock and the sources of UUIDs and random bytes that CQL functions use. Time UUIDs come from w. The result is
+// safe for concurrent use.
 func FunctionEnv(w Writer) *function.Env {
 	return &function.Env{
 		NowMillis: func() int64 { return time.Now().UnixMilli() },

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// guardTimestamp checks the value of USING TIMESTAMP.
+// guardTimestamp checks the value of USING TIMESTAMP against the guardrails for timestamps. standard is the default timestamp.
 func guardTimestamp(p *planner.ModificationPlan, env *planner.Env, standard int64) error {
 	if env.Guard == nil || p.Timestamp == nil {
 		return nil
@@ -28,7 +28,7 @@ var listReads = map[planner.OpKind]string{
 	planner.OpDeleteIndex: "Removal of list items by index",
 }
 
-// guardListRead checks an operation that may read a list.
+// guardListRead applies the guardrail for list operations that read before they write. Other operations always pass.
 func guardListRead(g *guardrail.Guard, o *planner.Operation) error {
 	if what := listReads[o.Kind]; what != "" {
 		return g.UseAs(guardrail.ListRead, what+" requiring read before write")
@@ -64,7 +64,7 @@ func guardCollection(g *guardrail.Guard, o *planner.Operation, v []byte) error {
 	return g.Limit(guardrail.CollectionSize, size, o.Column.Name)
 }
 
-// guardCell checks the sizes of a cell. v is nil for a deletion.
+// guardCell checks the sizes of a cell's value, path and indexed term against the guardrails. v is nil for a deletion.
 func guardCell(g *guardrail.Guard, t *schema.Table, c *schema.Column, path, v []byte) error {
 	for _, part := range [...][]byte{v, path} {
 		if err := g.Limit(guardrail.ValueSize, int64(len(part)), c.Name); err != nil {
@@ -81,7 +81,7 @@ func guardCell(g *guardrail.Guard, t *schema.Table, c *schema.Column, path, v []
 	return nil
 }
 
-// guardKeyTerms checks the primary key values of a row that are in storage-attached indexes.
+// guardKeyTerms applies the guardrails for the size of indexed terms to the primary key columns that have a storage-attached index.
 func guardKeyTerms(g *guardrail.Guard, t *schema.Table, key []byte, clustering [][]byte) error {
 	for _, x := range t.Indexes {
 		if x.Attached == nil || !x.Column.IsPrimaryKey() {

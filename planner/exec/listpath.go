@@ -6,17 +6,17 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Times of version 1 UUIDs, in units of 100 ns since 1582.
+// These constants are times of version 1 UUIDs, which count units of 100 ns since 1582.
 const (
 	unixEpoch = 0x01b21dd213814000
-	// referenceTime is 2010-01-01. The times in the paths of prepended list elements are mirrored at it. Source:
-	// org.apache.cassandra.cql3.Lists.PrecisionTime.
+	// referenceTime is 2010-01-01. The path of a prepended list element holds a time that lies as far before referenceTime as the write
+	// lies after it, so later prepends sort first. Source: org.apache.cassandra.cql3.Lists.PrecisionTime.
 	referenceTime = 1262304000000*10000 + unixEpoch
 )
 
-// listPath returns the path of a new list element: after all earlier ones, or before them. A conditional write takes it
-// from its ballot, so that the list has the order of Paxos whatever the nodes' clocks say. Source:
-// org.apache.cassandra.cql3.statements.CQL3CasRequest.CASUpdateParameters.
+// listPath returns the cell path of a new list element. The path sorts after all earlier paths or, if front is set, before them. A
+// conditional write derives the path from its ballot, so that the list follows the order of the Paxos rounds even if the clocks of the
+// nodes differ. Source: org.apache.cassandra.cql3.statements.CQL3CasRequest.CASUpdateParameters.
 func (st *writeState) listPath(front bool) (id schema.UUID) {
 	if !st.conditional {
 		if id = st.w.TimeUUID(); front {
@@ -30,7 +30,8 @@ func (st *writeState) listPath(front bool) (id schema.UUID) {
 		t, place = 2*referenceTime-t, ^place
 	}
 	setTime(&id, t)
-	const signs, low = 0x8080808080808080, 1<<56 - 1 // the bytes compare as signed, and the first one holds the variant
+	// The last eight bytes of a time UUID compare as signed numbers, and the first of them holds the UUID's variant.
+	const signs, low = 0x8080808080808080, 1<<56 - 1
 	binary.BigEndian.PutUint64(id[8:], place&low^signs)
 	return id
 }

@@ -15,16 +15,18 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Mirror takes one write to this cluster and to the origin of a live migration.
+// Mirror applies one write both to this cluster and to the origin, which is the cluster that a live migration copies from.
 type Mirror interface {
-	// OriginDecides reports that the rows here may be incomplete, so that no write may depend on them.
+	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on them, and the origin
+	// tests all conditions.
 	OriginDecides() bool
-	// Write sends w to the origin, and calls here to apply it in this cluster. The side that decides comes first. For a
-	// conditional write, here fills in the statements.
+	// Write sends w to the origin, and calls the function here to apply w in this cluster. The cluster that decides gets the write first.
+	// For a conditional write, the function here fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
-	// EarliestBallot returns a timestamp that is not later than the one which the origin gives its next conditional write; 0 if unknown.
+	// EarliestBallot returns a lower bound for the timestamp that the origin will give its next conditional write, or 0 if none is known.
 	EarliestBallot() int64
-	// Decide runs a conditional write at the origin, and returns its result. If the write was applied, it calls here, unless that is nil.
+	// Decide runs a conditional write at the origin and returns the origin's result. If the origin has applied the write, Decide calls the
+	// function here, which may be nil, to apply it in this cluster.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 
@@ -35,11 +37,12 @@ type Mirrored struct {
 	Level, Serial cql.Consistency
 	// Now is the time from which TTLs count, in Unix seconds.
 	Now int64
-	// Table and Key are the partition of a conditional write. Batch says that its result has the form of a batch's.
+	// Table and Key identify the partition of a conditional write.
 	Table *schema.Table
 	Key   []byte
+	// Batch says that a conditional write is a batch, whose result has other columns than the result of a single statement.
 	Batch bool
-	// Earlier holds what other rounds of Paxos have proposed for a conditional write.
+	// Earlier holds the statements that other Paxos rounds of the same conditional write have proposed.
 	Earlier []Statement
 }
 
@@ -48,13 +51,14 @@ type Statement struct {
 	Table *schema.Table
 	Verb  planner.Verb
 	Key   []byte
-	// Clustering names a row, and Range some rows. Both are nil if the key says all.
+	// Clustering is set if the statement changes one row, and Range is set if it deletes a range of rows. Both are nil if the partition
+	// key alone identifies what the statement changes.
 	Clustering  [][]byte
 	Range       *row.Slice
 	Timestamp   int64
 	TTL         int32
 	Assignments []Assignment
-	// These three are the IF clause.
+	// Exists, NotExists and Tests make up the IF clause.
 	Exists, NotExists bool
 	Tests             []Test
 }
@@ -67,7 +71,7 @@ type Assignment struct {
 	Key, Value planner.Value
 }
 
-// Test is a condition with its values. Only IN has another number of operands than one.
+// Test is a condition of an IF clause with its evaluated values. Operands has one element, except for IN, which can have any number.
 type Test struct {
 	*planner.Condition
 	Element  planner.Value
@@ -83,7 +87,7 @@ type fixed struct {
 // Eval implements planner.Term.
 func (f *fixed) Eval(*planner.Env) ([]byte, bool, error) { return f.Bytes, f.Unset, nil }
 
-// fix evaluates a term, which may be nil, into v. It returns a term that always has this value.
+// fix evaluates a term and stores the value in v. It returns a term that always evaluates to this value, or nil if term is nil.
 func (st *writeState) fix(term planner.Term, v *planner.Value) (planner.Term, error) {
 	if term == nil {
 		return nil, nil
@@ -99,7 +103,7 @@ func (st *writeState) fix(term planner.Term, v *planner.Value) (planner.Term, er
 	return &fixed{term, *v}, nil
 }
 
-// joinedFields is the literal of a user type whose unset fields count as null.
+// joinedFields wraps the literal of a user type, and evaluates it to a single value in which unset fields are null.
 type joinedFields struct{ planner.Term }
 
 // Eval implements planner.Term.
@@ -114,7 +118,8 @@ func (j joinedFields) Eval(env *planner.Env) (out []byte, unset bool, err error)
 	return out, false, nil
 }
 
-// fixAll adds operations to s, and returns those to run here, with the same values.
+// fixAll evaluates the operations in list and adds them to s, the statement for the origin. It returns the operations to run in this
+// cluster, which use the same values. While the origin decides, the result lacks the operations that depend on stored values.
 func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []planner.Operation, err error) {
 	for _, o := range list {
 		a := Assignment{Kind: o.Kind, Column: o.Column, Field: o.Field}
@@ -128,7 +133,8 @@ func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []pla
 			return nil, err
 		}
 		if o.Kind == planner.OpCompute && !st.blind {
-			a = Assignment{Kind: planner.OpSet, Column: o.Column, Value: planner.Value{Unset: true}} // see noteSum
+			// The origin gets the result of the computation as a plain value, which noteSum fills in later.
+			a = Assignment{Kind: planner.OpSet, Column: o.Column, Value: planner.Value{Unset: true}}
 		} else if o.Subtracts {
 			a.Kind = planner.OpDecrement
 		}
@@ -141,7 +147,8 @@ func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []pla
 	return here, nil
 }
 
-// noteSum puts the result of a computation into the last statement. The origin gets it as a plain write.
+// noteSum stores the result of a computation such as c = c + 1 in the last recorded statement, so that the origin gets the result as a
+// plain write.
 func (st *writeState) noteSum(c *schema.Column, sum []byte) {
 	list := st.statements[len(st.statements)-1].Assignments
 	for i := range list {
@@ -151,7 +158,8 @@ func (st *writeState) noteSum(c *schema.Column, sum []byte) {
 	}
 }
 
-// record adds the change of one partition to st.statements, and returns the plan that makes the same change here.
+// record adds the change of one partition to st.statements, which go to the origin. It returns a plan that makes the same change in this
+// cluster, with the same values.
 func (st *writeState) record(p *planner.ModificationPlan, key []byte, t *target) (_ *planner.ModificationPlan, err error) {
 	s, here := Statement{Table: p.Table, Verb: p.Verb, Key: bytes.Clone(key), Timestamp: st.params.timestamp}, *p
 	if st.params.ttl > 0 {
@@ -164,7 +172,9 @@ func (st *writeState) record(p *planner.ModificationPlan, key []byte, t *target)
 		return nil, err
 	}
 	if here.Rows() && !p.Rows() {
-		here.Verb = planner.Update // a DELETE whose operations are all left to the origin must not delete the row
+		// All operations of this DELETE are left to the origin. A DELETE without operations would delete the whole row, so it becomes an
+		// UPDATE.
+		here.Verb = planner.Update
 	}
 	if st.blind {
 		if err := st.recordConditions(&p.If, &s); err != nil {
@@ -175,7 +185,8 @@ func (st *writeState) record(p *planner.ModificationPlan, key []byte, t *target)
 	for _, a := range s.Assignments {
 		size += cellBytes + len(a.Key.Bytes) + len(a.Value.Bytes)
 	}
-	if err := st.built.Take(ram.Times(size, max(len(t.clusterings)+len(t.slices), 1))); err != nil { // the requests to the origin
+	// Charge the memory for the requests to the origin, one for each row or range.
+	if err := st.built.Take(ram.Times(size, max(len(t.clusterings)+len(t.slices), 1))); err != nil {
 		return nil, err
 	}
 	if t.all || len(t.clusterings)+len(t.slices) == 0 {
@@ -211,12 +222,12 @@ func (st *writeState) recordConditions(c *planner.Conditions, s *Statement) erro
 	return nil
 }
 
-// mirrorTo makes st record its statements for m, unless m is nil.
+// mirrorTo makes st record its changes as statements for the origin of a migration. If m is nil, st records nothing.
 func (st *writeState) mirrorTo(m Mirror) {
 	st.mirrored, st.blind = m != nil, m != nil && m.OriginDecides()
 }
 
-// write applies the mutations of st.
+// write applies the mutations ms. During a live migration it also sends the statements that st has recorded to the origin.
 func (m *Modifier) write(ctx context.Context, st *writeState, ms []request.Mutation, kind cql.WriteType, o *Options) error {
 	level := o.Consistency
 	if o.Mirror == nil {
@@ -226,7 +237,7 @@ func (m *Modifier) write(ctx context.Context, st *writeState, ms []request.Mutat
 	return o.Mirror.Write(ctx, w, func() error { return m.w.Write(ctx, ms, kind, w.Level) })
 }
 
-// recordedCAS is a conditional change that keeps the statements of each round.
+// recordedCAS wraps a conditional change, and saves in w the statements that each Paxos round proposes.
 type recordedCAS struct {
 	*casRequest
 	w *Mirrored
@@ -241,7 +252,8 @@ func (c recordedCAS) Decide(current row.Iterator, ballot int64) ([]request.Mutat
 	return ms, applied, err
 }
 
-// mirroredCAS runs a conditional change on the side that decides.
+// mirroredCAS runs a conditional change during a live migration. The cluster that decides tests the conditions, and the other cluster gets
+// the resulting write.
 func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, sink Sink) error {
 	w := &Mirrored{Kind: cql.WriteCAS, Level: o.Consistency, Serial: o.Serial, Now: c.env.Now, Table: c.table, Key: c.key, Batch: c.batch}
 	if c.st.blind {
@@ -260,8 +272,10 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 	return c.answer(applied, sink)
 }
 
-// atOrigin lets the origin decide, and passes its result on with this client's masks. A comparison later fetches the cells, but CQL
-// shows neither the deletions nor the row marker. So the write is also applied here, with a timestamp just before the origin's.
+// atOrigin lets the origin of the migration test the conditions, and passes the origin's result to sink with this client's masks applied.
+//
+// The migration later compares both clusters and copies the written cells, but it reads through CQL, which shows neither deletions nor row
+// markers. So atOrigin also applies the write in this cluster, with a timestamp just before the origin's timestamp.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
 	ballot := to.EarliestBallot()
 	c.st.again(c.env, ballot)

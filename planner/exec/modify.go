@@ -37,7 +37,8 @@ func (m *Modifier) Modify(
 	if p.Refusal != nil || p.Forgets {
 		return Result{Forget: p.Forgets}, p.Refusal
 	}
-	if _, err := timestampOf(p.Timestamp, env, 0); err != nil { // check this first; in a batch it comes later
+	// A single statement reports an invalid timestamp before other errors. In a batch, this check comes later.
+	if _, err := timestampOf(p.Timestamp, env, 0); err != nil {
 		return Result{}, err
 	}
 	if err := env.Guard.Levels(guardrail.WriteLevels, o.Consistency, o.Serial); err != nil {
@@ -76,7 +77,7 @@ func (m *Modifier) Modify(
 	return Result{Warnings: st.warnings}, m.write(ctx, st, ms, writeType(p.Table, len(ms)), o)
 }
 
-// timestamp returns the timestamp of a request's writes: the client's, or else the current time.
+// timestamp returns the default timestamp of a request's writes. It is the timestamp that the client has sent, or else the current time.
 func (m *Modifier) timestamp(o *Options) int64 {
 	if o.HasTimestamp {
 		return o.Timestamp
@@ -114,21 +115,23 @@ func checkWriteLevel(t *schema.Table, cl cql.Consistency) error {
 	return nil
 }
 
-// writeState holds the working memory for executing a modification. It is pooled. end drops all references to other
-// objects, except tables.
+// writeState holds the working memory for executing a modification. States are pooled, so the method end drops all references to other
+// objects, except to tables.
 type writeState struct {
 	w        Writer
 	overflow OverflowPolicy
-	warnings []string // for the client, who keeps them
+	// warnings go to the client. The caller keeps the slice, so it is not reused.
+	warnings []string
 	ctx      context.Context
 	env      *planner.Env
 	level    cql.Consistency
 	// timestamp is the default timestamp of the request in microseconds.
 	timestamp int64
-	// conditional says that timestamp is a ballot's. elements then counts the new elements of lists.
+	// conditional says that timestamp comes from a Paxos ballot or from a transaction.
 	conditional bool
-	elements    uint64
-	// transaction says that the writes are those of BEGIN TRANSACTION, or conditional ones on a transactional table.
+	// elements counts the list elements that a conditional write has added. listPath uses the count to keep them in order.
+	elements uint64
+	// transaction says that the writes belong to a BEGIN TRANSACTION statement, or are conditional writes on a transactional table.
 	transaction bool
 	params      writeParams
 	parts       []*partition // in the order of first use; elements beyond len are kept for reuse
@@ -139,20 +142,21 @@ type writeState struct {
 	rows        [][][]byte
 	fields      [2]byte
 	index       map[partitionID]*partition
-	// built pays for the mutations and for the rows that were read before.
+	// built charges the request's memory account for the mutations, and for the rows that were read before the write.
 	built ram.Tab
-	// mirrored says that the changes are also recorded as statements. blind leaves all that depends on rows to the origin.
+	// mirrored says that a live migration is running, so the changes are also recorded in statements, for the origin. blind says that the
+	// origin decides, so everything that depends on stored rows is left to the origin.
 	mirrored, blind bool
 	statements      []Statement
 }
 
-// partition is the change of a partition under construction.
+// partition collects the changes to one partition while the mutation is being built.
 type partition struct {
 	table *schema.Table
 	b     request.Builder
 }
 
-// Limits of what a pooled writeState keeps: the number of partitions, and the bytes of a key.
+// A writeState that returns to the pool keeps buffers for at most maxPooledParts partitions, and for a key of at most maxPooledKey bytes.
 const (
 	maxPooledParts = 16
 	maxPooledKey   = 4 << 10
@@ -164,7 +168,7 @@ func (st *writeState) begin(ctx context.Context, env *planner.Env, cl cql.Consis
 	st.built = env.Memory.Account().Tab()
 }
 
-// again drops the changes so far, and begins those of a ballot.
+// again discards the changes collected so far, and begins a new attempt whose writes get the timestamp ballot.
 func (st *writeState) again(env *planner.Env, ballot int64) {
 	ctx, level := st.ctx, st.level
 	st.end()
@@ -172,14 +176,15 @@ func (st *writeState) again(env *planner.Env, ballot int64) {
 	st.conditional = true
 }
 
-// The memory of a mutation besides its keys and values, in bytes. Those count byteCopies times: they are in the builder,
-// and in the commit log's record or the message to replicas.
+// These constants estimate the memory of a mutation. A partition, a row and a cell each take a fixed number of bytes besides their keys
+// and values. Keys and values count byteCopies times, because they are both in the builder and in the commit log record or the message to
+// the replicas.
 const (
 	partitionBytes, rowBytes, cellBytes = 640, 32, 112
 	byteCopies                          = 2
 )
 
-// chargeValues pays for a key or a clustering in a mutation.
+// chargeValues charges the memory account for n bytes of overhead, and for the copies that a mutation holds of the given values.
 func (st *writeState) chargeValues(n int, values ...[]byte) error {
 	for _, v := range values {
 		n += byteCopies * len(v)
@@ -205,7 +210,8 @@ func (st *writeState) end() {
 	st.params, st.index = writeParams{}, nil
 }
 
-// mutations completes the partitions, once, and returns their mutations. These share the memory of the builders in st.
+// mutations returns one mutation for each changed partition. The first call completes the mutations, and later calls return the same ones.
+// The mutations share memory with the builders in st.
 func (st *writeState) mutations() []request.Mutation {
 	if len(st.ms) > 0 {
 		return st.ms
@@ -216,7 +222,7 @@ func (st *writeState) mutations() []request.Mutation {
 	return st.ms
 }
 
-// partition returns the change of the partition key of t, which it creates if necessary.
+// partition returns the collected changes to the partition of t that has the given key. It creates the entry if there is none.
 func (st *writeState) partition(t *schema.Table, key []byte) *partition {
 	if len(st.parts) > maxPooledParts {
 		return st.indexed(t, key)
@@ -235,7 +241,7 @@ type partitionID struct {
 	key   string
 }
 
-// indexed implements partition if there are too many partitions for a linear search.
+// indexed finds or creates the changes to a partition through a map. It is used when there are too many partitions for a linear search.
 func (st *writeState) indexed(t *schema.Table, key []byte) *partition {
 	if len(st.index) == 0 {
 		st.index = make(map[partitionID]*partition)
@@ -264,7 +270,7 @@ func (st *writeState) newPartition(t *schema.Table, key []byte) *partition {
 	return p
 }
 
-// statement adds the changes of a statement. timestamp is its timestamp unless it has its own.
+// statement adds the changes of a statement to st. The changes get the given timestamp, unless the statement has a USING TIMESTAMP clause.
 func (st *writeState) statement(p *planner.ModificationPlan, timestamp int64) error {
 	keys, err := st.partitionKeys(p)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Values of at least maxIndexed bytes are too long for an index. entryBytes is what an index on map entries adds to key
-// and value.
+// A value of maxIndexed bytes or more is too long for an index. entryBytes is the overhead that an index on map entries adds to the key
+// and the value of an entry.
 const (
 	maxIndexed = 1<<16 - 1
 	entryBytes = 6

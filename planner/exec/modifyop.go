@@ -26,14 +26,15 @@ func (p *writeParams) operations(list []planner.Operation, b *request.Builder, k
 		if err := p.operation(&list[i], b, key, clustering); err != nil {
 			return err
 		}
-		if len(p.before) == 0 && p.pending == nil { // otherwise the rows that were read may refer to the value
+		// Release the memory of the evaluated value, unless rows were read before the write: those rows may now refer to the value.
+		if len(p.before) == 0 && p.pending == nil {
 			values.Rewind(mark)
 		}
 	}
 	return p.refused
 }
 
-// cell adds a cell. If v is nil it is a deletion.
+// cell adds a cell to b, or a cell tombstone if v is nil. If the cell breaks a limit or a constraint, the error is stored in p.refused.
 func (p *writeParams) cell(o *planner.Operation, b *request.Builder, path, v []byte) {
 	if len(path)+len(v) >= maxIndexed-entryBytes && p.refused == nil {
 		p.refused = checkIndexes(p.table, o.Column, path, v)
@@ -214,7 +215,8 @@ func eachElement(v []byte, f func(e []byte) error) error {
 	return err
 }
 
-// prepend adds elements to the front of a list. Later calls use lower paths. Within v, the paths ascend.
+// prepend adds the elements of v to the front of a list. Each new path sorts before all earlier paths, so the elements are added in
+// reverse to keep their order.
 func (p *writeParams) prepend(o *planner.Operation, v []byte, b *request.Builder) error {
 	var elems [][]byte
 	err := eachElement(v, func(e []byte) error {

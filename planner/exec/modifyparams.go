@@ -17,22 +17,25 @@ const maxTTL = 20 * 365 * 24 * 60 * 60
 // writeParams holds the times for the cells of a statement, and the data that was read before. Source:
 // org.apache.cassandra.cql3.UpdateParameters.
 type writeParams struct {
-	constraints planner.Constraints // of the statement
+	// constraints are the column constraints that the statement's values must meet.
+	constraints planner.Constraints
 	st          *writeState
 	table       *schema.Table
 	timestamp   int64 // microseconds
 	ttl         int32 // seconds; 0 if cells do not expire
 	now         int64 // seconds
-	latest      int64 // Writer.LatestExpiry, or 0 until a time after 2038 needs it
-	// before holds the rows that operations need to read.
+	// latest caches Writer.LatestExpiry. It is 0 until a time after 2038 has to be checked.
+	latest int64
+	// before holds the rows that were read for operations that depend on stored values.
 	before map[string]readRows // by partition key
-	// pending is a copy of the current row while operations must see those before them, else nil.
+	// pending is a copy of the current row, to which each list operation is applied so that later operations of the statement see its
+	// effect. It is nil unless an operation reads a list that an earlier operation changes.
 	pending *row.Row
-	// refused is the error about a cell that was added.
+	// refused is the first error that an added cell has caused, such as a broken constraint or guardrail.
 	refused error
 }
 
-// times evaluates the USING clause. timestamp is the default.
+// times evaluates the USING clause, and sets p.timestamp and p.ttl. The parameter timestamp is used if the clause has no timestamp.
 func (p *writeParams) times(m *planner.ModificationPlan, env *planner.Env, timestamp int64) (err error) {
 	if p.timestamp, err = timestampOf(m.Timestamp, env, timestamp); err != nil {
 		return err
@@ -44,7 +47,7 @@ func (p *writeParams) times(m *planner.ModificationPlan, env *planner.Env, times
 	return err
 }
 
-// timestampOf evaluates USING TIMESTAMP. standard is the result if it is missing or unset. Source:
+// timestampOf evaluates USING TIMESTAMP. It returns standard if the clause is missing or its value is unset. Source:
 // Attributes.getTimestamp.
 func timestampOf(term planner.Term, env *planner.Env, standard int64) (int64, error) {
 	if term == nil {
@@ -95,18 +98,19 @@ func (p *writeParams) timeToLive(m *planner.ModificationPlan, env *planner.Env) 
 // org.apache.cassandra.cql3.statements.ExpirationDateOverflowHandling.
 type OverflowPolicy uint8
 
-// The policies: reject the statement; or use the latest possible expiry, with or without a warning.
+// OverflowReject rejects the statement. OverflowCap uses the latest possible expiry and warns the client. OverflowCapNoWarn uses that
+// expiry without a warning.
 const (
 	OverflowReject OverflowPolicy = iota
 	OverflowCap
 	OverflowCapNoWarn
 )
 
-// expiryTail is the end of the messages about this.
+// expiryTail ends both the error and the warning about a TTL that reaches beyond the latest possible expiry.
 const expiryTail = "this limitation is fixed. See CASSANDRA-14092 and CASSANDRA-14227 for more details."
 
-// checkExpiry returns an error or adds a warning if a TTL ends too late. which says whether it is the table's default
-// or the statement's own.
+// checkExpiry applies the OverflowPolicy if a TTL ends after the latest possible expiry: it returns an error or adds a warning. The
+// parameter which goes into the message. It is "default " for the table's default TTL, and empty for the statement's own TTL.
 func (p *writeParams) checkExpiry(m *planner.ModificationPlan, ttl int32, which string) error {
 	if end := p.now + int64(ttl); ttl == 0 || p.capped(end) == end || p.st.overflow == OverflowCapNoWarn {
 		return nil
@@ -127,8 +131,8 @@ func (p *writeParams) deletion() row.Deletion {
 	return row.Deletion{Timestamp: p.timestamp, Local: p.deletedAt()}
 }
 
-// rowDeletion returns the deletion for rows, ranges and partitions. As in Cassandra 6.0, a transaction deletes only what
-// was there before, so it can replace a row.
+// rowDeletion returns the deletion for rows, ranges and partitions. As in Cassandra 6.0, a transaction deletes only data that are older
+// than the transaction, so that it can delete a row and insert it again.
 func (p *writeParams) rowDeletion() row.Deletion {
 	if p.st.transaction {
 		return p.overwrite()
@@ -153,7 +157,7 @@ func (p *writeParams) expiry() int64 {
 	return p.capped(p.now + int64(p.ttl))
 }
 
-// capped returns a time in Unix seconds, or the latest possible expiry if that is earlier.
+// capped limits a time in Unix seconds to the latest possible expiry.
 func (p *writeParams) capped(second int64) int64 {
 	if second <= row.LastExpiry {
 		return second
@@ -164,5 +168,5 @@ func (p *writeParams) capped(second int64) int64 {
 	return min(second, p.latest)
 }
 
-// deletedAt returns the time of tombstones, in seconds.
+// deletedAt returns the local deletion time for the statement's tombstones, in Unix seconds.
 func (p *writeParams) deletedAt() int64 { return max(p.now, p.capped(p.st.env.DeletedAt)) }

@@ -28,7 +28,8 @@ func (f *readRows) row(t *schema.Table, clustering [][]byte) *row.Row {
 	return f.rows[i]
 }
 
-// readBefore reads the columns that operations need. Source: ModificationStatement.readRequiredLists.
+// readBefore reads the stored values that the statement's operations depend on, and keeps them in st.params.before. Source:
+// ModificationStatement.readRequiredLists.
 func (st *writeState) readBefore(p *planner.ModificationPlan, keys [][]byte, t *target) error {
 	if st.level == cql.Any {
 		return cql.Invalidf("Write operation require a read but consistency %s is not supported on reads", st.level)
@@ -69,7 +70,7 @@ func readFor(p *planner.ModificationPlan, t *target, env *planner.Env) *request.
 	return rd
 }
 
-// rowSlices returns one slice per row. In a table without clustering columns, that is a slice of all rows.
+// rowSlices returns one slice for each of the given rows. For a table without clustering columns it returns nil, which selects all rows.
 func rowSlices(t *schema.Table, clusterings [][][]byte) []row.Slice {
 	if len(t.Clustering) == 0 {
 		return nil
@@ -82,7 +83,7 @@ func rowSlices(t *schema.Table, clusterings [][][]byte) []row.Slice {
 	return slices
 }
 
-// keep copies the static row and the first rows of the iterator's current partition.
+// keep copies the static row and up to limit rows of the iterator's current partition.
 func (st *writeState) keep(it row.Iterator, limit int) (kept readRows, err error) {
 	if s := it.Static(); s != nil {
 		if kept.static, err = st.clone(s); err != nil {
@@ -100,7 +101,7 @@ func (st *writeState) keep(it row.Iterator, limit int) (kept readRows, err error
 	return kept, nil
 }
 
-// clone pays for a copy of a row and makes it.
+// clone returns a copy of a row, after charging the memory account for the copy.
 func (st *writeState) clone(r *row.Row) (*row.Row, error) {
 	if err := st.built.Take(r.Bytes()); err != nil {
 		return nil, err
@@ -127,8 +128,8 @@ func readsOwnList(list []planner.Operation) bool {
 	return false
 }
 
-// beginPending copies the row, because the other statements of a batch must not see what this one does. Source:
-// UpdateParameters.getPrefetchedRow.
+// beginPending sets p.pending to a copy of the stored row. It must be a copy, because the other statements of a batch must not see the
+// changes of this statement. Source: UpdateParameters.getPrefetchedRow.
 func (p *writeParams) beginPending(o *planner.Operation, key []byte, clustering [][]byte) (err error) {
 	p.pending, err = p.st.clone(cmp.Or(p.storedRow(o, key, clustering), &row.Row{}))
 	return err
@@ -149,10 +150,11 @@ func (p *writeParams) notePending(o *planner.Operation, c row.Cell) {
 	}
 }
 
-// storedRow returns the row that an operation changes, or nil.
+// storedRow returns the current state of the row that an operation changes, or nil if the row does not exist.
 func (p *writeParams) storedRow(o *planner.Operation, key []byte, clustering [][]byte) *row.Row {
 	if p.pending != nil {
-		if o.Column.Type.Kind == types.List { // forget its deleted elements
+		// Drop the list elements that earlier operations have deleted.
+		if o.Column.Type.Kind == types.List {
 			p.pending.Cells = slices.DeleteFunc(p.pending.Cells, func(c row.Cell) bool { return c.Column == o.Column.ID && c.Value == nil })
 		}
 		return p.pending
@@ -199,7 +201,7 @@ func (p *writeParams) index(o *planner.Operation, b *request.Builder, key []byte
 	return nil
 }
 
-// discard deletes the list elements that equal one in v.
+// discard deletes each element of the stored list that equals an element of v.
 func (p *writeParams) discard(o *planner.Operation, v []byte, b *request.Builder, key []byte, clustering [][]byte) error {
 	unwanted := map[string]bool{}
 	if err := eachElement(v, func(e []byte) error {
@@ -216,8 +218,8 @@ func (p *writeParams) discard(o *planner.Operation, v []byte, b *request.Builder
 	return nil
 }
 
-// compute adds v to an existing number or text. If there is none, it does nothing. Later operations of the statement
-// use the new value.
+// compute adds v to the number or text that the column holds. It does nothing if the column is null. Later operations of the statement see
+// the new value.
 func (p *writeParams) compute(o *planner.Operation, v []byte, b *request.Builder, key []byte, clustering [][]byte) error {
 	switch {
 	case v == nil && p.st.transaction:

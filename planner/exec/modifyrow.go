@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// target says what a statement changes in each of its partitions: the rows in clusterings, the ranges in slices, or the
-// whole partition if all is set. The static row can be added to these, or be the only target.
+// target says what a statement changes in each of its partitions: the rows in clusterings, the ranges in slices, or the whole partition if
+// all is set. A statement may change the static row as well, or only the static row.
 type target struct {
 	plan *planner.ModificationPlan
 	// clusterings lists the rows. In a table without clustering columns it has a single nil element.
@@ -21,14 +21,14 @@ type target struct {
 	all         bool
 	// none says that there is nothing to do, because of an IN without values.
 	none bool
-	// refusal is an error that applies to every partition.
+	// refusal is an error that the statement returns as soon as it changes any partition.
 	refusal error
 }
 
 // noClustering is the clustering of the only row of a partition in a table without clustering columns.
 var noClustering = [][][]byte{nil}
 
-// target evaluates the restrictions on clustering columns.
+// target evaluates the statement's restrictions on clustering columns, and fills in t with the rows or ranges that they select.
 func (st *writeState) target(t *target) error {
 	p := t.plan
 	switch {
@@ -59,7 +59,7 @@ func (st *writeState) target(t *target) error {
 	return nil
 }
 
-// errRangeOfColumns is the error for deleting columns in more than single rows.
+// errRangeOfColumns is the error for a DELETE that names columns but selects a range of rows.
 var errRangeOfColumns = cql.Invalidf("Range deletions are not supported for specific columns")
 
 func (st *writeState) oneRow(t *target) error {
@@ -84,7 +84,8 @@ func (st *writeState) manyRows(t *target) error {
 		return err
 	}
 	for _, c := range list {
-		if len(c) < len(p.Table.Clustering) && !p.Where.FullClustering() { // in a compact table
+		// A compact table allows a row to lack its last clustering values. They become null.
+		if len(c) < len(p.Table.Clustering) && !p.Where.FullClustering() {
 			c = append(slices.Clip(c), make([][]byte, len(p.Table.Clustering)-len(c))...)
 		}
 		if len(c) < len(p.Table.Clustering) {
@@ -117,11 +118,12 @@ func checkClustering(values [][]byte) error {
 	return nil
 }
 
-// chargeTarget pays for the rows and ranges of a change, without their cells.
+// chargeTarget charges the memory account for the partition, the rows and the ranges of a change. Cells are charged when they are added.
 func (st *writeState) chargeTarget(p *planner.ModificationPlan, key []byte, t *target) error {
 	err := st.chargeValues(partitionBytes, key, key)
 	for i := 0; i < len(t.clusterings) && err == nil; i++ {
-		err = st.chargeValues(rowBytes*(1+len(p.Regular)), t.clusterings[i]...) // a counter or a deleted collection has no cell
+		// Each operation is also charged here, because a counter update or the deletion of a collection adds no cell.
+		err = st.chargeValues(rowBytes*(1+len(p.Regular)), t.clusterings[i]...)
 	}
 	for i := 0; i < len(t.slices) && err == nil; i++ {
 		err = cmp.Or(st.chargeValues(rowBytes, t.slices[i].Start.Values...), st.chargeValues(rowBytes, t.slices[i].End.Values...))
@@ -129,7 +131,8 @@ func (st *writeState) chargeTarget(p *planner.ModificationPlan, key []byte, t *t
 	return err
 }
 
-// checkKeys tests the primary keys of a change against the rules of its table.
+// checkKeys returns an error if a primary key of a change breaks a column constraint, or if it has an empty clustering value that a dense
+// compact table forbids.
 func (st *writeState) checkKeys(p *planner.ModificationPlan, key []byte, t *target) (err error) {
 	if p.Table.Compact == schema.Dense && slices.ContainsFunc(t.clusterings, func(c [][]byte) bool { return len(c[0]) == 0 }) {
 		return cql.Invalidf("Invalid empty or null value for column %s", p.Table.Clustering[0].Name)
@@ -178,7 +181,8 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 		}
 		for _, c := range t.clusterings {
 			part.b.Row(c)
-			if p.Table.Compact.IsDense() { // as in Cassandra, which matters for counters
+			// Like Cassandra, delete the only cell of a dense table's row instead of the row. The difference matters for counters.
+			if p.Table.Compact.IsDense() {
 				params.cell(&planner.Operation{Column: p.Table.Regular[0]}, &part.b, nil, nil)
 			} else {
 				part.b.DeleteRow(params.rowDeletion())

@@ -10,8 +10,8 @@ import (
 // maxNearest is the maximum LIMIT of a vector search. Source: CassandraRelevantProperties.SAI_VECTOR_SEARCH_MAX_TOP_K.
 const maxNearest = 1000
 
-// search makes the checks for a vector search and returns its consistency level. Such a search does not support paging,
-// and reads from a single replica. Source: SelectStatement.execute.
+// search validates a vector search, evaluates its query vector, and returns the consistency level to use. A vector search does not support
+// paging, and reads from a single replica. Source: SelectStatement.execute.
 func (s *selecting) search(warnings *[]string) (cql.Consistency, error) {
 	cl := s.opts.Consistency
 	switch {
@@ -41,7 +41,8 @@ func (s *selecting) search(warnings *[]string) (cql.Consistency, error) {
 	return cl, err
 }
 
-// keepNear keeps a row if it may be one of the closest. Its last cell is the vector.
+// keepNear keeps a row for sorting if it may be among the nearest to the query vector. The last cell of the row holds the row's vector,
+// and keepNear replaces it with the similarity.
 func (s *selecting) keepNear(cells [][]byte) error {
 	last := len(cells) - 1
 	near := s.plan.Nearest.Similarity(cells[last], s.query)

@@ -12,9 +12,11 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// To clients, a paging state is opaque. But it works as a position: some applications pass it from one statement to
-// another, which then continues after it with its own restrictions, columns and order. A node issues Cassandra's form
-// (pagecassandra.go) where it can, and else its own. That is version 2:
+// pageVersion is the first byte of a paging state in Helenus's own form.
+//
+// A paging state is opaque to clients, but it works as a position in the table. Some applications pass a state from one
+// statement to another, and the second statement continues after that position with its own restrictions, columns and order.
+// A node issues states in Cassandra's form (see pagecassandra.go) where it can. Otherwise it uses this form:
 //
 //	byte     version
 //	8 bytes  digest of everything after it, big-endian
@@ -22,7 +24,7 @@ import (
 //	uvint    remaining rows (or groups) of PER PARTITION LIMIT in this partition, plus one; 0 without one
 //	uvint    length of the partition key, and the key; 0 if the statement specifies a single partition
 //	byte     0 if the partition is complete, 1 if a clustering follows, 2 if one follows that ends with nulls
-//	         for each clustering column before those: uvint length, value
+//	         then a uvint length and the value for each clustering column before the nulls
 //
 // The digest detects damaged states. It is not for security: every page applies the statement's restrictions, so a
 // manipulated state cannot return other rows. Source: org.apache.cassandra.service.pager.PagingState.
@@ -35,16 +37,18 @@ const maxPagingState = 1 << 18
 type page struct {
 	key        []byte
 	clustering [][]byte // nil if the partition is complete
-	// unread says that no row of the partition has been returned. Only Cassandra issues such a state, in a list of keys.
+	// unread says that no row of the partition has been returned yet. Only Cassandra issues such a state, for a statement that lists
+	// several partition keys.
 	unread bool
-	// remaining and inPartition are -1 without a limit.
+	// remaining is the number of rows that LIMIT still allows. inPartition is the number that PER PARTITION LIMIT still allows in this
+	// partition. Each is -1 if the statement has no such limit.
 	remaining, inPartition int
 }
 
 // errPagingState returns the error for an invalid paging state.
 func errPagingState() error { return cql.Protocolf("Invalid value for the paging state") }
 
-// append appends the state in the own form.
+// append appends the paging state to dst in Helenus's own form, which is described at pageVersion.
 func (p *page) append(dst []byte) []byte {
 	start := len(dst)
 	dst = append(dst, pageVersion, 0, 0, 0, 0, 0, 0, 0, 0)
@@ -69,7 +73,8 @@ func (p *page) append(dst []byte) []byte {
 	return dst
 }
 
-// isOwnForm tells the forms apart. A state of Cassandra may begin with the same byte, but does not go on with the digest.
+// isOwnForm reports whether a paging state has Helenus's own form rather than Cassandra's. A state in Cassandra's form may begin with the
+// same byte, so the digest must match as well.
 func isOwnForm(b []byte) bool {
 	if len(b) < 9 || b[0] != pageVersion {
 		return false
@@ -78,8 +83,8 @@ func isOwnForm(b []byte) bool {
 	return uint64(h) == binary.BigEndian.Uint64(b[1:])
 }
 
-// decodePage decodes a state of any form for a statement on t. It may come from a statement on another table. The result shares
-// memory with b.
+// decodePage decodes a paging state, in Helenus's or Cassandra's form, for a statement on table t. The state may come from a statement on
+// another table. The result shares memory with b.
 func decodePage(b []byte, t *schema.Table) (*page, error) {
 	if len(b) > maxPagingState {
 		return nil, errPagingState()
@@ -131,9 +136,9 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 	return p, nil
 }
 
-// resume restricts rd to the data after the page; some is false if there is none. If rd reads a single partition, only
-// the clustering counts, even if the state belongs to another partition. Source: SinglePartitionPager,
-// MultiPartitionPager, PartitionRangeQueryPager.
+// resume restricts rd to the data after the position p. some is false if no data can be left. If rd reads a single partition, only the
+// clustering of p is used, even if p belongs to another partition. Source: SinglePartitionPager, MultiPartitionPager,
+// PartitionRangeQueryPager.
 func (p *page) resume(rd *request.Read, partitioner token.Partitioner) (some bool, err error) {
 	switch {
 	case rd.Keys == nil:

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Applications hand paging states out as cursors, and a proxy may send one to two clusters. So a state must outlast a move from or to
-// Cassandra, whose form is this since protocol v4:
+// Applications hand out paging states as cursors, and a proxy may send the same state to two clusters. A state must therefore stay valid
+// across a migration from or to Cassandra. Since protocol v4, Cassandra's paging state has this form:
 //
 //	uvint    length of the partition key, and the key; 0 if the statement specifies a single partition
 //	uvint    length of the last row's clustering, and the clustering; 0 without one. For each 32 values it has a uvint with two bits for
@@ -17,19 +17,23 @@ import (
 //	uvint    remaining rows (or groups) of LIMIT
 //	uvint    remaining rows (or groups) of PER PARTITION LIMIT in this partition; 0 if the partition is complete
 //
-// In protocol v3 the two lengths and the last number have two bytes, the other number has four, and the clustering is the name of a cell as
-// Cassandra 2 had it. Source: org.apache.cassandra.service.pager.PagingState.
+// In protocol v3 the two lengths and the last number have two bytes, and the count for LIMIT has four. The clustering is then a cell name in
+// the format of Cassandra 2. Source: org.apache.cassandra.service.pager.PagingState.
 
 // PagingPeers knows the other nodes, to any of which a client may send its paging state.
 type PagingPeers interface {
-	// TakeCassandraPages reports whether all of them are known to accept Cassandra's form, which earlier versions refuse.
+	// TakeCassandraPages reports whether all other nodes are known to accept paging states in Cassandra's form. Older versions of Helenus
+	// refuse that form.
 	TakeCassandraPages() bool
 }
 
-// Without a limit, Cassandra counts down from math.MaxInt32, and ends the result at 0. Here a count above mostCounted means no limit.
+// mostCounted is the largest count of remaining rows that is taken as a real limit in a paging state of Cassandra's form. For a statement
+// without a limit, Cassandra counts down from math.MaxInt32 and ends the result at 0. Helenus reads any count above mostCounted as no
+// limit.
 const mostCounted = 1 << 30
 
-// encode returns the state in Cassandra's form, unless own is set or that form cannot say the same.
+// encode returns the paging state in Cassandra's form. It uses Helenus's own form instead if own is set, or if a limit is too large for
+// Cassandra's form.
 func (p *page) encode(own bool) []byte {
 	if own || max(p.remaining, p.inPartition) > mostCounted {
 		return p.append(nil)
@@ -67,7 +71,8 @@ func appendCounted(dst, v []byte) []byte {
 	return append(types.AppendUnsignedVint(dst, uint64(len(v))), v...)
 }
 
-// pageReader takes a state of Cassandra apart. After a read beyond its end, ok is false.
+// pageReader parses a paging state in Cassandra's form. ok becomes false if the state is too short or invalid. v3 selects the form of
+// protocol v3.
 type pageReader struct {
 	rest []byte
 	ok   bool
@@ -83,7 +88,7 @@ func (r *pageReader) take(n uint64) []byte {
 	return v
 }
 
-// number reads a number that has width bytes in protocol v3.
+// number reads an unsigned number. In protocol v3 the number has width bytes, and in later versions it has a variable length.
 func (r *pageReader) number(width uint64) uint64 {
 	if r.v3 {
 		var b [8]byte
@@ -109,12 +114,14 @@ func (r *pageReader) clustering(t *schema.Table) [][]byte {
 			header = r.number(0)
 		}
 		switch bits := header >> (2 * (i % 32)) & 3; {
-		case bits >= 2: // only a compact table has such rows, and their nulls come last
+		// The value is null. Only a compact table has null clustering values, and they come after all other values.
+		case bits >= 2:
 			r.ok = r.ok && i > 0
 			continue
 		case bits == 1:
 			values[i] = []byte{}
-		case r.v3 && t.Compact != 0 && len(t.Clustering) == 1: // the name of the cell is the value
+		// In a compact table with one clustering column, the whole cell name is the clustering value.
+		case r.v3 && t.Compact != 0 && len(t.Clustering) == 1:
 			values[i] = r.take(uint64(len(r.rest)))
 		case r.v3:
 			values[i] = r.value()
@@ -128,7 +135,8 @@ func (r *pageReader) clustering(t *schema.Table) [][]byte {
 	return values
 }
 
-// decodeCassandraPage is decodePage for Cassandra's forms. Like Cassandra, it takes both in each version of the protocol.
+// decodeCassandraPage decodes a paging state in Cassandra's form. Like Cassandra, it accepts the forms of both protocol v3 and v4,
+// whichever version the client speaks.
 func decodeCassandraPage(b []byte, t *schema.Table) (*page, error) {
 	for _, v3 := range []bool{false, true} {
 		r := pageReader{rest: b, ok: true, v3: v3}
@@ -140,7 +148,8 @@ func decodeCassandraPage(b []byte, t *schema.Table) (*page, error) {
 		if remaining <= mostCounted {
 			p.remaining = int(remaining)
 		}
-		if v3 && inPartition >= math.MaxInt16 { // a count without a limit has lost its upper bits
+		// Protocol v3 has only two bytes for this count, so the large count that stands for no limit has lost its upper bits.
+		if v3 && inPartition >= math.MaxInt16 {
 			inPartition = math.MaxInt32
 		}
 		if len(mark) == 0 || inPartition == 0 || len(t.Clustering) == 0 {

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A paging state holds a primary key, and a made-up one would test keys. So it is encrypted for a client who sees a part
-// of the key only masked.
+// A paging state holds a primary key. A client could read a masked key from the state, or forge states to test which keys exist. So the
+// state is encrypted for a client that sees a column of the primary key only through a mask.
 
 func cipherOf(m *schema.Mask) cipher.AEAD {
 	block, _ := aes.NewCipher(m.Secret[:]) // the length is valid
@@ -16,7 +16,7 @@ func cipherOf(m *schema.Mask) cipher.AEAD {
 	return c
 }
 
-// sealPage encrypts a state, unless it or m is nil.
+// sealPage encrypts a paging state with the secret of the mask m. It returns the state unchanged if the state or m is nil.
 func sealPage(state []byte, m *schema.Mask) []byte {
 	if m == nil || state == nil {
 		return state

@@ -21,7 +21,8 @@ type ReadLimits struct {
 
 // countSize adds a row to the size of the result, and returns an error if that is too large.
 func (s *selecting) countSize(cells [][]byte) error {
-	if schema.IsSystem(s.table.Keyspace) { // drivers must be able to read the schema
+	// System tables have no size limit, because drivers must be able to read the schema.
+	if schema.IsSystem(s.table.Keyspace) {
 		return nil
 	}
 	for _, c := range cells {
@@ -55,7 +56,7 @@ func (s *selecting) sizeWarnings() []string {
 		s.table.Keyspace, s.table.Name, level, digits, s.tokensText())}
 }
 
-// tokensText names the partitions that are read, without their keys.
+// tokensText describes for a message which partitions are read. It gives their tokens and not their keys.
 func (s *selecting) tokensText() string {
 	p := s.env.Partitioner
 	if s.plan.Where.KeyRange {

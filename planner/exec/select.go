@@ -41,17 +41,19 @@ type selecting struct {
 	slices    []row.Slice
 	filters   []request.Filter
 	spans     []row.Span
-	// ownFilters are applied to the rows that the replicas return.
+	// ownFilters are the filters that the coordinator applies itself, to the rows that the replicas return.
 	ownFilters []request.Filter
 
 	// resumed is the paging state of the previous page, nil for the first.
 	resumed *page
-	// limit, partitionLimit and pageSize count rows or groups; noLimit means none.
+	// limit, partitionLimit and pageSize count rows, or groups if the statement aggregates. Each is noLimit if it does not apply.
 	limit, partitionLimit, pageSize int
-	// emitted is the number of rows returned in this page, inPartition the number still allowed in this partition.
+	// emitted is the number of rows returned in this page. inPartition is the number of rows that the current partition may still return.
 	emitted, inPartition int
-	bytes                int
-	size                 int64 // for ReadLimits
+	// bytes is the encoded size of the rows in this page, which maxPageBytes limits.
+	bytes int
+	// size is the total size of the values in this page, which ReadLimits limits.
+	size int64
 
 	in      planner.Input
 	cells   [][]byte
@@ -59,11 +61,12 @@ type selecting struct {
 	json    []byte
 	group   group
 	sorted  []sortRow
-	// query is the query vector. farthest is the lowest similarity among the rows kept after dropping some.
+	// query is the query vector of a vector search. farthest is the lowest similarity among the rows that the last call of trim has kept,
+	// or nil before the first call.
 	query, farthest []byte
-	// fetched pays for scratch, kept for sorted and for the group.
+	// fetched charges the request's memory account for scratch. kept charges it for sorted and group.
 	fetched, kept ram.Tab
-	// sortedBytes is the size of sorted, and trimmedBytes what it was after the last trim.
+	// sortedBytes is the memory that the rows in sorted take. trimmedBytes is the value that sortedBytes had after the last call of trim.
 	sortedBytes, trimmedBytes int
 }
 
@@ -83,7 +86,7 @@ func Select(ctx context.Context, x Reader, p *planner.Plan, env *planner.Env, op
 	return s.finish(s.run(ctx, x))
 }
 
-// newSelecting begins an execution, which finish must end.
+// newSelecting takes the state for one execution of a SELECT from the pool. The caller must call finish to release the state.
 func newSelecting(p *planner.Plan, env *planner.Env, opts *Options, sink Sink) *selecting {
 	s := selectPool.Get().(*selecting)
 	s.plan, s.table, s.env, s.opts, s.sink, s.columns = p.Body.(*planner.SelectPlan), p.Table, env, opts, sink, p.Result
@@ -100,7 +103,8 @@ func (s *selecting) finish(res Result, err error) (Result, error) {
 	if refusal := s.env.Memory.Account().Err(); refusal != nil {
 		err = refusal
 	}
-	if notes := s.read.Notes.Take(); len(notes) > 0 && s.keyMask != nil { // they name tokens
+	// The tombstone warnings name tokens, which a client must not see if the key is masked. Such a client gets a general warning.
+	if notes := s.read.Notes.Take(); len(notes) > 0 && s.keyMask != nil {
 		res.Warnings = append(res.Warnings, "The query has read many tombstones (see tombstone_warn_threshold)")
 	} else if len(notes) > 0 {
 		res.Warnings = slices.Concat(res.Warnings, notes)
@@ -194,7 +198,8 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		if it, err = x.Read(ctx, &s.read, cl); err != nil {
 			return res, err
 		}
-		s.env.Now = s.read.Now // a transaction has a time of its own
+		// A read that runs as a transaction chooses its own current time, and expiry must be judged by that time.
+		s.env.Now = s.read.Now
 	}
 	res.PagingState, err = s.rows(s.filtered(it))
 	it.Close()
@@ -212,7 +217,8 @@ func (s *selecting) limits() error {
 	if s.partitionLimit, err = evalLimit(s.plan.PerPartitionLimit, s.env); err != nil {
 		return err
 	}
-	if s.mergesPartitions() { // each partition is in order, so only its first rows can be among the first of all
+	// Each partition is already sorted, so only its first LIMIT rows can be among the first LIMIT rows of the merged result.
+	if s.mergesPartitions() {
 		s.partitionLimit = min(s.partitionLimit, s.limit)
 	}
 	if s.pageSize = noLimit; s.opts.PageSize > 0 {
@@ -252,9 +258,9 @@ func evalLimit(t planner.Term, env *planner.Env) (int, error) {
 	return n, nil
 }
 
-// prepareRead fills s.read; some is false if the restrictions exclude everything. Filters are evaluated first. Primary
-// key restrictions after one that excludes everything are not evaluated. Source: SelectStatement.getQuery,
-// getSliceCommands, getRangeCommand.
+// prepareRead fills in s.read from the WHERE clause. some is false if the restrictions exclude all rows. As in Cassandra, the filters are
+// evaluated first, and the evaluation of the primary key stops at the first restriction that excludes all rows. Source:
+// SelectStatement.getQuery, getSliceCommands, getRangeCommand.
 func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
@@ -283,7 +289,8 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	if !all {
 		rd.Slices = s.slices
 	}
-	if s.table.Compact == schema.StaticCompact { // Thrift may have left rows, which CQL does not show
+	// Thrift clients may have written rows to a static compact table. CQL does not show them, so no rows are read.
+	if s.table.Compact == schema.StaticCompact {
 		rd.Slices = []row.Slice{}
 	}
 	if w.Index != nil {
@@ -299,7 +306,9 @@ func (s *selecting) prepareRead() (some bool, err error) {
 		s.spans = rd.Spans
 	}
 	s.hints(rd)
-	if w.Table != s.table && w.Index == nil { // a replica would choose among all indexes
+	// The statement's index hints rule out some indexes, but a replica would choose among all indexes of the table. So the coordinator
+	// applies the affected filters itself.
+	if w.Table != s.table && w.Index == nil {
 		s.filterHere(func(f *request.Filter) bool { return f.IndexOf(s.table) != f.IndexOf(w.Table) })
 	}
 	if !rd.Narrow() {
@@ -320,7 +329,7 @@ func (s *selecting) readsStatics() bool {
 	})
 }
 
-// hints tells replicas after how many rows the reader will stop.
+// hints sets the row limits of rd, so that replicas can stop after the last row that the statement will use.
 func (s *selecting) hints(rd *request.Read) {
 	if s.plan.Group != nil || s.plan.Nearest != nil {
 		return

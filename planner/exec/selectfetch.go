@@ -46,7 +46,7 @@ func (s *selecting) fetch(key []byte, static, r *row.Row) error {
 	return nil
 }
 
-// column returns the data for f, whose column is outside of the primary key.
+// column returns the value, the writetime or the TTL that f asks for. The column of f must not be part of the primary key.
 func (s *selecting) column(f *planner.Fetch, of *row.Row) ([]byte, error) {
 	c := f.Column
 	if c.Type.IsMultiCell() {
@@ -72,8 +72,8 @@ func (s *selecting) column(f *planner.Fetch, of *row.Row) ([]byte, error) {
 	return s.frozenTimes(f, cell)
 }
 
-// makeRoom pays for what f makes of a column's cells, and lets s.scratch take it without growing. Earlier values of the
-// row stay in the buffer that they are in.
+// makeRoom ensures that s.scratch can take the value that f builds from a column's cells, and charges the memory account for that value.
+// If s.scratch is too small, it is replaced and not copied, so earlier values of the row stay valid in the old buffer.
 func (s *selecting) makeRoom(f *planner.Fetch, cells []row.Cell) error {
 	n := 8 + 12*len(f.Column.Type.Fields)
 	switch {
@@ -91,7 +91,7 @@ func (s *selecting) makeRoom(f *planner.Fetch, cells []row.Cell) error {
 	return err
 }
 
-// built returns the value that was appended to s.scratch.
+// built takes the result of appending a value to s.scratch. It makes that result the new s.scratch, and returns the appended value.
 func (s *selecting) built(grown []byte) []byte {
 	v := grown[len(s.scratch):len(grown):len(grown)]
 	s.scratch = grown
@@ -212,7 +212,8 @@ func (s *selecting) times(f *planner.Fetch, cells []row.Cell) ([]byte, error) {
 	return s.timeList(f.What, t, cells, in), nil
 }
 
-// sliced returns a function that reports whether f includes a path.
+// sliced returns a function that reports whether a cell path lies in the slice of the collection that f selects. If f selects no slice,
+// all paths match.
 func (s *selecting) sliced(f *planner.Fetch, t *types.Type) (func(path []byte) bool, error) {
 	if f.Part != planner.PartSlice {
 		return func([]byte) bool { return true }, nil

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// filterHere takes some filters out of s.read, so that no replica looks them up in an index. filtered applies them.
+// filterHere moves the filters for which take is true from s.read to s.ownFilters, so that no replica looks them up in an index. The
+// coordinator applies them instead, in the method filtered.
 func (s *selecting) filterHere(take func(*request.Filter) bool) {
 	rd := &s.read
 	var left []request.Filter
@@ -26,7 +27,7 @@ func (s *selecting) filterHere(take func(*request.Filter) bool) {
 	}
 }
 
-// filtered returns the rows that match the filters of filterHere.
+// filtered wraps an iterator so that it returns only the rows that match s.ownFilters.
 func (s *selecting) filtered(it row.Iterator) row.Iterator {
 	if s.ownFilters == nil {
 		return it

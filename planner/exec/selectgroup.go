@@ -10,17 +10,22 @@ import (
 
 // group is the current group of rows. It copies all data, because a row becomes invalid when the next one is read.
 type group struct {
-	open    bool
-	any     bool          // it has a row
-	first   planner.Input // values of its first row and, at its end, the results of the aggregates
-	by      []byte        // result of the GROUP BY function for its first row
-	states  []function.Accumulator
-	args    [][]byte
-	largest []int // of the large arguments of each aggregate so far
-	// last is the position of its last row.
-	last    position
-	buf     []byte
-	started position // clustering of its first row
+	open bool
+	// any says that the group has at least one row.
+	any bool
+	// first holds the values of the group's first row. When the group is closed, it also gets the results of the aggregates.
+	first planner.Input
+	// by is the result of the GROUP BY function for the group's first row.
+	by     []byte
+	states []function.Accumulator
+	args   [][]byte
+	// largest[i] is the size of the largest argument for which the i-th aggregate has been charged. See chargeArgument.
+	largest []int
+	// last is the position of the group's last row, from which the paging state is made.
+	last position
+	buf  []byte
+	// started holds the clustering of the group's first row.
+	started position
 }
 
 // emptied returns an empty group that reuses the buffers of g.
@@ -40,11 +45,12 @@ func (g *group) emptied() group {
 type position struct {
 	key        []byte
 	clustering [][]byte
-	static     bool // the static row, or the only row of a partition without clustering columns
-	buf        []byte
+	// static says that the position is the static row, or the only row of a partition without clustering columns.
+	static bool
+	buf    []byte
 }
 
-// set copies the position of a row. r is nil for a static one.
+// set copies the position of a row into p. r is nil for the static row.
 func (p *position) set(key []byte, r *row.Row) {
 	p.buf = append(p.buf[:0], key...)
 	p.clustering = p.clustering[:0]
@@ -70,7 +76,7 @@ func (p *position) emptied() position {
 	return position{clustering: p.clustering[:0], buf: p.buf[:0]}
 }
 
-// row converts the position to a row, for next.
+// row returns a row that has only the position's clustering, or nil for the static row. selecting.next takes a position in this form.
 func (p *position) row() *row.Row {
 	if p.static {
 		return nil
@@ -142,7 +148,7 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 // oneGroup reports whether the statement aggregates all rows into one.
 func (s *selecting) oneGroup() bool { return s.plan.Group != nil && s.plan.Group.Everything }
 
-// merge adds the rows of a later part of the same group.
+// merge adds to g the aggregates of later, which holds rows of the same group from a later piece of the scan.
 func (g *group) merge(later *group) {
 	if !g.any && later.any {
 		g.keepFirst(later.first.Values)
@@ -172,7 +178,7 @@ func (s *selecting) openGroup() {
 	g.started.clustering = g.started.clustering[:0]
 }
 
-// sameGroup reports whether the row in s.in belongs to the open group, which has the same partition. Source:
+// sameGroup reports whether the row in s.in belongs to the open group. The caller ensures that both are in the same partition. Source:
 // GroupMaker.PkPrefixGroupMaker, SelectorGroupMaker.
 func (s *selecting) sameGroup(r *row.Row) (bool, error) {
 	g, by := &s.group, s.plan.Group
@@ -249,10 +255,12 @@ func (s *selecting) addRow(key []byte, r *row.Row) error {
 	return nil
 }
 
-// smallArgument is the size up to which an aggregate's state is covered by the memory of its plan.
+// smallArgument is the size in bytes up to which an aggregate's argument is not charged to the memory account. The memory that is charged
+// for the plan covers a state of that size.
 const smallArgument = 256
 
-// chargeArgument pays for the copy that the i-th aggregate may keep of an argument, as min and max do.
+// chargeArgument charges the memory account for a copy of an argument, which the i-th aggregate may keep, as min and max do. Each
+// aggregate is charged only for its largest argument.
 func (s *selecting) chargeArgument(i, size int) error {
 	g := &s.group
 	if g.largest == nil {
@@ -267,7 +275,8 @@ func (s *selecting) chargeArgument(i, size int) error {
 func (g *group) keepFirst(values [][]byte) {
 	g.any = true
 	if g.buf == nil {
-		g.buf = []byte{} // a part of nil would be nil, which is null
+		// A slice of a nil buffer would be nil, and would turn an empty value into null.
+		g.buf = []byte{}
 	}
 	for i, v := range values {
 		if v != nil {
@@ -278,7 +287,8 @@ func (g *group) keepFirst(values [][]byte) {
 	}
 }
 
-// closeGroup returns the row of the open group. end says that the page or the statement ends with it.
+// closeGroup computes the aggregates of the open group and emits its row. end says that the page or the whole result ends with this row.
+// state is then the paging state, or nil if no page follows.
 func (s *selecting) closeGroup() (state []byte, end bool, err error) {
 	g := &s.group
 	g.open, g.first.Empty = false, !g.any

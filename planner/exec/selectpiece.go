@@ -14,36 +14,45 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// roundBytes is the size of result that a round aims at, and the most that a piece may keep.
+// roundBytes is the number of result bytes that one round of a split scan aims to produce. A piece that buffers more than this is given
+// up.
 const roundBytes = 1 << 20
 
-// piece is the part of a scan that a borrowed core reads. It is the context and the sink of its own execution.
+// piece is a token range of a scan that a borrowed core reads. The piece runs its own execution of the SELECT, and serves as that
+// execution's context and Sink: it can cancel the execution, and it buffers the rows.
 type piece struct {
 	context.Context //nolint:containedctx // it is one
 	s               *selecting
 	env             planner.Env
 	opts            Options
-	values, rows    ram.Tab // for env and for data
-	tally           request.Tally
-	unwanted        atomic.Bool
-	claimed         atomic.Bool
-	ended           chan struct{}
-	whole           bool // read without an error
+	// values charges the memory account for the values evaluated in env. rows charges it for data.
+	values, rows ram.Tab
+	tally        request.Tally
+	// unwanted is set when the round is over, and cancels the read.
+	unwanted atomic.Bool
+	// claimed is set by the first goroutine that decides to read the piece.
+	claimed atomic.Bool
+	// ended is closed when a borrowed core has finished reading the piece. The fields below are valid from then on.
+	ended chan struct{}
+	// whole says that the piece was read to its end without an error.
+	whole bool
 
 	columns int
 	data    []byte
-	sizes   []int32 // of the cells in data; -1 for null
+	// sizes holds the length of each cell in data, or -1 for null.
+	sizes []int32
 }
 
 var piecePool = sync.Pool{New: func() any { return new(piece) }}
 
-// errGivenUp ends a piece. Clients never see it.
+// errGivenUp stops the read of a piece that is no longer needed or has grown too large. Clients never see this error.
 var errGivenUp = errors.New("the piece of the scan was given up")
 
 func (c *splitScan) newPiece(rd request.Read) *piece {
 	p, s := piecePool.Get().(*piece), selectPool.Get().(*selecting)
 	p.Context, p.s, p.env = c.opts.Cores.Shared(), s, *c.env
-	p.env.Guard = nil // it is for one goroutine, and has seen the statement
+	// A Guard is not safe for concurrent use, and the statement has already passed the guardrails.
+	p.env.Guard = nil
 	account := c.env.Memory.Account().Beside()
 	p.values, p.rows, s.fetched, s.kept = account.Tab(), account.Tab(), account.Tab(), account.Tab()
 	p.env.Memory = &p.values
@@ -55,10 +64,11 @@ func (c *splitScan) newPiece(rd request.Read) *piece {
 	return p
 }
 
-// claim reports whether the caller is the first who wants to read the piece.
+// claim reserves the piece for the calling goroutine. It returns false if another goroutine has already claimed the piece.
 func (p *piece) claim() bool { return !p.claimed.Swap(true) }
 
-// lend reads pieces on other goroutines, the last one first. stop ends them and releases the pieces.
+// lend starts one goroutine for each borrowed core. The goroutines read the pieces that are not yet claimed, beginning with the last
+// piece. stop cancels the goroutines, waits for them, and releases the pieces.
 func (c *splitScan) lend(pieces []*piece, cores int) (stop func()) {
 	var running sync.WaitGroup
 	for range cores {
@@ -70,7 +80,8 @@ func (c *splitScan) lend(pieces []*piece, cores int) (stop func()) {
 			}
 		})
 	}
-	// A new goroutine is first in line on this processor, and idle ones hesitate to take it from there.
+	// The Go scheduler queues a new goroutine on the current processor, and idle processors wait a while before they steal it. Yielding
+	// lets the goroutine start at once.
 	runtime.Gosched()
 	return func() {
 		for _, p := range pieces {
@@ -86,7 +97,9 @@ func (c *splitScan) lend(pieces []*piece, cores int) (stop func()) {
 
 func (p *piece) read(x Reader, cl cql.Consistency) {
 	defer close(p.ended)
-	defer func() { _ = recover() }() // the statement reads the piece again, where the server reports a panic
+	// A panic only fails the piece. The statement's own goroutine then reads the range again, and the server reports a panic that happens
+	// there.
+	defer func() { _ = recover() }()
 	p.s.beginRows()
 	_, err := p.s.readAndConsume(p, x, &p.s.read, cl)
 	p.whole = err == nil && p.s.read.Memory.Err() == nil
@@ -130,11 +143,12 @@ func (p *piece) Row(cells [][]byte) error {
 	return nil
 }
 
-// each calls f with the rows.
+// each calls f with each row that the piece has buffered, in order.
 func (p *piece) each(f func(cells [][]byte) error) error {
 	cells, data := make([][]byte, p.columns), p.data
 	if data == nil {
-		data = []byte{} // a part of nil would be null
+		// A slice of a nil buffer would be nil, and would turn an empty value into null.
+		data = []byte{}
 	}
 	for sizes := p.sizes; len(sizes) > 0; sizes = sizes[p.columns:] {
 		for i := range cells {

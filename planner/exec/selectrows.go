@@ -23,7 +23,7 @@ func (s *selecting) rows(it row.Iterator) ([]byte, error) {
 	return nil, s.endRows()
 }
 
-// beginRows prepares for consume.
+// beginRows prepares s for the first call of consume. If the statement aggregates all rows into one, beginRows opens that group.
 func (s *selecting) beginRows() {
 	grow(&s.in.Values, len(s.plan.Fetch))
 	if s.oneGroup() {
@@ -31,7 +31,7 @@ func (s *selecting) beginRows() {
 	}
 }
 
-// endRows returns the rows that had to wait for the end of the data.
+// endRows emits the rows that can only be computed after all data are read: the row of an aggregate over everything, and sorted rows.
 func (s *selecting) endRows() error {
 	if s.oneGroup() {
 		if _, _, err := s.closeGroup(); err != nil {
@@ -50,7 +50,8 @@ func (s *selecting) readAndConsume(ctx context.Context, x Reader, rd *request.Re
 	return s.consume(it)
 }
 
-// consume takes rows until they end or the page is full. Then it returns the paging state.
+// consume emits the rows of an iterator until the iterator ends or the page is full. If the page is full, it returns the paging state for
+// the next page.
 func (s *selecting) consume(it row.Iterator) ([]byte, error) {
 	if s.plan.Group != nil {
 		return s.groupedRows(it)
@@ -95,7 +96,8 @@ func (s *selecting) consume(it row.Iterator) ([]byte, error) {
 	return nil, it.Err()
 }
 
-// openPartition resets the partition limit, or continues with the rest from an earlier page.
+// openPartition sets the number of rows that a new partition may return. If the previous page ended inside this partition, the count
+// continues from the paging state.
 func (s *selecting) openPartition(it row.Iterator) {
 	s.inPartition = s.partitionLimit
 	if r := s.resumed; r != nil && r.clustering != nil && r.inPartition >= 0 && string(r.key) == string(it.Key()) {
@@ -103,8 +105,8 @@ func (s *selecting) openPartition(it row.Iterator) {
 	}
 }
 
-// staticRow reports whether a partition without rows returns its static columns as a row: if the statement does not
-// restrict the rows, and no earlier page returned any.
+// staticRow reports whether a partition without rows returns its static columns as one row. It does so if the statement does not restrict
+// the rows, and no earlier page has returned rows of the partition.
 func (s *selecting) staticRow(it row.Iterator) bool {
 	if !s.plan.StaticRow || it.Static() == nil {
 		return false
@@ -123,9 +125,9 @@ func (s *selecting) fullAt(rows, bytes int) bool {
 	return rows >= s.pageSize || rows >= s.limit || s.pageSize != noLimit && bytes >= maxPageBytes
 }
 
-// next returns the paging state after a row, or nil if there are no more pages. A nil row means the static one. After
-// the last key in a list there is no next page if nothing can be left of its partition. A range always has a next page,
-// because only another read could tell.
+// next returns the paging state for the position after row r, or nil if there are no more pages. A nil r means the static row. A statement
+// that lists its keys has no next page once the partition of its last key is complete. A range scan always has a next page, because only
+// another read could show that nothing is left.
 func (s *selecting) next(key []byte, r *row.Row) []byte {
 	if s.limit != noLimit && s.emitted >= s.limit {
 		return nil
@@ -147,11 +149,11 @@ func (s *selecting) next(key []byte, r *row.Row) []byte {
 	if s.read.Keys != nil && len(s.keys) == 1 {
 		p.key = nil
 	}
-	// A state that is encrypted is of no use to Cassandra.
+	// Cassandra cannot use an encrypted state anyway, so such a state always has Helenus's own form.
 	return p.encode(s.keyMask != nil || s.opts.Peers != nil && !s.opts.Peers.TakeCassandraPages())
 }
 
-// emit returns the row in in to the client, or keeps it for sorting.
+// emit computes a result row from the input values. It sends the row to the client, or keeps it if the result has to be sorted.
 func (s *selecting) emit(in *planner.Input) error {
 	p := s.plan
 	s.emitted++
@@ -196,7 +198,7 @@ func (s *selecting) send(cells [][]byte) error {
 	return s.deliver(cells)
 }
 
-// deliver counts a finished row and passes it on.
+// deliver adds a finished row to the size of the page, checks the size limits, and passes the row to the sink.
 func (s *selecting) deliver(cells [][]byte) error {
 	for _, c := range cells {
 		s.bytes += len(c) + 4

@@ -9,12 +9,12 @@ import (
 // sortRow is a copy of a row that is to be sorted.
 type sortRow [][]byte
 
-// mergesPartitions reports whether the rows of several partitions are put in the order of their clustering.
+// mergesPartitions reports whether the statement sorts the rows of several partitions by their clustering, as ORDER BY with IN does.
 func (s *selecting) mergesPartitions() bool {
 	return s.plan.Sort != nil && s.plan.Nearest == nil && s.plan.Group == nil
 }
 
-// bytes returns the size of the row's values, and the memory of a copy.
+// bytes returns the total size of the row's values, and the memory that a copy of the row takes, including overhead.
 func (r sortRow) bytes() (values, all int) {
 	for _, c := range r {
 		values = min(values+len(c), ram.Huge)
@@ -22,7 +22,8 @@ func (r sortRow) bytes() (values, all int) {
 	return values, values + 24*len(r) + 64
 }
 
-// keep copies a row. It drops the rows that cannot be among the first any more when they take as much room as the rest.
+// keep copies a row for sorting. To bound the memory, it drops the rows beyond the limit each time the kept rows have about doubled in
+// size.
 func (s *selecting) keep(cells [][]byte) error {
 	if len(s.sorted) > s.limit && s.sortedBytes > 2*s.trimmedBytes+64<<10 {
 		s.trim()
@@ -46,7 +47,7 @@ func (s *selecting) keep(cells [][]byte) error {
 	return nil
 }
 
-// trim keeps the first rows up to the limit.
+// trim sorts the kept rows and drops the rows beyond the limit.
 func (s *selecting) trim() {
 	slices.SortStableFunc(s.sorted, s.compareRows)
 	for _, r := range s.sorted[s.limit:] {
@@ -62,7 +63,7 @@ func (s *selecting) trim() {
 	}
 }
 
-// emitSorted returns the kept rows in order, up to the limit. Source: SelectStatement.orderResults.
+// emitSorted sorts the kept rows and sends them to the client, up to the limit. Source: SelectStatement.orderResults.
 func (s *selecting) emitSorted() error {
 	if s.plan.Sort == nil {
 		return nil

@@ -20,22 +20,23 @@ type Splitter interface {
 
 // Cores lends idle processors to a scan.
 type Cores interface {
-	// Borrow takes up to most processors without waiting. Return gives them back.
+	// Borrow takes idle processors without waiting, and returns how many it has taken, which is no more than most. Return gives them back.
 	Borrow(most int) int
 	Return()
-	// Shared returns the request's context for other goroutines.
+	// Shared returns a form of the request's context that other goroutines may use.
 	Shared() context.Context
 }
 
 const (
-	// fewRows are read sooner than another core could start.
+	// fewRows is the number of rows below which a scan is not split, because reading them takes less time than starting another core.
 	fewRows = 500
-	// A round covers at most growth times the part of the ring that was read before, from which its rows are predicted.
+	// growth limits a round to this multiple of the token range that the page has read so far. The number of rows in a round is predicted
+	// from that range, and a larger step would make the prediction unreliable.
 	growth        = 16
 	piecesPerCore = 4
 )
 
-// splitOf returns how to cut the read into pieces, or nil.
+// splitOf returns how to cut the read into pieces for several cores, or nil if the read should not be split.
 func (s *selecting) splitOf(x Reader, cl cql.Consistency) *request.Split {
 	p := s.plan
 	if s.opts.Cores == nil || s.read.Keys != nil || s.read.Indexed() || s.ownFilters != nil || p.Sort != nil || p.Nearest != nil || s.limit == 0 {
@@ -52,22 +53,27 @@ func (s *selecting) splitOf(x Reader, cl cql.Consistency) *request.Split {
 	return by.Split(&s.read, cl)
 }
 
-// splitScan reads a page in rounds. In each, the statement reads some pieces of the ring itself, and borrowed cores read
-// those after them. The statement takes their rows in order. If a piece fails or would end the page, the statement
-// reads on from the start of that piece alone. So pages, limits and errors are those of a single core.
+// splitScan reads one page of a range scan on several cores. It works in rounds, and cuts the token range of each round into pieces. The
+// statement's own goroutine reads pieces from the front, while borrowed cores read and buffer the later pieces. The statement adds the
+// buffered rows to the page in token order.
+//
+// If a buffered piece has failed or would end the page, the statement discards it and continues alone from the start of that piece. So
+// pages, limits and errors are the same as on a single core.
 type splitScan struct {
 	*selecting
 	x     Reader
 	cl    cql.Consistency
 	split *request.Split
-	// rest is what is not read yet. first, at and last are token prefixes: of the page's start, and of both ends of rest.
-	rest            request.Read
+	// rest is the part of the scan that has not been read yet.
+	rest request.Read
+	// first, at and last are token prefixes, with first <= at <= last. The page begins at first, and rest reaches from at to last.
 	first, at, last uint64
 	tally           request.Tally
-	alone           bool
+	// alone says that a piece has been discarded, so the rest of the page is read without other cores.
+	alone bool
 }
 
-// inPieces is rows for a split read.
+// inPieces reads one page of a range scan on several cores, and returns the paging state for the next page.
 func (s *selecting) inPieces(ctx context.Context, x Reader, cl cql.Consistency, split *request.Split) (state []byte, err error) {
 	c := &splitScan{selecting: s, x: x, cl: cl, split: split, rest: s.read, last: math.MaxUint64}
 	defer func() { split.End(&c.tally, err) }()
@@ -96,7 +102,7 @@ func (s *selecting) inPieces(ctx context.Context, x Reader, cl cql.Consistency, 
 	return nil, s.endRows()
 }
 
-// width returns how much of the ring the next round may cover, or 0 if the rest is to be read at once.
+// width returns the width of the token range that the next round may cover. It returns 0 if the rest of the page should be read in one go.
 func (c *splitScan) width() uint64 {
 	left, covered := c.last-c.at, float64(c.at-c.first)
 	if c.alone || left/2 <= c.split.Least {
@@ -107,7 +113,8 @@ func (c *splitScan) width() uint64 {
 	}
 	times := float64(growth)
 	if c.emitted > 0 {
-		const margin = 0.85 // a piece beyond the end of the page is wasted
+		// A round aims a little short of the end of the page, because the work on a piece beyond that end is wasted.
+		const margin = 0.85
 		times = min(times, margin*float64(min(c.limit, c.pageSize)-c.emitted)/float64(c.emitted), roundBytes/float64(c.bytes))
 	}
 	width := min(uint64(min(times*covered, math.MaxInt64)), left-1)
@@ -117,13 +124,13 @@ func (c *splitScan) width() uint64 {
 	return width
 }
 
-// advance drops the start of the rest.
+// advance moves the start of the unread range forward by width.
 func (c *splitScan) advance(width uint64) {
 	c.at += width
 	c.rest.After, c.rest.Range.Start = nil, request.KeyBound{Token: token.Token{Prefix: c.at}}
 }
 
-// part returns the i-th of the pieces with a width at the start of the rest.
+// part cuts the start of the unread range into pieces of the given width, and returns the read of the i-th piece.
 func (c *splitScan) part(i int, width uint64) request.Read {
 	rd, from := c.rest, c.at+uint64(i)*width
 	if i > 0 {
@@ -133,8 +140,8 @@ func (c *splitScan) part(i int, width uint64) request.Read {
 	return rd
 }
 
-// round reads up to width of the ring. The statement reads pieces from the front and borrowed cores from the back, so
-// that uneven pieces leave no core idle.
+// round reads the next token range, of at most the given width. The statement's goroutine takes pieces from the front of the range, and
+// the borrowed cores take pieces from the back, so that no core is idle if the pieces differ in size.
 func (c *splitScan) round(ctx context.Context, width uint64) ([]byte, error) {
 	most := int(min(width/c.split.Least, math.MaxInt16))
 	cores := c.opts.Cores.Borrow(most - 1)
@@ -169,14 +176,16 @@ func (c *splitScan) round(ctx context.Context, width uint64) ([]byte, error) {
 	return nil, nil
 }
 
-// readOwn reads the start of the rest straight into the page.
+// readOwn reads the next token range of the given width on the statement's goroutine, and adds its rows to the page without buffering
+// them.
 func (c *splitScan) readOwn(ctx context.Context, width uint64) ([]byte, error) {
 	own := c.part(0, width)
 	c.advance(width)
 	return c.readAndConsume(ctx, c.x, &own, c.cl)
 }
 
-// fits reports whether the page goes on after all of a piece.
+// fits reports whether all rows of a buffered piece can be added to the page. The piece must have been read without an error, and must
+// neither fill the page nor exceed the limit on tombstones.
 func (c *splitScan) fits(p *piece) bool {
 	limit := c.split.MaxTombstones
 	return p.whole && !c.fullAt(c.emitted+p.s.emitted, c.bytes+p.s.bytes) && (limit == 0 || c.tally.Tombstones+p.tally.Tombstones <= limit)

@@ -13,18 +13,20 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// explicit is a running BEGIN TRANSACTION.
+// explicit holds the state of a BEGIN TRANSACTION statement while it executes.
 type explicit struct {
 	*transaction
 	plan *planner.TransactionPlan
 	sink Sink
-	// unpaged holds the options of its reads.
+	// unpaged holds the request's options with paging turned off. The LETs and the SELECT use these options.
 	unpaged Options
-	// lets has an index in kept for each LET, or -1 if its WHERE excludes all rows.
+	// lets[i] is the position in kept of the read for the i-th LET. It is -1 if the LET's WHERE clause can match no row, so nothing is
+	// read.
 	lets []int
-	// selects has the state of each LET, and then that of the SELECT, which is result.
+	// selects[i] is the execution state of the i-th LET. If the transaction has a SELECT, its state is the last element.
 	selects []*selecting
-	result  *selecting
+	// result is the execution state of the SELECT, or nil if the transaction has none.
+	result *selecting
 }
 
 // Transact executes BEGIN TRANSACTION. The rows go to sink before the commit, so that no limit on the answer can fail a
@@ -35,18 +37,20 @@ func (m *Modifier) Transact(ctx context.Context, p *planner.TransactionPlan, env
 	x.Explicit, x.unpaged.PageSize, x.unpaged.PagingState = true, 0, nil
 	if err = x.bind(o); err == nil {
 		cl := o.Consistency
-		if len(p.Writes) == 0 { // the level says how many replicas must have the writes
+		// The client's level only says how many replicas must have the writes, so it does not apply to a transaction that only reads.
+		if len(p.Writes) == 0 {
 			cl = cql.Serial
 		}
 		res, err = x.run(ctx, cl, x.decide)
 	}
 	for _, s := range x.selects {
-		res, _ = s.finish(res, nil) // each attempt has checked the memory account
+		// The error can be ignored, because each attempt has already checked the memory account.
+		res, _ = s.finish(res, nil)
 	}
 	return res, err
 }
 
-// bind evaluates the keys of all statements.
+// bind evaluates the keys of all statements in the transaction, and collects the reads and writes that they need.
 func (x *explicit) bind(o *Options) error {
 	if err := x.checkLevels(o); err != nil {
 		return err
@@ -83,12 +87,14 @@ func (x *explicit) checkLevels(o *Options) error {
 	return g.Levels(guardrail.ReadLevels, o.Consistency)
 }
 
-// unmask says whether the client sees the masked columns of the values that come next. m may be nil.
+// unmask sets whether the values that are evaluated next are shown without their masks. They are if the client may unmask the table of m.
+// m may be nil.
 func (x *explicit) unmask(m *planner.Masks) {
 	x.env.Unmask = m != nil && slices.Contains(x.env.Unmasked, m.Table)
 }
 
-// open evaluates the clauses of a LET or of the SELECT, and returns the keys that s.read has to read.
+// open evaluates the clauses of a LET or of the SELECT. It returns the execution state with its read prepared, and the keys of the
+// partitions to read. There are no keys if the WHERE clause can match no row.
 func (x *explicit) open(p *planner.Plan) (s *selecting, keys [][]byte, err error) {
 	x.unmask(p.Masks)
 	s = newSelecting(p, x.env, &x.unpaged, x.sink)
@@ -116,7 +122,8 @@ func (x *explicit) addLet(l planner.Let) error {
 		x.lets = append(x.lets, -1)
 		return nil
 	}
-	s.read.Spans, s.read.RowLimit = nil, 1 // references read whole columns
+	// A reference to the LET may use any part of a column, so whole columns are read.
+	s.read.Spans, s.read.RowLimit = nil, 1
 	x.lets = append(x.lets, x.keep(&s.read, 1))
 	return nil
 }
@@ -134,7 +141,8 @@ func (x *explicit) addSelect() error {
 	return nil
 }
 
-// decide is one attempt. selected holds the rows for the SELECT.
+// decide runs one attempt of the transaction. It evaluates the references to the LETs, sends the result to the sink, and adds the writes
+// if the IF clause holds. selected has one iterator for each partition of the SELECT.
 func (x *explicit) decide(selected []row.Iterator) (err error) {
 	for i, source := range x.plan.Sources {
 		if x.env.Referenced[i], err = x.value(source); err != nil {
@@ -145,7 +153,8 @@ func (x *explicit) decide(selected []row.Iterator) (err error) {
 		return err
 	}
 	holds := true
-	for i := range x.plan.If { // all are evaluated, so that a wrong value is an error whatever the rows are
+	// All tests are evaluated, even after one has failed, so that an invalid value causes an error whatever the rows contain.
+	for i := range x.plan.If {
 		ok, err := x.holds(&x.plan.If[i])
 		if err != nil {
 			return err
@@ -158,8 +167,8 @@ func (x *explicit) decide(selected []row.Iterator) (err error) {
 	return x.change()
 }
 
-// value returns a column of a LET's row, or nil. As in a SELECT, the static row stands in for the rows of a partition
-// that has none.
+// value returns the value of a column in the row that a LET has read, or nil for null. As in a SELECT, a partition without rows yields its
+// static row instead.
 func (x *explicit) value(source planner.Source) ([]byte, error) {
 	at := x.lets[source.Let]
 	if at < 0 {
@@ -221,7 +230,7 @@ func (x *explicit) answer(selected []row.Iterator) (err error) {
 	return x.sink.Row(cells)
 }
 
-// holds evaluates a test. No comparison holds for null.
+// holds evaluates one test of the IF clause. A comparison with a stored null is always false. Only IS NULL matches a null.
 func (x *explicit) holds(t *planner.Test) (bool, error) {
 	current, err := t.Of.Stored(x.env)
 	if err != nil {

@@ -14,14 +14,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// transaction collects the reads and writes of statements on transactional tables, and computes their changes. Keys are
-// evaluated once, before it runs, because they may call now() or uuid().
+// transaction collects the reads and writes of statements on transactional tables, and computes their changes. The keys are evaluated only
+// once, before the first attempt, because they may call now() or uuid().
 type transaction struct {
 	request.Transaction
 	m   *Modifier
 	st  *writeState
 	env *planner.Env
-	// kept describes the first of Reads, whose rows each attempt copies.
+	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. These reads come first in Reads. The rows of any
+	// further reads are not copied.
 	kept   []keptRead
 	writes []boundWrite
 }
@@ -37,11 +38,11 @@ type boundWrite struct {
 	target
 	env  *planner.Env
 	keys [][]byte
-	// reads has an index in kept for each key. It is nil if no operation reads.
+	// reads[i] is the position in transaction.kept of the read for keys[i]. reads is nil if no operation depends on stored values.
 	reads []int
 }
 
-// readBytes is the memory for a read of a transaction, without its key.
+// readBytes is the memory that is charged for each read of a transaction, not counting the partition key.
 const readBytes = 512
 
 // newTransaction begins a transaction. The caller must release its writeState.
@@ -52,7 +53,7 @@ func (m *Modifier) newTransaction(ctx context.Context, env *planner.Env, o *Opti
 	return t
 }
 
-// MigratingError refuses a transaction on a table whose keyspace is being migrated.
+// MigratingError returns the error for a transaction on a table whose keyspace is being migrated.
 func MigratingError(t *schema.Table) error {
 	return cql.Invalidf("Table %s.%s cannot take part in transactions while its keyspace is being migrated", t.Keyspace, t.Name)
 }
@@ -65,9 +66,10 @@ func checkTransactional(t *schema.Table, o *Options) error {
 	return nil
 }
 
-// refuseTimestamp returns an error for USING TIMESTAMP, unless its marker is unset. term may be nil.
+// refuseTimestamp returns an error if a write to a transactional table has USING TIMESTAMP, unless the value is unset. term is nil if
+// there is no such clause.
 //
-// Deviation: Cassandra takes the timestamp, which can hide the writes of later transactions.
+// Deviation: Cassandra accepts the timestamp, which can hide the writes of later transactions.
 func refuseTimestamp(term planner.Term, env *planner.Env, t *schema.Table) error {
 	if ts, err := timestampOf(term, env, row.NoTimestamp); err != nil || ts == row.NoTimestamp {
 		return err
@@ -96,7 +98,7 @@ func (m *Modifier) batchTransaction(
 	defer m.release(t.st)
 	for _, s := range list {
 		if table := s.plan.Table; !table.Transactional() {
-			// Deviation: Cassandra writes both parts, but not as one.
+			// Deviation: Cassandra accepts such a batch, but does not apply its two parts atomically.
 			return Result{}, cql.Invalidf("A batch cannot mix transactional tables with others, such as %s.%s", table.Keyspace, table.Name)
 		}
 		if err := t.addWrite(s.plan, s.env, o); err != nil {
@@ -165,7 +167,8 @@ func (t *transaction) addWrite(p *planner.ModificationPlan, env *planner.Env, o 
 	if err := t.st.target(&w.target); err != nil || w.none {
 		return err
 	}
-	if p.Row != nil && len(p.Table.Clustering) > 0 && len(w.clusterings) == 1 { // it is in memory that the next statement uses
+	// The clustering of a single row is in a buffer that the next statement reuses, so it must be copied.
+	if p.Row != nil && len(p.Table.Clustering) > 0 && len(w.clusterings) == 1 {
 		w.clusterings = [][][]byte{slices.Clone(w.clusterings[0])}
 	}
 	var rd *request.Read
@@ -193,11 +196,12 @@ func ofPartition(rd *request.Read, key []byte) *request.Read {
 	return &one
 }
 
-// sharedReads is the number of reads among which keep looks for the same row.
+// sharedReads bounds the search for a read that can be shared: transaction.keep compares a new read only with this many earlier reads.
 const sharedReads = 16
 
-// keep adds a read whose first rows are copied, and returns its index. If an earlier read is of the same single row, as
-// when a transfer tests a balance and then changes it, that read serves both.
+// keep adds a read of which each attempt copies up to limit rows, and returns the read's position in t.kept. If an earlier read selects
+// the same single row, as when a transfer tests a balance and then changes it, keep adds the new columns to that read and returns its
+// position instead.
 func (t *transaction) keep(rd *request.Read, limit int) int {
 	for i, old := range t.Reads[:min(len(t.Reads), sharedReads)] {
 		if sameRow(old, rd) {
@@ -215,14 +219,15 @@ func (t *transaction) keep(rd *request.Read, limit int) int {
 	return len(t.kept) - 1
 }
 
-// sameRow reports whether two reads select the same single row. Reads of static columns are not shared, because those
-// decide whether a partition without that row is returned.
+// sameRow reports whether two reads select the same single row. It is false for a table with static columns, because the static columns
+// that a read asks for decide whether a partition without that row is returned.
 func sameRow(a, b *request.Read) bool {
 	return a.Table == b.Table && bytes.Equal(a.Keys[0], b.Keys[0]) && a.ByName() && b.ByName() &&
 		(len(a.Table.Clustering) == 0 || !a.Table.HasStatics() && slices.EqualFunc(a.Slices[0].Start.Values, b.Slices[0].Start.Values, bytes.Equal))
 }
 
-// run executes the transaction. Each attempt fills kept and calls decide with the rows of the other reads.
+// run executes the transaction. Each attempt copies the rows of the reads in t.kept, and then calls decide with the iterators of the
+// remaining reads.
 func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(others []row.Iterator) error) (Result, error) {
 	warned, charged := t.env.Guard.Mark(), t.env.Memory.Mark()
 	t.Decide = func(rows []row.Iterator, timestamp int64) (_ []request.Mutation, err error) {
@@ -249,7 +254,8 @@ func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(o
 		return t.st.mutations(), nil
 	}
 	var err error
-	if len(t.Reads)+len(t.Writes) == 0 { // an IN without values has left nothing to agree on
+	// An IN without values has left no partition to read or write, so no replica needs to be asked.
+	if len(t.Reads)+len(t.Writes) == 0 {
 		_, err = t.Decide(nil, 0)
 	} else {
 		err = t.m.w.Transact(ctx, &t.Transaction, cl)
@@ -257,7 +263,7 @@ func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(o
 	return Result{Warnings: t.st.warnings}, err
 }
 
-// change adds the changes of all writes.
+// change adds the changes of all the transaction's write statements to t.st.
 func (t *transaction) change() error {
 	st := t.st
 	for i := range t.writes {
@@ -278,21 +284,21 @@ func (t *transaction) change() error {
 	return nil
 }
 
-// writtenCell is a column in a row, or in the static row.
+// writtenCell identifies a column of one row. clustering is empty for the static row.
 type writtenCell struct {
 	partitionID
 	clustering string
 	column     schema.ColumnID
 }
 
-// cellWriter is the last statement that has changed a cell. extends says that it only adds elements to a list.
+// cellWriter records the statement that changes a cell. extends says that the change only appends or prepends elements to a list.
 type cellWriter struct {
 	write   *boundWrite
 	extends bool
 }
 
-// checkOverlap returns an error if two statements change the same column of a row. Their cells would have one
-// timestamp, and the greater value would win. Both may add to a list.
+// checkOverlap returns an error if two statements change the same column of a row. Both cells would have the same timestamp, so the
+// greater value would win instead of the later statement. Two statements may both add elements to the same list.
 func (t *transaction) checkOverlap() error {
 	if len(t.writes) < 2 {
 		return nil
@@ -340,7 +346,8 @@ func (t *transaction) noteCells(writers map[writtenCell]cellWriter, w *boundWrit
 		if err := t.env.Memory.Take(2*cellBytes + len(cell.clustering)); err != nil {
 			return err
 		}
-		if found && was.write != w { // the first writer stays, so that a later operation of w still differs from it
+		// Keep the earlier statement as the writer, so that a later operation of w on this cell is still seen as a conflict with it.
+		if found && was.write != w {
 			now.write = was.write
 		}
 		writers[cell] = now

@@ -16,9 +16,9 @@ type Writer interface {
 	// after a failure: WriteSimple, WriteBatch (all mutations are applied eventually, or none), WriteUnloggedBatch or
 	// WriteCounter. After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
-	// CAS executes a conditional change. serial is the consistency level of the Paxos round, commit that of the write.
+	// CAS executes a conditional change. serial is the consistency level of the Paxos round, and commit is the level of the write.
 	CAS(ctx context.Context, c CAS, serial, commit cql.Consistency) (applied bool, err error)
-	// Transact runs a transaction on transactional tables. Its writes reach level cl before it returns. An error of
+	// Transact runs a transaction on transactional tables, and returns when its writes have reached consistency level cl. An error of
 	// t.Decide is returned unchanged.
 	Transact(ctx context.Context, t *request.Transaction, cl cql.Consistency) error
 	// Truncate removes all rows of t.
@@ -28,8 +28,8 @@ type Writer interface {
 	// ApplySchema calls change with the newest schema, makes the result the new schema, and notifies other clients. No
 	// other change can intervene. An error of change is returned unchanged.
 	ApplySchema(ctx context.Context, change func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error)
-	// Timestamp returns now, in Unix microseconds, or a later time that is unique: it is greater than all earlier
-	// results.
+	// Timestamp returns a unique timestamp in Unix microseconds. The result is now, unless a later time is needed to make the result
+	// greater than all earlier results.
 	Timestamp(now int64) int64
 	// TimeUUID returns a version 1 UUID for the current time, greater than all earlier ones.
 	TimeUUID() schema.UUID
@@ -37,12 +37,13 @@ type Writer interface {
 	LatestExpiry() int64
 	// Describe returns the content of DESCRIBE CLUSTER.
 	Describe() ClusterInfo
-	// SchemaVersion returns the version of a schema as the other nodes know it.
+	// SchemaVersion returns the version of a schema that clients and other nodes see. While a node runs an older release, this is the
+	// version that the older release computes.
 	SchemaVersion(*schema.Snapshot) schema.UUID
 }
 
-// ClusterInfo is the content of DESCRIBE CLUSTER: the cluster's name, the class names of partitioner and snitch without
-// their packages, and the endpoints that own the range up to each token, both as text.
+// ClusterInfo is the content of DESCRIBE CLUSTER. Partitioner and Snitch are class names without their Java packages. Ranges maps each
+// token to the endpoints that own the range that ends at the token, all as text.
 type ClusterInfo struct {
 	Name, Partitioner, Snitch string
 	Ranges                    map[string][]string
