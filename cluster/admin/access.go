@@ -1,6 +1,6 @@
 package admin
 
-// These verbs are answered above the node, through Options.Extra.
+// These verbs concern logins, CIDR filtering and TLS. The node does not implement them, so their handlers come from Options.Extra.
 var (
 	ListCIDRGroupsVerb                    = declare[CIDRGroup, CIDRList]("listcidrgroups", 0)
 	GetCIDRGroupsOfIPVerb                 = declare[AddressArguments, CIDRList]("getcidrgroupsofip", 0)
@@ -18,7 +18,8 @@ var (
 	ReloadSSLVerb                         = declare[Nothing, Nothing]("reloadssl", logged).offered("Signals Cassandra to reload SSL certificates")
 )
 
-// AuthCache describes a cache of roles, permissions or credentials. A change leaves nil fields as they are.
+// AuthCache holds the settings of a cache of roles, permissions or credentials. In a request to change the settings, a nil field keeps its
+// current value.
 type AuthCache struct {
 	Name         string `json:"name"`
 	ValidityMS   *int   `json:"validity_ms,omitempty"`
@@ -27,7 +28,7 @@ type AuthCache struct {
 	ActiveUpdate *bool  `json:"active_update,omitempty"`
 }
 
-// Roles names some roles. As an argument, none means all.
+// Roles is a list of role names. As the argument of a verb, an empty list means all roles.
 type Roles struct {
 	Roles []string `json:"roles,omitempty"`
 }
@@ -38,12 +39,12 @@ type CIDRGroup struct {
 	CIDRs []string `json:"cidrs,omitempty"`
 }
 
-// CIDRList holds the names of CIDR groups, or the networks of one.
+// CIDRList holds either the names of CIDR groups, or the networks that belong to one group.
 type CIDRList struct {
 	Items []string `json:"items"`
 }
 
-// CIDRStats is the answer to cidrfilteringstats. A latency has its percentiles 50, 95, 99, 99.9 and 100.
+// CIDRStats is the answer to cidrfilteringstats. Each entry of Latencies holds the percentiles 50, 95, 99, 99.9 and 100.
 type CIDRStats struct {
 	Counts    map[string]int64    `json:"counts"`
 	Latencies map[string][5]int64 `json:"latencies"`

@@ -1,9 +1,10 @@
-// Package admin is the operator's endpoint of a node. A Server offers verbs over HTTP and JSON and runs them on a node.
+// Package admin is the HTTP endpoint through which operators and nodetool manage a node. Each operation is called a verb, and a Server
+// runs the verbs on its node.
 //
-// A verb is a POST of a JSON object, its arguments, to /v1/ and its name; the answer is a JSON object. GET /v1/ lists the verbs.
-// An error is {"error": text, "kind": kind}, the kind being one of the constants below.
+// To call a verb, a client posts the arguments as a JSON object to /v1/NAME. The answer is also a JSON object. GET /v1/ lists the verbs.
+// An error has the form {"error": text, "kind": kind}, where kind is one of the Kind constants.
 //
-// gate.go says who may call, and console.go who may use the web console.
+// gate.go decides who may call verbs, and console.go decides who may use the web console.
 //
 // Floor: above cql/schema. Source: org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
 package admin
@@ -29,7 +30,8 @@ import (
 // DefaultPort is where nodetool looks for a node.
 const DefaultPort = 7199
 
-// Bounds of the endpoint: bytes of a request's head and body, requests at a time, and how long a request may take to arrive.
+// These constants limit the bytes of a request's header and body, the number of concurrent requests, the time that a request may take to
+// arrive, and the time that a connection may stay idle.
 const (
 	maxHead     = 16 << 10
 	maxBody     = 1 << 20
@@ -38,16 +40,16 @@ const (
 	idleTime    = time.Minute
 )
 
-// verbTime is the deadline for all the work of a verb that is neither lasting nor detached.
+// verbTime is the longest time that a verb may run, unless the verb is declared with the trait lasting or detached.
 const verbTime = time.Minute
 
 // The kinds of errors.
 const (
 	// KindArgument means that an argument is invalid or names something that does not exist.
 	KindArgument = "argument"
-	// KindRefused is a bad argument that Cassandra's nodetool reports as a failure.
+	// KindRefused means that an argument is invalid, in a case that Cassandra's nodetool reports as a failure and not as a usage error.
 	KindRefused = "refused"
-	// KindFailed is a call that was understood and could not be carried out.
+	// KindFailed means that the call was understood but could not be carried out.
 	KindFailed = "failed"
 	// KindUnsupported means that this version lacks the feature.
 	KindUnsupported = "unsupported"
@@ -84,21 +86,22 @@ func Unsupported(format string, args ...any) error {
 	return &Error{Kind: KindUnsupported, Message: fmt.Sprintf(format, args...)}
 }
 
-// Options say how to serve. Log must be set.
+// Options configure a Server. Log must be set.
 type Options struct {
 	// Token is the secret that callers must send. If empty, only local callers are accepted.
 	Token string
-	// Login returns an error unless a role and its password are those of a superuser. It is nil if the node has no
-	// logins, or if they do not guard this endpoint.
+	// Login returns an error unless the role is a superuser and the password is correct. Login is nil if the node does not require logins,
+	// or if logins do not guard this endpoint.
 	Login func(ctx context.Context, role, password string, from netip.Addr) error
-	// TLS says that the listener also accepts TLS. OnlyTLS refuses other requests, but for those of a monitor.
+	// TLS says that the listener also accepts TLS connections. OnlyTLS refuses unencrypted requests, except for /metrics, /health and
+	// /ready.
 	TLS, OnlyTLS bool
 	Log          *slog.Logger
-	// Extra answers the verbs about the parts of the server above the node, such as guardrails and logins.
+	// Extra holds the handlers for verbs that the node itself does not implement, such as the verbs for guardrails and logins.
 	Extra []Handler
 	// Monitor answers /metrics, /health and /ready. It may be nil.
 	Monitor http.Handler
-	// Console is nil if there is none.
+	// Console serves the web console. It is nil if the console is turned off.
 	Console Console
 }
 
@@ -111,14 +114,16 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
-	desk     *desk // nil if no pass is needed; set before the first request
-	// closing ends when Close begins.
+	// desk gives root and the node's user a secret that replaces a login (see pass.go). It is set before the first request, and is nil if
+	// the endpoint gives out no such secret.
+	desk *desk
+	// closing is cancelled when Close begins.
 	closing   context.Context
 	consumers atomic.Int32
 }
 
-// New returns a server that is not serving yet. node implements the interface of each group of verbs, and is safe for
-// concurrent use.
+// New returns a server that is not serving yet. node must be safe for concurrent use. It implements the interface of each group of verbs,
+// such as Repairer, or is a Parts whose elements implement them.
 func New(node any, o Options) *Server {
 	s := &Server{node: node, opts: o, requests: make(chan struct{}, maxRequests), verbs: map[string]Handler{}}
 	for _, v := range Specs {
@@ -148,7 +153,7 @@ func (o *Options) Check(a netip.Addr) error {
 	return nil
 }
 
-// Serve answers on a listener until Close; it then returns nil.
+// Serve answers requests on a listener until Close is called, and then returns nil.
 func (s *Server) Serve(l net.Listener) error {
 	if s.opts.Login != nil && s.opts.Token == "" {
 		var err error
@@ -168,7 +173,7 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Close stops listening, waits for the requests in flight as long as ctx lasts, and ends what is left.
+// Close stops listening and waits for the running requests to finish. When ctx ends, it cancels the remaining requests.
 func (s *Server) Close(ctx context.Context) error {
 	err := s.http.Shutdown(ctx)
 	s.stop()
@@ -263,7 +268,7 @@ func (s *Server) Call(ctx context.Context, verb *Spec, arguments any) error {
 	return err
 }
 
-// inTime carries out a verb, within verbTime unless it is declared to take longer.
+// inTime runs a verb with the deadline verbTime. A verb that is declared as lasting or detached gets no deadline.
 func (v Handler) inTime(ctx context.Context, body []byte) (any, error) {
 	if v.traits&(detached|lasting) != 0 {
 		return v.call(ctx, body)
@@ -277,7 +282,7 @@ func (v Handler) inTime(ctx context.Context, body []byte) (any, error) {
 	return result, err
 }
 
-// fail answers with an error of a verb.
+// fail sends a verb's error to the client, with the HTTP status that fits the kind of error.
 func (s *Server) fail(w http.ResponseWriter, err error) {
 	e, ok := errors.AsType[*Error](err)
 	if !ok {

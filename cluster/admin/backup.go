@@ -15,15 +15,16 @@ import (
 // Archiver is what helenus backup and helenus restore need of a node.
 type Archiver interface {
 	Layout() Layout
-	// SnapshotSSTables says what each table had when its snapshot with this tag was taken. It leaves out views.
+	// SnapshotSSTables returns the SSTables that each table had when its snapshot with this tag was taken. It leaves out materialized
+	// views.
 	SnapshotSSTables(tag string) (SSTables, error)
-	// HoldSnapshot keeps the snapshots with a tag from being cleared for a while; 0 ends that.
+	// HoldSnapshot protects the snapshots with a tag from being cleared for the duration d. A duration of 0 ends the protection.
 	HoldSnapshot(tag string, d time.Duration)
-	// HoldTransactions returns when the cluster has no transaction under way, and keeps it so until the hold ends.
+	// HoldTransactions waits until no transaction is running in the cluster, and keeps new transactions from writing until the hold ends.
 	HoldTransactions(ctx context.Context, h Hold) error
 	// OpenSnapshotFile returns a file of a snapshot and its size.
 	OpenSnapshotFile(f SnapshotFile) (io.ReadCloser, int64, error)
-	// CreateMissing makes a change that creates a keyspace, type, table or view, unless the name exists.
+	// CreateMissing applies a schema change that creates a keyspace, type, table or view. It does nothing if the name already exists.
 	CreateMissing(ctx context.Context, c schema.Change) error
 	Restore(ctx context.Context, r RestoreStep) (RestoreState, error)
 	// Stage stores a file for a restore that has begun.
@@ -40,25 +41,26 @@ var (
 	RestoreVerb          = query("restore", logged|lasting|undrained, restore)
 )
 
-// Layout is the cluster at one epoch, and the share of the node that answers.
+// Layout describes the cluster at one metadata epoch, and the token ranges that the answering node holds.
 type Layout struct {
 	Host        schema.UUID `json:"host_id"`
 	Cluster     string      `json:"cluster_name"`
 	ClusterID   schema.UUID `json:"cluster_id"`
 	Partitioner string      `json:"partitioner"`
 	Epoch       uint64      `json:"epoch"`
-	// Moving says that ranges are changing their replicas.
+	// Moving says that token ranges are moving to other replicas.
 	Moving bool         `json:"moving"`
 	Nodes  []LayoutNode `json:"nodes"`
 	// Schema holds the encoded changes that create the schema.
 	Schema [][]byte `json:"schema"`
 	// Spans are the ranges of which the node is a replica, by keyspace, in token order.
 	Spans map[string][]Span `json:"spans"`
-	// LateExpiry says that the node keeps expiry times after 2038.
+	// LateExpiry says that the node can store expiry times after 2038.
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
-	// Switched says that this cluster answers for them. Before that, it may lack rows that their clients see.
+	// Switched says that the migration has switched over, so this cluster is authoritative for the keyspaces in Migrating. Before the
+	// switch, this cluster may lack rows that clients can see.
 	Switched bool `json:"switched,omitempty"`
 }
 
@@ -70,7 +72,8 @@ type LayoutNode struct {
 	Up      bool        `json:"up"`
 }
 
-// Span is the tokens after Start, up to and including End. It does not wrap around; nil is an end of the ring.
+// Span is the range of tokens after Start, up to and including End. It does not wrap around. A nil bound stands for the start or the end
+// of the ring.
 type Span struct {
 	Start *string `json:"start"`
 	End   *string `json:"end"`
@@ -82,7 +85,7 @@ type SSTable struct {
 	Table    string      `json:"table"`
 	TableID  schema.UUID `json:"table_id"`
 	Name     string      `json:"name"` // such as nb-1-big
-	// Fingerprint identifies the content; "" if that is not possible.
+	// Fingerprint identifies the content of the SSTable. It is empty if no fingerprint can be computed.
 	Fingerprint string           `json:"fingerprint"`
 	Sizes       map[string]int64 `json:"sizes"` // bytes by component
 }
@@ -92,20 +95,21 @@ type Tag struct {
 	Tag string `json:"tag"`
 }
 
-// Hold names a time in which transactional tables take no writes.
+// Hold is the argument of holdtransactions. It identifies a period in which transactional tables accept no writes.
 type Hold struct {
 	ID uint64 `json:"id,string"`
-	// Seconds is the longest that the hold lasts. 0 ends it, which fails if it has ended before.
+	// Seconds is the longest time that the hold lasts. A request with 0 ends the hold, and fails if the hold has already ended.
 	Seconds int `json:"seconds,omitempty"`
 }
 
-// MaxHoldSeconds bounds a Hold and a SnapshotHold.
+// MaxHoldSeconds is the largest value of Seconds in a Hold or a SnapshotHold.
 const MaxHoldSeconds = 80
 
 // SSTables is the answer to snapshotsstables.
 type SSTables struct {
 	SSTables []SSTable `json:"sstables"`
-	// Tables has each table with such a snapshot, also an empty one. It is nil in the answer of an earlier version.
+	// Tables lists each table that has a snapshot with the tag, even if the snapshot is empty. It is nil if the answering node runs an
+	// older version.
 	Tables []TableContent `json:"tables"`
 }
 
@@ -135,7 +139,8 @@ type SchemaChange struct {
 	Change []byte `json:"change"`
 }
 
-// RestoreTarget names the restore of one backup into one table. Spans are the ranges that the caller takes to be the node's.
+// RestoreTarget identifies the restore of one backup into one table. Spans is the hash of the token ranges that the caller believes the
+// node to hold.
 type RestoreTarget struct {
 	Backup  string      `json:"backup"`
 	TableID schema.UUID `json:"table_id"`
@@ -155,19 +160,21 @@ const (
 type RestoreStep struct {
 	RestoreTarget
 	Step string `json:"step"`
-	// Now is the time at which RestoreTally judges what has expired, in Unix seconds.
+	// Now is the time by which the step RestoreTally decides which cells have expired, in Unix seconds.
 	Now int64 `json:"now,omitempty"`
-	// Latest is the time from which on RestoreTally takes expiry times for equal; 0 means the last one in 2038.
+	// Latest caps the expiry times that the step RestoreTally compares: all times from Latest on count as equal. 0 stands for the last
+	// expiry time in 2038.
 	Latest int64 `json:"latest,omitempty"`
 }
 
 // RestoreState is the answer to restore.
 type RestoreState struct {
-	// Occupied says that the table has data, and no restore of this backup has begun.
+	// Occupied says that the table already has data, and that no restore of this backup has begun.
 	Occupied bool     `json:"occupied,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
 	Imported bool     `json:"imported,omitempty"`
-	// The answer to RestoreTally: the node's live partitions and rows, and their checksum.
+	// Partitions, Rows and Sum answer the step RestoreTally. They are the numbers of live partitions and rows on the node, and a checksum
+	// of those data.
 	Partitions int64  `json:"partitions,omitempty"`
 	Rows       int64  `json:"rows,omitempty"`
 	Sum        uint64 `json:"sum,omitempty,string"`
@@ -179,7 +186,7 @@ type StagedFile struct {
 	Name string `json:"name"`
 }
 
-// HashSpans returns a short name for a list of ranges.
+// HashSpans returns a short hash of a list of token ranges.
 func HashSpans(spans []Span) string {
 	h := fnv.New64a()
 	for _, s := range spans {
@@ -236,7 +243,8 @@ func sendSnapshotFile(s *Server, w http.ResponseWriter, r *http.Request) error {
 	defer func() { _ = f.Close() }() // only read
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
-	_, _ = io.Copy(w, patient{f, http.NewResponseController(w).SetWriteDeadline}) // the client sees a short body
+	// An error can no longer be reported, but the client notices that the body is shorter than its Content-Length.
+	_, _ = io.Copy(w, patient{f, http.NewResponseController(w).SetWriteDeadline})
 	return nil
 }
 
@@ -254,7 +262,7 @@ func receiveStagedFile(s *Server, w http.ResponseWriter, r *http.Request) error 
 // stallTime is how long the transfer of a file may make no progress.
 const stallTime = 10 * time.Minute
 
-// patient moves a deadline of the connection before each read.
+// patient is a reader that extends a deadline of the connection by stallTime before each read, so a transfer times out only if it stalls.
 type patient struct {
 	io.Reader
 	setDeadline func(time.Time) error

@@ -14,7 +14,7 @@ import (
 
 // Capturer is what change data capture needs of a node.
 type Capturer interface {
-	// Changes returns the log of changes, or an error if there is none.
+	// Changes returns the node's log of captured changes, or an error if the node has no such log.
 	Changes() (*cdc.Log, error)
 }
 
@@ -24,7 +24,7 @@ var (
 	CDCReleaseVerb = query("cdcrelease", 0, cdcRelease)
 )
 
-// CDCStatus is the answer to cdcstatus: the node has the changes after Released, up to Last.
+// CDCStatus is the answer to cdcstatus. The node stores the changes at the positions after Released, up to and including Last.
 type CDCStatus struct {
 	Released uint64 `json:"released"`
 	Last     uint64 `json:"last"`
@@ -56,7 +56,7 @@ func cdcRelease(_ context.Context, n Capturer, a Position) (Nothing, error) {
 	return Nothing{}, err
 }
 
-// maxConsumers leaves most of the endpoint's requests to nodetool.
+// maxConsumers limits the number of concurrent change streams, so that most of the endpoint's request slots stay free for nodetool.
 const maxConsumers = maxRequests / 4
 
 // sendChanges streams changes as lines of JSON.
@@ -78,7 +78,9 @@ func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	switch begun, err := s.streamChanges(r.Context(), w, log.Cursor(after), follow); {
 	case err != nil && begun:
-		panic(http.ErrAbortHandler) // the consumer must not take this for the end; its next request gets the reason
+		// Abort the connection, so that the consumer does not mistake the error for the end of the changes. Its next request returns the
+		// error.
+		panic(http.ErrAbortHandler)
 	case errors.Is(err, cdc.ErrGone):
 		s.refuse(w, http.StatusGone, &Error{KindRefused, err.Error()})
 		return nil

@@ -1,6 +1,6 @@
 package admin
 
-// These verbs ask all nodes of the cluster. They are answered above the node, through Options.Extra.
+// These verbs query all nodes of the cluster. The node does not implement them, so their handlers come from Options.Extra.
 var (
 	CheckupVerb = declare[Nothing, Checkup]("checkup", 0)
 	VitalsVerb  = declare[Nothing, ClusterVitals]("vitals", harmless).offered("Print each node's version, uptime, free disk, hints, clock, requests and memory")
@@ -9,14 +9,14 @@ var (
 // Verdict is the outcome of a check.
 type Verdict string
 
-// The verdicts. Unknown means that nothing unsafe was found, but something could not be asked.
+// These are the verdicts of a check. Unknown means that nothing unsafe was found, but some information could not be obtained.
 const (
 	Safe    Verdict = "ok"
 	Unknown Verdict = "unknown"
 	Unsafe  Verdict = "unsafe"
 )
 
-// Checkup is the answer to checkup. Its verdict is the worst of its checks.
+// Checkup is the answer to checkup. Its Verdict is the worst verdict among its checks.
 type Checkup struct {
 	Verdict Verdict `json:"verdict"`
 	Checks  []Check `json:"checks"`
@@ -25,13 +25,14 @@ type Checkup struct {
 // Check is one line of the checklist.
 type Check struct {
 	Name string `json:"name"`
-	// Goal says what holds if the check has no findings.
+	// Goal describes what is true of the cluster if the check has no findings.
 	Goal     string    `json:"goal"`
 	Verdict  Verdict   `json:"verdict"`
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// Finding is something that is unsafe, or that could not be asked. Command is a part of the mend, or "".
+// Finding describes something that is unsafe, or that could not be checked. Fix says how to correct it. Command is a command that the fix
+// needs, or is empty.
 type Finding struct {
 	Verdict Verdict `json:"verdict"`
 	Problem string  `json:"problem"`
@@ -39,10 +40,10 @@ type Finding struct {
 	Command string  `json:"command,omitempty"`
 }
 
-// Silence says why a node has not answered. It is "" for a node that has.
+// Silence is the reason why a node has not answered. It is empty for a node that has answered.
 type Silence string
 
-// The reasons for silence.
+// These are the reasons why a node may not answer.
 const (
 	Down           Silence = "down"
 	EarlierVersion Silence = "earlier version"
@@ -54,19 +55,20 @@ type ClusterVitals struct {
 	Nodes []NodeVitals `json:"nodes"`
 }
 
-// NodeVitals is a member of the cluster, and what it has told.
+// NodeVitals identifies a member of the cluster, and holds either its Vitals or the reason why it has not answered.
 type NodeVitals struct {
 	Address string  `json:"address"`
 	HostID  string  `json:"host_id"`
 	Self    bool    `json:"self,omitempty"`
 	Silence Silence `json:"silence,omitempty"`
-	// ClockAheadMS is how far its clock is at least ahead of that of the node that was called. It is nil if unknown.
+	// ClockAheadMS is a lower bound for how far this member's clock is ahead of the clock of the node that runs the verb, in milliseconds.
+	// It is nil if the offset is unknown.
 	ClockAheadMS *int64  `json:"clock_ahead_ms,omitempty"`
 	Vitals       *Vitals `json:"vitals,omitempty"`
 }
 
-// Vitals is a node at one moment. Sizes are in bytes, and counts are totals since its start. Nodes of different versions
-// exchange it, so a field keeps its name and meaning.
+// Vitals holds the key figures of a node at one moment. Sizes are in bytes, and counts are totals since the node started. Nodes of
+// different versions exchange this struct, so a field must never change its name or meaning.
 type Vitals struct {
 	Version string `json:"version"`
 	At      int64  `json:"at"`      // milliseconds since 1970
@@ -76,7 +78,7 @@ type Vitals struct {
 	// InMemory says that the node has no disk.
 	InMemory bool  `json:"in_memory,omitempty"`
 	DiskFree int64 `json:"disk_free"`
-	// Hints is what the node keeps for others.
+	// Hints is the amount of hints that the node stores for other nodes.
 	Hints int64 `json:"hints"`
 
 	Reads        Requests `json:"reads"`
@@ -85,7 +87,7 @@ type Vitals struct {
 	Unavailables int64    `json:"unavailables"`
 	Failures     int64    `json:"failures"`
 
-	// Heap is that of the whole process.
+	// Heap is the heap size of the whole process.
 	Heap          int64 `json:"heap"`
 	Memtables     int64 `json:"memtables"`
 	RequestMemory int64 `json:"request_memory"`
@@ -94,7 +96,8 @@ type Vitals struct {
 	Compactions CompactionStats `json:"compactions"`
 }
 
-// Requests has a count, and the latencies of the last minutes in milliseconds: 0 if none was measured.
+// Requests holds the number of requests of one kind, and their latency percentiles over the last minutes in milliseconds. A latency is 0
+// if none was measured.
 type Requests struct {
 	Count int64   `json:"count"`
 	P50   float64 `json:"p50"`

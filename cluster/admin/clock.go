@@ -4,7 +4,7 @@ import "context"
 
 // Timekeeper has the method for the verb about the node's clock.
 type Timekeeper interface {
-	// AcceptClock takes the wall clock for right, although it has stepped.
+	// AcceptClock makes the node trust its wall clock again after the clock has jumped.
 	AcceptClock()
 }
 

@@ -11,7 +11,7 @@ type Compactor interface {
 	Schemer
 	IndexTables(t *schema.Table) []*schema.Table
 	Compact(ctx context.Context, c Compact, tables []*schema.Table) error
-	// Rewrite scrubs, upgrades or collects garbage of tables.
+	// Rewrite rewrites the SSTables of the tables, for scrub, upgradesstables or garbagecollect.
 	Rewrite(ctx context.Context, r Rewrite, tables []*schema.Table) error
 	CompactionStats() (CompactionStats, error)
 	CompactionHistory() ([]Compaction, error)
@@ -29,7 +29,7 @@ type Compactor interface {
 	AutoCompaction(t *schema.Table) (bool, error)
 	// CompactionThresholds returns min_threshold and max_threshold of a table.
 	CompactionThresholds(t *schema.Table) (low, high int, err error)
-	// Cleanup drops what the node does not own.
+	// Cleanup removes the data of token ranges that the node no longer owns.
 	Cleanup(ctx context.Context, jobs int, tables []*schema.Table) error
 	// ForceCompact compacts the SSTables that hold the given partition keys, ignoring gc_grace_seconds.
 	ForceCompact(ctx context.Context, t *schema.Table, keys []string) error
@@ -250,8 +250,9 @@ type ActiveCompaction struct {
 	Completed int64  `json:"completed"`
 	Total     int64  `json:"total"`
 	Unit      string `json:"unit"`
-	// SSTables is how many SSTables it reads, Directory where it writes.
-	SSTables  int    `json:"sstables"`
+	// SSTables is the number of SSTables that the compaction reads.
+	SSTables int `json:"sstables"`
+	// Directory is the folder to which the compaction writes.
 	Directory string `json:"target_directory"`
 }
 
@@ -261,13 +262,14 @@ func compactionStats(_ context.Context, n Compactor, _ Nothing) (CompactionStats
 
 // Compaction is a finished compaction.
 type Compaction struct {
-	ID         string            `json:"id"`
-	Keyspace   string            `json:"keyspace_name"`
-	Table      string            `json:"columnfamily_name"`
-	At         int64             `json:"compacted_at"` // milliseconds since 1970
-	In         int64             `json:"bytes_in"`
-	Out        int64             `json:"bytes_out"`
-	Merged     map[int]int64     `json:"rows_merged"` // rows by the number of tables that they were in
+	ID       string `json:"id"`
+	Keyspace string `json:"keyspace_name"`
+	Table    string `json:"columnfamily_name"`
+	At       int64  `json:"compacted_at"` // milliseconds since 1970
+	In       int64  `json:"bytes_in"`
+	Out      int64  `json:"bytes_out"`
+	// Merged[n] is the number of rows that were merged from n SSTables.
+	Merged     map[int]int64     `json:"rows_merged"`
 	Properties map[string]string `json:"compaction_properties"`
 }
 

@@ -7,24 +7,24 @@ import (
 	"strings"
 )
 
-// Visitor is the browser at the other end of a request for the console.
+// Visitor describes the browser that has sent a request to the web console.
 type Visitor struct {
-	// From is its address, and To the address of this machine that it has called.
+	// From is the browser's address. To is the address on this machine that the browser has connected to.
 	From, To  netip.AddrPort
 	Encrypted bool
 }
 
-// Console answers the requests for / and below /console/. It bounds them itself, so that they take no place from
-// nodetool.
+// Console answers the requests for / and for the paths below /console/. These requests do not count against the endpoint's limit on
+// concurrent requests, so that they cannot crowd out nodetool. The Console must limit them itself.
 type Console interface {
-	// ServeFile answers a GET. It is called without the token, so it must tell nothing of the node.
+	// ServeFile answers a GET request. The caller has not shown the admin token, so the answer must reveal nothing about the node.
 	ServeFile(w http.ResponseWriter, r *http.Request)
-	// ServeCall answers a POST of the console's own page, or of a program. The caller has the token, or is on this
-	// machine if there is none. Logins are not checked.
+	// ServeCall answers a POST request from the console's own page or from a program. The server has checked that the caller has the admin
+	// token or, if no token is configured, is on this machine. The server has not checked any login.
 	ServeCall(w http.ResponseWriter, r *http.Request, v Visitor)
 }
 
-// serveConsole answers a request if it is one for the console, and reports whether it did.
+// serveConsole answers a request if its path belongs to the web console, and reports whether it did.
 func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) bool {
 	if s.opts.Console == nil || r.URL.Path != "/" && !strings.HasPrefix(r.URL.Path, "/console/") {
 		return false
@@ -43,8 +43,10 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// admitVisitor returns why a request for the console is not let in. A page whose name was pointed at this machine (DNS
-// rebinding) has the same origin as its requests. It lacks the token, or names a host that is not local.
+// admitVisitor returns an HTTP status and an error if a request for the console must be refused.
+//
+// A check of the origin alone would not stop DNS rebinding, where a foreign page points its own host name at this machine and so passes as
+// same-origin. Such a page is refused because it lacks the token or, if there is no token, because its Host header is not local.
 func (s *Server) admitVisitor(r *http.Request, v Visitor) (status int, err error) {
 	switch {
 	case s.opts.OnlyTLS && !v.Encrypted:
@@ -61,7 +63,7 @@ func (s *Server) admitVisitor(r *http.Request, v Visitor) (status int, err error
 	return 0, nil
 }
 
-// addressOf parses host:port. The result is invalid, and so not local, if it cannot.
+// addressOf parses host:port. If the text cannot be parsed, the result is an invalid address, which never counts as local.
 func addressOf(text string) netip.AddrPort {
 	a, _ := netip.ParseAddrPort(text)
 	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port())

@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// UpgradeTLS is in the Upgrade header of each answer if the port also speaks TLS.
+// UpgradeTLS is the value of the Upgrade header that each answer carries if the port also accepts TLS.
 const UpgradeTLS = "TLS/1.2"
 
 var monitorPaths = []string{"/metrics", "/health", "/ready"}
@@ -33,15 +33,19 @@ func (c *caller) encrypted() bool {
 	return ok && t.ConnectionState().HandshakeComplete
 }
 
-// admit returns why a request is not let in. With a token, each request needs it or a superuser's login. Without one,
-// only local programs may call; if the node has logins, most requests then need the pass or a superuser's login.
+// admit returns an HTTP status and an error if a request must be refused.
+//
+// If an admin token is configured, each request needs the token or a superuser's login. Without a token, only programs on this machine may
+// call. If the node then requires logins, most requests also need a superuser's login, or the secret that root and the node's user can
+// fetch (see pass.go).
 func (s *Server) admit(r *http.Request) (status int, err error) {
 	who, known := r.Context().Value(callerKey{}).(*caller)
 	monitors := slices.Contains(monitorPaths, r.URL.Path)
 	if s.opts.OnlyTLS && !monitors && (!known || !who.encrypted()) {
 		return http.StatusUpgradeRequired, errors.New("the admin endpoint requires TLS")
 	}
-	from, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid one is not local
+	// An address that cannot be parsed is invalid, and so does not count as local.
+	from, _ := netip.ParseAddrPort(r.RemoteAddr)
 	role, password, _ := r.BasicAuth()
 	need := "the admin endpoint requires its token: give it as the password"
 	if s.opts.Token != "" {
@@ -72,8 +76,9 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 	return 0, nil
 }
 
-// checkLocal lets programs of this machine call, but not web pages. A request must come from a loopback address, name
-// one as its host, and have no Origin header. Verbs also need a content type that forms cannot send.
+// checkLocal admits programs on this machine, but not web pages in a local browser. The request must come from a loopback address, name a
+// loopback address or localhost in its Host header, and have no Origin header. ServeHTTP also requires a content type for verbs that an
+// HTML form cannot send.
 func checkLocal(r *http.Request, from netip.Addr) error {
 	if !from.IsLoopback() {
 		return errors.New("without a token only this machine may call the admin endpoint")
@@ -97,7 +102,7 @@ func (s *Server) isToken(given string) bool {
 	return subtle.ConstantTimeCompare([]byte(given), []byte(s.opts.Token)) == 1
 }
 
-// hasJSON reports whether a request's body is declared as JSON, which a form cannot do.
+// hasJSON reports whether a request declares its body as JSON. An HTML form cannot send that content type.
 func hasJSON(r *http.Request) bool {
 	t, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	return err == nil && t == "application/json"

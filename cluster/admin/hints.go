@@ -7,7 +7,7 @@ type HintKeeper interface {
 	Handoff() Handoff
 	KeepHints(on bool) error
 	PauseHints(on bool) error
-	// KeepHintsFor says whether hints are kept for the nodes of a data center.
+	// KeepHintsFor turns the storing of hints for the nodes of a data center on or off.
 	KeepHintsFor(dc string, on bool) error
 	// SetHintWindow sets how long hints are stored for a node after its first hint, in milliseconds.
 	SetHintWindow(ms int64) error
@@ -75,7 +75,7 @@ func setHintWindow(_ context.Context, n HintKeeper, a HintWindow) error {
 	return n.SetHintWindow(a.MS)
 }
 
-// maxHintWindow is more than a month, in ms.
+// maxHintWindow is the longest hint window that can be set, in milliseconds. It is about 50 days.
 const maxHintWindow = 1 << 32
 
 // HintThrottle is the argument of sethintedhandoffthrottlekb.
@@ -90,7 +90,7 @@ func throttleHints(_ context.Context, n HintKeeper, a HintThrottle) error {
 	return n.ThrottleHints(a.KiB)
 }
 
-// AddressArguments name a node, or none.
+// AddressArguments hold an optional IP address.
 type AddressArguments struct {
 	Address string `json:"address,omitempty"`
 }

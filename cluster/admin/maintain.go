@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Maintainer is what the other verbs about tables need of a node.
+// Maintainer has the methods for maintenance verbs, such as flush, drain, verify and import.
 type Maintainer interface {
 	Schemer
 	IndexTables(t *schema.Table) []*schema.Table
@@ -46,7 +46,7 @@ var (
 	ImportVerb                 = query("import", logged|detached|undrained, importTables)
 )
 
-// ThresholdArguments are those of setcompactionthreshold.
+// ThresholdArguments are the arguments of setcompactionthreshold.
 type ThresholdArguments struct {
 	TableArguments
 	Thresholds
@@ -68,7 +68,7 @@ func setThresholds(_ context.Context, n Maintainer, a ThresholdArguments) error 
 	return n.SetCompactionThresholds(t, a.Low, a.High)
 }
 
-// IndexArguments are those of rebuild_index. An index may be named as table.index.
+// IndexArguments are the arguments of rebuild_index. An index may be named as table.index.
 type IndexArguments struct {
 	TableArguments
 	Indexes []string `json:"indexes"`
@@ -86,7 +86,8 @@ func rebuildIndex(ctx context.Context, n Maintainer, a IndexArguments) error {
 	return err
 }
 
-// checkTables only checks that tables exist, for verbs whose goal is always met.
+// checkTables only checks that the named tables exist. It serves the nodetool commands that have nothing to do in Helenus, because their
+// goal is always met.
 func checkTables(_ context.Context, n Maintainer, a Names) (Nothing, error) {
 	_, err := a.find(n.Schema(), Refused)
 	return Nothing{}, err
@@ -143,7 +144,8 @@ type Verify struct {
 	Quick        bool `json:"quick,omitempty"`
 	CheckVersion bool `json:"check_version,omitempty"`
 	CheckTokens  bool `json:"check_tokens,omitempty"`
-	// MarkUnrepaired and FailurePolicy say what follows for a damaged SSTable.
+	// MarkUnrepaired marks an SSTable that is found damaged as unrepaired. FailurePolicy applies the disk failure policy to such an
+	// SSTable.
 	MarkUnrepaired bool `json:"mark_unrepaired,omitempty"`
 	FailurePolicy  bool `json:"failure_policy,omitempty"`
 }
@@ -186,7 +188,7 @@ type Import struct {
 	Extended     bool `json:"extended_verify,omitempty"`
 	Copy         bool `json:"copy_data,omitempty"`
 	KeepCaches   bool `json:"no_invalidate_caches,omitempty"`
-	// Refresh imports what was put into the table's own folder.
+	// Refresh imports the SSTables that were put into the table's own folder, as nodetool refresh does.
 	Refresh bool `json:"refresh,omitempty"`
 }
 
@@ -195,7 +197,7 @@ type ImportResult struct {
 	Imported int `json:"imported"` // SSTables
 	// Failed maps each directory that was not imported to the reason.
 	Failed map[string]string `json:"failed,omitempty"`
-	// Warning says what the node still has to do.
+	// Warning describes work that the node still has to do after the import.
 	Warning string `json:"warning,omitempty"`
 }
 

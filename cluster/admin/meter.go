@@ -18,19 +18,19 @@ var (
 type NetStats struct {
 	Streams []Stream `json:"streams,omitempty"`
 	Mode    string   `json:"mode"` // NORMAL, DRAINED
-	// Repairs count reads whose replicas did not agree.
+	// Repairs counts the reads whose replicas did not agree.
 	Repairs  ReadRepairs `json:"read_repair"`
 	Messages []Messages  `json:"messages"`
 }
 
-// ReadRepairs count reads. Source: org.apache.cassandra.metrics.ReadRepairMetrics.
+// ReadRepairs counts the reads that needed a read repair. Source: org.apache.cassandra.metrics.ReadRepairMetrics.
 type ReadRepairs struct {
 	Attempted  int64 `json:"attempted"`
 	Blocking   int64 `json:"mismatch_blocking"`
 	Background int64 `json:"mismatch_background"`
 }
 
-// Messages counts the outbound messages of one lane.
+// Messages counts the outbound messages on one kind of connection between nodes.
 type Messages struct {
 	Kind      string `json:"kind"` // Large, Small or Gossip
 	Pending   int64  `json:"pending"`
@@ -44,7 +44,7 @@ type PoolStats struct {
 	Verbs []VerbWait `json:"messages"`
 }
 
-// Pool is work of one kind, under the name of the thread pool that Cassandra has for it.
+// Pool counts the tasks of one kind. Name is the name of the thread pool that runs such tasks in Cassandra.
 type Pool struct {
 	Name           string `json:"name"`
 	Active         int64  `json:"active"`
@@ -61,7 +61,8 @@ type VerbWait struct {
 	Waited  Percentiles `json:"waited_micros"`
 }
 
-// ProxyHistograms is the answer to proxyhistograms: how long requests of clients took, in microseconds; nil where there were none.
+// ProxyHistograms is the answer to proxyhistograms. It holds the latencies of the client requests that this node has coordinated, in
+// microseconds. A field is nil if there were no requests of its kind.
 type ProxyHistograms struct {
 	Read      *Percentiles `json:"read"`
 	Write     *Percentiles `json:"write"`

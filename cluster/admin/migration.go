@@ -2,7 +2,7 @@ package admin
 
 import "github.com/helenusdb/helenus/cql/schema"
 
-// The verbs of a live migration are answered above the node, through Options.Extra.
+// These verbs control a live migration. The node does not implement them, so their handlers come from Options.Extra.
 var (
 	MigrationStepVerb   = declare[MigrationStep, MigrationResult]("migrationstep", logged|lasting)
 	MigrationStatusVerb = declare[Nothing, MigrationStatus]("migrationstatus", 0)
@@ -10,48 +10,53 @@ var (
 
 // MigrationStep is a command of helenus migrate.
 type MigrationStep struct {
-	// Step is check, mirror, copy, verify, switch, back, finish or abort. helenus migrate send takes the steps send and sent.
+	// Step is check, mirror, copy, verify, switch, back, finish or abort. The command helenus migrate send uses two more steps, which are
+	// named send and sent.
 	Step string `json:"step"`
-	// These are for check and mirror. No keyspaces means all.
+	// Origin, Login, Keyspaces, Roles and SkipUnsupported apply to the steps check and mirror. An empty Keyspaces means all keyspaces.
 	Origin          []string    `json:"origin,omitempty"`
 	Login           OriginLogin `json:"login,omitzero"`
 	Keyspaces       []string    `json:"keyspaces,omitempty"`
 	Roles           bool        `json:"roles,omitempty"`
 	SkipUnsupported bool        `json:"skip_unsupported,omitempty"`
-	// Rate, unless nil, is the new limit of each node in bytes a second; 0 means none.
+	// Rate sets each node's rate limit in bytes per second. 0 removes the limit, and nil leaves it unchanged.
 	Rate *int64 `json:"rate,omitempty"`
-	// Ignore adds addresses or roles of the origin's clients that need not move; "all" stands for every client.
+	// Ignore lists addresses or roles of clients that may stay connected to the origin. They are added to the clients that are already
+	// ignored. "all" stands for every client.
 	Ignore []string `json:"ignore,omitempty"`
-	// IgnoreConditional is the operator's word that no other client writes to the keyspaces with a condition.
+	// IgnoreConditional is the operator's assurance that no other client makes conditional writes to the keyspaces.
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
-	// Keep is helenus or origin: the side whose lists and counters stay where they differ after the switch.
+	// Keep is "helenus" or "origin". It names the cluster whose value wins if a list or a counter differs between the clusters after the
+	// switch.
 	Keep string `json:"keep,omitempty"`
-	// Force lets finish go on without the origin.
+	// Force lets the step finish continue without the origin.
 	Force bool `json:"force,omitempty"`
-	// FromSnapshots makes copy wait for the origin's SSTables, in place of reading its rows by CQL.
+	// FromSnapshots makes the step copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through CQL.
 	FromSnapshots bool `json:"from_snapshots,omitempty"`
-	// AcceptInexact is the operator's word that the switch may happen with rows whose hidden state was guessed.
+	// AcceptInexact is the operator's consent to switch although some copied rows have state that CQL does not show and that had to be
+	// guessed.
 	AcceptInexact bool `json:"accept_inexact,omitempty"`
-	// Sender is the host id or the address of the origin's node that sends its files. It may be "" if the origin has one node.
+	// Sender is the host ID or the address of the origin's node that sends its files. It may be empty if the origin has only one node.
 	Sender string `json:"sender,omitempty"`
-	// Sent is the result of the step send, for the step sent.
+	// Sent is an argument of the step "sent". It is the Shipment that the step "send" has returned.
 	Sent *Shipment `json:"sent,omitempty"`
 }
 
-// Shipment says what one node of the origin has to send.
+// Shipment describes the SSTables that one node of the origin has to send.
 type Shipment struct {
 	Host schema.UUID `json:"host_id"`
-	// Tag names the snapshot. Job names the restore that takes its SSTables.
+	// Tag names the snapshot on the origin's node. Job names the restore that receives the snapshot's SSTables in this cluster.
 	Tag    string        `json:"tag"`
 	Job    string        `json:"job"`
 	Tables []schema.UUID `json:"tables"`
-	// Spans are the ranges of which the sender is a replica, by keyspace. Its other rows are leftovers, and may have been deleted since.
+	// Spans lists, by keyspace, the token ranges of which the sender is a replica. Any rows that the sender has outside these ranges are
+	// leftovers, which may have been deleted on their real replicas since.
 	Spans map[string][]Span `json:"spans"`
 	// Ring is a hash of this cluster's ring, which must not change before the files are imported.
 	Ring uint64 `json:"ring,string"`
 }
 
-// OriginLogin holds the secrets for the origin. CA, Certificate and Key are PEM texts.
+// OriginLogin holds the credentials for connecting to the origin. CA, Certificate and Key are PEM texts.
 type OriginLogin struct {
 	User        string `json:"user,omitempty"`
 	Password    string `json:"password,omitempty"`
@@ -61,24 +66,27 @@ type OriginLogin struct {
 	Key         string `json:"key,omitempty"`
 }
 
-// MigrationResult is what the operator must know of a step.
+// MigrationResult is the answer to a MigrationStep. Notes holds messages for the operator.
 type MigrationResult struct {
 	Notes []string `json:"notes,omitempty"`
-	// Shipment answers the step send. Complete answers the step sent, and says that no node is left to send.
+	// Shipment is the answer to the step "send".
 	Shipment *Shipment `json:"shipment,omitempty"`
-	Complete bool      `json:"complete,omitempty"`
+	// Complete is the answer to the step "sent". It says that all nodes of the origin have now sent their files.
+	Complete bool `json:"complete,omitempty"`
 }
 
-// MigrationProgress is one node's part in a migration. It names no rows.
+// MigrationProgress is the progress of one node in a migration. It contains no keys or values of rows.
 type MigrationProgress struct {
 	// Phase is "" if nothing is migrated.
 	Phase string `json:"phase"`
-	// Done is the finished share of the node's copy or comparison, from 0 to 1. SecondsLeft is 0 if it is unknown.
-	Done        float64 `json:"done"`
-	SecondsLeft int64   `json:"seconds_left"`
-	Rows        int64   `json:"rows"`
-	// OpenKeys counts the rows and partitions that may differ, and Mended the repairs of rows since the node's start.
-	OpenKeys   int64 `json:"open_keys"`
+	// Done is the finished share of the node's copy or comparison, from 0 to 1.
+	Done float64 `json:"done"`
+	// SecondsLeft estimates the remaining time. It is 0 if there is no estimate.
+	SecondsLeft int64 `json:"seconds_left"`
+	Rows        int64 `json:"rows"`
+	// OpenKeys counts the rows and partitions that may differ between the two clusters.
+	OpenKeys int64 `json:"open_keys"`
+	// Reconciled counts the rows that the node has reconciled between the two clusters since it started.
 	Reconciled int64 `json:"mended"`
 }
 
@@ -88,11 +96,11 @@ type MigrationNode struct {
 	MigrationProgress
 	// Problem says what the node waits for.
 	Problem string `json:"problem,omitempty"`
-	// Stuck says that waiting will not end the Problem.
+	// Stuck says that the Problem will not go away by waiting.
 	Stuck bool `json:"stuck,omitempty"`
 }
 
-// MigrationStatus is the migration of the whole cluster.
+// MigrationStatus is the state of the migration across the whole cluster.
 type MigrationStatus struct {
 	Phase     string          `json:"phase"`
 	Origin    []string        `json:"origin,omitempty"`
@@ -100,12 +108,13 @@ type MigrationStatus struct {
 	Nodes     []MigrationNode `json:"nodes,omitempty"`
 	// Clients lists the clients that still talk to the origin.
 	Clients []string `json:"clients,omitempty"`
-	// KeyOnly counts the copied rows without cells, whose TTL the origin cannot tell.
+	// KeyOnly counts the copied rows that have only a primary key. The origin cannot report the TTL of such a row.
 	KeyOnly  int64    `json:"key_only,omitempty"`
 	Problems []string `json:"problems,omitempty"`
-	// Snapshot is the name that the origin's snapshots must have, and Unsent lists the nodes that have not sent theirs.
-	Snapshot string   `json:"snapshot,omitempty"`
-	Unsent   []string `json:"unsent,omitempty"`
-	// Inexact counts the rows whose hidden state was guessed, by keyspace.table.
+	// Snapshot is the name that the snapshots on the origin's nodes must have.
+	Snapshot string `json:"snapshot,omitempty"`
+	// Unsent lists the origin's nodes that have not sent their snapshot yet.
+	Unsent []string `json:"unsent,omitempty"`
+	// Inexact counts, by keyspace.table, the copied rows with state that CQL does not show and that had to be guessed.
 	Inexact map[string]int64 `json:"inexact,omitempty"`
 }

@@ -4,26 +4,28 @@ import "context"
 
 // Mover has the methods for verbs that change the ring.
 type Mover interface {
-	// Decommission returns when other nodes have this node's data. force allows fewer nodes than the replication
-	// factor.
+	// Decommission takes this node out of the ring, and returns when other nodes have its data. force allows the ring to shrink below the
+	// replication factor.
 	Decommission(ctx context.Context, force bool) error
 	// RemoveNode removes a dead node and returns when its data is re-replicated. Removal reports the progress.
 	// ForceRemoval finishes without waiting.
 	RemoveNode(ctx context.Context, id string) error
 	Removal() string
 	ForceRemoval(ctx context.Context) error
-	// Assassinate forgets a dead node without copying anything.
+	// Assassinate removes a dead node from the ring without re-replicating its data.
 	Assassinate(ctx context.Context, address string) error
 	// Join brings a node with join_ring: false into the ring.
 	Join(ctx context.Context) error
-	// ResumeBootstrap tries a failed stream again now and waits for the join. resumed is false unless the node is joining.
+	// ResumeBootstrap retries a failed bootstrap stream at once, and waits until the node has joined. resumed is false if the node is not
+	// joining.
 	ResumeBootstrap(ctx context.Context) (resumed bool, err error)
-	// Move gives a node with one token another one.
+	// Move moves a node that has a single token to a new token.
 	Move(ctx context.Context, token string) error
-	// CancelMove takes back the move or removal of a host; "" means this one.
+	// CancelMove cancels the move or the removal of the node with the given host ID. An empty id means this node.
 	CancelMove(ctx context.Context, id string) error
 	Rebuild(ctx context.Context, o RebuildOptions) error
-	// StreamThroughput returns a limit, after setting it if t has a value.
+	// StreamThroughput returns the streaming limit that t selects, in bytes per second. If t.BytesPerSecond is not nil, it first sets the
+	// limit to that value.
 	StreamThroughput(t StreamThroughput) int64
 }
 
@@ -108,7 +110,7 @@ func cancelMove(ctx context.Context, n Mover, a RemoveArguments) error {
 	return n.CancelMove(ctx, a.Node)
 }
 
-// RebuildOptions say what a node copies, and from where. Empty fields do not restrict.
+// RebuildOptions say which data a node streams in a rebuild, and from which nodes. An empty field sets no restriction.
 type RebuildOptions struct {
 	DataCenter     string   `json:"data_center,omitempty"`
 	ExcludeLocalDC bool     `json:"exclude_local_dc,omitempty"`
@@ -125,7 +127,7 @@ func rebuild(ctx context.Context, n Mover, a RebuildOptions) error {
 type StreamThroughput struct {
 	InterDC bool `json:"inter_dc"`
 	Entire  bool `json:"entire_sstables"`
-	// BytesPerSecond is 0 for no limit, and nil in a question.
+	// BytesPerSecond is the limit, or 0 for no limit. It is nil in a request that only reads the limit.
 	BytesPerSecond *int64 `json:"bytes_per_second,omitempty"`
 }
 

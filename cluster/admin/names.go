@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Schemer is part of each interface whose verbs name tables.
+// Schemer gives access to the schema. Each interface whose verbs take table names embeds it.
 type Schemer interface {
 	// Schema returns the current schema.
 	Schema() *schema.Snapshot
@@ -18,10 +18,11 @@ type Names struct {
 	Tables   []string `json:"tables,omitempty"`
 }
 
-// unknownTable is the text about a table that is not there.
+// unknownTable is the format of the error message for a table that does not exist.
 const unknownTable = "Unknown keyspace/cf pair (%s.%s)"
 
-// find returns the tables, sorted by keyspace and name. missing builds the error for an unknown one.
+// find returns the tables that n selects, without virtual tables. They are sorted by keyspace and name, unless n lists them. missing
+// builds the error for a table that does not exist.
 func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any) error) ([]*schema.Table, error) {
 	if n.Keyspace == "" {
 		var out []*schema.Table
@@ -67,7 +68,7 @@ type TableArguments struct {
 	Table    string `json:"table"`
 }
 
-// one returns the table.
+// one returns the table that the arguments name, or an error if the table does not exist or is virtual.
 func (a *TableArguments) one(s *schema.Snapshot) (*schema.Table, error) {
 	tables, err := (&Names{Keyspace: a.Keyspace, Tables: []string{a.Table}}).find(s, Failed)
 	if err != nil {

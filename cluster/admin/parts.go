@@ -19,7 +19,8 @@ func partOf[N any](node any) (part N, ok bool) {
 	return part, ok
 }
 
-// mustPart is partOf for a caller that cannot do without the part.
+// mustPart returns the part of a node that implements the interface N. The caller relies on the node having such a part: otherwise the
+// result is nil.
 func mustPart[N any](node any) N {
 	part, _ := partOf[N](node)
 	return part

@@ -15,26 +15,29 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// Root and the node's user need no login. The owner of a TCP connection does not show who calls, because root may run a
-// forwarder for strangers. So they fetch a pass from a Unix socket, where the kernel names the caller, and send it along.
+// Root and the user that runs the node need no login. The owner of a TCP connection does not prove who is calling, because root may run a
+// port forwarder for other users. So these two users fetch a secret, the pass, from a Unix socket, on which the kernel identifies the
+// caller. They then send the pass with each HTTP request.
 const (
-	// DeskHeader, in each answer, names the abstract Unix socket that gives out the pass.
+	// DeskHeader is the header in each answer that names the abstract Unix socket from which the pass can be fetched.
 	DeskHeader = "Helenus-Pass-Socket"
 	// PassHeader carries the pass in a request.
 	PassHeader = "Helenus-Pass"
 
 	deskPrefix = "@helenus-admin-"
 	passTime   = 5 * time.Second
-	maxPass    = 256 // bytes of the socket's one line: the endpoint's address and the pass
+	// maxPass is the maximum length in bytes of the line that the socket sends, which holds the endpoint's address and the pass.
+	maxPass = 256
 )
 
-// desk gives out the pass of one run of an endpoint.
+// desk is the Unix socket that gives the pass to root and to the node's user. Each start of the endpoint creates a new pass.
 type desk struct {
 	net.Listener
 	name, pass string
 }
 
-// openDesk returns nil on systems that do not name a socket's caller. The name is random, so nobody can take it first.
+// openDesk creates a pass and opens the Unix socket that gives it out. The socket's name is random, so that no other process can bind it
+// first. openDesk returns nil on systems that cannot identify the caller of a Unix socket.
 func openDesk() (*desk, error) {
 	if !namesCallers {
 		return nil, nil
@@ -47,7 +50,7 @@ func openDesk() (*desk, error) {
 	return d, nil
 }
 
-// serve answers until ctx ends.
+// serve sends the endpoint's address and the pass to each caller that is root or the node's user, until ctx ends.
 func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 	defer context.AfterFunc(ctx, func() { _ = d.Close() })()
 	for ctx.Err() == nil {
@@ -57,7 +60,8 @@ func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 			continue
 		}
 		if isOwner(c) {
-			_, _ = fmt.Fprintln(c, endpoint, d.pass) // it fits into the socket's buffer
+			// The write cannot block, because the line fits into the socket's buffer.
+			_, _ = fmt.Fprintln(c, endpoint, d.pass)
 		}
 		_ = c.Close()
 	}
@@ -67,8 +71,11 @@ func (d *desk) isPass(given string) bool {
 	return d != nil && subtle.ConstantTimeCompare([]byte(given), []byte(d.pass)) == 1
 }
 
-// FetchPass returns the pass for the endpoint at an address, whose answer has named a socket; "" if the caller gets none.
-// It returns no pass of another endpoint, or a stranger's server could name that socket and be sent the pass.
+// FetchPass fetches the secret that lets root and the node's user call an endpoint without a login. socket is the name that the endpoint
+// has sent in DeskHeader. The result is empty if the caller may not have the pass.
+//
+// The result is also empty if the socket belongs to another endpoint. Otherwise a stranger's server could name a real node's socket, and
+// the client would send it that node's pass.
 func FetchPass(socket string, endpoint netip.AddrPort) string {
 	if !strings.HasPrefix(socket, deskPrefix) {
 		return ""
@@ -79,7 +86,8 @@ func FetchPass(socket string, endpoint netip.AddrPort) string {
 	}
 	defer func() { _ = c.Close() }() // it was only read
 	_ = c.SetDeadline(time.Now().Add(passTime))
-	line, _ := bufio.NewReader(io.LimitReader(c, maxPass)).ReadString('\n') // a refusal has no line
+	// A caller that is refused gets no line, which gives an empty result below.
+	line, _ := bufio.NewReader(io.LimitReader(c, maxPass)).ReadString('\n')
 	address, pass, _ := strings.Cut(strings.TrimSpace(line), " ")
 	if addressOf(address) != addressOf(endpoint.String()) {
 		return ""

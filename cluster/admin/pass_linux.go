@@ -11,7 +11,8 @@ import (
 
 const namesCallers = true
 
-// nobody is also what Linux shows for each user that the node's user namespace does not map.
+// nobody is the ID of the user nobody. Linux also reports this ID for every user that the node's user namespace does not map, so it does
+// not always identify one user.
 const nobody = 65534
 
 // isOwner reports whether the other end of a Unix socket is a process of root or of the node's user.
@@ -20,7 +21,8 @@ func isOwner(c net.Conn) (owner bool) {
 	if err != nil {
 		return false
 	}
-	_ = raw.Control(func(fd uintptr) { // after an error nobody is trusted
+	// If the call fails, owner stays false.
+	_ = raw.Control(func(fd uintptr) {
 		if who, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
 			owner = who.Uid == 0 || int(who.Uid) == os.Geteuid() && (who.Uid != nobody || mapsAllUsers())
 		}
@@ -29,6 +31,7 @@ func isOwner(c net.Conn) (owner bool) {
 }
 
 func mapsAllUsers() bool {
-	b, _ := os.ReadFile("/proc/self/uid_map") // without it nothing is known
+	// If the file cannot be read, the result is false.
+	b, _ := os.ReadFile("/proc/self/uid_map")
 	return slices.Equal(strings.Fields(string(b)), []string{"0", "0", "4294967295"})
 }

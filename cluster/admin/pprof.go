@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// sendProfile answers as net/http/pprof does. Importing that package would add its handlers to the default server of a
-// program that embeds a node.
+// sendProfile serves a profile in the same way as net/http/pprof. That package is not imported, because it would add its handlers to the
+// default HTTP server of any program that embeds a node.
 func sendProfile(_ *Server, w http.ResponseWriter, r *http.Request) error {
 	var out bytes.Buffer
 	if p := pprof.Lookup(path.Base(r.URL.Path)); p != nil {
@@ -32,14 +32,17 @@ func sendProfile(_ *Server, w http.ResponseWriter, r *http.Request) error {
 		out.Write(cpu.CPU)
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
-	_, _ = out.WriteTo(w) // the client has left
+	// An error only means that the client has gone.
+	_, _ = out.WriteTo(w)
 	return nil
 }
 
-// watchingLocks is held while the runtime records waits for locks. That costs time, so it is off otherwise.
+// watchingLocks is held while the runtime records lock contention. Recording slows the node down, so it is only on during a request for
+// that profile.
 var watchingLocks sync.Mutex
 
-// sendLockProfile records waits for locks for some seconds. The profile includes those of earlier calls.
+// sendLockProfile records lock contention for the requested number of seconds, and sends the profile. The profile also includes the
+// contention that earlier requests have recorded.
 func sendLockProfile(s *Server, w http.ResponseWriter, r *http.Request) error {
 	seconds, _ := strconv.Atoi(cmp.Or(r.FormValue("seconds"), "30"))
 	if seconds < 1 || seconds > maxProfile {

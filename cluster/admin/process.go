@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/audit"
 )
 
-// These verbs are answered above the node, through Options.Extra.
+// These verbs concern the server process around the node. The node does not implement them, so their handlers come from Options.Extra.
 var (
 	ClientStatsVerb                = declare[Nothing, ClientStats]("clientstats", 0)
 	ClearClientHistoryVerb         = declare[Nothing, Nothing]("clearclienthistory", logged)
@@ -35,7 +35,7 @@ type ClientStats struct {
 	Seen    []SeenClient `json:"by_protocol"`
 }
 
-// Client is a connection. Cipher and Protocol are those of TLS.
+// Client describes a client's connection. Cipher and Protocol are the connection's TLS cipher suite and TLS version.
 type Client struct {
 	Address  string            `json:"address"`
 	Cipher   string            `json:"cipher"`
@@ -47,7 +47,7 @@ type Client struct {
 	Options  map[string]string `json:"options"`
 }
 
-// SeenClient is the last connection from an address with a protocol version.
+// SeenClient records when an address last connected with a given protocol version.
 type SeenClient struct {
 	Version string    `json:"protocol_version"`
 	Address string    `json:"address"`

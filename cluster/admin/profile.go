@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// ProfileVerb needs nothing of the node.
+// ProfileVerb takes a CPU profile of the process. It needs no method of the node.
 var ProfileVerb = query("profile", lasting, profile)
 
 // maxProfile bounds how long a profile may take, in seconds.

@@ -7,17 +7,18 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A verb that loses a race gets the answer that it would have got a moment later. This file sees to that for all verbs, so
-// that none has to know what a drain or a DROP does to it.
+// A verb can race with a drain of the node or with the DROP of a table. A verb that loses such a race gets the same answer as if it had
+// been called a moment later. This file handles that for all verbs, so that no verb has to deal with a drain or a DROP itself.
 
-// Changer tells what has happened to a node while a verb ran.
+// Changer lets the server find out whether the node was drained, or the schema has changed, while a verb ran.
 type Changer interface {
 	Schemer
 	// Undrained returns a context that ends when a drain begins.
 	Undrained() context.Context
-	// Reachable reports whether other nodes can see this one. A node without peers needs no gossip for that.
+	// Reachable reports whether other nodes can see this node through gossip. A node without peers counts as reachable even if gossip is
+	// off.
 	Reachable() bool
-	// SchemaAfterChange returns the schema after the change that the node is carrying out, if any.
+	// SchemaAfterChange returns the schema. If the node is applying a schema change, the result already includes that change.
 	SchemaAfterChange() *schema.Snapshot
 }
 
@@ -29,7 +30,8 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 	return whileAble(ctx, s.node, v.Name, v.traits, func(ctx context.Context) (any, error) { return v.inTime(ctx, body) })
 }
 
-// whileAble calls a verb if the node has what its traits need, and ends it when the node is drained.
+// whileAble runs call if the node is in the state that the traits in needs require: not drained and, for the trait reachable, visible to
+// other nodes. A drain that begins meanwhile cancels the call. A verb with neither of these traits always runs.
 func whileAble[R any](ctx context.Context, node any, name string, needs traits, call func(context.Context) (R, error)) (none R, _ error) {
 	n, ok := partOf[Changer](node)
 	if !ok || needs&(undrained|reachable) == 0 {
@@ -58,7 +60,8 @@ func (n Names) names() Names { return n }
 
 func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
 
-// pastDrops calls a verb, and once more if it has failed while a table that it names, or an index of that table, was dropped or replaced.
+// pastDrops runs call, which carries out a verb. If the call fails, and a table that the arguments name or one of its indexes was dropped
+// or replaced meanwhile, pastDrops runs the call once more. The caller then gets the answer that fits the new schema.
 func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	n, changes := partOf[Changer](node)
 	a, names := arguments.(naming)
@@ -70,7 +73,8 @@ func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	if err == nil {
 		return r, nil
 	}
-	tables, _ := new(a.names()).find(before, Argument) // without tables the verb has said so
+	// If the tables did not exist before the call, the verb's own error already says so.
+	tables, _ := new(a.names()).find(before, Argument)
 	if len(tables) == 0 {
 		return r, err
 	}

@@ -16,7 +16,7 @@ type Repairer interface {
 	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
 	Repairs() []RepairSession
 	RepairSummary(tables []*schema.Table) ([]RepairSummary, error)
-	// CancelRepair ends the repair of a session.
+	// CancelRepair cancels the repair that the given session belongs to.
 	CancelRepair(session string) error
 	// RepairSchedule returns the node's scheduled repairs. PauseRepairs pauses or resumes them; the choice survives a
 	// restart.
@@ -43,23 +43,25 @@ type RepairSchedule struct {
 	Parts []ScheduledRepair `json:"parts"`
 }
 
-// ScheduledRepair is the tables of a keyspace in a range.
+// ScheduledRepair is one unit of the repair schedule: the tables of one keyspace in one token range.
 type ScheduledRepair struct {
 	Keyspace string `json:"keyspace"`
 	Start    string `json:"start_token"`
 	End      string `json:"end_token"`
 	Every    int64  `json:"every_seconds"`  // the repair interval
 	Last     int64  `json:"last,omitempty"` // start of the last successful repair, in Unix milliseconds
-	Due      int64  `json:"due"`            // when the next one must have succeeded
-	Running  bool   `json:"running,omitempty"`
-	Failure  string `json:"failure,omitempty"` // of the last try
+	// Due is the time by which the next repair must have succeeded.
+	Due     int64 `json:"due"`
+	Running bool  `json:"running,omitempty"`
+	// Failure is the error of the last attempt, if that attempt failed.
+	Failure string `json:"failure,omitempty"`
 }
 
 // RepairOptions select the ranges and replicas of a repair.
 type RepairOptions struct {
 	Names
 	PrimaryRange bool `json:"primary_range,omitempty"`
-	// Start and End are tokens; both or none.
+	// Start and End are the tokens that bound the range to repair. Either both are set, or neither is.
 	Start       string   `json:"start_token,omitempty"`
 	End         string   `json:"end_token,omitempty"`
 	DataCenters []string `json:"data_centers,omitempty"`
@@ -70,10 +72,11 @@ type RepairOptions struct {
 	JobThreads  int    `json:"job_threads,omitempty"` // 0 for one
 	Preview     bool   `json:"preview,omitempty"`
 	Force       bool   `json:"force,omitempty"`
-	// Full compares all data, Validate previews the repaired data. Otherwise the unrepaired data are compared.
+	// Full compares all data. Validate only checks that the data marked as repaired agree. If neither is set, the repair is incremental
+	// and compares the unrepaired data.
 	Full     bool `json:"full,omitempty"`
 	Validate bool `json:"validate,omitempty"`
-	// Pull changes only this node.
+	// Pull streams differences only to this node, and leaves the other replicas unchanged.
 	Pull bool `json:"pull,omitempty"`
 	// PaxosOnly finishes undecided conditional writes and compares nothing.
 	PaxosOnly bool `json:"paxos_only,omitempty"`
@@ -97,7 +100,7 @@ type RepairProgress struct {
 	Lines []RepairLine `json:"lines"`
 	Ended bool         `json:"ended"`
 	Error string       `json:"error,omitempty"`
-	// Done and Total count tables, also parts of one.
+	// Done and Total measure the progress in tables. A table that is partly repaired counts as a fraction.
 	Done  float64 `json:"done,omitempty"`
 	Total float64 `json:"total,omitempty"`
 }
@@ -115,7 +118,7 @@ type RepairSession struct {
 	LastActivity int64    `json:"last_activity"` // seconds ago
 	Coordinator  string   `json:"coordinator"`
 	Participants []string `json:"participants"`
-	// Done and Total count the tables of the whole repair, also parts of one.
+	// Done and Total measure the progress of the whole repair in tables. A table that is partly repaired counts as a fraction.
 	Done  float64 `json:"done,omitempty"`
 	Total float64 `json:"total,omitempty"`
 }
@@ -163,10 +166,12 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 type RepairSummary struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// Oldest and Newest are the times of the last repairs of its ranges, in Unix milliseconds; 0 for never.
+	// Oldest and Newest are the earliest and the latest among the times at which the table's ranges were last repaired, in Unix
+	// milliseconds. 0 means never.
 	Oldest int64 `json:"min_repaired"`
 	Newest int64 `json:"max_repaired"`
-	// The running incremental repairs, and the SSTables that they may mark.
+	// Sessions counts the running incremental repairs. PendingSSTables and PendingBytes measure the SSTables that these repairs may mark
+	// as repaired.
 	Sessions        int   `json:"pending_sessions"`
 	PendingSSTables int   `json:"pending_sstables"`
 	PendingBytes    int64 `json:"pending_bytes"`

@@ -16,7 +16,8 @@ type Reporter interface {
 	Info() (Info, error)
 	// TableStats also accepts the index tables that IndexTables returns.
 	TableStats(t *schema.Table) (TableStats, error)
-	// SnapshotSpace returns TableStats.SpaceSnapshots by keyspace and table. It reads all snapshots, so a report calls it once.
+	// SnapshotSpace returns the value for TableStats.SpaceSnapshots of every table, by keyspace and table name. It reads all snapshots, so
+	// a report should call it only once.
 	SnapshotSpace() (map[[2]string]int64, error)
 	IndexTables(t *schema.Table) []*schema.Table
 	TableHistograms(t *schema.Table) (TableHistograms, error)
@@ -41,7 +42,8 @@ func version(context.Context, Reporter, Nothing) (Version, error) {
 
 func info(_ context.Context, n Reporter, _ Nothing) (Info, error) { return n.Info() }
 
-// StatsArguments are the arguments of tablestats: names of keyspaces and of tables, keyspace.table; with Ignore all but these.
+// StatsArguments are the arguments of tablestats. Each name is a keyspace, or a table in the form keyspace.table. Ignore inverts the
+// selection, so that all other tables are reported.
 type StatsArguments struct {
 	Names  []string `json:"names,omitempty"`
 	Ignore bool     `json:"ignore,omitempty"`
@@ -89,7 +91,7 @@ func tableStats(ctx context.Context, n Reporter, a StatsArguments) (AllTableStat
 	return out, nil
 }
 
-// named returns the tables that are named.
+// named returns the set of tables that a.Names lists. The name of a keyspace stands for all its tables.
 func (a *StatsArguments) named(s *schema.Snapshot) (map[*schema.Table]bool, error) {
 	out := map[*schema.Table]bool{}
 	for _, name := range a.Names {
@@ -224,14 +226,15 @@ type TableStats struct {
 	PartitionMax        int64   `json:"compacted_partition_maximum_bytes"`
 	PartitionMean       int64   `json:"compacted_partition_mean_bytes"`
 	DroppableTombstones float64 `json:"droppable_tombstone_ratio"`
-	// The mean and maximum numbers of rows and tombstones per read in the last minutes. The mean is -1 without reads.
+	// The next four fields are the mean and maximum numbers of live rows and of tombstones per read in the last minutes. A mean is -1 if
+	// there were no reads.
 	LiveMean      float64 `json:"average_live_cells_per_slice_last_five_minutes"`
 	LiveMax       int64   `json:"maximum_live_cells_per_slice_last_five_minutes"`
 	TombstoneMean float64 `json:"average_tombstones_per_slice_last_five_minutes"`
 	TombstoneMax  int64   `json:"maximum_tombstones_per_slice_last_five_minutes"`
 }
 
-// Percentiles are the values at 50, 75, 95, 98 and 99 percent of a distribution, and the least and the greatest.
+// Percentiles holds the percentiles 50, 75, 95, 98 and 99 of a distribution, followed by its minimum and its maximum.
 type Percentiles [7]float64
 
 // TableHistograms is one table in the answer to tablehistograms. Latencies are in microseconds. Nil means unknown.

@@ -12,14 +12,15 @@ type Ringer interface {
 	Schemer
 	// Status describes the nodes. Ownership refers to the given keyspace, or to all if it is empty.
 	Status(keyspace string) (Status, error)
-	// Tokens returns who has which token, in the order of the ring.
+	// Tokens returns all tokens with their owners, in ring order.
 	Tokens() []RingToken
 	// Ranges returns the ranges of a keyspace's ring with their replicas.
 	Ranges(keyspace string) ([]RingRange, error)
 	DescribeCluster() Cluster
-	// SchemaVersion returns the version of a schema as the other nodes know it.
+	// SchemaVersion returns the version of a schema that clients and other nodes see.
 	SchemaVersion(*schema.Snapshot) schema.UUID
-	// Gossip returns each node's gossip state and Phi its suspicion level, both ordered by address.
+	// Gossip returns the gossip state of each node. Phi returns the failure detector's suspicion level for each node. Both results are
+	// ordered by address.
 	Gossip() []GossipEndpoint
 	Phi() []Phi
 	// Replicas returns the replicas of a partition key given as text.
@@ -43,12 +44,12 @@ var (
 // Status is the answer to status.
 type Status struct {
 	Members []Member `json:"nodes"`
-	// Effective says that ownership includes replication. If it cannot, Note says why.
+	// Effective says that the ownership figures take replication into account. If they cannot, Note gives the reason.
 	Effective bool   `json:"ownership_effective"`
 	Note      string `json:"note,omitempty"`
-	// Waits names the nodes that the cluster waits for, and the command that ends each wait.
+	// Waits holds a message for each node that the cluster is waiting for, with the command that ends the wait.
 	Waits []string `json:"waits,omitempty"`
-	// Clocks says whether this node's clock is wrong, and which peers' clocks are over a second off.
+	// Clocks holds warnings if this node's clock is wrong, or if a peer's clock is more than a second off.
 	Clocks []string `json:"clocks,omitempty"`
 }
 
@@ -57,16 +58,17 @@ const UnknownLoad = -1
 
 // Member is a node of the cluster.
 type Member struct {
-	Address    string  `json:"address"`
-	Port       int     `json:"port"`
-	HostID     string  `json:"host_id"`
-	DataCenter string  `json:"data_center"`
-	Rack       string  `json:"rack"`
-	Up         bool    `json:"up"`
-	State      string  `json:"state"` // NORMAL, LEAVING, JOINING or MOVING
-	Load       int64   `json:"load"`  // bytes, or UnknownLoad
-	Tokens     int     `json:"tokens"`
-	Owns       float64 `json:"owns"` // 1 is all
+	Address    string `json:"address"`
+	Port       int    `json:"port"`
+	HostID     string `json:"host_id"`
+	DataCenter string `json:"data_center"`
+	Rack       string `json:"rack"`
+	Up         bool   `json:"up"`
+	State      string `json:"state"` // NORMAL, LEAVING, JOINING or MOVING
+	Load       int64  `json:"load"`  // bytes, or UnknownLoad
+	Tokens     int    `json:"tokens"`
+	// Owns is the share of the ring that the node owns, from 0 to 1.
+	Owns float64 `json:"owns"`
 }
 
 // KeyspaceArguments name a keyspace, or none.
@@ -159,7 +161,7 @@ type GossipInfo struct {
 	Endpoints []GossipEndpoint `json:"endpoints"`
 }
 
-// GossipEndpoint is what is known of a node.
+// GossipEndpoint is the gossip state that this node has for one node of the cluster.
 type GossipEndpoint struct {
 	Address    string        `json:"address"`
 	Port       int           `json:"port"`
@@ -168,7 +170,7 @@ type GossipEndpoint struct {
 	States     []GossipState `json:"states"`
 }
 
-// GossipState is one thing that a node says of itself. Name is that of Cassandra's ApplicationState.
+// GossipState is one value that a node publishes about itself through gossip. Name is the value's name in Cassandra's ApplicationState.
 type GossipState struct {
 	Name    string `json:"name"`
 	Version int32  `json:"version"`
@@ -195,7 +197,7 @@ func failureDetector(_ context.Context, n Ringer, _ Nothing) (FailureDetector, e
 	return FailureDetector{n.Phi()}, nil
 }
 
-// KeyArguments name a partition; Hex says how the key is given.
+// KeyArguments name a partition. Hex says that Key is in hexadecimal instead of text.
 type KeyArguments struct {
 	TableArguments
 	Key string `json:"key"`

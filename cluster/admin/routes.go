@@ -5,7 +5,8 @@ import (
 	"net/http"
 )
 
-// routes are the requests that are no verbs, by method and path. A route returns an error only before it has written anything.
+// routes holds the handlers for requests that are not verbs, by method and path. A handler may return an error only if it has not written
+// anything yet.
 var routes = map[string]func(*Server, http.ResponseWriter, *http.Request) error{
 	"GET /files/snapshot": sendSnapshotFile,
 	"PUT /files/staged":   receiveStagedFile,

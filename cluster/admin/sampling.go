@@ -11,7 +11,7 @@ import (
 type Sampler interface {
 	Schemer
 	Sample(ctx context.Context, s Sampling) (Samples, error)
-	// ScheduleSampling samples again and again, and logs the results.
+	// ScheduleSampling repeats the sampling at the interval s.Interval, and logs each result.
 	ScheduleSampling(s Sampling) error
 	// StopSampling stops the schedules for the tables of s.
 	StopSampling(s Sampling) error
@@ -47,7 +47,7 @@ func (s *Sampling) Covers(keyspace, table string) bool {
 // Samples holds the result of each sampler.
 type Samples map[string][]Sample
 
-// Sample is a partition or a query. Count is at most Error too high.
+// Sample is a partition or a query that a sampler has counted. Count is an estimate, which exceeds the true count by at most Error.
 type Sample struct {
 	Table string `json:"table"`
 	Value string `json:"value"`

@@ -12,11 +12,11 @@ import (
 // Snapshotter has the methods for verbs about snapshots.
 type Snapshotter interface {
 	Schemer
-	// Snapshot makes a snapshot of tables under a tag; ttl is 0 for one that stays.
+	// Snapshot takes a snapshot of the tables under a tag. The snapshot expires after ttl, or never if ttl is 0.
 	Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error
 	// ListSnapshots lists all snapshots, including those of dropped tables.
 	ListSnapshots() ([]Snapshot, error)
-	// ClearSnapshots removes the snapshots that f picks, except those that are held.
+	// ClearSnapshots removes the snapshots for which f is true, except snapshots that a backup is copying.
 	ClearSnapshots(f func(*Snapshot) bool) error
 }
 
@@ -27,7 +27,7 @@ var (
 	ClearSnapshotVerb = command("clearsnapshot", detached, clearSnapshot)
 )
 
-// Snapshot is the snapshot of one table under one tag; sizes are bytes, times milliseconds since 1970.
+// Snapshot describes the snapshot of one table under one tag. Sizes are in bytes, and times are in milliseconds since 1970.
 type Snapshot struct {
 	Tag      string `json:"snapshot"`
 	Keyspace string `json:"keyspace"`
@@ -43,14 +43,16 @@ type Snapshot struct {
 	Held bool `json:"held,omitempty"`
 }
 
-// SnapshotArguments are the arguments of snapshot: all keyspaces, some, one table of one (Table), or a list of keyspace.table (List).
+// SnapshotArguments are the arguments of snapshot. Keyspaces selects whole keyspaces, and Table narrows a single keyspace to one table.
+// Alternatively, List names tables as keyspace.table. If none of them is set, the snapshot covers all keyspaces.
 type SnapshotArguments struct {
 	Tag       string   `json:"tag"`
 	Keyspaces []string `json:"keyspaces,omitempty"`
 	Table     string   `json:"table,omitempty"`
 	List      []string `json:"list,omitempty"`
 	SkipFlush bool     `json:"skip_flush,omitempty"`
-	TTL       int64    `json:"ttl,omitempty"` // seconds; 0: stays
+	// TTL is the lifetime of the snapshot in seconds. With 0 the snapshot never expires.
+	TTL int64 `json:"ttl,omitempty"`
 }
 
 func snapshot(ctx context.Context, n Snapshotter, a SnapshotArguments) error {
@@ -134,10 +136,12 @@ func listSnapshots(_ context.Context, n Snapshotter, _ Nothing) (Snapshots, erro
 
 // ClearArguments are the arguments of clearsnapshot.
 type ClearArguments struct {
-	Tag       string   `json:"tag,omitempty"` // "" with All
+	// Tag must be empty if All is set.
+	Tag       string   `json:"tag,omitempty"`
 	All       bool     `json:"all,omitempty"`
-	Keyspaces []string `json:"keyspaces,omitempty"`  // empty: all
-	OlderThan int64    `json:"older_than,omitempty"` // milliseconds since 1970; 0: of any age
+	Keyspaces []string `json:"keyspaces,omitempty"` // empty: all
+	// OlderThan selects only snapshots that were created before this time, in milliseconds since 1970. 0 selects snapshots of any age.
+	OlderThan int64 `json:"older_than,omitempty"`
 }
 
 func clearSnapshot(_ context.Context, n Snapshotter, a ClearArguments) error {

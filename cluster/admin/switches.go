@@ -8,18 +8,20 @@ import (
 
 // Switches has the methods that change settings at run time.
 type Switches interface {
-	// Setting returns a setting of package tuning by its name. SetSetting changes it until the next start. True is 1.
+	// Setting returns the value of a setting of package tuning by its name. SetSetting changes the value until the node restarts. A
+	// boolean setting has the value 1 for true.
 	Setting(name string) (int, error)
 	SetSetting(name string, value int) error
 	GossipRunning() bool
 	SwitchGossip(on bool) error
 	NativeRunning() bool
-	// SwitchNative turns the server of CQL clients on or off; it returns when clients have their answers, or ctx ends.
+	// SwitchNative starts or stops serving CQL clients. When stopping, it returns once the requests in flight are answered, or when ctx
+	// ends.
 	SwitchNative(ctx context.Context, on bool) error
-	// Timeout returns a timeout in milliseconds, by one of TimeoutKinds.
+	// Timeout returns a timeout in milliseconds. kind is one of TimeoutKinds.
 	Timeout(kind string) (ms int64, err error)
 	SetTimeout(kind string, ms int64) error
-	// LogLevels returns the levels of loggers by their names, ROOT among them.
+	// LogLevels returns the level of each logger by its name, including the logger ROOT.
 	LogLevels() map[string]string
 	// SetLogLevel sets a logger's level. Two empty strings reset all levels.
 	SetLogLevel(logger, level string) error
@@ -67,7 +69,7 @@ var TimeoutKinds = []string{
 	"read", "range", "write", "counterwrite", "cascontention", "truncate", "internodeconnect", "internodeuser", "internodestreaminguser", "misc",
 }
 
-// Timeout is a timeout by its name.
+// Timeout holds the name and the value of a timeout, for gettimeout and settimeout.
 type Timeout struct {
 	Kind string `json:"type"`
 	MS   int64  `json:"ms"`
@@ -104,7 +106,7 @@ func setLevel(_ context.Context, n Switches, a LevelArguments) error {
 	return n.SetLogLevel(a.Logger, strings.ToUpper(a.Level))
 }
 
-// DisableArguments are those of disablebinary.
+// DisableArguments are the arguments of disablebinary.
 type DisableArguments struct {
 	Force bool `json:"force,omitempty" flag:"-f --force" help:"Close connections without answering the requests in flight"`
 }

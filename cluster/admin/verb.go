@@ -14,28 +14,36 @@ import (
 type traits uint8
 
 const (
-	// harmless verbs tell of the node, show no rows or keys, and change nothing. All others need a login.
-	harmless  traits = 1 << iota
-	logged           // each call is logged, because it changes something
-	detached         // a call goes on after its caller has left
-	lasting          // a call may take as long as its caller waits; others that are not detached end after verbTime
-	undrained        // a drained node refuses the verb, and a drain ends it
-	reachable        // the same, and the verb is refused without gossip, because it needs other nodes to see this one
+	// harmless marks a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires logins, all
+	// other verbs need one.
+	harmless traits = 1 << iota
+	// logged marks a verb whose calls are logged, because they change something.
+	logged
+	// detached marks a verb that keeps running after its caller has disconnected.
+	detached
+	// lasting marks a verb that may run for as long as its caller waits. A verb that is neither lasting nor detached is cancelled after
+	// verbTime.
+	lasting
+	// undrained marks a verb that a drained node refuses, and that is cancelled when a drain begins.
+	undrained
+	// reachable marks a verb that needs other nodes to see this node. It implies undrained, and the verb is also refused while gossip is
+	// off.
+	reachable
 )
 
 // Spec is the part of a Verb that does not depend on its types.
 type Spec struct {
 	Name string
-	// Summary, if set, makes the verb a command of nodetool. Embedded Names and the tags param, flag and help of the
-	// fields of Arguments make its command line.
+	// Summary is the verb's line in the help of nodetool. If it is set, nodetool offers the verb as a command and derives the command line
+	// from the Arguments type: from an embedded Names, and from the struct tags param, flag and help.
 	Summary   string
 	Arguments reflect.Type
 	traits    traits
-	// onNode returns the handler for a node. It is nil for a verb that is answered above the node.
+	// onNode returns the handler that runs the verb on a node. It is nil for a verb whose handler comes from Options.Extra.
 	onNode func(node any) Handler
 }
 
-// Harmless reports whether the verb only tells of the node.
+// Harmless reports whether the verb only reports on the node, without showing data or changing anything.
 func (s *Spec) Harmless() bool { return s.traits&harmless != 0 }
 
 // Verb takes arguments of type A and answers with an R.
@@ -53,7 +61,7 @@ func declare[A, R any](name string, t traits) Verb[A, R] {
 	return Verb[A, R]{s}
 }
 
-// query declares a verb that asks a node by the interface N.
+// query declares a verb that the node carries out. f receives the part of the node that implements the interface N.
 func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R, error)) Verb[A, R] {
 	v := declare[A, R](name, t)
 	v.onNode = func(node any) Handler {
@@ -67,17 +75,17 @@ func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R,
 	return v
 }
 
-// command is query for a verb that changes something and has no answer.
+// command declares a verb that changes something on the node and returns no answer. Each call of such a verb is logged.
 func command[N, A any](name string, t traits, f func(context.Context, N, A) error) Verb[A, Nothing] {
 	return query(name, t|logged, func(ctx context.Context, n N, a A) (Nothing, error) { return Nothing{}, f(ctx, n, a) })
 }
 
-// reading adapts a method that takes nothing and cannot fail.
+// reading turns a method without parameters and without an error into a function that can be passed to query.
 func reading[N, R any](f func(N) R) func(context.Context, N, Nothing) (R, error) {
 	return func(_ context.Context, n N, _ Nothing) (R, error) { return f(n), nil }
 }
 
-// offered sets the Summary.
+// offered makes the verb a command of nodetool, with summary as its help text.
 func (v Verb[A, R]) offered(summary string) Verb[A, R] {
 	v.Summary = summary
 	return v
@@ -107,7 +115,7 @@ func (v Verb[A, R]) By(f func(context.Context, A) (R, error)) Handler {
 	}}
 }
 
-// Do is By for a verb without an answer.
+// Do returns the handler for a verb that has no answer. The handler decodes the arguments and calls f.
 func Do[A any](v Verb[A, Nothing], f func(context.Context, A) error) Handler {
 	return v.By(func(ctx context.Context, a A) (Nothing, error) { return Nothing{}, f(ctx, a) })
 }
