@@ -2,7 +2,7 @@ package system
 
 // Access holds the rows of the tables about the caches of roles and about CIDR filtering.
 type Access struct {
-	// The roles in each cache.
+	// Roles, Credentials and Networks list the roles that have an entry in the caches of roles, credentials and network permissions.
 	Roles, Credentials, Networks []string
 	// Permissions holds the resources on which each cached role has permissions.
 	Permissions map[string][]string
@@ -14,7 +14,8 @@ type Access struct {
 func cachedRoles(of func(Access) []string) func(Source, func(record)) {
 	return func(s Source, yield func(record)) {
 		for _, role := range of(s.Access()) {
-			if role != "" { // an anonymous client
+			// The empty role stands for an anonymous client, and is not listed.
+			if role != "" {
 				yield(record{"role": text(role)})
 			}
 		}

@@ -19,7 +19,7 @@ type Activity interface {
 	Access() Access
 }
 
-// TableFigures holds one table's rows of disk_usage, rows_per_read and the like. Sizes are bytes.
+// TableFigures holds the figures of one table for virtual tables such as system_views.disk_usage and rows_per_read. Sizes are in bytes.
 type TableFigures struct {
 	Keyspace, Table                string
 	Disk, MaxPartition, MaxSSTable int64
@@ -28,7 +28,7 @@ type TableFigures struct {
 	Rows, Tombstones PerRead
 }
 
-// PerRead is the distribution of a number over Count reads.
+// PerRead summarizes how many rows or tombstones each read has scanned. Count is the number of reads.
 type PerRead struct {
 	Count         int64
 	Max, P50, P99 float64
@@ -56,7 +56,7 @@ func perTable(of func(*TableFigures) record) func(Source, func(record)) {
 	}
 }
 
-// mebibytes rounds up.
+// mebibytes returns a record with a size in MiB, rounded up.
 func mebibytes(bytes int64) record { return record{"mebibytes": long((bytes + 1<<20 - 1) >> 20)} }
 
 func (p PerRead) record() record {
@@ -76,7 +76,7 @@ func snapshots(s Source, yield func(record)) {
 	}
 }
 
-// queries has no queued time: requests do not wait for a thread.
+// queries yields the rows of system_views.queries. The queued time is always 0, because requests do not wait for a thread.
 func queries(s Source, yield func(record)) {
 	for _, q := range s.Queries() {
 		yield(record{"thread_id": text(q.ID), "queued_micros": long(0), "running_micros": long(q.Micros), "task": text(q.Task)})

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// catalogIterator reads a table of system_schema or system_virtual_schema. It makes the rows of a described table or
-// type only when the reader comes to them, and only if the slices name it.
+// catalogIterator reads a table of system_schema or system_virtual_schema. It generates the rows that describe a table or a type only when
+// the reader reaches them, and only if the read's slices include that table or type.
 type catalogIterator struct {
 	generated
 	read    *request.Read
@@ -23,12 +23,15 @@ type catalogIterator struct {
 	// ahead holds the partitions after the current one, without rows.
 	ahead []partition
 
-	partition // the current one, with the rows that are made and not yet read
-	keyspace  *schema.Keyspace
-	position  [][]byte    // the row after which the partition is continued, or nil
-	slices    []row.Slice // those not yet begun, in stored order
-	slice     row.Slice
-	groups    schema.Groups // what is left of slice
+	// The embedded partition is the current partition. It holds the rows that have been generated but not yet read.
+	partition
+	keyspace *schema.Keyspace
+	position [][]byte // the row after which the partition is continued, or nil
+	// slices holds the read's slices that have not been started in this partition, in stored order.
+	slices []row.Slice
+	slice  row.Slice
+	// groups yields the remaining rows of the current slice, one described table or type at a time.
+	groups schema.Groups
 }
 
 func (t *Tables) readCatalog(c *schema.Catalog, r *request.Read) row.Iterator {
@@ -45,7 +48,7 @@ func (t *Tables) readCatalog(c *schema.Catalog, r *request.Read) row.Iterator {
 	return it
 }
 
-// keyspaceOrder keeps the keyspaces of one schema in the order of a range read, for its further pages.
+// keyspaceOrder caches the keyspaces of one schema in the order of a range read, so that each further page need not sort them again.
 type keyspaceOrder struct {
 	last atomic.Pointer[sortedKeyspaces]
 }
@@ -56,7 +59,8 @@ type sortedKeyspaces struct {
 	partitions []partition
 }
 
-// sorted returns a partition without rows for each keyspace. The slice is shared.
+// sorted returns an empty partition for each keyspace, in the order of a range read. The slice is shared, so the caller must not modify
+// it.
 func (o *keyspaceOrder) sorted(s *schema.Snapshot, p token.Partitioner, t *schema.Table) []partition {
 	if x := o.last.Load(); x != nil && x.schema == s && x.virtual == t.Virtual {
 		return x.partitions
@@ -71,7 +75,7 @@ func (o *keyspaceOrder) sorted(s *schema.Snapshot, p token.Partitioner, t *schem
 	return all
 }
 
-// NextPartition implements row.Iterator. It passes over keyspaces without wanted rows.
+// NextPartition implements row.Iterator. It skips keyspaces that have no rows matching the read.
 func (it *catalogIterator) NextPartition() bool {
 	for r := it.read; len(it.ahead) > 0; {
 		it.partition, it.ahead = it.ahead[0], it.ahead[1:]
@@ -95,7 +99,7 @@ func (it *catalogIterator) NextPartition() bool {
 	return false
 }
 
-// fill makes the next rows of the partition, unless there are some, and reports whether there are.
+// fill generates more rows of the current partition if none are buffered. It reports whether a row is available.
 func (it *catalogIterator) fill() bool {
 	r := it.read
 	for len(it.rows) == 0 {

@@ -52,9 +52,10 @@ func tasks(s Source, yield func(record)) {
 	}
 }
 
-// uuid returns the value of a compaction's id.
+// uuid converts a compaction's ID from text to a CQL uuid value.
 func uuid(s string) []byte {
 	var id schema.UUID
-	_ = id.Parse(s) // the engine made it
+	// The storage engine has generated the ID, so it is valid.
+	_ = id.Parse(s)
 	return id[:]
 }

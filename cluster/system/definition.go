@@ -14,22 +14,23 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// definitions holds all tables as text, one per line; a line that begins with blanks continues the previous one. A line
+// definitions describes all system tables as text, one per line. A line that begins with blanks continues the previous line. The line
 //
 //	keyspace NAME STRATEGY OPTION=VALUE...
 //
-// begins a keyspace; the strategy is "virtual" for one that only this node answers, and the options are those of all its
-// tables. The others are
+// begins a keyspace. The strategy is "virtual" for a keyspace whose reads only this node answers. The options apply to all tables
+// of the keyspace. Every other line defines a table:
 //
 //	TABLE ((PARTITION KEY), CLUSTERING) OTHERS -- COMMENT -- OPTION=VALUE...
 //
-// where columns are a name and a type. Options: gc, ttl, flush (milliseconds), class and sub-options of compaction, id.
+// Each column is a name and a type. The options are gc (gc_grace_seconds), ttl (default_time_to_live), flush (the memtable's flush
+// period in milliseconds), id, and the compaction's class and sub-options.
 //
 //go:embed definitions.txt
 var definitions string
 
-// Keyspaces returns the system keyspaces for schema.NewSnapshot. The tables are shared and immutable; keyspaces and maps are
-// made again.
+// Keyspaces returns the system keyspaces for schema.NewSnapshot. Each call returns new keyspaces with new maps. The tables are immutable,
+// and are shared between calls.
 func Keyspaces() []*schema.Keyspace {
 	var all []*schema.Keyspace
 	for _, k := range parsed() {
@@ -122,7 +123,8 @@ func parseTable(k *schema.Keyspace, line string, common []string) (*schema.Table
 	return t, nil
 }
 
-// cutKey splits ", c int) a text" and ") a text" into the clustering columns and the others.
+// cutKey splits the part of a table definition after the partition key, such as ", c int) a text" or ") a text", into the clustering
+// columns and the regular columns.
 func cutKey(s string) (clustering, others string, ok bool) {
 	depth := 0
 	for i := range len(s) {
@@ -202,8 +204,8 @@ func setOption(t *schema.Table, option string) error {
 	return nil
 }
 
-// uncommitted is the index that Cassandra shows on its table of Paxos state. It only appears in listings: nothing looks
-// rows up by it.
+// uncommitted returns the index that Cassandra shows on system.paxos. The index only appears in listings of the schema, and is never used
+// to look up rows.
 func uncommitted(t *schema.Table) *schema.Index {
 	return &schema.Index{
 		Name: "PaxosUncommittedIndex", Kind: "CUSTOM", Column: t.PartitionKey[0], Target: schema.TargetFull,
@@ -224,13 +226,14 @@ func dropThrift(t *schema.Table) {
 	t.Dropped = map[string]schema.DroppedColumn{c.Name: {Column: c, At: math.MaxInt64}}
 }
 
-// Stored reports whether the engine keeps the rows of a table: true for all but the generated and virtual ones.
+// Stored reports whether a table is an ordinary one, kept by the storage engine. That is true of all tables except virtual tables and the
+// tables in the keyspaces system and system_schema.
 func Stored(t *schema.Table) bool {
 	return !t.Virtual && t.Keyspace != "system" && t.Keyspace != "system_schema"
 }
 
-// Generated reports whether Tables answers the reads of a table. The engine answers those of system.batches, although
-// clients cannot write to it.
+// Generated reports whether reads of a table are answered by Tables instead of the storage engine. The engine answers reads of
+// system.batches, although clients cannot write to that table.
 func Generated(t *schema.Table) bool {
 	return !Stored(t) && (t.Keyspace != "system" || t.Name != "batches")
 }

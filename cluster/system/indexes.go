@@ -22,7 +22,8 @@ type SSTableIndex struct {
 	Shared     int64
 }
 
-// attachedIndexes shows every index as queryable: while it is built, a query reads all rows.
+// attachedIndexes yields the rows of system_views.sai_column_indexes. Every index is shown as queryable, because a query falls back to
+// reading all rows while the index is being built.
 func attachedIndexes(s Source, yield func(record)) {
 	for _, x := range s.AttachedIndexes() {
 		yield(record{
@@ -33,7 +34,8 @@ func attachedIndexes(s Source, yield func(record)) {
 	}
 }
 
-// perSSTable calls f for each SSTable in which an index has entries, with the columns that both tables about those have.
+// perSSTable calls f once for each index and each SSTable in which that index has entries. r holds the columns that sai_sstable_indexes
+// and sai_sstable_index_segments have in common.
 func perSSTable(s Source, f func(x *SSTableIndex, r record)) {
 	for _, x := range s.AttachedIndexes() {
 		for i := range x.SSTables {
@@ -61,7 +63,8 @@ func sstableIndexes(s Source, yield func(record)) {
 	})
 }
 
-// indexSegments leaves out the least and the greatest term, which would show stored values past permissions and masks.
+// indexSegments yields the rows of system_views.sai_sstable_index_segments. It leaves out the least and the greatest term of a segment,
+// because they would reveal stored values regardless of permissions and masks.
 func indexSegments(s Source, yield func(record)) {
 	perSSTable(s, func(x *SSTableIndex, shared record) {
 		for _, p := range x.Segments {

@@ -24,19 +24,19 @@ type partition struct {
 	rows  []*row.Row
 }
 
-// generated has the methods in which the iterators of generated tables do not differ.
+// generated implements the methods of row.Iterator that are the same for all iterators over generated tables.
 type generated struct{}
 
 // iterator walks partitions that are in memory.
 type iterator struct {
 	generated
 	partitions []partition
-	// at is the current partition, -1 before the first; next its next row.
+	// at is the index of the current partition, or -1 before the first partition. next is the index of that partition's next row.
 	at, next int
 }
 
-// NewIterator answers r from all rows of its table. Partitions, and r.After, are in key order for virtual tables and in
-// token order otherwise. It returns all columns and retains the values of rows.
+// NewIterator answers the read r, given all rows of its table. Partitions are ordered by key for virtual tables and by token for other
+// tables, and r.After refers to that order. The iterator returns all columns, and keeps references to the values in rows.
 func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator {
 	all := group(p, r.Table, rows)
 	order := func(a, b *partition) int { return comparePartitions(r.Table, a, b) }
@@ -89,7 +89,7 @@ func keysLeft(r *request.Read) [][]byte {
 	return r.Keys[max(slices.IndexFunc(r.Keys, func(k []byte) bool { return bytes.Equal(k, r.After.Key) }), 0):]
 }
 
-// group makes partitions of rows.
+// group groups rows into partitions, and sorts the rows of each partition.
 func group(p token.Partitioner, t *schema.Table, rows []Row) []partition {
 	var all []partition
 	at := make(map[string]int)
@@ -127,8 +127,8 @@ func partitionKey(t *schema.Table, values Row) []byte {
 	return key
 }
 
-// makeRow makes cells of values. The ids of a system table's columns are in the order of SELECT *, so the cells are
-// sorted. Multi-cell lists are left out; no generated table fills one.
+// makeRow converts the values of a generated row to cells. The column IDs of a system table ascend in the order of SELECT *, so the cells
+// come out sorted. Non-frozen lists are not supported, because no generated table fills one.
 func makeRow(t *schema.Table, values Row) *row.Row {
 	r := &row.Row{Liveness: row.Liveness{Timestamp: writtenAt, Expiry: row.NoLocal}, Deletion: row.Live}
 	n := len(t.PartitionKey)
@@ -161,7 +161,8 @@ func makeRow(t *schema.Table, values Row) *row.Row {
 	return r
 }
 
-// comparePartitions is the order of a range read. Source: LocalPartitioner for virtual tables.
+// comparePartitions orders two partitions as a range read does: by key in a virtual table, and by token in other tables. Source:
+// LocalPartitioner for virtual tables.
 func comparePartitions(t *schema.Table, a, b *partition) int {
 	if t.Virtual {
 		for i, c := range t.PartitionKey {
@@ -178,7 +179,7 @@ func inRange(r *request.Read, p *partition) bool {
 	return !beyond(r.Table, r.Range.Start, p, 1) && !beyond(r.Table, r.Range.End, p, -1)
 }
 
-// beyond reports whether p is outside the bound, which is a start for side 1 and an end for side -1.
+// beyond reports whether the partition p lies outside the bound b. side is 1 if b is the start of the range, and -1 if b is its end.
 func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	if b.Open {
 		return false
@@ -192,7 +193,8 @@ func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	return d*side > 0 || d == 0 && !b.Inclusive
 }
 
-// wanted reports whether a row is in the slices, after position (nil for none) and matches the filter.
+// wanted reports whether a row lies in the read's slices, comes after position, and matches the read's filters. position is nil if the
+// read starts at the beginning of the partition.
 func wanted(r *request.Read, key []byte, one *row.Row, position [][]byte) bool {
 	sliced := r.Slices == nil || slices.ContainsFunc(r.Slices, func(s row.Slice) bool { return inSlice(r.Table, s, one.Clustering) })
 	return sliced && follows(r, one, position) && matches(r, key, one)

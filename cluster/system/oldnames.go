@@ -5,19 +5,20 @@ import (
 	"strings"
 )
 
-// units gives the units of settings in milliseconds, bytes, or bytes per second.
+// units maps the unit of a setting's value to its size in milliseconds, bytes, or bytes per second.
 var units = map[string]int64{
 	"ms": 1, "s": 1e3, "m": 60e3, "h": 3600e3, "d": 86400e3,
 	"B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "B/s": 1, "KiB/s": 1 << 10, "MiB/s": 1 << 20,
 }
 
-// oldSuffixes gives the units that old names end with.
+// oldSuffixes maps each suffix that the names of settings had before Cassandra 4.1 to the size of the unit that the suffix stands for.
 var oldSuffixes = map[string]int64{
 	"_in_ms": 1, "_ms": 1, "_in_secs": 1e3, "_in_bytes": 1, "_in_kb": 1 << 10, "_in_mb": 1 << 20, "_mb": 1 << 20,
 	"_mb_per_sec": 1 << 20, "_megabits_per_sec": 125_000,
 }
 
-// oldNames holds the other old names. Their value is the new one divided by unit, plus offset.
+// oldNames maps a setting to its name before Cassandra 4.1, where the two differ in more than a suffix. The value under the old name is
+// the current value divided by unit, plus offset.
 var oldNames = map[string]struct {
 	name         string
 	unit, offset int64
@@ -32,11 +33,12 @@ var oldNames = map[string]struct {
 	"native_transport_max_request_data_in_flight": {"native_transport_max_concurrent_requests_in_bytes", 1, 0},
 }
 
-// oldSpelling converts the names whose values have kept their form.
+// oldSpelling converts the name of a setting to its older spelling, for settings whose values have the same form under both names.
 var oldSpelling = strings.NewReplacer(".class_name", "", ".require_", "_", ".accepted_protocols", "_protocol", ".", "_",
 	"partition_size_warn_threshold", "compaction_large_partition_warning_threshold")
 
-// putOldNames calls put with the names that a setting may have had before Cassandra 4.1, and its value for each.
+// putOldNames calls put with each name that a setting may have had before Cassandra 4.1, and with the value converted to the unit of that
+// name.
 func putOldNames(name, value string, put func(name, value string) bool) {
 	put(oldSpelling.Replace(name), value)
 	if base, ok := strings.CutSuffix(name, "_enabled"); ok {

@@ -23,7 +23,7 @@ type Ring interface {
 	Estimates() []Estimate
 }
 
-// Internode is a row of system_views.internode_inbound or internode_outbound: figures by the names of their columns.
+// Internode is a row of system_views.internode_inbound or internode_outbound. Figures maps column names to values.
 type Internode struct {
 	Peer             netip.AddrPort
 	DataCenter, Rack string
@@ -42,10 +42,11 @@ type PendingHints struct {
 
 // Estimate is a row of system.table_estimates.
 type Estimate struct {
-	Keyspace, Table      string
-	Kind                 string // "primary" for the whole ring, or "local_primary" for the data center
-	Start, End           string // tokens, the first exclusive
-	MeanSize, Partitions int64  // bytes of a partition, and how many there are
+	Keyspace, Table string
+	Kind            string // "primary" for the whole ring, or "local_primary" for the data center
+	Start, End      string // tokens, the first exclusive
+	// MeanSize is the mean size of a partition in bytes. Partitions is the number of partitions in the range.
+	MeanSize, Partitions int64
 }
 
 func tableEstimates(s Source, yield func(record)) {
@@ -57,7 +58,8 @@ func tableEstimates(s Source, yield func(record)) {
 	}
 }
 
-// sizeEstimates makes the rows of the older table, which has only ranges of the whole ring.
+// sizeEstimates yields the rows of system.size_estimates. This predecessor of table_estimates lists only the primary ranges of the whole
+// ring.
 func sizeEstimates(s Source, yield func(record)) {
 	tableEstimates(s, func(r record) {
 		if string(r["range_type"]) == "primary" {
@@ -67,7 +69,8 @@ func sizeEstimates(s Source, yield func(record)) {
 	})
 }
 
-// TableLatencies is how long requests on a table took: those of this node's replica, and those of clients.
+// TableLatencies holds the latencies of requests on one table. The Local fields measure this node's work as a replica. The Proxy fields
+// measure the client requests that this node coordinates.
 type TableLatencies struct {
 	Keyspace, Table                  string
 	LocalRead, LocalScan, LocalWrite Latency
@@ -88,16 +91,18 @@ func gossipInfo(s Source, yield func(record)) {
 			"heartbeat": integer(g.Heartbeat),
 		}
 		for _, x := range g.Values {
-			if name := strings.ToLower(x.State.String()); name != "unknown" { // a later version may have more
+			// A peer that runs a newer version may publish states that this version does not know.
+			if name := strings.ToLower(x.State.String()); name != "unknown" {
 				r[name], r[name+"_version"] = []byte(x.Text), integer(x.Version)
 			}
 		}
-		delete(r, "tokens") // the table has their version alone
+		// The table has a column for the version of the tokens, but none for the tokens themselves.
+		delete(r, "tokens")
 		yield(r)
 	}
 }
 
-// internode makes the rows of a direction.
+// internode returns the function that yields the rows of system_views.internode_inbound or internode_outbound.
 func internode(of func(Source) []Internode) func(Source, func(record)) {
 	return func(s Source, yield func(record)) {
 		for _, x := range of(s) {
@@ -119,7 +124,8 @@ func pendingHints(s Source, yield func(record)) {
 	}
 }
 
-// latencies makes the rows of one of the tables.
+// latencies returns the function that yields the rows of one latency table, such as system_views.local_read_latency. The parameter of
+// selects the latency.
 func latencies(of func(*TableLatencies) *Latency) func(Source, func(record)) {
 	return func(s Source, yield func(record)) {
 		for _, t := range s.Latencies() {

@@ -9,15 +9,15 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Source supplies the rows about the node and its peers. It must be safe for concurrent use. Neither side may modify
-// what it returns.
+// Source supplies the data for the rows about the node and its peers. It must be safe for concurrent use. Neither the Source nor its
+// caller may modify a value after it has been returned.
 type Source interface {
 	Schema() *schema.Snapshot
 	Local() Local
 	// Truncations returns the values of system.local.truncated_at, by the ids of tables.
 	Truncations() map[schema.UUID][]byte
 	Peers() []Peer
-	// Settings are the values that differ from tuning.Defaults, by name.
+	// Settings returns the settings whose values differ from tuning.Defaults, by name.
 	Settings() map[string]string
 	Clients() []Client
 	ThreadPools() []admin.Pool
@@ -42,7 +42,8 @@ type Local struct {
 	RPC              netip.AddrPort // where clients connect
 	ClusterName      string
 	DataCenter, Rack string
-	GossipGeneration int32 // seconds since 1970 of the start
+	// GossipGeneration is the time at which the node started, in seconds since 1970.
+	GossipGeneration int32
 	HostID           schema.UUID
 	Partitioner      string // the full Java class
 	SchemaVersion    schema.UUID
@@ -76,14 +77,15 @@ type Client struct {
 	Keyspace               string
 }
 
-// BatchSizes is a row of system_views.batch_metrics: how many partitions batches of a kind (logged, unlogged, counter) had.
+// BatchSizes is a row of system_views.batch_metrics. It summarizes the number of partitions in the batches of one Kind: logged, unlogged
+// or counter.
 type BatchSizes struct {
 	Kind           string
 	Max            int64
 	P50, P99, P999 float64
 }
 
-// Metrics are the rows of system_views.cql_metrics, and those of batch_metrics.
+// Metrics holds the values for system_views.cql_metrics and system_views.batch_metrics.
 type Metrics struct {
 	Batches                                                           []BatchSizes
 	PreparedCount, PreparedEvicted, PreparedExecuted, RegularExecuted float64

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Source: org.apache.cassandra.db.virtual.StreamingVirtualTable.
+// streaming yields the rows of system_views.streaming. Source: org.apache.cassandra.db.virtual.StreamingVirtualTable.
 func streaming(s Source, yield func(record)) {
 	for _, x := range s.Streams() {
 		in, out, follower := x, stream.Progress{}, byte(0)

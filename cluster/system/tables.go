@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Row is one row of a generated table: the values of all columns in the order of SELECT *, nil for null, collections in wire
-// form.
+// Row is one row of a generated table. It holds the values of all columns in the order of SELECT *. A null is nil, and a collection is
+// serialized as in the native protocol.
 type Row [][]byte
 
 // Tables makes the rows of the tables that are not stored. It is safe for concurrent use.
@@ -77,7 +77,7 @@ func asRows(rows [][][]byte) []Row {
 	return lists.Map(rows, func(r [][]byte) Row { return r })
 }
 
-// record is a row by the names of its columns.
+// record holds the values of a row by column name. A column that is missing is null.
 type record map[string][]byte
 
 func (r record) row(t *schema.Table) (Row, error) {
@@ -94,7 +94,8 @@ func (r record) row(t *schema.Table) (Row, error) {
 	return values, nil
 }
 
-// makers yield the rows of the tables that are not empty.
+// makers maps the name of a generated table to the function that yields its rows. A table without such a function is empty, unless it
+// describes the schema.
 var makers = map[string]func(Source, func(record)){
 	"system.local":               local,
 	"system.peers":               peers,
@@ -207,7 +208,8 @@ func peersV2(s Source, yield func(record)) {
 	}
 }
 
-// indexInfo shows all indexes of users as built: they are built with their table.
+// indexInfo yields the rows of system.IndexInfo. It lists every index on a user's table as built, because an index is built together with
+// its table.
 func indexInfo(s Source, yield func(record)) {
 	snapshot := s.Schema()
 	for _, n := range snapshot.KeyspaceNames() {
@@ -253,8 +255,8 @@ func settings(s Source, yield func(record)) {
 	}
 }
 
-// set stores a setting under all its names in Cassandra. Many have an older name, and a class has separate entries for
-// its parameters.
+// set stores a setting in all under each name that Cassandra has for it. Many settings also have an older name, and a setting that names a
+// class has a separate entry for the parameters of the class.
 func set(all map[string]*string, name, value string) {
 	put := func(name, value string) bool {
 		_, known := all[name]
@@ -314,7 +316,7 @@ func threadPools(s Source, yield func(record)) {
 
 func caches(s Source, yield func(record)) {
 	for name, c := range s.Caches() {
-		// The ratio of a cache that nobody asked is NaN, as in Cassandra.
+		// As in Cassandra, the hit ratio is NaN if the cache has had no requests.
 		yield(record{
 			"name":                           text(name),
 			"capacity_bytes":                 long(c.Capacity),
@@ -349,8 +351,8 @@ func batchMetrics(s Source, yield func(record)) {
 	}
 }
 
-// addTruncations fills system.local.truncated_at if a read needs it. It can be long, and drivers read other columns of
-// this row after each change of the schema.
+// addTruncations fills in system.local.truncated_at only if the read needs that column. The value can be large, and drivers read other
+// columns of this row after every schema change.
 func addTruncations(s Source, r *request.Read, local Row) {
 	c := r.Table.ByName["truncated_at"]
 	if r.Columns == nil || len(r.Filter) > 0 || slices.Contains(r.Columns, c.ID) {
@@ -358,7 +360,7 @@ func addTruncations(s Source, r *request.Read, local Row) {
 	}
 }
 
-// truncations returns a map<uuid, blob>.
+// truncations serializes m as a CQL map<uuid, blob>, or returns null if m is empty.
 func truncations(m map[schema.UUID][]byte) []byte {
 	if len(m) == 0 {
 		return nil
