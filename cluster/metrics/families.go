@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Write writes all series, with the names of the JMX exporter if jmx is set.
+// Write writes all metrics of a node in Prometheus's text format. It uses the metric names of the JMX exporter if jmx is set, and the
+// names of cassandra-exporter otherwise.
 func Write(out io.Writer, n *Node, jmx bool) error {
 	w := &writer{out: bufio.NewWriterSize(out, 256<<10), jmx: jmx, common: label("cassandra_cluster", n.Cluster)[1:]}
 	if !jmx {

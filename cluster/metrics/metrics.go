@@ -1,5 +1,6 @@
-// Package metrics writes the figures of a node in the text format of Prometheus. Each figure has two names: that of
-// Instaclustr's cassandra-exporter, and that of the JMX exporter with the rules of Grafana's Cassandra integration.
+// Package metrics writes the metrics of a node in the text format of Prometheus. Each metric has two names. One is the name that
+// Instaclustr's cassandra-exporter uses. The other is the name that the JMX exporter produces with the rules of Grafana's Cassandra
+// integration.
 package metrics
 
 import (
@@ -12,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Node is the figures of a node at one moment. Sizes are bytes and times nanoseconds.
+// Node holds the metrics of a node at one moment. Sizes are in bytes, and times are in nanoseconds.
 type Node struct {
 	Cluster string
 	Self    Endpoint
@@ -28,23 +29,25 @@ type Node struct {
 	Tables []Table
 }
 
-// figure is a series of the node as a whole.
+// figure is a metric with a single value for the whole node.
 type figure struct {
 	prefix, exporter, jmx, kind, help string
 	value                             int64
 }
 
-// Gauge adds a figure by its two names, without "cassandra_". "" leaves it out of that set. Labels may follow a name.
+// Gauge adds a gauge for the whole node. exporter and jmx are its names in cassandra-exporter and in the JMX exporter, without the prefix
+// "cassandra_". An empty name leaves the gauge out of that naming scheme. A name may be followed by labels, each after a comma.
 func (n *Node) Gauge(exporter, jmx, help string, value int64) {
 	n.figures = append(n.figures, figure{"cassandra_", exporter, jmx, "gauge", help, value})
 }
 
-// Counter is Gauge for a figure that only grows.
+// Counter adds a metric that only grows. Its parameters have the same meaning as in Gauge.
 func (n *Node) Counter(exporter, jmx, help string, value int64) {
 	n.figures = append(n.figures, figure{"cassandra_", exporter, jmx, "counter", help, value})
 }
 
-// Own adds a figure that Cassandra lacks, without "helenus_". The name of a counter ends in "_total".
+// Own adds a metric that Cassandra does not have. name is given without the prefix "helenus_". The metric is a counter if name ends in
+// "_total", and a gauge otherwise.
 func (n *Node) Own(name, help string, value int64) {
 	kind := "gauge"
 	if strings.HasSuffix(name, "_total") {
@@ -56,18 +59,18 @@ func (n *Node) Own(name, help string, value int64) {
 // Endpoint is a node of the cluster.
 type Endpoint struct {
 	Address, DC, Rack string
-	// ClockOffset is how far its clock is ahead of this node's.
+	// ClockOffset is how far the endpoint's clock is ahead of this node's clock.
 	ClockOffset time.Duration
 	Up          bool
 }
 
-// Connection counts the messages to a peer in the lanes gossip, small and large.
+// Connection counts the messages to one peer. Each array has an element for gossip, small and large messages, in that order.
 type Connection struct {
 	Address                     string
 	Pending, Completed, Dropped [3]int64
 }
 
-// Request is the clients' requests of one kind, such as Read or CASWrite.
+// Request holds the metrics of client requests of one kind, such as Read or CASWrite.
 type Request struct {
 	Kind                             string
 	Latency                          latency.Summary
@@ -80,7 +83,7 @@ type Cache struct {
 	admin.Cache
 }
 
-// Disk is the volume of a folder.
+// Disk holds the size and the free space of the volume that a folder is on.
 type Disk struct {
 	Dir         string
 	Free, Total int64
@@ -95,15 +98,15 @@ type Table struct {
 	PendingCompactions, Compacted, Snapshots int64
 }
 
-// Files is the figures of a table that only change with its SSTables.
+// Files holds the metrics of a table that change only when its set of SSTables changes.
 type Files struct {
 	// OnDisk has the figures of nodetool tablestats that follow from the SSTables.
 	OnDisk admin.TableStats
-	// PartitionSizes and Cells have a value for each of Quantiles, or none.
+	// PartitionSizes and Cells each have one value for each element of Quantiles, or are empty.
 	PartitionSizes, Cells []float64
 }
 
-// Quantiles are those of every distribution.
+// Quantiles lists the quantiles that are reported for every distribution.
 var Quantiles = [...]float64{0.5, 0.75, 0.95, 0.99}
 
 type keyspace struct {

@@ -9,10 +9,11 @@ import (
 	"github.com/helenusdb/helenus/cql/latency"
 )
 
-// ContentType is that of what Write writes.
+// ContentType is the HTTP content type of the output of Write.
 const ContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-// writer writes families of series. Lists of labels begin with a comma, except for common.
+// writer writes metric families in Prometheus's text format. Every list of labels that it takes begins with a comma, except the field
+// common, which is written first.
 type writer struct {
 	out    *bufio.Writer // keeps the first error
 	jmx    bool
@@ -34,7 +35,8 @@ func label(name, value string) string {
 	return "," + name + `="` + escaper.Replace(strings.ToValidUTF8(value, "\uFFFD")) + `"`
 }
 
-// header begins a family, unless it is the current one. A name whose ending suggests another type stays untyped.
+// header writes the HELP and TYPE lines of a metric family, unless that family is already the current one. If the suffix of the name
+// suggests another type than kind, the family is declared as untyped.
 func (w *writer) header(name, kind, help string) {
 	if name == w.family {
 		return
@@ -46,7 +48,7 @@ func (w *writer) header(name, kind, help string) {
 	_, _ = w.out.WriteString("# HELP " + name + " " + help + "\n# TYPE " + name + " " + kind + "\n")
 }
 
-// sample writes a series of the current family. It leaves out one without a value.
+// sample writes one sample of the current metric family. It writes nothing if v is NaN.
 func (w *writer) sample(suffix, labels, more, quantile string, v float64) {
 	if math.IsNaN(v) {
 		return
@@ -64,8 +66,9 @@ func (w *writer) sample(suffix, labels, more, quantile string, v float64) {
 
 var quantileLabels = [len(Quantiles)]string{`,quantile="0.5"`, `,quantile="0.75"`, `,quantile="0.95"`, `,quantile="0.99"`}
 
-// group writes families with one series for each of some items. Its methods take both names of a family, without the
-// prefix; "" leaves the family out. Further labels may follow a name.
+// group writes metric families that have one series for each item, such as each table. Its methods take the family's names in
+// cassandra-exporter and in the JMX exporter, without the prefix. An empty name leaves the family out of that naming scheme. A name may be
+// followed by more labels, each after a comma.
 type group[T any] struct {
 	*writer
 	prefix string
@@ -111,7 +114,8 @@ func (g group[T]) counter(exporter, jmx, help string, of func(*T) int64) {
 	g.number(exporter, jmx, "counter", help, func(x *T) float64 { return float64(of(x)) })
 }
 
-// summary converts nanoseconds if the name ends in seconds.
+// summary writes a family of the type summary. If the family's name ends in "_seconds", the values are converted from nanoseconds to
+// seconds.
 func (g group[T]) summary(exporter, jmx, help string, of func(*T) *latency.Summary) {
 	g.each(exporter, jmx, "summary", help, func(x *T, labels, more string) {
 		s, unit := of(x), 1.0
