@@ -1,5 +1,5 @@
-// Package checkup judges whether a cluster is fit for production. Judge takes what the nodes have told, and names what is
-// unsafe and how to mend it. It is pure. docs/production.md lists the checks.
+// Package checkup judges whether a cluster is fit for production. Judge takes the facts that the nodes have reported, and says what is
+// unsafe and how to fix it. The package does no I/O and keeps no state. docs/production.md lists the checks.
 //
 // Floor: above cluster/admin, cluster/ring and cluster/internal/stuck.
 package checkup
@@ -16,30 +16,30 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Cluster is what one node has found out.
+// Cluster holds what the node that runs the checkup has collected about the cluster.
 type Cluster struct {
 	Nodes []Node
-	// Keyspaces holds the replicas of system_auth and of the users' keyspaces, by name.
+	// Keyspaces holds the replica placement of system_auth and of each user keyspace, by name.
 	Keyspaces map[string]*ring.Placement
-	// Moving says that data move to other replicas.
+	// Moving says that token ranges are moving to other replicas.
 	Moving bool
-	// FirstPassword says that the role cassandra can log in with the password cassandra. RolesUnread says that the replicas of
-	// the roles did not tell.
+	// FirstPassword says that the role cassandra can still log in with the password cassandra. RolesUnread says that this could not be
+	// checked, because the roles could not be read.
 	FirstPassword, RolesUnread bool
 }
 
 // Node is a member of the cluster.
 type Node struct {
 	Address, HostID string
-	// ClockAhead is how far its clock is at least ahead of that of the node that has asked.
+	// ClockAhead is a lower bound for how far this member's clock is ahead of the clock of the node that runs the checkup.
 	ClockAhead time.Duration
-	// Facts is nil if Silence gives a reason.
+	// Facts is nil if the node has not answered. Silence then gives the reason.
 	Facts   *Facts
 	Silence admin.Silence
 }
 
-// Facts is what a node tells of itself. It holds no secret. Nodes of different versions exchange it, so a field keeps its name
-// and meaning.
+// Facts is what a node reports about itself. It holds no secrets. Nodes of different versions exchange this struct, so a field must never
+// change its name or meaning.
 type Facts struct {
 	Version     string `json:"version"`
 	Logins      bool   `json:"logins"`
@@ -49,37 +49,41 @@ type Facts struct {
 	// Clock is the node's warning about its own clock, or "".
 	Clock string `json:"clock"`
 
-	// Schedule is the State of admin.RepairSchedule. Unrepaired lists the keyspaces with a range whose repair is late.
-	Schedule   string   `json:"schedule"`
+	// Schedule is the state of the node's repair scheduler: running, paused or off.
+	Schedule string `json:"schedule"`
+	// Unrepaired lists the keyspaces that have a range whose repair is overdue.
 	Unrepaired []string `json:"unrepaired"`
 
 	InMemory bool   `json:"in_memory"`
 	Disks    []Disk `json:"disks"`
-	// Room is the free bytes for SSTables, and LargestBytes the size of the table Largest.
-	Room         int64  `json:"room"`
+	// Room is the free disk space for SSTables, in bytes.
+	Room int64 `json:"room"`
+	// Largest names the node's largest table, and LargestBytes is that table's size.
 	Largest      string `json:"largest"`
 	LargestBytes int64  `json:"largest_bytes"`
 
-	// MemoryLacking is the bytes of filters, summaries and offsets that reads have lately missed, or that exceed the budget of
-	// SSTables. MemoryRaise is the bytes by which memory_limit has to grow for them. Both are 0 on a node with enough memory.
+	// MemoryLacking is the size in bytes of the Bloom filters, index summaries and chunk offsets that recent reads did not find in memory,
+	// or that exceed the memory budget for SSTables. MemoryRaise is the number of bytes by which memory_limit must grow to hold them. Both
+	// are 0 on a node with enough memory.
 	MemoryLacking int64 `json:"memory_lacking,omitempty"`
 	MemoryRaise   int64 `json:"memory_raise,omitempty"`
 
-	// Stuck lists decided writes that the node cannot carry out.
+	// Stuck lists the writes that are already decided, but that the node cannot complete.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
-	// Settings has the values in force of those that SharedSettings names, each in one spelling.
+	// Settings holds the current value of each setting that SharedSettings names. Values are normalized, so that equal values have the
+	// same text on all nodes.
 	Settings map[string]string `json:"settings"`
 }
 
-// Disk is the volume of a data directory or of the commit log, in bytes.
+// Disk holds the size and the free space, in bytes, of the volume under a data directory or the commit log.
 type Disk struct {
 	Dir   string `json:"dir"`
 	Free  int64  `json:"free"`
 	Total int64  `json:"total"`
 }
 
-// checks is the checklist. Those with ofNodes are not complete while a node is silent.
+// checks lists all checks. A check with ofNodes set needs the Facts of every node, so it is incomplete if a node has not answered.
 var checks = []struct {
 	name, goal string
 	ofNodes    bool
@@ -100,7 +104,7 @@ var checks = []struct {
 	{"settings", "The nodes have the same version and settings.", true, settings},
 }
 
-// A check lists at most maxFindings findings, and a finding at most maxNames nodes or keyspaces.
+// A check lists about maxFindings findings and only counts the rest. A finding names at most maxNames nodes or keyspaces.
 const (
 	maxFindings = 10
 	maxNames    = 6
@@ -143,12 +147,13 @@ func unsafe(problem, fix, command string) admin.Finding {
 	return admin.Finding{Verdict: admin.Unsafe, Problem: problem, Fix: fix, Command: command}
 }
 
-// answered returns the nodes that have told their facts.
+// answered returns the nodes that have reported their facts.
 func (c *Cluster) answered() []Node {
 	return lists.Filter(c.Nodes, func(n Node) bool { return n.Facts != nil })
 }
 
-// onNodes returns one finding for all nodes whose facts are unsafe, or none. problem has a %s for their addresses.
+// onNodes returns a single finding that covers all nodes for which isUnsafe is true, or nil if there are no such nodes. problem is a
+// format with one %s for the addresses of the nodes.
 func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, fix, command string) []admin.Finding {
 	nodes := lists.Filter(c.answered(), func(n Node) bool { return isUnsafe(n.Facts) })
 	if len(nodes) == 0 {
@@ -161,7 +166,7 @@ func addresses(nodes []Node) []string {
 	return lists.Map(nodes, func(n Node) string { return n.Address })
 }
 
-// inWords lists one name or more, as in "a, b and c".
+// inWords joins names in the form "a, b and c", and shortens a list of more than maxNames. names must not be empty.
 func inWords(names []string) string {
 	if len(names) > maxNames {
 		names = append(slices.Clone(names[:maxNames-1]), fmt.Sprint(len(names)-maxNames+1, " more"))

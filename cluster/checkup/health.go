@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// clockTolerance is that of cluster/internal/clock.
+	// clockTolerance is the largest acceptable offset between two clocks. It equals the tolerance in cluster/internal/clock.
 	clockTolerance = time.Second
-	// A disk has little room if less than 1/lowShare of it and less than lowBytes are free.
+	// A disk is reported as nearly full if its free space is below both 1/lowShare of its size and lowBytes.
 	lowShare = 10
 	lowBytes = 50 << 30
 )
@@ -36,7 +36,8 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// clocks believes a node that finds its own clock wrong. Of two nodes that only disagree, neither can tell which is right.
+// clocks reports the nodes that have found their own clock to be wrong. If there are none, it reports the nodes whose clocks differ from
+// this node's clock, although it cannot say which of two such clocks is right.
 func clocks(c *Cluster) (found []admin.Finding) {
 	const fix = "Keep all clocks right with NTP."
 	for _, n := range c.answered() {

@@ -15,10 +15,11 @@ import (
 // RolesKeyspace holds the roles and their permissions.
 const RolesKeyspace = "system_auth"
 
-// enough is the least number of replicas of which a quorum outlives the loss of one.
+// enough is the smallest replication factor at which a quorum survives the loss of one replica.
 const enough = 3
 
-// roleReplicas wants replicas in every data center, because a client of any node must log in.
+// roleReplicas checks the replication of system_auth. Every data center needs enough replicas, because clients must be able to log in at
+// any node.
 func roleReplicas(c *Cluster) []admin.Finding {
 	p := c.Keyspaces[RolesKeyspace]
 	if p == nil {
@@ -45,7 +46,8 @@ func dataReplicas(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// replicaProblem returns what is wrong with the number of a keyspace's replicas, as the rest of a sentence, or "".
+// replicaProblem describes what is wrong with the replication of a keyspace, or returns "" if nothing is. The text continues a sentence
+// that begins with the keyspace's name.
 func replicaProblem(p *ring.Placement) string {
 	s, t := p.Strategy, p.Topology
 	for _, dc := range slices.Sorted(maps.Keys(s.PerDC)) {
@@ -64,7 +66,8 @@ func replicaProblem(p *ring.Placement) string {
 	return ""
 }
 
-// racks passes a data center with one rack: its operator has not said which nodes fail together.
+// racks checks that replicas and nodes are spread evenly over the racks. It skips a data center with a single rack, because its operator
+// has not said which nodes can fail together.
 func racks(c *Cluster) (found []admin.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(c.Keyspaces)) {
 		p := c.Keyspaces[name]
@@ -94,8 +97,8 @@ func racks(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// crowdedRack returns a rack that holds several replicas of a range, without which the rest in the data center is no quorum.
-// rack is "" if there is none.
+// crowdedRack finds a rack that holds so many replicas of some range that the data center has no local quorum without the rack. held is
+// the number of the range's replicas in the rack, and of is their number in the data center. rack is empty if there is no such rack.
 func crowdedRack(p *ring.Placement, dc string) (rack string, held, of int) {
 	for _, set := range p.Sets() {
 		local := ring.InDC(set, dc)
@@ -124,8 +127,9 @@ func byRack(nodes []*ring.Node) map[string]int {
 
 const changeReplication = "Change the replication. The nodes then copy the rows by themselves."
 
-// alter returns the statement that gives a keyspace enough replicas. It takes none away that has a node. A keyspace of users
-// that names its data centers stays out of the others, if those that it names have enough nodes.
+// alter returns the ALTER KEYSPACE statement that gives a keyspace enough replicas. The statement lowers a replication factor only where
+// it exceeds the number of nodes. If a user keyspace already names data centers and those have enough nodes, the statement does not extend
+// it to other data centers.
 func alter(keyspace string, p *ring.Placement) string {
 	s, t := p.Strategy, p.Topology
 	centers := lists.Filter(t.DataCenters(), func(dc string) bool { return s.PerDC[dc] > 0 })

@@ -9,8 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
-// SharedSettings returns the settings in which nodes must agree, because they decide what a client gets or which data last.
-// Their values are printed, so none may be a secret. Addresses, folders and sizes of memory belong to each machine.
+// SharedSettings returns the names of the settings that must be equal on all nodes, because they decide what a client sees or which data
+// are kept. Their values are printed, so none of them may be a secret. Addresses, folders and memory sizes are left out, because they may
+// differ between machines.
 func SharedSettings() []string {
 	names := strings.Fields(`authenticator authorizer network_authorizer cidr_authorizer system_auth_replicas auth_read_consistency_level
 		auth_write_consistency_level cql_dialect user_defined_functions_enabled materialized_views_enabled sasi_indexes_enabled
@@ -43,7 +44,8 @@ func settings(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// differing says which nodes have which value, or returns "" if they agree. It leaves out a node that does not know the value.
+// differing returns a text that says which nodes have which value, or "" if all nodes agree. It ignores nodes that do not report the
+// value.
 func (c *Cluster) differing(valueOf func(*Facts) (value string, known bool)) string {
 	var values []string
 	nodes := map[string][]string{}
