@@ -78,7 +78,7 @@ type Vitals struct {
 	// InMemory says that the node has no disk.
 	InMemory bool  `json:"in_memory,omitempty"`
 	DiskFree int64 `json:"disk_free"`
-	// Hints is the amount of hints that the node stores for other nodes.
+	// Hints is the size of the hints that the node stores for other nodes.
 	Hints int64 `json:"hints"`
 
 	Reads        Requests `json:"reads"`
