@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/auth"
 )
 
-// The authenticators.
+// These are the class names of the supported authenticators.
 const (
 	allowAll     = "AllowAllAuthenticator"
 	passwords    = "PasswordAuthenticator"
@@ -24,7 +24,7 @@ const (
 	mutualOrPass = "MutualTlsWithPasswordFallbackAuthenticator"
 )
 
-// Logins reports whether clients can log in with a password, and with a certificate.
+// Logins reports whether clients can log in with a password, and whether they can log in with a certificate.
 func (c *Config) Logins() (password, certificate bool) {
 	a := c.Authenticator
 	return a == passwords || a == mutualOrPass, a == mutualTLS || a == mutualOrPass
@@ -33,7 +33,7 @@ func (c *Config) Logins() (password, certificate bool) {
 // Superuser is the first role of a cluster with logins.
 type Superuser struct{ Name, Password, PasswordFile string }
 
-// secret keeps the value of a setting out of system_views.settings.
+// secret returns the setting s with its value redacted in system_views.settings.
 func secret(s setting) setting {
 	value := s.value
 	s.value, s.shown = nil, func(c *Config) string {
@@ -65,7 +65,7 @@ func (c *Config) ResolveLogins() error {
 	return err
 }
 
-// accessSettings returns the settings for who may connect.
+// accessSettings returns the settings that control who may connect and what they may do.
 func accessSettings() []setting {
 	list := []setting{
 		class("authenticator", setAuthenticator, allowAll, passwords, mutualTLS, mutualOrPass),
@@ -96,7 +96,8 @@ func accessSettings() []setting {
 		update := duration(name+"_update_interval", name+"_update_interval_in_ms", func(c *Config) *time.Duration { return &c.Access.Caches[i].UpdateInterval })
 		set := update.set
 		update.set = func(c *Config, v *yaml.Node, old bool) error {
-			if old && v.Value == "-1" { // the old way to leave it unset
+			// Under the old name, -1 means that the interval is not set.
+			if old && v.Value == "-1" {
 				return nil
 			}
 			return set(c, v, old)
@@ -109,8 +110,9 @@ func accessSettings() []setting {
 	return list
 }
 
-// class returns a setting that is one of Cassandra's classes, by default the first. Other classes are an error, because
-// it would be insecure to ignore them. use, unless nil, must delete the parameters that it knows.
+// class returns a setting whose value is one of the supported Java classes. The first class is the default. Any other class is an error,
+// because ignoring it would be insecure. use may be nil. It applies the class, and must delete each parameter that it handles, because the
+// remaining parameters are reported as having no effect.
 func class(name string, use func(c *Config, class string, parameters map[string]string) error, supported ...string) setting {
 	s := block(name, func(c *Config, v *yaml.Node) error {
 		class, parameters, err := c.parameterized(name, v)
@@ -157,7 +159,8 @@ func setCIDRAuthorizer(c *Config, class string, parameters map[string]string) er
 			a.CIDRRefresh, ok = time.Duration(n)*time.Minute, err == nil
 		case "ip_cache_max_size":
 			continue
-		default: // a misspelt mode would leave the node open
+		// An unknown parameter is an error, because a misspelt cidr_authorizer_mode would leave the node open.
+		default:
 			return fmt.Errorf("%s: %w", name, errUnknownOption)
 		}
 		if !ok {
@@ -179,7 +182,7 @@ func consistency(name string, at func(*Config) *cql.Consistency) setting {
 	}, shown: func(c *Config) string { return at(c).String() }}
 }
 
-// CheckLogins returns an error if the settings ask for checks that the node could not make.
+// CheckLogins returns an error if the settings ask for an access check that cannot work, such as a network authorizer without logins.
 func (c *Config) CheckLogins() error {
 	_, certificate := c.Logins()
 	e := &c.ClientEncryption

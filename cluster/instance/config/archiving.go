@@ -15,7 +15,8 @@ import (
 // is a program with its arguments, run without a shell. Commands can only be set at the start, so nothing that can be
 // changed on a running node can start a program. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
 type Archiving struct {
-	// Archive is run for each complete segment, with %path and %name for its path and name; empty for none.
+	// Archive is the command that is run for each complete segment, or is empty if segments are not archived. %path and %name in it stand
+	// for the segment's path and name.
 	Archive []string
 	// Restore is run for each file in RestoreDirs, with %from for its path and %to for the destination. If it is empty,
 	// files are read where they are.

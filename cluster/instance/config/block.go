@@ -13,8 +13,8 @@ import (
 
 var errUnknownOption = errors.New("unknown option")
 
-// block returns a setting with nested values. An environment variable gives them as YAML text. set must add what
-// system_views.settings may show to Config.Given, as block.option.
+// block returns a setting whose value is a block of options. An environment variable gives the block as YAML text. The function set must
+// add each option that system_views.settings may show to Config.Given, under the name block.option.
 func block(name string, set func(*Config, *yaml.Node) error) setting {
 	return setting{name: name, nested: true, set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.ScalarNode {
@@ -28,7 +28,7 @@ func block(name string, set func(*Config, *yaml.Node) error) setting {
 	}}
 }
 
-// eachOption calls f for each entry of a block that has a value. A missing block has none.
+// eachOption calls f for each option in a block whose value is not null. A missing block has no options.
 func eachOption(v *yaml.Node, f func(name string, value *yaml.Node) error) error {
 	if v == nil || v.Tag == "!!null" {
 		return nil

@@ -9,8 +9,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// SetByName sets what a program gives by the names of cassandra.yaml, each value as it stands there. What has no effect here is an error. fixed
-// are names that may not be given, with what gives them instead.
+// SetByName applies the settings of a program that embeds a node. Names and values are written as in cassandra.yaml. A setting that
+// Helenus does not support is an error, unless it only tunes Cassandra or has Cassandra's default. fixed maps the names that the program
+// must not set to an error message, which says what sets them instead.
 func (c *Config) SetByName(settings, fixed map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		if err := c.setByName(name, settings[name], fixed); err != nil {

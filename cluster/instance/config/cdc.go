@@ -4,7 +4,8 @@ package config
 type CDC struct {
 	Enabled, BlockWrites bool
 	Dir                  string // "" means a folder in DataDir
-	Bytes                int64  // 0 leaves it to the node
+	// Bytes is the disk space for captured changes. With 0 the node chooses the size.
+	Bytes int64
 }
 
 var cdcSettings = []setting{

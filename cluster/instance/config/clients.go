@@ -9,13 +9,15 @@ import (
 
 // Clients holds limits on the connections and requests of clients.
 type Clients struct {
-	Start                        bool          // serve them from the start
+	// Start says that the node serves clients as soon as it has started.
+	Start                        bool
 	TLSPort                      int           // a second port that requires TLS; 0 means none
 	IdleTimeout                  time.Duration // 0 means none
 	RateLimited, ThrowOnOverload bool
 	RequestsPerSecond            int
 	ParallelLogins               int
-	QueueBytes                   int64 // of one connection
+	// QueueBytes limits the bytes of the requests in flight on one connection.
+	QueueBytes                   int64
 	ReadThresholds               bool
 	ReadWarnBytes, ReadFailBytes int64 // 0 means no limit
 	TraceTTL                     time.Duration
@@ -50,7 +52,7 @@ func atLeast(least int, name string, at func(*Config) *int) setting {
 	return s
 }
 
-// idleLimits returns a warning for each limit whose switch is off.
+// idleLimits returns a warning for each limit that is set but has no effect, because the setting that enables it is off.
 func (c *Config) idleLimits() (warnings []string) {
 	need := func(name, other string, on bool) {
 		if c.Given[name] != "" && !on {

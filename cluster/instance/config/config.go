@@ -26,61 +26,71 @@ import (
 
 // Config holds all settings of a node, including defaults.
 type Config struct {
-	ClusterName               string
-	NumTokens                 int
-	TokensForRF               int      // replication factor for which tokens are distributed evenly
-	InitialToken              []string // empty means random tokens
-	Partitioner               string
-	ListenAddress             string // address for other nodes
-	BroadcastAddress          string // "" means ListenAddress
-	ListenOnBroadcast         bool   // other nodes are accepted at BroadcastAddress too
-	RPCAddress                string // address for clients
-	BroadcastRPCAddress       string // "" means RPCAddress
-	ListenInterface           netInterface
-	RPCInterface              netInterface
-	NativePort, StoragePort   int
-	Seeds                     []string // host or host:port; empty for a node without peers
-	AutoBootstrap             bool
-	ReplaceAddress            string // address of a dead node to replace
-	StableName                string
-	StayInDefaultRack         bool
-	AuthReplicas              int // 0 leaves system_auth alone
-	PhiConvictThreshold       float64
-	Internode                 Internode
-	Streaming                 Streaming
-	DataDir, CommitlogDir     string // CommitlogDir "" means a folder in DataDir
-	MoreDataDirs              []string
-	DiskPolicy, CommitPolicy  string
-	Snitch, DC, Rack          string
-	Authenticator             string // class name without package
-	Authorizer                string
-	Superuser                 Superuser
-	ClientEncryption          Encryption
-	AdminEncryption           Encryption
-	AdminForAllUsers          bool // of the machine, although the node has logins
-	Console                   bool // on the admin port
-	Access                    auth.Settings
-	CommitlogSync             string // periodic, batch or group
-	CommitlogSyncPeriod       time.Duration
-	CommitlogGroupWindow      time.Duration
-	CommitlogSegmentBytes     int64
-	CommitlogTotalBytes       int64 // 0 means the size of the memtables, 1 to 8 GiB, or a quarter of the volume
-	MaxMutationBytes          int64 // 0 means half a segment
-	MemoryLimitBytes          int64 // of resident memory; 0 means a part of the memory of the machine or control group
-	MemtableHeapBytes         int64 // 0 or less means a part of the memory limit
-	MemtableOffheapBytes      int64
-	MemtableCleanupThreshold  float64 // 0 means a half
-	MemtableFlushWriters      int
-	CompactionBytes           int64 // per second, 0 means no limit
-	ConcurrentCompactors      int   // 0 means the number of processors, but 2 to 8
-	CompactionBacklog         int   // compaction_backlog_limit; 0 means no limit
-	AutoCompaction            bool
-	ColumnIndexBytes          int64 // 0 means 64 KiB
-	FileCacheBytes            int64 // plus KeyCacheBytes limits the cached SSTable data; if both are 0, it is a part of the memory limit
-	KeyCacheBytes             int64
-	RowCacheBytes             int64         // 0 means none
-	SavedCachesDir            string        // "" means a folder in DataDir
-	KeyCacheSavePeriod        time.Duration // 0 means never, also for rows
+	ClusterName             string
+	NumTokens               int
+	TokensForRF             int      // replication factor for which tokens are distributed evenly
+	InitialToken            []string // empty means random tokens
+	Partitioner             string
+	ListenAddress           string // address for other nodes
+	BroadcastAddress        string // "" means ListenAddress
+	ListenOnBroadcast       bool   // other nodes are accepted at BroadcastAddress too
+	RPCAddress              string // address for clients
+	BroadcastRPCAddress     string // "" means RPCAddress
+	ListenInterface         netInterface
+	RPCInterface            netInterface
+	NativePort, StoragePort int
+	Seeds                   []string // host or host:port; empty for a node without peers
+	AutoBootstrap           bool
+	ReplaceAddress          string // address of a dead node to replace
+	StableName              string
+	StayInDefaultRack       bool
+	// AuthReplicas is the limit up to which the replication factor of system_auth follows the number of nodes. With 0 it is not changed.
+	AuthReplicas             int
+	PhiConvictThreshold      float64
+	Internode                Internode
+	Streaming                Streaming
+	DataDir, CommitlogDir    string // CommitlogDir "" means a folder in DataDir
+	MoreDataDirs             []string
+	DiskPolicy, CommitPolicy string
+	Snitch, DC, Rack         string
+	Authenticator            string // class name without package
+	Authorizer               string
+	Superuser                Superuser
+	ClientEncryption         Encryption
+	AdminEncryption          Encryption
+	// AdminForAllUsers lets every user of this machine call the admin endpoint without a login, even if the node requires logins.
+	AdminForAllUsers bool
+	// Console turns on the web console on the admin port.
+	Console               bool
+	Access                auth.Settings
+	CommitlogSync         string // periodic, batch or group
+	CommitlogSyncPeriod   time.Duration
+	CommitlogGroupWindow  time.Duration
+	CommitlogSegmentBytes int64
+	// CommitlogTotalBytes limits the disk space of the commit log. With 0 the limit is the size of the memtables, kept between 1 and 8
+	// GiB, and at most a quarter of the volume.
+	CommitlogTotalBytes int64
+	MaxMutationBytes    int64 // 0 means half a segment
+	// MemoryLimitBytes limits the resident memory. With 0 the limit is a share of the memory of the machine or of the control group.
+	MemoryLimitBytes         int64
+	MemtableHeapBytes        int64 // 0 or less means a part of the memory limit
+	MemtableOffheapBytes     int64
+	MemtableCleanupThreshold float64 // 0 means a half
+	MemtableFlushWriters     int
+	CompactionBytes          int64 // per second, 0 means no limit
+	// ConcurrentCompactors limits parallel compactions. With 0 the limit is the number of processors, kept between 2 and 8.
+	ConcurrentCompactors int
+	CompactionBacklog    int // compaction_backlog_limit; 0 means no limit
+	AutoCompaction       bool
+	ColumnIndexBytes     int64 // 0 means 64 KiB
+	// FileCacheBytes and KeyCacheBytes add up to the size of the cache for SSTable data. If both are 0, the size is a share of the memory
+	// limit.
+	FileCacheBytes int64
+	KeyCacheBytes  int64
+	RowCacheBytes  int64  // 0 means none
+	SavedCachesDir string // "" means a folder in DataDir
+	// KeyCacheSavePeriod and RowCacheSavePeriod say how often each cache is saved. 0 means never.
+	KeyCacheSavePeriod        time.Duration
 	RowCacheSavePeriod        time.Duration
 	ReadTimeout, RangeTimeout time.Duration
 	WriteTimeout              time.Duration
@@ -94,40 +104,44 @@ type Config struct {
 	TombstonesWarn            int // per read; -1 means no limit
 	TombstonesFail            int
 	MaxFrameBytes             int64
-	RequestBytes              int64 // of running requests; 0 means a part of the memory limit
-	MaxConnections            int   // -1: no limit
-	MaxConnectionsPerIP       int   // -1: no limit
-	Tuning                    tuning.Values
-	MaterializedViews         bool
-	DefaultIndex              string // default class for CREATE INDEX without USING; "" means regular indexes
-	StorageCompatibilityMode  string // CASSANDRA_4, UPGRADING or NONE
-	ExpirationOverflow        string // REJECT, CAP or CAP_NOWARN
-	UseStatementsEnabled      bool
-	PreparedStatementsBytes   int64
-	AutoSnapshot              bool
-	AutoSnapshotTTL           time.Duration // 0 means never
-	CDC                       CDC
-	Archiving                 Archiving
-	Guardrails                guardrail.Config
-	Clients                   Clients
-	Tables                    schema.Defaults
-	Logs                      Logs
-	Functions                 Functions
-	OlderProtocols            bool // support versions 3 and 4 of the native protocol
+	// RequestBytes limits the bytes of the requests in flight. With 0 the limit is a share of the memory limit.
+	RequestBytes             int64
+	MaxConnections           int // -1: no limit
+	MaxConnectionsPerIP      int // -1: no limit
+	Tuning                   tuning.Values
+	MaterializedViews        bool
+	DefaultIndex             string // default class for CREATE INDEX without USING; "" means regular indexes
+	StorageCompatibilityMode string // CASSANDRA_4, UPGRADING or NONE
+	ExpirationOverflow       string // REJECT, CAP or CAP_NOWARN
+	UseStatementsEnabled     bool
+	PreparedStatementsBytes  int64
+	AutoSnapshot             bool
+	AutoSnapshotTTL          time.Duration // 0 means never
+	CDC                      CDC
+	Archiving                Archiving
+	Guardrails               guardrail.Config
+	Clients                  Clients
+	Tables                   schema.Defaults
+	Logs                     Logs
+	Functions                Functions
+	OlderProtocols           bool // support versions 3 and 4 of the native protocol
 	// Given holds the supported settings that were set, by their new names, with their original text.
 	Given map[string]string
 	// from says where each supported setting was set, by its new name: file and line, an environment variable, or a
 	// flag.
 	from map[string]string
-	// notices and unused, the names of settings, are for Notices.
+	// notices holds messages for the method Notices. unused holds the names of settings that were given but have no effect, which that
+	// method also reports.
 	notices, unused []string
-	// rackDC is the cassandra-rackdc.properties that was read, and unnamed the keys that it lacks.
-	rackDC  string
+	// rackDC is the path of the cassandra-rackdc.properties file that was read, or is empty.
+	rackDC string
+	// unnamed lists which of the keys dc and rack that file lacks.
 	unnamed []string
 }
 
-// Default returns the settings of a node without configuration: those in Cassandra's default file, with loopback
-// addresses. If a package also works without settings, it declares the default, and this function refers to that.
+// Default returns the settings of a node without configuration. They are the values in Cassandra's default cassandra.yaml, with loopback
+// addresses. If a package can also be used without a Config, the package declares the default, and this function refers to that
+// declaration.
 func Default() *Config {
 	timeouts := cql.Timeouts{}.WithDefaults()
 	return &Config{
@@ -173,8 +187,8 @@ func readDefaults() map[string]string {
 	return m
 }
 
-// Load reads the file at path over c. With strict set, an unknown name is an error. Otherwise it causes a warning, as
-// does every setting that requests something unsupported. Errors and warnings contain file and line.
+// Load reads the cassandra.yaml at path, and overrides the values in c with it. An unknown name is an error if strict is set, and causes a
+// warning otherwise. A setting that requests something unsupported also causes a warning. Errors and warnings give the file and the line.
 func (c *Config) Load(path string, strict bool) (warnings []string, err error) {
 	text, err := readFile(path)
 	if err != nil {
@@ -205,7 +219,8 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 	if err := nest(path, top); err != nil {
 		return nil, err
 	}
-	last := map[string]*yaml.Node{} // the last key of each name, which is the one that counts
+	// If a name occurs several times, only its last occurrence counts.
+	last := map[string]*yaml.Node{}
 	for i := 0; i < len(top.Content); i += 2 {
 		last[top.Content[i].Value] = top.Content[i]
 	}
@@ -220,7 +235,8 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 		if old && last[s.name] != nil {
 			return nil, fmt.Errorf("%s: %s is the old name of %s, which line %d sets: keep one of the two", at, key.Value, s.name, last[s.name].Line)
 		}
-		if s == nil && !known(key.Value) && value.Anchor != "" && isUsed(value.Anchor, text) { // it only holds a value for aliases
+		// An unknown name is no mistake if it only defines an anchor that aliases refer to.
+		if s == nil && !known(key.Value) && value.Anchor != "" && isUsed(value.Anchor, text) {
 			continue
 		}
 		if err := checkIndented(path, key.Value, value); err != nil {
@@ -275,7 +291,7 @@ func (c *Config) Partly() []string {
 	return slices.Concat(c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace())
 }
 
-// nearest returns the setting whose name is like name, or "".
+// nearest returns the name of a setting that is spelled similarly to name, or "" if there is none.
 func nearest(name string) string {
 	names := slices.Collect(maps.Keys(knownDefaults))
 	for i := range settings {

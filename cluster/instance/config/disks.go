@@ -17,7 +17,8 @@ var diskSettings = []setting{
 	choice("commit_failure_policy", func(c *Config) *string { return &c.CommitPolicy }, "", "ignore", "stop_commit", "stop", "die"),
 }
 
-// setDataDirs takes a folder or a list of them. Several become absolute paths.
+// setDataDirs sets data_file_directories from a single folder or a list of folders. If there are several folders, they are converted to
+// absolute paths and must not overlap.
 func setDataDirs(c *Config, v *yaml.Node, _ bool) error {
 	if v.Kind != yaml.SequenceNode || len(v.Content) < 2 {
 		dir, err := scalar(only(v))

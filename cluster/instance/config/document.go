@@ -31,7 +31,8 @@ func parseYAML(path string, text []byte) (top *yaml.Node, err error) {
 		case err != nil:
 			return nil, syntaxError(path, text, err)
 		case len(doc.Content) == 0 || doc.Content[0].Tag == "!!null":
-		case top != nil: // Cassandra refuses that too
+		// A file must hold only one document, as in Cassandra.
+		case top != nil:
 			return nil, fmt.Errorf("%s:%d: a second YAML document begins here: remove the line with ---", path, doc.Line)
 		default:
 			top = doc.Content[0]
@@ -44,7 +45,8 @@ var yamlError = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^yaml: (?:line (\d+): )?((?s:.*))$`)
 })
 
-// syntaxError names the line of an error of the YAML library, and the cause if it is a common one.
+// syntaxError rewrites an error of the YAML library so that it gives the file and the line. For common mistakes it also explains the
+// cause.
 func syntaxError(path string, text []byte, err error) error {
 	parts := yamlError().FindStringSubmatch(err.Error())
 	if parts == nil {
@@ -67,13 +69,13 @@ func syntaxError(path string, text []byte, err error) error {
 	return fmt.Errorf("%s:%d: this is not YAML: %s", path, line, parts[2])
 }
 
-// A few aliases can stand for billions of values, or for themselves.
+// These constants limit the expansion of YAML aliases, because a few aliases can expand to billions of values, or refer to themselves.
 const (
 	maxValues = 100_000
 	maxDepth  = 50
 )
 
-// expansion copies a document without its aliases.
+// expansion copies a YAML document and replaces each alias by the value that it refers to. values counts the values copied so far.
 type expansion struct {
 	path   string
 	values int
@@ -100,7 +102,8 @@ func (x *expansion) expand(v *yaml.Node, depth int) (*yaml.Node, error) {
 	return &out, x.merge(&out)
 }
 
-// merge replaces each key << of a block by the entries of the blocks that it names, unless the block has their keys.
+// merge replaces each merge key (<<) in a block by the entries of the blocks that the key refers to. An entry is skipped if the block
+// already has its key.
 func (x *expansion) merge(block *yaml.Node) error {
 	var own, sources []*yaml.Node
 	has := map[string]bool{}
@@ -128,8 +131,8 @@ func (x *expansion) merge(block *yaml.Node) error {
 	return nil
 }
 
-// nest moves each setting with a dotted name, such as client_encryption_options.enabled, into its block. It overrides
-// the option there.
+// nest moves each setting with a dotted name, such as client_encryption_options.enabled, into its block. The dotted setting overrides an
+// option of the same name in the block.
 func nest(path string, top *yaml.Node) error {
 	entries := top.Content
 	top.Content = nil
@@ -149,7 +152,7 @@ func nest(path string, top *yaml.Node) error {
 	return nil
 }
 
-// put sets a value in nested blocks, and creates those that are missing.
+// put stores value at the path names within nested blocks, and creates any block on the path that is missing.
 func put(block *yaml.Node, names []string, value *yaml.Node, line int) error {
 	if len(names) > maxDepth {
 		return errors.New("the name has too many parts")
@@ -165,7 +168,8 @@ func put(block *yaml.Node, names []string, value *yaml.Node, line int) error {
 		return nil
 	case at.Tag == "!!null":
 		*at = yaml.Node{Kind: yaml.MappingNode}
-	case at.Kind == yaml.ScalarNode && (names[1] == "parameters" || names[1] == "class_name"): // the short form of a class
+	// The setting was given as only a class name. Expand it to a block with class_name, so that it can take more entries.
+	case at.Kind == yaml.ScalarNode && (names[1] == "parameters" || names[1] == "class_name"):
 		class := *at
 		*at = yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{{Kind: yaml.ScalarNode, Value: "class_name"}, &class}}
 	case at.Kind != yaml.MappingNode:

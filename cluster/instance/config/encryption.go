@@ -105,7 +105,8 @@ func (e *Encryption) factory(v *yaml.Node) error {
 	return nil
 }
 
-// checkEncryption returns an error if a block is turned on by the option of another block.
+// checkEncryption returns an error if the operator has tried to turn on encryption with an option that belongs to another block, so that
+// nothing would be encrypted.
 func (c *Config) checkEncryption() error {
 	if e := &c.Internode.Encryption; e.Enabled && e.InternodeEncryption == "" && c.Internode.SecretFile == "" {
 		return errors.New("server_encryption_options.enabled encrypts nothing: set internode_encryption to all, dc, rack or none")

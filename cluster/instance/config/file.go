@@ -12,7 +12,7 @@ import (
 // maxFileBytes is the maximum size of a configuration file. Cassandra's default cassandra.yaml has less than 100 KiB.
 const maxFileBytes = 1 << 20
 
-// readFile returns the text of a file as textfile.Decode does.
+// readFile reads a configuration file of at most maxFileBytes, and decodes its text with textfile.Decode.
 func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -43,7 +43,8 @@ func checkUTF8(path string, text []byte) error {
 	return nil
 }
 
-// ReadValue returns the one line of a file with a password or another value. An empty file is an error.
+// ReadValue returns the content of a file that holds a password or another single value, without trailing line breaks. An empty file is an
+// error.
 func ReadValue(path string) (string, error) {
 	text, err := readFile(path)
 	if err != nil {

@@ -34,8 +34,8 @@ func guardrailSettings() (list []setting) {
 	return list
 }
 
-// oldGuardrails holds the settings that guardrails have replaced. system is the number of system keyspaces or tables,
-// which the old settings included.
+// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. The field system is the number of system keyspaces
+// or tables, which the older setting counted and the guardrail does not.
 var oldGuardrails = map[string]struct {
 	name, unit string
 	system     int
@@ -77,7 +77,8 @@ func (c *Config) idleGuardrails() (warnings []string) {
 	return warnings
 }
 
-// describeGuardrails returns their section, without the thresholds, in the format of described.txt.
+// describeGuardrails returns the section about guardrails for the page of settings, in the format of described.txt. It leaves out the
+// thresholds, which writeThresholds adds.
 func describeGuardrails() string {
 	var b strings.Builder
 	b.WriteString("\n# Guardrails\n")
@@ -89,7 +90,7 @@ func describeGuardrails() string {
 	return b.String()
 }
 
-// writeThresholds ends that section with a row for each pair of thresholds.
+// writeThresholds adds a table to the page of settings, with one row for each guardrail's pair of warn and fail thresholds.
 func writeThresholds(page *strings.Builder, def *Config) {
 	page.WriteString("\nThese thresholds are off unless defaults are shown.\n\n| Warns above | Refuses above | Limits |\n|---|---|---|\n")
 	off := func(value string) bool { return value == "" || value == "-1" }

@@ -12,16 +12,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ignoredText lists the settings of Cassandra that have no effect. Each paragraph has a mark, what happens instead, and
-// on further lines the names.
+// ignoredText lists the settings of Cassandra that have no effect. The first line of each paragraph has a mark and says
+// what Helenus does instead. The following lines of the paragraph list the names of the settings.
 //
 //go:embed ignored.txt
 var ignoredText string
 
-// The marks besides '-'.
+// A paragraph of ignored.txt begins with a mark. The ordinary mark is '-', and these two marks have special meanings.
 const (
-	markSafety = '!' // warn even about Cassandra's default
-	markTuning = '~' // clients see no difference, so programs that embed a node may set it
+	// markSafety marks settings that cause a warning even if they have Cassandra's default value.
+	markSafety = '!'
+	// markTuning marks settings that make no difference to clients, so a program that embeds a node may set them without an error.
+	markTuning = '~'
 )
 
 // ignoredGroup is a paragraph of ignoredText.
@@ -39,7 +41,7 @@ var ignoredGroups = sync.OnceValue(func() (groups []ignoredGroup) {
 	return groups
 })
 
-// renames holds the new names that do not follow from the old ones.
+// renames maps old names of settings to their new names, where no general rule derives the new name from the old one.
 var renames = map[string]string{
 	"cross_node_timeout": "internode_timeout", "tracetype_repair_ttl": "trace_type_repair_ttl",
 	"native_transport_max_concurrent_requests_in_bytes_per_ip": "native_transport_max_request_data_in_flight_per_ip",
@@ -47,7 +49,7 @@ var renames = map[string]string{
 
 var unitSuffix = regexp.MustCompile(`_(in_[a-z]+|ms|seconds|megabits_per_sec)$`)
 
-// groupOf returns the group of a setting without effect, by its old or new name.
+// groupOf returns the paragraph of ignored.txt that lists a setting. name may be the setting's old or new name.
 func groupOf(name string) ignoredGroup {
 	names := []string{name, renames[name], unitSuffix.ReplaceAllString(name, ""), strings.TrimPrefix(name, "enable_") + "_enabled"}
 	for _, g := range ignoredGroups() {
@@ -55,7 +57,8 @@ func groupOf(name string) ignoredGroup {
 			return g
 		}
 	}
-	if block, _, ok := strings.Cut(name, "_options_"); ok { // a name that only system_views.settings has
+	// Only system_views.settings has such a name. In cassandra.yaml the option belongs in a block.
+	if block, _, ok := strings.Cut(name, "_options_"); ok {
 		return ignoredGroup{instead: "set it in the block " + block + "_options"}
 	}
 	return ignoredGroup{}
@@ -86,8 +89,8 @@ func asksForNothing(name string, v *yaml.Node) bool {
 	return len(v.Content) == 0 || name == "sstable" && (format == nil || format.Value == "big")
 }
 
-// ignore returns the warning for a setting without effect in a file. If there is no reason to warn, it returns "" and
-// leaves the name to Notices.
+// ignore returns the warning for a setting in cassandra.yaml that has no effect. If the value gives no reason to warn, ignore returns ""
+// and records the name, so that Notices lists it.
 func (c *Config) ignore(name string, v *yaml.Node) string {
 	if !asksForNothing(name, v) || groupOf(name).mark == markSafety && v.Kind == yaml.ScalarNode {
 		return Ignored(name)
@@ -96,7 +99,7 @@ func (c *Config) ignore(name string, v *yaml.Node) string {
 	return ""
 }
 
-// Notices returns lines for the log that name the settings without effect that no warning has named.
+// Notices returns informational lines for the log. They name the settings that have no effect and that have not already caused a warning.
 func (c *Config) Notices() []string {
 	if len(c.unused) == 0 {
 		return c.notices

@@ -6,8 +6,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// InForce returns the values for system_views.settings: those that were set, and those whose default is not
-// Cassandra's. It contains no passwords or keys.
+// InForce returns the values for system_views.settings. It includes the settings that were set, and the settings whose default in Helenus
+// differs from the default in Cassandra. It contains no passwords or keys.
 func (c *Config) InForce() map[string]string {
 	all, cassandra := maps.Clone(c.Given), Default()
 	for i := range settings {
@@ -27,7 +27,7 @@ func (c *Config) InForce() map[string]string {
 	return all
 }
 
-// current returns the value of a setting as a file would have it, or "" if the node chooses it.
+// current returns the value of a setting as it would be written in cassandra.yaml, or "" if the node chooses the value itself.
 func (s *setting) current(c *Config) string {
 	switch {
 	case s.value != nil:

@@ -14,7 +14,8 @@ type netInterface struct {
 	PreferIPv6 bool
 }
 
-// addressSettings returns the settings for an address, given directly or by an interface. The last one set counts.
+// addressSettings returns the settings that give an address, either directly or through a network interface. kind is "listen" or "rpc". If
+// both ways are used, the one that was set last wins.
 func addressSettings(kind string, address func(*Config) *string, from func(*Config) *netInterface) []setting {
 	return []setting{
 		{name: kind + "_address", set: func(c *Config, v *yaml.Node, old bool) error {

@@ -11,9 +11,11 @@ import (
 
 // Internode holds the settings for connections between nodes. A size or time of 0 means the default.
 type Internode struct {
-	Compression                                     string // none, dc or all
-	SendBytes, SendPeerBytes, SendAllBytes          int64  // maximum size of unsent data per connection, per peer, and in total
-	ReceiveBytes, ReceivePeerBytes, ReceiveAllBytes int64  // the same for received data
+	Compression                            string // none, dc or all
+	SendBytes, SendPeerBytes, SendAllBytes int64  // maximum size of unsent data per connection, per peer, and in total
+	// ReceiveBytes, ReceivePeerBytes and ReceiveAllBytes limit the received data that wait to be processed: per connection, per peer, and
+	// in total.
+	ReceiveBytes, ReceivePeerBytes, ReceiveAllBytes int64
 	MaxMessageBytes                                 int64
 	SendBufferBytes, ReceiveBufferBytes             int64
 	ConnectTimeout, UserTimeout                     time.Duration
@@ -36,7 +38,7 @@ type Hints struct {
 	DisabledDCs             []string
 }
 
-// internodeSettings is included in settings.
+// internodeSettings lists the settings for connections between nodes, hints and automatic repair.
 var internodeSettings = []setting{
 	choice("internode_compression", func(c *Config) *string { return &c.Internode.Compression }, "", "none", "dc", "all"),
 	inBytes("internode_application_send_queue_capacity", "", func(c *Config) *int64 { return &c.Internode.SendBytes }),
@@ -69,7 +71,7 @@ var internodeSettings = []setting{
 	size("max_hints_file_size", "max_hints_file_size_in_mb", "MiB", func(c *Config) *int64 { return &c.Internode.Hints.FileBytes }),
 	size("max_hints_size_per_host", "max_hints_size_per_host_in_mb", "MiB", func(c *Config) *int64 { return &c.Internode.Hints.PerHostBytes }),
 	size("hinted_handoff_throttle", "hinted_handoff_throttle_in_kb", "KiB", func(c *Config) *int64 { return &c.Internode.Hints.Throttle }),
-	// As in Cassandra 6 it is a block, auto_repair: {enabled: false}; auto_repair: false is the same.
+	// As in Cassandra 6, this setting is a block: auto_repair: {enabled: false}. The short form auto_repair: false has the same effect.
 	{name: "auto_repair", set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.MappingNode {
 			for i := 0; i < len(v.Content); i += 2 {
@@ -93,7 +95,8 @@ var internodeSettings = []setting{
 	encryption("server_encryption_options", func(c *Config) *Encryption { return &c.Internode.Encryption }),
 }
 
-// inBytes returns a size setting whose old name counts in bytes. If old is "", that is the name with _in_bytes.
+// inBytes returns a size setting whose value under its old name is a plain number of bytes. If old is empty, the old name is name with the
+// suffix _in_bytes.
 func inBytes(name, old string, at func(*Config) *int64) setting {
 	old = cmp.Or(old, name+"_in_bytes")
 	return size(name, old, "B", at)

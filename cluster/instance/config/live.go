@@ -6,7 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql/tuning"
 )
 
-// liveSettings returns the settings that package tuning declares without a unit.
+// liveSettings returns the settings of package tuning that are plain numbers or booleans. These settings can also be changed while the
+// node runs.
 func liveSettings() (list []setting) {
 	for _, s := range tuning.All {
 		if s.Unit != "" {

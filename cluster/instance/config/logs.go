@@ -13,7 +13,8 @@ import (
 // Logs holds the settings for recording requests.
 type Logs struct {
 	Audit, Queries audit.Options
-	SlowQuery      time.Duration // 0 logs none
+	// SlowQuery is the duration above which a query is logged as slow. 0 turns that logging off.
+	SlowQuery time.Duration
 }
 
 var defaultLogs = Logs{audit.Defaults(audit.LogOptions), audit.Defaults(audit.QueryLogOptions), 500 * time.Millisecond}

@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// describedText says in its sections what each honoured setting does.
+// describedText holds a description of each supported setting, grouped in sections.
 //
 //go:embed described.txt
 var describedText string
 
-// WritePage writes all honoured settings as a page in Markdown: names, defaults, what they do.
+// WritePage writes a Markdown page that lists all supported settings, each with its name, its default and what it does.
 func WritePage(w io.Writer) error {
 	def := Default()
 	var page strings.Builder
@@ -42,7 +42,8 @@ func WritePage(w io.Writer) error {
 	return err
 }
 
-// formerly names the setting's old name, with its unit unless the name ends in that.
+// formerly returns a sentence that gives the old name of a setting, or "" if there is none. The sentence also gives the unit, unless the
+// old name includes it.
 func formerly(s *setting) string {
 	switch {
 	case s.old == "":

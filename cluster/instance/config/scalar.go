@@ -9,9 +9,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// This file parses single values like Cassandra's YAML 1.1.
+// This file parses single values by the rules of YAML 1.1, which Cassandra uses.
 
-// truths maps words to booleans, ignoring case. Cassandra accepts all except the last two pairs.
+// truths maps lower-case words to booleans. Cassandra accepts all of these words except 1, 0, t and f.
 var truths = map[string]bool{
 	"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false, "1": true, "0": false, "t": true, "f": false,
 }
@@ -69,7 +69,8 @@ func words(v *yaml.Node) (list []string, err error) {
 	return list, nil
 }
 
-// member returns the entry with a name in a block, the last one if there are several, or nil.
+// member returns the value of the entry with the given name in a block, or nil if there is none. If the name occurs several times, the
+// last entry counts.
 func member(v *yaml.Node, name string) (found *yaml.Node) {
 	for i := 0; v != nil && v.Kind == yaml.MappingNode && i+1 < len(v.Content); i += 2 {
 		if v.Content[i].Value == name {

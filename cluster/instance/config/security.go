@@ -12,16 +12,17 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Other mistakes in a name only cause a warning. With these a node would be more open than its operator thinks.
+// A misspelt or misplaced setting usually causes only a warning. This file makes it an error for security settings, because the node would
+// otherwise be more open than its operator thinks.
 
-// securitySettings are the settings that keep somebody out, or record what they do.
+// securitySettings lists the settings that restrict access or record what clients do.
 var securitySettings = []string{
 	"authenticator", "authorizer", "network_authorizer", "cidr_authorizer", "internode_authenticator", "internode_secret_file",
 	"client_encryption_options", "server_encryption_options", "admin_encryption_options", "audit_logging_options",
 	"superuser_password", "superuser_password_file",
 }
 
-// securityOptions belong into the blocks of securitySettings.
+// securityOptions lists options that have an effect only inside the block of one of the securitySettings.
 var securityOptions = []string{
 	"enabled", "internode_encryption", "require_client_auth", "require_endpoint_verification", "cidr_authorizer_mode", "accepted_protocols", "cipher_suites",
 }
@@ -33,10 +34,11 @@ var (
 	notLetter = regexp.MustCompile(`[^a-z]+`)
 )
 
-// letters returns a name without case and separators.
+// letters returns only the letters of a name, in lower case.
 func letters(name string) string { return notLetter.ReplaceAllString(strings.ToLower(name), "") }
 
-// CheckUnknown returns an error if a name that has no effect seems to ask for security.
+// CheckUnknown examines a setting that Helenus would ignore. It returns an error if the name or the value looks like an attempt to turn on
+// a security feature.
 func CheckUnknown(name, value string) error {
 	const refused = "the node would run without it, so it does not start"
 	if truth, ok := truths[strings.ToLower(value)]; ok && !truth || value == "none" || strings.Contains(value, "AllowAll") {

@@ -18,14 +18,16 @@ import (
 // setting is a supported setting.
 type setting struct {
 	name string
-	// old is the name before Cassandra 4.1. There a plain number is in unit ("ms", "KiB", "MiB").
+	// old is the setting's name before Cassandra 4.1. Under that name, the value is a plain number in the given unit, such as "ms" or
+	// "KiB".
 	old, unit string
 	set       func(c *Config, v *yaml.Node, old bool) error
 	// shown returns the value as Cassandra shows it. If it is nil, the original text is shown.
 	shown func(c *Config) string
-	// value returns the value as a configuration file has it, "" for what the node finds itself. It is nil where shown tells the same, and for blocks.
+	// value returns the value as it would be written in cassandra.yaml, or "" if the node chooses the value itself. The function is nil if
+	// shown gives the same text, and for blocks.
 	value func(c *Config) string
-	// nullable says that an empty value is passed to set. Otherwise it leaves the default.
+	// nullable says that an empty value is passed to the function set. For other settings, an empty value keeps the default.
 	nullable bool
 	// nested says that the value is a block.
 	nested bool
@@ -88,8 +90,8 @@ var settings = slices.Concat([]setting{
 	duration("commitlog_sync_group_window", "commitlog_sync_group_window_in_ms", func(c *Config) *time.Duration { return &c.CommitlogGroupWindow }),
 	size("commitlog_segment_size", "commitlog_segment_size_in_mb", "MiB", func(c *Config) *int64 { return &c.CommitlogSegmentBytes }),
 	size("commitlog_total_space", "commitlog_total_space_in_mb", "MiB", func(c *Config) *int64 { return &c.CommitlogTotalBytes }),
-	// These do not exist in Cassandra, where the JVM's options set the heap size, and each kind of other memory has its
-	// own setting.
+	// memory_limit does not exist in Cassandra, where the JVM's options set the heap size and each kind of off-heap memory has its own
+	// setting.
 	looseSize("memory_limit", func(c *Config) *int64 { return &c.MemoryLimitBytes }),
 	size("file_cache_size", "file_cache_size_in_mb", "MiB", func(c *Config) *int64 { return &c.FileCacheBytes }),
 	size("key_cache_size", "key_cache_size_in_mb", "MiB", func(c *Config) *int64 { return &c.KeyCacheBytes }),
@@ -155,14 +157,14 @@ var settings = slices.Concat([]setting{
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
-// otherOldNames maps the third name of a setting to its old name.
+// otherOldNames covers the settings that have two older names. It maps the second of these names to the one in setting.old.
 var otherOldNames = map[string]string{
 	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
 	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",
 	"internode_socket_receive_buffer_size_in_bytes": "internode_recv_buff_size_in_bytes",
 }
 
-// find returns the setting with a name, and whether that is the old name.
+// find returns the setting with the given name, or nil. old says that name is the setting's old name.
 func find(name string) (s *setting, old bool) {
 	name = cmp.Or(otherOldNames[name], name)
 	for i := range settings {
@@ -273,11 +275,11 @@ func number(name string, at func(*Config) *int) setting {
 	}, shown: func(c *Config) string { return strconv.Itoa(*at(c)) }}
 }
 
-// choice returns a setting whose value is one of words, with or without prefix. It is stored with prefix.
+// choice returns a setting whose value must be one of words. The value may be given with or without prefix, and is stored with prefix.
 func choice(name string, at func(*Config) *string, prefix string, words ...string) setting {
 	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
 		w := strings.TrimPrefix(v.Value, prefix)
-		// A word counts in any case. The name of a class, which has a prefix, does not.
+		// A plain word is matched regardless of case. A class name, which is a word with a prefix, must match exactly.
 		i := slices.IndexFunc(words, func(word string) bool { return word == w || prefix == "" && strings.EqualFold(word, w) })
 		if i < 0 {
 			return fmt.Errorf("expected one of %s, not %q", strings.Join(words, ", "), v.Value)
@@ -341,8 +343,8 @@ func quantity(name, old, oldUnit string, at func(*Config) *int64, units []unit, 
 // anySize matches sizes as Docker, Kubernetes and Java write them.
 var anySize = regexp.MustCompile(`^(?i)(\d{1,9}(?:\.\d+)?) ?([kmgt])i?b?$`)
 
-// looseSize returns a size that Cassandra does not have, so that it need not keep to Cassandra's units. All count in
-// powers of 1024.
+// looseSize returns a size setting that also accepts the units of Docker, Kubernetes and Java, such as 2g or 1.5Gi. All units are powers
+// of 1024. It is for settings that Cassandra does not have, which need not keep to Cassandra's units.
 func looseSize(name string, at func(*Config) *int64) setting {
 	s := size(name, "", "", at)
 	set := s.set

@@ -13,9 +13,11 @@ import (
 	"strings"
 )
 
-// Locate determines the addresses given by interfaces, and the node's data center and rack as endpoint_snitch demands:
-// from a file in dir, or from the node's address. dir is the folder of cassandra.yaml, or "" without one. Call it after
-// all settings are loaded. Each node only determines its own location and tells it to the others.
+// Locate resolves the addresses that are given as network interfaces. It then determines the node's data center and rack as
+// endpoint_snitch demands, either from a file in dir or from the node's address. dir is the folder of cassandra.yaml, or "" if there is no
+// such file. Call Locate after all settings are loaded.
+//
+// A node determines only its own location, and announces it to the other nodes.
 func (c *Config) Locate(dir string) error {
 	if err := c.resolveInterfaces(); err != nil {
 		return err
@@ -48,8 +50,8 @@ func (c *Config) inferRack() error {
 	return nil
 }
 
-// loadTopology reads the location of this node from a file with lines "address=DC:RACK", where "default" applies to all
-// other nodes. An address may have a port, and its colons are escaped. Source:
+// loadTopology reads this node's data center and rack from a file with lines of the form address=DC:RACK. The key "default" applies to
+// every node that is not listed. An address may have a port, and colons in it are escaped. Source:
 // org.apache.cassandra.locator.PropertyFileSnitch.
 func (c *Config) loadTopology(path string) error {
 	self, place, named := c.broadcast(), "", false
@@ -119,7 +121,7 @@ func (c *Config) loadRackDC(path string) error {
 	if c.DC += suffix; errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	// The snitches of clouds have further keys.
+	// An unknown key is an error only for GossipingPropertyFileSnitch, because the cloud snitches have more keys.
 	if err == nil && unknown != nil && len(unnamed) > 0 && c.Snitch == "GossipingPropertyFileSnitch" {
 		return fmt.Errorf("%w, and no line %s=NAME", unknown, unnamed[0])
 	}
@@ -127,7 +129,7 @@ func (c *Config) loadRackDC(path string) error {
 	return err
 }
 
-// place returns the data center or the rack, by its key.
+// place returns a pointer to c.DC for the key "dc", and to c.Rack for any other key.
 func (c *Config) place(key string) *string {
 	if key == "dc" {
 		return &c.DC
@@ -135,7 +137,8 @@ func (c *Config) place(key string) *string {
 	return &c.Rack
 }
 
-// doubtfulPlace returns warnings about a data center or rack that cassandra-rackdc.properties may not have meant.
+// doubtfulPlace returns a warning if cassandra-rackdc.properties does not name the data center or the rack, or if a name contains
+// characters that suggest a mistake, such as quotes or a comment.
 func (c *Config) doubtfulPlace() (warnings []string) {
 	for _, key := range []string{"dc", "rack"} {
 		switch name := *c.place(key); {

@@ -1,7 +1,7 @@
 package config
 
-// Spelling returns a value as this package writes it, so that 60s and 1m compare equal. For "" it returns the default. It
-// returns a value unchanged if it cannot parse it.
+// Spelling returns the value of a setting in a canonical form, so that 60s and 1m compare equal. For an empty value it returns the
+// setting's default. A value that cannot be parsed is returned unchanged.
 func Spelling(name, value string) string {
 	c := Default()
 	s, _ := find(name)

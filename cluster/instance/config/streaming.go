@@ -42,7 +42,7 @@ var streamingSettings = []setting{
 	choice("tombstone_gc", func(c *Config) *string { return &c.Streaming.TombstoneGC }, "", "repair", "timeout"),
 }
 
-// inMegabits returns a rate whose old name counts in megabits per second.
+// inMegabits returns a rate setting whose value under its old name is a number of megabits per second.
 func inMegabits(name string, at func(*Config) *int64) setting {
 	s := rate(name, name+"_megabits_per_sec", "B/s", at)
 	set := s.set
