@@ -1,11 +1,11 @@
-// Package console is the web page of the admin port, and the calls that the page makes. A call is a POST of a JSON object
-// to /console/ and its name. cluster/admin decides who gets here.
+// Package console serves the web console on the admin port, and answers the calls that its page makes. For a call, the page posts a JSON
+// object to /console/NAME. Package cluster/admin decides which requests reach the console.
 //
-// The console has no rights of its own. Calls without a session tell what nodetool tells without a login. A session is a
-// connection to the node's CQL server, like that of any client.
+// The console has no privileges of its own. A call without a session reveals only what nodetool shows without a login. A session is a
+// connection to the node's CQL server, with the same checks as any client's connection.
 //
-// Nothing runs and nothing is kept while no page is open. The page's source is in page, and `make console` builds dist
-// from it.
+// While no page is open, the console runs nothing and keeps nothing. The source of the page is in the folder page, and `make console`
+// builds the folder dist from it.
 //
 // Floor: below instance, above cqlsh's connection and completion.
 package console
@@ -32,7 +32,7 @@ import (
 const (
 	maxCalls = 16
 	maxBody  = 16 << 20
-	// copies is how often the console holds the bytes of a statement or an answer at once.
+	// copies is the number of copies of a statement or an answer that the console holds at once. Memory is charged accordingly.
 	copies = 5
 	// sendTime is how long a browser may take to read an answer.
 	sendTime = 30 * time.Second
@@ -42,7 +42,7 @@ const (
 type Options struct {
 	Node      Node
 	Inspector Inspector
-	// Repairs returns the repairs that the node leads, and Sample finds its busiest partitions.
+	// Repairs returns the repairs that this node coordinates. Sample finds the node's busiest partitions.
 	Repairs func() []admin.RepairSession
 	Sample  func(context.Context, admin.Sampling) (admin.Samples, error)
 	// Memory is charged for the console's copies of statements and answers.
@@ -51,10 +51,11 @@ type Options struct {
 	Reach func(admin.Visitor) error
 	// Connect opens a connection to the CQL server for a client's address.
 	Connect func(ctx context.Context, from netip.AddrPort) (net.Conn, error)
-	// Superuser reports whether a role is one, and may work from an address. It is nil if the node has no logins.
+	// Superuser reports whether a role is a superuser that may connect from the given address. It is nil if the node does not require
+	// logins.
 	Superuser func(ctx context.Context, role string, from netip.Addr) bool
 	SlowReads func() []session.SlowRead
-	// Migration returns the part of this node in a live migration.
+	// Migration returns this node's progress in a live migration.
 	Migration func() admin.MigrationProgress
 }
 
@@ -75,12 +76,13 @@ func (c *Console) Close() { c.sessions.endAll() }
 type call struct {
 	*Console
 	visitor admin.Visitor
-	key     string // of its session
+	// key identifies the caller's session.
+	key     string
 	body    []byte
 	account ram.Account
 }
 
-// answer runs the call with a name.
+// answer runs the call with the given name and returns its result.
 func (k *call) answer(ctx context.Context, name string) (any, error) {
 	switch name {
 	case "node":
@@ -124,7 +126,8 @@ func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A)
 // ServeCall implements admin.Console.
 func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visitor) {
 	k := &call{Console: c, visitor: v, key: r.Header.Get("Console-Session"), account: new(ram.Ledger).Open(c.opts.Memory)}
-	defer func() { k.account.Close() }() // a query may replace it
+	// A query may replace k.account, so the field must be read only when the function returns.
+	defer func() { k.account.Close() }()
 	defer c.calls.Add(-1)
 	var result any
 	err := error(&refusal{http.StatusServiceUnavailable, admin.KindFailed, "too many calls of the console at a time"})
@@ -148,7 +151,8 @@ func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visi
 	}
 	out := json.NewEncoder(w)
 	out.SetEscapeHTML(false)
-	out.Encode(result) // the browser has left if this fails
+	// An error only means that the browser has disconnected.
+	out.Encode(result)
 }
 
 // charged charges an account for the bytes that are read.
@@ -166,15 +170,16 @@ func (c charged) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// refusal is the answer to a call that does not succeed. A statement that fails is a usual outcome, so its status is
-// 200, and browsers do not log it.
+// refusal is the answer to a call that does not succeed. A CQL statement that fails is a normal outcome, so its refusal has the HTTP
+// status 200, which browsers do not log as an error.
 type refusal struct {
 	status  int
 	Kind    string `json:"kind"`
 	Message string `json:"error"`
 }
 
-// The kinds of refusals beside those of cluster/admin: the server refuses a statement, or the call needs a new login.
+// These kinds of refusal add to the error kinds of cluster/admin. kindStatement means that the server has refused a statement. kindLogin
+// means that the caller must log in again.
 const (
 	kindStatement = "statement"
 	kindLogin     = "login"

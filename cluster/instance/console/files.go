@@ -10,11 +10,12 @@ import (
 //go:embed dist
 var files embed.FS
 
-// policy allows the page's own files and nothing else. The editor's list of completions needs style attributes.
+// policy is the Content-Security-Policy, which lets the page load only its own files. Style attributes are allowed, because the editor's
+// list of completions needs them.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; style-src-attr 'unsafe-inline'; img-src 'self'; " +
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// guard sets the headers that keep other sites and foreign scripts away from an answer.
+// guard sets the security headers that keep other sites from reading or framing an answer, and keep foreign scripts out of the page.
 func guard(h http.Header) {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -28,7 +29,7 @@ func (c *Console) ServeFile(w http.ResponseWriter, r *http.Request) {
 	if name == "/" {
 		name = "index.html"
 	}
-	// The types are named here, because the system's table may be wrong and takes memory.
+	// The MIME types are listed here, because the system's table of types may be wrong, and loading it takes memory.
 	kind := map[string]string{"index.html": "text/html", "console.js": "text/javascript", "console.css": "text/css", "icon.svg": "image/svg+xml", "LICENSES.txt": "text/plain"}[name]
 	data, err := fs.ReadFile(files, "dist/"+name)
 	switch guard(w.Header()); {

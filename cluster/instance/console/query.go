@@ -23,20 +23,23 @@ import (
 
 const (
 	maxPageRows = 5000
-	// maxPageBytes bounds the values of a page that has several rows, because a browser is slow to take more.
+	// maxPageBytes limits the size of the values in a page of results, because a browser handles larger pages slowly. A page with a single
+	// row may be larger.
 	maxPageBytes = 2 << 20
-	// cellBytes is the memory of a cell beside its texts.
+	// cellBytes is the memory that a cell of a result takes in addition to its text.
 	cellBytes = 96
-	// maxCompleted bounds the text around the cursor, because it is parsed again for each keyword.
+	// maxCompleted limits the text for which completions are computed, because that text is parsed again for each candidate keyword.
 	maxCompleted = 8 << 10
 )
 
 type statement struct {
 	Text        string
 	Consistency string // "" is ONE
-	Rows        int32  // of a page
-	Page        []byte // Next of the page before
-	Trace       bool
+	// Rows is the number of rows per page.
+	Rows int32
+	// Page is the paging state from the field Next of the previous page, or nil for the first page.
+	Page  []byte
+	Trace bool
 }
 
 // page is the answer to a statement. It has no columns if the statement returns no rows.
@@ -46,8 +49,9 @@ type page struct {
 	Next     []byte   `json:"next,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	TraceID  string   `json:"trace,omitempty"`
-	Keyspace string   `json:"keyspace"` // in use
-	// PageRows is the size that the page was read with. It is less than was asked for if the rows are wide.
+	// Keyspace is the keyspace that the session uses after the statement.
+	Keyspace string `json:"keyspace"`
+	// PageRows is the page size with which the page was read. It is smaller than the requested size if the rows are wide.
 	PageRows int32 `json:"page_rows"`
 }
 
@@ -56,7 +60,8 @@ type column struct {
 	Type string `json:"type"`
 }
 
-// query reads a page again with fewer rows while it is too large. It does that only for statements that change nothing.
+// query executes a statement and returns one page of its result. If the page is too large, query reads it again with fewer rows. It
+// repeats only statements that change nothing.
 func (k *call) query(ctx context.Context, a statement) (page, error) {
 	for repeatable := onlyReads(a.Text); ; {
 		res, p, err := k.execute(ctx, a)
@@ -86,13 +91,14 @@ func onlyReads(text string) bool {
 	return len(first) > 0 && slices.ContainsFunc([]string{"SELECT", "DESC", "DESCRIBE"}, first[0].Is)
 }
 
-// lacksMemory reports whether the server or the console was refused memory for a request. The protocol has no code for that.
+// lacksMemory reports whether a request has failed because the server or the console had too little memory for it. The native protocol has
+// no error code for that, so the message is examined.
 func lacksMemory(err error) bool {
 	e, ok := errors.AsType[*cql.Error](err)
 	return ok && strings.Contains(e.Message, "memory_limit leaves for requests")
 }
 
-// execute sends a statement once. The page lacks what fill adds.
+// execute sends a statement to the CQL server once. The returned page has no columns or rows yet: page.fill adds them from res.
 func (k *call) execute(ctx context.Context, a statement) (res client.Result, p page, err error) {
 	level, ok := cql.ParseConsistency(cmp.Or(a.Consistency, "ONE"))
 	if !ok {
@@ -139,8 +145,8 @@ func (p *page) fill(res *client.Result, account ram.Account) error {
 	return nil
 }
 
-// cell returns nil for null, a string for text, and otherwise the value as people read it and as SELECT JSON gives it.
-// Numbers are texts too, because JavaScript would round them.
+// cell converts a value for the page. It returns nil for null, and a string for text. For other types it returns two strings: the value as
+// people read it, and the value as SELECT JSON gives it. Numbers are sent as strings too, because JavaScript would round them.
 func cell(t *types.Type, v []byte) any {
 	if v == nil {
 		return nil
@@ -158,7 +164,7 @@ func cell(t *types.Type, v []byte) any {
 	return [2]string{strings.Trim(json, `"`), json}
 }
 
-// cursor is the text of a statement before and after the place where a word is wanted.
+// cursor holds the text of a statement before and after the position for which completions are wanted.
 type cursor struct{ Before, After string }
 
 func (k *call) complete(ctx context.Context, a cursor) (choices []string, err error) {

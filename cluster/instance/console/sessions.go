@@ -19,31 +19,35 @@ import (
 )
 
 const (
-	// One more session than maxSessions ends the one that was idle longest.
+	// maxSessions limits the number of sessions. A further login ends the session that has been idle longest.
 	maxSessions = 64
 	idleTime    = 30 * time.Minute
-	// answerTime is a last resort: the server has time-outs of its own.
+	// answerTime is how long the console waits for the CQL server. It is only a last resort, because the server has its own timeouts.
 	answerTime = 10 * time.Minute
-	// A connection keeps its buffer, so it is closed after an answer of more than keptBytes.
+	// keptBytes is the largest answer after which a session's connection stays open. A connection keeps its grown buffer, so it is closed
+	// after a larger answer.
 	keptBytes = 256 << 10
 )
 
 var errNoSession = &refusal{http.StatusOK, kindLogin, "The session has ended."}
 
-// login is a role that has logged in from one address. Its key is the secret by which the page names it.
+// login is a console session: a role that has logged in from one address. The page refers to the session by a secret key.
 type login struct {
 	role string
 	from netip.Addr
-	// life ends with the session, and so does a running statement.
+	// life is cancelled when the session ends, which also stops a running statement.
 	life context.Context
 	end  context.CancelFunc
 	used time.Time // guarded by sessions.mu
 	idle *time.Timer
 
-	turn    chan struct{} // full while a call uses the rest
-	cql     remote.Session
-	account ram.Account // of that call
-	read    int         // bytes, during that call
+	// turn is a lock for the fields below. It holds a value while a call uses them.
+	turn chan struct{}
+	cql  remote.Session
+	// account is the memory account of the call that holds turn.
+	account ram.Account
+	// read counts the bytes that this call has read from the connection.
+	read int
 }
 
 // sessions holds the logins by their keys.
@@ -66,7 +70,7 @@ func (s *sessions) add(l *login) (key string) {
 	return key
 }
 
-// find returns the login with a key, or nil if there is none from that address.
+// find returns the session with the given key. It returns nil if there is none, or if the session was opened from another address.
 func (s *sessions) find(key string, from netip.Addr) *login {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +80,7 @@ func (s *sessions) find(key string, from netip.Addr) *login {
 	return nil
 }
 
-// touch puts off the end of an idle session.
+// touch marks a session as used, which restarts its idle timer.
 func (s *sessions) touch(l *login) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +112,7 @@ func (s *sessions) endLocked(key string) {
 	}
 }
 
-// use calls f when no other call uses the connection.
+// use waits until no other call uses the session's connection, and then calls f with the connection.
 func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Session) error) error {
 	select {
 	case l.turn <- struct{}{}:
@@ -121,7 +125,9 @@ func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Ses
 	}
 	l.account, l.read = account, 0
 	err := f(&l.cql)
-	if l.read > keptBytes || account.Err() != nil { // the rest of a refused answer is still on its way
+	// After a large answer, closing frees the connection's buffer. After memory was refused, the rest of the answer is still unread, so
+	// the connection cannot be reused.
+	if l.read > keptBytes || account.Err() != nil {
 		l.cql.Close()
 	}
 	return err
@@ -154,7 +160,7 @@ type loggedIn struct {
 	Superuser bool   `json:"superuser"`
 }
 
-// login begins a session. Without logins the credentials do not count.
+// login begins a session. The credentials are ignored if the node does not require logins.
 func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
 	if err := k.reach(); err != nil {
 		return loggedIn{}, err
@@ -193,7 +199,8 @@ func (k *call) reach() error {
 	return nil
 }
 
-// session returns the caller's login, if the caller could reach the CQL port too.
+// session returns the caller's session. It returns an error if there is none, or if the caller would not be able to connect to the CQL
+// port directly.
 func (k *call) session() (*login, error) {
 	if err := k.reach(); err != nil {
 		return nil, err
@@ -218,7 +225,8 @@ func (k *call) isSuperuser(ctx context.Context, l *login) bool {
 	return k.opts.Superuser == nil || k.opts.Superuser(ctx, l.role, l.from)
 }
 
-// needSuperuser guards the checklist, and what shows keys and values of all tables, whatever their permissions and masks.
+// needSuperuser returns an error unless the caller's session belongs to a superuser. It guards the checkup, and the calls that show keys
+// and values of all tables regardless of permissions and masks.
 func (k *call) needSuperuser(ctx context.Context) error {
 	l, err := k.session()
 	if err == nil && !k.isSuperuser(ctx, l) {

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metrics"
 )
 
-// Node is what the console asks of a node. Only Sample shows keys, and nothing changes the node.
+// Node has the methods through which the console reads the state of a node. None of them shows partition keys or changes the node.
 type Node interface {
 	Status(keyspace string) (admin.Status, error)
 	Tokens() []admin.RingToken
@@ -19,7 +19,7 @@ type Node interface {
 	Metrics() *metrics.Node
 }
 
-// Inspector tells how this node and the others are.
+// Inspector reports on the health of this node and of the other nodes.
 type Inspector interface {
 	OwnVitals() admin.Vitals
 	Vitals(context.Context) admin.ClusterVitals
@@ -59,7 +59,8 @@ func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterVie
 	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, k.opts.Repairs(), k.opts.Migration()}, err
 }
 
-// checkup needs a superuser's login where nodetool does. Without logins it needs no session, so that a visit sends no statement.
+// checkup runs the cluster's checkup. If the node requires logins, the caller must be a superuser, as with nodetool. Otherwise no session
+// is needed, so that merely opening the page sends no CQL statement.
 func (k *call) checkup(ctx context.Context) (admin.Checkup, error) {
 	if k.opts.Superuser != nil {
 		if err := k.needSuperuser(ctx); err != nil {
@@ -69,14 +70,14 @@ func (k *call) checkup(ctx context.Context) (admin.Checkup, error) {
 	return k.opts.Inspector.Checkup(ctx), nil
 }
 
-// tableSize is what a table takes on this node, in bytes.
+// tableSize holds the space that a table takes on this node. Sizes are in bytes.
 type tableSize struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
 	Disk     int64  `json:"disk"`
 	SSTables int64  `json:"sstables"`
 	Memtable int64  `json:"memtable"`
-	// Largest is the largest partition in its SSTables.
+	// Largest is the size of the largest partition in the table's SSTables.
 	Largest int64 `json:"largest"`
 }
 
@@ -94,7 +95,7 @@ func (k *call) sizes(_ context.Context, a admin.KeyspaceArguments) ([]tableSize,
 	return out, nil
 }
 
-// loadView is this node at one moment, with the tables that have the largest partitions.
+// loadView holds this node's current vitals, and the tables that have the largest partitions.
 type loadView struct {
 	admin.Vitals
 	Large []tableSize `json:"large"`
