@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// Resolve turns a host name or address into one that can be listened on.
+// Resolve turns a host name or IP address and a port into an address that can be listened on. It prefers an IPv4 address.
 func Resolve(host string, port int) (netip.AddrPort, error) {
 	if port < 0 || port > 65535 {
 		return netip.AddrPort{}, fmt.Errorf("port %d is out of range", port)
@@ -35,8 +35,8 @@ func Resolve(host string, port int) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(best, uint16(port)), nil
 }
 
-// Outward returns an address of this machine that others can reach, for a server that listens on all: drivers connect to what
-// system.local tells them. Without any it is loopback.
+// Outward returns an IPv4 address of this machine that other machines can reach, or the loopback address if there is none. A server that
+// listens on all addresses needs one to advertise, because drivers connect to the address in system.local.
 func Outward() string {
 	addrs, err := net.InterfaceAddrs()
 	if err == nil {
@@ -49,7 +49,7 @@ func Outward() string {
 	return "127.0.0.1"
 }
 
-// listen opens a port. Errors name the flags that choose another port or address.
+// listen opens a TCP port. Its errors name portFlag or addressFlag, with which the operator can choose another port or address.
 func (f *Options) listen(at, portFlag, addressFlag string) (net.Listener, error) {
 	if f.Listen != nil {
 		return f.Listen(at)

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
-// adminEndpoint is a running admin endpoint, or none: its address is "" then.
+// adminEndpoint is the node's admin endpoint. If the endpoint is off, address is empty and server is nil.
 type adminEndpoint struct {
 	address string
 	server  *admin.Server
@@ -46,7 +46,8 @@ func startAdmin(f *Options, node *cluster.Node, o admin.Options, certs *clientCe
 		return nil, fmt.Errorf("admin endpoint: %w", err)
 	}
 	if o.TLS = certs != nil; o.TLS {
-		l, o.OnlyTLS = &certListener{l, certs, true}, !certs.optional // probes stay plain
+		// Even with OnlyTLS the listener accepts plain connections, because health probes and metrics do not need TLS.
+		l, o.OnlyTLS = &certListener{l, certs, true}, !certs.optional
 	}
 	a.address, a.server = l.Addr().String(), admin.New(node.AdminParts(), o)
 	a.serving.Go(func() {
@@ -58,7 +59,7 @@ func startAdmin(f *Options, node *cluster.Node, o admin.Options, certs *clientCe
 	return a, nil
 }
 
-// newAdminCerts reads the certificates that admin_encryption_options name, nil when these are off.
+// newAdminCerts reads the certificates that admin_encryption_options names. It returns nil if encryption is off.
 func newAdminCerts(e *config.Encryption, log *slog.Logger) (*clientCerts, error) {
 	if e.Enabled && cmp.Or(e.RequireClientAuth, "false") != "false" {
 		return nil, errors.New("admin_encryption_options.require_client_auth is not supported: callers give the token or a login")

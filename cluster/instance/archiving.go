@@ -20,7 +20,8 @@ import (
 // maxOutput is how many bytes of a command's output an error shows.
 const maxOutput = 1 << 10
 
-// runCommand runs a program after substituting placeholders in its arguments. An error includes its output.
+// runCommand runs a program after substituting placeholders in its arguments. names holds pairs of a placeholder and its value. If the
+// program fails, the error includes the start of its output.
 func runCommand(ctx context.Context, command []string, names ...string) error {
 	args := make([]string, len(command))
 	r := strings.NewReplacer(names...)
@@ -48,7 +49,7 @@ func archiver(a *config.Archiving) func(ctx context.Context, path, name string) 
 	}
 }
 
-// restoreArchive restores what restore_directories hold, before clients are let in.
+// restoreArchive replays the archived commit log segments in restore_directories. It runs before clients are accepted.
 func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node, log *slog.Logger) error {
 	a := &cfg.Archiving
 	if len(a.RestoreDirs) == 0 {
@@ -68,8 +69,8 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 	return nil
 }
 
-// archivedFiles yields each file in restore_directories. With a restore_command, it yields the copy that the command
-// writes to the folder to.
+// archivedFiles yields the path of each file in restore_directories. If a restore_command is set, it runs the command for each file, and
+// yields the path of the copy that the command has written into the folder named by the parameter to.
 func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, dir := range a.RestoreDirs {
@@ -90,7 +91,8 @@ func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq
 	}
 }
 
-// fetched gives one file, and removes the copy that the command has made.
+// fetched yields one archived file, and reports whether the iteration should continue. If a restore_command is set, fetched yields the
+// command's copy of the file, and removes the copy afterwards.
 func fetched(ctx context.Context, a *config.Archiving, name, to string, yield func(string, error) bool) bool {
 	if len(a.Restore) == 0 {
 		return yield(name, nil)

@@ -23,7 +23,7 @@ type authCaches struct {
 	changed map[string]string
 }
 
-// cacheNames holds the names of the caches in nodetool.
+// cacheNames maps the names that nodetool uses for the auth caches to the caches.
 var cacheNames = map[string]auth.Cache{
 	"RolesCache": auth.RolesCache, "NetworkPermissionsCache": auth.RolesCache,
 	"PermissionsCache": auth.PermissionsCache, "CredentialsCache": auth.CredentialsCache,

@@ -15,8 +15,8 @@ import (
 // authLook is how often a node compares the replication of system_auth with the size of the ring.
 const authLook = time.Second
 
-// followRing gives system_auth a replica for each node, up to a limit. A fixed number would not do: a quorum of three
-// is never met by one node, and a single replica is lost with its volume.
+// followRing keeps the replication factor of system_auth equal to the number of nodes, up to limit, until ctx ends. A fixed factor would
+// not work: a single node can never meet the quorum for three replicas, and with a single replica the roles are lost with one volume.
 func followRing(ctx context.Context, node *cluster.Node, limit int, log *slog.Logger) {
 	for backoff.Sleep(ctx, authLook) == nil {
 		_, err := node.Schemas.ApplySchema(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
@@ -35,7 +35,8 @@ func followRing(ctx context.Context, node *cluster.Node, limit int, log *slog.Lo
 	}
 }
 
-// ringSize counts the nodes that have tokens. It returns 0 on a node that joins or leaves, whose view may be old.
+// ringSize counts the nodes that have tokens. It returns 0 while this node is joining or leaving, because its view of the ring may then be
+// outdated.
 func ringSize(v cluster.View) (count int) {
 	if v.Mode != "NORMAL" {
 		return 0

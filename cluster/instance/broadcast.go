@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// twoListeners accepts the connections of two listeners, for listen_on_broadcast_address. Its address is that of the first.
+// twoListeners accepts the connections of two listeners, for listen_on_broadcast_address. Addr returns the address of the first listener.
 type twoListeners struct {
 	net.Listener
 	accepted chan accepted
@@ -20,7 +20,7 @@ type accepted struct {
 	err  error
 }
 
-// listenOnBoth takes over two listeners.
+// listenOnBoth combines two listeners into one. Closing the result closes both.
 func listenOnBoth(first, second net.Listener) net.Listener {
 	l := &twoListeners{Listener: first, accepted: make(chan accepted), closed: make(chan struct{})}
 	var forwarding sync.WaitGroup
@@ -34,7 +34,8 @@ func listenOnBoth(first, second net.Listener) net.Listener {
 	return l
 }
 
-// forward passes on connections and errors until Close. So the caller of Accept sets the pace after an error.
+// forward passes the connections and errors of one listener to Accept until Close is called. It waits until each result is taken, so the
+// caller of Accept decides how soon to retry after an error.
 func (l *twoListeners) forward(from net.Listener) {
 	for {
 		conn, err := from.Accept()

@@ -12,30 +12,39 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Budget divides a node's memory. An explicit setting wins; the other parts are fractions of the limit. All fields but
-// compactors are in bytes.
+// Budget divides a node's memory among its uses. A size that is set explicitly is kept, and the other sizes are fractions of the limit.
+// All fields except compactors are in bytes.
 type Budget struct {
-	limit int64 // of resident memory
-	// heap is the Go runtime's memory limit: limit minus the mapped binary, and minus what large requests take while
-	// the collector is still at work.
+	// limit is the limit on the node's resident memory.
+	limit int64
+	// heap is the Go runtime's memory limit. It is limit, minus the resident part of the binary, minus headroom for what large requests
+	// allocate while a garbage collection is still running.
 	heap      int64
 	memtables int64
-	cache     int64 // of tables on disk
-	sstables  int64 // filters, summaries and all else that open SSTables keep; the cache gives way to them
-	requests  int64 // that are in flight
-	work      int64 // what requests compute, read and answer
-	large     int64 // large messages while they are received
-	prepared  int64
+	// cache is for cached pages of SSTables.
+	cache int64
+	// sstables is for Bloom filters, index summaries and all else that open SSTables keep in memory. The cache shrinks to make room for
+	// them.
+	sstables int64
+	// requests is for the messages of requests in flight.
+	requests int64
+	// work is for the data that requests compute, read and return.
+	work int64
+	// large is for large messages while they are being received.
+	large    int64
+	prepared int64
 	// compactors is how many tables are compacted at once.
 	compactors int
 }
 
-// The parts of a budget, as divisors of the limit. They are rarely all full. sstable.ShareOf gives the part of
-// SSTables. What remains is for buffers and garbage. Less room for garbage would mean more collections.
+// Each of these constants divides the memory limit to give the size of one part of a Budget. The parts are rarely all full at once. The
+// part for open SSTables comes from sstable.ShareOf. The remaining memory is for buffers and garbage, and less room for garbage would mean
+// more collections.
 const (
-	memtablePart   = 4
-	cachePart      = 4
-	smallCachePart = 8 // of a limit below smallLimit
+	memtablePart = 4
+	cachePart    = 4
+	// smallCachePart replaces cachePart if the limit is below smallLimit.
+	smallCachePart = 8
 	requestPart    = 8
 	workPart       = 4
 	largePart      = 16
@@ -49,10 +58,11 @@ const (
 
 // Bounds of the parts.
 const (
-	minLimit     = 64 << 20
-	smallLimit   = 512 << 20
-	codeSize     = 32 << 20 // the resident part of the binary
-	maxMemtables = 1 << 30  // a start may replay this much commit log, at about 500 MB/s
+	minLimit   = 64 << 20
+	smallLimit = 512 << 20
+	codeSize   = 32 << 20 // the resident part of the binary
+	// maxMemtables also bounds the commit log that a start has to replay, at about 500 MB/s.
+	maxMemtables = 1 << 30
 	maxCache     = 8 << 30
 	maxRequests  = 256 << 20
 	maxWork      = 4 << 30
@@ -65,8 +75,8 @@ const (
 // Divide returns the budget of a node that has the process to itself.
 func Divide(cfg *config.Config) (Budget, error) { return divide(cfg, physicalMemory(), cgroupLimit()) }
 
-// Share returns the budget of one of several nodes embedded in another program. It does not tune the collector, so the
-// limit bounds the node's data, not the process.
+// Share returns the budget of one of several nodes that are embedded in another program. The garbage collector of that program is not
+// tuned, so the limit bounds only the node's data and not the whole process.
 func Share(cfg *config.Config, nodes int) (Budget, error) {
 	machine := int64(2 * smallLimit)
 	for _, bytes := range []int64{physicalMemory(), cgroupLimit()} {
@@ -113,7 +123,8 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 		part(&b.cache, smallCachePart, maxCache)
 	}
 	part(&b.cache, cachePart, maxCache)
-	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, maxCache), 0)) // less what settings take beyond their parts
+	// If the explicit sizes of memtables and cache exceed their default parts, the excess is subtracted first.
+	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, maxCache), 0))
 	part(&b.requests, requestPart, maxRequests)
 	part(&b.work, workPart, maxWork)
 	part(&b.large, largePart, maxLarge)
@@ -123,13 +134,15 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	if b.compactors <= 0 {
 		b.compactors = min(max(runtime.GOMAXPROCS(0), 2), 8, int(max(b.limit/compactionPart/compactionCost, 1)))
 	}
-	// The smallest limits cannot spare all of the code's size. The system drops the pages of code that are not in use.
+	// A very small limit cannot spare all of codeSize. That is safe, because the operating system drops pages of code that are not in use.
 	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
-	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8)) // explicit sizes must fit, or the collector would never rest
+	// The heap limit must leave room for the explicit sizes, or the garbage collector would run all the time.
+	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8))
 	return b, nil
 }
 
-// boundPeers sizes what waits for other nodes or comes from them: queues, unwritten hints and the rows of repairs.
+// boundPeers limits the memory for traffic with other nodes: message queues, hints that are not yet written to disk, and the rows that
+// repairs exchange.
 func (b *Budget) boundPeers(p *cluster.PeerOptions) {
 	p.Limits = p.Limits.Within(b.limit)
 	p.Hints.BufferBytes, p.RepairWindow = min(b.limit/hintPart, maxHints), min(b.limit/repairPart, maxRepair)

@@ -7,13 +7,16 @@ import (
 	"strings"
 )
 
-// cgroupLimit returns the bytes of memory that the control group of the process may take, 0 when there is no bound or it is not
-// known.
+// cgroupLimit returns the memory limit of the process's control group in bytes. It returns 0 if there is no limit, or if the limit is
+// unknown.
 func cgroupLimit() int64 { return readCgroupLimit("/proc/self/cgroup", "/sys/fs/cgroup") }
 
-// readCgroupLimit returns the lowest memory limit of the process's cgroups and their ancestors. file is like
-// /proc/self/cgroup, and mount is the cgroup root. Version 1 uses the memory controller's hierarchy. In a container the
-// file may give the host's path; the group is then the mount itself.
+// readCgroupLimit returns the lowest memory limit among the process's cgroups and their ancestors. file has the format of
+// /proc/self/cgroup, and mount is the root of the cgroup file system. For cgroup version 1, the hierarchy of the memory controller is
+// used.
+//
+// Inside a container, file may give the group's path on the host, which does not exist there. The limit is then found at mount itself, the
+// last ancestor.
 func readCgroupLimit(file, mount string) int64 {
 	groups, err := os.ReadFile(file)
 	if err != nil {

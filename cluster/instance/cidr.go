@@ -47,7 +47,7 @@ func (g cidrGroups) ofAddress(ctx context.Context, a admin.AddressArguments) (r 
 	return admin.CIDRList{Items: slices.Sorted(slices.Values(groups))}, err
 }
 
-// invalidate returns the roles that were cached before.
+// invalidate drops the given roles from the cache of roles, and returns all roles that were cached before.
 func (g cidrGroups) invalidate(_ context.Context, a admin.Roles) (admin.Roles, error) {
 	cached := g.roles.Cached(auth.RolesCache)
 	g.roles.Invalidate(auth.RolesCache, a.Roles...)

@@ -11,17 +11,18 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// clientCerts encrypts connections with clients. Nil encrypts none.
+// clientCerts holds the certificates for encrypting connections with clients. A nil *clientCerts means that connections are not encrypted.
 type clientCerts struct {
 	*certs.Store
 	optional bool // plain connections are accepted too
 	log      *slog.Logger
 
-	mu   sync.Mutex // guards seen
-	seen time.Time  // when the files were looked at
+	mu sync.Mutex // guards seen
+	// seen is when the certificate files were last checked for changes.
+	seen time.Time
 }
 
-// newClientCerts reads the certificates that a block of encryption options names, nil when these are off.
+// newClientCerts reads the certificates that a block of encryption options names. It returns nil if the block does not enable encryption.
 func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clientCerts, error) {
 	if !e.Enabled {
 		return nil, nil
@@ -35,7 +36,8 @@ func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clie
 	return &clientCerts{Store: s, optional: e.Optional, log: log, seen: time.Now()}, nil
 }
 
-// policy names what clients have to do. Source: org.apache.cassandra.config.EncryptionOptions.TlsEncryptionPolicy.
+// policy describes for the log whether connections on a port are encrypted. Source:
+// org.apache.cassandra.config.EncryptionOptions.TlsEncryptionPolicy.
 func (c *clientCerts) policy(optional bool) string {
 	switch {
 	case c == nil:
@@ -49,7 +51,7 @@ func (c *clientCerts) policy(optional bool) string {
 // certsFresh is the least time between two checks of the certificate files.
 const certsFresh = 10 * time.Second
 
-// refresh reads files that have changed.
+// refresh reloads the certificate files if they have changed. It checks them at most once in certsFresh.
 func (c *clientCerts) refresh() {
 	c.mu.Lock()
 	due := time.Since(c.seen) > certsFresh

@@ -37,13 +37,13 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 	return console.New(o)
 }
 
-// clientPort is what the CQL port asks of a connection before any login.
+// clientPort describes the conditions that the CQL port puts on a connection before any login. The console applies the same conditions.
 type clientPort struct {
 	address                   netip.Addr
 	onlyTLS, onlyCertificates bool
 }
 
-// admit returns an error if a visitor of the console could not connect to the port.
+// admit returns an error if a user of the web console would not be able to connect to the CQL port directly.
 func (p clientPort) admit(v admin.Visitor) error {
 	switch {
 	case !v.From.Addr().IsLoopback() && !p.address.IsUnspecified() && (p.address.IsLoopback() || p.address != v.To.Addr()):

@@ -15,10 +15,12 @@ type control interface {
 	verbs() []admin.Handler
 }
 
-// controls holds all such parts above the cluster.Node. It is complete before clients are served.
+// controls holds the parts of the server that nodetool can change and that are not part of the cluster.Node. All parts are added before
+// clients are served.
 type controls struct {
 	rails *guardrail.Rails
-	self  netip.AddrPort // the address for other nodes
+	// self is the address at which other nodes reach this node.
+	self  netip.AddrPort
 	parts []control
 }
 

@@ -14,12 +14,13 @@ import (
 	"github.com/helenusdb/helenus/planner/session"
 )
 
-// clientFacts are the rows of system_views.clients.
+// clientFacts returns the rows of system_views.clients.
 func clientFacts(clients []server.Client) []system.Client {
 	var out []system.Client
 	for _, c := range clients {
 		if c.User == "" && c.Stage == "READY" {
-			c.User = "anonymous" // no login; Source: AuthenticatedUser.ANONYMOUS_USERNAME
+			// The client has not logged in. Source: AuthenticatedUser.ANONYMOUS_USERNAME.
+			c.User = "anonymous"
 		}
 		f := system.Client{
 			Address: c.Address, Hostname: c.Address.Addr().String(), Username: c.User, Stage: strings.ToLower(c.Stage), ProtocolVersion: int32(c.Version),
@@ -34,14 +35,14 @@ func clientFacts(clients []server.Client) []system.Client {
 	return out
 }
 
-// preparedFacts are the rows of system.prepared_statements.
+// preparedFacts returns the rows of system.prepared_statements.
 func preparedFacts(h *session.Handler) []system.Prepared {
 	return lists.Append(nil, h.PreparedStatements(), func(p session.PreparedStatement) system.Prepared {
 		return system.Prepared{ID: p.ID[:], Keyspace: p.Keyspace, Query: p.Text}
 	})
 }
 
-// metricFacts are the rows of system_views.cql_metrics and batch_metrics.
+// metricFacts returns the rows of system_views.cql_metrics and batch_metrics.
 func metricFacts(h *session.Handler) system.Metrics {
 	m := h.Metrics()
 	f := system.Metrics{
@@ -61,7 +62,7 @@ func metricFacts(h *session.Handler) system.Metrics {
 	return f
 }
 
-// accessFacts are the rows of system_views.*_cache_keys and cidr_filtering_metrics_*.
+// accessFacts returns the rows of system_views.*_cache_keys and cidr_filtering_metrics_*.
 func accessFacts(roles *access.Manager, s *auth.Settings) system.Access {
 	f := system.Access{Roles: roles.Cached(auth.RolesCache), Credentials: roles.Cached(auth.CredentialsCache), Permissions: roles.CachedResources()}
 	if s.CheckDatacenters {

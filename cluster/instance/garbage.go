@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// The garbage allowed between collections equals the live heap, as is Go's default, up to freeGarbage. Larger heaps get
-// a smaller percentage, or a node would use twice the memory it needs. The extra collections are cheap, because
-// memtables and cached pages contain no pointers.
+// By default, Go lets as much garbage build up between collections as there is live heap, so a node would use twice the memory that it
+// needs. Helenus keeps that default only up to freeGarbage bytes. A larger heap gets a smaller GC percentage, down to leastGarbage. The
+// extra collections are cheap, because memtables and cached pages contain no pointers.
 const (
-	freeGarbage   = 256 << 20
-	leastGarbage  = 25
-	garbagePeriod = 5 * time.Second // between two looks at the heap
+	freeGarbage  = 256 << 20
+	leastGarbage = 25
+	// garbagePeriod is the time between two measurements of the live heap.
+	garbagePeriod = 5 * time.Second
 )
 
 // garbagePercent returns the GC percentage for a live heap of the given size.
@@ -22,7 +23,7 @@ func garbagePercent(live uint64) int {
 	return int(min(max(100*freeGarbage/max(live, 1), leastGarbage), 100))
 }
 
-// BoundGarbage keeps the collector at garbagePercent until ctx ends, unless GOGC is set.
+// BoundGarbage adjusts the GC percentage to the size of the live heap until ctx ends. It returns at once if GOGC is set.
 func BoundGarbage(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return

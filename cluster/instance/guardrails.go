@@ -38,7 +38,8 @@ func (g *guardrails) watchDisks(ctx context.Context) {
 	}
 }
 
-// checkDisks measures this node's disk, and reads the states of the other nodes.
+// checkDisks measures this node's disk usage, exchanges it with the other nodes through gossip, and passes the states of all disks to the
+// guardrails.
 func (g *guardrails) checkDisks() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -70,10 +71,11 @@ func (g *guardrails) verbs() []admin.Handler {
 	}
 }
 
-// set changes all given settings, or none.
+// set changes the given guardrail settings. If any of them is invalid, it changes none.
 func (g *guardrails) set(_ context.Context, a admin.Guardrails) error {
 	err := g.Change(func(c *guardrail.Config) error {
-		for _, name := range slices.Backward(slices.Sorted(maps.Keys(a.Settings))) { // warn before fail
+		// Reverse alphabetical order sets each warn threshold before the matching fail threshold.
+		for _, name := range slices.Backward(slices.Sorted(maps.Keys(a.Settings))) {
 			s, ok := guardrail.Find(name)
 			if !ok {
 				//lint:ignore ST1005 the text is Cassandra's

@@ -10,7 +10,8 @@ import (
 // haltTime is how long requests in flight may take after a failure of a disk.
 const haltTime = 2 * time.Second
 
-// obeyHalts takes the node out of service when a failure policy says so. nodetool keeps working.
+// obeyHalts stops gossip and the CQL server when the disk or commit log failure policy demands it, until ctx ends. The admin endpoint
+// keeps running, so nodetool still works.
 func (r *Instance) obeyHalts(ctx context.Context) {
 	select {
 	case <-r.accepting:

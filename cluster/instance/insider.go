@@ -9,11 +9,11 @@ import (
 	"github.com/helenusdb/helenus/cql/server"
 )
 
-// pipesAddress is the address of a server for clients within the process.
+// pipesAddress is the nominal address of a CQL server whose clients are in this process and connect through in-memory pipes.
 var pipesAddress = netip.MustParseAddrPort("127.0.0.1:0")
 
-// Insider serves clients in this process, also before others are accepted. With authentication on, they are the first
-// superuser.
+// Insider is a CQL server for clients in this process. It works even before the node accepts other clients. If authentication is on, its
+// clients are logged in as the cluster's first superuser.
 type Insider struct {
 	listener *faultnet.Pipes
 	server   *server.Server
@@ -42,7 +42,7 @@ func (c *Insider) Close() {
 	<-c.served
 }
 
-// superuser lets everybody in as a role.
+// superuser is an authenticator that accepts every login, and gives each client the role with this name.
 type superuser string
 
 // Class implements server.Authenticator.

@@ -9,10 +9,11 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
-// inspection answers the verbs that ask all nodes.
+// inspection handles the admin verbs that query all nodes: checkup and vitals.
 type inspection struct{ *cluster.Inspector }
 
-// newInspection lets peers ask for the settings, so the controls must be complete.
+// newInspection makes the node answer its peers' requests for checkup and vitals. Peers can then ask for the node's settings, so all
+// controls must have been added before the call.
 func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node, listens bool, native *nativeTransport) inspection {
 	l, _ := native.options.Auth.(*logins)
 	node.Inspector.Open(cluster.Inspected{

@@ -1,7 +1,7 @@
-// Package instance builds a node, its CQL server and its admin endpoint from the settings. An Instance starts and stops
-// them in order.
+// Package instance builds a node, its CQL server and its admin endpoint from the settings. An Instance starts and stops these parts in the
+// right order.
 //
-// Floor: below the commands and whoever embeds a node, above all that a node consists of.
+// Floor: below the commands and the programs that embed a node, and above all packages that a node consists of.
 package instance
 
 import (
@@ -38,42 +38,47 @@ type Options struct {
 	Memory bool
 	// Insecure allows listening beyond loopback without authentication, or with the default password.
 	Insecure bool
-	// NewCluster says that no member can be looking for this node's address, so a seed begins a cluster without waiting.
+	// NewCluster says that no existing cluster can have a member at this node's address. A seed then creates a new cluster at once,
+	// instead of first waiting for members to contact it.
 	NewCluster bool
-	// Listen opens a port; nil means the default. For the client port it is called each time the CQL server starts, and
-	// the caller must refuse clients until then.
+	// Listen opens a port. If it is nil, net.Listen is used. For the client port, Listen is called each time the CQL server starts, and
+	// the embedding program must refuse clients until then.
 	Listen func(address string) (net.Listener, error)
 	// Dial connects to another node; nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// FS, if set, holds the files of an in-memory node, so that it keeps its data across restarts.
 	FS vfs.FS
-	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests make machines fail with them.
+	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests use both to inject faults.
 	Wall func() time.Time
 	Disk func(vfs.FS) vfs.FS
 	// Name translates a command-line flag to the caller's name for that option, for error messages. Nil keeps the flag.
 	Name func(flag string) string
 
-	// NoDefaultRole leaves a new cluster without the role cassandra, unless superuser_password is set.
+	// NoDefaultRole prevents a new cluster from creating the role cassandra, unless superuser_password is set.
 	NoDefaultRole bool
-	// KeepTokens lets a node start that has other tokens than the settings say.
+	// KeepTokens lets a node start even if its stored tokens differ from the settings.
 	KeepTokens bool
-	// For the tests of drivers: answers carry the custom payload of their request, and the writes to a keyspace fail.
+	// MirrorPayloads and FailWrites exist for the test suites of drivers. MirrorPayloads makes each answer carry the custom payload of its
+	// request. FailWrites names a keyspace in which all writes fail.
 	MirrorPayloads bool
 	FailWrites     string
 
-	// NoAdmin leaves the operator's endpoint out.
+	// NoAdmin turns the admin endpoint off.
 	NoAdmin bool
-	// AdminAddress and AdminPort are where nodetool is served; port 0 is a free one. AdminTokenFile holds the token
-	// that callers must send.
+	// AdminAddress and AdminPort are the address of the admin endpoint, which nodetool uses. Port 0 picks a free port. AdminTokenFile
+	// names the file with the token that callers must send.
 	AdminAddress   string
 	AdminPort      int
 	AdminTokenFile string
-	// AdminGiven says that the port was set explicitly. A busy port is then an error.
+	// AdminGiven says that AdminPort was set explicitly. If that port is in use, the start then fails instead of continuing without the
+	// endpoint.
 	AdminGiven bool
 
-	// MetricsAddress is the host:port for metrics and probes without a token; "" for none. MetricsNames is "exporter", "jmx" or "".
+	// MetricsAddress is the host:port of an extra listener that serves metrics and health probes without a token. If it is empty, there is
+	// no such listener. MetricsNames selects the names of the metrics: "exporter", which is the default, or "jmx".
 	MetricsAddress, MetricsNames string
-	// Reconfigure reads the configuration again, and Stop has the process stop the node. Both may be nil.
+	// Reconfigure reads the configuration again, for nodetool reloadseeds. Stop asks the process to stop the node, for nodetool
+	// stopdaemon. Both may be nil.
 	Reconfigure func() (*config.Config, error)
 	Stop        func()
 }
@@ -96,15 +101,16 @@ func (e ConfigError) Unwrap() error { return e.Err }
 
 // Instance is a node with its CQL server and admin endpoint.
 type Instance struct {
-	Node           *cluster.Node
-	native         *nativeTransport
-	operator       *adminEndpoint
-	console        *console.Console // nil if it is off
-	monitor        monitor
-	accepting      chan struct{} // closed by Accept
-	log            *slog.Logger
-	memory         bool
-	nativeDisabled bool           // until nodetool enablebinary
+	Node      *cluster.Node
+	native    *nativeTransport
+	operator  *adminEndpoint
+	console   *console.Console // nil if it is off
+	monitor   monitor
+	accepting chan struct{} // closed by Accept
+	log       *slog.Logger
+	memory    bool
+	// nativeDisabled says that the CQL server stays off until the operator runs nodetool enablebinary.
+	nativeDisabled bool
 	tasks          sync.WaitGroup // background tasks; stop cancels them
 	stop           context.CancelFunc
 }
@@ -150,7 +156,8 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	log = t.recent.tap(log)
 	t.log = log
 	if t.open == nil {
-		// The listener comes first: a port that is taken must not leave a half-made folder, and system.local shows the port.
+		// The port is bound before the node is opened, for two reasons. A port that is in use must not leave a half-initialized data
+		// folder behind, and system.local must show the actual port.
 		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
 			return nil, err
@@ -168,7 +175,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 // Address returns where clients are served.
 func (r *Instance) Address() netip.AddrPort { return r.native.address }
 
-// AdminAddress returns where nodetool is served, "" for nowhere.
+// AdminAddress returns the address of the admin endpoint, or "" if the endpoint is off.
 func (r *Instance) AdminAddress() string {
 	if r.operator == nil {
 		return ""
@@ -176,7 +183,7 @@ func (r *Instance) AdminAddress() string {
 	return r.operator.address
 }
 
-// ConsoleURL returns where a browser on this machine finds the console, "" for nowhere.
+// ConsoleURL returns the URL of the web console for a browser on this machine, or "" if the console is off.
 func (r *Instance) ConsoleURL() string {
 	at, err := netip.ParseAddrPort(r.AdminAddress())
 	if r.console == nil || err != nil {
@@ -197,7 +204,8 @@ func (r *Instance) Failed() <-chan error { return r.native.failed }
 // Inside begins to serve clients that are in this process.
 func (r *Instance) Inside() *Insider { return r.native.inside() }
 
-// open builds the node bottom-up; Close ends it top-down, also when open has failed.
+// open starts the parts of the instance, from the storage up to the admin endpoint. Close stops them in reverse order, and must be called
+// even if open has failed.
 func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *Budget) error {
 	if err := r.monitor.start(f, r.native); err != nil {
 		return err
@@ -250,7 +258,8 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err != nil || !cfg.Streaming.JoinRing {
 		return err
 	}
-	return r.Node.Members.EnterRing(ctx) // nodetool shows its progress
+	// The node joins the ring only after the admin endpoint has started, so that nodetool can show the progress.
+	return r.Node.Members.EnterRing(ctx)
 }
 
 // Accept begins to serve clients.
@@ -270,8 +279,8 @@ func (r *Instance) Accept() error {
 	return nil
 }
 
-// Finish stops serving clients and flushes all memtables. Other nodes are told when the clients are gone: drivers do
-// not believe that a node is down while they are connected.
+// Finish stops serving clients and flushes all memtables. It announces the shutdown to other nodes only after the clients are
+// disconnected, because a driver ignores the news that a node is down while it is still connected to that node.
 func (r *Instance) Finish() error {
 	r.log.Info("Stopping: finishing requests in flight")
 	stop, cancel := context.WithTimeout(context.Background(), shutdownTime)
@@ -305,7 +314,7 @@ func (r *Instance) Close() error {
 	return r.Node.Close()
 }
 
-// flushAll flushes the node's memtables, as far as there is time for it: the next start replays the rest.
+// flushAll flushes the node's memtables for at most flushTime. The next start replays the commit log for the data that were not flushed.
 func flushAll(node *cluster.Node, log *slog.Logger) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), flushTime)

@@ -46,7 +46,7 @@ func connections(c *config.Internode, p *cluster.PeerOptions, log *slog.Logger) 
 	return err
 }
 
-// bySecret returns the encryption that follows from the shared secret.
+// bySecret returns the options for encrypting internode connections with certificates that are derived from the shared secret.
 func bySecret(c *config.Internode) (o messaging.EncryptionOptions, err error) {
 	o = messaging.EncryptionOptions{InternodeEncryption: messaging.ScopeAll, Optional: c.SecretOptional, Fallback: c.SecretOptional}
 	secret, err := readSecret(c.SecretFile, internodeSecret)
@@ -62,7 +62,7 @@ func guardsPeers(cfg *config.Config) bool {
 	return c.SecretFile != "" && !c.SecretOptional || e.InternodeEncryption == "all" && !e.Optional && cmp.Or(e.RequireClientAuth, "true") == "true"
 }
 
-// warnIfOpen tells an operator who relies on logins that strangers can still join.
+// warnIfOpen logs a warning if clients must log in, but any machine that reaches the internode port can still join the cluster.
 func warnIfOpen(cfg *config.Config, at netip.Addr, log *slog.Logger) {
 	if password, certificate := cfg.Logins(); (password || certificate) && !guardsPeers(cfg) && !at.IsLoopback() {
 		log.Warn("Logins do not guard the port for other nodes: whoever reaches it can join and read all data and password hashes. " +
@@ -82,7 +82,7 @@ func certificates(e *config.Encryption, log *slog.Logger) certs.Options {
 	}
 }
 
-// scope returns the scope of a setting; "" is none.
+// scope parses a setting that selects internode connections: none, rack, dc or all. An empty text means none.
 func scope(text string) (messaging.Scope, error) {
 	if text == "" {
 		return messaging.ScopeNone, nil

@@ -27,7 +27,8 @@ func readLimits(c *config.Clients, self netip.AddrPort) *exec.ReadLimits {
 	return &exec.ReadLimits{WarnBytes: c.ReadWarnBytes, FailBytes: c.ReadFailBytes, Self: self}
 }
 
-// settingsInForce returns the settings at the start, with the sizes that the node has chosen.
+// settingsInForce returns the values of the settings at startup, for system_views.settings. They include the memory sizes that the node
+// has chosen itself.
 func settingsInForce(cfg *config.Config, b *Budget) map[string]string {
 	mib := func(n int64) string { return fmt.Sprint(n>>20, "MiB") }
 	all := map[string]string{
@@ -36,7 +37,8 @@ func settingsInForce(cfg *config.Config, b *Budget) map[string]string {
 		"prepared_statements_cache_size": mib(b.prepared), "max_mutation_size": fmt.Sprint(cfg.CommitlogSegmentBytes/2>>10, "KiB"),
 		"native_transport_max_request_data_in_flight": fmt.Sprint(b.requests, "B"),
 		"native_transport_max_message_size":           fmt.Sprint(cfg.MaxFrameBytes, "B"),
-		"commitlog_total_space":                       "null", "commitlog_total_space_in_mb": "null", // it depends on the volume
+		// The default space for the commit log depends on the size of the volume, so it is shown as null.
+		"commitlog_total_space": "null", "commitlog_total_space_in_mb": "null",
 	}
 	if cfg.CommitlogTotalBytes > 0 {
 		delete(all, "commitlog_total_space_in_mb")

@@ -21,8 +21,7 @@ type logHandler struct {
 	attrs  string
 }
 
-// NewLogHandler returns a handler whose levels an operator can set while the node runs. It writes each line to all of
-// out.
+// NewLogHandler returns a log handler whose levels an operator can change while the node runs. It writes each line to every writer in out.
 func NewLogHandler(out ...io.Writer) slog.Handler {
 	return &logHandler{levels: newLogLevels(), mu: new(sync.Mutex), out: out}
 }

@@ -5,10 +5,11 @@ import (
 	"path/filepath"
 )
 
-// maxLogBytes is the size at which Cassandra too begins a new system.log.
+// maxLogBytes is the size at which a new system.log is started. Cassandra uses the same size.
 const maxLogBytes = 50 << 20
 
-// LogFile is Cassandra's system.log. When it is full, it replaces system.log.1. It is not safe for concurrent use.
+// LogFile writes system.log, as Cassandra does. When the file is full, it is renamed to system.log.1, which replaces the previous file of
+// that name. A LogFile is not safe for concurrent use.
 type LogFile struct {
 	path        string
 	file        *os.File // nil after a failed attempt to begin a new one
@@ -38,8 +39,10 @@ func (l *LogFile) open() (err error) {
 // Write implements io.Writer.
 func (l *LogFile) Write(line []byte) (int, error) {
 	if l.file != nil && l.size >= l.limit {
-		_ = l.Close()                      // all of it was written
-		_ = os.Rename(l.path, l.path+".1") // after a failure the file grows, and the next line tries again
+		// The error can be ignored, because writes are not buffered.
+		_ = l.Close()
+		// If the rename fails, the file keeps growing, and the next line tries again.
+		_ = os.Rename(l.path, l.path+".1")
 	}
 	if l.file == nil {
 		if err := l.open(); err != nil {
@@ -47,7 +50,9 @@ func (l *LogFile) Write(line []byte) (int, error) {
 		}
 	}
 	n, err := l.file.Write(line)
-	l.size += int64(n) // lines that a full disk refuses must not push the old file out
+	// Count only the bytes that were written. Otherwise the lines that a full disk refuses would cause a rotation, which deletes the older
+	// file.
+	l.size += int64(n)
 	return n, err
 }
 

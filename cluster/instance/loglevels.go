@@ -15,7 +15,7 @@ const (
 	levelOff   = slog.LevelError + 4
 )
 
-// levelNames are those that nodetool setlogginglevel takes. An unknown name means DEBUG, as in Cassandra.
+// levelNames maps the level names that nodetool setlogginglevel accepts to slog levels. An unknown name means DEBUG, as in Cassandra.
 var levelNames = map[string]slog.Level{
 	"ALL": levelTrace, "TRACE": levelTrace, "DEBUG": slog.LevelDebug, "INFO": slog.LevelInfo, "WARN": slog.LevelWarn, "ERROR": slog.LevelError,
 	"OFF": levelOff,
@@ -50,10 +50,10 @@ func (l *logLevels) all() map[string]string {
 	return maps.Clone(l.names)
 }
 
-// maxLoggers bounds how many can be named.
+// maxLoggers is the maximum number of loggers for which a level can be set.
 const maxLoggers = 1000
 
-// set sets the level of a logger; two empty names take back all that was set.
+// set sets the level of a logger. An empty logger name resets all loggers to the default level.
 func (l *logLevels) set(logger, level string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

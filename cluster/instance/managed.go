@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// Managed is an instance as the management API needs it.
+// Managed wraps an Instance with the methods that the management API needs.
 type Managed struct {
 	*cluster.Node
 	instance *Instance
@@ -31,7 +31,7 @@ func (m Managed) Call(ctx context.Context, verb *admin.Spec, arguments any) erro
 	return errors.New("the admin endpoint is off")
 }
 
-// PutRole creates a role, or changes it. The role is stored also while logins are off.
+// PutRole creates a role or changes it. The role is stored even if logins are off.
 func (m Managed) PutRole(ctx context.Context, name, password string, login, superuser bool) error {
 	return m.instance.native.roles.PutRole(ctx, name, password, login, superuser)
 }

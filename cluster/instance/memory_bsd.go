@@ -11,7 +11,8 @@ import (
 // physicalMemory returns the bytes of the machine's memory, 0 when that is not known.
 func physicalMemory() int64 {
 	name := "hw.physmem"
-	if runtime.GOOS == "darwin" { // there hw.physmem has 32 bits
+	// On macOS, hw.physmem has only 32 bits.
+	if runtime.GOOS == "darwin" {
 		name = "hw.memsize"
 	}
 	bytes, _ := unix.SysctlUint64(name) // 0 on an error

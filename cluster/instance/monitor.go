@@ -17,14 +17,14 @@ import (
 	"github.com/helenusdb/helenus/cluster/metrics"
 )
 
-// Limits of the monitor, whose own port needs no token.
+// These limits protect the server for metrics and probes, because its own port can be used without a token.
 const (
 	maxScrapes      = 4
 	maxMonitorConns = 128
 	monitorTimeout  = 30 * time.Second
 )
 
-// monitor answers /metrics, /health and /ready. Its own port answers while the node is still starting.
+// monitor answers /metrics, /health and /ready. If it has a port of its own, it already answers there while the node is still starting.
 type monitor struct {
 	http.ServeMux
 	names   string
@@ -88,7 +88,7 @@ func (m *monitor) stop() {
 	}
 }
 
-// use calls f with the node. While there is none, it returns fallback.
+// use calls f with the node. While the node is starting or stopping, use returns fallback instead.
 func (m *monitor) use(f func(*cluster.Node) error, fallback error) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -21,31 +21,35 @@ import (
 
 // nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
-	memory     *ram.Pool // of requests
-	address    netip.AddrPort
-	tlsPort    uint16 // a second port, which requires TLS; 0 means none
-	superuser  string // the name of the first role
-	open       func(address string) (net.Listener, error)
-	options    server.Options
-	sessions   *session.Handler
-	migration  *migration.Service
-	roles      *access.Manager
-	controls   controls
-	history    server.History
-	onlyV5     atomic.Bool
-	recent     recentLog
-	levels     *logLevels   // nil if the log belongs to an embedding program
-	certs      *clientCerts // nil when nothing is encrypted
-	adminCerts *clientCerts // those of the admin endpoint, likewise
+	// memory is the pool to which requests charge their memory.
+	memory    *ram.Pool
+	address   netip.AddrPort
+	tlsPort   uint16 // a second port, which requires TLS; 0 means none
+	superuser string // the name of the first role
+	open      func(address string) (net.Listener, error)
+	options   server.Options
+	sessions  *session.Handler
+	migration *migration.Service
+	roles     *access.Manager
+	controls  controls
+	history   server.History
+	onlyV5    atomic.Bool
+	recent    recentLog
+	levels    *logLevels   // nil if the log belongs to an embedding program
+	certs     *clientCerts // nil when nothing is encrypted
+	// adminCerts holds the certificates of the admin endpoint. It is nil if that endpoint is not encrypted.
+	adminCerts *clientCerts
 	log        *slog.Logger
 	failed     chan error // receives the error of an unexpected stop
 
-	mu           sync.Mutex   // held while it is turned on or off; guards the next four
-	listener     net.Listener // refuses clients until the first start; nil afterwards
+	mu sync.Mutex // held while it is turned on or off; guards the next four
+	// listener holds the client port from Launch until the first Start, and refuses all connections meanwhile. It is nil afterwards.
+	listener     net.Listener
 	stopRefusing func()
 	serving      sync.WaitGroup
-	pipes        *faultnet.Pipes               // of the running server, for the console; nil until it is needed
-	server       atomic.Pointer[server.Server] // nil while it is off
+	// pipes accepts the console's in-memory connections to the running server. It is nil until the console first connects.
+	pipes  *faultnet.Pipes
+	server atomic.Pointer[server.Server] // nil while it is off
 }
 
 // Running implements cluster.NativeTransport.
@@ -68,7 +72,8 @@ func (t *nativeTransport) Start() error {
 			return err
 		}
 	}
-	ports := map[net.Listener]bool{l: t.certs != nil && (t.certs.optional || t.tlsPort != 0)} // whether TLS is optional
+	// ports maps each listener to whether TLS is optional on it.
+	ports := map[net.Listener]bool{l: t.certs != nil && (t.certs.optional || t.tlsPort != 0)}
 	if t.tlsPort != 0 {
 		second, err := t.open(netip.AddrPortFrom(t.address.Addr(), t.tlsPort).String())
 		if err != nil {
@@ -84,7 +89,8 @@ func (t *nativeTransport) Start() error {
 			if err := srv.Serve(t.certs.listener(l, optional)); !errors.Is(err, server.ErrClosed) {
 				select {
 				case t.failed <- err:
-				default: // one is enough
+				// Another listener has already reported a failure.
+				default:
 				}
 			}
 		})
@@ -92,14 +98,15 @@ func (t *nativeTransport) Start() error {
 	return nil
 }
 
-// connect opens a connection to the running server for a client that came by another port.
+// connect opens an in-memory connection to the running CQL server, on behalf of a user of the web console at the address from.
 func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
 	t.mu.Lock()
 	srv := t.server.Load()
 	if srv != nil && t.pipes == nil {
 		l := faultnet.NewPipes(pipesAddress)
 		t.pipes = l
-		t.serving.Go(func() { _ = srv.Serve(l) }) // it ends only with the server
+		// Serve returns only when the server stops, so its error does not matter.
+		t.serving.Go(func() { _ = srv.Serve(l) })
 	}
 	pipes := t.pipes
 	t.mu.Unlock()
@@ -109,7 +116,7 @@ func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net
 	return pipes.Connect(ctx, from)
 }
 
-// Stop implements cluster.NativeTransport: it returns when clients have their answers, or ctx ends.
+// Stop implements cluster.NativeTransport. It returns when all requests in flight are answered, or when ctx ends.
 func (t *nativeTransport) Stop(ctx context.Context) error {
 	return t.end(func(s *server.Server) error { return s.Shutdown(ctx) })
 }
@@ -121,7 +128,7 @@ func (t *nativeTransport) Quiesce(on bool) {
 	}
 }
 
-// relieve lets other requests go on beside those that wait for the disk.
+// relieve is called when the disk stalls. It lets other requests proceed while some requests wait for the disk.
 func (t *nativeTransport) relieve() {
 	t.sessions.DiskStalled()
 	if s := t.server.Load(); s != nil {
@@ -147,7 +154,7 @@ func (t *nativeTransport) end(how func(*server.Server) error) error {
 	return err
 }
 
-// close gives back the port when clients were never served.
+// close releases the client port if the CQL server was never started.
 func (t *nativeTransport) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

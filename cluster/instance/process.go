@@ -19,7 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 )
 
-// process is the control for the verbs about the process, its clients and its seeds.
+// process handles the admin verbs about the server process, its clients and its seeds.
 type process struct {
 	options *Options
 	native  *nativeTransport
@@ -27,7 +27,8 @@ type process struct {
 	seeds   atomic.Pointer[[]string]
 	source  *seedList // nil without peers
 
-	mu sync.Mutex // guards what gcstats saw last
+	// mu guards at and gc, which hold the time and the statistics of the last call of gcstats.
+	mu sync.Mutex
 	at time.Time
 	gc runtime.MemStats
 }
@@ -91,7 +92,7 @@ func (t *nativeTransport) queries() (out []system.Query) {
 	return out
 }
 
-// remote returns the seeds that resolve, without this node.
+// remote returns the addresses of the seeds whose names resolve, except this node's own address.
 func (p *process) remote(ctx context.Context, _ admin.Nothing) (out admin.Seeds, _ error) {
 	if p.source == nil {
 		return out, nil
@@ -131,7 +132,8 @@ func (p *process) stop(context.Context, admin.Nothing) error {
 	return nil
 }
 
-// gcStats computes maximum and deviation from the last 256 pauses at most: the runtime keeps no more.
+// gcStats returns the statistics of garbage collections since the previous call. The maximum and the standard deviation cover at most the
+// last 256 pauses, because the runtime records no more.
 func (p *process) gcStats(context.Context, admin.Nothing) (admin.GCStats, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

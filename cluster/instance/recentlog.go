@@ -18,7 +18,8 @@ const (
 
 // recentLog keeps the last warnings and errors.
 type recentLog struct {
-	errors atomic.Int64 // since the start
+	// errors counts the errors that were logged since the node started.
+	errors atomic.Int64
 
 	mu    sync.Mutex // guards lines
 	lines []system.LogLine

@@ -28,12 +28,13 @@ type recorders struct {
 
 // requestLog is the audit log or the full query log.
 type requestLog struct {
-	enableVerb        admin.Verb[audit.Options, admin.Nothing]
-	disableVerb       admin.Verb[admin.Nothing, admin.Nothing]
-	getVerb           admin.Verb[admin.Nothing, audit.Options]
-	block             string
-	standard, options audit.Options // of cassandra.yaml, and in force
-	// open starts the log and puts it into a Recording, and remove takes it out.
+	enableVerb  admin.Verb[audit.Options, admin.Nothing]
+	disableVerb admin.Verb[admin.Nothing, admin.Nothing]
+	getVerb     admin.Verb[admin.Nothing, audit.Options]
+	block       string
+	// standard holds the options from cassandra.yaml, and options holds the options that are in force.
+	standard, options audit.Options
+	// open opens the log and attaches it to a Recording. remove detaches the log from a Recording.
 	open   func(audit.Options, *session.Recording) (io.Closer, error)
 	remove func(*session.Recording)
 	files  io.Closer // nil while it is off
@@ -46,7 +47,8 @@ func startRecorders(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Conf
 	}}
 	audited := maps.Clone(cfg.Logs.Audit)
 	if audited["audit_logs_dir"] == "" && !f.Memory {
-		audited["audit_logs_dir"] = filepath.Join(cfg.DataDir, "audit-log") // no keyspace can have this name
+		// The folder cannot collide with a keyspace's folder, because a keyspace's name cannot contain a hyphen.
+		audited["audit_logs_dir"] = filepath.Join(cfg.DataDir, "audit-log")
 	}
 	r := &recorders{sessions: sessions, logs: []*requestLog{{
 		enableVerb: admin.EnableAuditLogVerb, disableVerb: admin.DisableAuditLogVerb, getVerb: admin.GetAuditLogVerb,
@@ -78,10 +80,11 @@ func startRecorders(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Conf
 	return nil
 }
 
-// handover is how long a replaced log stays open for the requests that are about to write to it.
+// handover is how long a log stays open after it was replaced, so that requests which still refer to it can finish writing.
 const handover = 200 * time.Millisecond
 
-// apply puts options into force. A running log continues if the new one cannot be opened.
+// apply restarts or stops a log according to the options o. If the log cannot be opened with the new options, it keeps running with the
+// old ones.
 func (r *recorders) apply(l *requestLog, o audit.Options) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,7 +92,8 @@ func (r *recorders) apply(l *requestLog, o audit.Options) error {
 	var files io.Closer
 	if l.remove(&recording); o["enabled"] == "true" {
 		var err error
-		if old != nil && o["archive_command"]+l.options["archive_command"] != "" { // each would archive the other's open file
+		// The old and the new log are briefly open together, and each would archive the file that the other is still writing.
+		if old != nil && o["archive_command"]+l.options["archive_command"] != "" {
 			return admin.Refused("a log with an archive_command must be disabled before it is changed")
 		}
 		if files, err = l.open(o, &recording); err != nil {
@@ -112,7 +116,7 @@ func (r *recorders) current(l *requestLog) audit.Options {
 	return maps.Clone(l.options)
 }
 
-// enable starts a log with the options of cassandra.yaml, except for the given ones.
+// enable starts a log. The given options override the options from cassandra.yaml.
 func (r *recorders) enable(l *requestLog, given map[string]string) (err error) {
 	o := maps.Clone(l.standard)
 	for name, value := range given {

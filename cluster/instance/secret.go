@@ -11,11 +11,12 @@ import (
 	"github.com/helenusdb/helenus/cql/textfile"
 )
 
-// secretKind says what a file with a secret must be like.
+// secretKind describes the requirements for a file that holds one kind of secret.
 type secretKind struct {
 	name     string
 	minBytes int
-	text     bool // people type it, so the encoding of its file does not count
+	// text says that people type the secret, so the file is decoded as text and its encoding does not affect the secret.
+	text bool
 }
 
 var (
@@ -31,8 +32,9 @@ func IsKubernetesVolume(dir string) bool {
 	return err == nil && info.Mode()&os.ModeSymlink != 0
 }
 
-// closedModes returns the permissions that the file of a secret may not have. Its group may read it, because Kubernetes
-// gives it to the pod's group. Everybody may read it in a Secret's volume, which only the pod sees.
+// closedModes returns the permission bits that the file of a secret must not have. The file's group may read it, because Kubernetes
+// assigns such files to the pod's group. In the volume of a Kubernetes Secret everybody may read it, because only the pod sees that
+// volume.
 func closedModes(name string) os.FileMode {
 	if IsKubernetesVolume(filepath.Dir(name)) {
 		return 0o022
@@ -40,7 +42,7 @@ func closedModes(name string) os.FileMode {
 	return 0o027
 }
 
-// readSecret returns the text in a file, "" when no file is named.
+// readSecret returns the secret in a file, after checking the file's permissions and the secret's length. It returns "" if name is empty.
 func readSecret(name string, kind secretKind) (string, error) {
 	if name == "" {
 		return "", nil

@@ -17,8 +17,9 @@ import (
 const (
 	// resolveTime bounds a look-up of the seeds, so that a dead name server does not hold up a start.
 	resolveTime = time.Second
-	// A new node listens for the members of an existing cluster before it begins one. They call a missing member five
-	// times a second, and look up their seeds once a second.
+	// A new node waits for listenTime before it creates a cluster, in case the members of an existing cluster contact it. Members try a
+	// missing member five times a second. They resolve the names of their seeds only once a second, so the node waits for listenTimeByName
+	// if a seed is given by name.
 	listenTime, listenTimeByName = 500 * time.Millisecond, 1500 * time.Millisecond
 )
 
@@ -51,8 +52,8 @@ func peerAddress(s string, port int) (netip.AddrPort, error) {
 	return Resolve(x.host, int(x.port))
 }
 
-// seedList holds the seeds as they are configured. On a container platform a name resolves only while its node runs,
-// and to another address after each start.
+// seedList holds the seeds as they are configured, and resolves their names on each use. On a container platform, a name resolves only
+// while its node runs, and resolves to another address after each start.
 type seedList struct {
 	own    netip.AddrPort
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
@@ -98,7 +99,8 @@ func (l *seedList) Resolve(ctx context.Context) []netip.AddrPort {
 	return slices.Concat(found...)
 }
 
-// addresses returns all addresses of a seed in the family of the node's own, in order, or one zero value.
+// addresses returns the sorted addresses of a seed. If the seed has addresses of the same IP version as this node, only those are
+// returned. If the name does not resolve, the result is a single zero address.
 func (l *seedList) addresses(ctx context.Context, s seed) (at []netip.AddrPort) {
 	if a, err := netip.ParseAddr(s.host); err == nil {
 		return []netip.AddrPort{netip.AddrPortFrom(a, s.port)}

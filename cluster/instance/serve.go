@@ -97,7 +97,8 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	case f.FS != nil:
 		o.FS, o.Dir = f.FS, "data"
 	case f.Memory:
-		o.FS, o.Dir = vfs.NewMem(), "" // without a log, as nobody will read it
+		// Without a folder the node writes no commit log, which could never be replayed anyway.
+		o.FS, o.Dir = vfs.NewMem(), ""
 	}
 	if o.Wall = f.Wall; f.Disk != nil {
 		o.FS = f.Disk(o.FS)
@@ -116,7 +117,8 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	}
 	if len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "" || isMember(o) {
 		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
-			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String()) // an invalid one counts as open
+			// If the address cannot be parsed, it does not count as loopback, so the warning below is given.
+			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String())
 			if cfg.ListenOnBroadcast && at.Addr().IsLoopback() {
 				at = known
 			}
@@ -132,22 +134,26 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	return o, nil
 }
 
-// lookOut keeps a member that needed no seeds from beginning a second cluster when its folder is lost. A node at the
-// default address does not wait for that.
+// lookOut protects a node that has no seeds and an empty data folder. The node may be a former member that has lost its folder, and it
+// must not create a second cluster. So lookOut listens briefly for members of an existing cluster. A node at the default address 127.0.0.1
+// skips this wait.
 func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	if f.NewCluster || o.Dir == "" || o.Internode.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || o.Internode.Addr().IsUnspecified() {
 		return nil
 	}
-	if vacant, _ := cluster.Vacant(o.FS, o.Dir); !vacant { // Open reports errors
+	// An error is ignored here, because cluster.Open reports it later.
+	if vacant, _ := cluster.Vacant(o.FS, o.Dir); !vacant {
 		return nil
 	}
-	if p, err := f.listenForPeers(cfg, o.Internode, o.Log); err == nil { // a node that runs alone does not need the port
+	// If the port cannot be opened, the check is skipped, because a node that runs alone does not need the port.
+	if p, err := f.listenForPeers(cfg, o.Internode, o.Log); err == nil {
 		return cluster.Lookout(o, p)
 	}
 	return nil
 }
 
-// isMember reports whether the folder of a node without seeds is that of a member, whose peers could reach it.
+// isMember reports whether the data folder of a node without seeds belongs to a member of a cluster. It logs a warning and returns false
+// if the other members could not reach the node at its current address.
 func isMember(o *cluster.Options) bool {
 	if o.Dir == "" {
 		return false
@@ -161,7 +167,8 @@ func isMember(o *cluster.Options) bool {
 	return member
 }
 
-// listenForPeers opens the port for other nodes. own is the address that they know.
+// listenForPeers opens the port for other nodes, and returns the options for talking to them. own is the address by which other nodes know
+// this node.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
@@ -245,8 +252,8 @@ var reachEvents = map[cluster.Reach]wire.Event{
 	cluster.NodeDown:    {Type: wire.StatusChange, Change: wire.NodeDown},
 }
 
-// ensureLater creates the default role once the replicas of the roles answer. The check for a default password was done
-// when the cluster was created.
+// ensureLater creates the default role as soon as the replicas of system_auth answer. It does not check for a default password, because
+// that was checked when the cluster was created.
 func ensureLater(ctx context.Context, roles *access.Manager, log *slog.Logger) {
 	for backoff.Sleep(ctx, time.Second) == nil {
 		if done, err := roles.EnsureSuperuser(ctx, true); err != nil && ctx.Err() == nil {

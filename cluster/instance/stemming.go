@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// warnOfStemming names the SASI indexes that ask for stems and get none. Like Cassandra, Helenus needs a locale for
-// that. Versions that wrote at most format 5 assumed English, so their searches found more.
+// warnOfStemming logs a warning for each SASI index that enables stemming without a locale. Like Cassandra, Helenus then does no stemming.
+// Versions of Helenus that wrote format 5 or older assumed English, so their searches found more rows.
 func warnOfStemming(s *schema.Snapshot, log *slog.Logger) {
 	for t := range s.ByID.Values() {
 		for _, x := range t.Indexes {

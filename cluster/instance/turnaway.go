@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TurnAway resets incoming connections until end is called. The port is bound before the node can answer, and a driver
-// that waited here would not try another node. Cassandra does not listen at that stage.
+// TurnAway resets each incoming connection until end is called. The client port is bound before the node can answer, and a driver whose
+// connection was left waiting would not try another node. Cassandra does not listen yet at that stage, so drivers are refused there too.
 func TurnAway(l *net.TCPListener) (end func()) {
 	done := make(chan struct{})
 	go func() {
