@@ -28,9 +28,10 @@ type Node struct {
 
 	mu  sync.Mutex         // guards the rest
 	run *instance.Instance // nil while it is dead
-	// peers has the connections with other nodes, clients those with clients. Both are new for each start.
+	// peers carries the node's connections with other nodes, and clients carries its connections with clients. Each start creates both
+	// anew.
 	peers, clients *faultnet.Network
-	// dead silences its log.
+	// dead is set when the node is killed, and silences the log of that run.
 	dead *atomic.Bool
 }
 
@@ -42,10 +43,10 @@ func (x *Node) Address() netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(x.cfg.RPCAddress), uint16(x.cfg.NativePort))
 }
 
-// AdminPort returns the port for nodetool, 0 for none.
+// AdminPort returns the port of the node's admin endpoint, or 0 if it has none.
 func (x *Node) AdminPort() int { return x.options.AdminPort }
 
-// ConsoleURL returns where the node's console is. It is "" for a dead node, and for one without a console.
+// ConsoleURL returns the URL of the node's web console. It returns "" if the node is down or has no console.
 func (x *Node) ConsoleURL() (url string) {
 	x.with(func() { url = x.run.ConsoleURL() })
 	return url
@@ -61,13 +62,13 @@ func (x *Node) Runs() bool {
 	return x.run != nil
 }
 
-// Failed gets the error with which the node's process would end. It is nil for a dead node.
+// Failed returns a channel that receives any error which would end the node's process. It returns nil if the node is down.
 func (x *Node) Failed() (c <-chan error) {
 	x.with(func() { c = x.run.Failed() })
 	return c
 }
 
-// Start starts the node with the data that it has, unless it runs. It returns when clients are served.
+// Start starts the node with its existing data, and returns when the node serves clients. It does nothing if the node is already running.
 func (x *Node) Start(ctx context.Context) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -106,7 +107,7 @@ func (x *Node) listen(address string) (net.Listener, error) {
 	return nil, fmt.Errorf("node %d has no port %s", x.Number, address)
 }
 
-// Kill ends the node as the end of its process would: nobody is told.
+// Kill stops the node as if its process were killed. The node does not notify its peers or clients.
 func (x *Node) Kill() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -135,7 +136,7 @@ func (x *Node) Flush(ctx context.Context, keyspace string) (err error) {
 	return err
 }
 
-// CutOff cuts the node off from the other nodes, which are not told either. Its clients still reach it.
+// CutOff blocks all traffic between the node and the other nodes, without closing any connection. Clients can still reach the node.
 func (x *Node) CutOff() { x.with(func() { x.peers.Pull() }) }
 
 // IsCutOff reports whether the node is cut off.

@@ -33,13 +33,14 @@ func (a *ports) close() {
 	}
 }
 
-// port stays bound while its node is down, so that no other process can take it. It resets connections in that time.
+// port is a TCP port that stays bound while its node is down, so that no other process can take it. Meanwhile it resets all incoming
+// connections.
 type port struct {
 	l   *net.TCPListener
 	end func() // stops the resetting; nil while a node listens
 }
 
-// takePort takes a port of this machine, any free one for 0.
+// takePort binds a port of this machine. If number is 0, it binds any free port.
 func takePort(host string, number int) (*port, error) {
 	l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(number)))
 	if err != nil {
@@ -50,7 +51,7 @@ func takePort(host string, number int) (*port, error) {
 	return p, nil
 }
 
-// number returns 0 for a port that the node does not have.
+// number returns the port's number, or 0 if p is nil.
 func (p *port) number() int {
 	if p == nil {
 		return 0
@@ -69,7 +70,8 @@ func IsMissing(host string) bool {
 	return instance.IsForeignAddress(err)
 }
 
-// listen lets connections in until the listener is closed. There is one at a time.
+// listen stops resetting connections, and returns a listener that accepts them until it is closed. A port can have only one such listener
+// at a time.
 func (p *port) listen() net.Listener {
 	p.end()
 	p.end = nil
@@ -109,7 +111,8 @@ func (g *guest) Close() error {
 	if g.closed.Swap(true) {
 		return net.ErrClosed
 	}
-	err := g.port.l.SetDeadline(time.Unix(1, 0)) // which ends Accept
+	// A deadline in the past ends a pending Accept.
+	err := g.port.l.SetDeadline(time.Unix(1, 0))
 	g.accepting.Lock()
 	defer g.accepting.Unlock()
 	err = errors.Join(err, g.port.l.SetDeadline(time.Time{}))
@@ -120,8 +123,8 @@ func (g *guest) Close() error {
 // Addr implements net.Listener.
 func (g *guest) Addr() net.Addr { return g.port.l.Addr() }
 
-// takePorts binds the same port on all hosts: the first free one from number on, or only number if exact is set. 0
-// means any.
+// takePorts binds the same port number on all hosts. It takes the first number, starting at number, that is free on all of them. If exact
+// is set, it tries only number. A number of 0 means any free port.
 func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
 	const tries = 1000
 	for i := range tries {

@@ -1,6 +1,6 @@
-// Package localring is a cluster whose nodes are in this process, each at an address of its own, or at ports of its own
-// if the machine has only 127.0.0.1. They can be killed and revived, cut off and
-// slowed down: for helenus demo and for tests. Its nouns are the Ring and the Node.
+// Package localring runs a whole cluster inside one process, for helenus demo and for tests. Each node has a loopback address of its own,
+// or ports of its own if the machine has only 127.0.0.1. A node can be killed, restarted, cut off from the other nodes and slowed down.
+// The main types are Ring and Node.
 //
 // Floor: above instance.
 package localring
@@ -22,34 +22,40 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Options say what ring to make.
+// Options describe the cluster that New creates.
 type Options struct {
-	// Version is that of instance.Options.
+	// Version is the release of the program, which the nodes report.
 	Version string
-	// Nodes is how many there are at first, at 127.0.0.1, 127.0.0.2 and so on. Where those addresses are missing, as on
-	// macOS, all nodes are at 127.0.0.1.
+	// Nodes is the initial number of nodes. They get the addresses 127.0.0.1, 127.0.0.2 and so on. If the machine lacks these addresses,
+	// as macOS does, all nodes share 127.0.0.1.
 	Nodes int
 	// Alone says that the ring will only ever have one node, which then starts faster.
 	Alone bool
-	// Dir has a folder for each node; "" keeps all in memory.
+	// Dir is the folder in which each node gets a subfolder for its data. If Dir is empty, all data stay in memory.
 	Dir string
-	// Native, Internode and Admin are the first ports to try; nodes with addresses of their own use the same ones. 0 means any port, but for
-	// Admin it means no endpoint. A ring on disk uses exactly Internode, or one more for each node at a shared address, because the nodes have stored it.
+	// Native, Internode and Admin are the first port numbers to try. Nodes that have their own addresses all use the same numbers. 0 means
+	// any free port, except that an Admin of 0 turns the admin endpoint off.
+	//
+	// A ring on disk must use exactly the port Internode, because the nodes have stored it. If the nodes share one address, they use
+	// consecutive ports from Internode on.
 	Native, Internode, Admin int
-	// Set changes the settings of a node; nil leaves them.
+	// Set is called to adjust the settings of each node. It may be nil.
 	Set func(*config.Config) error
-	// Hook, unless nil, can fail the file operations of nodes in memory.
+	// Hook is called for the file operations of nodes that keep their data in memory. An error from Hook makes the operation fail. Hook
+	// may be nil.
 	Hook func(node int, op vfs.Op, name string) error
 	Log  *slog.Logger
 }
 
-// Ring is an in-process cluster. Its methods are not safe for concurrent use, but those of its nodes are.
+// Ring is an in-process cluster. Its methods are not safe for concurrent use, but the methods of its nodes are.
 type Ring struct {
-	Nodes  []*Node
-	opts   Options
-	last   int        // the number that was given last
-	ports  [kinds]int // the first node's, 0 for none
-	shared bool       // all nodes are at the first address
+	Nodes []*Node
+	opts  Options
+	// last is the highest number that a node has been given.
+	last int
+	// ports holds the first node's port numbers by kind, with 0 for a kind that is not used.
+	ports  [kinds]int
+	shared bool // all nodes are at the first address
 }
 
 // Host returns the address of a node by its number, which counts from 1.
@@ -96,8 +102,8 @@ func New(o Options) (*Ring, error) {
 	return r, nil
 }
 
-// takeFor binds the ports of a node after the first. At an address of its own it gets the first node's numbers. At the
-// shared address it gets the next free ones. The caller closes the ports, also after an error.
+// takeFor binds the ports for any node except the first. A node with its own address gets the same port numbers as the first node. A node
+// at the shared address gets the next free numbers. The caller must close the ports, even after an error.
 func (r *Ring) takeFor(node int) (taken ports, err error) {
 	shared := r.shared || IsMissing(Host(node))
 	for kind, wanted := range []int{native: r.opts.Native, internode: r.opts.Internode, operator: r.opts.Admin} {
@@ -171,7 +177,8 @@ func (r *Ring) grow(p ports) error {
 	return nil
 }
 
-// Start starts all nodes: the first, which begins the cluster, and then the others at once. It returns when they see each other.
+// Start starts the first node, which creates the cluster, and then starts all other nodes concurrently. It returns when all nodes see each
+// other as up.
 func (r *Ring) Start(ctx context.Context) error {
 	if err := r.Nodes[0].Start(ctx); err != nil {
 		return err
@@ -269,7 +276,8 @@ func (r *Ring) Kill() error {
 // Close shuts all nodes down cleanly. The ring cannot be restarted.
 func (r *Ring) Close() error {
 	for _, x := range r.Nodes {
-		x.Heal() // or it would wait for the others
+		// A node that is cut off would wait for the other nodes while it shuts down.
+		x.Heal()
 	}
 	return r.each(func(x *Node) error {
 		x.mu.Lock()
