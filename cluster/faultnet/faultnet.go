@@ -1,5 +1,6 @@
-// Package cable simulates a node's network cable, which can be pulled and plugged in while the node runs. Tests and
-// helenus demo use it. Pipes connects to a server within the process, without any network.
+// Package faultnet injects faults into a node's network connections. A Network can be disconnected, reconnected and slowed down while the
+// node runs. Tests and helenus demo use it. The package also offers Pipes, which connects clients to a server in the same process without
+// any network.
 //
 // Floor: below all.
 package faultnet
@@ -14,23 +15,27 @@ import (
 
 // Network carries the connections between one node and all others. Its methods may be called from any goroutine.
 type Network struct {
-	mu    sync.Mutex         // guards the rest
-	in    chan struct{}      // closed while the cable is plugged in
-	cut   bool               // for good
-	conns map[*conn]struct{} // that are open
-	// slow is the delay of incoming data. turned is closed when it changes.
+	mu sync.Mutex // guards the rest
+	// in is a closed channel while traffic may pass. Pull replaces it with an open channel, on which readers and writers wait.
+	in chan struct{}
+	// cut says that Cut has ended all traffic permanently.
+	cut bool
+	// conns holds the open connections.
+	conns map[*conn]struct{}
+	// slow is the delay of incoming data. turned is closed and replaced whenever slow changes, which ends the delays in progress.
 	slow   time.Duration
 	turned chan struct{}
 }
 
-// New returns a cable that is plugged in.
+// New returns a Network that lets all traffic pass.
 func New() *Network {
 	c := &Network{in: make(chan struct{}), conns: map[*conn]struct{}{}, turned: make(chan struct{})}
 	close(c.in)
 	return c
 }
 
-// Pull stops what goes through the cable, in both directions. As with a real one nobody is told: connections stay, and wait.
+// Pull stops all traffic in both directions until Plug is called. As when a network plug is pulled, neither side gets an error:
+// connections stay open and wait.
 func (c *Network) Pull() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -48,7 +53,7 @@ func (c *Network) Plug() {
 	}
 }
 
-// Plugged reports whether something goes through the cable.
+// Plugged reports whether traffic can pass.
 func (c *Network) Plugged() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,7 +77,7 @@ func (c *Network) Slow(d time.Duration) {
 	c.slow, c.turned = d, make(chan struct{})
 }
 
-// Cut ends all connections at once, as the end of a process does, and lets nothing through any more.
+// Cut closes all connections at once, as the end of a process does. No traffic passes afterwards.
 func (c *Network) Cut() {
 	c.mu.Lock()
 	c.cut = true
@@ -85,11 +90,12 @@ func (c *Network) Cut() {
 	c.conns = nil
 	c.mu.Unlock()
 	for x := range open {
-		_ = x.Close() // the other end is told by the system
+		// The operating system notifies the other end.
+		_ = x.Close()
 	}
 }
 
-// Dial connects to a peer, or waits until ctx ends when the cable is pulled.
+// Dial connects to a peer. While traffic is stopped, it waits until Plug is called or ctx ends.
 func (c *Network) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if !c.delay(ctx.Done()) || !c.wait(ctx.Done()) {
 		return nil, cmp.Or(context.Cause(ctx), net.ErrClosed)
@@ -102,10 +108,10 @@ func (c *Network) Dial(ctx context.Context, network, address string) (net.Conn, 
 	return c.wrap(nc)
 }
 
-// Listener returns a listener whose connections go through the cable.
+// Listener wraps l, so that the faults of this Network apply to the connections that l accepts.
 func (c *Network) Listener(l net.Listener) net.Listener { return &listener{l, c} }
 
-// wait returns when the cable is plugged in, or with false when end comes first or the cable is cut.
+// wait blocks while traffic is stopped. It returns false if end is closed first, or if the Network was cut.
 func (c *Network) wait(end <-chan struct{}) bool {
 	c.mu.Lock()
 	in := c.in
@@ -120,7 +126,7 @@ func (c *Network) wait(end <-chan struct{}) bool {
 	return !c.cut
 }
 
-// delay returns when the time of a slow cable is over, or with false when end comes first.
+// delay waits for the delay that Slow has set, or until that delay is changed. It returns false if end is closed first.
 func (c *Network) delay(end <-chan struct{}) bool {
 	c.mu.Lock()
 	d, turned := c.slow, c.turned
@@ -140,7 +146,7 @@ func (c *Network) delay(end <-chan struct{}) bool {
 	}
 }
 
-// wrap puts a connection through the cable.
+// wrap makes the faults of this Network apply to a connection. If the Network was cut, wrap closes the connection and returns an error.
 func (c *Network) wrap(nc net.Conn) (net.Conn, error) {
 	x := &conn{Conn: nc, faultnet: c, closed: make(chan struct{})}
 	c.mu.Lock()
@@ -167,7 +173,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	return l.faultnet.wrap(nc)
 }
 
-// conn is a connection through a cable. What has come while it is pulled is handed over when it is back.
+// conn is a connection to which the faults of a Network apply. Data that arrive while traffic is stopped are delivered when it resumes.
 type conn struct {
 	net.Conn
 	faultnet *Network

@@ -20,7 +20,7 @@ func NewPipes(addr netip.AddrPort) *Pipes {
 	return &Pipes{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
-// Connect opens a connection. The server sees from as the client's address, if that is valid.
+// Connect opens a connection to the listener. If the parameter from is a valid address, the server sees it as the client's address.
 func (l *Pipes) Connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
 	near, far := net.Pipe()
 	if from.IsValid() {
@@ -55,7 +55,7 @@ func (l *Pipes) Close() error {
 // Addr implements net.Listener.
 func (l *Pipes) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
 
-// relayed is a pipe that stands for a client elsewhere.
+// relayed is the server's end of a pipe. It reports the address of a remote client, on whose behalf the pipe was opened.
 type relayed struct {
 	net.Conn
 	from netip.AddrPort
