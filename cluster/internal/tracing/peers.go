@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wake"
 )
 
-// A traced request carries the trace's id to other nodes. Each of them notes what it does, and sends that to the coordinator, which writes the
-// trace as a whole. Source: org.apache.cassandra.tracing.Tracing; there each node writes what it did by itself.
+// A traced request carries the trace's ID to other nodes. Each of these nodes records its events and sends them to the coordinator, which
+// writes the whole trace. Source: org.apache.cassandra.tracing.Tracing. In Cassandra, each node writes its own events.
 
 // traceKey is the context key of a trace.
 type traceKey struct{}
@@ -27,8 +27,8 @@ func (t *Trace) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// Coordinator returns c, or a copy that traces if ctx has a trace. first is the first event, or
-// "" for none.
+// Coordinator returns c if ctx has no trace. Otherwise it returns a copy of c that records its work in the trace. If first is not empty,
+// it is added to the trace as an event.
 func Coordinator(ctx context.Context, c *coordinator.Coordinator, first string) *coordinator.Coordinator {
 	t, ok := ctx.Value(traceKey{}).(*Trace)
 	if !ok {
@@ -75,7 +75,8 @@ func (x *tracedNetwork) Call(to netip.AddrPort, m messaging.Message, done func([
 		} else {
 			t.note(networkThread, fmt.Sprintf("%v of /%v failed: %v", m.Verb, to, err))
 			if _, answered := errors.AsType[*messaging.Failure](err); !answered {
-				t.expect(-1) // no events will come
+				// The peer has not answered, so its events will not arrive either.
+				t.expect(-1)
 			}
 		}
 		done(reply, err)
@@ -92,7 +93,7 @@ func (t *Trace) expect(n int) {
 	}
 }
 
-// await waits up to traceWait for the events of all other nodes.
+// await waits until the events of all other nodes have arrived, but for no longer than traceWait.
 func (t *Trace) await() {
 	over := time.NewTimer(traceWait)
 	defer over.Stop()
@@ -134,7 +135,7 @@ type remoteTrace struct {
 	events []traceEvent
 }
 
-// note adds a line.
+// note records an event, unless the trace already has maxTraceEvents.
 func (t *remoteTrace) note(thread, activity string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,7 +144,8 @@ func (t *remoteTrace) note(thread, activity string) {
 	}
 }
 
-// Serve starts to trace a peer's request. It returns a reply function that sends the events before the answer.
+// Serve starts to trace a request from a peer. It wraps reply in a function that first sends the recorded events to the peer, and then
+// sends the answer.
 func (tr *Tracer) Serve(v messaging.Verb, q *messaging.Request, reply func([]byte, error)) func([]byte, error) {
 	t := &remoteTrace{tracer: tr, started: time.Now(), thread: "MutationStage"}
 	if v == messaging.Read || v == messaging.ReadRange {

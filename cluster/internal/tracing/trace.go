@@ -22,7 +22,7 @@ import (
 
 // Limits on the resources that tracing may use.
 const (
-	// maxTraceEvents and maxTraceText bound one trace.
+	// maxTraceEvents limits the number of events in one trace, and maxTraceText limits the bytes of each text in it.
 	maxTraceEvents = 1000
 	maxTraceText   = 16 << 10
 	// traceWait is how long a request waits for the events of other nodes. Later events are still accepted for
@@ -31,7 +31,7 @@ const (
 	lateTrace = 10 * time.Second
 )
 
-// Tracer makes the traces of one node. All its fields but TTL must be set. It is safe for concurrent use.
+// Tracer creates the traces of one node. All exported fields except TTL must be set. It is safe for concurrent use.
 type Tracer struct {
 	Self        netip.AddrPort
 	Partitioner token.Partitioner
@@ -43,7 +43,8 @@ type Tracer struct {
 	Send        func(netip.AddrPort, messaging.Message)
 	Log         *slog.Logger
 
-	traces sync.Map // by id: *Trace, while other nodes may still send events
+	// traces maps the ID of a trace to its *Trace, for as long as other nodes may still send events for it.
+	traces sync.Map
 }
 
 // Trace records one request in system_traces, including the events of other nodes. It is safe for concurrent use.
@@ -64,14 +65,15 @@ type Trace struct {
 
 // traceEvent is one step on one node. Its id contains the time.
 type traceEvent struct {
-	id       schema.UUID
-	source   netip.AddrPort
-	elapsed  time.Duration // since the node began with the request
-	thread   string        // Cassandra's name of the pool that does such work
+	id      schema.UUID
+	source  netip.AddrPort
+	elapsed time.Duration // since the node began with the request
+	// thread is the name of the thread pool that does this kind of work in Cassandra.
+	thread   string
 	activity string
 }
 
-// The threads of events.
+// These are the thread names that events show for work on a client's request and for network traffic.
 const (
 	clientThread  = "Native-Transport-Requests"
 	networkThread = "Messaging-EventLoop"
@@ -86,10 +88,10 @@ func (tr *Tracer) Start(client, request string, parameters map[string]string) *T
 	return t
 }
 
-// ID returns the id that the client is told.
+// ID returns the trace's ID, which is sent to the client.
 func (t *Trace) ID() [16]byte { return t.id }
 
-// Event adds a line; beyond a thousand they are dropped.
+// Event adds an event to the trace. Events beyond maxTraceEvents are dropped.
 func (t *Trace) Event(activity string) { t.note(clientThread, activity) }
 
 func (t *Trace) note(thread, activity string) {
@@ -109,8 +111,8 @@ func clip(s string) string {
 	return s
 }
 
-// End waits up to traceWait for the events of other nodes, then writes the trace in one step, because clients consider
-// it complete once duration is set. Later events are added separately.
+// End waits up to traceWait for the events of other nodes, and then writes the trace. The session and its events are written together,
+// because clients consider a trace complete as soon as its duration is set. Events that arrive later are written separately.
 func (t *Trace) End() {
 	duration := time.Since(t.started)
 	t.await()
@@ -159,7 +161,7 @@ func (t *Trace) session(table *schema.Table, duration time.Duration) request.Mut
 	return w.b.Mutation()
 }
 
-// eventRows returns the rows of events, as one mutation or none.
+// eventRows returns one mutation with a row of system_traces.events for each event, or no mutation if there are no events.
 func (t *Trace) eventRows(table *schema.Table, events []traceEvent) []request.Mutation {
 	if len(events) == 0 {
 		return nil
