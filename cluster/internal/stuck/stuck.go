@@ -1,5 +1,6 @@
-// Package stuck lists the decided writes that a node cannot carry out. Their clients have had their answers or have gone, so
-// only the operator can be told: by the log, by a metric and by nodetool checkup. Main type: List.
+// Package stuck lists the writes that are already decided but that a node cannot apply. The clients of such writes have had their answers
+// or have disconnected, so the failure can only be reported to the operator: in the log, in a metric and by nodetool checkup. The main
+// type is List.
 //
 // Floor: above storage/request.
 package stuck
@@ -17,10 +18,11 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Kind says what a decided write belongs to, in the words of a report.
+// Kind names the operation that a stuck write belongs to, as it appears in reports.
 type Kind string
 
-// The kinds. A replica cannot tell the replay of a batch from a repair, because they come with the same verb.
+// These are the kinds of stuck writes. The replay of a logged batch and a repair share one kind, because a replica receives both with the
+// same message verb and cannot distinguish them.
 const (
 	Transaction   Kind = "transaction"
 	Conditional   Kind = "conditional write"
@@ -29,10 +31,10 @@ const (
 	ViewUpdate    Kind = "view update"
 )
 
-// Write describes a stuck write. Nodes of different versions exchange it, so a field keeps its name and meaning.
+// Write describes a stuck write. Nodes of different versions exchange this struct, so a field must never change its name or meaning.
 type Write struct {
 	Kind Kind `json:"kind"`
-	// Table is keyspace.table, and Key the beginning of the partition key as text.
+	// Table has the form keyspace.table. Key is the partition key as text, shortened if it is long.
 	Table string `json:"table"`
 	Key   string `json:"key"`
 	Cause string `json:"cause"`
@@ -44,9 +46,11 @@ func (w Write) String() string {
 }
 
 const (
-	// MaxWrites bounds a List. A full disk stops any number of writes, and a few of them tell the cause.
+	// MaxWrites is the maximum length of a List. A full disk can block any number of writes, and a few of them are enough to show the
+	// cause.
 	MaxWrites = 32
-	// kept is how long a write stays in the list after its last failure. Whoever holds such a write tries again within that time.
+	// kept is how long a write stays in the list after its last failure. Every component that holds such a write retries it within that
+	// time, so a write that is still stuck stays listed.
 	kept = time.Minute
 	// maxKeyText bounds Write.Key, in bytes.
 	maxKeyText = 128
@@ -56,24 +60,26 @@ const (
 type List struct {
 	now func() time.Time
 	log *slog.Logger
-	// length is that of entries. It spares the writes that succeed the lock.
+	// length mirrors len(entries), so that a successful write can skip the lock while the list is empty.
 	length atomic.Int32
 
 	mu      sync.Mutex // guards the rest
 	entries []entry    // the oldest first
-	// logged counts the lines of the log since window. It is at most MaxWrites, so that the log cannot be flooded.
+	// logged counts the log lines that were written since the time window. It never exceeds MaxWrites, so that failures cannot flood the
+	// log.
 	logged int
 	window time.Time
 }
 
 type entry struct {
 	Write
-	table  schema.UUID
-	key    string
-	failed time.Time // the last time
+	table schema.UUID
+	key   string
+	// failed is the time of the last failed attempt.
+	failed time.Time
 }
 
-// New returns an empty list, which logs each write that it takes.
+// New returns an empty list. The list logs a warning when it adds a write.
 func New(now func() time.Time, log *slog.Logger) *List { return &List{now: now, log: log} }
 
 // Note records that a write to a partition has failed.
@@ -129,7 +135,7 @@ func (l *List) findLocked(kind Kind, table schema.UUID, key []byte) int {
 	return slices.IndexFunc(l.entries, func(e entry) bool { return e.Kind == kind && e.table == table && e.key == string(key) })
 }
 
-// expireLocked drops the writes that nobody has tried again, and returns the time.
+// expireLocked drops the writes that have not failed again within the duration kept, and returns the current time.
 func (l *List) expireLocked() time.Time {
 	now := l.now()
 	l.entries = slices.DeleteFunc(l.entries, func(e entry) bool { return now.Sub(e.failed).Abs() > kept })
