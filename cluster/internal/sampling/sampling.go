@@ -18,14 +18,15 @@ import (
 
 // Service samples the requests of one engine. It is safe for concurrent use.
 type Service struct {
-	// Samplers returns those of the engine.
+	// Samplers returns the storage engine's samplers.
 	Samplers func() *sampler.Set
-	// Go runs a schedule in the background. Its context ends with the node.
+	// Go runs a scheduled sampling in the background. The context that it passes ends when the node stops.
 	Go  func(func(context.Context))
 	Log *slog.Logger
 
-	mu   sync.Mutex          // guards list
-	list []scheduledSampling // no two share a table
+	mu sync.Mutex // guards list
+	// list holds the scheduled samplings. No two of them cover the same table.
+	list []scheduledSampling
 }
 
 type scheduledSampling struct {
@@ -64,7 +65,8 @@ func (s *Service) ScheduleSampling(a admin.Sampling) error {
 	s.Go(func(life context.Context) {
 		defer context.AfterFunc(life, stop)()
 		for tick := time.Tick(time.Duration(a.Interval) * time.Millisecond); ctx.Err() == nil; {
-			all, _ := s.Sample(ctx, a) // what was sampled until the stop is logged too
+			// The error is ignored, so that a sampling that was stopped early is still logged.
+			all, _ := s.Sample(ctx, a)
 			for _, name := range a.Samplers {
 				for _, x := range all[name] {
 					s.Log.Info("Sampled", slog.String("sampler", name), slog.String("table", x.Table), slog.String("value", x.Value), slog.Int64("count", x.Count))
