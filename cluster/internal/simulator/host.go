@@ -29,13 +29,14 @@ type Host struct {
 
 // call is a request that was sent to a host.
 type call struct {
-	from  *Host
-	life  int // of from
+	from *Host
+	// life is the life of the host from in which the request was sent.
+	life  int
 	end   func(reply []byte, err error)
 	ended bool
 }
 
-// reset begins a new life: nobody listens yet.
+// reset begins a new life of the host, in which no handlers are registered yet.
 func (h *Host) reset() {
 	h.life++
 	h.up = true
@@ -51,7 +52,7 @@ func (h *Host) Addr() netip.AddrPort { return h.addr }
 // Rand returns the host's random source.
 func (h *Host) Rand() *rand.Rand { return h.rand }
 
-// FS returns the disk as it is in this life.
+// FS returns the host's disk. Crash replaces the disk, so call FS again after a restart.
 func (h *Host) FS() *vfs.Mem { return h.disk }
 
 // Up reports whether the host runs.
@@ -63,7 +64,7 @@ func (h *Host) Now() time.Time { return h.world.now.Add(h.skew) }
 // Skew sets the host's clock ahead of the true time, or behind it.
 func (h *Host) Skew(d time.Duration) { h.skew = d }
 
-// AfterFunc calls f in d, unless stop is called or the host crashes before.
+// AfterFunc calls f after the duration d, unless stop is called or the host crashes first.
 func (h *Host) AfterFunc(d time.Duration, f func()) (stop func()) {
 	e := &event{at: h.world.now.Add(max(d, 0)), host: h, life: h.life, run: f}
 	h.world.push(e)
@@ -79,7 +80,8 @@ func (h *Host) Crash() {
 			c.from.AfterFunc(h.world.delay(), func() { c.end(nil, messaging.ErrLost) })
 		}
 	}
-	// The clone draws once for each unsynced change, and background work decides how many there are. So it gets a source of its own.
+	// CrashClone draws one random number for each unsynced change, and the number of such changes depends on background work. It therefore
+	// gets its own random source, which keeps the world's source deterministic.
 	h.disk = h.disk.CrashClone(rand.New(rand.NewPCG(h.world.rand.Uint64(), 0)))
 	h.life++
 	h.up = false
@@ -93,7 +95,7 @@ func (h *Host) Move(to netip.AddrPort) {
 	h.world.byAddr[to] = h
 }
 
-// Mount gives a host that is down another disk: an empty one, or a copy.
+// Mount replaces the disk of a host that is down, for example with an empty disk or with a copy.
 func (h *Host) Mount(disk *vfs.Mem) {
 	h.world.Note("%v gets another disk", h.addr)
 	h.disk = disk
@@ -105,7 +107,7 @@ func (h *Host) Restart() {
 	h.reset()
 }
 
-// Pause freezes the host for d. Its events are delayed until then.
+// Pause freezes the host for the duration d. Its timers and messages are delayed until the pause ends.
 func (h *Host) Pause(d time.Duration) {
 	h.world.Note("%v pauses for %v", h.addr, d)
 	h.pausedUntil = h.world.now.Add(d)
@@ -117,8 +119,8 @@ func (h *Host) Handle(v messaging.Verb, f messaging.Handler) { h.handlers[v] = f
 // Epoch sets the source of the metadata epoch that the host's messages carry.
 func (h *Host) Epoch(f func() uint64) { h.epoch = f }
 
-// Call sends a request like messaging.Messenger. It calls done once, unless the host crashes first. A nil done asks for
-// no answer.
+// Call sends a request as messaging.Messenger does. It calls done exactly once, unless this host crashes first. If done is nil, no answer
+// is requested.
 func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error)) {
 	w, peer := h.world, h.world.byAddr[to]
 	c := &call{from: h, life: h.life, end: func([]byte, error) {}}
@@ -183,7 +185,7 @@ func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func(
 	}
 }
 
-// delay draws how long a message is under way.
+// delay returns a random time for a message to travel, between Faults.MinDelay and Faults.MaxDelay.
 func (w *World) delay() time.Duration {
 	d := w.Faults.MinDelay
 	if spread := w.Faults.MaxDelay - w.Faults.MinDelay; spread > 0 {
@@ -192,7 +194,7 @@ func (w *World) delay() time.Duration {
 	return d
 }
 
-// sum is a short name for a body in the trace (FNV-1a).
+// sum returns the FNV-1a hash of a message's body, which stands for the body in the trace.
 func sum(b []byte) uint32 {
 	s := uint32(2166136261)
 	for _, c := range b {

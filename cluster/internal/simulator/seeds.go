@@ -5,8 +5,9 @@ import (
 	"strconv"
 )
 
-// Seeds returns the first seed and the number of seeds for a test: by default 1 and count. SIMULATOR_SEED overrides the
-// first and SIMULATOR_SEEDS the number. SIMULATOR_SEED alone runs just that seed.
+// Seeds returns the first random seed and the number of seeds that a test should run. The defaults are 1 and count. The environment
+// variable SIMULATOR_SEED overrides the first seed, and SIMULATOR_SEEDS overrides the number. If only SIMULATOR_SEED is set, just that
+// seed is run.
 func Seeds(count uint64) (first, n uint64) {
 	first = 1
 	if v, err := strconv.ParseUint(os.Getenv("SIMULATOR_SEED"), 10, 64); err == nil {

@@ -1,8 +1,8 @@
-// Package simulator runs nodes in one goroutine under a virtual clock, so that one seed replays a run: their time, their random
-// numbers, the network between them and their disks come from here. Its nouns are the World and the Host.
+// Package simulator runs several nodes in one goroutine under a virtual clock, so that a run can be replayed from its random seed. The
+// package provides the nodes' time, their random numbers, their disks and the network between them. The main types are World and Host.
 //
-// Code on a Host must not start goroutines, block, or depend on map order. It only reacts to timers and messages.
-// Comparing the traces of two runs of a seed checks this.
+// Code on a Host must not start goroutines, block, or depend on the iteration order of maps. It only reacts to timers and messages. Tests
+// check this by comparing the traces of two runs with the same seed.
 //
 // Floor: above messaging and storage/vfs; only tests use it.
 package simulator
@@ -24,11 +24,11 @@ import (
 // Start is the time at which every world begins.
 var Start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Faults are what the network does to each message. The zero value is a perfect network of no delay.
+// Faults describe what the network does to each message. The zero value is a perfect network without delay.
 type Faults struct {
-	// Drop and Duplicate are probabilities.
+	// Drop and Duplicate are the probabilities that a message is lost, and that it is delivered twice.
 	Drop, Duplicate float64
-	// Delays are drawn between MinDelay and MaxDelay, so that messages overtake each other.
+	// MinDelay and MaxDelay bound the random delay of each message. Different delays let messages overtake each other.
 	MinDelay, MaxDelay time.Duration
 	// PerByte is how much longer a message takes for each byte of its body.
 	PerByte time.Duration
@@ -62,7 +62,7 @@ func New(seed uint64) *World {
 // Log sets a function that receives one line per event, for debugging.
 func (w *World) Log(f func(string)) { w.log = f }
 
-// Now returns the true time, which no host knows.
+// Now returns the true time of the simulation. Code on a host sees only Host.Now, which may be skewed.
 func (w *World) Now() time.Time { return w.now }
 
 // Rand returns the world's random source, for faults and load.
@@ -83,8 +83,9 @@ func (w *World) Note(format string, args ...any) {
 func (w *World) mark(line string) {
 	var b [8]byte
 	binary.LittleEndian.PutUint64(b[:], uint64(w.now.UnixNano()))
-	_, _ = w.trace.Write(b[:])         // writing to a hash cannot fail
-	_, _ = w.trace.Write([]byte(line)) // likewise
+	_, _ = w.trace.Write(b[:]) // writing to a hash cannot fail
+	// Writing to a hash cannot fail.
+	_, _ = w.trace.Write([]byte(line))
 }
 
 // After calls f after d of true time. Tests use it to schedule load and faults.
@@ -92,7 +93,7 @@ func (w *World) After(d time.Duration, f func()) {
 	w.push(&event{at: w.now.Add(max(d, 0)), run: f})
 }
 
-// Step carries out the next event; false means that there is none.
+// Step runs the next event. It returns false if no event is left.
 func (w *World) Step() bool {
 	for len(w.events) > 0 {
 		e := heap.Pop(&w.events).(*event)
@@ -120,7 +121,7 @@ func (w *World) Run(d time.Duration) {
 	w.now = end
 }
 
-// RunUntil carries out events until done holds, and reports whether it did within limit.
+// RunUntil runs events until done returns true, but for no more than limit of simulated time. It reports whether done has returned true.
 func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 	end := w.now.Add(limit)
 	for !done() {
@@ -133,7 +134,7 @@ func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 	return true
 }
 
-// Cut lets no message pass from one host to the other, one way, until Heal.
+// Cut drops all messages from one host to another until Heal is called. The opposite direction is not affected.
 func (w *World) Cut(from, to *Host) { w.cut[[2]*Host{from, to}] = true }
 
 // Partition cuts the given hosts off from all others, in both directions.
@@ -151,7 +152,7 @@ func (w *World) Partition(some ...*Host) {
 	}
 }
 
-// Heal lets all messages pass again; the Faults stay.
+// Heal undoes all calls of Cut and Partition. The Faults of the network still apply.
 func (w *World) Heal() { clear(w.cut) }
 
 // event is a scheduled call. If it belongs to a host, a crash of that host cancels it.
@@ -172,7 +173,7 @@ func (w *World) push(e *event) {
 	heap.Push(&w.events, e)
 }
 
-// eventQueue is a heap by time, then by when the event was made.
+// eventQueue is a heap of events, ordered by their time and then by the order in which they were scheduled.
 type eventQueue []*event
 
 func (q eventQueue) Len() int { return len(q) }
@@ -198,7 +199,7 @@ func (q *eventQueue) Pop() any {
 	return e
 }
 
-// AddHost adds a host of the given internode address, its disk empty.
+// AddHost adds a host with the given internode address and an empty disk.
 func (w *World) AddHost(addr netip.AddrPort) *Host {
 	h := &Host{world: w, addr: addr, rand: rand.New(rand.NewPCG(w.seed, uint64(len(w.hosts))+2)), disk: vfs.NewMem()}
 	h.reset()
