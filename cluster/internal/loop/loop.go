@@ -1,5 +1,5 @@
-// Package loop runs a state machine outside the simulator. A Loop handles all its timers, messages and answers on one
-// goroutine.
+// Package loop runs a state machine on a real node, with the same interface that the simulator offers in tests. A Loop handles all timers,
+// messages and answers of the state machine on one goroutine.
 //
 // Floor: above cluster/messaging.
 package loop
@@ -21,7 +21,7 @@ type Network interface {
 	Handle(v messaging.Verb, f messaging.Handler)
 }
 
-// maxQueue bounds how many requests of peers wait.
+// maxQueue is the queue length at which further requests from peers are refused.
 const maxQueue = 1 << 14
 
 // ErrBusy is returned to peers whose requests do not fit into the queue.
@@ -45,7 +45,7 @@ func New(net Network, random *rand.Rand) *Loop {
 	return &Loop{net: net, random: random, timers: map[*time.Timer]struct{}{}, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
-// Run calls what was posted until Close. It is called once, on a goroutine of its own.
+// Run calls the posted functions in order until Close is called. Call Run once, on a goroutine of its own.
 func (l *Loop) Run() {
 	defer close(l.ended)
 	var batch []func()
@@ -76,7 +76,7 @@ func (l *Loop) Post(f func()) bool {
 	return true
 }
 
-// Close returns when all that was posted has been called.
+// Close stops the loop and its timers. It returns when all functions that were already posted have run.
 func (l *Loop) Close() {
 	l.mu.Lock()
 	l.closed = true
@@ -92,7 +92,7 @@ func (l *Loop) Close() {
 // Now returns the time.
 func (l *Loop) Now() time.Time { return time.Now() }
 
-// AfterFunc calls f in d, unless stop is called before.
+// AfterFunc posts f to the loop after the duration d, unless stop is called first.
 func (l *Loop) AfterFunc(d time.Duration, f func()) (stop func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
