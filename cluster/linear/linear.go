@@ -12,7 +12,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Step is a read, or a write of To if the register holds From. To must be unique and not 0, the initial value.
+// Step is one operation on the register Key. It is either a read, or a compare-and-set that writes To if the register holds From. To must
+// be unique, and must not be 0, which is the initial value of every register.
 type Step struct {
 	Key      string
 	Read     bool
@@ -26,17 +27,18 @@ type Result struct {
 	unknown bool
 }
 
-// Failed is the result of a step that has ended with an error. It may have taken effect. It cannot do so any more once a later
-// step on its register has succeeded, because clients read to find out.
+// Failed is the result of a step that has ended with an error. Such a step may still have taken effect. Once a later step on the same
+// register has succeeded, the failed step must not take effect any more, because clients read the register to learn the outcome.
 var Failed = Result{unknown: true}
 
-// History is what clients did. It is safe for concurrent use.
+// History records the steps that clients have run, with their times and results. It is safe for concurrent use.
 type History struct {
 	mu  sync.Mutex // guards ops
 	ops []*porcupine.Operation
 }
 
-// Begin records the start of a step. Call end with its result, with Failed, or never if the client has heard nothing.
+// Begin records the start of a step. Call end with the step's result, or with Failed after an error. If the client never gets an answer,
+// do not call end.
 func (h *History) Begin(s Step, at int64) (end func(r Result, at int64)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -49,7 +51,8 @@ func (h *History) Begin(s Step, at int64) (end func(r Result, at int64)) {
 	}
 }
 
-// Check looks for an order of the steps that explains what was seen. The error says that there is none, or that none was found in time.
+// Check searches for an order of the steps that explains all results. It returns an error if there is no such order, or if none was found
+// within limit.
 func (h *History) Check(limit time.Duration) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -59,8 +62,8 @@ func (h *History) Check(limit time.Duration) error {
 	return nil
 }
 
-// known drops unanswered reads, and unanswered writes whose value nobody saw. Values are unique, so such a write either
-// failed or was the last one.
+// known returns the steps that the search has to explain. It drops reads without a result, and writes without a result whose value no
+// other step has seen. That is safe because values are unique: such a write either had no effect or was the last one.
 func (h *History) known() []porcupine.Operation {
 	type place struct {
 		key   string
@@ -94,7 +97,8 @@ func (h *History) known() []porcupine.Operation {
 	return list
 }
 
-// knownAt returns the first end of a step that has begun on the same register after op has failed, and has succeeded.
+// knownAt returns the time by which the failed step op must have taken effect, if it ever did. That is the earliest end of a successful
+// step on the same register that began after op had failed.
 func (h *History) knownAt(op *porcupine.Operation) int64 {
 	at := int64(math.MaxInt64)
 	for _, later := range h.ops {
