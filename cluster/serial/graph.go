@@ -2,31 +2,39 @@ package serial
 
 import "slices"
 
-// shortenings is the most searches for a shorter cycle. Each may visit the whole graph.
+// shortenings is the maximum number of searches for a shorter cycle. Each search may visit the whole graph.
 const shortenings = 16
 
 // kind is the reason why one transaction precedes another.
 type kind uint8
 
 const (
-	writeWrite  kind = iota // the second appends right after the first
-	writeRead               // the second reads an append of the first
-	readWrite               // the first misses an append of the second
-	unseenWrite             // as readWrite, for an append that no read shows
-	realTime                // the second starts after the end of the first
+	// writeWrite means that the second transaction appends to a list directly after the first.
+	writeWrite kind = iota
+	// writeRead means that the second transaction reads an append of the first.
+	writeRead
+	// readWrite means that the first transaction reads a list without an append of the second.
+	readWrite
+	// unseenWrite means that the first transaction reads a list without an append of the second, and no other read shows that append
+	// either.
+	unseenWrite
+	// realTime means that the second transaction starts after the first has ended.
+	realTime
 )
 
-// edge leads to a node that must come later.
+// edge points to a node of the graph that must come later in the serial order.
 type edge struct {
 	to   int
 	kind kind
 	list *list // nil for realTime
 }
 
-// graph has a node for each transaction, and then junctions. A junction stands for the edges from all that lead to it to all that it leads to.
+// graph is the precedence graph of a history. Its first nodes are the transactions, and the remaining nodes are junctions. A junction
+// keeps the graph small: it stands for an edge from each of its predecessors to each of its successors.
 type graph struct {
 	transactions int
-	edges        [][]edge // by the node that they leave
+	// edges[n] holds the edges that leave node n.
+	edges [][]edge
 }
 
 func newGraph(transactions int) *graph {
@@ -35,7 +43,7 @@ func newGraph(transactions int) *graph {
 
 func (g *graph) add(from int, e edge) { g.edges[from] = append(g.edges[from], e) }
 
-// junction adds a node that is no transaction.
+// junction adds a helper node that is not a transaction, and returns its number.
 func (g *graph) junction() int {
 	g.edges = append(g.edges, nil)
 	return len(g.edges) - 1
@@ -63,7 +71,8 @@ func (g *graph) shortCycle() []edge {
 
 // onCycle returns a transaction that lies on a cycle, or -1. It searches depth first.
 func (g *graph) onCycle() int {
-	followed := make([]int, len(g.edges)) // how many edges of each node
+	// followed[n] counts the edges of node n that the search has already followed.
+	followed := make([]int, len(g.edges))
 	onPath := make([]bool, len(g.edges))
 	var path []int
 	for root := range g.transactions {
@@ -77,7 +86,9 @@ func (g *graph) onCycle() int {
 			to := g.edges[node][followed[node]].to
 			followed[node]++
 			if onPath[to] {
-				return slices.Min(path[slices.Index(path, to):]) // junctions have the higher numbers, and form no cycle alone
+				// The lowest node on the cycle is a transaction, because junctions have higher numbers and cannot form a cycle by
+				// themselves.
+				return slices.Min(path[slices.Index(path, to):])
 			}
 			path, onPath[to] = append(path, to), true
 		}

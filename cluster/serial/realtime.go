@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// orderByTime puts each committed transaction before all that start after its end. A chain of junctions, one for each end, keeps the
-// number of edges linear: a transaction enters the chain at its end, and is reached from the last end before its start.
+// orderByTime adds the edges that put each committed transaction before all transactions that start after it ends. To keep the number of
+// edges linear, it builds a chain of junctions, with one junction for each end time. Each committed transaction has an edge to the
+// junction of its own end. Each transaction has an edge from the junction of the last end before its start.
 func (c *checker) orderByTime() {
 	var ended []int
 	for i, t := range c.history {

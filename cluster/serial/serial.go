@@ -1,7 +1,7 @@
 // Package serial checks whether a history of transactions that read lists and append to them is strictly serializable.
 //
-// The longest list that was read of a key tells the order of its appends. That order, the reads and the real time each say that one
-// transaction precedes another. The history is strictly serializable if these edges form no cycle.
+// For each key, the longest list that any transaction has read gives the order of the appends to that key. This order, the reads and real
+// time each require some transactions to precede others. The history is strictly serializable if these requirements form no cycle.
 //
 // Floor: below all; only tests use it. Source of the idea: Kingsbury and Alvaro, "Elle" (VLDB 2020).
 package serial
@@ -21,7 +21,7 @@ const (
 	Unknown           // applied at any time after its start, or never
 )
 
-// Read is the list of a key before the appends of the reading transaction.
+// Read is the list that a transaction has read for a key, without the transaction's own appends.
 type Read struct {
 	Key  string
 	List []int64
@@ -35,11 +35,13 @@ type Append struct {
 
 // Transaction is one attempt of a client. It may append to a key that it does not read, and several times to one key.
 type Transaction struct {
-	// Start and End come from one clock for the whole history. Equal times count as overlapping. End counts only when Committed.
+	// Start and End must come from one clock for the whole history. Transactions with equal times count as overlapping. End is used only
+	// if the Outcome is Committed.
 	Start, End int64
 	Outcome    Outcome
-	Reads      []Read // count only when Committed
-	Appends    []Append
+	// Reads are used only if the Outcome is Committed.
+	Reads   []Read
+	Appends []Append
 }
 
 // Check returns an error unless one order of the transactions explains all reads and respects real time. All lists begin empty.
@@ -63,11 +65,12 @@ type checker struct {
 	history []Transaction
 	byKey   map[string]*list
 	lists   []*list // in the order of the history, so that one history always gives the same error
-	applied []bool  // for each transaction: a read shows one of its appends
+	// applied[i] says that some read shows an append of transaction i.
+	applied []bool
 	graph   *graph
 }
 
-// list is what the history tells about one key.
+// list collects the appends and reads of one key in the history.
 type list struct {
 	key     string
 	writes  []write // in the order of the history
@@ -82,7 +85,8 @@ type list struct {
 type write struct {
 	transaction int
 	value       int64
-	seen        bool // the longest list has it
+	// seen says that the longest list that was read contains this append.
+	seen bool
 }
 
 func (c *checker) list(key string) *list {
@@ -121,7 +125,8 @@ func (c *checker) collect() error {
 	return nil
 }
 
-// orderAppends finds the writer of each value of the longest lists, and adds the ww edges.
+// orderAppends finds the transaction that has appended each value of the longest lists, and adds a write-write edge between consecutive
+// writers.
 func (c *checker) orderAppends() error {
 	for _, l := range c.lists {
 		for at, value := range l.longest {
@@ -149,7 +154,8 @@ func (c *checker) orderAppends() error {
 	return nil
 }
 
-// orderReads puts each reader after the last append that it sees (wr) and before the first that it misses (rw).
+// orderReads adds edges that put each reading transaction after the last append that it sees (write-read), and before the first append
+// that it misses (read-write).
 func (c *checker) orderReads() error {
 	for i, t := range c.history {
 		if t.Outcome != Committed {
@@ -165,7 +171,8 @@ func (c *checker) orderReads() error {
 				return fmt.Errorf("no prefix: at index %d of %q, T%d reads %d and T%d reads %d", at, l.key, i, r.List[at], l.reader, l.longest[at])
 			}
 			if n > 0 {
-				c.graph.add(l.writers[n-1], edge{i, writeRead, l}) // a cycle by itself if the transaction sees its own append
+				// If the transaction sees its own append, this edge alone is a cycle.
+				c.graph.add(l.writers[n-1], edge{i, writeRead, l})
 			}
 			if n == len(l.longest) {
 				l.current = append(l.current, i)
@@ -177,8 +184,9 @@ func (c *checker) orderReads() error {
 	return nil
 }
 
-// orderUnseen handles the appends that no read shows. A committed one is lost. An Unknown transaction that shows at another key may
-// have come after the last read of this key, so it is put after all readers.
+// orderUnseen handles the appends that no read shows. If the appending transaction has committed, the append was lost, which is an error.
+// If its outcome is Unknown but one of its other appends was read, the transaction was applied, possibly after the last read of this key.
+// It is then ordered after all readers of the key.
 func (c *checker) orderUnseen() error {
 	for _, l := range c.lists {
 		hub := -1
