@@ -1,7 +1,7 @@
-// Package spareport finds ports for tests that let go of a port and need it again.
+// Package spareport finds ports for tests that release a port and later bind it again.
 //
-// Port 0 does not serve for that. The system takes such a port from the range that it also uses for every outgoing
-// connection, so on a busy machine another process soon has it.
+// Listening on port 0 does not work for such tests. The system picks that port from the range that it also uses for outgoing connections,
+// so on a busy machine another process soon takes the released port.
 package spareport
 
 import (
@@ -12,16 +12,17 @@ import (
 	"testing"
 )
 
-// Linux hands out ports from 32768 on, other systems from 49152.
+// The ports are taken from first to first+count-1. That is below the ports that the system assigns by itself, which begin at 32768 on
+// Linux and at 49152 elsewhere.
 const first, count = 20000, 12000
 
-// A process walks through the ports from a random one, so it never picks one that it has just let go.
+// Each process tries the ports in sequence, starting at the random offset origin, so it never picks a port that it has just released.
 var (
 	origin = rand.Uint32N(count)
 	tried  atomic.Uint32
 )
 
-// Listen listens on a port of 127.0.0.1 that the system gives to nobody unasked.
+// Listen listens on a port of 127.0.0.1 that the system never assigns automatically.
 func Listen(t testing.TB) net.Listener {
 	t.Helper()
 	for left := 100; ; left-- {
@@ -36,7 +37,7 @@ func Listen(t testing.TB) net.Listener {
 	}
 }
 
-// Number returns such a port, on which nobody listens.
+// Number returns the number of a free port that the system never assigns automatically.
 func Number(t testing.TB) string {
 	t.Helper()
 	l := Listen(t)
