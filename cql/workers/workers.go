@@ -1,5 +1,5 @@
-// Package crew reuses goroutines. The stack of a reused goroutine has already grown to the size that requests need. In
-// a new goroutine, growing the stack would take longer than most requests.
+// Package workers provides a goroutine pool. The stack of a reused goroutine has already grown to the size that requests need. In a new
+// goroutine, growing the stack would take longer than most requests.
 package workers
 
 import (
@@ -48,7 +48,7 @@ func (c *Pool) work(f func()) {
 	}
 }
 
-// rest adds a waiting goroutine. It returns false after Close.
+// rest adds the calling goroutine to the idle list. The goroutine then receives its next function on next. rest returns false after Close.
 func (c *Pool) rest(next chan func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,7 +63,7 @@ func (c *Pool) rest(next chan func()) bool {
 	return true
 }
 
-// look stops the goroutines that were idle since the last check.
+// look runs every restTime, and stops the goroutines that have been idle for that whole interval.
 func (c *Pool) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
