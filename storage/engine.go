@@ -104,8 +104,9 @@ type Engine struct {
 	bases [256]sync.Mutex
 	// change serialises SetSchema and Truncate, and guards the rest. It comes before the locks of table.Set.
 	change sync.Mutex
-	// before has the latest schema, which during Replay is that of the previous run; nil if that is not known.
-	// generation is that of the next one. waiting holds the tables that have data here and no store.
+	// before records the latest schema. During Replay it is the schema of the previous run, or nil if that schema is not known. generation
+	// is the generation of the metadata log from which the next schema comes. waiting holds the tables that have data on this node but no
+	// store yet.
 	before     *manifest.Run
 	generation uint64
 	waiting    map[schema.UUID]bool

@@ -230,7 +230,7 @@ const (
 	minFree     = 1 << 30
 )
 
-// errDiskFull is the error of writes while the disk is full. Its text is that of Cassandra's guardrail
+// errDiskFull is the error for writes while the disk is full. It has the same text as the error of Cassandra's guardrail
 // data_disk_usage_percentage_fail_threshold.
 var errDiskFull = overloaded("Write request failed because disk usage exceeds failure threshold")
 

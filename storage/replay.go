@@ -27,8 +27,8 @@ const (
 	twoSegments = 8
 )
 
-// replay restores the log's data. One goroutine reads the log and distributes mutations to workers by token, so that
-// those of one partition stay in order. Workers read them directly from the segment's buffer.
+// replay restores the data in the commit log. One goroutine reads the log and distributes the mutations to workers by token, so that the
+// mutations of one partition stay in order. The workers read the mutations directly from the segment's buffer.
 type replay struct {
 	fs      vfs.FS
 	logDir  string
@@ -277,7 +277,7 @@ type buckets struct {
 	touched byte // keeps the compiler from removing touch
 }
 
-// sort returns the sorted items. Items in one bucket, and so those of one partition, stay in order.
+// sort returns the items sorted into buckets by token. The items in one bucket keep their order, so the items of one partition do too.
 func (b *buckets) sort(items []replayItem) []replayItem {
 	clear(b.ends[:])
 	for i := range items {

@@ -25,7 +25,8 @@ import (
 // table that the schema lacks is deleted only if its DROP is known. Otherwise it waits. Its SSTables stay live in the
 // manifest, and its mutations move from the commit log to a journal. Both are back when the schema has the table.
 
-// waitingName is the journal with the mutations of a table that waits. Its records are those of the commit log.
+// waitingName is the format of the name of a journal that keeps the replayed mutations of a table whose schema is not known yet. The
+// journal's records have the same format as the records of the commit log.
 const waitingName = "waiting-%x.journal"
 
 // sizeSuffix ends the name of a file that says how long such a journal is, because a cut one would pass for a shorter one.
@@ -48,7 +49,8 @@ type strays struct {
 // stray is such a table.
 type stray struct {
 	dropped bool
-	// Mutations up to the sequence number done were flushed or void before the replay. last is that of the latest other.
+	// done is the sequence number up to which the table's mutations were already flushed or truncated before the replay. last is the
+	// sequence number of the latest replayed mutation after done, or 0 if there is none.
 	done, last uint64
 	batch      []byte
 	count      uint64 // of the mutations in batch

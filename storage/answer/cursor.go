@@ -15,7 +15,7 @@ type Cursor struct {
 	clustering int
 	more       bool
 	left       int
-	// Key and Token are those of the next partition, unless Ended.
+	// Key and Token identify the next partition. They are not valid once Ended reports true.
 	Key   []byte
 	Token token.Token
 }
@@ -48,7 +48,7 @@ func (c *Cursor) Ended() bool { return c.left == 0 || c.in.Bad }
 // Short reports whether the answer has ended before all that was asked. It says nothing of later partitions then.
 func (c *Cursor) Short() bool { return c.left == 0 && c.more || c.in.Bad }
 
-// Before reports whether the next partition comes before that of another cursor.
+// Before reports whether the next partition of c comes before the next partition of other.
 func (c *Cursor) Before(other *Cursor) bool {
 	return comparePartitions(&Partition{Key: c.Key, Token: c.Token}, &Partition{Key: other.Key, Token: other.Token}) < 0
 }

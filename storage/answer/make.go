@@ -23,10 +23,12 @@ func limitsOf(rd *request.Read) (rows, bytes int) {
 	return min(cmp.Or(max(rd.RowLimit, 0), MaxRows), MaxRows), min(cmp.Or(rd.MaxBytes, MaxBytes), MaxBytes)
 }
 
-// Append encodes the answer to a read from the data in src: everything that the read asks for, or its first part with
-// as many live rows as the reader needs. It drops the tombstones that p purges, as if everything had been
-// compacted. Of columns that the read does not ask for, it only includes what shows that a row exists, without the
-// values. What has expired at p.Now becomes a tombstone. longestTTL is that of merge.LapseOf. It closes src.
+// Append encodes the answer to a read from the data in src, and closes src. The answer holds everything that the read asks for, or only
+// its first part if that part has as many live rows as the reader needs.
+//
+// Append drops the tombstones that p purges, as if all data had been compacted, and turns data that have expired at p.Now into tombstones.
+// For a column that the read does not ask for, it includes only enough to show that the row exists, without the value. longestTTL is the
+// longest TTL that the table's values have had (see merge.LapseOf).
 func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, p merge.Purger, longestTTL int32) ([]byte, error) {
 	e := row.New[encoder](rd.Scratch)
 	e.out, e.l, e.rd, e.inPartition = dst, l, rd, rd.PartitionLimit

@@ -139,7 +139,8 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 	return true
 }
 
-// outgoingName is a folder in that of the commit log. It holds the copy of a segment while that is archived.
+// outgoingName is the name of a subfolder of the commit log's folder. The subfolder holds a copy of a segment while the segment is being
+// archived.
 const outgoingName = "archiving"
 
 // archive passes a segment on. From format.V7 on it passes a copy that names the version of the data folder, because

@@ -37,7 +37,8 @@ type Target struct {
 type RestoreStats struct {
 	// Segments counts the segments read; Skipped those already restored to the same point in time.
 	Segments, Skipped int
-	// Mutations counts those applied; Later those after the point in time; Unknown those of tables that do not exist.
+	// Mutations counts the mutations that were applied. Later counts the mutations that were skipped because they come after the point in
+	// time, and Unknown counts the mutations for tables that do not exist.
 	Mutations, Later, Unknown int
 	TornBytes                 int
 }
@@ -119,7 +120,7 @@ func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[str
 type restore struct {
 	to    Target
 	until int64
-	// done identifies the segments of earlier restores, marks those of this one.
+	// done identifies the segments that earlier restores have applied. marks identifies the segments that this restore has applied.
 	done, marks []string
 	stats       RestoreStats
 }

@@ -54,7 +54,8 @@ type record struct {
 	// known has the ids of the SSTables whose data the baselines account for. The value is true if the SSTable must be
 	// live, and false while a compaction is about to add or remove it.
 	known map[string]bool
-	// settled has the baselines of finished rounds, and begun those of the rounds under way. Ranges overlap in neither.
+	// settled holds the baselines of finished repair rounds, and begun holds the baselines of rounds that are still running. Within each
+	// list, the ranges do not overlap.
 	settled, begun []Baseline
 }
 

@@ -49,7 +49,8 @@ type File struct {
 	directory
 	pages
 	partitioner token.Partitioner
-	// size is that of the file, and memory estimates that of its description. Both are in bytes.
+	// size is the size of the file. memory estimates the memory that the file's description takes while the file is open. Both are in
+	// bytes.
 	size, memory int64
 	damage       atomic.Pointer[error]
 	holders      atomic.Int64

@@ -32,7 +32,8 @@ type filling struct {
 	filled int
 }
 
-// staleSlack is how many entries an index may have beyond twice those of its last fill.
+// staleSlack decides when a memtable's index has too many stale entries. The index may hold twice as many entries as it had after it was
+// last built, plus staleSlack.
 const staleSlack = 1 << 14
 
 func (m *Memtable) all() []*filling {

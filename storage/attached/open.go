@@ -25,7 +25,7 @@ import (
 const (
 	magic      = 0x48415801 // the last byte counts the changes of the format
 	footerSize = 16
-	// alignment is that of a blob: a cache line.
+	// alignment is the multiple of bytes at which each blob in the file begins. It is the size of a cache line.
 	alignment = 64
 	// directoryStart is how each directory begins.
 	directoryStart = `{"Of":`

@@ -286,7 +286,8 @@ func (w *window) sumOf(page int64) (uint32, error) {
 // summer takes the checksums of the pages of a file that is written or read from its beginning.
 type summer struct {
 	seed uint32
-	// sums has those of the whole pages. open is the checksum of the filled bytes of the next page.
+	// sums holds the checksums of the complete pages. open is the running checksum of the next page, and filled is the number of bytes
+	// that this page has so far.
 	sums   []uint32
 	open   uint32
 	filled int

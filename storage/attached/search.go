@@ -22,7 +22,8 @@ type Sources struct {
 	Indexes     []*Index
 	Partitioner token.Partitioner
 	Memtables   []*Memtable
-	// Files has those of the SSTables that a read touches, nil for one without a file. They are held until Release.
+	// Files holds the index file of each SSTable that the read touches, or nil for an SSTable without one. The files are held open until
+	// Release.
 	Files []*File
 }
 

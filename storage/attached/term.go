@@ -161,7 +161,7 @@ func prefixOf(term []byte) uint64 {
 // termKind is a sorted dictionary from terms to rows. It serves equality, ranges, elements of collections and texts.
 type termKind struct{ *Index }
 
-// valueType returns the type of the indexed values; for entries that of the map's values.
+// valueType returns the type of the indexed values. For an index on map entries, it returns the type of the map's values.
 func (k termKind) valueType() *types.Type {
 	switch t := k.Def.Column.Type; k.Def.Target {
 	case schema.TargetKeys:

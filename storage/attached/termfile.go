@@ -304,7 +304,8 @@ type fileCursor struct {
 	ids   roaring.IntPeekable
 	batch []uint32
 	buf   [batchRows]uint32
-	// prints has those of the rows in buf, if sifted says that they were read.
+	// prints[i] is the print of the row buf[i], which is a hash of the row's primary key. The prints are read on demand, and are valid
+	// only if sifted is set.
 	prints        [batchRows]uint32
 	sifted        bool
 	filled        int // of buf

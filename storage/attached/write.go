@@ -27,7 +27,8 @@ type Build struct {
 	Indexes []*Index
 	// Old, unless nil, is the SSTable's former file. The indexes that it has are copied.
 	Old *File
-	// Memory bounds the bytes that Write holds, and GraphMemory those of WriteGraphs. Larger indexes get several parts.
+	// Memory limits the bytes that Write holds in memory, and GraphMemory limits the bytes that WriteGraphs holds. An index that needs
+	// more is written in several parts.
 	Memory, GraphMemory int
 	// Step is told of progress, in rows or vectors, and ends the build with its error.
 	Step func(n int) error

@@ -129,7 +129,8 @@ type Log struct {
 	rolled    chan struct{} // capacity 1: wakes the goroutine that prepares segments
 	done      sync.WaitGroup
 
-	// last is the sequence number of the last record, written that of the last record passed to the operating system.
+	// last is the sequence number of the last record. written is the sequence number of the last record that was passed to the operating
+	// system.
 	last, written atomic.Uint64
 
 	writing sync.Mutex // held while writing records; guards the fields below; taken before mu

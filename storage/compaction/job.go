@@ -23,8 +23,8 @@ type Job struct {
 	store   Store
 	tables  []string
 	started time.Time
-	// total and completed count bytes of the current step's inputs on disk. past counts those of the steps that have
-	// ended, and planned those of all steps.
+	// These four fields count bytes of input SSTables on disk. total is the input of the current step, and completed is the part of it
+	// that is done. past is the input of the steps that have ended, and planned is the input of all steps.
 	total, completed, past, planned atomic.Int64
 	// outputs and removed are the ids of the SSTables that the job has written and replaced. Its outputs stay claimed until
 	// it ends. The manager's mutex guards both.
@@ -44,7 +44,7 @@ func (j *Job) stop(why error) {
 	}
 }
 
-// Info is the state of a job as shown by compactionstats. Bytes are those of the inputs on disk.
+// Info is the state of a job as shown by compactionstats. Completed and Total count bytes of the input SSTables on disk.
 type Info struct {
 	ID              string // a time-based UUID
 	Kind            Kind

@@ -65,8 +65,9 @@ func split(tables []*Table) *levels {
 	return &l
 }
 
-// appendDisjoint sorts out a chain of overlapping SSTables that all come after those of level. Older ones go to level
-// first, in key order. Those that would overlap there go to rejected.
+// appendDisjoint distributes a chain of overlapping SSTables between level and rejected, and returns both lists. All SSTables in chain
+// must come after the SSTables in level. Starting with the oldest, each SSTable is inserted into level in key order, unless it would
+// overlap an SSTable there. In that case it is appended to rejected.
 func appendDisjoint(level, rejected, chain []*Table) (_, _ []*Table) {
 	slices.SortFunc(chain, func(a, b *Table) int { return cmp.Or(cmp.Compare(a.CreationMs, b.CreationMs), compareIDs(a, b)) })
 	from := len(level)
@@ -143,8 +144,8 @@ func (s *leveled) tierL0(v *Inventory, l *levels, least int) *Task {
 	return s.o.task(v, Compact, pick)
 }
 
-// pick returns an SSTable of a level together with those of the next level that it overlaps, if none of them is running
-// or suspect. It continues after the last key of the level's previous task.
+// pick returns an SSTable of a level together with the SSTables of the next level that it overlaps. It skips a candidate if any of these
+// SSTables is being compacted or is suspect. The search continues after the last key of the level's previous task.
 func (s *leveled) pick(v *Inventory, l *levels, level int) []*Table {
 	if level+1 >= maxLevels {
 		return nil

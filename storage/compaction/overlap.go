@@ -64,7 +64,7 @@ func (x *overlapIndex) meets(t *Table) bool {
 	return false
 }
 
-// overlapping returns those of others that overlap any of tables and are not in tables.
+// overlapping returns each SSTable in others that overlaps an SSTable in tables and is not itself in tables.
 func overlapping(tables, others []*Table) []*Table {
 	set, index := setOf(tables), newOverlapIndex(tables)
 	return lists.Filter(others, func(o *Table) bool {

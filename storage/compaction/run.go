@@ -128,8 +128,8 @@ func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added [
 	return nil
 }
 
-// open returns the inputs of a task, and those of them that have fully expired. They are readable until release is called.
-// A task can take hours, so it must not keep the table's memtables and other SSTables of this moment alive.
+// open returns the input SSTables of a task, and lists which of them have fully expired. The inputs are readable until release is called.
+// A task can take hours, so open holds on to only the inputs, and not to the table's current memtables and other SSTables.
 func (m *Manager) open(s Store, t *Task) (inputs []Live, expired []*Table, release func(), err error) {
 	moment := s.Acquire()
 	defer moment.Release()

@@ -113,7 +113,7 @@ func tablesOf(s Store) []*Table {
 	return lists.Map(moment.Tables(), func(l Live) *Table { return l.Table })
 }
 
-// boundsWithin returns those of the sorted bounds that separate some tokens of the SSTables.
+// boundsWithin returns the part of the sorted bounds that lies inside the token span of the SSTables, and so splits that span.
 func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
 	first, last := span(tables)
 	from, _ := slices.BinarySearchFunc(bounds, first, token.Token.Compare)
@@ -169,7 +169,7 @@ func prefixAt(tables []*Table, low, high uint64, bytes float64) uint64 {
 	return low
 }
 
-// nearest returns the one of the sorted tokens whose prefix is closest to that of at.
+// nearest returns the element of the sorted tokens whose prefix is closest to at.Prefix.
 func nearest(tokens []token.Token, at token.Token) token.Token {
 	i := sort.Search(len(tokens)-1, func(i int) bool { return tokens[i].Prefix/2+tokens[i+1].Prefix/2 >= at.Prefix })
 	return tokens[i]

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// state is the repair state of an SSTable. SSTables of different states are never merged: repaired data stays apart
-// from unrepaired data and from that of an active repair session.
+// state is the repair state of an SSTable. SSTables with different states are never merged, so that repaired data, unrepaired data and the
+// data of each active repair session stay apart.
 type state struct {
 	repaired bool
 	pending  schema.UUID

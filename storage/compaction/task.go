@@ -127,7 +127,7 @@ type Task struct {
 type Inventory struct {
 	// Now and GCBefore are Unix seconds. Tombstones from before GCBefore can be purged.
 	Now, GCBefore int64
-	// HoldBelow is that of merge.Purger.
+	// HoldBelow delays purging: a tombstone with a lower timestamp is kept until GCBefore has passed that timestamp too. See merge.Purger.
 	HoldBelow int64
 	// Lapse says which expired data can be purged besides.
 	Lapse merge.Lapse
@@ -155,7 +155,7 @@ func (v *Inventory) sound() []*Table {
 	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect })
 }
 
-// expired returns those of the candidates that are fully expired.
+// expired returns the candidates that are fully expired.
 func (v *Inventory) expired(candidates []*Table) []*Table {
 	if !slices.ContainsFunc(candidates, func(t *Table) bool { return t.MaxLocal < v.GCBefore }) {
 		return nil

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// anyCase is a file system that keeps the case of names but ignores it, as those of macOS and Windows do.
+// anyCase is a file system that preserves the case of names but ignores case when it looks them up, like the file systems of macOS and
+// Windows.
 type anyCase struct{ vfs.FS }
 
 // spelt returns a name as the real disk has it. The elements that do not exist yet stay as they are.

@@ -120,7 +120,7 @@ func eachKeyspaceEntry(fsys vfs.FS, root string, f func(ks, name, dir string) er
 	return nil
 }
 
-// IsDir reports whether a name is that of a folder.
+// IsDir reports whether name exists and is a folder.
 func IsDir(fsys vfs.FS, name string) bool {
 	info, err := fsys.Stat(name)
 	return err == nil && info.Dir

@@ -190,7 +190,7 @@ func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manif
 	return errors.Join(f.root.FS.Remove(mark), f.root.FS.SyncDir(f.Dir))
 }
 
-// isSnapshot reports whether the tables are exactly those of one of the folder's snapshots.
+// isSnapshot reports whether one of the folder's snapshots consists of exactly the given SSTables.
 func (f *Folder) isSnapshot(tables map[sstable.Descriptor]bool) bool {
 	tags, err := f.root.FS.List(path.Join(f.Dir, SnapshotsDir))
 	return err == nil && len(tables) > 0 && slices.ContainsFunc(tags, func(tag string) bool {

@@ -102,8 +102,9 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	return ed, err
 }
 
-// SortOutUnknown deletes the files of dropped tables and indexes, after save has had those of tables, unless it is nil. It tells
-// waits of the other tables that are not known and have SSTables, which wait for their schema.
+// SortOutUnknown handles the tables that the manifest lists but that are not in known. It deletes the files of their indexes. If such a
+// table was dropped, its SSTables are passed to save, unless save is nil, and are then deleted. Any other such table that has SSTables
+// keeps them until its schema arrives, and is reported to the function waits.
 func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, save Saver, waits func(id schema.UUID, dir string), stats *Findings) error {
 	unknown := map[schema.UUID]bool{} // value: true if it has files
 	for _, id := range r.Manifest.Tables() {

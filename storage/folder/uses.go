@@ -48,7 +48,7 @@ func (r *Root) removeUnused(dir string) bool {
 	return err == nil && len(names) == 0 && r.FS.RemoveDir(dir) == nil
 }
 
-// RemoveEmpty removes those of the folders that are empty and have no user.
+// RemoveEmpty removes each of the given folders that is empty and not in use.
 func (r *Root) RemoveEmpty(dirs ...string) {
 	var parents []string
 	for _, dir := range dirs {
@@ -65,7 +65,8 @@ func (r *Root) RemoveEmpty(dirs ...string) {
 // keptFolders are the node's own, which a keyspace of that name shares.
 var keptFolders = []string{"cdc_raw", "commitlog", "hints", "saved_caches"}
 
-// RemoveDropped is RemoveEmpty for the folders of tables, and then for those of their keyspaces.
+// RemoveDropped removes the folders of dropped tables if they are empty and not in use. It then removes the folders of their keyspaces
+// under the same conditions.
 func (r *Root) RemoveDropped(dirs ...string) {
 	r.RemoveEmpty(dirs...)
 	var keyspaces []string

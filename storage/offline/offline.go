@@ -1,4 +1,5 @@
-// Package offline reads and rewrites SSTables without an engine: those of a stopped node, and those of Cassandra.
+// Package offline reads and rewrites SSTables without a running storage engine. It works on the SSTables of a stopped node, and on
+// SSTables that Cassandra has written.
 package offline
 
 import (

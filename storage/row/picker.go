@@ -76,7 +76,8 @@ func (p *Picker) Place(s *Span, c *Cell) int {
 	return 0
 }
 
-// Stretches returns those of n consecutive stretches of cells that may reach into a span. first returns the first cell of one.
+// Stretches finds which of n consecutive stretches of cells may overlap the span s. It returns their indexes as the range [from, end).
+// first(i) returns the first cell of stretch i.
 func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end int) {
 	place := func(i int) int {
 		c := first(i)

@@ -5,7 +5,8 @@ package row
 type rangeNode struct {
 	*rangeDeletion // shared, so that a copy of the node is small
 	left, right    *rangeNode
-	priority       uint32 // at least that of each node below
+	// priority is at least as high as the priority of every node below this one.
+	priority uint32
 }
 
 // scatter turns a count into a priority. Unlike chance, it gives the same tree in each run. It is the last step of MurmurHash3.
@@ -47,7 +48,7 @@ func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeN
 	return first, n.with(rest, n.right)
 }
 
-// join returns the ranges of n followed by those of later.
+// join returns a tree with the ranges of n followed by the ranges of later.
 func (n *rangeNode) join(later *rangeNode) *rangeNode {
 	switch {
 	case n == nil:

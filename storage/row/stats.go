@@ -31,7 +31,7 @@ const (
 	LastLateExpiry = math.MaxUint32 - 2 // in version oa: 2106-02-07T06:28:13Z
 )
 
-// Forever is the longest TTL, that of data which do not expire.
+// Forever is the longest possible TTL. It stands for data that do not expire.
 const Forever = math.MaxInt32
 
 // NoStats describes empty data.

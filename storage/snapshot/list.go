@@ -38,7 +38,7 @@ type Snapshot struct {
 	files []string // the data files that the manifest names; nil if it cannot be read
 }
 
-// List returns all snapshots, including those of dropped tables, ordered by tag, keyspace and table.
+// List returns all snapshots, ordered by tag, keyspace and table. It includes the snapshots of dropped tables.
 func (sn *Keeper) List() ([]Snapshot, error) {
 	return sn.Tagged("")
 }

@@ -20,8 +20,9 @@ const (
 
 // Opening opens the live SSTables of stores that are not in use yet. For one goroutine.
 type Opening struct {
-	set     *Set
-	pending []pendingFile // those of a store are adjacent
+	set *Set
+	// pending lists the SSTables to open. The SSTables of one store are adjacent in the list.
+	pending []pendingFile
 }
 
 // pendingFile is an SSTable of an Opening, with the result of opening it.

@@ -42,7 +42,8 @@ type SSTable struct {
 	Err        error
 }
 
-// Active returns the bytes of the active memtables, including those of indexes, and whether any has data.
+// Active returns the total bytes of the active memtables of the table and of its indexes. dirty says that at least one of these memtables
+// has data.
 func (v *State) Active() (bytes int64, dirty bool) {
 	if dirty = !v.Mem.Clean(); dirty {
 		bytes = v.Mem.Bytes()
@@ -141,7 +142,7 @@ func (v *State) Memtable(i int) *Memtable {
 	return v.Frozen[len(v.Frozen)-i]
 }
 
-// Held returns the bytes of all memtables, including those of indexes.
+// Held returns the total bytes of all active and frozen memtables of the table and of its indexes.
 func (v *State) Held() int64 {
 	n, _ := v.Active()
 	for _, m := range v.Frozen {
@@ -174,7 +175,7 @@ func (v *State) MaxTimestamp() int64 {
 	return most
 }
 
-// MemtableBytes returns the bytes of the active and the frozen memtables, without those of classic indexes.
+// MemtableBytes returns the total bytes of the table's active and frozen memtables. It does not count the memtables of classic indexes.
 func (v *State) MemtableBytes() int64 {
 	return v.Mem.Bytes() + lists.Sum(v.Frozen, (*Memtable).Bytes)
 }

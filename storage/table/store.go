@@ -20,8 +20,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Store holds the data of one table. The hidden table of an index has a Store too, which is flushed, truncated and
-// dropped with that of its base table.
+// Store holds the data of one table. The hidden table of an index also has a Store, which is flushed, truncated and dropped together with
+// the Store of the base table.
 type Store struct {
 	*folder.Folder
 	Metrics Metrics

@@ -83,7 +83,8 @@ func (tr *Service) importFolder(ctx context.Context, st *table.Store, dir string
 	return tr.take(ctx, st, dir, found, o)
 }
 
-// ownerOf returns the table that keeps its own SSTables, or those of an index, in a folder. It is nil for any other folder.
+// ownerOf returns the table that uses the folder dir, either for its own SSTables or for the SSTables of one of its indexes. It returns
+// nil if no table uses the folder.
 func (tr *Service) ownerOf(dir string) *schema.Table {
 	for st := range tr.tables.All().Values() {
 		for _, s := range append(st.Current().IndexStores(), st) {

@@ -37,8 +37,8 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 	return tr.take(ctx, st, st.Dir, fresh, ImportOptions{})
 }
 
-// Adopt imports the SSTables that were put into table folders before the start. It leaves those that cannot be imported
-// where they are, and also those of a table for which admit returns an error.
+// Adopt imports the SSTables that were put into table folders before the node started. An SSTable is left where it is if it cannot be
+// imported, or if admit returns an error for its table.
 func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 	for st := range tr.tables.All().Values() {
 		if st.Tidy {

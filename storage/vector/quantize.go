@@ -8,7 +8,7 @@ import (
 // Quantizer turns a vector into one byte for each element. Whatever the metric, the nearer vector has the lower
 // Euclidean distance between the codes. Its fields are stored with the codes.
 type Quantizer struct {
-	// Center is subtracted from a vector, which is then multiplied by Scale. Its length is that of a code.
+	// Center is subtracted from a vector, and the result is multiplied by Scale. Center has one element for each byte of a code.
 	Center []float32
 	Scale  float32
 	// Longest is the greatest length of a vector, for DotProduct.

@@ -228,8 +228,8 @@ func (x *tree) compare(s *shard, ref uint32, value []byte, e Entry) int {
 	return Compare(x.table, f, e)
 }
 
-// Compare orders two entries by token, key and clustering. The entry of a partition comes before
-// those of its rows.
+// Compare orders two entries by token, key and clustering. The entry for a whole partition comes before the entries for the partition's
+// rows.
 func Compare(t *schema.Table, a, b Entry) int {
 	if a.Token.Prefix != b.Token.Prefix {
 		if a.Token.Prefix < b.Token.Prefix {

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// clusteringPrefix returns a number made of the first clustering value, to speed up comparisons: if the prefix of one
-// clustering is less than that of another, the clustering comes first. Equal prefixes say nothing.
+// clusteringPrefix returns a number derived from the first clustering value, to speed up comparisons. If two clusterings have different
+// prefixes, the clustering with the smaller prefix comes first. Equal prefixes say nothing about the order.
 func clusteringPrefix(t *schema.Table, first []byte) uint64 {
 	if len(t.Clustering) == 0 {
 		return 0

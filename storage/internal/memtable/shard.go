@@ -54,7 +54,8 @@ type partition struct {
 	ranges  uint32   // index in shard.ranges, plus one
 	// rows holds the newest version of each row. Its Mark counts the versions since their last merge.
 	rows slab.Tree
-	// latest is the greatest timestamp written. Clients' clocks disagree too often for that of the shard to help.
+	// latest is the greatest timestamp that was written to the partition. It is kept per partition, because the clocks of clients disagree
+	// too often for one maximum per shard to be useful.
 	latest int64
 }
 
@@ -106,7 +107,7 @@ func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
 // anyKey makes a search go by the token prefix alone, which partitions seldom share.
 func anyKey(uint32) int { return 0 }
 
-// holds reports whether an entry of the index is that of a key. It loads the partition and its key side by side,
+// holds reports whether an entry of the shard's index belongs to the given partition key. It loads the partition and its key side by side,
 // because neither is likely to be in the processor's cache.
 func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
 	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0

@@ -1,10 +1,9 @@
-// Package memtable holds the recent writes of one table in memory: partitions in token order, each with its rows in
-// clustering order. The garbage collector does not scan this memory. Main types: Table and Iterator.
+// Package memtable holds the recent writes of one table in memory: partitions in token order, each with its rows in clustering order. The
+// garbage collector does not scan this memory. The main types are Table and Iterator.
 //
-// A table is split into shards by token, each with a lock. A write copies the encoded rows of its mutation. If a row
-// exists already, the new version is linked to the older ones, and those of like size are merged. Versions
-// are immutable, so a reader only needs the lock to note the addresses of a page of rows. Source:
-// org.apache.cassandra.db.memtable.
+// A table is split into shards by token, and each shard has a lock. A write copies the encoded rows of its mutation. If a row already
+// exists, the new version is linked to the older versions, and versions of similar size are merged. Versions are immutable, so a reader
+// needs the lock only to note the addresses of a page of rows. Source: org.apache.cassandra.db.memtable.
 package memtable
 
 import (

@@ -29,8 +29,8 @@ type Tree struct {
 // Len returns the number of entries.
 func (t *Tree) Len() int { return int(t.count) }
 
-// A node is a run of runSize entries. The first entry is a header: Prefix is the number of entries after it, Ref the
-// run of the previous leaf, Mark that of the next leaf. Run 0 means none.
+// A node of the tree is a run of runSize entries, of which the first is a header. In the header, Prefix is the number of entries that
+// follow, Ref is the run of the previous leaf, and Mark is the run of the next leaf. Run 0 means that there is no such leaf.
 const (
 	classes   = 7
 	runSize   = 1 << (classes - 1)
