@@ -109,7 +109,7 @@ func (p *pace) wait(n int) {
 	time.Sleep(d)
 }
 
-// source returns one of 32 addresses of this machine, none of them that of the good client.
+// source returns one of 32 loopback addresses for an abusive client to connect from. The well-behaved client uses none of these addresses.
 func source(n int) string { return fmt.Sprintf("127.0.1.%d", 1+n%32) }
 
 // perConnection is the most inputs sent one after the other on one connection.

@@ -215,7 +215,8 @@ func (m *maker) badSegment() bad {
 	return bad{on: f, bytes: b}
 }
 
-// lyingLength replaces a length with another number: that of the envelope, or any number in the body.
+// lyingLength returns a message with a wrong length. It overwrites either the length in the envelope's header or four random bytes of the
+// body.
 func (m *maker) lyingLength() bad {
 	f := m.form()
 	e := m.good(max(f.v, 3), f.v != 0)

@@ -30,7 +30,8 @@ func (w *week) fullDisk() { (&trouble{week: w, disk: faults.Full}).run() }
 
 func (w *week) noInodes() { (&trouble{week: w, disk: faults.NoInodes}).run() }
 
-// failingDisk fails all files or those of one kind. A failed commit log stops the node, which would hide the other kinds.
+// failingDisk makes writes or syncs fail, either for all files or only for one kind of file. The second case is needed because a failing
+// commit log stops the node, which would hide failures of the other kinds.
 func (w *week) failingDisk() {
 	only := pick(w.rand, []string{"", "", "metadata", "metadata", "manifest", ".db"})
 	(&trouble{week: w, disk: pick(w.rand, []faults.Condition{faults.FailingWrites, faults.FailingSyncs}), only: only}).run()

@@ -29,7 +29,8 @@ func (w *week) oneOrAll() []*node {
 	return w.shuffled()[:1]
 }
 
-// setClock steps the clock of a running node, or sets that of the next start.
+// setClock sets how far a node's clock is ahead. The clock of a running node jumps at once. A stopped node gets the offset at its next
+// start.
 func (w *week) setClock(n *node, ahead time.Duration) {
 	if n.machine.Clock == ahead {
 		return

@@ -102,7 +102,8 @@ func (h *history) latest(key int) (value int, sure bool) {
 	return ws[i].value, i == len(ws)-1
 }
 
-// isLater reports whether a value is that of a write which follows the last acknowledged one at a mark.
+// isLater reports whether value comes from a write to key that is later than the last write which had been acknowledged when the mark
+// since was taken.
 func (h *history) isLater(since mark, key, value int) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -41,7 +41,8 @@ type week struct {
 	unrestored bool
 	comments   int
 
-	// crowded says that other operators take steps beside those of the plan, and colleagues waits for them.
+	// crowded says that simulated operators take extra steps concurrently with the steps of the plan. colleagues waits for the goroutines
+	// of these operators.
 	crowded    bool
 	colleagues sync.WaitGroup
 }

@@ -82,7 +82,7 @@ func runDense(bin, dir string) (err error) {
 	return nil
 }
 
-// judge prints a figure of each server, and notes if that of Helenus is above a share of Cassandra's.
+// judge prints one figure for each server. It records a missed target if Helenus's figure is greater than share times Cassandra's figure.
 func (r *denseRun) judge(name, unit string, values []float64, share float64) {
 	if line(name, unit, values); len(values) == 2 && values[0] > share*values[1] {
 		r.missed = append(r.missed, fmt.Sprintf("%s, %s: the ratio should be at most %.2f", name, unit, share))

@@ -17,11 +17,11 @@ import (
 	"github.com/helenusdb/helenus/integration/start"
 )
 
-// shape is a kind of work. Its size is that of what lies around an operation: the table, the partition, the collection.
+// shape is a kind of workload. Its size measures the data around an operation, such as the table, the partition or the collection.
 type shape struct {
 	name string
 	size int
-	// own says that the size is that of the operation itself. Its growth then counts for each element.
+	// own says that size measures the operation itself, and not the data around it. The growth of its cost is then reported per element.
 	own bool
 	// workers is the number of operations under way; 0 means 32.
 	workers int

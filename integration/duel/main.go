@@ -1,6 +1,6 @@
 // Command duel writes random CQL scripts for the judge (../oracle), one for each seed: a schema, rows, and some hundred
 // statements about them, of which most are valid and many are slightly wrong. The judge records Cassandra's answers and
-// compares those of Helenus with them:
+// compares Helenus's answers with them:
 //
 //	go run ./duel -seeds 1-50 -dir DIR
 //	go run ./cmd/judge -addr 127.0.8.1:9042 -record DIR/*.cql

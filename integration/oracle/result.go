@@ -32,7 +32,8 @@ const (
 	metaChanged = 0x08
 )
 
-// readMetadata reads the metadata of ROWS or, with markers set, that of the bind markers.
+// readMetadata reads the metadata of a ROWS result. If markers is set, it reads the metadata of a prepared statement's bind markers
+// instead.
 func (r *reader) readMetadata(version byte, markers bool) *metadata {
 	m := &metadata{flags: r.int(), count: r.int()}
 	if markers && version >= 4 {

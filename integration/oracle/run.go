@@ -192,7 +192,7 @@ var (
 	timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z|\b1[0-9]{15}\b`)
 )
 
-// signatures finds the list of functions in an error, whose order in Cassandra is that of a hash table.
+// signatures matches the list of function signatures in an error message. Cassandra lists them in the arbitrary order of a hash table.
 var signatures = regexp.MustCompile(`(?:type|following) signatures: (.*)\)`)
 
 // sortSignatures sorts the functions listed in an error.

@@ -66,7 +66,8 @@ type measure struct {
 	keep, idle          bool
 	schema, perKeyspace int
 	many, keys          int
-	descriptors         int // the node's limit on open files; 0 for that of this process
+	// descriptors is the node's limit on open files. With 0 the node inherits the limit of this process.
+	descriptors int
 }
 
 func (m *measure) run() error {

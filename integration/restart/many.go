@@ -76,7 +76,7 @@ func (m *measure) serve(n *node) error {
 	return nil
 }
 
-// writeLevels writes the rows of helenus bench into m.many SSTables. Those of one level do not overlap.
+// writeLevels writes the rows of helenus bench into m.many SSTables. The SSTables of one level do not overlap.
 func (m *measure) writeLevels(dir string) error {
 	generation := 0
 	for level := range manyLevels {

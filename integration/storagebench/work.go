@@ -55,7 +55,7 @@ type figure struct {
 
 const keyBytes, valueBytes, wideValueBytes = 16, 100, 180
 
-// makeKey writes key number i. The order of the keys is not that of their numbers.
+// makeKey writes key number i to dst. The number is hashed, so keys do not sort in the order of their numbers.
 func makeKey(dst *[keyBytes]byte, i uint64) []byte {
 	x := i * 0x9E3779B97F4A7C15
 	x ^= x >> 29

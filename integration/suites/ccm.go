@@ -66,7 +66,7 @@ func do(name string, args ...string) error {
 	return nil
 }
 
-// onCCM runs gocql's tests of the tag ccm on a cluster like that of gocql's Makefile.
+// onCCM runs gocql's tests that have the build tag ccm. It sets up the cluster as gocql's Makefile does.
 func (g gocqlSuite) onCCM(string) (results map[string]test, err error) {
 	err = withCCM(func() error {
 		if err := errors.Join(do("ccm", "create", "gocql_integration_test", "-v", "5.0.6", "-n", "3", "-d", "--vnodes", "--jvm_arg=-Xmx256m -XX:NewSize=100m"),

@@ -9,11 +9,11 @@
 // Cassandra. -record writes it again from a run against a Cassandra in data center dc1, with user functions and
 // materialized views enabled.
 //
-// With -ccm it runs the tests that start their own clusters, with the real ccm: those of the Node.js driver, and gocql's
-// of the tag ccm. Each failure there must have its cause in baseline/causes.txt.
+// With -ccm it runs the tests that start their own clusters, with the real ccm. These are the Node.js driver's tests,
+// and gocql's tests with the build tag ccm. Each failure there must have its cause in baseline/causes.txt.
 //
-// The sources come from the Go module cache. Those for Node.js come from NODE_DRIVER_SOURCE or a clone of the driver's
-// repository, since its npm package has no tests.
+// The sources come from the Go module cache. The Node.js driver's sources come from NODE_DRIVER_SOURCE or a clone of
+// the driver's repository, since its npm package has no tests.
 package main
 
 import (

@@ -1,6 +1,6 @@
 // Package gocqlv2 runs the checks with gocql v2 (github.com/apache/cassandra-gocql-driver/v2).
 //
-// go generate makes checks.go from that of gocqlv1; this file holds what differs.
+// go generate derives checks.go from the checks.go of package gocqlv1. This file holds the code that differs between the two drivers.
 package gocqlv2
 
 import (

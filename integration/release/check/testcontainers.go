@@ -18,7 +18,7 @@ import (
 
 const quickStart = "-Dcassandra.skip_wait_for_gossip_to_settle=0 -Dcassandra.initial_token=0"
 
-// moduleVariables are those of the modules for Java, Go and Python.
+// moduleVariables are the environment variables that the Cassandra modules of Testcontainers for Java, Go and Python set.
 var moduleVariables = []string{
 	"CASSANDRA_SNITCH=GossipingPropertyFileSnitch", "JVM_OPTS=" + quickStart, "HEAP_NEWSIZE=128M", "MAX_HEAP_SIZE=1024M",
 	"CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch", "CASSANDRA_DC=datacenter1",
