@@ -14,7 +14,7 @@ type Snapshotter interface {
 	Schemer
 	// Snapshot takes a snapshot of the tables under a tag. The snapshot expires after ttl, or never if ttl is 0.
 	Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error
-	// ListSnapshots lists all snapshots, including those of dropped tables.
+	// ListSnapshots lists all snapshots, including the snapshots of dropped tables.
 	ListSnapshots() ([]Snapshot, error)
 	// ClearSnapshots removes the snapshots for which f is true, except snapshots that a backup is copying.
 	ClearSnapshots(f func(*Snapshot) bool) error
