@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"fmt"
 	"log/slog"
 	"maps"
 	"runtime"
@@ -64,9 +65,10 @@ func (l *logLevels) set(logger, level string) error {
 	if _, ok := levelNames[level]; !ok {
 		level = "DEBUG"
 	}
-	if len(l.names) < maxLoggers {
-		l.names[logger] = level
+	if _, known := l.names[logger]; !known && len(l.names) >= maxLoggers {
+		return fmt.Errorf("%d loggers have a level already: reset them by setlogginglevel without arguments", maxLoggers)
 	}
+	l.names[logger] = level
 	least := levelOff
 	for _, name := range l.names {
 		least = min(least, levelNames[name])

@@ -3,6 +3,7 @@ package instance
 import (
 	"bytes"
 	"log/slog"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -46,5 +47,18 @@ func TestLogLevels(t *testing.T) {
 	said("DEBUG INFO")
 	if all := h.levels.all(); len(all) != 1 || all["ROOT"] != "DEBUG" {
 		t.Errorf("%v", all)
+	}
+}
+
+// TestTooManyLoggers fills the list of loggers. A further one must be refused, and a known one must still change.
+func TestTooManyLoggers(t *testing.T) {
+	l := newLogLevels()
+	for i := 1; i < maxLoggers; i++ {
+		if err := l.set(strconv.Itoa(i), "WARN"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if l.set("further", "WARN") == nil || l.set(rootLogger, "DEBUG") != nil || l.all()[rootLogger] != "DEBUG" {
+		t.Error("a change of a level is ignored without an error")
 	}
 }
