@@ -92,7 +92,7 @@ func (s systemSource) BuiltViews() []system.BuiltView {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, done := range b.done {
-		if t := s.rep.Schema().ByID.At(id); done && t != nil {
+		if t := s.rep.Schema().Views().At(id); done && t != nil {
 			out = append(out, system.BuiltView{Keyspace: t.Keyspace, Name: t.Name})
 		}
 	}

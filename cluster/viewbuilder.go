@@ -152,7 +152,7 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 	}
 	vb.seen = &views
 	for id := range vb.done {
-		if t := s.ByID.At(id); t != nil {
+		if t := views.At(id); t != nil { // a table that is no view may have taken the id of a dropped view
 			vb.keys[id] = statusKey(t)
 			continue
 		}
@@ -166,7 +166,7 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 		delete(vb.stop, id)
 		vb.background.Go(func() {
 			// If a new view has the same id, forgetViews has already reset the record.
-			if vb.Schema().ByID.At(id) == nil {
+			if vb.Schema().Views().At(id) == nil {
 				vb.noteView(vb.engine, id, false)
 			}
 			if key != nil { // nil if the view was dropped while this node was down

@@ -6,9 +6,9 @@ const simulatedMigration, migrationTest = "./cluster/migration", "TestSimulatedM
 var migrationBugs = []bug{
 	{"move in: a write from the past is not compared again", migration + "mirror.go", "s.Timestamp < present ||", "s.Timestamp < present-1e12 ||", simulatedMigration, migrationTest},
 	{"move in: a conditional deletion leaves no tombstone here", migration + "mirror.go", "missed = here()", "missed = nil", simulatedMigration, migrationTest},
-	{"move in: a mend deletes the whole row", migration + "pull.go", "		b.Liveness(l)\n",
+	{"move in: a reconciliation deletes the whole row", migration + "pull.go", "		b.Liveness(l)\n",
 		"if b.Liveness(l); theirs == nil {\nb.DeleteRow(row.Deletion{Timestamp: m.clock.Timestamp(), Local: m.now})\n}\n", simulatedMigration, migrationTest},
-	{"move in: a truncation at the origin is mended row by row", migration + "truncation.go", "m.Emptying, m.Pass, m.Held, m.Census = with(m.Emptying), m.Pass+1,",
+	{"move in: a truncation at the origin is reconciled row by row", migration + "truncation.go", "m.Emptying, m.Pass, m.Held, m.Census = with(m.Emptying), m.Pass+1,",
 		"m.Emptying, m.Pass, m.Held, m.Census = map[bool][]schema.UUID{true: with(m.Emptying)}[m.Snapshots != nil], m.Pass+1,", simulatedMigration, migrationTest},
 	{"move in: the clocks are not compared", migration + "clocks.go", "off > maxSkew {", "off > 10000*maxSkew {", simulatedMigration, migrationTest},
 	{"move in: the switch does not wait for the other side's clock", migration + "clocks.go",

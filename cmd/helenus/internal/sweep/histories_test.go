@@ -80,6 +80,14 @@ func TestSchemaHistories(t *testing.T) {
 	if whole {
 		seeds = 20
 	}
+	t.Run("a table takes the id of a view", func(t *testing.T) {
+		t.Parallel()
+		const id = " WITH ID = 00000000-0000-0000-0000-000000000003"
+		newHistory(t).run(runsOn, [2][]string{
+			{"CREATE TABLE k1.a (k int, c int, x int, y int, PRIMARY KEY (k, c))", viewOn("k1.v", "k1.a", "x") + id},
+			{"DROP MATERIALIZED VIEW k1.v", "CREATE TABLE k1.b (k int, c int, x int, y int, PRIMARY KEY (k, c))" + id},
+		})
+	})
 	for i, absence := range []string{replays, restarts, runsOn} {
 		t.Run(absence+"/known", func(t *testing.T) {
 			t.Parallel()
