@@ -15,8 +15,8 @@ import (
 // backgroundWait is how long --background waits for a node that has to copy data or to wait for other nodes.
 const backgroundWait = time.Minute
 
-// startInBackground runs this call again as a process of its own, and returns when that serves clients or has ended.
-// Its output goes to output.log in logDir.
+// startInBackground runs the same command line again in a new process. It returns when that process serves clients or has ended, or after
+// backgroundWait. The output of the process goes to output.log in logDir.
 func startInBackground(logDir string, stderr io.Writer) error {
 	if logDir == "" {
 		return errors.New("--background needs a folder for the log: give -Dcassandra.logdir=DIR")

@@ -20,7 +20,8 @@ import (
 
 const storeHelp = "\n\nSTORE is a directory or s3://BUCKET/PREFIX. S3 needs --s3-endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
 
-// defaultJobs and maxJobs are numbers of SSTables at a time. An admin endpoint must have room for other requests too.
+// defaultJobs and maxJobs are the default and the highest number of SSTables that are copied at a time. The limit leaves a node's admin
+// endpoint room for other requests.
 const (
 	defaultJobs = 4
 	maxJobs     = 16
@@ -94,7 +95,8 @@ func (f *clusterFlags) readAccess() error {
 	return nil
 }
 
-// longPassword spells nodetool's -pw as the commands with clusterFlags know it.
+// longPassword replaces nodetool's flag -pw with --password in the arguments of backup, restore and migrate, which know only the long
+// name.
 func longPassword(args []string) []string {
 	if i := slices.Index(args, "-pw"); i > 0 && slices.Contains([]string{"backup", "restore", "migrate"}, args[0]) {
 		return slices.Replace(slices.Clone(args), i, i+1, "--password")

@@ -46,7 +46,8 @@ func (v *variables) logins() {
 	v.set("PASSWORD", "superuser_password", password)
 }
 
-// isNodeModule recognizes Testcontainers for Node.js. It always sets a password, which the official image ignores.
+// isNodeModule reports whether Testcontainers for Node.js has started the container. That module always sets a password, which Cassandra's
+// official image ignores.
 func isNodeModule() bool {
 	return os.Getenv(containerPrefix+"USERNAME") != "" && os.Getenv(containerPrefix+"SNITCH") != "" &&
 		strings.Contains(os.Getenv("JVM_EXTRA_OPTS"), "-Dcassandra.initial_token=0")
@@ -133,7 +134,8 @@ func ownHost() string {
 	return "auto"
 }
 
-// startupFiles returns the text of CASSANDRA_STARTUP_CQL as an init file whose name sorts first, or none for "".
+// startupFiles writes text, the value of CASSANDRA_STARTUP_CQL, to a temporary init file whose name sorts first. It returns the file's
+// path and a function that removes the file. If text is empty, it returns no path.
 func startupFiles(text string) (paths []string, remove func(), err error) {
 	if text == "" {
 		return nil, func() {}, nil

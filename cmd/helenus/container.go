@@ -69,9 +69,9 @@ func (v *variables) official() {
 	}
 }
 
-// place sets *at to a data center or rack. It takes the value of the flag with the name, if given, or else of the first of the
-// variables. As in the images, these work only with a snitch that reads cassandra-rackdc.properties. dir is that file's
-// folder, or "".
+// place sets *at to the node's data center or rack. flag is the value of the command-line flag called name, and wins if it is not empty.
+// Otherwise the first variable of names that is set counts. As in Cassandra's images, the variables work only with a snitch that reads
+// cassandra-rackdc.properties. dir is that file's folder, or "".
 func (v *variables) place(at *string, dir, name, flag string, names ...string) {
 	variable, value := "", ""
 	for _, n := range names {

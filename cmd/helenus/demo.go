@@ -28,7 +28,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// maxDemo is how many nodes a demo may have, and demoReplicas how many of them hold a row.
+// maxDemo is the highest number of nodes in a demo. demoReplicas is the replication factor of its keyspaces, if it has that many nodes.
 const (
 	maxDemo      = 9
 	demoReplicas = 3
@@ -156,7 +156,7 @@ func (d *demo) fill(ctx context.Context) error {
 	return d.flush(ctx)
 }
 
-// flush makes the sample data count as the load of the nodes, and has the nodes tell each other.
+// flush flushes the sample data on every node, so that the data count in the load that the nodes report to each other.
 func (d *demo) flush(ctx context.Context) (err error) {
 	for _, x := range d.ring.Nodes {
 		err = errors.Join(err, x.Flush(ctx, "shop"))
@@ -164,8 +164,8 @@ func (d *demo) flush(ctx context.Context) (err error) {
 	return err
 }
 
-// sampleData returns the statements that make the sample data. They also make the keyspace of helenus bench, which by itself
-// would have one replica, and so would fail with any node.
+// sampleData returns the statements that create the sample data. They also create the keyspace of helenus bench. The benchmark would
+// create it with one replica, and would then fail as soon as any node is down.
 func sampleData(nodes int) []string {
 	replication := " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " + strconv.Itoa(min(nodes, demoReplicas)) + "}"
 	text := []string{

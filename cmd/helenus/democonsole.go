@@ -17,8 +17,8 @@ import (
 // demoConsolePort is the first port that a demo tries for its console.
 const demoConsolePort = 7200
 
-// demoConsole is an address that stays while nodes come and go. It passes the requests for the console on to one node. They
-// keep their Host and Origin, so that node judges them as if they had come directly.
+// demoConsole is a reverse proxy that gives the web console one address while nodes come and go. It forwards all requests to one node. The
+// requests keep their Host and Origin headers, so the node checks them as if they had come directly.
 type demoConsole struct {
 	url     string
 	node    *localring.Node // used by the demo's goroutine
@@ -58,8 +58,9 @@ func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
 	return c, nil
 }
 
-// follow keeps the console on its node while that is well, because a node holds the page's session. Otherwise it takes the
-// first node that is well, or else any that runs. It avoids a node that is about to leave; nil means none.
+// follow chooses the node to which the console's requests go. A node holds the page's session, so the current node is kept while it runs
+// and is not cut off. Otherwise follow takes the first such node, or else any node that runs. It never chooses leaving, the node that is
+// about to leave the ring, which may be nil.
 func (c *demoConsole) follow(nodes []*localring.Node, leaving *localring.Node) {
 	if c == nil {
 		return

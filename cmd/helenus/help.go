@@ -18,7 +18,7 @@ var verbGroups = []struct{ title, verbs string }{
 	{"About this program", "settings version help"},
 }
 
-// examples are by the path of a verb.
+// examples holds the example command lines that --help shows. The key is the verb, or "" for the program itself.
 var examples = map[string][]string{
 	"":              {"start --data-dir data", "cqlsh -e 'DESCRIBE KEYSPACES'", "nodetool status", "demo"},
 	"start":         {"start --memory --port 0 --ready-file ready", "start --config cassandra.yaml --memory-limit 2GB"},
@@ -33,7 +33,8 @@ var examples = map[string][]string{
 	"hash-password": {"hash-password --environment-var PASSWORD"},
 }
 
-// arrange gives the help its groups and examples, and lets each verb that only has further verbs refuse an unknown one.
+// arrange adds the groups of verbs and the examples to the help. It also makes each command that only has subcommands refuse an unknown
+// subcommand.
 func arrange(root *cobra.Command) {
 	cobra.EnableCommandSorting = false
 	root.InitDefaultHelpCmd()

@@ -86,8 +86,8 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	return set
 }
 
-// imageDefaults returns the defaults of Cassandra's official image, where anybody who can reach the container is served
-// without a login. A volume at the place of another image brings that image's defaults. Source:
+// imageDefaults returns the defaults of Cassandra's official image, where anybody who can reach the container is served without a login.
+// If a volume is mounted where Bitnami's image or Kubernetes' tutorial keeps its data, the defaults of that image apply too. Source:
 // docker-library/cassandra, docker-entrypoint.sh.
 func imageDefaults(root string) map[string]string {
 	d := map[string]string{

@@ -27,7 +27,7 @@ type initFiles struct {
 	log   *slog.Logger
 }
 
-// initFile has a name below the folder of init files, which gives its place in the order.
+// initFile is one init file. name is relative to the folder of init files, and the files run in the order of their names.
 type initFile struct{ name, path string }
 
 // findInitFiles returns the files to run and creates the marker for a new node. An existing node runs them only if it
@@ -64,8 +64,9 @@ func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ..
 	return i, vfs.OS{}.SyncDir(vfs.Slashed(cfg.DataDir))
 }
 
-// list adds the init files of a folder, with a prefix before their names. A subfolder counts if Kubernetes has mounted
-// it, or if the folder has no init files itself. Otherwise it may hold files that those read by SOURCE.
+// list adds the init files in dir, and puts prefix before their names. It descends into a subfolder if Kubernetes has mounted the
+// subfolder, or if dir has no init files of its own. Other subfolders are skipped, because they may hold files that the init files read
+// with SOURCE.
 func (i *initFiles) list(dir, prefix string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -88,7 +89,8 @@ func (i *initFiles) list(dir, prefix string) error {
 	return nil
 }
 
-// isInitFile leaves out the files in which macOS keeps the attributes of others.
+// isInitFile reports whether path names a *.cql, *.cql.gz or *.sh file. It excludes the ._* files, in which macOS keeps the attributes of
+// other files.
 func isInitFile(path string) bool {
 	name := filepath.Base(path)
 	return !strings.HasPrefix(name, "._") && (strings.HasSuffix(name, ".cql") || strings.HasSuffix(name, ".cql.gz") || strings.HasSuffix(name, ".sh"))
@@ -156,7 +158,7 @@ type progress struct {
 	statements int
 }
 
-// progress reads the mark. begun is false until note has written it.
+// progress reads from the marker file how far the init files have run. begun is false if no progress has been recorded yet.
 func (i *initFiles) progress() (p progress, begun bool, err error) {
 	if i.mark == "" {
 		return p, false, nil
@@ -173,7 +175,7 @@ func (i *initFiles) progress() (p progress, begun bool, err error) {
 	return p, true, nil
 }
 
-// note writes the mark.
+// note records the progress p in the marker file.
 func (i *initFiles) note(p progress) error {
 	if i.mark == "" {
 		return nil
@@ -185,7 +187,7 @@ func (i *initFiles) note(p progress) error {
 	return os.Rename(next, i.mark)
 }
 
-// finish removes the mark.
+// finish removes the marker file, so that no later start runs the init files.
 func (i *initFiles) finish() error {
 	if i.mark == "" {
 		return nil

@@ -35,7 +35,8 @@ var liveSteps = []struct{ name, short, done string }{
 	{"status", "Show the phase, the progress and the origin's clients", ""},
 }
 
-// folderNamedAsStep keeps helenus migrate DIR working for a data directory that has the name of a verb.
+// folderNamedAsStep puts "./" before an argument of helenus migrate that is both the name of a step of a live migration and an existing
+// data directory. The argument is then read as the directory, and not as a subcommand.
 func folderNamedAsStep(args []string) []string {
 	args = slices.Clone(args)
 	for _, step := range liveSteps {

@@ -74,7 +74,7 @@ func offlineCommand(verb, short string, run func(context.Context, *toolRun) erro
 	return cmd
 }
 
-// with locks the node's folder and opens the table while run takes.
+// with locks the node's folder, opens the table and calls run. It releases both when run returns.
 func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
 	fsys := vfs.Copying{FS: ownersFS(cfg.DataDir)}
 	dir, err := fsys.Abs(cfg.DataDir)

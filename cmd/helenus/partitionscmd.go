@@ -96,7 +96,7 @@ func (p *partitionReport) walk(roots []string) (files []string, err error) {
 	return files, err
 }
 
-// tablePlace is what the path of an SSTable's folder tells.
+// tablePlace holds the names that can be read from the path of an SSTable's folder.
 type tablePlace struct{ dir, keyspace, folder, table, index, snapshot, backup string }
 
 func placeOf(dir string) (p tablePlace) {

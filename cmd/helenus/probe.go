@@ -70,7 +70,8 @@ func readyProbe() int {
 	return 0
 }
 
-// netcat is the image's nc. Health checks use nc -z, which the nc of Debian's busybox lacks. All else is left to that.
+// netcat is the image's nc. It implements nc -z, which health checks use and the nc of Debian's busybox lacks. It passes every other call
+// on to busybox.
 func netcat(args []string) int {
 	fs := pflag.NewFlagSet("nc", pflag.ContinueOnError)
 	fs.Usage = func() {}

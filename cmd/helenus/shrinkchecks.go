@@ -61,9 +61,9 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 // restartPatience is how long a restart waits for pods that are down, in units of the time for which the ring must be calm.
 const restartPatience = 6
 
-// awaitCalm returns nil when a rolling restart can begin without stopping a second replica. The controller of a
-// StatefulSet with parallel pods begins at the highest number, and does not look at the pods below it. So that state must
-// last for a while, or an earlier rolling restart might be between two pods.
+// awaitCalm returns nil when a rolling restart can begin without stopping a second replica. The controller of a StatefulSet with parallel
+// pods restarts the pod with the highest number first, and does not check the pods below it. So no pod may be down while a pod with a
+// higher number is up. This must hold for the duration n.calm, because an earlier rolling restart might just be between two pods.
 func (n *numbered) awaitCalm(ctx context.Context, out io.Writer) error {
 	began, since, last := time.Now(), time.Now(), -1
 	for {

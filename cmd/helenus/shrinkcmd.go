@@ -27,7 +27,8 @@ const (
 	statusTime, shrinkAgain = 5 * time.Second, 2 * time.Second
 )
 
-// numbered are nodes whose host names differ in a number, and are their stable names too.
+// numbered is a set of nodes whose host names differ only in a number, like the pods of a StatefulSet. Each node's host name is also its
+// stable_name.
 type numbered struct {
 	pattern, tokenFile string
 	keep               int
@@ -89,12 +90,13 @@ func (n *numbered) call(ctx context.Context, i int, verb *admin.Spec, arguments,
 	return c.Call(ctx, verb.Name, arguments, result)
 }
 
-// shrink returns nil only when no pod that is to go is a member.
+// shrink takes the pods with numbers from n.keep upward out of the ring. It returns nil only when none of them is a member any more.
 func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	for {
 		v, err := n.look(ctx)
-		// An upgrade that mends a broken ring must not wait for that ring, unless it takes pods away. The name alone does
-		// not tell that: a member without a pod has no address.
+		// An upgrade that fixes a broken ring must not wait for that ring, unless the upgrade removes pods. An unknown host name alone
+		// does not prove that it removes none, because a member whose pod is missing has no address either. So the former size is checked
+		// too.
 		if v.last < n.keep && (err == nil || n.from > 0 && n.from <= n.keep && n.isUnknown(ctx, n.name(n.keep))) {
 			fmt.Fprintf(out, "No pod from %s on is in the ring\n", n.name(n.keep))
 			return nil
@@ -159,8 +161,9 @@ type ringView struct {
 	last    int                  // the highest of those numbers, or -1
 }
 
-// look asks the pods that stay, and returns the view with the highest member. It returns an error with it if none of
-// them reaches a majority, because the ring may then have members that they do not know.
+// look asks the pods that stay for their views of the ring, and returns the view that has the member with the highest number. If none of
+// these pods reaches a majority of the members, it returns an error as well, because the ring may then have members that the pods do not
+// know.
 func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	best := &ringView{last: -1}
 	var doubts []error
@@ -179,7 +182,8 @@ func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	return best, errors.Join(doubts...)
 }
 
-// viewOf returns what pod i knows. With an error the ring may have a higher member.
+// viewOf returns the ring as pod i sees it. It returns a view even with an error, but the ring may then have a member with a higher number
+// than the view shows.
 func (n *numbered) viewOf(ctx context.Context, i int) (*ringView, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTime)
 	defer cancel()
@@ -190,7 +194,8 @@ func (n *numbered) viewOf(ctx context.Context, i int) (*ringView, error) {
 	}
 	v.members = status.Members
 	for _, m := range v.members {
-		// While a pod replaces its dead node, both have its name. The dead one tells that a replica is missing.
+		// While a pod replaces its dead node, the old and the new node both have the pod's name. Keep the dead node, because it shows that
+		// a replica is missing.
 		if j := n.numberOf(m); j >= 0 && (v.pods[j].HostID == "" || v.pods[j].State == "JOINING") {
 			v.pods[j], v.last = m, max(v.last, j)
 		}

@@ -122,7 +122,7 @@ type tableFile struct {
 // String returns the common path prefix of the SSTable's files.
 func (t tableFile) String() string { return path.Join(t.dir, t.desc.String()) }
 
-// open opens the table for as long as f takes.
+// open opens the SSTable, calls f with it, and closes it.
 func (t tableFile) open(f func(r *sstable.Reader, dir string) error) error {
 	r, err := sstable.Open(vfs.OS{}, t.dir, t.desc)
 	if err != nil {

@@ -129,8 +129,8 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	return cmd
 }
 
-// openLog returns a logger for stderr, and for the system.log in dir unless that is "". end closes the file, after it has
-// added the error that ends the node, if any.
+// openLog returns a logger that writes to stderr and, unless dir is "", to system.log in dir. The function end closes the file. If end is
+// given the error that stopped the node, it first writes that error to the file.
 func openLog(dir string) (log *slog.Logger, end func(error)) {
 	log = slog.New(instance.NewLogHandler(os.Stderr))
 	if dir == "" {

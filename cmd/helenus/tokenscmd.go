@@ -55,8 +55,8 @@ func tokensCommand() *cobra.Command {
 	return cmd
 }
 
-// printTokens deals out evenly spaced tokens. With rf racks each rack is spaced by itself, because it holds
-// exactly one replica. The random start keeps two data centers from getting the same tokens.
+// printTokens prints evenly spaced tokens for each node. If there are exactly rf racks, each rack holds one replica of every row, so the
+// tokens of each rack are spaced on their own. The random start keeps two data centers from getting the same tokens.
 func printTokens(out io.Writer, p token.Partitioner, racks []int, nodes, tokens, rf int) {
 	start, node := p.Random(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))), 0
 	for round := range slices.Max(racks) {

@@ -66,5 +66,5 @@ func own(dir string, uid, gid int) error {
 	})
 }
 
-// ownSession keeps the signals of a terminal from a process.
+// ownSession returns the attributes that start a process in a new session, so that the terminal's signals do not reach it.
 func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

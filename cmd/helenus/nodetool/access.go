@@ -20,12 +20,14 @@ const maxPasswords = 64 << 10
 type Access struct {
 	// Password is the endpoint's token, or the password of the superuser User.
 	User, Password string
-	// TLS refuses an endpoint without it. Otherwise TLS is used if the endpoint offers it.
+	// TLS makes the client refuse an endpoint that does not speak TLS. If it is false, the client still uses TLS when the endpoint offers
+	// it.
 	TLS   bool
 	roots *x509.CertPool // nil means the system's certificate authorities
 }
 
-// ReadFiles takes the password from a file unless there is one, and the trusted certificates. Each name may be "".
+// ReadFiles reads the password from the file passwords, unless a.Password is already set. It reads the trusted certificates from the file
+// authorities, which also makes TLS required. Either name may be "".
 func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 	if passwords != "" && a.Password == "" {
 		if a.Password, err = readPassword(passwords, a.User); err != nil {
@@ -40,8 +42,8 @@ func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 	return err
 }
 
-// tlsConfig checks the node's certificate. That is left out on loopback unless TLS is asked for: certificates seldom
-// name that address, and a plain connection would do too.
+// tlsConfig returns a configuration that verifies the node's certificate. On loopback it skips the verification unless a.TLS is set:
+// certificates seldom name a loopback address, and a plain connection would be accepted there too.
 func (a *Access) tlsConfig(address string) *tls.Config {
 	host, _, _ := net.SplitHostPort(address) // the call fails if it is wrong
 	local := host == "localhost" || net.ParseIP(host).IsLoopback()

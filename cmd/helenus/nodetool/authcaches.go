@@ -32,7 +32,8 @@ func invalidateRoles(v admin.Verb[admin.Roles, admin.Nothing], cache string, opt
 	}}
 }
 
-// resourceOptions name a resource. The permissions of a role are cached together, so each covers them all.
+// resourceOptions returns the options that name a resource whose cached permissions are to be invalidated. The permissions of a role are
+// cached together, so each option invalidates all of them.
 func resourceOptions() (list []option) {
 	const help = "Invalidates all permissions of the role"
 	for name := range strings.FieldsSeq("keyspaces tables roles functions mbeans") {

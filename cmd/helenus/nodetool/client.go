@@ -122,7 +122,8 @@ func (c *Client) transfer(ctx context.Context, method, path string, args any, si
 	return c.do(req)
 }
 
-// greet finds out whether the port speaks TLS, before any password or data are sent. It also fetches the pass.
+// greet finds out whether the port speaks TLS, before any password or data are sent. It also fetches the pass by which the endpoint
+// recognizes a local caller (see admin.FetchPass).
 func (c *Client) greet(ctx context.Context) (*greeting, error) {
 	if known := c.greeting.Load(); known != nil {
 		return known, nil

@@ -161,7 +161,7 @@ func asksForHelp(args []string) bool {
 	return at >= 0 && !slices.Contains(args[:at], "--")
 }
 
-// ask calls a verb of the node. With -F json the answer is printed, and done is true.
+// ask calls a verb of the node and returns its answer. If -F asks for JSON or YAML, ask prints the answer itself and sets done.
 func ask[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A) (r R, done bool, err error) {
 	b, err := c.client.post(ctx, verb.Name, args)
 	if err != nil {

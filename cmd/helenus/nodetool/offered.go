@@ -12,7 +12,8 @@ import (
 
 var namesType = reflect.TypeFor[admin.Names]()
 
-// offeredVerbs returns the commands that follow from the declarations of verbs alone. They print an answer as YAML.
+// offeredVerbs returns the commands that need no code of their own, because they are generated from the declarations in admin.Specs. They
+// print their answers as YAML.
 func offeredVerbs() map[string]verb {
 	all := map[string]verb{}
 	for _, s := range admin.Specs {

@@ -98,7 +98,7 @@ func repair(ctx context.Context, c *call) error {
 	return nil
 }
 
-// partsOfTable is how finely the bar of a repair counts.
+// partsOfTable is the number of steps that the progress bar of a repair counts for each table.
 const partsOfTable = 1e6
 
 // tellAt prints a line with its time.

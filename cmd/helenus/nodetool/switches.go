@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// running is a verb that tells whether something runs.
+// running returns a command that calls a verb and prints "running" or "not running".
 func running(name admin.Verb[admin.Nothing, admin.Running]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		r, done, err := ask(ctx, c, name, admin.Nothing{})
@@ -60,7 +60,8 @@ func getLevels(ctx context.Context, c *call) error {
 	return nil
 }
 
-// components are words for several loggers at once. Source: org.apache.cassandra.tools.nodetool.SetLoggingLevel.ClassGroup.
+// components maps each word that setlogginglevel accepts for a group of loggers to the loggers of that group. Source:
+// org.apache.cassandra.tools.nodetool.SetLoggingLevel.ClassGroup.
 var components = map[string][]string{
 	"bootstrap":           {"gms", "hints", "schema", "net"},
 	"compaction":          {"db.ColumnFamilyStore", "db.compaction", "io.sstable.IndexSummaryRedistribution"},

@@ -192,7 +192,7 @@ func statsJSON(tables []admin.TableStats) map[string]any {
 	return out
 }
 
-// known returns a number, and the text NaN for none, as Cassandra's JSON has it.
+// known returns f, or the string "NaN" if f is not a number, as in Cassandra's JSON.
 func known(f float64) any {
 	if math.IsNaN(f) {
 		return "NaN"

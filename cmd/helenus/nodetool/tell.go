@@ -61,7 +61,7 @@ func info(ctx context.Context, c *call) error {
 		if k.Requests > 0 {
 			rate = float64(k.Hits) / float64(k.Requests)
 		}
-		// How long a miss takes is not counted.
+		// The node does not measure how long a cache miss takes.
 		line("Chunk Cache", "entries %d, size %s, capacity %s, %d misses, %d requests, %s recent hit rate, NaN microseconds miss latency",
 			k.Entries, size(k.Size), size(k.Capacity), k.Requests-k.Hits, k.Requests, decimals(rate, 3))
 	}
@@ -120,7 +120,7 @@ func compactionStats(ctx context.Context, c *call) error {
 	return nil
 }
 
-// activeCompactions adds the compactions that are running, as they are or in the columns of system_views.sstable_tasks.
+// activeCompactions adds a row to t for each running compaction. With -V the rows have the columns of system_views.sstable_tasks.
 func (c *call) activeCompactions(t *columns, r *admin.CompactionStats, bytes func(int64) string) {
 	if c.has("-V") {
 		t.add("keyspace", "table", "task id", "completion ratio", "kind", "progress", "sstables", "total", "unit", "target directory")

@@ -37,7 +37,7 @@ var tuningVerbs = map[string]verb{
 	admin.ReloadSeedsVerb.Name:            {summary: "Read the seeds from the configuration again", run: seeds(admin.ReloadSeedsVerb, "Updated seed node IP list")},
 }
 
-// getter prints a setting. shown, unless nil, converts it.
+// getter returns a command that prints the setting called name. If shown is not nil, it converts the value before printing.
 func getter(name, format string, shown func(int) any) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		return show(ctx, c, admin.GetSettingVerb, admin.Setting{Name: name}, func(s admin.Setting) {

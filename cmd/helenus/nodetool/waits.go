@@ -21,8 +21,8 @@ const (
 	compactionsEvery = 250 * time.Millisecond
 )
 
-// tellWaits prints each wait of the cluster once, with the command that ends it. The verb's own output stays as
-// Cassandra has it. Call stop when the verb has returned.
+// tellWaits polls the node while a verb runs, and prints what the cluster is waiting for, with the command that would end the wait. Each
+// wait is printed once. The verb's own output stays the same as in Cassandra. Call stop when the verb has returned.
 func tellWaits(ctx context.Context, client *Client, to io.Writer) (stop func()) {
 	var told []string
 	return poll(ctx, client, waitsEvery, func(ctx context.Context, c *call) {
@@ -58,7 +58,7 @@ func showCompactions(ctx context.Context, c *call, keyspace string) (stop func()
 	}
 }
 
-// poll calls f from time to time with a call that prints nothing, until stop is called.
+// poll calls f at the given interval until stop is called. The *call that f receives discards its output.
 func poll(ctx context.Context, client *Client, every time.Duration, f func(context.Context, *call)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup

@@ -29,7 +29,7 @@ type node struct {
 	address string
 }
 
-// askTime is how long a node may take to tell its layout, and agreeTime how long the nodes may take to reach one schema and ring.
+// askTime is how long a node may take to report its layout. agreeTime is how long the nodes may take to agree on the schema and the ring.
 const (
 	askTime   = 30 * time.Second
 	agreeTime = 15 * time.Second
@@ -126,10 +126,10 @@ func (c *Cluster) each(f func(i int, n *node) error) error {
 	return errors.Join(errs...)
 }
 
-// shape has, for each keyspace, a hash of its schema and of the ranges of all nodes.
+// shape maps the name of each keyspace to a hash of the keyspace's schema and of the token ranges of all nodes.
 type shape map[string][sha256.Size]byte
 
-// same reports whether some keyspaces have not changed. No names mean all keyspaces.
+// same reports whether the named keyspaces are equal in s and other. If keyspaces is empty, it compares all keyspaces.
 func (s shape) same(other shape, keyspaces []string) bool {
 	if len(keyspaces) == 0 {
 		return maps.Equal(s, other)

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// compareAhead is how far in the future the rows are compared. A node may have turned what expires before into
-	// tombstones, by its own clock.
+	// compareAhead is added to the current time to get the time as of which rows are compared. Data that expire before that time do not
+	// count, because a node may already have turned them into tombstones by its own clock.
 	compareAhead = time.Minute
 	readAhead    = 64 << 10 // bytes for each SSTable
 )
 
-// compare checks that each node has the live rows of its ranges, as the SSTables of all replicas together have them. It
-// leaves out the roles, because a restore merges them with the cluster's own roles.
+// compare checks that each node holds the expected live rows in its token ranges. The expected rows are the merge of the source SSTables
+// of all replicas. It leaves out the roles, because a restore merges them with the cluster's own roles.
 func (r *restorer) compare(ctx context.Context, tables []*schema.Table) error {
 	var differences []error
 	var all row.Tally
@@ -79,7 +79,8 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 	return total, differences, nil
 }
 
-// tally merges the SSTables of a table. It adds each partition to the result, and to the tally of each share that has it.
+// tally merges the SSTables of a table and counts the rows. It adds each partition to total, and to of[i] if the token ranges shares[i]
+// contain the partition.
 func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
 	var sources []row.Source
 	for i := range r.manifest.SSTables {

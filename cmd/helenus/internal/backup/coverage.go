@@ -14,11 +14,11 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 )
 
-// ownedSpans returns the ranges of which a Cassandra node is a replica. Its other rows are leftovers of a change of the
-// ring, and may have been deleted since.
+// ownedSpans returns the token ranges of which the Cassandra node n is a replica. Rows that n has outside these ranges are leftovers of a
+// change of the ring, and may have been deleted since.
 //
-// It counts a peer only if its folders are given, or if all given nodes know it. Fewer nodes mean greater ranges, so no
-// row is left out because of a stale entry among one node's peers.
+// A peer counts as part of the ring only if its folders are given, or if all given nodes know it. A ring with fewer nodes has larger
+// ranges, so a stale entry among one node's peers cannot cause a row to be left out.
 func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]string) []admin.Span {
 	strategy, err := ring.ParseStrategy(replication)
 	if err != nil || n.Self == nil {
@@ -83,7 +83,7 @@ func coverage(from *foreign.Cluster, keyspaces []string) (warnings []string) {
 	return warnings
 }
 
-// mismatches returns warnings about the tables for which a node has no folder, and about its SSTables of no table.
+// mismatches returns a warning that names the tables for which node n has no folder, if there are any.
 func mismatches(n *foreign.Node, s *schema.Snapshot, keyspaces []string) (warnings []string) {
 	var lacked []string
 	for _, name := range keyspaces {

@@ -62,7 +62,8 @@ func (d *delivery) put(ctx context.Context, to receiver, name string, size int64
 	return to.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, to.node), Name: name}, size, r)
 }
 
-// receipt is an empty file that is sent last. A node that has it has its part, or needs none.
+// receipt returns the name of an empty file that is sent last. If a node has this file, it has received its part of the SSTable, or needs
+// no part of it.
 func (d *delivery) receipt() string { return "received." + d.number }
 
 func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
@@ -119,7 +120,8 @@ func (d *delivery) download(ctx context.Context) error {
 	return nil
 }
 
-// sendPart sends the SSTable as it is if all of it is for the receiver, and otherwise a new one with the receiver's partitions.
+// sendPart sends the receiver its part of the SSTable. If all of the SSTable is for the receiver, the files are sent unchanged. Otherwise
+// sendPart writes and sends a new SSTable with only the receiver's partitions.
 func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	first, _ := d.reader.First()
 	last, _ := d.reader.Last()

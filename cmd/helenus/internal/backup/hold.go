@@ -12,8 +12,9 @@ import (
 // holdTime is how long the nodes keep a snapshot from being cleared after they have last heard of its backup.
 const holdTime = time.Minute
 
-// hold keeps the nodes from clearing the snapshot of a backup until release is called, which may happen more than once.
-// Errors are ignored: an earlier version has no holds, and without a hold a backup can only fail, never lack a file.
+// hold keeps the nodes from clearing the snapshot of a backup until release is called. It is safe to call release more than once. Errors
+// are ignored, because a node that runs an older version does not support holds. That is safe: if the snapshot is cleared, the backup
+// fails, and never completes with a file missing.
 func (c *Cluster) hold(ctx context.Context, m *Manifest) (release func()) {
 	tell := func(n *node, d time.Duration) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime) // a renewal that is given up might follow the release

@@ -19,13 +19,13 @@ import (
 // errLacking is wrapped by the error for a snapshot or a backup that does not have all its tables or SSTables.
 var errLacking = errors.New("is incomplete")
 
-// inventory asks a node what the snapshot of a backup has.
+// inventory asks a node which tables and SSTables its snapshot for the backup contains.
 func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Table) (list admin.SSTables, err error) {
 	if err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &list); err != nil || list.Tables != nil {
 		return list, err
 	}
-	// An earlier version lists only the files that it finds. But it removes the manifest of a table's snapshot before the
-	// files, so a snapshot that it still lists now was whole a moment ago.
+	// A node that runs an older version lists only the files that it finds. But such a node removes the manifest of a table's snapshot
+	// before the files. So if it still lists the snapshot now, the snapshot was complete when the files were listed.
 	var all admin.Snapshots
 	if err := n.Call(ctx, admin.ListSnapshotsVerb.Name, admin.Nothing{}, &all); err != nil {
 		return list, err

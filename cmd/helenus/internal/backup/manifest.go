@@ -66,7 +66,8 @@ type Manifest struct {
 	SSTables []SSTable                               `json:"sstables"`
 	// Inventory says what each table had on each node at the moment of the snapshot. Earlier versions have written none.
 	Inventory map[schema.UUID][]admin.TableContent `json:"inventory,omitempty"`
-	// LateExpiry says that data may expire after 2038. Earlier programs would cut that short, so they must refuse the backup.
+	// LateExpiry says that data may expire after 2038. Older versions of Helenus would let such data expire too early, so they must refuse
+	// the backup.
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Partial lists the keyspaces that were being migrated, and whose rows the origin still answered for.
 	Partial []string `json:"partial,omitempty"`
@@ -77,7 +78,8 @@ type SSTable struct {
 	admin.SSTable
 	Host schema.UUID       `json:"host_id"`
 	Sums map[string]string `json:"sha256,omitempty"` // by component
-	// dir is the folder of an SSTable that is on this machine and in no store. Its Sizes are only a total.
+	// dir is set for an SSTable that is in a local folder instead of a store. For such an SSTable, Sizes has only one entry, the total
+	// size.
 	dir string
 }
 

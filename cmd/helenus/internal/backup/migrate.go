@@ -100,7 +100,8 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 	return append(coverage(from, keyspaces), warnings...), nil
 }
 
-// listFolder returns the SSTables of a table's folder that count, after check has accepted each.
+// listFolder returns the SSTables in a table's folder, except for the ones that sstable.Void names. It calls check for each, and fails if
+// check does.
 func listFolder(dir string, t *schema.Table, check func(*sstable.Reader) error) (out []SSTable, err error) {
 	void, err := sstable.Void(vfs.OS{}, dir)
 	if err != nil {

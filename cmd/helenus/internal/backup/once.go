@@ -65,9 +65,9 @@ func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o Restor
 	return m, putJSON(ctx, s, restoreKey(id), record)
 }
 
-// isOneHistory reports whether each of some backups, oldest first, is of the same cluster as the one before, or of a cluster
-// that was restored from an earlier one. The last backup is then the newest state of the data. A cluster that goes on
-// beside its copy makes two histories.
+// isOneHistory reports whether the backups in all, which are sorted oldest first, form a single line of descent. Each backup must come
+// from the same cluster as the previous backup, or from a cluster that was restored from the cluster of an earlier backup. The last backup
+// is then the newest state of the data. If a cluster goes on making backups beside its restored copy, there are two histories.
 func isOneHistory(ctx context.Context, s Store, all []*Manifest) (bool, error) {
 	var seen []schema.UUID
 	for _, m := range all {

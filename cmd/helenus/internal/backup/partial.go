@@ -11,7 +11,8 @@ import (
 // Until the switch of a live migration, clients see the rows of the origin, and this cluster may have only a few of them. A backup keeps
 // those, since they may be all that outlives the origin. But it must not pass for the keyspace.
 
-// notePartial adds the keyspaces that any node is migrating now to Partial, unless they are switched.
+// notePartial adds to m.Partial the keyspaces of the backup that any node is migrating, unless that node has passed the switch of the live
+// migration.
 func (m *Manifest) notePartial(c *Cluster) {
 	for _, n := range c.nodes {
 		if !n.Switched {

@@ -104,8 +104,8 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 	return changes, checkListed(ctx, r.store, r.sstables())
 }
 
-// sstables returns the SSTables to restore. It finds their keyspace by their table's id, because an earlier version has
-// taken the name from the spelling of a folder.
+// sstables returns the SSTables to restore. It finds an SSTable's keyspace through the table id. The keyspace name in the manifest is not
+// reliable, because an older version took it from the spelling of a folder.
 func (r *restorer) sstables() []SSTable {
 	return lists.Filter(r.manifest.SSTables, func(x SSTable) bool { return slices.Contains(r.Keyspaces, r.saved.ByID.At(x.TableID).Keyspace) })
 }

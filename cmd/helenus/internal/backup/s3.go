@@ -25,7 +25,8 @@ type S3Options struct {
 	Region   string // "" asks the store
 	// SessionToken is only needed for temporary keys.
 	AccessKey, SecretKey, SessionToken string
-	// VirtualHost names the bucket in the host. Otherwise that is done only for the stores that are known to want it.
+	// VirtualHost puts the bucket's name into the host name instead of the path. If it is false, that is done only for the stores that are
+	// known to want it.
 	VirtualHost bool
 	transport   http.RoundTripper // for tests
 }
@@ -85,7 +86,8 @@ func (b *bucket) Put(ctx context.Context, key string, size int64, r io.Reader) e
 	return b.explain(key, err)
 }
 
-// putParts does not leave the parts to PutObject, which for Google's store takes the whole object into memory.
+// putParts uploads an object in several parts. It does not use PutObject for this, because PutObject reads the whole object into memory
+// when the store is Google's.
 func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.Reader) (err error) {
 	core := minio.Core{Client: b.client}
 	// A cancelled backup must still learn the id of its upload, and abort it.

@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Send restores the snapshot of one node into the live migration out of its cluster. It then calls sent, which reports whether all nodes
-// have sent theirs. After an error, the same call continues where this one ended.
+// Send restores the snapshot of one Cassandra node into the cluster that is the target of a live migration. It then calls sent, which
+// reports whether the snapshots of all Cassandra nodes have now been sent. After an error, calling Send again continues where it stopped.
 func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node, o RestoreOptions, sent func() (last bool, err error)) (err error) {
 	m := &Manifest{ID: x.Job, Partitioner: c.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{x.Host: x.Spans}}
 	r := &restorer{RestoreOptions: o, cluster: c, manifest: m}
@@ -52,7 +52,7 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 		}
 		r.Report.printf("%s.%s: %d SSTables", t.Keyspace, t.Name, len(sstables[i]))
 	}
-	// The end of a restore removes the staged files of all others too.
+	// Only the last sender may end the restore, because that also removes the files that the other senders have staged.
 	last, err := sent()
 	for i := 0; last && err == nil && i < len(r.tables); i++ {
 		_, err = r.step(ctx, r.tables[i], admin.RestoreEnd)

@@ -49,7 +49,8 @@ func (s spans) overlap(first, last token.Token) bool {
 	return x != nil && (x.start == nil || x.start.Less(last))
 }
 
-// coverRing reports whether every token is in one of the lists. A gap would end where a span starts, or at the end of the ring.
+// coverRing reports whether every token is in a span of one of the lists. A gap would have to end where a span starts or at the end of the
+// ring, so only those places are checked.
 func coverRing(lists []spans) bool {
 	reachesEnd := false
 	for _, x := range slices.Concat(lists...) {

@@ -49,9 +49,9 @@ type StatementError struct {
 
 func (e *StatementError) Error() string { return fmt.Sprintf("%s:%d: %s", e.Path, e.Line, e.Text) }
 
-// Run runs a file, which may be compressed as *.gz. The first done statements have run before: of these only the ones
-// that set up the session are repeated. ran is told the count after each other one. A keyspace in use stays so for the
-// next file.
+// Run runs a file, which may be compressed as *.gz. done is the number of statements that an earlier call has already run. Run skips them,
+// except for statements such as USE that set up the session. After each new statement it calls ran with the number of statements so far.
+// The keyspace in use carries over to the next file.
 func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count int) error) error {
 	if err := checkScript(ctx, path); err != nil {
 		return err

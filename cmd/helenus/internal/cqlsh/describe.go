@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// describedKind checks the arguments of DESCRIBE. It returns the keyword of a list or of the cluster, else "".
+// describedKind checks the arguments of DESCRIBE. kind is the keyword if the statement asks for a list, such as TABLES, or for CLUSTER.
+// Otherwise it is "".
 func describedKind(c call) (kind string, ok bool) {
 	ok = true
 	switch kind = c.OneOf("KEYSPACES", "TABLES", "COLUMNFAMILIES", "TYPES", "FUNCTIONS", "AGGREGATES", "CLUSTER"); {

@@ -44,7 +44,7 @@ func (sh *shell) converse(ctx context.Context, stdin io.Reader, stdout io.Writer
 	return d.run(ctx)
 }
 
-// place returns a name with the keyspace in use.
+// place returns name for a prompt, followed by a colon and the keyspace in use, if there is one.
 func (sh *shell) place(name string) string {
 	if keyspace := sh.session.Keyspace(); keyspace != "" {
 		return name + ":" + keyspace
@@ -77,7 +77,7 @@ func (d *dialog) attach(stdin io.Reader, stdout io.Writer) (detach func()) {
 		read = func(_ context.Context, prompt string) (string, error) { return e.read(prompt) }
 		d.in.editor, detach = e, func() { _ = e.Close() }
 	}
-	// A read cannot be interrupted. One that is abandoned gives its line to the next.
+	// A read from the input cannot be interrupted. If the caller stops waiting for a read, the next call receives that read's line.
 	type answer struct {
 		line string
 		err  error

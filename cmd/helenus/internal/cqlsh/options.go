@@ -81,7 +81,7 @@ func newFlags() *pflag.FlagSet {
 	return fs
 }
 
-// parseFlags also takes the beginning of a flag's name if only one begins so, as Python's argparse does.
+// parseFlags parses the command line. Like Python's argparse, it accepts any unambiguous prefix of a flag's name.
 func parseFlags(args []string) (*pflag.FlagSet, error) {
 	fs := newFlags()
 	var names []string

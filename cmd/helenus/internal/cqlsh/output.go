@@ -11,7 +11,8 @@ import (
 type output struct {
 	*bufio.Writer // standard output
 	stderr        io.Writer
-	// capture takes the results of queries after CAPTURE; else it and captured are nil.
+	// capture is the file that receives the results of queries while CAPTURE is on, and captured is its buffer. Both are nil while CAPTURE
+	// is off.
 	capture  *os.File
 	captured *bufio.Writer
 }

@@ -25,7 +25,8 @@ type rcFile struct {
 	sections *ini.File // nil if there is no such file
 }
 
-// Package ini takes backticks and three quotes for quoting, and Python for text. So it never sees them.
+// hideQuotes replaces backticks and double quotes before package ini parses a file, and showQuotes restores them. Package ini would treat
+// backticks and triple quotes as quoting, while Python reads them as plain text.
 var hideQuotes, showQuotes = strings.NewReplacer("`", "\x01", `"`, "\x02"), strings.NewReplacer("\x01", "`", "\x02", `"`)
 
 // expandHome replaces a leading ~ by the home folder.

@@ -27,7 +27,8 @@ type shell struct {
 	prompts bool
 	// depth counts the files that source each other.
 	depth int
-	// around, unless nil, runs each statement in place of the shell, which stops at its first error.
+	// around, unless nil, is called to run each statement instead of the shell's own code. The shell stops at the first error that around
+	// returns.
 	around func(*shell, context.Context, script.Statement) error
 
 	level, serial           cql.Consistency
@@ -81,7 +82,8 @@ func (sh *shell) runText(ctx context.Context, text string) {
 	}
 }
 
-// add adds a line to the pending ones, or reports why they are dropped.
+// add appends a line to the pending input and reports whether that succeeded. If the line cannot be accepted, the pending input is dropped
+// and add prints the reason.
 func (sh *shell) add(line string, number int) bool {
 	err := sh.pending.Add(line, number)
 	if e, ok := errors.AsType[*script.CharError](err); ok {
@@ -98,7 +100,7 @@ func (sh *shell) add(line string, number int) bool {
 	return err == nil
 }
 
-// endInput reports why the input ended, unless it did so between statements.
+// endInput prints an error if reading the input has failed, or if the input ended in the middle of a statement.
 func (sh *shell) endInput(err error) {
 	if !errors.Is(err, io.EOF) {
 		sh.report(err)

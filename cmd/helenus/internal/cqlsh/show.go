@@ -47,7 +47,8 @@ func (sh *shell) showVersion() {
 	fmt.Fprintf(sh.out, "[cqlsh %s | Cassandra %s | CQL spec %s | Native protocol v%d]\n", version, s.Server.Release, s.Server.CQL, s.Target.Client.Version)
 }
 
-// showReplicas asks the server for the ranges of the keyspace. One that does not exist has no replicas.
+// showReplicas prints the replicas of a token, after asking the server for the token ranges of the keyspace. For a keyspace that does not
+// exist it prints an empty list.
 func (sh *shell) showReplicas(ctx context.Context, token *big.Int, keyspace string) error {
 	var ranges []ownedRange
 	if keyspace != "" {

@@ -21,7 +21,8 @@ import (
 type editor struct {
 	*liner.State
 	history []string
-	// file takes each new entry, so that shells side by side lose none; "" means that nothing is saved.
+	// file is the path of the history file, or "" if nothing is saved. Each entry is appended at once, so that concurrent shells lose no
+	// entries.
 	file string
 }
 
@@ -78,7 +79,8 @@ func (e *editor) add(entry string) bool {
 	return true
 }
 
-// remember adds what was typed as one line. What has a password is not saved. After an error nothing more is.
+// remember adds the typed text to the history as one line. Text that may contain a password is not written to the history file. After a
+// failed write, nothing more is written to the file.
 func (e *editor) remember(typed string) error {
 	tokens := script.Tokens(typed)
 	secret := slices.ContainsFunc(tokens, func(t script.Token) bool { return t.Is("PASSWORD") || t.Is("LOGIN") })

@@ -33,7 +33,7 @@ type Options struct {
 	Rate int
 	// Progress is called every few seconds.
 	Progress func(Counts)
-	// Read is called for each partition of each SSTable, with their number so far and in all.
+	// Read is called for each partition of each SSTable, with the number of partitions read so far and the total number.
 	Read func(done, total int64)
 }
 
@@ -99,7 +99,7 @@ func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, er
 	return f.Counts, err
 }
 
-// counted is a source that tells of each partition.
+// counted is a row.Source that calls count for each partition that it returns.
 type counted struct {
 	row.Source
 	count func()

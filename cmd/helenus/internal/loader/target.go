@@ -20,7 +20,7 @@ type target struct {
 	names map[schema.ColumnID]string // without the columns that are left out
 }
 
-// plainType removes what the header of an SSTable and system_schema spell differently.
+// plainType normalizes the name of a type. It removes the parts that an SSTable's header and system_schema spell differently.
 var plainType = strings.NewReplacer("frozen<", "", ">", "", " ", "", `"`, "")
 
 // matchTable reads the cluster's table, and checks that it can take the rows.

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// maxJobs bounds the jobs that run or are remembered. The operator begins a job anew that it does not find.
+// maxJobs bounds the jobs that run or are remembered. If the operator does not find a job any more, it starts the job again.
 const maxJobs = 256
 
 // job is work that goes on after its call.

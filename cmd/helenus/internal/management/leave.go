@@ -45,8 +45,8 @@ func (s *Server) departure() departure {
 	return map[string]departure{"LEAVING": leaving, "DECOMMISSIONED": left}[n.View().Mode]
 }
 
-// Removed tells the server that the node cannot start, because it is no member any more. It reports whether the operator
-// has asked for that. The process must then stay, until the operator has learned of it.
+// Removed records that the node cannot start because it is no longer a member of the ring. It reports whether the operator had asked the
+// node to leave. In that case the process must keep running until the operator has learned that the node has left.
 func (s *Server) Removed() (asked bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -113,7 +113,8 @@ func New(o Options) (*Server, error) {
 	if s.leaving = err == nil; !s.leaving && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	// The operator may never start a pod that is to go, and the node must finish its leave.
+	// Start without a new order if the pod was ordered to start before, or if the node is leaving. The operator might never start a pod
+	// that it wants to remove, but the node has to run to finish leaving the ring.
 	if replace, err := os.ReadFile(o.StartMark); err == nil || s.leaving {
 		s.Order(string(replace))
 	}
@@ -131,7 +132,8 @@ func (s *Server) Serve(l net.Listener) error {
 // Close ends all connections.
 func (s *Server) Close() error { return s.http.Close() }
 
-// Orders gives the one order to start: the address of the dead node to replace, or "".
+// Orders returns the channel that delivers the single order to start the node. The value is the address of the dead node to replace, or
+// "".
 func (s *Server) Orders() <-chan string { return s.orders }
 
 // Order asks for the start, and reports whether it is the first such order.
@@ -199,7 +201,8 @@ func (s *Server) readiness(http.ResponseWriter, *http.Request) error {
 	return n.Ready()
 }
 
-// ifRunning returns a route for a verb that has nothing to do unless a node of the ring runs here.
+// ifRunning returns an HTTP handler that calls verb on the node. If no node runs here, or the node has left the ring, the handler succeeds
+// without doing anything.
 func (s *Server) ifRunning(verb *admin.Spec) func(http.ResponseWriter, *http.Request) error {
 	return func(_ http.ResponseWriter, r *http.Request) error {
 		if n, _ := s.running(); n != nil && s.departure() != left {

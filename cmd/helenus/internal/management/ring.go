@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// endpoints lists each member until its move has ended. A node that has left knows nothing, and the operator asks the
-// next pod after an empty list.
+// endpoints lists the members of the ring. A leaving member stays in the list until its data have moved. A node that has left no longer
+// knows the ring, so it answers with an empty list, which makes the operator ask the next pod.
 func (s *Server) endpoints(w http.ResponseWriter, _ *http.Request) error {
 	entity := []map[string]string{}
 	if s.departure() == left {

@@ -21,8 +21,8 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 	if c.DecimalSep != "," && c.ThousandsSep != "," || !slices.ContainsFunc(t.Elems, (*types.Type).IsNumeric) {
 		return c.items(t, body, false)
 	}
-	// A comma between two digits parts elements, as in cqlsh. It belongs to a number if the elements are parted by a comma
-	// and a blank, as COPY TO writes them, or if nothing else can be meant.
+	// As in cqlsh, a comma between two digits normally separates elements. It is read as part of a number in two cases: if the elements
+	// are separated by a comma and a space, as COPY TO writes them, or if the text cannot be parsed otherwise.
 	spaced, _ := c.split(body, ", ", false)
 	if v, err = c.items(t, body, len(spaced) > 1); err != nil {
 		if other, wrong := c.items(t, body, len(spaced) <= 1); wrong == nil {
@@ -125,7 +125,8 @@ func (c converter) element(t *types.Type, s string) ([]byte, error) {
 	return c.append([]byte{}, t, s)
 }
 
-// pair reads key: value. A time of day has colons too, but no blank after them.
+// pair splits "key: value". It tries a colon with a space first, because a time of day also contains colons, but without a space after
+// them.
 func (c converter) pair(s string) (key, value string, err error) {
 	for _, separator := range []string{": ", ":"} {
 		if parts, err := c.split(s, separator, false); err == nil && len(parts) == 2 {

@@ -17,7 +17,8 @@ import (
 // converter reads values as its format prints them. What is ambiguous is an error.
 type converter struct {
 	*display.Format
-	// inCompound says that the value is an element. There a point is a decimal one too, because a comma may part elements.
+	// inCompound says that the value is an element of a collection, vector, tuple or UDT. A point is then always accepted as the decimal
+	// separator, because a comma may separate elements.
 	inCompound bool
 }
 
@@ -49,7 +50,8 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 			return types.AppendDuration(dst, types.DurationValue{}), nil
 		}
 	case types.Date:
-		// Days are printed for the years that Python lacks. Other numbers are a spreadsheet's, or 20240131.
+		// COPY TO prints a date as a number of days if its year is outside Python's range, so accept such numbers. Any other number is
+		// refused, because it is probably a spreadsheet's day count or a date like 20240131.
 		if days, err := strconv.ParseInt(s, 10, 32); err == nil && (days < -719162 || days > 2932896 && (days < 1e7 || days > 3e7)) {
 			return types.AppendDate(dst, int32(days)), nil
 		} else if !strings.Contains(s[1:], "-") {

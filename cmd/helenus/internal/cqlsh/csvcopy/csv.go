@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// dialect is the syntax of a file. encoding/csv cannot serve, because it has neither an escape character nor another
-// quote. Each field is one character; escape is quote if quotes are doubled.
+// dialect is the syntax of a CSV file. Package encoding/csv cannot be used, because it supports neither an escape character nor a
+// different quote character. delimiter, quote and escape are one character each. escape equals quote if quotes are escaped by doubling.
 type dialect struct {
 	delimiter, quote, escape string
-	// special marks the first bytes of these and of line ends.
+	// special is true for the first byte of the delimiter, the quote, the escape character and each line ending.
 	special *[256]bool
 }
 
@@ -77,7 +77,7 @@ type recordReader struct {
 	next  func() (string, error)
 	line  int // the number of lines read
 	limit int
-	// spaced says that a blank behind a delimiter belongs to it.
+	// spaced says that a space after a delimiter is part of the delimiter, and not of the next field.
 	spaced bool
 	spare  []string // memory for the fields of many records
 }

@@ -161,7 +161,7 @@ func (l *load) send(ctx context.Context, c *chunk) error {
 	return ctx.Err()
 }
 
-// account counts a chunk that is written. An error says that no more should be.
+// account adds a finished chunk to the counts and records its bad rows. If it returns an error, no more chunks should be written.
 func (l *load) account(c *chunk) error {
 	l.underWay--
 	l.written += c.written

@@ -28,8 +28,8 @@ func (s *source) namesColumns(rec record) bool {
 	})
 }
 
-// learnDialect takes the delimiter with which the header names all columns, unless DELIMITER is given, and notes blanks
-// after it. It returns the header as it reads then.
+// learnDialect detects the file's delimiter, unless the option DELIMITER is given: it picks the delimiter that splits the header into the
+// names of all columns. It also detects whether a space follows each delimiter. It returns the header as parsed with these findings.
 func (s *source) learnDialect(header record) record {
 	delimiters := []string{s.records.delimiter}
 	if _, given := s.Options["delimiter"]; !given {
@@ -46,8 +46,8 @@ func (s *source) learnDialect(header record) record {
 	return header
 }
 
-// readHeader takes the order of the columns from the header, unless the statement lists them. cqlsh ignores the
-// header, and so fills the wrong columns.
+// readHeader takes the order of the columns from the header, unless the statement lists the columns. Cassandra's cqlsh ignores the header,
+// and so fills the wrong columns if the order differs.
 func (s *source) readHeader(rec record) error {
 	if rec = s.learnDialect(rec); rec.problem != nil {
 		return fmt.Errorf("line %d: %w", rec.line, rec.problem)

@@ -57,7 +57,8 @@ func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err er
 	return nil, fmt.Errorf("it is not of type %s", t)
 }
 
-// parseFloat differs from strconv in that it takes no hex, and makes Python's NaN, which has a sign.
+// parseFloat parses a number as Python does. Unlike strconv.ParseFloat, it rejects hexadecimal numbers, accepts a sign before NaN, and
+// returns the bits of Python's NaN.
 func parseFloat(s string) (float64, error) {
 	x, err := strconv.ParseFloat(s, 64)
 	switch {

@@ -138,7 +138,7 @@ func (g *given) encoding() encoding.Encoding {
 	return nil
 }
 
-// read sets the options, and returns the names that are none.
+// read sets the options from j.Options, and returns the names in j.Options that it does not know.
 func (o *options) read(j *Job) (unknown []string, err error) {
 	g := &given{values: maps.Clone(j.Options)}
 	o.dialect = newDialect(g.char("delimiter", ","), g.char("quote", `"`), g.char("escape", `\`))

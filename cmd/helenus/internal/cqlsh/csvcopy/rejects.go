@@ -28,7 +28,7 @@ func (b badRow) message() string {
 	return fmt.Sprintf("%s - %s,  given up after %d attempts", name, text, b.attempts)
 }
 
-// rejects reports bad rows, and keeps them as they were in ERRFILE, so that they can be mended and loaded.
+// rejects reports bad rows and writes them unchanged to ERRFILE, so that the user can correct and load them.
 type rejects struct {
 	*plan
 	unread, unsent int

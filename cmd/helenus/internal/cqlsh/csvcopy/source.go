@@ -42,7 +42,7 @@ type source struct {
 	rows    int // read so far, without the empty ones
 	// order holds the column of each field. It does not change after the header. "" is a field that must be empty.
 	order []string
-	// headerAdvice explains rows of the wrong length, if the header does.
+	// headerAdvice is added to the error for a row with the wrong number of fields. It is empty unless the header suggests the cause.
 	headerAdvice string
 }
 

@@ -14,7 +14,7 @@ type statement struct {
 	// listed has the columns in the job's order. markers has them in the order of the statement's bind markers, which end with the keys.
 	listed  []string
 	markers []remote.Column
-	// counts says that it adds to counters, appends that it sets a list that is not frozen.
+	// counts says that the statement adds to counters. appends says that it sets a list that is not frozen.
 	counts, appends bool
 }
 

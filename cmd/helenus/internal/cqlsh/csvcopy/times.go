@@ -26,7 +26,7 @@ type timeFormat struct {
 }
 
 var (
-	// fieldPatterns has the directives whose text is no word and no number of up to two digits.
+	// fieldPatterns maps a strptime directive to the regular expression that its text must match.
 	fieldPatterns = map[byte]string{
 		'Y': `\d{4}`, 'G': `\d{4}`, 'y': `\d\d`, 'm': `1[0-2]|0?[1-9]`, 'd': `3[01]|[12]\d|[0 ]?[1-9]`, 'H': `2[0-3]|[01 ]?\d`, 'I': `1[0-2]|[0 ]?[1-9]`,
 		'M': `[0-5]?\d`, 'S': `[0-5]?\d`, 'f': `\d{1,6}`, 'j': `\d{1,3}`, 's': `-?\d+`, 'z': `[+-]\d\d(?::?[0-5]\d(?::?[0-5]\d)?)?|Z`, 'p': `[ap]m`,
@@ -76,7 +76,8 @@ var (
 	errNoSuchDay = errors.New("the month has no such day")
 )
 
-// parse reports whether s has the format. It may then still be no time.
+// parse parses s as a time. matches reports whether s has the format. If s has the format but is not a valid time, such as 30 February,
+// parse returns an error.
 func (f *timeFormat) parse(s string) (t time.Time, matches bool, err error) {
 	var found []string
 	if f.pattern != nil {

@@ -19,13 +19,13 @@ import (
 // maxReaders bounds the connections of COPY TO.
 const maxReaders = 32
 
-// page is rows as CSV. ends holds the end of each in text.
+// page holds rows formatted as CSV. ends[i] is the offset in text at which row i ends.
 type page struct {
 	text []byte
 	ends []int
 }
 
-// To writes the table as CSV. STDOUT, and a table of one page, get the rows in the order of their tokens.
+// To writes the table as CSV. The rows are in token order if they go to STDOUT, or if the table fits into one page.
 func (j *Job) To(ctx context.Context) error {
 	p, err := j.plan(ctx, "TO")
 	if err != nil {

@@ -29,7 +29,7 @@ type writer struct {
 	prepared wire.Prepared
 	hash     maphash.Hash
 
-	// The memory of the chunk at work is used again for the next.
+	// These buffers belong to the chunk that is being written, and are reused for the next chunk.
 	rows          []row
 	values        []wire.Value
 	bytes, bodies []byte
