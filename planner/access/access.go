@@ -113,10 +113,10 @@ const (
 var errDefaultPassword = cql.Invalidf("the role cassandra has its default password: change it (ALTER ROLE cassandra WITH PASSWORD = '..') " +
 	"while the node listens on loopback only, or set superuser_password")
 
-// EnsureSuperuser creates the default account if there are no roles. It returns an error if this account has its
-// default password, unless loopback is set, because clients can only connect from this machine or the operator has
-// allowed it. done is false if other nodes that hold the roles did not answer: then it must be called again later.
-// Source: CassandraRoleManager.setupDefaultRole.
+// EnsureSuperuser creates the default account if there are no roles. It returns an error if this account has its default password, unless
+// loopback is set. The caller sets loopback if clients can connect only from this machine, or if the operator has allowed the default
+// password. done is false if other nodes that hold the roles did not answer; the caller must then try again later. Source:
+// CassandraRoleManager.setupDefaultRole.
 func (m *Manager) EnsureSuperuser(ctx context.Context, loopback bool) (done bool, err error) {
 	err = m.ensureSuperuser(ctx, loopback)
 	if e, ok := errors.AsType[*cql.Error](err); ok {

@@ -96,8 +96,8 @@ func (c *cache[V]) remove(name any) {
 	}
 }
 
-// refresh reloads the entries that are due. It returns the time after which to call it again, 0 for when asked. An
-// entry that cannot be read stays until it expires.
+// refresh reloads the entries that are due. It returns how long to wait before the next call, or 0 if the next call is needed only after a
+// signal on c.wake. An entry that cannot be read stays until it expires.
 func (c *cache[V]) refresh(ctx context.Context) time.Duration {
 	p := c.policy.Load()
 	interval := cmp.Or(p.UpdateInterval, p.Validity)
@@ -125,8 +125,9 @@ func (c *cache[V]) invalidate(names ...string) {
 	}
 }
 
-// amend makes a change and edits the entries to match, so that they need not be read again. All are
-// removed if the change fails, or if it overlaps another whose order to it is unknown.
+// amend calls change to write to system_auth, and then applies edit to each cached entry, so that the entries need not be read again. It
+// clears the cache instead if change fails. It also does so if another change or an invalidation ran at the same time, because their order
+// is then unknown.
 func (c *cache[V]) amend(change func() error, edit func(V) V) error {
 	epoch := c.epoch.Load()
 	err := change()

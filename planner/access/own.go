@@ -64,9 +64,9 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 	return rows, err
 }
 
-// anywhere runs a statement at a level. If that is local and this data center has too few replicas, it asks the replicas in all
-// data centers: system_auth ignores data centers until the operator changes it and its data have moved. A quorum of all
-// replicas meets each write at EACH_QUORUM.
+// anywhere calls run with the consistency level cl. If cl is a local level and this data center has too few replicas, it tries again with
+// ONE or QUORUM across all data centers. This is needed because the replication of system_auth ignores data centers until the operator
+// changes it and its data have moved. It is safe because a quorum of all replicas overlaps every write at EACH_QUORUM.
 func anywhere(cl cql.Consistency, run func(cql.Consistency) error) error {
 	err := run(cl)
 	if !cl.IsLocal() || !isUnavailable(err) {

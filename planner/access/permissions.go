@@ -57,7 +57,8 @@ func names(p auth.Permissions) []byte {
 	return types.AppendTexts(nil, list)
 }
 
-// grant keeps the cached permissions: a role that has created many tables has many, and gets more with the next.
+// grant gives a role permissions on a resource. It updates the cached permissions instead of clearing them, because a role that creates
+// many tables would otherwise reload its many permissions after each new table.
 func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
 	return m.permissions.amend(func() error { return m.storeGrant(ctx, role, on, p) }, func(g grantSet) grantSet {
 		if g.roles[role] {
@@ -252,7 +253,8 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 	return nil
 }
 
-// covers reports whether on equals r or, with above set, is a parent of it. It is always true if r is "".
+// covers reports whether the resource on equals r. If above is set, it is also true if on is an ancestor of r. It is always true if r is
+// "".
 func covers(on, r auth.Resource, above bool) bool {
 	if r == "" || on == r {
 		return true

@@ -85,8 +85,9 @@ func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error)
 // fewMembers is how many direct and indirect members mayHaveMember looks at.
 const fewMembers = 32
 
-// mayHaveMember returns false if a role has few members and member is none of them. That spares a look at the roles of
-// member, which may be many. True is no proof: a statement that failed may have left its row in role_members.
+// mayHaveMember returns false if role has only a few direct and indirect members, and member is not among them. The caller then need not
+// read the roles of member, which may be many. A result of true is no proof of membership: role may have too many members to check, or a
+// failed statement may have left its row in role_members.
 func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool, error) {
 	below := []string{role}
 	for i := 0; i < len(below); i++ {
@@ -242,8 +243,9 @@ func (m *Manager) Superuser(ctx context.Context, user string) bool {
 	return err == nil && r.superuser
 }
 
-// Unmask reports whether a role sees the stored values of a table's masked columns. It returns an error if the role may
-// not test those that a statement does. Source: SelectStatement.authorize.
+// Unmask reports whether a role sees the stored values of a table's masked columns. tested lists the masked columns that the statement has
+// conditions on. Unmask returns an error if there are any and the role has neither UNMASK nor SELECT_MASKED. Source:
+// SelectStatement.authorize.
 func (m *Manager) Unmask(ctx context.Context, user string, t *schema.Table, tested []string) (bool, error) {
 	if !m.o.Authorize {
 		return true, nil

@@ -305,7 +305,8 @@ func (c *call) setMember(role, member string, is bool) error {
 		_, err := c.own.ask(c.ctx, "UPDATE system_auth.roles SET member_of = member_of "+op+" ? WHERE role = ?", types.AppendTexts(nil, []string{role}), []byte(member))
 		return err
 	}
-	// In this order role_members has each membership even after a failure, as mayHaveMember needs.
+	// The two writes are ordered so that role_members contains every membership even if the second write fails. mayHaveMember relies on
+	// that.
 	if is {
 		if err := list("INSERT INTO system_auth.role_members (role, member) VALUES (?, ?)"); err != nil {
 			return err

@@ -47,7 +47,7 @@ func (c *cache[K]) get(key K) *statement {
 	return st
 }
 
-// getBytes is get for a key given as bytes, without converting it to a string.
+// getBytes returns the statement with a key, or nil. It takes the key as bytes, so that the caller need not allocate a string.
 func getBytes(c *cache[string], key []byte) *statement {
 	c.mu.RLock()
 	defer c.mu.RUnlock()

@@ -177,10 +177,9 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 	return err
 }
 
-// answerInTurn executes st independently of the connection's other requests. A read waits for its turn, and for
-// memory for a large answer. It fails if no memory comes; its client can retry later. If other nodes are involved there
-// are no turns, because a turn would be occupied while waiting for them. The same holds for a read that seeks on a
-// slow disk.
+// answerInTurn executes st independently of the connection's other requests. A read first waits for its turn among the long reads, and for
+// memory for a large answer. It fails if no memory becomes free, and its client can retry later. A read that involves other nodes takes no
+// turn, because it would occupy the turn while it waits for them. For the same reason, a read that seeks on a slow disk takes no turn.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:
@@ -463,9 +462,9 @@ func (k *call) servePrepare() {
 	k.finish(nil)
 }
 
-// warnUse adds a warning about a prepared statement whose unqualified table depends on USE. It does so once per
-// connection. If the request names a keyspace itself, it always does, because Cassandra handles such a request as if it
-// came from a new connection. Source: ClientState.cloneWithKeyspaceIfSet.
+// warnUse adds a warning about a prepared statement whose unqualified table depends on USE. It warns once per connection. own says that
+// the request names a keyspace itself. Such a request always gets the warning, because Cassandra handles it as if it came from a new
+// connection. Source: ClientState.cloneWithKeyspaceIfSet.
 func (c *conn) warnUse(r *server.Request, used string, st *statement, own bool) {
 	c.mu.Lock()
 	warn := own || !c.warned

@@ -12,8 +12,9 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// smallRows and smallBytes limit answers that are created without waiting for a turn. If an answer has more rows, the
-// statement counts as heavy from the next execution on; if it has more bytes, already during this one.
+// smallRows and smallBytes limit the answers that are created without waiting for a turn among the long reads. If an answer has more than
+// smallRows rows, the statement counts as heavy from its next execution on. If an answer grows beyond smallBytes, the current execution is
+// already treated as heavy.
 const (
 	smallRows  = 500
 	smallBytes = 1 << 20

@@ -23,8 +23,8 @@ func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
 	return w
 }
 
-// late returns the timeout after which the server answers for a statement that shows no progress. Silent replicas are
-// reported earlier and in detail, so this should never happen.
+// late returns the timeout after which the server answers in place of a statement that shows no progress, and the error to answer with.
+// This should never happen, because the coordinator reports silent replicas earlier and in more detail.
 func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 	t := h.timeouts()
 	written := func(limit time.Duration, kind cql.WriteType) server.Watch {
@@ -122,8 +122,9 @@ func (h *Handler) timeouts() (t cql.Timeouts) {
 	return t.WithDefaults()
 }
 
-// lateAfter returns the limit of a request with the given timeout. The node itself answers at the timeout, with more details than the watchdog has. On a busy
-// machine that answer may be late, so short timeouts get some seconds more.
+// lateAfter returns the time after which the server's watchdog answers a request that has the given timeout. The node itself answers at
+// the timeout, with more details than the watchdog has. On a busy machine that answer may be late, so the watchdog waits for a second
+// timeout, and at least three seconds more.
 func lateAfter(timeout time.Duration) time.Duration { return timeout + max(timeout, 3*time.Second) }
 
 const lateText = "Operation timed out - received only 0 responses."

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// A request of more than largeBody bytes waits for bodyCopies times its size before it begins. Its connection reads
-	// nothing meanwhile, so large requests do not pile up.
+	// A request whose body has more than largeBody bytes does not begin until memory of bodyCopies times that size is free. Its connection
+	// reads nothing meanwhile, so large requests do not pile up.
 	largeBody, bodyCopies = 64 << 10, 3
-	// Up to smallText bytes a statement's tokens are not counted.
+	// smallText is the length in bytes up to which a statement is planned without charging memory for its tokens.
 	smallText = 2 << 10
 	// parseBytes is the memory for a token while its statement is planned.
 	parseBytes = 640
@@ -26,7 +26,7 @@ const (
 	boundBytes = 256
 )
 
-// admit charges a request's body.
+// admit charges the request's body to its memory account. If the body is large, admit first waits for free memory.
 func (k *call) admit() error {
 	n := len(k.r.Body)
 	if n > largeBody {
@@ -45,7 +45,7 @@ func (k *call) chargeBody() error {
 	return k.tab.Take(2 * len(k.r.Body)) // texts are copied
 }
 
-// chargeText charges the planning of a statement.
+// chargeText charges t for the memory that parsing and planning text will take.
 func chargeText(t *ram.Tab, text string) error {
 	if len(text) <= smallText {
 		return nil
@@ -65,7 +65,8 @@ func chargeSpecs(t *ram.Tab, specs []planner.Spec) (bytes int, err error) {
 	return bytes, nil
 }
 
-// move continues a request in another goroutine, unless it is in one.
+// move runs f, the rest of the request, off the connection's goroutine. If the request has already been moved to another goroutine, move
+// calls f directly.
 func (k *call) move(w server.Watch, f func()) {
 	if k.moved {
 		f()
@@ -102,8 +103,8 @@ func (k *call) patience() time.Duration {
 	return t.Write / 2
 }
 
-// retry waits for the memory that a request was refused and starts it again. It reports whether it does; it then
-// finishes the request too.
+// retry runs a request again if it failed with err for lack of memory, after waiting for that memory. It also runs a request again after
+// request.ErrModeChanged. It reports whether it has taken over the request; if so, the caller must not finish the request.
 func (k *call) retry(err error) bool {
 	if errors.Is(err, request.ErrModeChanged) && time.Since(k.r.Arrived) < k.patience() { // the next plan fits the table
 		k.out.reset(k)
@@ -140,8 +141,8 @@ func (k *call) retry(err error) bool {
 	return true
 }
 
-// repeatable reports whether a request that was refused memory has had no effect. Writes are charged before anything is
-// sent, but a conditional one or a transaction may have been proposed in an earlier round.
+// repeatable reports whether a request that was refused memory has had no effect, so that it can run again. An ordinary write is charged
+// before anything is sent. A conditional write or a transaction, however, may already have been proposed in an earlier round.
 func (k *call) repeatable() bool {
 	conditional := func(p *planner.ModificationPlan) bool { return p.Serial() }
 	effect := func(st *statement) bool {

@@ -12,16 +12,17 @@ import (
 // Migration serves the keyspaces that move in from another cluster.
 type Migration interface {
 	exec.Reader
-	// Active reports whether any keyspace moves, and Moves whether a given one does.
+	// Active reports whether any keyspace is being migrated. Moves reports whether the given keyspace is being migrated.
 	Active() bool
 	Moves(keyspace string) bool
-	// Mirror waits while writes are held, and calls write. The phase does not change until write returns.
+	// Mirror waits while the migration holds back writes, and then calls write. The phase of the migration does not change until write
+	// returns.
 	Mirror(ctx context.Context, write func(exec.Mirror) error) error
 }
 
 func (h *Handler) migrating() bool { return h.o.Migration != nil && h.o.Migration.Active() }
 
-// readerOf returns what answers a SELECT.
+// readerOf returns the reader for a SELECT: the migration if the table's keyspace is being migrated, and otherwise the backend.
 func (h *Handler) readerOf(p *planner.Plan) exec.Reader {
 	if h.migrating() && h.o.Migration.Moves(p.Table.Keyspace) {
 		return h.o.Migration
@@ -29,7 +30,8 @@ func (h *Handler) readerOf(p *planner.Plan) exec.Reader {
 	return h.o.Backend
 }
 
-// modify executes a modification or a batch. Any other body stands for the items of a BATCH message.
+// modify executes body, which is a modification or a batch. If body is anything else, such as nil, modify executes k.items, the statements
+// of a BATCH message.
 func (k *call) modify(ctx context.Context, body planner.Body) (exec.Result, error) {
 	switch body := body.(type) {
 	case *planner.ModificationPlan:
@@ -40,7 +42,7 @@ func (k *call) modify(ctx context.Context, body planner.Body) (exec.Result, erro
 	return k.h.modifier.Batch(ctx, cql.BatchKind(k.batch.Type), k.items, &k.env, &k.opts, &k.out)
 }
 
-// write is modify, in both clusters if the tables move.
+// write executes a modification or a batch by calling modify. If the tables are being migrated, the write goes to both clusters.
 func (k *call) write(ctx context.Context, body planner.Body) (exec.Result, error) {
 	if !k.h.migrating() {
 		return k.modify(ctx, body)

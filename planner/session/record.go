@@ -104,8 +104,8 @@ func (k *call) auditSuccess(l *audit.Log) {
 	k.addEvent(l, part)
 }
 
-// inKeyspace gives an event without a keyspace the one in use. Unlike in Cassandra, a client cannot hide it by USE of
-// an excluded keyspace.
+// inKeyspace fills in the connection's current keyspace if the event has no keyspace. It does so only if the audit log covers that
+// keyspace. So, unlike in Cassandra, a client cannot hide an event by a USE of an excluded keyspace.
 func (k *call) inKeyspace(l *audit.Log, e audit.Event) audit.Event {
 	if e.Keyspace == "" {
 		if used := k.c.current(); l.Covers(used) {

@@ -18,14 +18,15 @@ const (
 	crowd     = 128 // waiting reads per processor
 )
 
-// scans limits the number of long reads that run concurrently, to keep one processor free. An idle processor notices a
-// new request at once, a busy one only after up to 10 ms. The reads take turns.
+// scans limits the number of long reads that run concurrently, to keep one processor free. An idle processor notices a new request at
+// once, while a busy processor may take up to 10 ms. A read that holds one of the slots "has a turn", and the reads take turns.
 type scans struct {
 	slots   chan struct{} // one for each read that can run
 	waiting atomic.Int32
-	// last is the free processor; nil if there is only one. A scan may borrow it if no short request has come for
-	// quietTime. short is when the latest one came, since born.
-	last  chan struct{}
+	// last holds a token for the processor that is kept free, and is nil if there is only one processor. A scan may borrow that processor
+	// if no short request has come for quietTime.
+	last chan struct{}
+	// short is the arrival time of the latest short request, in nanoseconds since born.
 	short atomic.Int64
 	born  time.Time
 	// stalled is closed and replaced when the disk stalls.
@@ -45,11 +46,12 @@ func newScans() *scans {
 	return s
 }
 
-// DiskStalled says that a read is waiting for the disk, and that Options.Cold has become true. The read may have a turn, so
-// the reads that need none on a slow disk stop waiting for theirs.
+// DiskStalled is called when a read is waiting for the disk and Options.Cold has become true. That read may hold one of the slots for long
+// reads. So DiskStalled wakes the waiting reads that need no slot on a slow disk, and they run without one.
 func (h *Handler) DiskStalled() { close(*h.scans.stalled.Swap(new(make(chan struct{})))) }
 
-// noteShort records a request that takes no turn. It seldom writes, because all cores call it.
+// noteShort records the arrival of a short request, which runs without a slot. All cores call it, so it updates the shared time only when
+// that is older than an eighth of quietTime.
 func (s *scans) noteShort(arrived time.Time) {
 	if at := int64(arrived.Sub(s.born)); at-s.short.Load() > int64(quietTime/8) {
 		s.short.Store(at)
@@ -65,21 +67,21 @@ func (s *scans) crowded() bool { return int(s.waiting.Load()) >= crowd*cap(s.slo
 // errNoTurn ends a read that has waited for others longer than its timeout.
 var errNoTurn = &cql.Error{Code: cql.CodeOverloaded, Message: "The read has waited longer than its timeout for other long reads. Try again"}
 
-// enter waits for a turn, or returns the context's error. patience bounds the sum of all waits of the read. For cold see
-// turn.
+// enter waits until a long read may run. It fails if ctx ends or the read has waited too long: patience bounds the sum of all waits of the
+// read. cold, unless nil, reports whether the read mostly waits for the disk, in which case it runs without a slot.
 func (s *scans) enter(ctx context.Context, patience time.Duration, cold func() bool) (*turn, error) {
 	t := &turn{Context: ctx, s: s, patience: patience, cold: cold}
 	return t, t.take()
 }
 
-// turn is the context of a read that has its turn. Each call of Err, as long loops do, can let others run. For one
-// goroutine.
+// turn is the context of a long read that takes turns with other long reads. Long loops call Err regularly, and each such call may pause
+// the read to let others run. A turn is for one goroutine.
 type turn struct {
 	context.Context
 	s     *scans
 	since time.Time
 	over  bool // does not hold a slot
-	// patience is how much longer it may wait; negative when it has given up.
+	// patience is how much longer the read may wait for slots. It is negative once the read has given up.
 	patience time.Duration
 	// cold, unless nil, reports whether the read mostly waits for the disk now, and so needs no turn.
 	cold func() bool
@@ -129,7 +131,7 @@ func (t *turn) leave() {
 	}
 }
 
-// leaveIfCold gives up the turn if the read mostly waits for the disk, so that the disk gets the reads of others too.
+// leaveIfCold gives up the read's slot if the read mostly waits for the disk, so that other reads can send their requests to the disk too.
 func (t *turn) leaveIfCold() {
 	if t.cold != nil && !t.over && t.cold() {
 		t.leave()
@@ -155,7 +157,8 @@ func (t *turn) Err() error {
 type loan struct {
 	s *scans
 	r *server.Request
-	// turnless says that the request runs without a slot, as on a cluster. The first one that it borrows is its own.
+	// turnless says that the request runs without a slot, as it does on a cluster. The first slot that it borrows then stands for its own
+	// goroutine, and does not count as an extra core.
 	turnless bool
 	slots    int
 	last     bool

@@ -19,8 +19,8 @@ var beforeRoleText = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)\b(create|alter)\s+(role|user)\b[^'$]*['$]`)
 })
 
-// tracedText returns a statement for a trace, which every role can read. If it may name a table with masks, it loses
-// its values, and so does the rest of the trace.
+// tracedText returns the text of a statement as it may appear in a trace, which every role can read. Passwords are removed. If the
+// statement may name a table with masked columns, its literals are removed, and the rest of the trace shows no values either.
 func (k *call) tracedText(text string) string {
 	if k.namesMasked(text) {
 		return parser.WithoutLiterals(text)
@@ -28,7 +28,8 @@ func (k *call) tracedText(text string) string {
 	return withoutSecret(text)
 }
 
-// namesMasked sets discreet if a text has the name of a table with masks, and returns it.
+// namesMasked sets k.discreet, which keeps values out of the trace, if text contains the name of a table with masked columns. It returns
+// k.discreet.
 func (k *call) namesMasked(text string) bool {
 	if !k.h.o.Masking || k.discreet {
 		return k.discreet

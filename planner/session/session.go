@@ -45,10 +45,11 @@ type Options struct {
 	// Waits reports whether a read by key, or a write, may wait for other nodes or the commit log. Such a request must not
 	// block others on its connection. Nil means never.
 	Waits func(write bool) bool
-	// Cold reports whether reads are likely to wait for the disk. Those of one connection then run side by side, or the
-	// disk would see one at a time. Nil means never.
+	// Cold reports whether reads are likely to wait for the disk. The reads of one connection then run concurrently, because otherwise the
+	// disk would get only one at a time. Nil means never.
 	Cold func() bool
-	// Clock returns the wall time of a request that has arrived at a time, and planner.Env.DeletedAt. Nil means that time.
+	// Clock converts the arrival time of a request to the node's wall time, and also returns the value for planner.Env.DeletedAt. If Clock
+	// is nil, the arrival time is the wall time.
 	Clock func(arrived time.Time) (wall time.Time, deletedAt int64)
 	// Timeouts returns how long to wait for replicas; nil means Cassandra's defaults.
 	Timeouts func() cql.Timeouts
@@ -253,7 +254,8 @@ func (h *Handler) statementOf(keyspace, text string, k *call) (*statement, error
 	return h.statementAt(h.o.Backend.Schema(), keyspace, text, k)
 }
 
-// statementAt is statementOf for a given schema. It first looks for a cached plan with the same shape.
+// statementAt returns the plan of a text for the schema snap, and stores the text's literals in k. It first looks for a cached plan of the
+// same shape, that is, of a text that differs only in its literals.
 func (h *Handler) statementAt(snap *schema.Snapshot, keyspace, text string, k *call) (*statement, error) {
 	k.key = append(append(k.key[:0], keyspace...), 0)
 	shape, lits, shapeErr := parser.Shape(text, k.key, k.lits[:0], &k.tab)
@@ -359,7 +361,8 @@ func (k *call) byID(id []byte) (*statement, error) {
 			return nil, cql.UnpreparedError(id)
 		}
 	}
-	// The plan of a schema change computes values when it runs, and charges the request that has made it.
+	// The plan of a schema change is used only once: it computes values when it runs, and charges their memory to the request that created
+	// the plan.
 	_, once := st.plan.Body.(*planner.SchemaPlan)
 	if snap := h.o.Backend.Schema(); once || st.plan.SchemaEpoch != snap.Epoch {
 		if st.stale(snap) {

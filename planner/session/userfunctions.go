@@ -13,14 +13,14 @@ import (
 type functionCaller struct {
 	k   *call
 	ctx context.Context
-	// own is the turn of the running call, if its request has none.
+	// own is the turn among long reads that the running function call has taken. It is used only if the request has no turn itself.
 	own *turn
-	// rested is how long that call had run when it last slept.
+	// rested is how long the running function call had run at its last Pause.
 	rested time.Duration
 }
 
-// While short requests come, a call that has run for longCall sleeps restFactor times as long as it runs. A free
-// processor is not enough for them, because it is shared with the garbage collector and with other programs.
+// While short requests keep arriving, a function call that has run for longCall sleeps restFactor times as long as it runs. Keeping one
+// processor free is not enough for the short requests, because they share it with the garbage collector and with other programs.
 const longCall, restFactor = 2 * time.Millisecond, 3
 
 // allowCalls lets the request call user functions. They run on its own goroutine, one after the other.
