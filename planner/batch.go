@@ -14,7 +14,8 @@ type BatchPlan struct {
 	Kind       cql.BatchKind
 	Timestamp  Term // of the whole batch, microseconds, else nil
 	Statements []*ModificationPlan
-	// Slots is nil unless each statement counts its literals from 0. Then it has the batch's slot of each one's first.
+	// Slots is set if the statements were planned separately, so that each numbers its literals from 0. Slots[i] is then the position of
+	// the first literal of statement i among the literals of the whole batch. Otherwise Slots is nil.
 	Slots []int
 }
 
@@ -66,8 +67,9 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	return p, nil
 }
 
-// JoinBatch returns the plan of a batch. It joins the plan of the empty batch and the plans of the statements. slots
-// becomes BatchPlan.Slots. It returns nil if the batch is invalid, or has more than plain statements.
+// JoinBatch builds the plan of a batch from the plan of the same batch without statements, and the plans of the statements. slots becomes
+// BatchPlan.Slots. It returns nil if the batch is invalid, or if it uses bind markers or user functions. It also returns nil if a
+// statement has USING TIMEOUT or involves masks.
 func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	head, ok := empty.Body.(*BatchPlan)
 	if !ok || len(empty.Markers) > 0 {
@@ -89,7 +91,8 @@ func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	return &p
 }
 
-// noteTable takes the table of a batch's i-th statement.
+// noteTable updates p.Table for the i-th statement of a batch, whose table is t. p.Table ends up nil unless all statements have the same
+// table.
 func (p *Plan) noteTable(i int, t *schema.Table) {
 	if i > 0 && p.Table != t {
 		t = nil

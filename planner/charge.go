@@ -6,7 +6,8 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// Whatever computes a value charges Env.Memory first. The value is in use until the caller rewinds that tab.
+// Code that computes a value must first charge Env.Memory for it. The memory counts as used until the caller rewinds Env.Memory to an
+// earlier mark.
 
 const (
 	// sliceBytes is the size of a slice header.
@@ -17,7 +18,7 @@ const (
 	smallValue = 256
 )
 
-// chargeJoined charges a value that is made of others, and as many copies of it.
+// chargeJoined charges the memory for joining values into one value, of which the given number of copies will exist.
 func (env *Env) chargeJoined(values [][]byte, copies int) error {
 	n := 0
 	for _, v := range values {
@@ -45,8 +46,8 @@ func (env *Env) call(f *function.Function, args [][]byte) ([]byte, error) {
 	return f.Call(env.Functions, args)
 }
 
-// chargeProduct charges the combinations of some lists with further values. Each will be copied once or twice, as a
-// key or as the bounds of a slice.
+// chargeProduct charges the memory for combining each entry of lists with each entry of more. Each combination will be copied once as a
+// key, or twice as the bounds of a slice.
 func (env *Env) chargeProduct(lists, more [][][]byte) error {
 	bytes := func(all [][][]byte) (n int) {
 		for _, values := range all {

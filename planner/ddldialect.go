@@ -54,7 +54,8 @@ func (s *scope) dialectNeeds(st ast.Statement) []auth.Need {
 // takes and ignores.
 var accordOptions = map[string][]string{"transactional_migration_from": {"none"}, "fast_path": {"keyspace", "simple"}}
 
-// tableProperties converts the options of a table or view. The dialect 6.0 takes all that its DESCRIBE prints.
+// tableProperties converts the options of a table or view. In the dialect 6.0 it accepts every option that DESCRIBE prints in Cassandra
+// 6.0, and drops the options that Helenus does not use.
 func (s *scope) tableProperties(list []ast.Property) (kept []schema.Property, err error) {
 	six := s.env.Dialect == cql.Dialect6
 	for _, p := range properties(list) {
@@ -70,7 +71,8 @@ func (s *scope) tableProperties(list []ast.Property) (kept []schema.Property, er
 	return kept, nil
 }
 
-// keyspaceProperties converts the options of a keyspace. The dialect 6.0 takes the one that its DESCRIBE prints.
+// keyspaceProperties converts the options of a keyspace. In the dialect 6.0 it ignores fast_path = 'simple', which DESCRIBE prints in
+// Cassandra 6.0.
 func (s *scope) keyspaceProperties(list []ast.Property) []schema.Property {
 	return slices.DeleteFunc(properties(list), func(p schema.Property) bool {
 		return s.env.Dialect == cql.Dialect6 && p.Name == "fast_path" && strings.EqualFold(p.Value, "simple")

@@ -70,7 +70,7 @@ func (p *SelectPlan) indexes() (names []string) {
 	return names
 }
 
-// explaining returns the plan of EXPLAIN. It needs what the statement needs.
+// explaining returns the plan of EXPLAIN for the SELECT plan of. It requires the same permissions as that SELECT.
 func (s *scope) explaining(of *Plan, analyze bool) *Plan {
 	p, body := *of, *of.Body.(*SelectPlan)
 	body.Explained, body.Analyze = of, analyze

@@ -17,8 +17,8 @@ type Grouping struct {
 	// Clustering is the number of clustering columns that rows of a group have in common, in addition to the partition
 	// key.
 	Clustering int
-	// By, if set, is a function whose result is compared instead of the last of these columns. It reads Fetch, in which
-	// ByFetch is the index of that column.
+	// By is set if GROUP BY ends with a function call. The function's result is then compared instead of the last grouped clustering
+	// column. ByFetch is the index of that column in SelectPlan.Fetch.
 	By      Selector
 	ByFetch int
 }

@@ -20,7 +20,8 @@ type Masks struct {
 	Tested []string
 	// Copied names the masked columns whose values a transaction writes elsewhere. That needs UNMASK.
 	Copied []string
-	// OfKey is a mask on the primary key, or nil. Paging states and warnings must then not tell a row's position.
+	// OfKey is the mask of a primary key column, or nil if no such column is masked. If it is set, paging states and warnings must not
+	// reveal a row's key.
 	OfKey   *schema.Mask
 	maskers map[schema.ColumnID]*masker
 }
@@ -60,7 +61,7 @@ func newMasker(k *schema.Keyspace, c *schema.Column) *masker {
 	return m
 }
 
-// usersOf returns the user functions of k that ks.name can mean.
+// usersOf returns the user functions in k that are called name, or nil if k is not the keyspace ks.
 func usersOf(k *schema.Keyspace, ks, name string) []*function.Function {
 	if k == nil || k.Name != ks {
 		return nil
@@ -126,7 +127,7 @@ func (x *maskSelector) Eval(in *Input, env *Env) ([]byte, error) {
 	return x.masks.Apply(x.column, in.Values[x.index], env)
 }
 
-// unmaskedOnly is null for a client without UNMASK.
+// unmaskedOnly wraps a selector, and returns null instead of its value to a client without the UNMASK permission.
 type unmaskedOnly struct{ Selector }
 
 func (x unmaskedOnly) Eval(in *Input, env *Env) ([]byte, error) {
@@ -136,7 +137,8 @@ func (x unmaskedOnly) Eval(in *Input, env *Env) ([]byte, error) {
 	return x.Selector.Eval(in, env)
 }
 
-// maskDef returns what finds the function of MASKED WITH, or nil without one. Source: ColumnMask.Raw.prepare.
+// maskDef returns a callback that resolves the function of a MASKED WITH clause for a column. It returns nil if m is nil. Source:
+// ColumnMask.Raw.prepare.
 func (s *scope) maskDef(m *ast.Mask) schema.MaskDef {
 	if m == nil {
 		return nil

@@ -44,8 +44,8 @@ type ModificationPlan struct {
 	Constraints Constraints
 	// Refusal is an error that execution returns, not preparation; usually nil.
 	Refusal error
-	// Forgets says that nothing is written: the statement modifies the virtual table of cached roles, so these must be
-	// read again.
+	// Forgets says that the statement modifies a virtual table that shows cached roles or permissions. Such a statement writes nothing,
+	// but makes the node read the roles again.
 	Forgets bool
 }
 
@@ -169,7 +169,8 @@ func (s *scope) finish(m *ModificationPlan) error {
 	return nil
 }
 
-// compact completes a write to a dense table. Its rows have no markers, so each needs a cell.
+// compact completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell. If the statement
+// writes none, compact adds an empty cell for a hidden column, or sets m.Refusal for a declared column.
 func (m *ModificationPlan) compact() {
 	if !m.Table.Compact.IsDense() || m.Verb == Delete || len(m.Regular) > 0 {
 		return

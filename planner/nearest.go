@@ -74,8 +74,8 @@ func (r *Restrictions) besideNearest() []*restriction {
 	return slices.DeleteFunc(list, func(x *restriction) bool { return x == nil })
 }
 
-// searchesPartitionKey reports whether storage-attached indexes serve all restrictions of the partition key. Cassandra
-// refuses those beside a vector search, and Helenus answers them.
+// searchesPartitionKey reports whether storage-attached indexes serve all restrictions of the partition key. Cassandra refuses such
+// restrictions in a vector search, but Helenus supports them.
 func (r *Restrictions) searchesPartitionKey() bool {
 	return !slices.ContainsFunc(r.partition, func(x *restriction) bool { return x != nil && r.attachedTo(x) == nil })
 }

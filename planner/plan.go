@@ -39,7 +39,7 @@ type Spec struct {
 	Desc bool
 }
 
-// part returns the receiver for a part of s, such as an element or argument.
+// part returns a Spec with the given name and type for a part of s, such as an element or an argument.
 func (s Spec) part(name string, t *types.Type) Spec {
 	return Spec{Keyspace: s.Keyspace, Table: s.Table, Name: name, Type: t}
 }
@@ -251,7 +251,8 @@ type Env struct {
 	Values []Value
 	// Now is the time of the request in Unix seconds, which determines what has expired and when a TTL ends.
 	Now int64
-	// DeletedAt is the least time of the request's tombstones, in Unix seconds. It is after Now if the clock is behind.
+	// DeletedAt is the earliest deletion time that the request's tombstones may get, in Unix seconds. It is later than Now if the node's
+	// clock is behind.
 	DeletedAt int64
 	// NowMillis is the time for now() and similar functions, in Unix milliseconds. It is constant during an execution.
 	NowMillis int64

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Source is a column in the row of a LET. If Column is nil it is the row itself, whose value is only null or not.
+// Source is a column of the row that a LET has read. Let is the index of that LET. If Column is nil, the source is the row itself, which
+// can only be tested for null.
 type Source struct {
 	Let    int
 	Column *schema.Column

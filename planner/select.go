@@ -11,8 +11,8 @@ import (
 // Source: org.apache.cassandra.cql3.statements.SelectStatement.
 type SelectPlan struct {
 	Where *Restrictions
-	// Fetch lists what to read from each row. Columns holds the regular and static columns among them, nil for all of
-	// the table.
+	// Fetch lists what to read from each row. Columns holds the ids of the regular and static columns in Fetch, or is nil if all columns
+	// of the table are read.
 	Fetch   []Fetch
 	Columns []schema.ColumnID
 	// Direct holds, for each result cell, its index in Fetch. If it is nil, Items compute the cells.
@@ -29,7 +29,8 @@ type SelectPlan struct {
 	Distinct bool
 	// Reversed says that partitions are read in reverse.
 	Reversed bool
-	// Nearest selects and orders the rows by a vector, whose column follows after their cells. Usually nil.
+	// Nearest is set for a vector search, which selects and orders the rows by similarity. The vector column then follows the other cells
+	// of each row. Nearest is usually nil.
 	Nearest *Nearest
 	// Sort orders rows from several partitions. It is nil if they are already read in the requested order.
 	Sort []SortKey

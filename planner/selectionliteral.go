@@ -163,8 +163,9 @@ func (x *mapSelectable) assignable(recv Spec) (types.Assignability, error) {
 	return types.NotAssignable, err
 }
 
-// columns also reports a regular column, because Cassandra lets a selection of static columns restrict clustering
-// columns if it has such a literal. Source: Selectable.WithMapOrUdt.selectColumns.
+// columns calls f with the columns that the literal reads, and also with a made-up regular column. This imitates Cassandra, where a
+// selection of static columns may restrict clustering columns if it contains a map or user type literal. Source:
+// Selectable.WithMapOrUdt.selectColumns.
 func (x *mapSelectable) columns(f func(*schema.Column)) {
 	f(&schema.Column{Kind: schema.Regular})
 	columnsOf(f, x.keys, x.values)

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// byParts returns the column that x is, if its elements can be read without the others. A mask needs all of them.
+// byParts returns the column that x selects, if single elements of that column can be read on their own. Otherwise it returns nil. A
+// masked column does not qualify, because its mask needs the whole value.
 func (b *selectionBuilder) byParts(x selectable) *schema.Column {
 	if c, ok := x.(*columnSelectable); ok && c.column.Type.IsMultiCell() && !b.s.masks.covers(c.column) {
 		return c.column
@@ -22,8 +23,8 @@ func leavesCells(t *schema.Table, fetch []Fetch) bool {
 	})
 }
 
-// AppendSpans appends the cells of regular columns that the selection looks at. It returns nil if it needs all elements
-// of all collections.
+// AppendSpans appends to dst the ranges of cells in regular columns that the selection reads. It returns nil if the selection needs all
+// elements of all collections.
 func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
 	if !p.leavesCells {
 		return nil
@@ -46,8 +47,9 @@ func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
 	return dst
 }
 
-// fixedPath returns the value of a constant or a marker. Nil leaves a span open: a function may give another value for
-// the row, and the selector reports an error.
+// fixedPath returns the value of t as the bound of a span, if t is a constant or a bind marker. Otherwise it returns nil, which leaves the
+// span open. It does not evaluate a function, which might return another value when the row is selected. It also returns nil on an error,
+// which the selector reports later.
 func fixedPath(t Term, env *Env) []byte {
 	switch t.(type) {
 	case *literalTerm, *markerTerm:

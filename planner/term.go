@@ -95,7 +95,8 @@ func (t *literalTerm) Eval(env *Env) ([]byte, bool, error) {
 	return v, false, err
 }
 
-// appendNumber appends the value of a literal of type float or double, which takes no memory of its own.
+// appendNumber appends the value of a float or double literal directly to dst, so that the value needs no allocation of its own. ok is
+// false if it cannot do that.
 func (t *literalTerm) appendNumber(dst []byte, env *Env) (_ []byte, ok bool) {
 	if t.kind == ast.HexLiteral || t.slot < 0 || t.slot >= len(env.Literals) {
 		return dst, false

@@ -108,7 +108,7 @@ func (s *scope) resolve(e ast.Expr, recv *types.Type) (*function.Function, error
 	return r.f, r.err
 }
 
-// resolveCall is resolve without the cache. text prints an argument for an error.
+// resolveCall finds the function for a call, without using the cache of resolve. text prints an argument for an error message.
 func (s *scope) resolveCall(e ast.Expr, recv *types.Type, text func(ast.Expr) string) (*function.Function, error) {
 	c, err := s.callOf(e)
 	if err != nil {

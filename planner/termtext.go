@@ -123,8 +123,8 @@ func appendLiteral(b *strings.Builder, e *ast.Literal) {
 // typeText returns a type as written, in Cassandra's spelling. Source: CQL3Type.Raw.toString.
 func typeText(t *ast.TypeName) string { return typeTextIn(t, "", false) }
 
-// typeTextIn is typeText for a resolved type, which includes the keyspace of user types. Types within a frozen type or
-// a tuple are frozen too; tuples and vectors themselves have no frozen<>.
+// typeTextIn prints a type as Cassandra does after resolving it, so user types are qualified with their keyspace. Types within a frozen
+// type or a tuple are printed as frozen too. Tuples and vectors themselves are printed without frozen<>.
 func typeTextIn(t *ast.TypeName, keyspace string, frozen bool) string {
 	frozen = frozen || t.Frozen
 	var s string

@@ -13,15 +13,16 @@ import (
 // 6.0.
 type TransactionPlan struct {
 	Lets []Let
-	// Sources lists what references need of the rows of Lets.
+	// Sources lists the columns that the transaction's references read from the rows of Lets.
 	Sources []Source
-	// The result is the rows of Select, or one row with the values of Returns, or nothing. Result describes it.
+	// Select and Returns determine the transaction's result: the rows of Select, or one row with the values of Returns. If neither is set,
+	// there are no result rows. Result describes the result's columns.
 	Select  *Plan
 	Returns []*Reference
 	Result  []Spec
 	If      []Test
 	Writes  []*ModificationPlan
-	// Tables and Masks have each table once. Masks leaves out those without masked columns.
+	// Tables lists each table of the transaction once. Masks has one entry for each of these tables that has masked columns.
 	Tables []*schema.Table
 	Masks  []*Masks
 }
@@ -31,7 +32,7 @@ func (*TransactionPlan) planBody() {}
 // Let is a read of at most one row.
 type Let struct {
 	*Plan
-	// ManyRows is nil if WHERE names a row. Otherwise it is the error for a limit other than 1.
+	// ManyRows is nil if the WHERE clause selects a single row. Otherwise it is the error to return unless the LIMIT is 1.
 	ManyRows error
 }
 
@@ -256,8 +257,9 @@ func verbAndTable(st ast.Statement) (string, ast.Name) {
 	return "DELETE", st.(*ast.Delete).Table
 }
 
-// routing returns the markers of the first partition key that the SELECT or a write takes from markers alone. Like
-// Cassandra, it returns nil if the markers belong to several tables.
+// routing returns the indexes of the bind markers that drivers can route the transaction by. They form the first partition key, in the
+// SELECT or else in a write, that consists only of bind markers. Like Cassandra, it returns nil if the transaction's markers belong to
+// several tables.
 func (s *scope) routing() []uint16 {
 	if slices.ContainsFunc(s.markers, func(m Spec) bool { return m.Keyspace != s.markers[0].Keyspace || m.Table != s.markers[0].Table }) {
 		return nil
@@ -283,7 +285,8 @@ func (s *scope) routing() []uint16 {
 	return nil
 }
 
-// needs returns the permissions for the reads and writes. += and -= on numbers and texts count as reads.
+// needs returns the permissions that the transaction's reads and writes require. The operators += and -= on numbers and texts count as
+// reads.
 func (t *TransactionPlan) needs() (out []auth.Need) {
 	read := func(table *schema.Table) {
 		out = append(out, auth.Need{Permission: auth.Select, On: readResource(table)})

@@ -13,7 +13,8 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// resolveFunction is function.Resolve with the user functions of ks, or else of the keyspace of the statement's table.
+// resolveFunction chooses the function for a call among the native functions and the user functions of keyspace ks. If ks is "", it uses
+// the keyspace of the statement's table.
 func (s *scope) resolveFunction(ks, name string, args []function.Arg, recv *types.Type) (*function.Function, error) {
 	var users []*function.Function
 	if s.table != nil {
@@ -87,7 +88,8 @@ func (s *scope) initialState(e ast.Expr, t *types.Type) ([]byte, error) {
 	return s.constant(e, Spec{Keyspace: s.keyspace, Table: "--dummy--", Name: "(dummy)", Type: t}, errInitial)
 }
 
-// constant computes a value for the schema. varies is the error for one that could change.
+// constant evaluates e to a value that will be stored in the schema. It returns the error varies if e could have another value at another
+// time.
 func (s *scope) constant(e ast.Expr, recv Spec, varies error) ([]byte, error) {
 	term, err := s.term(e, recv)
 	if err != nil {

@@ -326,6 +326,6 @@ type filterTerm struct {
 	refusal    string // error if a filter is not possible
 	// analyzed is set if texts are compared by the terms of an index.
 	analyzed *schema.Index
-	// like has the indexes among which a pattern chooses.
+	// like lists the indexes that may serve a LIKE restriction. The pattern decides which of them is used.
 	like []*schema.Index
 }

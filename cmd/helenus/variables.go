@@ -85,8 +85,7 @@ var notSettings = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(CONF|HOME|INCLUDE|VERSION|LOG_DIR|(.*_)?(SERVICE_(HOST|PORT.*)|PORT_\d+_(TCP|UDP).*))$`)
 })
 
-// finish warns of each CASSANDRA_ variable that has had no effect. It records an error if a variable asks for a setting that must not be
-// ignored.
+// finish warns of each CASSANDRA_ variable that has had no effect. It records an error if such a variable seems to ask for security.
 func (v *variables) finish() {
 	for _, name := range v.unread() {
 		value := os.Getenv(containerPrefix + name)

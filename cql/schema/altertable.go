@@ -209,7 +209,8 @@ func canRead(t, was *types.Type) bool {
 	return false
 }
 
-// sortsAlike is canRead for set elements and map keys, which must also have the same order.
+// sortsAlike reports whether type t can read values of type was, and also sorts them in the same order. Set elements and map keys need
+// both.
 func sortsAlike(t, was *types.Type) bool {
 	switch {
 	case t.Equal(was):

@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cql/internal/lexicon"
 )
 
-// Analysis turns a text into the terms by which an index finds it. The steps come in the order of the fields.
+// Analysis turns a text into the terms by which an index finds it. Each field enables one step, and the steps run in the order of the
+// fields.
 type Analysis struct {
-	// words splits where words end, and delimiter at a character.
+	// words splits the text at word boundaries. delimiter, unless empty, splits the text at that character.
 	words     bool
 	delimiter string
 
@@ -27,8 +28,8 @@ type Analysis struct {
 // Splits reports whether a text can have several terms. a may be nil, as in Terms.
 func (a *Analysis) Splits() bool { return a != nil && (a.words || a.delimiter != "") }
 
-// String tells analyses apart. Index files store it, so an index is built again when its text changes. Whoever changes the
-// terms of a step gives that step a new revision here, and leaves the texts of the other steps as they are.
+// String returns a text that identifies the analysis. Index files store this text, and an index is rebuilt when it changes. So if you
+// change which terms a step produces, give that step a new revision number here, and leave the texts of the other steps as they are.
 func (a *Analysis) String() string {
 	if a == nil {
 		return "none"
@@ -93,7 +94,7 @@ func (a *Analysis) cased(s string) string {
 	return s
 }
 
-// reduced takes the steps that follow the stop words.
+// reduced applies the steps that come after the removal of stop words: stemming, Unicode normalization and ASCII folding.
 func (a *Analysis) reduced(s string) []byte {
 	if a.stemmer != "" {
 		s = lexicon.Stem(a.stemmer, s)

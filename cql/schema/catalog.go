@@ -6,7 +6,8 @@ import "sort"
 // SELECT *, nil for null. Source: org.apache.cassandra.schema.SchemaKeyspace.
 type Catalog struct {
 	virtual bool // it shows the virtual keyspaces and no others
-	// At most one of these is set. The first clustering column holds the name of the table or type.
+	// These functions return the rows for one keyspace, table or user type. At most one of them is set. In the rows for a table or type,
+	// the first clustering column holds its name.
 	ofKeyspace func(*Keyspace) [][][]byte
 	ofTable    func(*Keyspace, *Table) [][][]byte
 	ofType     func(*Keyspace, *UserType) [][][]byte
@@ -49,7 +50,8 @@ type Groups struct {
 	rows       func(i int) [][][]byte
 }
 
-// Next takes the first group, or the last one. It may have no rows.
+// Next removes the first group and returns its rows, or the last group if last is set. A group may have no rows. ok is false if no group
+// is left.
 func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	switch {
 	case g.start >= g.end:
@@ -62,8 +64,8 @@ func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	return g.rows(g.start - 1), true
 }
 
-// Groups returns a keyspace's rows in the order of their keys as text. It has at least those whose first clustering
-// value is in [from, to]; nil is no bound.
+// Groups returns a keyspace's rows, sorted by their keys as text. The result contains at least the rows whose first clustering value is in
+// [from, to]. A nil bound is open.
 func (c *Catalog) Groups(k *Keyspace, from, to *string) Groups {
 	one := from != nil && to != nil && *from == *to
 	switch {

@@ -41,7 +41,8 @@ type RemoveFunction struct {
 	Args           []*types.Type
 }
 
-// PutNote replaces the note on a keyspace, a type or a field. Notes on tables are part of those.
+// PutNote replaces the comment and the security label of a keyspace, a user type or a field. Notes on tables and columns are stored in the
+// Table instead.
 type PutNote struct {
 	Keyspace string
 	Of       Subject

@@ -14,8 +14,9 @@ import (
 // Numbers are varints; strings and lists begin with their length; map entries are sorted by key, so that equal changes
 // have equal encodings.
 
-// FormatOf returns the first version of storage/format that knows a change, which is also its version byte. A new kind
-// of schema returns its version here. Then folders step up for it, and a cluster refuses it while a node is too old.
+// FormatOf returns the first version of storage/format that can represent c. This is also the version byte of the encoded change. A new
+// kind of schema object must return its version here. Data folders are then raised to that version when it is first used, and a cluster
+// refuses the change while one of its nodes is too old.
 func FormatOf(c Change) byte {
 	switch c := c.(type) {
 	case *PutFunction, *RemoveFunction:
@@ -107,8 +108,8 @@ func AppendChange(dst []byte, c Change) []byte {
 // DecodeChange decodes one change, which must fill b. The result does not refer to b. The error wraps ErrBadChange.
 func DecodeChange(b []byte) (Change, error) { return decodeChange(b, maxTypeDepth) }
 
-// DecodeStored is DecodeChange for the Changes of a stored snapshot. Their types may be deeper: up to format 2, ALTER
-// TYPE did not check the types that contain the altered one.
+// DecodeStored decodes one of the Changes of a stored snapshot. Unlike DecodeChange, it accepts types that are nested deeper than
+// maxTypeDepth. Such types can exist because, up to format 2, ALTER TYPE did not check the types that contain the altered type.
 func DecodeStored(b []byte) (Change, error) { return decodeChange(b, maxTypeDepth+maxTypeNodes) }
 
 func decodeChange(b []byte, maxDepth int) (Change, error) {
@@ -155,7 +156,7 @@ func decodeChange(b []byte, maxDepth int) (Change, error) {
 	return c, nil
 }
 
-// appendOptBool encodes nil, false and true as 0, 1 0 and 1 1.
+// appendOptBool appends an optional boolean: the byte 0 for nil, and otherwise the byte 1 followed by the value.
 func appendOptBool(dst []byte, v *bool) []byte {
 	if v == nil {
 		return append(dst, 0)

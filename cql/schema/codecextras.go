@@ -10,7 +10,7 @@ import (
 // A table with a part that format 4 has added is encoded as opPutExtended, the table or view as before, and then its
 // layout, its own note, and for each column its mask, constraints and note.
 
-// extended reports whether t has such a part.
+// extended reports whether t uses a feature that format 4 has added: a compact layout, notes, masks or constraints.
 func (t *Table) extended() bool {
 	if t.Compact != NotCompact || len(t.Notes) > 0 {
 		return true

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Compact is the layout of a table WITH COMPACT STORAGE. Such a table has clustering columns and exactly one regular
-// column, as in Cassandra's files. Those that its statement did not name are hidden. Its rows have no markers. Source:
-// org.apache.cassandra.schema.TableMetadata.CompactTableMetadata.
+// Compact is the layout of a table WITH COMPACT STORAGE. Such a table has clustering columns and exactly one regular column, as in
+// Cassandra's files. If CREATE TABLE did not declare these columns, they are added as hidden columns. The table's rows have no row
+// markers. Source: org.apache.cassandra.schema.TableMetadata.CompactTableMetadata.
 type Compact uint8
 
 // The layouts.
@@ -21,7 +21,7 @@ const (
 	StaticCompact
 	// Dense has one clustering column, whose value cannot be empty.
 	Dense
-	// DenseCompound has several. A row may have null in the last ones.
+	// DenseCompound has several clustering columns. A row may have null in the last of them.
 	DenseCompound
 )
 
@@ -118,7 +118,8 @@ func (b *tableBuilder) makeCompact() {
 	}
 }
 
-// hiddenColumn returns a column with the first free name of stem and a number from n on. 0 is left out.
+// hiddenColumn returns a new column whose name is stem followed by a number. It uses the first number from n on that gives a name that the
+// statement has not declared. For the number 0, the name is stem alone.
 func (b *tableBuilder) hiddenColumn(stem string, n int, kind ColumnKind, typ *types.Type) *Column {
 	c := &Column{Keyspace: b.t.Keyspace, Table: b.t.Name, Name: stem, ID: b.t.NextColumn, Kind: kind, Position: -1, Type: typ, DroppedAt: math.MinInt64}
 	if b.t.NextColumn++; kind == Clustering {

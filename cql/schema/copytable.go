@@ -75,7 +75,7 @@ func CopyTable(s *Snapshot, env *Env, d CopyDef) (Result, error) {
 	return done(&PutTable{t}, event("CREATED", "TABLE", d.Keyspace, d.Name))
 }
 
-// copyColumns returns a table of k with the columns and options of another, but without its past.
+// copyColumns returns a new table in k with the columns and options of from. The copy has no dropped columns, indexes, views or notes.
 func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 	used := map[string]bool{}
 	t := from.clone()

@@ -74,7 +74,7 @@ func checkUnfrozen(what, keyspace string, refs ...*TypeRef) error {
 	return nil
 }
 
-// ResolveTypes is ResolveType for several.
+// ResolveTypes calls ResolveType for each of refs, and stops at the first error.
 func ResolveTypes(s *Snapshot, keyspace string, refs []*TypeRef) (all []*types.Type, err error) {
 	all = make([]*types.Type, len(refs))
 	for i, r := range refs {
@@ -108,7 +108,8 @@ func (d *RoutineDef) resolve(s *Snapshot, what string, result *TypeRef) (*Keyspa
 	return k, &Function{Keyspace: d.Keyspace, Name: d.Name, Args: all[:n:n], Returns: all[n]}, nil
 }
 
-// validRoutineName refuses the characters that separate the parts of a resource's name, and what no event can hold.
+// validRoutineName reports whether name is allowed for a function or aggregate. The name must not contain the characters that separate the
+// parts of an auth.Resource, and must be short enough for a schema change event.
 func validRoutineName(name string) bool {
 	return !strings.ContainsAny(name, "/[]") && len(name) <= 0xffff
 }

@@ -41,8 +41,9 @@ type described struct {
 	rows []Description
 }
 
-// Describe returns the rows of any DESCRIBE except DESCRIBE CLUSTER, in Cassandra's order. The slice is shared: s keeps
-// the last long one for its further pages. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
+// Describe returns the rows of any DESCRIBE except DESCRIBE CLUSTER, in Cassandra's order. The caller must not change the slice, because s
+// caches the last long result for the requests that fetch its further pages. Source:
+// org.apache.cassandra.cql3.statements.DescribeStatement.
 func Describe(s *Snapshot, d DescribeDef) ([]Description, error) {
 	if last := s.described.Load(); last != nil && last.def == d {
 		return last.rows, nil
@@ -229,7 +230,8 @@ func (w *describer) table(k *Keyspace, t *Table) {
 	}
 }
 
-// printTable keeps the text only for DESCRIBE TABLE, so that one DESCRIBE SCHEMA does not fill the memory with all.
+// printTable returns the statements that create t. It caches the text only for DESCRIBE TABLE, so that one DESCRIBE SCHEMA does not fill
+// the memory with the texts of all tables.
 func (w *describer) printTable(t *Table) string {
 	if w.d.Kind != cql.DescribeTable || w.d.Internals {
 		return createTable(t, w.d.Internals) + t.noteStatements()

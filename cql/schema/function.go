@@ -15,7 +15,7 @@ type Function struct {
 	Keyspace, Name string
 	Args           []*types.Type
 	Returns        *types.Type
-	// Aggregate is nil for a scalar function, which has the fields after it. Its Body is in Java.
+	// Aggregate is nil for a scalar function. ArgNames, CalledOnNull and Body are set only for a scalar function, and Body is Java source.
 	Aggregate    *Aggregate
 	ArgNames     []string
 	CalledOnNull bool
@@ -36,8 +36,8 @@ type compiled struct {
 	value any
 }
 
-// Compiled returns what compile makes of a function of a snapshot. It calls it once as long as the function and the
-// user types of its keyspace stay the same.
+// Compiled returns the cached result of compile for f, which must belong to a snapshot. compile is called only once, until the function or
+// a user type of its keyspace changes.
 func (f *Function) Compiled(compile func() any) any {
 	f.compiled.once.Do(func() { f.compiled.value = compile() })
 	return f.compiled.value
@@ -198,7 +198,8 @@ func (f *Function) renewed(u *UserType) *Function {
 	return &g
 }
 
-// renewFunctions follows a change of a user type. A body can name any type of its keyspace.
+// renewFunctions replaces all functions of k with uncompiled copies, after the user type u has changed. All are replaced, because a
+// function's body can name any type of its keyspace.
 func (k *Keyspace) renewFunctions(u *UserType) {
 	k.Functions = slices.Clone(k.Functions)
 	for i, f := range k.Functions {

@@ -71,8 +71,8 @@ func (t *functionText) statement(condition string) string {
 // FunctionStatement is a statement that recreates a function or aggregate of a Cassandra.
 type FunctionStatement struct{ Name, Text string }
 
-// FunctionsFromRecords returns the statements for the rows of a Cassandra's system_schema, aggregates last. Whether a
-// body lies within the subset shows only when its statement is planned.
+// FunctionsFromRecords returns the statements that recreate the functions and aggregates in the rows of Cassandra's system_schema, with
+// the aggregates last. It does not check that a body uses only the supported subset of Java. That shows when the statement is planned.
 func FunctionsFromRecords(r Records) (all []FunctionStatement, err error) {
 	for _, x := range slices.Concat(r["functions"], r["aggregates"]) {
 		t := functionText{
@@ -114,7 +114,7 @@ func aggregateRows(k *Keyspace) (rows [][][]byte) {
 	return rows
 }
 
-// functions describes the functions or the aggregates among some, and reports whether there are any.
+// functions adds a row for each entry of all that has the given kind, function or aggregate. It reports whether there was any such entry.
 func (w *describer) functions(k *Keyspace, kind string, all []*Function) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(f *Function) bool { return f.kind() != kind })
 	slices.SortStableFunc(all, func(a, b *Function) int {

@@ -2,7 +2,7 @@ package schema
 
 import "sync"
 
-// lazy keeps what is derived from immutable data, once somebody has asked for it. A nil one keeps nothing.
+// lazy caches a value that is derived from immutable data, and computes it on first use. A nil *lazy caches nothing.
 type lazy[T any] struct {
 	once  sync.Once
 	value T

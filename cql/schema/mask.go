@@ -78,7 +78,8 @@ func (t *Table) Masked() (masked []*Column) {
 	return masked
 }
 
-// tablesMaskedBy returns the names of the tables with a mask of the name of f. As in Cassandra, it may be another overload.
+// tablesMaskedBy returns the names of the tables that have a mask whose function has the same name as f. As in Cassandra, only the names
+// are compared, so the mask may use another overload.
 func (k *Keyspace) tablesMaskedBy(f *Function) []string {
 	return slices.DeleteFunc(k.TableNames(), func(name string) bool {
 		t := k.Tables.At(name)

@@ -27,10 +27,11 @@ var (
 	noteLengths = [...]int{128, 48}
 )
 
-// Note holds the texts on one thing, by NoteKind.
+// Note holds the comment and the security label of one schema element, indexed by NoteKind.
 type Note [2]string
 
-// Subject is a keyspace if it is zero, else a type. Field is 0 for the whole type, else the position of a field from 1.
+// Subject says what a note in a keyspace is about. The zero Subject means the keyspace itself. Otherwise Type names a user type, and Field
+// is 0 for the whole type or the position of a field, counted from 1.
 type Subject struct {
 	Type  string
 	Field uint32

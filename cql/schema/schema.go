@@ -104,7 +104,8 @@ type Index struct {
 	Analysis *Analysis
 }
 
-// SameEntries reports whether the entries of one classic index of a table serve for another.
+// SameEntries reports whether x and other, two classic indexes of the same table, have the same entries, so that one can use the stored
+// entries of the other.
 func (x *Index) SameEntries(other *Index) bool {
 	return x.Name == other.Name && x.Kind == other.Kind && x.Target == other.Target && x.Column.ID == other.Column.ID
 }
@@ -135,7 +136,8 @@ type Table struct {
 	// Virtual says that the node generates the table's rows when they are read.
 	Virtual bool
 	Compact Compact
-	// Notes holds the notes on columns, and under 0 the table's label. Its comment is an option.
+	// Notes holds the comments and security labels of the columns. The key 0 holds the table's own security label. The table's comment is
+	// in Options.
 	Notes map[ColumnID]Note
 }
 
@@ -200,7 +202,8 @@ type Keyspace struct {
 	// Virtual says that all tables of the keyspace are virtual.
 	Virtual bool
 
-	// sorted belongs to one state of Tables, and rest identifies one state of all else. Apply sets them.
+	// sorted caches the tables in the order of their names, and is replaced when Tables changes. rest is a pointer whose identity changes
+	// when anything else in the keyspace changes. Apply sets both.
 	sorted *lazy[[]*Table]
 	rest   *byte
 }

@@ -326,8 +326,8 @@ func namePrefix(name string) int64 {
 	return int64(binary.BigEndian.Uint64(b[:]))
 }
 
-// localSystem lists the keyspaces with separate content on every node, virtualSystem those whose rows are generated,
-// replicatedSystem those that are replicated. Source: org.apache.cassandra.schema.SchemaConstants.
+// localSystem lists the keyspaces that have separate content on every node. virtualSystem lists the keyspaces whose rows are generated.
+// replicatedSystem lists the system keyspaces that are replicated. Source: org.apache.cassandra.schema.SchemaConstants.
 const (
 	localSystem      = " system system_schema "
 	virtualSystem    = " system_views system_virtual_schema "

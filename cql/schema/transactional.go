@@ -28,8 +28,8 @@ func (m TransactionalMode) String() string { return modeNames[m] }
 // Transactions says how a table takes part in transactions. The zero value means that it does not.
 type Transactions struct {
 	Mode TransactionalMode
-	// Changing is set from an ALTER TABLE to or from TransactionsOff until the cluster has made the table ready for Mode.
-	// From is the earlier mode for that time.
+	// Changing is set by an ALTER TABLE that turns transactions on or off. It stays set until the cluster has made the table ready for
+	// Mode. During that time, From is the previous mode.
 	Changing bool
 	From     TransactionalMode
 }

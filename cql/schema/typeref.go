@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// maxTypeNodes is the maximum number of types of which a type consists, with its user types expanded, as they are in
-// files and messages. Without a limit, a few dozen statements could create a type that fills the memory.
+// maxTypeNodes is the maximum number of nested types in one type. User types count with all their fields, because files and messages spell
+// them out. Without a limit, a few dozen statements could create a type that fills the memory.
 const maxTypeNodes = 1 << 14
 
 // nativeType returns the shared Type of a native kind, or nil.

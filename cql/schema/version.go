@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// digest sums up everything on which nodes must agree: all but the virtual keyspaces and the two local ones. It adds
-// the hashes of the elements, so it depends on the content alone and a change hashes only what it touches.
+// digest is a hash of the schema on which all nodes must agree, which is every keyspace except the virtual keyspaces and the two local
+// ones. It is the sum of the hashes of the schema's elements. So it depends only on the content, and a change has to hash only the
+// elements that it touches.
 type digest struct {
 	sum [2]uint64
 	// bytes is the length of the elements' encodings.
@@ -68,8 +69,8 @@ func (k *Keyspace) restChanges() []Change {
 	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
-// WholeVersion returns the version that earlier releases give this schema: one hash of all of it. The first call takes
-// time in proportion to the schema. Source: org.apache.cassandra.schema.SchemaKeyspace.calculateSchemaDigest, which
+// WholeVersion returns the schema version as earlier releases compute it, which is a single hash over the whole schema. The first call
+// takes time in proportion to the size of the schema. Source: org.apache.cassandra.schema.SchemaKeyspace.calculateSchemaDigest, which
 // hashes other data.
 func (s *Snapshot) WholeVersion() UUID {
 	return s.whole.get(func() UUID {

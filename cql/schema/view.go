@@ -18,9 +18,9 @@ type View struct {
 	BaseName string
 	// All says that the view has all columns of its base table, including those added later.
 	All bool
-	// Strict says that the view's primary key has a column that is not in the base table's primary key. A row of the
-	// view exists only as long as that column has its value, which the row marker says, whatever other cells it has.
-	// Source: TableMetadata.enforceStrictLiveness.
+	// Strict says that the view's primary key has a column that is not in the base table's primary key. A row of the view then exists only
+	// while that column has the row's value in the base table. The row marker records this, so a row without a live marker is dead even if
+	// it has live cells. Source: TableMetadata.enforceStrictLiveness.
 	Strict bool
 	Where  []ViewTerm
 }
@@ -398,7 +398,7 @@ func (a *alteration) alterViews() (changed []*Table) {
 	return changed
 }
 
-// column returns a column before ByID is filled.
+// column returns the column with an id, or nil. Unlike ByID, it works before Finish has been called.
 func (t *Table) column(id ColumnID) *Column {
 	return lists.Find(t.AllColumns(), func(c *Column) bool { return c.ID == id })
 }

@@ -10,18 +10,20 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// Short requests run on their connection's goroutine, so in a burst they wait in sockets, where no limit sees them. If
-// a client has set THROW_ON_OVERLOAD, its connection reads all that has come, serves it for a while, and refuses the rest.
+// Short requests run on their connection's goroutine, so during a burst they wait in the sockets, where no limit sees them. If a client
+// has set THROW_ON_OVERLOAD, its connection therefore reads everything that has arrived. These requests are called a backlog. The
+// connection serves the backlog for a limited time, and refuses the requests that are left.
 const (
-	// A read of backlogBytes starts a backlog. A client with few requests in flight is never refused.
+	// backlogBytes is the size from which a read starts a backlog. So a client with few requests in flight is never refused.
 	backlogBytes = 4 << 10
 	maxBacklog   = 8 << 20
 	readingTime  = 5 * time.Millisecond
-	// A backlog is served for patience. For pressedTime after a refusal, all are served for pressedPatience only.
+	// patience is how long the requests of a backlog are served before the rest is refused. For pressedTime after any connection has
+	// refused requests, new backlogs get only pressedPatience.
 	patience        = 30 * time.Millisecond
 	pressedPatience = 10 * time.Millisecond
 	pressedTime     = 100 * time.Millisecond
-	// leastServed requests of each backlog are served however late it is, so that every client makes progress.
+	// leastServed is the number of requests of each backlog that are served however late it is, so that every client makes progress.
 	leastServed = 16
 )
 
@@ -40,7 +42,8 @@ type backlog struct {
 // PrefersRefusal reports whether the client wants an Overloaded error instead of a long wait.
 func (c *Conn) PrefersRefusal() bool { return c.throw }
 
-// readBacklog reads what else the socket has. The next ordinary read meets any error again.
+// readBacklog reads the further bytes that are waiting in the socket. It ignores errors, because the next ordinary read will meet them
+// again.
 func (c *Conn) readBacklog() {
 	if readable(c.net) {
 		_ = c.net.SetReadDeadline(time.Now().Add(readingTime)) // a TLS record may be incomplete
@@ -58,7 +61,8 @@ func (c *Conn) readBacklog() {
 	runtime.Gosched() // the wait for a processor counts too
 }
 
-// roomForBacklog makes space after w if memory is plentiful.
+// roomForBacklog reports whether the input buffer has free space. It enlarges a full buffer only if the server's budget for large buffers
+// stays at least half free.
 func (c *Conn) roomForBacklog() bool {
 	if c.w < len(c.in.b) {
 		return true

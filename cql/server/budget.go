@@ -36,13 +36,15 @@ func (d draft) take() bool {
 	}
 }
 
-// give returns this permission. Call it before returning the bytes, because they wake the goroutines that wait for it.
+// give returns the permission to exceed the budget. Call it before returning the bytes to the budget, because returning the bytes wakes
+// the goroutines that wait for this permission.
 func (d draft) give() { d <- struct{}{} }
 
 // take counts n bytes, even beyond the limit.
 func (b *budget) take(n int64) { b.used.Add(n) }
 
-// tryTake counts n bytes unless that would exceed the limit. A refusal wakes nobody, or a waiter would wake itself.
+// tryTake counts n bytes unless that would exceed the limit. A refusal wakes no waiter, because a waiter that calls tryTake would
+// otherwise wake itself.
 func (b *budget) tryTake(n int64) bool {
 	for used := b.used.Load(); used+n <= b.limit; used = b.used.Load() {
 		if b.used.CompareAndSwap(used, used+n) {

@@ -42,7 +42,7 @@ type Conn struct {
 	born   int64 // in the server's coarse time
 	group  *address
 
-	// Read by other goroutines.
+	// Other goroutines also read the following fields.
 	stage    atomic.Uint32
 	version  atomic.Uint32
 	identity atomic.Pointer[identity]
@@ -51,15 +51,17 @@ type Conn struct {
 	served   atomic.Uint64 // number of requests
 	ending   atomic.Bool   // close when the client is idle, or already closed
 
-	// Coarse times for the janitor, 0 if there is nothing to check: since when a message has been arriving, a write has
-	// been blocked, and a read has been waiting with large buffers.
+	// These coarse times are for the janitor, the goroutine that checks the timeouts of all connections. inFrame is when an incomplete
+	// message began to arrive. inWrite is when a blocked write began. parked is when a read began to wait while holding large buffers.
+	// Each is 0 if there is nothing to check.
 	inFrame, inWrite, parked atomic.Int64
-	// Only the janitor uses these: when it last saw activity, and the number of requests then.
+	// active is when the janitor, which checks the timeouts, last saw activity on the connection. activeServed is the number of requests
+	// at that time. Only the janitor uses these fields.
 	active       int64
 	activeServed uint64
 
-	// flying and flyingBytes count the requests that other goroutines handle, and their size. async waits for them at
-	// the end.
+	// flying is the number of requests that other goroutines are handling, and flyingBytes is their total size. When the connection ends,
+	// it waits for these requests with async.
 	flying, flyingBytes atomic.Int64
 	queued              atomic.Int64 // bytes in queue or being written from it
 	waiting             atomic.Bool

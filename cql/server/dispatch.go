@@ -153,7 +153,7 @@ func (c *Conn) overloadError() *cql.Error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: text}
 }
 
-// left records that a request of another goroutine was answered.
+// left records that a request that ran outside the connection's goroutine has been answered.
 func (c *Conn) left() {
 	c.flying.Add(-1)
 	c.poke()

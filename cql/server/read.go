@@ -41,7 +41,8 @@ func (c *Conn) fill() error {
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
-		// Either the janitor or drain has woken this read, or it meant the previous one, which had just ended.
+		// The janitor or drain has interrupted the read by setting a deadline. The interruption may also have been meant for the previous
+		// read, which had just ended.
 		if err := c.net.SetReadDeadline(noDeadline); err != nil {
 			return err
 		}
@@ -66,7 +67,8 @@ func (c *Conn) shrink() {
 	}
 }
 
-// read reads once into the space after w, and tells the janitor what it waits for.
+// read reads once from the socket into the free part of the input buffer. Before that, it sets c.inFrame and c.parked, so that the janitor
+// can see what the read is waiting for.
 func (c *Conn) read() (int, error) {
 	now := c.srv.now()
 	if c.w > c.r || c.dec.InFrame() {

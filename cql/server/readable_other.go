@@ -4,5 +4,6 @@ package server
 
 import "net"
 
-// readable cannot tell here, so a backlog is what one read returns.
+// readable always returns false, because on this system it cannot find out whether a socket has bytes to read. So a backlog holds only
+// what one read returns.
 func readable(net.Conn) bool { return false }

@@ -2,15 +2,16 @@ package server
 
 import "sync"
 
-// shift is the time in which one goroutine serves a connection. Requests are answered on that goroutine, because a move to
-// another one costs more than a read from memory. If a request then has to wait for a disk, a new goroutine takes over the
-// connection, and the request keeps the old one.
+// shift is the period during which one goroutine serves a connection. Requests are answered on that goroutine, because moving a request to
+// another goroutine costs more than a read from memory. If a request then has to wait for a disk, the goroutine is "relieved": a new
+// goroutine takes over the connection, and the old goroutine finishes the request.
 type shift struct {
-	// mu is held by the goroutine, except while its request may stall. Whoever gets it meanwhile may relieve the goroutine.
+	// mu is held by the goroutine that serves the connection, except while its request may stall. Whoever locks mu during that time may
+	// hand the connection to a new goroutine.
 	mu       sync.Mutex
 	relieved bool // guarded by mu
-	// Only the goroutine uses these. open says that it does not hold mu. passedOn says that the handler has detached the
-	// request after the relief, so that another goroutine ends it.
+	// open says that the shift's goroutine does not hold mu. passedOn says that the handler has detached the request after the connection
+	// was handed to a new goroutine, so another goroutine will end the request. Only the shift's goroutine uses these fields.
 	open, passedOn bool
 }
 
@@ -30,8 +31,8 @@ func (r *Request) MayStall() {
 	}
 }
 
-// resume ends what MayStall has begun, and reports whether there was any. It comes before each use of what belongs to the
-// connection's goroutine.
+// resume ends the period that MayStall has begun, in which a new goroutine may take over the connection. It returns false if no such
+// period was open. It must be called before the request touches any state that belongs to the connection's goroutine.
 func (r *Request) resume() bool {
 	s := r.stalling
 	if s == nil {
@@ -44,7 +45,7 @@ func (r *Request) resume() bool {
 	return true
 }
 
-// end is called when the handler has returned from a request. It completes the request if the goroutine was relieved.
+// end is called when the handler has returned from request r. If a new goroutine has taken over the connection meanwhile, end completes r.
 func (s *shift) end(r *Request) {
 	if s.open {
 		r.resume()
@@ -74,7 +75,8 @@ func (s *Server) Relieve() {
 	}
 }
 
-// takeOver starts the next shift while the connection's request runs. The caller holds the lock of the current one.
+// takeOver starts a new goroutine to serve the connection, while the old goroutine goes on with the running request. The caller holds the
+// lock of the current shift.
 func (c *Conn) takeOver() {
 	r := c.req
 	c.req = nil

@@ -23,8 +23,8 @@ type Request struct {
 	Flags   wire.Flags
 	Stream  int16
 	Body    []byte
-	// Arrived is the time of the read that completed the request. Requests from the same read have the same time. It is
-	// not before the answer to any request that the client had received when it sent them.
+	// Arrived is the time of the read that completed the request. Requests from the same read have the same time. If the client had
+	// already received some answer when it sent the request, Arrived is not earlier than that answer.
 	Arrived time.Time
 	// Scratch is for the handler. It keeps its value when the Request is reused for another message, on any connection.
 	Scratch any
@@ -41,11 +41,11 @@ type Request struct {
 	moved    bool // moved with Go, which reuses the request afterwards
 	watched  *watched
 	done     bool
-	// stalling is the shift that the request has opened to relief, see MayStall. relieved is set once the request knows that
-	// the connection has gone on without it. The request is then detached, and stays on its goroutine.
+	// stalling is the connection's current shift from MayStall until resume, while a new goroutine may take over the connection. relieved
+	// is set to that shift once the request knows that this has happened. The request is then detached, and stays on its goroutine.
 	stalling, relieved *shift
-	// mixed says that out is the connection's former buffer, which begins with answers that are sent from a copy. The
-	// request's own body begins at bodyStart.
+	// mixed says that out is the buffer that the connection used before a new goroutine took it over. The buffer begins with earlier
+	// answers, which the connection now sends from a copy. The request's own body begins at bodyStart.
 	mixed     bool
 	bodyStart int
 }
@@ -149,8 +149,8 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	c.left()
 }
 
-// Account returns the request's memory. It is given back when the request ends, and the answer then counts until the
-// client has read it.
+// Account returns the account that is charged for the request's memory. The memory is released when the request ends. From then on, the
+// answer counts against the limit until the client has read it.
 func (r *Request) Account() ram.Account {
 	if r.account == (ram.Account{}) {
 		if r.ledger == nil {
@@ -209,7 +209,7 @@ func (r *Request) Detach() {
 	r.conn.detached = true
 }
 
-// letGo counts a request that continues beside the connection's goroutine, and keeps its body valid.
+// letGo counts r as a request that runs outside the connection's goroutine, and keeps the memory of its body valid.
 func (c *Conn) letGo(r *Request) {
 	switch {
 	case r.copied:
@@ -227,8 +227,8 @@ func (c *Conn) letGo(r *Request) {
 // cost is what a detached request takes from the server's budget.
 func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
-// Go detaches r and runs f in another goroutine, once the client has read enough of its pending answers. f must answer
-// r. A panic in f is answered with a server error, and a request without progress as w says.
+// Go detaches r and runs f in another goroutine, once the client has read enough of its pending answers. f must answer r. If f panics, the
+// client gets a server error. If f shows no progress for w.Limit, the client gets the error of w.Late.
 func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true

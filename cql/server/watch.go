@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// Watch is the timeout of a request that was moved with Go, with the error for its client. It starts again with each
-// sign of progress, which is a call of the context's Err method.
+// Watch is the timeout of a request that was moved with Go. Late returns the error that the client gets after Limit. The timeout starts
+// again with each sign of progress, which is a call of the context's Err method.
 type Watch struct {
 	Limit time.Duration
 	Late  func() error
@@ -94,8 +94,8 @@ func (s *watches) check(now int64) {
 	}
 }
 
-// answerLate answers in place of the goroutine that has the request. If that answers later, its answer is dropped. The
-// connection does not wait for it.
+// answerLate sends err for a request that has timed out, in place of the goroutine that is still running it. If that goroutine answers
+// later, its answer is dropped. The connection no longer waits for the goroutine.
 func (r *Request) answerLate(err error) {
 	c := r.conn
 	c.srv.log.Error("a request was not answered in time", slog.String("client", c.remote.String()), slog.String("opcode", r.Opcode.String()))
@@ -113,7 +113,7 @@ type Running struct {
 	Arrived time.Time
 }
 
-// Running returns those requests. It shortens long texts.
+// Running returns the requests that were moved with Go and have not returned. It shortens long texts.
 func (s *Server) Running() (out []Running) {
 	for _, c := range s.all() {
 		c.watches.mu.Lock()

@@ -69,8 +69,8 @@ func (c *Conn) enqueue(out *wire.Output) {
 	}
 }
 
-// unread returns what an answer counts against the memory of requests until it is written. Small answers are bounded by
-// MaxConnBytes alone.
+// unread returns how many bytes an answer counts against the memory limit of requests until it is written. A small answer counts as 0,
+// because MaxConnBytes already bounds small answers.
 func unread(out *wire.Output) int64 {
 	if out.Len() <= smallReply {
 		return 0
