@@ -1,7 +1,7 @@
 package cql
 
-// Nearest returns the one of names that differs least from name, or "" if all differ by more than three edits or in
-// more than half of it.
+// Nearest returns the entry of names with the smallest edit distance to name. It returns "" if every entry needs more than three edits, or
+// more edits than half the length of name.
 func Nearest(name string, names []string) string {
 	best, least := "", min(3, len(name)/2)
 	for _, n := range names {

@@ -25,8 +25,8 @@ func (t Timeouts) WithDefaults() Timeouts {
 	return t
 }
 
-// timed is the context of a statement with USING TIMEOUT. It is not derived by package context, because a scan gives way
-// to others when it calls its parent's Err.
+// timed is the context of a statement with USING TIMEOUT. It does not use context.WithDeadline, because its Err must call the parent's
+// Err: that call is where a scan gives way to other reads.
 type timed struct {
 	context.Context
 	end  time.Time
@@ -35,7 +35,8 @@ type timed struct {
 
 type timedKey struct{}
 
-// WithDeadline returns a context whose Err is late after end. Waits for replicas end then too, whatever Timeouts say.
+// WithDeadline returns a context whose Err returns the error late once the time end has passed. Waits for replicas also last until end,
+// regardless of the node's Timeouts.
 func WithDeadline(ctx context.Context, end time.Time, late error) context.Context {
 	return &timed{ctx, end, late}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// The rules of the dialect 6.0 must leave the errors of 5.0 as they are. So none may match a token there: each begins
-// with an added word, or with the gate six.
+// The rules of the dialect 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may consume a token in the
+// dialect 5.0. Each of them begins with one of addedWords, or with the rule six, which fails in that dialect.
 
 // addedWords holds the Values of the tokens for the words that the dialect adds. They stay names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
@@ -26,7 +26,7 @@ func addedWord(name string) string {
 	return ""
 }
 
-// six matches nothing in the dialect 6.0, and fails in 5.0.
+// six is a grammar rule that consumes no token. It succeeds in the dialect 6.0, and fails in the dialect 5.0.
 type six struct{}
 
 // Parse implements participle.Parseable.

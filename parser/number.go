@@ -48,7 +48,7 @@ func (s *scanner) floatLikeUUID(first int) bool {
 	return digits > 4 || digits == 4 && next != '-' || digits > 0 && digits < 4 && !isHex(next)
 }
 
-// fewDigits before the dot are within the range of a double.
+// fewDigits is a number of digits before the dot that is certain to be within the range of a double.
 const fewDigits = 300
 
 // fraction scans a number from its dot: 1. and 1.5 are floats, 1..2 is an integer and a range.

@@ -71,8 +71,8 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	return p, nil
 }
 
-// explainWords returns the number of words of EXPLAIN [ANALYZE] before a SELECT. Before anything else they are the syntax
-// error that they are in Cassandra.
+// explainWords returns the number of tokens of a leading EXPLAIN [ANALYZE] if SELECT follows. Otherwise it returns 0, so that these words
+// cause the same syntax error as in Cassandra.
 func explainWords(text string, toks []Token) (n int) {
 	for _, word := range [...]string{"explain", "analyze"} {
 		if n == len(toks) || toks[n].Kind != kindIdent || !strings.EqualFold(text[toks[n].Start:toks[n].End], word) {

@@ -72,8 +72,8 @@ func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Lit
 	}
 }
 
-// Shape charges shapeBytes for a token: for its part of the shape, its Literal, and the caller's copies of both. It does
-// so after each chargeEvery tokens, for the next as many.
+// shapeBytes is the memory that Shape charges for each token. It covers the token's part of the shape, its Literal, and the caller's
+// copies of both. After every chargeEvery tokens, Shape charges for the next chargeEvery tokens.
 const shapeBytes, chargeEvery = 96, 1024
 
 // numberList follows the tokens of a statement to find lists of numbers.

@@ -101,7 +101,7 @@ func (k Kind) opensMany() bool {
 	return false
 }
 
-// describes reports whether a single rule covers everything after the keyword k.
+// describes reports whether k is DESCRIBE or DESC. In Cassandra's grammar, a single rule covers everything after these keywords.
 func (k Kind) describes() bool {
 	switch k.String() {
 	case "DESCRIBE", "DESC":

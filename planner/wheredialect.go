@@ -18,7 +18,7 @@ var negations = map[request.Op]request.Op{
 	request.OpContainsKey: request.OpNotContainsKey, request.OpMapEntry: request.OpNotMapEntry,
 }
 
-// addedRelation prepares BETWEEN or a negation of the dialect 6.0, in terms of the older relations.
+// addedRelation prepares BETWEEN, !=, NOT IN or NOT CONTAINS of the dialect 6.0, by building on the relations of the dialect 5.0.
 func (s *scope) addedRelation(rel *ast.Relation) (*restriction, error) {
 	plain := *rel
 	if rel.Op == ast.Between {
@@ -50,7 +50,7 @@ func (s *scope) addedRelation(rel *ast.Relation) (*restriction, error) {
 	return &restriction{kind: isSlice, columns: x.columns, multi: x.multi, except: []*restriction{x}}, nil
 }
 
-// exceptFilters returns the filters for the values that x takes out of its range.
+// exceptFilters returns the filters that reject the values that x excludes with != or NOT IN.
 func (x *restriction) exceptFilters() (list []filterTerm) {
 	for _, e := range x.except {
 		for _, f := range e.asFilters() {
@@ -61,7 +61,7 @@ func (x *restriction) exceptFilters() (list []filterTerm) {
 	return list
 }
 
-// cutOut removes the rows that begin with prefix and one of the values that x takes out, from dst[first:].
+// cutOut splits the slices in dst[first:] so that they leave out the rows whose clustering begins with prefix followed by one of values.
 func (r *Restrictions) cutOut(dst []row.Slice, first int, prefix [][]byte, values [][][]byte) []row.Slice {
 	whole := slices.Clone(dst[first:])
 	dst = dst[:first]
@@ -81,7 +81,7 @@ func (r *Restrictions) cutOut(dst []row.Slice, first int, prefix [][]byte, value
 	return dst
 }
 
-// exceptions evaluates the values that x takes out of its range, in stored order.
+// exceptions evaluates the values that x excludes with != or NOT IN, and returns them in stored order.
 func (x *restriction) exceptions(env *Env) (all [][][]byte, err error) {
 	for _, e := range x.except {
 		values, err := e.tuples(env)

@@ -335,7 +335,7 @@ func (r *Restrictions) appendMixed(dst []row.Slice, prefix [][]byte, columns []*
 	return dst
 }
 
-// pieces returns the slices with the tuples above l, or below it.
+// pieces returns the slices that contain the tuples greater than l if above is set, and otherwise the tuples less than l.
 func pieces(prefix [][]byte, columns []*schema.Column, l *limit, above bool) []row.Slice {
 	var list []row.Slice
 	for p := range l.values {

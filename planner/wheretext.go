@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// textRestriction prepares LIKE with a SASI index, or the colon. Like CONTAINS, they never select slices.
+// textRestriction prepares LIKE on a column with a SASI index, or the operator ":" on a column with an analyzed index. Like CONTAINS,
+// these restrictions never select slices.
 func (s *scope) textRestriction(rel *ast.Relation, c *schema.Column) (*restriction, error) {
 	v, err := s.columnTerm(rel.Value, c)
 	if err != nil {

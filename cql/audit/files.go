@@ -79,8 +79,8 @@ func (f *files) create() error {
 	}
 }
 
-// Write appends whole records. Without any, it only ends a file that is due. After an error it begins a new file, so
-// that no record follows a partial one.
+// Write appends whole records. It first closes the current file if that is due to roll, and does only that if records is empty. After an
+// error the next records go to a new file, so that no record follows a partial one.
 func (f *files) Write(records []byte) (int, error) {
 	cycle := cycles[f.o["roll_cycle"]]
 	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) {

@@ -82,7 +82,7 @@ func Open(o Options, env Env) (l *Log, err error) {
 	return l, nil
 }
 
-// Covers reports whether the filter of keyspaces lets the events of one pass.
+// Covers reports whether the log's keyspace filter lets the events of keyspace pass.
 func (l *Log) Covers(keyspace string) bool { return l.keyspaces.passes(keyspace) }
 
 // Part is the encoded client or event of a record. It can be kept and used again with the same Log.
@@ -91,7 +91,7 @@ type Part struct {
 	text []byte // nil if a filter excludes it
 }
 
-// Of reports whether l has made p, which may be nil.
+// Of reports whether p was encoded by l, and so can be used with l. p may be nil.
 func (p *Part) Of(l *Log) bool { return p != nil && p.log == l }
 
 // Client encodes who sends requests.

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// peersOf returns where the other nodes of a server's cluster serve clients. A server that does not tell has none.
+// peersOf returns the client addresses of the other nodes in a server's cluster. It returns nil if the server does not report them.
 func peersOf(s *stream) (addresses []string) {
 	const text = "SELECT native_address, native_port FROM system.peers_v2"
 	r := s.do(wire.OpQuery, appendQuery(nil, text, cql.One))
@@ -30,8 +30,8 @@ func peersOf(s *stream) (addresses []string) {
 	return addresses
 }
 
-// successor returns the connection that replaces a lost one, as a driver would go to another node. All workers of the lost
-// connection get the same. It returns nil if no other node takes it.
+// successor returns a connection to another node that replaces the lost connection, as a driver would fail over. All workers of the lost
+// connection get the same successor. It returns nil if no other node accepts a connection.
 func (l *load) successor(ctx context.Context, lost *conn) *conn {
 	lost.replacing.Do(func() {
 		i := slices.Index(l.nodes, lost.addr)

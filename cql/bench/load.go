@@ -306,8 +306,8 @@ func (w *worker) closed(ctx context.Context, s *stream, h *hdrhistogram.Histogra
 	return nil
 }
 
-// open sends at the moments that the rate gives, counted from the start; latency counts from that moment even when the request
-// had to wait for a free worker.
+// open runs an open loop: each request is due at a fixed time after start, according to the rate. Its latency counts from that time, even
+// if the request had to wait for a free worker.
 func (w *worker) open(ctx context.Context, s *stream, h *hdrhistogram.Histogram, start time.Time) error {
 	for {
 		n := w.l.started.Add(1) - 1

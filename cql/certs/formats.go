@@ -81,7 +81,8 @@ func fromPKCS12(data []byte, password string, withKey bool) (text []byte, err er
 	return text, nil
 }
 
-// ownerOf returns the certificate of a private key, or else the first. keytool writes them in the order of their import.
+// ownerOf returns the certificate in list that belongs to the private key, or the first certificate if none does. The position in the list
+// proves nothing, because keytool writes certificates in the order of their import.
 func ownerOf(key any, list []*x509.Certificate) *x509.Certificate {
 	signer, ok := key.(crypto.Signer)
 	return list[max(0, slices.IndexFunc(list, func(c *x509.Certificate) bool {

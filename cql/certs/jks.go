@@ -17,8 +17,9 @@ import (
 
 var errJKSPassword = errors.New("the password is wrong, or the store is damaged")
 
-// jksPassword is a password as Java hashes it, in UTF-16. The library can only do that for ASCII, so it reads the
-// entries, and the checksum and the key are done here. Source: sun.security.provider.JavaKeyStore, KeyProtector.
+// jksPassword is a password in UTF-16, the form in which Java hashes it. The keystore library handles only ASCII passwords. So the library
+// only reads the entries, and this type verifies the checksum and decrypts the key. Source: sun.security.provider.JavaKeyStore,
+// KeyProtector.
 type jksPassword []byte
 
 func newJKSPassword(text string) (p jksPassword) {
@@ -61,7 +62,8 @@ func (p jksPassword) key(store []byte, alias string) ([]byte, error) {
 	return key, nil
 }
 
-// fromJKS uses the key with the first alias. Java trusts the certificate of a key entry too, but not its issuers.
+// fromJKS converts a JKS store to PEM. With withKey, it returns the key entry with the first alias, and its chain. Otherwise it returns
+// the trusted certificates. As in Java, these include the certificate of a key entry, but not its issuers.
 func fromJKS(data []byte, password string, withKey bool) (text []byte, err error) {
 	store, secret := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases()), newJKSPassword(password)
 	if err := store.Load(bytes.NewReader(data), nil); err != nil && !strings.Contains(err.Error(), "invalid digest") {

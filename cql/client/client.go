@@ -66,7 +66,7 @@ func Dial(ctx context.Context, address string, o Options) (*Conn, error) {
 	return Start(ctx, nc, o)
 }
 
-// Start is Dial for a connection that exists. It closes nc if it fails.
+// Start performs the handshake on the open connection nc, and logs in if the server asks for it. It closes nc if it fails.
 func Start(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	c := &Conn{net: nc, Timeout: cmp.Or(o.Timeout, time.Minute), version: cmp.Or(o.Version, cql.V4)}
 	c.decoder.Responses, c.decoder.MaxFrame = true, maxAnswer
@@ -114,7 +114,7 @@ type Request struct {
 	Body  []byte
 }
 
-// Send is Do for a message with flags.
+// Send sends a request and reads the answer. Unlike Do, it lets the caller set the flags of the message.
 func (c *Conn) Send(r Request) (Result, error) {
 	c.queue(r, 0)
 	if err := c.net.SetDeadline(time.Now().Add(c.Timeout)); err != nil {

@@ -11,7 +11,8 @@ import (
 // Disk says how full the disk of a node is. Source: org.apache.cassandra.service.disk.usage.DiskUsageState.
 type Disk uint8
 
-// The states: no threshold is set, or the usage is below both, above the one that warns, or above the one that fails.
+// These are the states of a disk. DiskUnknown means that no threshold is set. DiskSpacious is below both thresholds, DiskStuffed is above
+// the warning threshold, and DiskFull is above the failure threshold.
 const (
 	DiskUnknown Disk = iota
 	DiskSpacious

@@ -126,7 +126,7 @@ func (g *Guard) limit(r Rule, n int64, what string) error {
 // Use checks that the feature of a flag is enabled.
 func (g *Guard) Use(r Rule) error { return g.UseAs(r, rules[r].text) }
 
-// UseAs is Use with another name for the feature.
+// UseAs checks that the feature of the flag r is enabled, and calls it feature in the warning or error.
 func (g *Guard) UseAs(r Rule, feature string) error {
 	switch {
 	case !g.On(r):

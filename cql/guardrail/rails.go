@@ -73,7 +73,8 @@ func (r *Rails) SSTable() *Guard {
 	return &Guard{rails: r, config: r.Config()}
 }
 
-// Indexes judges the number of SSTables that a search asks. It holds for all roles. r may be nil.
+// Indexes reports whether an index search over n SSTables exceeds the warning threshold and the failure threshold. This guardrail applies
+// to all roles, including superusers. r may be nil.
 func (r *Rails) Indexes(n int) (warns, fails bool) {
 	if r == nil {
 		return false, false

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// windowStep is the least age of the older mark of a window, once the window is that old.
+// windowStep is the minimum time between two marks, the saved states of a histogram. Recent values are counted from the older of the last
+// two marks, so they cover at least windowStep once there are two.
 const windowStep = time.Minute
 
 // Summary is a histogram as a monitoring system wants it: totals since the start, and the distribution of recent values.
@@ -19,7 +20,7 @@ type Summary struct {
 	recent    counts
 }
 
-// counts holds the buckets from first on.
+// counts holds the counts of consecutive buckets: of[i] is the count of bucket first+i.
 type counts struct {
 	first int
 	of    []int64
@@ -104,7 +105,7 @@ func (s *Summary) Quantile(q float64) float64 {
 // Mean returns the mean of the recent values; NaN if there are none.
 func (s *Summary) Mean() float64 { return float64(s.recentSum) / float64(s.Recent) }
 
-// Merge adds another summary to one that began as the zero value.
+// Merge adds o to s. s must have started as the zero value, and not as a result of Histogram.Summary.
 func (s *Summary) Merge(o *Summary) {
 	s.Count, s.Sum, s.Recent, s.recentSum = s.Count+o.Count, s.Sum+o.Sum, s.Recent+o.Recent, s.recentSum+o.recentSum
 	if more := o.recent.first + len(o.recent.of) - len(s.recent.of); more > 0 {

@@ -14,16 +14,18 @@ import (
 const (
 	// allowance is what a request may take without the pool, so that small requests work when the pool is empty.
 	allowance = 32 << 10
-	// step is the unit in which a Tab charges. It charges nothing for the first slack bytes.
+	// A Tab charges its account in multiples of step bytes. It charges nothing until it uses slack bytes more than it has paid for.
 	step, slack = 8 << 10, 4 << 10
-	// largeShare is the part of a pool, as 1 in so many, from which on a request takes its memory before it begins.
+	// largeShare says which requests are large: a request that usually needs more than 1/largeShare of the pool reserves its memory before
+	// it begins.
 	largeShare = 16
 )
 
-// Huge is more than any pool has. Estimates stop there, so that their sums and small multiples do not overflow.
+// Huge is a number of bytes that is larger than any pool. Estimates are capped at Huge, so that their sums and small multiples do not
+// overflow.
 const Huge = min(1<<40, math.MaxInt/16)
 
-// Times returns a product of sizes, or Huge.
+// Times returns a*b, capped at Huge.
 func Times(a, b int) int {
 	if b > 0 && a > Huge/b {
 		return Huge
@@ -31,29 +33,30 @@ func Times(a, b int) int {
 	return a * b
 }
 
-// Ledger holds the account of one request after the other. The zero value is ready.
+// Ledger holds the state of an Account. It is reused for one request after another. The zero value is ready to use.
 type Ledger struct {
 	mu     sync.Mutex // guards the rest
 	pool   *Pool
 	number uint64 // of the open account
-	// used is what was charged, held what was taken from the pool. wanted is the sum that was refused for now.
+	// used is the number of bytes that are charged. held is the number of bytes taken from the pool. wanted is the highest total that was
+	// refused because the pool was busy.
 	used, held, wanted int64
 	peak               int64 // the most that used has been
 	refusal            error
 	beside             Account
 }
 
-// Account is the memory of one request. It is safe for concurrent use, also by work that outlives the request: that is
-// refused. The zero value has no limit.
+// Account tracks the memory of one request. It is safe for concurrent use. Work that outlives the request may still use the account, but
+// its charges are refused. The zero value has no limit.
 type Account struct {
 	l      *Ledger
 	number uint64
 }
 
-// errClosed is for work that outlives its request. No client sees it.
+// errClosed is returned to work that uses an account after its request has ended. No client sees it.
 var errClosed = errors.New("the request has ended")
 
-// Open begins an account. The last one must be closed.
+// Open starts a new account that takes its memory from p. The ledger's previous account must have been closed.
 func (l *Ledger) Open(p *Pool) Account {
 	if p == nil {
 		return Account{}
@@ -93,8 +96,8 @@ func (a Account) Close() {
 	}
 }
 
-// Beside returns an account for work that the request can do without, such as reading ahead. Its refusals are not those
-// of a. It ends with a.
+// Beside returns a second account for optional work, such as reading ahead. A refused charge on the second account does not count as a
+// refusal of a. The second account is closed together with a.
 func (a Account) Beside() Account {
 	if !a.lock() {
 		return a
@@ -106,8 +109,8 @@ func (a Account) Beside() Account {
 	return a.l.beside
 }
 
-// Take charges n bytes. The error is InvalidRequest if the request can never have that much, and Overloaded if it cannot
-// now.
+// Take charges n bytes. The error is InvalidRequest if the request's total would exceed the whole pool, and Overloaded if the pool has too
+// little free memory at the moment.
 func (a Account) Take(n int) error {
 	if !a.lock() {
 		return a.closed()
@@ -144,8 +147,8 @@ func (a Account) give(n int) {
 	}
 }
 
-// Err returns the refusal of a charge, if there was one. An iterator that is refused may just end, so whoever decides on
-// rows asks here first.
+// Err returns the error of a refused charge, if there was one. An iterator whose charge is refused may simply end early. So code that
+// decides something from the rows that it has read must check Err first.
 func (a Account) Err() error {
 	if !a.lock() {
 		return a.closed()
@@ -169,12 +172,12 @@ func (a Account) Peak() int {
 	return int(a.l.peak)
 }
 
-// Await forgets all charges and waits until the request has room for least bytes, and for half more than what was
-// refused. At the deadline it returns Overloaded.
+// Await forgets all charges and waits until the pool has room for the request to start again. That is at least least bytes, and at least
+// one and a half times the total that was refused. At the deadline it returns Overloaded.
 //
-// Requests that start again with too little refuse each other once more, and none may ever end. So a refused request
-// waits for all that it is likely to need: usual, the Peak of a request like it, or else four times what was refused. It
-// does with less when the queue stands still.
+// If requests start again with too little memory, they make each other fail once more, and possibly none ever finishes. So a refused
+// request waits for all that it is likely to need. That is usual, the Peak of a similar request, or four times the refused total if usual
+// is below that total. The request accepts the smaller amount if the queue of waiters makes no progress.
 func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time) error {
 	if !a.lock() {
 		return a.closed()
@@ -195,9 +198,10 @@ func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time
 	return nil
 }
 
-// Queue makes a request that is about to begin wait for room for usual bytes, if that is a large share of the pool or if
-// others wait. Else it would take memory bit by bit, and be refused after most of its work. A request that holds memory
-// does not wait. One that gets nothing goes on, because it may need less than usual.
+// Queue reserves usual bytes for a request that is about to begin, and waits for them if necessary. It does so only if usual is a large
+// share of the pool, or if other requests are waiting. Without the reservation, the request would take memory bit by bit, and might be
+// refused after most of its work. A request that already holds memory does not wait. A request that gets nothing goes on anyway, because
+// it may need less than usual.
 func (a Account) Queue(ctx context.Context, usual int, deadline time.Time) {
 	if usual <= allowance || !a.lock() {
 		return
@@ -217,8 +221,8 @@ func (a Account) hold(n int64) {
 	a.l.held += n
 }
 
-// Tab charges an account for the most that one user has needed at a time. So a buffer that is used again for each row is
-// paid once. For one goroutine. The zero value and nil have no limit.
+// Tab tracks the memory of one part of a request, and charges the account only for the most that this part has needed at a time. So a
+// buffer that is reused for each row is charged once. A Tab is for one goroutine. The zero value and nil have no limit.
 type Tab struct {
 	account    Account
 	used, paid int
@@ -246,7 +250,7 @@ func (t *Tab) Take(n int) error {
 	return t.pay()
 }
 
-// Fit says that n bytes are in use, in place of what was before.
+// Fit sets the number of bytes in use to n, and charges the account if that is more than the tab has paid for.
 func (t *Tab) Fit(n int) error {
 	if t.used = n; n <= t.paid+slack {
 		return nil
@@ -279,7 +283,7 @@ func (t *Tab) Rewind(mark int) {
 	}
 }
 
-// Close gives back what the tab has paid. A user that lives as long as its request need not call it.
+// Close returns to the account what the tab has paid. A tab that lives as long as its request need not be closed.
 func (t *Tab) Close() {
 	t.account.give(t.paid)
 	t.used, t.paid = 0, 0

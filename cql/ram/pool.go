@@ -1,9 +1,9 @@
-// Package ram bounds what requests take of a node's memory. A Pool is the memory of all requests. Each request has an
-// Account, which is charged before memory is taken whose size depends on a client or on stored data. A Tab is one user
-// of an account, and keeps small and repeated charges off its lock.
+// Package ram limits the memory that requests use on a node. A Pool is the memory of all requests. Each request has an Account. Code must
+// charge the account before it allocates memory whose size depends on a client or on stored data. A Tab collects the small and repeated
+// charges of one part of a request, so that they need not take the account's lock.
 //
-// A charge never waits, so that no request waits while it holds memory or a lock. A request that is refused gives all
-// back, waits with Await, and starts again.
+// A charge never waits, so no request waits while it holds memory or a lock. A request whose charge is refused releases all its memory,
+// waits with Await, and starts again.
 //
 // Floor: above cql.
 package ram
@@ -25,12 +25,14 @@ type Pool struct {
 	used    atomic.Int64
 	waiting atomic.Int32
 
-	mu     sync.Mutex // guards the rest, and the bytes of the waiters
-	queue  []*waiter  // oldest first
-	grants uint64     // counts the wishes that were met
+	mu    sync.Mutex // guards the rest, and the bytes of the waiters
+	queue []*waiter  // oldest first
+	// grants counts the waiters that have been given their memory.
+	grants uint64
 }
 
-// stallTime is how long a queue may stand still before its waiters do with less. Clients may leave answers unread for ever.
+// stallTime is how long the queue may make no progress before its waiters accept less memory. The full amount might never become free,
+// because clients can leave answers unread for ever.
 const stallTime = time.Second
 
 type waiter struct {
@@ -66,8 +68,8 @@ func (p *Pool) take(n int64) bool {
 	}
 }
 
-// serve grants what fits, oldest first. A large wish does not hold up smaller ones: it may never be met while clients
-// leave their answers unread.
+// serve gives memory to each waiter whose amount is free, oldest first. A waiter for a large amount does not hold up waiters for smaller
+// amounts, because the large amount may never become free while clients leave their answers unread.
 func (p *Pool) serve() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -81,8 +83,8 @@ func (p *Pool) serve() {
 	})
 }
 
-// await takes ample bytes as soon as they are free. If no waiter gets anything for stallTime or for half of the time left,
-// least bytes will do. It returns what it took, or 0 if ctx or the deadline came first.
+// await waits until ample bytes are free, and takes them. If no waiter gets any memory for stallTime, or for half of the time until the
+// deadline, it asks for only least bytes. It returns the number of bytes taken, or 0 if ctx ended or the deadline passed first.
 func (p *Pool) await(ctx context.Context, least, ample int64, deadline time.Time) int64 {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

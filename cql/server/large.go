@@ -21,7 +21,8 @@ func (c *Conn) holdChunk(n int) bool {
 	return c.hold(int64(n), c.held.decoder)
 }
 
-// reserve does the same for the decoder, which calls it as its Reserve function.
+// reserve counts n bytes for the decoder and waits until they are available. It returns false if the connection has ended. The decoder
+// calls it as its Reserve function.
 func (c *Conn) reserve(n int) bool { return c.hold(c.held.chunk, int64(n)) }
 
 // trim updates the memory that the decoder holds after a message was handled.
@@ -59,9 +60,9 @@ func (c *Conn) hold(chunk, decoder int64) bool {
 	return true
 }
 
-// awaitMemory waits until n bytes are available, or until no other connection exceeds the budget. The wait is not the
-// client's fault, so the message's time starts again whenever another one is complete. A connection is closed only if
-// all that hold memory stall for FrameTimeout.
+// awaitMemory takes n bytes from the budget for large messages. It waits until they are free, or until this connection may be the single
+// one that exceeds the budget. The wait is not the client's fault, so the timeout of its message restarts whenever another large message
+// is complete. A waiting connection is therefore closed only if all connections that hold memory stall for FrameTimeout.
 func (c *Conn) awaitMemory(n int64) bool {
 	if !c.flush() {
 		return false

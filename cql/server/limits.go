@@ -17,8 +17,8 @@ type Limits struct {
 	// MiB.
 	MaxConnRequests int
 	MaxConnBytes    int
-	// MaxBytes limits the same for all connections together, including unread answers, and with 16 KiB of overhead per
-	// request. Beyond it, connections with few running requests are still served. Default 256 MiB.
+	// MaxBytes limits the size of the unanswered requests and unread answers of all connections together. Each request counts with 16 KiB
+	// of overhead. Beyond the limit, connections with few running requests are still served. Default 256 MiB.
 	MaxBytes int64
 	// Memory is what the accounts of requests are charged to. Large unread answers count too. Nil means no limit.
 	Memory *ram.Pool

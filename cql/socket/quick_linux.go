@@ -107,8 +107,8 @@ const monitorNap = 10 * time.Millisecond
 
 var napBounded atomic.Bool
 
-// keepMonitor makes sure that long requests are still preempted. The monitor does that. In an idle process it sleeps
-// until the next timer, and only an ordinary system call wakes it earlier.
+// keepMonitor wakes the Go runtime's monitor thread from time to time, because that thread preempts long requests. In an idle process the
+// monitor sleeps until the next timer. Only an ordinary system call wakes it earlier, and the raw calls of this package do not.
 func keepMonitor() {
 	if napBounded.Load() || napBounded.Swap(true) {
 		return

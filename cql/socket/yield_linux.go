@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// turn is how long a reader may go on without waiting. A busy client always has the next requests ready. Go looks at
-// other sockets only when a processor has nothing to do, or after 10 ms.
+// turn is how long a connection may keep reading before it lets other connections run. Without this limit a busy client, which always has
+// its next requests ready, would delay the others: Go polls the other sockets only when a processor is idle, or after 10 ms.
 const turn = 500 * time.Microsecond
 
 // yield lets the goroutines run whose sockets are ready. runtime.Gosched alone does not find them.
@@ -21,8 +21,8 @@ func yield() {
 	runtime.Gosched()
 }
 
-// awaitPoll waits for Go's next look at the sockets, by an event that it raises itself. After an error it returns at
-// once, which only costs fairness.
+// awaitPoll blocks until the Go runtime next polls the sockets. It does so by waiting for an eventfd that it has signalled itself. After
+// an error it returns at once, which only costs fairness.
 func awaitPoll() {
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package tuning holds what several floors need to know of settings: Cassandra's defaults, and the settings that can
-// change while a node runs.
+// Package tuning holds what several layers of the node need to know about settings: Cassandra's defaults, and the settings that can change
+// while a node runs.
 package tuning
 
 import (
@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// The settings that nodetool can change. A line here lets cassandra.yaml, nodetool setsetting, and
-// system_views.settings know a setting.
+// These are the settings that nodetool can change. Declaring a setting here makes it available in cassandra.yaml, nodetool setsetting and
+// system_views.settings.
 var (
 	IncrementalBackups = declare(Setting{Name: "incremental_backups", Most: 1})
 	DefaultKeyspaceRF  = declare(Setting{Name: "default_keyspace_rf", Default: 1, Least: 1, Most: math.MaxInt32})
@@ -57,7 +57,7 @@ func (s *Setting) Text(value int) string {
 // Values holds the settings that were given. It may be nil.
 type Values map[*Setting]int
 
-// Of returns the given value, but not less than the least, or else the default.
+// Of returns the value that was given for s, raised to s.Least if it is lower. If no value was given, it returns the default.
 func (v Values) Of(s *Setting) int {
 	if value, ok := v[s]; ok {
 		return max(value, s.Least)

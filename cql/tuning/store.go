@@ -44,7 +44,8 @@ func (s *Store) Watch(of *Setting, f func(int)) {
 	s.watchers[of] = f
 }
 
-// Show records the value of a setting that has a verb and an owner of its own. "" stands for the configured value.
+// Show records the text that system_views.settings shows for a setting that is kept outside the store and changed by its own nodetool
+// verb. An empty text means that the configured value is shown.
 func (s *Store) Show(name, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

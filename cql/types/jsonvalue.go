@@ -312,7 +312,7 @@ func javaClass(decoded any) string {
 	return "LinkedHashMap"
 }
 
-// javaPackage returns the package of that class, with a dot at its end.
+// javaPackage returns the package of the Java class to which Cassandra decodes the value, with a dot at its end.
 func javaPackage(decoded any) string {
 	switch decoded.(type) {
 	case []any, *JSONObject:

@@ -2,8 +2,8 @@ package types
 
 import "github.com/helenusdb/helenus/cql/ram"
 
-// Measure is what a value needs when it is taken apart or printed, to be known before that is done. The sizes stop at
-// ram.Huge.
+// Measure estimates the memory needed to take a value apart or to print it, so that the memory can be charged in advance. The sizes are
+// capped at ram.Huge.
 type Measure struct {
 	// Parts counts the elements and fields at all depths.
 	Parts int

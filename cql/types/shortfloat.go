@@ -24,7 +24,8 @@ func parseShortFloat(s string) (f float32, ok bool) {
 			return 0, false
 		}
 	}
-	// The quotient is off by at most two of its last bits. That matters only next to the middle between two floats.
+	// The float64 quotient is off by at most two units in the last place. That can change the rounding to float32 only if the quotient is
+	// very close to the midpoint between two float32 values.
 	x := float64(digits) / math.Pow10(decimals)
 	const middle = 1 << 28 // a double has 29 bits more
 	if rest := math.Float64bits(x) % (2 * middle); rest >= middle-4 && rest <= middle+4 {

@@ -133,7 +133,7 @@ func unpackSnappy(dst, src []byte) bool {
 	return u.full()
 }
 
-// unpackLZ4 does the same for an LZ4 block. Source: lz4_Block_format.md of LZ4.
+// unpackLZ4 decompresses an LZ4 block into dst, and reports whether the block fills dst exactly. Source: lz4_Block_format.md of LZ4.
 func unpackLZ4(dst, src []byte) bool {
 	u := unpacked{b: dst}
 	for len(src) > 0 {

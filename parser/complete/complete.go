@@ -27,7 +27,8 @@ type Completer struct {
 	Files bool
 }
 
-// Complete returns the word that before ends with, and what may replace it. after is the text behind the cursor.
+// Complete returns the partial word at the cursor, and the choices that may replace it. before and after are the texts before and after
+// the cursor.
 func (c *Completer) Complete(ctx context.Context, before, after string) (word string, choices []string) {
 	tokens, transaction := statementOf(script.Tokens(before), len(before))
 	if n := len(tokens) - 1; n >= 0 && tokens[n].End == len(before) && tokens[n].Kind != script.Mark {
@@ -76,7 +77,8 @@ func statementOf(tokens []script.Token, end int) (last []script.Token, transacti
 	return tokens[from:], transaction
 }
 
-// place is where a word is wanted: behind tokens, whose text is text. all also has the tokens behind the cursor.
+// place is the position in a statement at which a word is to be completed. tokens are the statement's tokens before that word, and text is
+// their text. all also includes the tokens after the cursor.
 type place struct {
 	*Completer
 	tokens, all []script.Token
@@ -97,7 +99,7 @@ func (p *place) has(word string) bool {
 	return slices.ContainsFunc(p.tokens, func(t script.Token) bool { return t.Is(word) })
 }
 
-// files returns the paths that begin with typed. A file's ends with the closing quote.
+// files returns the paths that begin with typed. The path of a file ends with the closing quote, and the path of a folder with a slash.
 func files(typed string) (paths []string) {
 	folder, prefix := filepath.Split(typed)
 	path := folder

@@ -81,8 +81,8 @@ func allKeywords() (words []string) {
 	return words
 }
 
-// accepted returns the words with which the statement can go on. Where a name may stand, most keywords would do as
-// one, so only those count that do more than a name does.
+// accepted returns the words with which the statement can go on. Where a name may stand, the parser accepts most keywords as names. There,
+// a keyword is returned only if it allows a continuation that an ordinary name does not.
 func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })

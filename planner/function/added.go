@@ -124,7 +124,8 @@ func amount(t *types.Type, v []byte) (int64, error) {
 	return n, nil
 }
 
-// format prints n. symbols name its unit and the wanted one, only the wanted one, or none.
+// format prints the quantity n. With two symbols, the first is the unit of n and the second is the unit to print. A single symbol is the
+// unit to print. Without symbols, format chooses a unit that fits n.
 func (q *quantity) format(n float64, symbols [][]byte) ([]byte, error) {
 	from, to := q.base, q.base
 	for _, u := range slices.Backward(q.units) {

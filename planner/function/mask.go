@@ -39,7 +39,7 @@ func maskFactories() map[string]*factory {
 	}
 }
 
-// maskedSize returns at least the length of maskedValue, which the dimensions of vectors multiply.
+// maskedSize returns an upper bound for the length of maskedValue(t) without building that value, which can be huge for nested vectors.
 func maskedSize(t *types.Type) (n int) {
 	switch t.Kind {
 	case types.Vector:

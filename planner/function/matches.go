@@ -17,8 +17,9 @@ var matcher = sync.OnceValues(func() (*java.Program, error) {
 		"return v.matches(pattern);")
 })
 
-// A regular expression may work on one value for maxPauses pauses of its machine, about a second, and for one more for each
-// bytesPerPause of the value. The limit is no time, because a value must not be invalid for the load of the node.
+// These constants limit the work of a regular expression on one value. The work is counted in pauses, which the matcher makes at regular
+// numbers of steps. maxPauses take about a second, and one more pause is allowed for each bytesPerPause bytes of the value. The limit is
+// not a time, because the validity of a value must not depend on the load of the node.
 const maxPauses, bytesPerPause = 5000, 256
 
 var errTooManySteps = errors.New("it takes too many steps")

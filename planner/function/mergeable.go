@@ -2,11 +2,11 @@ package function
 
 import "github.com/helenusdb/helenus/cql/types"
 
-// Merger is an Accumulator whose rows can be divided among several. Floats and decimals have none, because their
-// rounding depends on the order.
+// Merger is an Accumulator whose rows can be divided among several accumulators, which are merged afterwards. Sums and averages of floats
+// and decimals are not Mergers, because their rounding depends on the order of the rows.
 type Merger interface {
 	Accumulator
-	// Merge adds the rows of another accumulator of the same function. They come after its own.
+	// Merge adds the rows of later, an accumulator of the same function. These rows count as coming after the receiver's rows.
 	Merge(later Accumulator)
 	// Reset forgets all rows.
 	Reset()

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// UserSettings are the settings user_defined_functions_enabled, _warn_timeout and _fail_timeout. A zero time never ends.
+// UserSettings holds the settings user_defined_functions_enabled, _warn_timeout and _fail_timeout. A timeout of zero means no limit.
 type UserSettings struct {
 	Enabled              bool
 	WarnAfter, FailAfter time.Duration
@@ -109,7 +109,8 @@ type User struct {
 	compile      func() (*java.Program, error)
 
 	mu sync.Mutex // guards program, and lets one request compile at a time
-	// program takes some 40 bytes for each byte of the body. So it stays only while requests use it, and they pay for it.
+	// program is the compiled body, which takes about 40 bytes for each byte of source. So it is held weakly: it stays in memory only
+	// while requests use it, and these requests are charged for it.
 	program weak.Pointer[java.Program]
 }
 
@@ -127,7 +128,8 @@ func (f *User) compiled() (p *java.Program, err error) {
 	return p, err
 }
 
-// compile returns the error for the client if a body is wrong, or outside of the subset.
+// compile compiles the body of a function. It returns an error for the client if the body is invalid, or uses more than the supported
+// subset of Java.
 func compile(k *schema.Keyspace, f *schema.Function) (*java.Program, error) {
 	p, err := java.Compile(java.Signature{
 		Keyspace: k.Name, Names: f.ArgNames, Args: f.Args, Returns: f.Returns, CalledOnNull: f.CalledOnNull, Types: k.Types,

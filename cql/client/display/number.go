@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// float appends x with precision digits behind the point, or in all if it needs an exponent.
+// float appends x with precision digits after the point. If x is printed with an exponent, precision is the total number of digits.
 func (f *Format) float(dst []byte, x float64, precision int) []byte {
 	from := len(dst)
 	switch {

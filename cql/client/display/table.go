@@ -31,7 +31,8 @@ func (f *Format) TextCell(c Color, s string) Cell {
 	return Cell{text, width(text)}
 }
 
-// emptyCollections counts them in a valid value, because cqlsh gives their brackets no width.
+// emptyCollections returns the number of empty collections in the valid value v, at any depth. cqlsh does not count their brackets in the
+// width of a cell.
 func emptyCollections(t *types.Type, v []byte) int {
 	if len(t.Elems) == 0 || len(v) == 0 {
 		return 0

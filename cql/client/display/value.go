@@ -54,7 +54,7 @@ func isEmpty(t *types.Type, v []byte) bool {
 	return len(v) == 0 && !t.IsString() && t.Kind != types.Blob
 }
 
-// value appends a valid value. Inside another, texts, timestamps and addresses have quotes.
+// value appends a valid value. inside says that the value is part of another value; texts, timestamps and addresses are then quoted.
 func (f *Format) value(dst []byte, t *types.Type, v []byte, precision int, inside bool) []byte {
 	if isEmpty(t, v) {
 		return dst

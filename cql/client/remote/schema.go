@@ -72,7 +72,7 @@ func (s *Session) Columns(ctx context.Context, keyspace, table string) (columns 
 		}
 	}
 	if slices.ContainsFunc(columns, func(c Column) bool { return c.Kind == Static }) && s.isCompact(ctx, keyspace, table) {
-		// A compact table without clustering columns stores its own as static, beside two hidden ones.
+		// A compact table without clustering columns stores its declared columns as static columns. Drop its two hidden columns.
 		columns = slices.DeleteFunc(columns, func(c Column) bool { return c.Kind != PartitionKey && c.Kind != Static })
 	}
 	rank := func(c Column) int { return slices.Index([]string{Clustering, PartitionKey}, c.Kind) }
@@ -102,7 +102,8 @@ func (s *Session) AwaitSchema(ctx context.Context) bool {
 	return false
 }
 
-// behind returns the addresses of the nodes with another schema. A server that does not tell has none.
+// behind returns the addresses of the peers whose schema version differs from this node's. It returns nil if the server does not report
+// its peers.
 func (s *Session) behind(ctx context.Context) (nodes []net.IP) {
 	peers, _ := s.Lookup(ctx, "SELECT schema_version, rpc_address FROM system.peers")
 	if len(peers) == 0 {

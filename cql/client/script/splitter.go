@@ -143,7 +143,8 @@ func (s *Splitter) Take() (statements []Statement) {
 	return statements
 }
 
-// Unfinished says why s is not Complete, and in which line the cause begins. open is true for a comment, string or name.
+// Unfinished returns the reason why s is not Complete, and the line in which the unfinished part begins. open is true if that part is an
+// unclosed comment, string or quoted name.
 func (s *Splitter) Unfinished() (line int, why string, open bool) {
 	switch s.closer {
 	case "":

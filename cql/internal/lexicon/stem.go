@@ -33,8 +33,8 @@ var stemmers = map[string]func(*snowballstem.Env) bool{
 // HasStems reports whether Stem knows a language.
 func HasStems(language string) bool { return stemmers[language] != nil }
 
-// Stem returns the stem of a word, in a language that HasStems knows. The library has the rules from before Snowball 2.0,
-// which changed those for the diaeresis in Russian and French.
+// Stem returns the stem of a word, in a language that HasStems knows. Snowball 2.0 changed how the diaeresis is treated in Russian and
+// French. The library has the older rules, so Stem makes up for that change.
 func Stem(language, word string) string {
 	marked := word
 	switch language {
